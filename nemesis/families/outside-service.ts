@@ -15,7 +15,8 @@ export function troubleOfOutsideService(context: TrialContext): readonly Sequenc
   const { limits, random } = context;
   const how = inTurn(serviceTroubles, context);
   // A rule of the user may have a function `submit` too, whose application never calls the service.
-  const submitsIds = limits.workload !== undefined && partsOf(limits.workload).some(({ awaitsEffects }) => awaitsEffects);
+  const submitsIds =
+    limits.workload !== undefined && partsOf(limits.workload).some(({ awaitsEffects }) => awaitsEffects);
   if (how === undefined || !submitsIds) return [];
 
   const drawnMs = logUniform(random, lengthsMs.min, lengthsMs.max);

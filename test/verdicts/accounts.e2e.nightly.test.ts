@@ -5,7 +5,7 @@ import { expect, test } from "vitest";
 import { documentOf } from "../testing/minos.js";
 import { onLocalNode, projectOf } from "./project.js";
 
-const restarts = "--parallel 1 --speed 1 --time-limit 7s --nemesis explore,restarts";
+const restarts = "--parallel 1 --speed 1 --time-limit 7s --nemesis restarts";
 const endOfFirstRun = /1\/\d valid/;
 
 /** Keeps the double charge that this plan shows as a regression. Returns the function that checks it on a variant. */

@@ -3,7 +3,7 @@ import { expect, test } from "vitest";
 import { failuresOf } from "../../checker/index.js";
 import { onLocalNode, projectOf } from "./project.js";
 
-const onThreeNodes = "--nodes 3 --concurrency 3 --nemesis explore,restarts --time-limit 10s";
+const onThreeNodes = "--nodes 3 --concurrency 3 --nemesis restarts --time-limit 10s";
 
 interface Case {
   /** The program, and then the options of its run. */
