@@ -267,6 +267,11 @@ const cases: Record<Cause, Case> = {
     /n1 runs 1.0/,
     /runningVersion/,
   ],
+  "slow-leader": [
+    { checker: saying({ valid: "unknown", unknown: [unknownReason("slow-leader", "both led at once")] }) },
+    /both led at once/,
+    /from memory/,
+  ],
   "no-handover": [
     { checker: saying({ valid: "unknown", unknown: [unknownReason("no-handover", "the lead never passed")] }) },
     /lead never passed/,

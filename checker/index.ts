@@ -83,6 +83,7 @@ export * from "./check-transactions.js";
 export { adviceOf, causeOf, causes, ownerOf, unknownReason, type Cause, type Owner } from "./common/causes.js";
 export { withCommonestError } from "./common/errors.js";
 export { withoutSymptoms } from "./strength/diagnosis.js";
+export { unwrittenValuesIn } from "./observation/unwritten-values.js";
 export { inferInitialValue } from "./observation/first-reads.js";
 export { allowsDirtyReads } from "./transactions/common/levels.js";
 export { whySessionsAreUnknown } from "./common/sessions.js";

@@ -60,14 +60,15 @@ test("a history without a read is unknown, unless version numbers order its writ
   expect(await minos("check", "numbered", "--consistency", "serializable")).toMatchObject({ code: 0, out });
 });
 
-test("a value from nowhere comes with the option that makes it the initial value", async () => {
+test("a read of what may be the initial value is unknown, with the option that states that value", async () => {
   const { minos } = folderWith({
     h: "{:type :invoke :process 0 :value [[:r 1 nil] [:w 1 5] [:r 1 nil]]} {:type :ok :process 0 :value [[:r 1 0] [:w 1 5] [:r 1 5]]}",
   });
   expect(await minos("check", "h")).toMatchObject({
-    code: 1,
+    code: 2,
     out: expect.stringContaining("minos check h --initial 0") as string,
   });
+  expect((await minos("check", "h", "--initial", "null")).code).toBe(1);
   expect((await minos("check", "h", "--initial", "0")).code).toBe(0);
 });
 

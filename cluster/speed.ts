@@ -38,8 +38,10 @@ export function speedOf(system: System, { speed = 1 }: Pick<ClusterPlan, "speed"
   return speed === 1 ? undefined : speedWithFactor(system, speed);
 }
 
-function speedWithFactor({ shortensTimeouts, maxSpeed = 1 }: System, factor: number): RunSpeed {
-  return { factor, by: shortensTimeouts === true ? "settings" : "clock", isPromised: factor <= maxSpeed };
+/** A system cannot promise anything for a client command, which keeps the machine's clock and may rely on it. */
+function speedWithFactor({ shortensTimeouts, maxSpeed = 1, clientCommand }: System, factor: number): RunSpeed {
+  const isPromised = factor === 1 || (factor <= maxSpeed && clientCommand === undefined);
+  return { factor, by: shortensTimeouts === true ? "settings" : "clock", isPromised };
 }
 
 /** What the highest speed depends on, besides the system. */

@@ -396,6 +396,7 @@ export interface Speed {
    * The highest speed of a run. A number above 1 is a promise: the system is safe however slow its machine is, and
    * trusts no clock outside its nodes. With 1, no run is faster than normal. Default: 4, or 1 if the description shows
    * that the system relies on time. Without the promise, a violation counts only when it shows at speed 1.
+   * The promise does not cover a client command, or a checker of the user's own.
    */
   readonly maxSpeed?: number | undefined;
   /**

@@ -158,6 +158,7 @@ export const runnerDetailShapes: ShapesOf<RunnerDetails> = {
     throttled_periods: optional(isNumber),
   }),
   "node-starved": object<RunnerDetails["node-starved"]>({ node: isString, waited_ms: isNumber, ran_ms: isNumber }),
+  "candidate-paused": object<RunnerDetails["candidate-paused"]>({ thread: isInteger, paused_ms: isNumber }),
   "dropped-arrivals": object<RunnerDetails["dropped-arrivals"]>({ count: isInteger }),
   "trial-begin": object<RunnerDetails["trial-begin"]>({ trial: isInteger, family: isString }),
   "trial-end": object<RunnerDetails["trial-end"]>({ trial: isInteger, family: isString }),

@@ -13,6 +13,7 @@ export * from "./node-event.js";
 export * from "./runner-event.js";
 export { describeMismatch, isInteger, isNumber, listOf, object, oneOf, orNull, type Shape } from "./shape.js";
 export { fieldOf } from "./field-of.js";
+export { inexactJson } from "./json-exact.js";
 export { formatEvent } from "./jsonl.js";
 export * from "./malformed.js";
 export { fieldsIn } from "./meaning/answers.js";

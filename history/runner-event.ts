@@ -145,6 +145,8 @@ export interface RunnerDetails {
   };
   /** Since Minos last sampled this node, it has waited for a processor for much longer than it has run. */
   readonly "node-starved": { readonly node: string; readonly waited_ms: number; readonly ran_ms: number };
+  /** The fault `client-pause` has stopped the candidate of this client thread for so long, and lets it go on now. */
+  readonly "candidate-paused": { readonly thread: number; readonly paused_ms: number };
   /** `count` operations were due while every client was busy, and were skipped. */
   readonly "dropped-arrivals": { readonly count: number };
 

@@ -8,7 +8,7 @@ export interface RunSpeed {
   readonly factor: number;
   /** `settings`: the system has shortened its own time-outs. `clock`: all its nodes had one faster clock. */
   readonly by: "settings" | "clock";
-  /** Whether the system has promised to be safe at this speed. */
+  /** Whether the system has promised to be safe at this speed, and no client or rule of the user has taken part. */
   readonly isPromised: boolean;
 }
 

@@ -24,7 +24,7 @@ export { optionGroups, optionTable } from "./prepare/options/table.js";
 export type { Requirements } from "../checker/index.js";
 export type { Plan } from "./prepare/plan.js";
 export { consistencyOf } from "./prepare/consistency.js";
-export { highestSpeed } from "./prepare/speed.js";
+export { hasOwnRule, highestSpeed } from "./prepare/speed.js";
 export { workloadSets } from "./prepare/sharing.js";
 export { minBackToBackRatePerS, noRequirements } from "./prepare/requirements.js";
 export {

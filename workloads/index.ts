@@ -12,7 +12,15 @@ export { burstOption, shapeOptions } from "./load-shape.js";
 export { checkOffsetLog, offsetLog } from "./log/checker.js";
 export { formOf } from "./native/form.js";
 export { wholeNumber, type OptionDeclaration } from "./options.js";
-export { functionsOfRun, hasWrites, keysChanged, mayWrite, onlyReads, type Functions } from "./reads-and-writes.js";
+export {
+  functionsOfRun,
+  hasWrites,
+  keysChanged,
+  mayWrite,
+  onlyReads,
+  readsOfLoad,
+  type Functions,
+} from "./reads-and-writes.js";
 export { ruleName, ruleWorkload } from "./rule/workload.js";
 export { once, TaskLoad, type Task, type TaskSource } from "./task-load.js";
 export { limitsOfTransactions, stepOptions, Transactions } from "./transactions.js";

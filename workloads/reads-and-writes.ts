@@ -18,6 +18,15 @@ export function functionsOfRun(workload: Functions, setup: WorkloadSetup | undef
   return { ...workload, reads: workload.reads.filter((name) => called.includes(name)) };
 }
 
+/**
+ * The reads that the load of a run may call, if its workload declares them. A rule's `settled` changes nothing either,
+ * but is asked only at the end, so whoever waited for it during the load would wait in vain.
+ */
+export function readsOfLoad(setup: WorkloadSetup | undefined): readonly string[] | undefined {
+  const declared = setup?.declared;
+  return declared?.reads.filter((name) => declared.functions.includes(name));
+}
+
 /** The keys that an acknowledged operation has changed. */
 export const keysChanged = (
   operation: Pick<Operation, "function" | "key" | "input" | "output">,

@@ -65,7 +65,13 @@ export const builtInSignatures: Signatures = new Map([
  * The signatures (signatures.ts) of all functions in a run. If a workload declares a function that Minos already knows,
  * the fields that it gives replace the built-in ones, and the other fields stay.
  */
-export function signaturesOf({ signatures = new Map() }: Pick<Workload, "signatures">): Signatures {
+export function signaturesOf({
+  signatures = new Map(),
+  asksRule,
+}: Pick<Workload, "signatures" | "asksRule">): Signatures {
+  // The functions of a client's rule are those of the application, and share only their names with built-in ones.
+  if (asksRule === true) return signatures;
+
   const merged = new Map(builtInSignatures);
   for (const [name, signature] of signatures) merged.set(name, { ...builtInSignatures.get(name), ...signature });
   return merged;

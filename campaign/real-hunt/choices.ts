@@ -14,6 +14,7 @@ import {
 } from "../../nemesis/index.js";
 import { sourceOf, testOf, workloadsOf, type ClusterSettings } from "../../plan/index.js";
 import {
+  hasOwnRule,
   highestSpeed,
   prepare,
   scheduleLimits,
@@ -85,7 +86,8 @@ export async function realHuntOf(options: OptionValues, cluster: ClusterSettings
   const isSearch =
     isBackToBack(plan.nemesis) && trialsIn(plan.nemesis).every(({ may_miss: mayMiss }) => mayMiss === true);
   const { factor: maxSpeed, isPromised: isSpeedPromised } = await highestSpeed(prepared);
-  const speed = options.speed ?? (isSearch ? maxSpeed : 1);
+  // A correct rule that counts seconds would fail in each faster run, and so keep the hunt from passing.
+  const speed = options.speed ?? (isSearch && !hasOwnRule(prepared.workload) ? maxSpeed : 1);
   const timeLimits = timeLimitsFor(prepared, options, options.speed ?? 1);
   const context = { test: { ...test, speed }, prepared, options, timeLimitMs: timeLimits.minMs };
 

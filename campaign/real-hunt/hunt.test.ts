@@ -347,6 +347,34 @@ describe("a find at speed", () => {
     expect(summary().exit_code).toBe(2);
   });
 
+  const shortHunt = { ...smallHunt, timeLimits: { minMs: 9_000, defaultMs: 9_000, maxMs: 9_000, singleNodeMs: 9_000 } };
+
+  test("gets one follow-up in which the system grows as old as it was, even beyond the time limit of a run", () => {
+    const { make } = sessionOf(shortHunt);
+
+    const cells = [earlyLease, validAfter(6), validAfter(6)].map((resultFor) => make(resultFor));
+
+    expect(cells.map((cell) => cell.time_limit_ms)).toEqual([9_000, 30_000, 9_000]);
+  });
+
+  test("stays unconfirmed if the hunt had time only for a shorter follow-up", () => {
+    const { record, begin, make, summary } = sessionOf(shortHunt);
+    make(earlyLease);
+
+    begin(25_000);
+    record.ended(1, validAfter(12)(record.tally.cellOf(1)), true);
+
+    expect(summary()).toMatchObject({ exit_code: 2, finds_at_speed: [{ follow_ups: [2], has_lasted: false }] });
+  });
+
+  test("that is a crash stays open after quiet follow-ups, whatever its log says about time", () => {
+    const { make, summary } = sessionOf();
+
+    for (const resultFor of [findAtSpeed("crash", true), validAfter(12), validAfter(12)]) make(resultFor);
+
+    expect(summary().exit_code).toBe(2);
+  });
+
   test("becomes a find of the hunt if the follow-up fails too", () => {
     const { make, summary } = sessionOf();
 

@@ -63,7 +63,9 @@ export function realHuntRunner(
       const chosen =
         followUpCell(hunt, tally, others) ?? continuingCell(hunt, tally, next) ?? rotatedCell(hunt, record, next);
       const wantedMs = wantedLengthMs(hunt, tally, chosen, machine.overheadMs);
-      const timeLimitMs = fittedLengthMs(hunt, wantedMs, loadLeftMs, machine.overheadMs);
+      const fittedMs = fittedLengthMs(hunt, wantedMs, loadLeftMs, machine.overheadMs);
+      // A follow-up may need to be longer than any other run. Only the end of the hunt limits it.
+      const timeLimitMs = Math.max(fittedMs, Math.min(chosen.time_limit_ms ?? 0, wholeSecondsOf(loadLeftMs)));
 
       const cell = { ...chosen, ...loadOf(hunt, chosen), seed, time_limit_ms: timeLimitMs };
       record.drew(run, cell);
@@ -260,7 +262,7 @@ function needsNormalSpeed({ isSpeedPromised, pinned }: RealHunt, { counts, ended
 
 /**
  * The run that follows up the first find at speed that needs one, or null. It has the size of the run with the find,
- * and of its workloads and families only those in which the find showed.
+ * and of its workloads and families only those in which the find showed. Its `time_limit_ms` is a minimum.
  */
 function followUpCell(hunt: RealHunt, { endedRuns }: Tally, underWay: readonly Cell[]): Cell | null {
   const isUnderWay = ({ runs }: FindAtSpeed): boolean => underWay.some((cell) => cell.follows_up === runs[0]);
@@ -282,5 +284,9 @@ function followUpCell(hunt: RealHunt, { endedRuns }: Tally, underWay: readonly C
     workloads: workload !== null && sufficesAlone && !hunt.pinned.workload ? [workload] : workloads,
     families: family === null ? families : [family],
   };
-  return { ...cellOfTurn(hunt, choice, turn, 1), follows_up: found.run + 1 };
+  return {
+    ...cellOfTurn(hunt, choice, turn, 1),
+    follows_up: found.run + 1,
+    ...(!find.has_lasted && { time_limit_ms: find.needed_ms }),
+  };
 }

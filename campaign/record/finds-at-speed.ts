@@ -9,6 +9,10 @@
 //
 // The hunt does not pass while such a find is open. A find that does not depend on time, such as a lost write in a system
 // that promises nothing about speed, stays open even after a quiet follow-up, because a rare race need not come again.
+// So does a crash, of which only the wording of a log suggests that it depends on time.
+//
+// A quiet follow-up counts only if the system has grown as old in it as it was at the find. A job that first runs after
+// 30 s does so after 7.5 s at speed 4, and a follow-up of 12 s says nothing about that job.
 import { getOrCreate } from "../../checker/index.js";
 import { plural } from "../../common/index.js";
 import { exitCodes } from "../../run/index.js";
@@ -26,6 +30,10 @@ export interface FindAtSpeed {
   readonly report: string | undefined;
   readonly origin: Origin | null;
   readonly depends_on_time: boolean;
+  /** How long the load of a follow-up must last, for the system to grow as old as it was at the find. */
+  readonly needed_ms: number;
+  /** Whether a valid follow-up has lasted that long. */
+  readonly has_lasted: boolean;
   /** The runs at normal speed that have followed it up. */
   readonly follow_ups: readonly number[];
   /** How many confirmed trials the valid ones among those have had. */
@@ -39,15 +47,18 @@ export interface FindAtSpeed {
 /** A find is followed up until its family has had this many quiet trials at normal speed, or until `maxFollowUps`. */
 const wantedQuietTrials = 10;
 const maxFollowUps = 3;
+/** The times of a history count from its load, but the nodes already live faster while they boot. */
+const bootAllowanceMs = 5_000;
 
 /** The finds at speed in the order in which they came. `ended` has all runs of the hunt. */
 export function findsAtSpeed(ended: readonly DrawnRun[]): readonly FindAtSpeed[] {
   const groups = new Map<string, Omit<FindAtSpeed, keyof FollowUps> & { readonly runs: number[] }>();
-  for (const { run, result } of ended) {
+  for (const { run, cell, result } of ended) {
     const reason = findAtSpeedOf(result);
     if (reason?.withheld === undefined) continue;
 
-    const { class: name, dependsOnTime } = reason.withheld;
+    const { class: name, timeNs, dependsOnTime } = reason.withheld;
+    const foundAfterMs = timeNs === null ? Math.min(result.duration_ms, cell.time_limit_ms ?? Infinity) : timeNs / 1e6;
     const origin = originOfReason(result, reason);
     const group = getOrCreate(groups, JSON.stringify([name, origin?.family, origin?.workload]), () => ({
       class: name,
@@ -55,32 +66,35 @@ export function findsAtSpeed(ended: readonly DrawnRun[]): readonly FindAtSpeed[]
       summary: reason.message,
       report: result.report,
       origin,
-      depends_on_time: dependsOnTime,
+      depends_on_time: dependsOnTime && name !== "crash",
+      needed_ms: Math.ceil((cell.speed ?? 1) * (bootAllowanceMs + foundAfterMs)),
     }));
     group.runs.push(run + 1);
   }
 
   return [...groups.values()].map((group) => {
     const followUps = ended.filter(({ cell }) => group.runs.some((run) => run === cell.follows_up));
-    return { ...group, ...outcomeOf(followUps, group.depends_on_time) };
+    return { ...group, ...outcomeOf(followUps, group) };
   });
 }
 
-type FollowUps = Pick<FindAtSpeed, "follow_ups" | "quiet_trials" | "failed_in" | "is_settled">;
+type FollowUps = Pick<FindAtSpeed, "follow_ups" | "has_lasted" | "quiet_trials" | "failed_in" | "is_settled">;
 
-function outcomeOf(followUps: readonly DrawnRun[], dependsOnTime: boolean): FollowUps {
+function outcomeOf(followUps: readonly DrawnRun[], find: Omit<FindAtSpeed, keyof FollowUps>): FollowUps {
   const failed = followUps.find(({ result }) => result.valid === false || suspicionOf(result) !== null);
   const valid = followUps.filter(({ result }) => result.exit_code === exitCodes.valid);
   const trials = valid.flatMap(({ result }) => result.reached?.trials ?? []);
   const quietTrials = trials.filter(({ confirmed }) => confirmed).length;
   // A run whose faults are no trials is valid only if they were confirmed, so it needs no count.
   const hasLooked = valid.length > 0 && (trials.length === 0 || quietTrials > 0);
+  const hasLasted = valid.some(({ cell }) => (cell.time_limit_ms ?? 0) >= find.needed_ms);
 
   return {
     follow_ups: followUps.map(({ run }) => run + 1),
+    has_lasted: hasLasted,
     quiet_trials: quietTrials,
     failed_in: failed === undefined ? null : failed.run + 1,
-    is_settled: failed !== undefined || (dependsOnTime && hasLooked),
+    is_settled: failed !== undefined || (find.depends_on_time && hasLooked && hasLasted),
   };
 }
 
@@ -110,7 +124,9 @@ function describeFollowUps(find: FindAtSpeed): string {
   const effort = `${plural(find.follow_ups.length, "run")} with ${plural(find.quiet_trials, "judged trial")}`;
   const outcome = `it did not show at normal speed, in ${effort}`;
   if (find.is_settled) return outcome;
+  if (!find.has_lasted)
+    return `unconfirmed: no valid run at normal speed has lasted the ${Math.ceil(find.needed_ms / 1000)} s that it may need, so this hunt does not pass`;
   return find.depends_on_time
     ? `${outcome}; that proves nothing, so this hunt does not pass`
-    : `${outcome}; it may be a rare bug, so this hunt does not pass. State the system's highest speed (docs/speed.md#the-promise)`;
+    : `${outcome}; it may be a rare bug, so this hunt does not pass. Hunt again with --speed 1`;
 }

@@ -167,6 +167,14 @@ export const causes = {
     advice:
       "minos logs --errors shows why the system no longer serves; if it only needs more time, raise --recovery-bound",
   },
+  "slow-leader": {
+    owner: "system",
+    code: "not-settled",
+    meaning: "Two candidates led at once. The old leader was slow to answer, but no pause or starvation was measured.",
+    advice:
+      "let `leads` answer from memory, without a lock that the library holds during its requests; if it already does, " +
+      "look for a long garbage collection or a blocked event loop in the candidate",
+  },
   "client-broke-contract": {
     owner: "setup",
     code: "malformed",

@@ -28,7 +28,7 @@ test("a leader that goes on beside its successor is a violation, which names the
 
   expect(others).toEqual([]);
   expect(violation?.message).toBe(
-    'Process 0 still believed that it was the leader of "k0" when process 1 did too, so both led at once for at least 444 ms. Process 1 answered yes between two yeses of the tenure 1 of process 0. The old leader was not paused or starved, and its clock was right.',
+    'Process 0 still believed that it was the leader of "k0" when process 1 did too, so both led at once for at least 444 ms. Process 1 answered yes between two yeses of the tenure 1 of process 0. Minos measured no pause, starvation or wrong clock that would excuse the old leader.',
   );
   expect(violation?.operations.map((index) => history.callNs(index) / 1e6)).toEqual([2_000, 2_005, 2_050]);
 });
@@ -84,13 +84,13 @@ test("a service that leads on after an indeterminate question has not handed the
 });
 
 test.each(["fail", "info"] as const)(
-  "a service that stood still for less than a lease keeps its excuse after a question that ended with %s",
+  "a service that was paused for less than a lease keeps its excuse after a question that ended with %s",
   (outcome) => {
     const unanswered: Answer = { process: 0, tenure: null, callMs: 1_300, returnMs: 2_090, outcome };
     const awake = answering(0, 1, 2_100, 2_300);
     const service = [...answering(0, 1, 0, 1_300), unanswered, ...(outcome === "info" ? asNewProcess(awake) : awake)];
 
-    const { violations, unknown } = judge([...service, ...successor]);
+    const { violations, unknown } = judge([...service, ...successor], faultAt("n1", "pause", 1_290, 2_090));
 
     expect(violations).toEqual([]);
     expect(unknown).toMatchObject([{ cause: "no-handover" }]);
@@ -117,9 +117,15 @@ const starved: HistoryEvent = {
   detail: { node: "n1", waited_ms: 1_900, ran_ms: 100 },
 };
 const lag: HistoryEvent = { type: "runner", time: 3e9, what: "lag", detail: { lag_ms: 2_000 } };
+const pauseOfThread = (thread: number): HistoryEvent => ({
+  type: "runner",
+  time: 3e9,
+  what: "candidate-paused",
+  detail: { thread, paused_ms: 2_000 },
+});
 
 const excuses: readonly (readonly [reason: string, answers: readonly Answer[], events: readonly HistoryEvent[]])[] = [
-  ["it stood still", [slowAnswer], []],
+  ["it was paused", [slowAnswer], [pauseOfThread(0)]],
   ["it was paused", [], faultAt("n1", "pause", 1_000, 3_000)],
   ["its clock was wrong", [], faultAt("n1", "clock-rate", 1_000, 3_000)],
   ["it was starved", [], [starved]],
@@ -133,8 +139,26 @@ test.each(excuses)("an old leader is excused if %s, and that handover tests noth
   expect(unknown).toMatchObject([{ cause: "no-handover", message: expect.stringContaining(reason) as string }]);
 });
 
-test.each(excuses)("the excuse that %s ends after two leases", (_reason, answers, events) => {
-  expect(judge([...absentAndLeadingUntil(5_500), ...answers, ...successor], events).valid).toBe(false);
+test.each(excuses)("the excuse that %s ends after two leases, and the violation says so", (reason, answers, events) => {
+  const { violations } = judge([...absentAndLeadingUntil(5_500), ...answers, ...successor], events);
+
+  expect(violations[0]?.message).toContain(`had an excuse while ${reason}, but still led more than two leases later`);
+});
+
+test("a slow answer neither excuses an old leader nor accuses it, even if another candidate was paused", () => {
+  const result = judge([...absentAndLeadingUntil(3_500), slowAnswer, ...successor], [pauseOfThread(2)]);
+
+  expect(result).toMatchObject({ valid: "unknown", unknown: [{ cause: "slow-leader" }], warnings: [] });
+});
+
+test("an old leader that still leads two leases after a slow answer is a violation", () => {
+  expect(judge([...absentAndLeadingUntil(5_500), slowAnswer, ...successor]).valid).toBe(false);
+});
+
+test("a starved server does not excuse one of the candidates that share it", () => {
+  const answers = [...leadingUntil(2_500), ...successor].map((answer) => ({ ...answer, node: "n1" }));
+
+  expect(judge(answers, [starved]).valid).toBe(false);
 });
 
 test("a pause of the node does not excuse a candidate that answers meanwhile", () => {

@@ -71,25 +71,41 @@ function overlapsAmong(tenures: readonly Tenure[]): readonly Overlap[] {
   return overlaps;
 }
 
-/** Returns the function that finds the old leader's excuse for an overlap at a time, if there is one. */
-function excuseFinder(history: History): (overlap: Overlap, timeNs: TimeNs) => Excuse | undefined {
-  const byThread = new Map<number, readonly Excuse[]>();
-  const excusesAt = (tenure: Tenure, timeNs: TimeNs): readonly Excuse[] =>
-    getOrCreate(byThread, tenure.thread, () => excusesOf(tenure, history)).filter((excuse) =>
-      covers(excuse, timeNs, tenure),
-    );
+/** Gives all that may excuse the candidate of a tenure, at any time. */
+type ExcusesOf = (tenure: Tenure) => readonly Excuse[];
 
-  return ({ older, newer }, timeNs) => {
-    // A candidate that is elected, and then stands still for a whole lease, is the old leader although it says yes last.
-    const hidesElection = ({ keptRunning, fromNs, untilNs }: Excuse): boolean =>
-      keptRunning !== true && fromNs < newer.first.returnNs && untilNs - fromNs >= leaseNsOf(newer.first);
-    // So is one that has led on through a question that failed.
-    const excusesNewer = (excuse: Excuse): boolean => newer.mayBeResumed || hidesElection(excuse);
-    return excusesAt(older, timeNs)[0] ?? excusesAt(newer, timeNs).find(excusesNewer);
-  };
+/** Finds the old leader's excuse for an overlap at a time. A measured excuse goes before a guess. */
+function excuseAt(timeNs: TimeNs, { older, newer }: Overlap, allOf: ExcusesOf): Excuse | undefined {
+  const currentOf: ExcusesOf = (tenure) => allOf(tenure).filter((excuse) => covers(excuse, timeNs, tenure));
+  // A candidate that is elected, and then stands still for a whole lease, is the old leader although it says yes last.
+  const hidesElection = ({ keptRunning, fromNs, untilNs }: Excuse): boolean =>
+    keptRunning !== true && fromNs < newer.first.returnNs && untilNs - fromNs >= leaseNsOf(newer.first);
+  // So is one that has led on through a question that failed.
+  const excusesNewer = (excuse: Excuse): boolean => newer.mayBeResumed || hidesElection(excuse);
+
+  const excuses = [...currentOf(older), ...currentOf(newer).filter(excusesNewer)];
+  return excuses.find(isMeasured) ?? excuses[0];
 }
 
-function violationOf({ older, newer, witnesses }: Overlap, { before, between, after }: Witness, key: JsonValue) {
+const isMeasured = ({ isGuess }: Excuse): boolean => isGuess !== true;
+
+/** Says why the old leader has no excuse at the time of a witness. */
+function whyUnexcused({ older }: Overlap, { between }: Witness, allOf: ExcusesOf): string {
+  const isOver = ({ untilNs }: Excuse): boolean => older.first.callNs < untilNs && untilNs < between.returnNs;
+  const expired = allOf(older).filter(isMeasured).filter(isOver);
+  if (expired.length === 0)
+    return "Minos measured no pause, starvation or wrong clock that would excuse the old leader.";
+
+  const reasons = [...new Set(expired.map(({ reason }) => reason))].join(" and ");
+  return `The old leader had an excuse while ${reasons}, but still led more than two leases later.`;
+}
+
+function violationOf(
+  { older, newer, witnesses }: Overlap,
+  { before, between, after }: Witness,
+  key: JsonValue,
+  remark: string,
+) {
   const lastWitness = itemAt(witnesses, witnesses.length - 1);
   const overlapMs = Math.floor((lastWitness.between.callNs - itemAt(witnesses, 0).between.returnNs) / 1e6);
   const ofKey = key === null ? "" : ` of ${show(key)}`;
@@ -98,14 +114,15 @@ function violationOf({ older, newer, witnesses }: Overlap, { before, between, af
   const message =
     `Process ${older.process} still believed that it was the leader${ofKey} when process ${newer.process} did too, ` +
     `so both led at once${lasting}. Process ${between.process} answered yes between two yeses of the tenure ` +
-    `${show(before.output)} of process ${before.process}. ` +
-    "The old leader was not paused or starved, and its clock was right.";
+    `${show(before.output)} of process ${before.process}. ${remark}`;
   return { class: "two leaders", message, operations: [before.index, between.index, after.index] } satisfies Finding;
 }
 
 /** What the tenures of all keys show. */
 interface Findings {
   readonly violations: Finding[];
+  /** The message of each overlap for which the only excuse is a guess. */
+  readonly doubtful: string[];
   /** The reason of each overlap that is excused. */
   readonly excused: string[];
   tenures: number;
@@ -117,8 +134,16 @@ interface Findings {
 
 /** Judges each key as an election of its own. Overlaps after `untilNs` are ignored. */
 function findingsIn(history: History, untilNs = Infinity): Findings {
-  const findings: Findings = { violations: [], excused: [], tenures: 0, handovers: 0, survivedHandovers: 0 };
-  const excuseOf = excuseFinder(history);
+  const findings: Findings = {
+    violations: [],
+    doubtful: [],
+    excused: [],
+    tenures: 0,
+    handovers: 0,
+    survivedHandovers: 0,
+  };
+  const excusesByThread = new Map<number, readonly Excuse[]>();
+  const allOf: ExcusesOf = (tenure) => getOrCreate(excusesByThread, tenure.thread, () => excusesOf(tenure, history));
 
   for (const { key, operations } of history.byKey()) {
     const tenures = tenuresIn(operations, history);
@@ -126,14 +151,19 @@ function findingsIn(history: History, untilNs = Infinity): Findings {
 
     const excusedTenures = new Set<Tenure>();
     for (const overlap of overlapsAmong(tenures)) {
-      const excuses = overlap.witnesses.map(({ between }) => excuseOf(overlap, between.returnNs));
+      const excuses = overlap.witnesses.map(({ between }) => excuseAt(between.returnNs, overlap, allOf));
       const unexcused = overlap.witnesses[excuses.indexOf(undefined)];
-      if (unexcused === undefined) {
+      const doubtful = overlap.witnesses.find((_, index) => excuses[index]?.isGuess === true);
+      if (unexcused !== undefined) {
+        const violation = violationOf(overlap, unexcused, key, whyUnexcused(overlap, unexcused, allOf));
+        if (unexcused.after.returnNs <= untilNs) findings.violations.push(violation);
+      } else if (doubtful !== undefined) {
+        const remark = "The old leader was slow to answer, but Minos measured no pause or starvation that explains it";
+        findings.doubtful.push(violationOf(overlap, doubtful, key, remark).message);
+      } else {
         findings.excused.push(excuses[0]?.reason ?? "");
         excusedTenures.add(overlap.newer);
         if (overlap.newer.mayBeResumed) excusedTenures.add(overlap.older);
-      } else if (unexcused.after.returnNs <= untilNs) {
-        findings.violations.push(violationOf(overlap, unexcused, key));
       }
     }
 
@@ -154,7 +184,9 @@ function findingsIn(history: History, untilNs = Infinity): Findings {
 }
 
 /** Why a history without a violation has not shown that the election works. */
-function reasonsOf({ tenures, handovers, excused }: Findings, history: History): readonly UnknownReason[] {
+function reasonsOf({ tenures, handovers, excused, doubtful }: Findings, history: History): readonly UnknownReason[] {
+  if (doubtful[0] !== undefined) return [unknownReason("slow-leader", doubtful[0])];
+
   if (tenures === 0) {
     const advice =
       "make the client join the election when Minos first calls its function `leads`, and not already in `open` (docs/elections.md)";

@@ -65,6 +65,8 @@ export type Claim =
    * `shownBy` found an older value, which nothing can have restored.
    */
   | { readonly says: "gone"; readonly operation: number; readonly since: number; readonly shownBy: number }
+  /** The newer `value` is not lost, because `operation` saw it after the operation `after` had found an older one. */
+  | { readonly says: "not gone"; readonly value: JsonValue; readonly operation: number; readonly after: number }
   /** No operation that began after the operation `after` saw the value. */
   | { readonly says: "not seen again"; readonly value: JsonValue; readonly after: number }
   /** The operation is indeterminate, and it alone can have written the value. */

@@ -336,10 +336,17 @@ class Classifier {
       return this.#classified(name, suspect, [replaced, ...notAgain]);
     }
 
-    // The register really holds the old value again. Either its write was applied again, or the newer write was lost.
     const value = this.#value(seen);
     const seenToo: readonly Claim[] =
       shownBy === suspect ? [] : [{ says: "seen too", value, operation: this.#index(shownBy) }];
+    const survivor = this.#stillSeenBy(missedWrite, shownBy);
+    if (survivor !== undefined) {
+      const operation = this.#index(survivor);
+      const notGone: Claim = { says: "not gone", value: this.#value(newer), operation, after: this.#index(shownBy) };
+      return this.#classified("stale read", suspect, [replaced, ...seenToo, notGone]);
+    }
+
+    // The register really holds the old value again. Either its write was applied again, or the newer write was lost.
     const repeated = repeatedWrite(suspect, seen, this.#evidence);
     const since = this.#index(replacer);
     if (
@@ -353,6 +360,28 @@ class Classifier {
 
     const gone: Claim = { says: "gone", operation: this.#index(missedWrite), since, shownBy: this.#index(shownBy) };
     return this.#classified("lost write", suspect, [replaced, ...seenToo, gone]);
+  }
+
+  /**
+   * Finds an operation that still saw the value of `write`, after `finder` had missed that write. There is none if the
+   * register has forked, because one of its branches is then lost: something later saw what `finder` has left, or both
+   * branches have got a write.
+   */
+  #stillSeenBy(write: RegisterOperation, finder: RegisterOperation): RegisterOperation | undefined {
+    const { allFacts } = this.#evidence;
+    const isLaterWriter = (writer: RegisterOperation): boolean =>
+      ![write.position, finder.position].includes(writer.position) && writer.return >= write.call;
+    const laterObserverOf = (source: RegisterOperation): RegisterOperation | undefined => {
+      const value = valueAfter(source) ?? 0;
+      const rewrittenAt = allFacts.writersOf(value).find(isLaterWriter)?.call ?? Infinity;
+      return allFacts
+        .observersOf(value)
+        .find((observer) => observer.required && observer.call > finder.return && observer.return < rewrittenAt);
+    };
+
+    const survivor = laterObserverOf(write);
+    if (survivor === undefined || laterObserverOf(finder) !== undefined) return undefined;
+    return isWrite(finder) && isWrite(survivor) ? undefined : survivor;
   }
 
   /** The claim that no later operation saw the value, or no claim if one did. */

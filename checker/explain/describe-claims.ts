@@ -177,6 +177,8 @@ class ClaimWriter {
         const write = this.named.has(claim.operation) ? "write" : this.#subject(claim.operation);
         return `: the acknowledged ${write} is gone`;
       }
+      case "not gone":
+        return `: the ${this.at(claim.after).function} saw a stale value, because ${this.#subjectAtReturn(claim.operation)} still found ${show(claim.value)}`;
       case "not seen again":
         return `; ${show(claim.value)} was not seen again`;
       case "never acknowledged":

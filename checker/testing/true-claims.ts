@@ -310,6 +310,8 @@ const truths: Truths = {
     const knows = known.function === "add" ? meant(known) === canonical(value) : saw(known, value);
     return knows && isOver(known, read) && read.function === "get" && !saw(read, value);
   },
+  "not gone": ({ operation, value, after }, object) =>
+    saw(object.at(operation), value) && isOver(object.at(after), object.at(operation)),
   "shown again": ({ operation, value }, object) => saw(object.at(operation), value),
   "not shown again": ({ after, value }, object) =>
     !object.operations.some((one) => one.callNs > object.at(after).callNs && saw(one, value)),
@@ -349,7 +351,7 @@ const classes: Classes = {
   "stale read": (object, says) => {
     const { culprit, operations } = object.violation;
     const answer = object.at(culprit ?? operations.at(-1) ?? -1);
-    if (effectOf(answer) !== null && answer.function !== "dequeue") return false;
+    if (effectOf(answer) !== null && answer.function !== "dequeue") return says.has("not gone");
     if (says.has("no order")) return object.explainsEarlier(answer);
     return [
       "replaced",

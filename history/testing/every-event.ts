@@ -31,6 +31,7 @@ const runnerDetails: RunnerDetails = {
   lag: { lag_ms: 120, worst: true },
   "runner-load": { lag_p99_ms: 2.5, busy_share: 0.4, throttled_ms: 0, throttled_periods: 0 },
   "node-starved": { node: "n1", waited_ms: 900, ran_ms: 20 },
+  "candidate-paused": { thread: 1, paused_ms: 2_000 },
   "dropped-arrivals": { count: 12 },
   "trial-begin": { trial: 14, family: "churn" },
   "trial-end": { trial: 14, family: "churn" },

@@ -2,7 +2,7 @@
 // (history/document.ts).
 //
 // The file may come from another tool, and may leave much unsaid. Minos infers what it can: the model
-// (`choose-model.ts`), the initial value (`inferInitialValue`) and the final reads (`final-reads.ts`). Where the verdict
+// (`choose-model.ts`), the initial value (`unstated-initial.ts`) and the final reads (`final-reads.ts`). Where the verdict
 // would depend on a guess, it is unknown, and comes with advice on the options that would settle it.
 import {
   inferInitialValue,
@@ -34,6 +34,7 @@ import { withFinalReads } from "./final-reads.js";
 import { objectKind, type ObjectKind } from "./object-kind.js";
 import { chooseOwnModel, modelExpectsOtherNames, withNamesOfFile } from "./own-model.js";
 import { inputOfRun } from "./own-run.js";
+import { asUnknown, judgeFromInferred, withoutBlameForInitial } from "./unstated-initial.js";
 
 export interface DocumentSettings {
   /** The user's options. They override any guess. */
@@ -122,10 +123,14 @@ function judgeReading(original: HistoryDocument, settings: DocumentSettings): Ju
   const chosen = chooseModel(document, detectKind, settings.asked);
   if ("why" in chosen) return refuse(document, chosen);
 
+  const judgeFrom = (initial: JsonValue): JudgedDocument =>
+    resultOf(document, { ...chosen, initial }, runChecker(document, settings, { ...chosen, initial }));
   const isInitialStated = document.header !== null || settings.asked.initial !== undefined;
-  const inferred = isInitialStated ? undefined : inferInitialValue(document.packed, chosen.model, chosen.initial);
-  if (inferred !== undefined) return judgeWithInferredInitial(document, settings, chosen.model, inferred);
-  return resultOf(document, chosen, runChecker(document, settings, chosen));
+  if (isInitialStated) return judgeFrom(chosen.initial);
+
+  const inferred = inferInitialValue(document.packed, chosen.model, chosen.initial);
+  if (inferred !== undefined) return judgeFromInferred(inferred, "the first reads", judgeFrom);
+  return withoutBlameForInitial(judgeFrom(chosen.initial), settings.asked, judgeFrom);
 }
 
 /** Judges the history of a run with several workloads, each by the model that the header names for it. */
@@ -163,31 +168,6 @@ function judgeByOwnModel(document: HistoryDocument, settings: DocumentSettings, 
     (judged.verdict.valid === "unknown" && withOtherNames.verdict.valid === false);
   if (expectsOtherNames) return refuse(document, modelExpectsOtherNames);
   return isOutOfBudget(withOtherNames) ? withOtherNames : judged;
-}
-
-/**
- * Judges a history whose first reads contradict the default initial value. With that default, even a correct system
- * would show a violation, so the value that these reads show is taken as the initial one. A violation that remains is
- * real. But a valid history becomes unknown, because the first reads themselves may have been the bug.
- */
-function judgeWithInferredInitial(
-  document: HistoryDocument,
-  settings: DocumentSettings,
-  model: string,
-  initial: JsonValue,
-): JudgedDocument {
-  const verdict = runChecker(document, settings, { model, initial });
-  const finding = `the first reads returned ${JSON.stringify(initial)}, which no operation had written`;
-  const flags = formatOptions({ initial });
-
-  const warning = `${finding}: Minos assumed that this is the initial value, as if you had passed ${flags}`;
-  const qualified =
-    verdict.valid === true
-      ? asUnknown(verdict, `${finding}; if it was there from the start the history is valid: pass ${flags}`)
-      : { ...verdict, warnings: [warning, ...verdict.warnings] };
-  return resultOf(document, { model, initial }, qualified, [
-    { when: "this was the initial value", options: { initial } },
-  ]);
 }
 
 /**
@@ -285,9 +265,4 @@ function withWritesAsAdds(document: HistoryDocument): HistoryDocument {
     "function" in event && event.function === "put" ? { ...event, function: "add" } : event,
   );
   return historyDocument(document, { packed });
-}
-
-function asUnknown(verdict: Verdict, message: string): Verdict {
-  const unknown = [{ code: "not-applicable", message } as const, ...verdict.unknown];
-  return { ...verdict, valid: "unknown", summary: `Unknown: ${message}.`, unknown };
 }

@@ -4,12 +4,14 @@ import { isolationLevelNamed, notJudged, transactionVerdict, whyNoLevel, type Ve
 import {
   eventsOfTransactions,
   operationsOfTransactions,
+  transactionsOf,
   type TransactionDocument,
   type TransactionHistory,
 } from "../../history/index.js";
 import { whyConvergenceIsUnused } from "./check-command.js";
 import type { Advice } from "./choose-model.js";
 import { withVerdictOfRun, type DocumentSettings, type JudgedDocument } from "./judge-document.js";
+import { withoutBlameForInitial } from "./unstated-initial.js";
 
 /**
  * A history of up to this many transactions is checked at all isolation levels. If the user asked for a level, a longer
@@ -18,6 +20,23 @@ import { withVerdictOfRun, type DocumentSettings, type JudgedDocument } from "./
 const maxTransactionsForAllLevels = 100;
 
 export function judgeTransactionDocument(file: TransactionDocument, settings: DocumentSettings): JudgedDocument {
+  const { history, format } = file;
+  const judged = judgeAsRead(file, settings);
+  // The formats of other checkers define the initial value. Only those of Jepsen leave it open.
+  const isInitialStated = settings.asked.initial !== undefined || (format !== "edn" && format !== "json");
+  if (isInitialStated) return judged;
+
+  return withoutBlameForInitial(judged, settings.asked, (initial) => {
+    const columns = transactionsOf(operationsOfTransactions(history), {
+      model: history.model,
+      time: history.time,
+      initial,
+    });
+    return judgeAsRead({ ...file, history: { ...history, ...columns, placeOf: history.placeOf } }, settings);
+  });
+}
+
+function judgeAsRead(file: TransactionDocument, settings: DocumentSettings): JudgedDocument {
   const { format, history, leftOut } = file;
   const verdict = verdictOnTransactions(file, settings);
   const judged: JudgedDocument = {
@@ -77,18 +96,11 @@ function verdictOnTransactions(
 }
 
 /** Suggests options under which the history may be valid. */
-function adviceOn({ time, model, initial }: TransactionHistory, verdict: Verdict): readonly Advice[] {
+function adviceOn({ time }: TransactionHistory, verdict: Verdict): readonly Advice[] {
   // Without times, strict serializability cannot be decided. This is the strongest level that needs none.
   const consistency = "strong-session-serializable";
   const holdsWithoutTimes = verdict.checkers[0]?.levels?.[consistency] === true;
   if (verdict.valid === "unknown" && time === "none" && holdsWithoutTimes)
     return [{ when: "real time does not matter", options: { consistency } }];
-
-  // A read of a value that nobody wrote ("garbage") may just show the registers' initial value.
-  // The first step of the violation's first transaction is that read, as `[function, key, value]`.
-  const [worst] = verdict.violations;
-  const read = worst?.counterexample?.transactions[0]?.steps[0];
-  if (worst?.class !== "garbage" || model !== "rw-register" || initial !== null || read === undefined) return [];
-  const [, , valueRead] = read;
-  return [{ when: "every register held this value at first", options: { initial: valueRead } }];
+  return [];
 }

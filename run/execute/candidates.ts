@@ -14,7 +14,7 @@
 import { RelayedOperation, type Breakage, type ClientInvocation, type ClientReply } from "../../cluster/index.js";
 import type { HeldRequest, NodeName } from "../../cluster/index.js";
 import type { Random } from "../../common/index.js";
-import type { Mutable } from "../../history/index.js";
+import type { Mutable, OtherRecord } from "../../history/index.js";
 import { faultsOf, defaultExecutorLimits, isConnectionFault, type ExecutorLimits } from "../../nemesis/index.js";
 import type { CandidateTrouble, ClientCounts, ConnectionFault } from "../../nemesis/index.js";
 import type { PreparedTest } from "../prepare/test.js";
@@ -47,8 +47,8 @@ export interface CandidatesContext extends CandidatesOptions {
   readonly nowMs: () => number;
   /** The counters of a node's clients, which confirm a fault. */
   readonly countsOf: (node: NodeName) => Mutable<Omit<ClientCounts, "unanswered">>;
-  /** Writes a sentence for people into the history. */
-  readonly note: (text: string) => void;
+  /** Writes an event into the history. */
+  readonly record: (record: OtherRecord) => void;
 }
 
 /** The candidate that is about to be asked. */
@@ -70,6 +70,8 @@ interface Fault {
   readonly over: AbortController;
   /** The thread of the target, or null until a candidate with the right role has been asked. */
   target: number | null;
+  /** When the process of the target was stopped, if it was. */
+  pausedAtMs?: number;
   /** The break that waits for a request of the target, or the silence that it has begun. */
   planned: PlannedBreak | null;
   /** The requests that `late-requests` has held back. They arrive when the fault ends. */
@@ -134,6 +136,11 @@ export class Candidates {
     this.#fault = null;
     if (fault === null) return;
 
+    if (fault.target !== null && fault.pausedAtMs !== undefined) {
+      const detail = { thread: fault.target, paused_ms: Math.ceil(this.context.nowMs() - fault.pausedAtMs) };
+      this.context.record({ type: "runner", what: "candidate-paused", detail });
+    }
+
     fault.over.abort();
     const lastHeld = fault.planned?.relayed.held ?? [];
     for (const request of fault.held.concat(lastHeld)) request.deliver(() => undefined);
@@ -150,6 +157,7 @@ export class Candidates {
     const onPaused = (): void => {
       wasPaused = true;
       counts.paused += 1;
+      if (fault !== null) fault.pausedAtMs ??= this.context.nowMs();
     };
     const completed = ({ outcome, output }: ClientReply): void => {
       if (wasPaused) counts.resumed += 1;
@@ -172,7 +180,8 @@ export class Candidates {
     const { candidate: role = "leader" } = fault.trouble;
     if (fault.target === null && fault.servers.includes(node) && this.#leads.get(thread) === (role === "leader")) {
       fault.target = thread;
-      this.context.note(`the fault hits process ${process}, which is a ${role} now`);
+      const detail = `the fault hits process ${process}, which is a ${role} now`;
+      this.context.record({ type: "runner", what: "note", detail });
     }
     return fault.target === thread ? fault : null;
   }

@@ -1,8 +1,9 @@
 // Converts what a cluster reports, such as the exit of a node or a change of leader, into events of the history.
-import { speedOf, type ClusterEvent, type LastWords, type LeaderChange } from "../../cluster/index.js";
+import { type ClusterEvent, type LastWords, type LeaderChange } from "../../cluster/index.js";
 import type { HeaderRecord, HeaderWorkload, NodeDetails, OtherRecord } from "../../history/index.js";
 import { consistencyOfPart, keyPrefixOf, type Workload } from "../../workloads/index.js";
 import type { Plan } from "../prepare/plan.js";
+import { speedOfRun } from "../prepare/speed.js";
 import type { PreparedTest } from "../prepare/test.js";
 
 /**
@@ -14,7 +15,7 @@ export const ownChecker = "own-checker";
 /** The header of a run's history. */
 export function historyHeader(test: PreparedTest, run: string, startedAt: Date): HeaderRecord {
   const { plan, system } = test;
-  const speed = speedOf(system, plan);
+  const speed = speedOfRun(test);
   const { parts } = test.workload;
   return {
     model: test.workload.checker.model ?? ownChecker,

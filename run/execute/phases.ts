@@ -9,7 +9,7 @@ import { defaultLoadAfterReturnMs } from "../../cluster/index.js";
 import type { ClientRequest, GroupLayout, GroupStatus, NodeName, Runtime, System } from "../../cluster/index.js";
 import { transactionFunction, type JsonValue, type Recorder, type RunnerDetails } from "../../history/index.js";
 import type { HealReport, Executor } from "../../nemesis/index.js";
-import { finalReads, type WorkloadRun } from "../../workloads/index.js";
+import { finalReads, readsOfLoad, type WorkloadRun } from "../../workloads/index.js";
 import { boundOf, type Plan } from "../prepare/plan.js";
 import { awaitLateEffects, hasWaitedInVain } from "./late-effects.js";
 import type { Recording } from "./recording.js";
@@ -99,7 +99,7 @@ export async function performPhases(options: PhasesOptions): Promise<PhasesResul
     groups,
     groupOfKey: (key) => options.system.groupOfKey(key, groups()),
     reads: declared?.reads,
-    onlyWrites: declared?.reads.length === 0 && declared.finalReads.length === 0,
+    onlyWrites: readsOfLoad(run.setup)?.length === 0 && declared?.finalReads.length === 0,
     afterReturnMs: options.system.timing.loadAfterReturnMs ?? defaultLoadAfterReturnMs,
   });
   const unsubscribe = recorder.subscribe((event) => settling.see(event));

@@ -40,8 +40,8 @@ export function withReadsBeforeWrites(
   if (on.isVirtual === true || system.wrapDriver !== undefined || followsScript) return run;
 
   const ofRegisters = workloads.filter(
-    ({ workload: { functions } }) =>
-      functions.includes("get") && functions.every((name) => registerFunctions.includes(name)),
+    ({ workload: { functions, asksRule } }) =>
+      asksRule !== true && functions.includes("get") && functions.every((name) => registerFunctions.includes(name)),
   );
   if (ofRegisters.length === 0 || system.guaranteesRecovery === false) return run;
 

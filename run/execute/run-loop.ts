@@ -9,7 +9,7 @@
 // its session goes on too is decided in thread-session.ts.
 import { ClientFailed, neverCalled, type Driver, type NodeName } from "../../cluster/index.js";
 import { countWhile } from "../../common/index.js";
-import type { CallRecord, Recorder, ReceiveTime, BrokenConnection } from "../../history/index.js";
+import type { CallRecord, OtherRecord, Recorder, ReceiveTime, BrokenConnection } from "../../history/index.js";
 import { type Generator, type PlannedOperation, onlyReads } from "../../workloads/index.js";
 import type { CandidatesOptions } from "./candidates.js";
 import { ClientFaults, deathAfterNs } from "./client-faults.js";
@@ -96,7 +96,7 @@ export class RunLoop {
     const election = options.election && {
       ...options.election,
       nowMs: () => driver.now() / 1e6,
-      note: (detail: string) => options.recorder.record({ type: "runner", what: "note", detail }),
+      record: (record: OtherRecord) => options.recorder.record(record),
     };
     this.clients = new ClientFaults(this.changes, killClientSoon, serversOf, election);
 

@@ -377,10 +377,13 @@ function withFaultKindsOfNemesis({ system, nemesis }: CompleteTest): CompleteTes
 
 /**
  * The nemesis of a test that names none: the workload's own faults, else the one that the workload prefers, else the
- * system's preset, else that of Minos. A system whose default is `none` may take no faults, so that default stays.
+ * system's preset, else that of Minos.
  */
 function defaultNemesis(
-  { system: { defaults, electsLeaders }, workload: { prefers } }: Pick<CompleteTest, "system" | "workload">,
+  {
+    system: { defaults, electsLeaders, unsupportedFaults },
+    workload: { prefers },
+  }: Pick<CompleteTest, "system" | "workload">,
   nodes: number,
   workloadFaults: Parameters<typeof schedule>[0] | undefined,
 ): Nemesis {
@@ -388,8 +391,9 @@ function defaultNemesis(
   // gets single kinds of faults. A single node has no links, and its pause would only block all clients.
   const kindsForSmallGroup = nodes === 1 ? "kill" : "kill,pause,partition";
   const fallback = nodes < 3 && electsLeaders === true ? kindsForSmallGroup : "standard";
-  const hasNoFaults = workloadFaults?.length === 0 || defaults?.nemesis === "none";
-  const name = hasNoFaults ? "none" : (prefers?.nemesis ?? defaults?.nemesis ?? fallback);
+  // A workload prefers faults of its clients' connections, which a system that already runs cannot have.
+  const preferred = unsupportedFaults?.["break-connections"] === undefined ? prefers?.nemesis : undefined;
+  const name = workloadFaults?.length === 0 ? "none" : (preferred ?? defaults?.nemesis ?? fallback);
   return workloadFaults === undefined
     ? orRefusal(() => faults(...name.split(",")))
     : { ...schedule(workloadFaults), name };

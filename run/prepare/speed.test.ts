@@ -5,7 +5,7 @@ import { faults, local, prepare, simulation, store, workloads } from "../../libr
 import { faultsOf, limitsOf, trialsIn } from "../../nemesis/index.js";
 import { planFileOf } from "../../plan/plan-file.js";
 import { prepareRun } from "../../plan/prepare.js";
-import { highestSpeed } from "./speed.js";
+import { hasOwnRule, highestSpeed, speedOfRun } from "./speed.js";
 
 const system = await store();
 const baseTest = { system, on: local(), workload: workloads.register, nemesis: faults("kill"), seed: 1 };
@@ -36,6 +36,23 @@ test.for([
 
 test("a stated highest speed is a promise, which overrules a lease and other services", () => {
   expect(limitOf({ ...leased, maxSpeed: 3 }, { outsiders: ["cache"] })).toMatchObject({ factor: 3, isPromised: true });
+});
+
+test("a promise does not cover a client command", () => {
+  expect(limitOf({ ...system, clientCommand: "client" })).toMatchObject({ factor: 2, isPromised: false });
+});
+
+test("a promise covers the built-in checkers, and none of the user's own", async () => {
+  const prepared = await prepare({ ...baseTest, speed: 2 });
+  const workload = { ...prepared.workload, checker: { name: "mine", check: () => ({ valid: true }) } };
+
+  expect(
+    Object.values(workloads)
+      .filter(hasOwnRule)
+      .map(({ name }) => name),
+  ).toEqual([]);
+  expect(speedOfRun(prepared)?.isPromised).toBe(true);
+  expect(speedOfRun({ ...prepared, workload })?.isPromised).toBe(false);
 });
 
 test("a system that shortens its own time-outs needs no faster clock", () => {

@@ -1,9 +1,11 @@
 // Decides how fast a test may run. cluster/speed.ts explains what speed is, and which systems can have it.
 import { leadsFunction } from "../../checker/index.js";
-import { capabilitiesOf, nodesOn, speedLimitOf, type SpeedLimit } from "../../cluster/index.js";
+import { capabilitiesOf, nodesOn, speedLimitOf, speedOf, type SpeedLimit } from "../../cluster/index.js";
 import { UsageError } from "../../common/index.js";
+import type { RunSpeed } from "../../history/index.js";
+import { partsOf, type Workload } from "../../workloads/index.js";
 import type { Plan } from "./plan.js";
-import type { CompleteTest } from "./test.js";
+import type { CompleteTest, PreparedTest } from "./test.js";
 
 interface SizedTest extends Pick<CompleteTest, "system" | "on"> {
   readonly plan: Pick<Plan, "nodes" | "replication">;
@@ -14,7 +16,7 @@ interface SizedTest extends Pick<CompleteTest, "system" | "on"> {
  * program that fails to get a faster clock, such as one that needs io_uring; the boot of such a run is refused.
  */
 export async function highestSpeed({ system, on, plan }: SizedTest): Promise<SpeedLimit> {
-  if (system.functions.includes(leadsFunction))
+  if (system.functions.includes(leadsFunction) && system.clientRule === undefined)
     return {
       factor: 1,
       by: "clock",
@@ -32,6 +34,19 @@ export async function highestSpeed({ system, on, plan }: SizedTest): Promise<Spe
     capabilities: capabilitiesOf(cluster, system),
     outsiders: [...new Set([...otherServers, ...(on.otherServices ?? [])])],
   });
+}
+
+/**
+ * Whether a rule or a checker of the user judges the workload. Such a rule may compare the times of the history, which
+ * are those of the machine, with a time-out of the nodes. So no promise of the system covers it.
+ */
+export const hasOwnRule = (workload: Workload): boolean =>
+  partsOf(workload).some(({ checker }) => (checker.model ?? checker.functions) === undefined);
+
+/** The speed of a run, as its history states it. Undefined at normal speed. */
+export function speedOfRun({ system, workload, plan }: PreparedTest): RunSpeed | undefined {
+  const speed = speedOf(system, plan);
+  return speed !== undefined && hasOwnRule(workload) ? { ...speed, isPromised: false } : speed;
 }
 
 /** Throws UsageError if the test may not have this speed. */

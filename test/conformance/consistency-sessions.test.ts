@@ -40,7 +40,7 @@ const writers: Readonly<Record<string, (calls: readonly Call[]) => readonly stri
 };
 
 function verdictOn(lines: readonly string[], consistency: string) {
-  const asked = { model: "register", consistency } as Asked;
+  const asked = { model: "register", consistency, initial: null } as Asked;
   const document = readHistory(Buffer.from(`${lines.join("\n")}\n`), asked);
   if (document instanceof Error) throw document;
   return judgeDocument(document, { asked, budget: {}, corruptions: { count: 0 } }).verdict;

@@ -1,7 +1,6 @@
 // The native forms of the workloads `set`, `counter` and `unique-ids`. They call a system's own functions for these
 // objects, such as `set-add`, and do not build the objects by cas. form.ts decides which form runs.
 import { anyAnswer, objectModels } from "../../checker/index.js";
-import type { FormCheck } from "../../cluster/index.js";
 import { returns } from "../effects.js";
 import { keySuccessors } from "../keys.js";
 import { share, wholeNumber } from "../options.js";
@@ -73,17 +72,11 @@ export const nativeCounter = nativeForm({
   },
 });
 
-/** JavaScript rounds integers beyond 53 bits, so two different ids could become one number and pass for a duplicate. */
-const problemOfId: FormCheck = (id) =>
-  Number.isInteger(id) && !Number.isSafeInteger(id)
-    ? "but an id beyond 53 bits loses digits; give it as a string"
-    : null;
-
 export const nativeIds = nativeForm({
   name: "unique-ids",
   description: "Clients ask the system for new ids. The ids must differ, but they need not rise.",
   checker: objectModels.uniqueIds.checker,
-  functions: { generate: { effect: anyAnswer, answer: problemOfId } },
+  functions: { generate: { effect: anyAnswer } },
   probe: { function: "generate" },
   prefers: { keys: 4 },
   options: [],

@@ -4,6 +4,7 @@ import { resultsOf } from "../../checker/index.js";
 import { nodeNames, type DescribedRule, type DrawPrompt } from "../../cluster/index.js";
 import { operationsOf, type HistoryEvent, type JsonValue, type RuleJudgement } from "../../history/index.js";
 import type { Generator } from "../generator.js";
+import { readsOfLoad, signaturesOf } from "../index.js";
 import { testOptions } from "../testing/options.js";
 import type { WorkloadOptions } from "../workload.js";
 import { ruleChecker } from "./checker.js";
@@ -110,4 +111,14 @@ test.each([
   ["has judged a system that had not settled", resultFor({ checked: 3, violations: [] }, false), "not-settled"],
 ])("a rule that %s gives unknown", (_what, result, cause) => {
   expect(result).toMatchObject({ valid: "unknown", unknown: [{ cause }] });
+});
+
+test("the load of a rule without reads has none, even if the rule says when the system has settled", () => {
+  expect(readsOfLoad(runOf({ reads: [], settles: true }).setup)).toEqual([]);
+});
+
+test("a function of a rule inherits nothing from the built-in function of its name", () => {
+  const signatures = signaturesOf(ruleWorkload(["leads", "book"], { reads: [], draws: false, settles: false }));
+
+  expect(signatures.get("leads")).toEqual(signatures.get("book"));
 });

@@ -21,13 +21,7 @@ const settledSignature: Signature = {
   answer: (output) => (typeof output === "boolean" ? null : `but ${settledFunction} answers true or false`),
 };
 
-/** A built-in workload may have a function of the same name. Each field here replaces what that one declares. */
-const signatureOf = (isRead: boolean): Signature => ({
-  reads: isRead || (() => false),
-  stores: () => [],
-  answer: () => null,
-  effect: anyAnswer,
-});
+const signatureOf = (isRead: boolean): Signature => ({ ...(isRead && { reads: true }), effect: anyAnswer });
 
 /** `functions` are those of the client that the load calls. */
 export function ruleWorkload(functions: readonly string[], rule: DescribedRule): Workload {

@@ -13,6 +13,7 @@ export interface Answer {
   readonly session?: number;
   /** The client thread, if the process is not its first one. */
   readonly thread?: number;
+  readonly node?: string;
   readonly isFinal?: true;
 }
 
@@ -49,7 +50,7 @@ export function faultAt(node: string, kind: string, fromMs: number, untilMs: num
 export function historyOf(answers: readonly Answer[], others: readonly HistoryEvent[] = []): History {
   const events = answers.flatMap(({ process, tenure, outcome = "ok", thread = process, ...answer }): HistoryEvent[] => {
     const about = { process, function: "leads", key: "k0" };
-    const call = { ...about, thread, node: `n${thread + 1}`, input: { lease_ms: 1_000 } };
+    const call = { ...about, thread, node: answer.node ?? `n${thread + 1}`, input: { lease_ms: 1_000 } };
     const session = answer.session === undefined ? {} : { session: answer.session };
     const phase = answer.isFinal ? "final-read" : "load";
     return [

@@ -9,9 +9,8 @@
 // An answer that arrives between the two is dropped, and the process can then serve again.
 import { within, messageOf } from "../../../common/index.js";
 import { type ClientPause, type ClientProcess } from "../../index.js";
-import { type JsonValue } from "../../../history/index.js";
 import { exit, mistake, maxLineLength, replyIn, printable, silence } from "./protocol.js";
-import type { Asked, Reply, Request, Trouble } from "./protocol.js";
+import type { Asked, OutputCheck, Reply, Request, Trouble } from "./protocol.js";
 
 export interface ConversationOptions {
   /** A process gets this long for an answer that is overdue. Then it is killed. */
@@ -22,11 +21,7 @@ export interface ConversationOptions {
   readonly onLost?: (trouble: Trouble) => void;
 }
 
-/** Returns what is wrong with the output of an `ok`, as a clause to follow "the client answered …, ", or null. */
-export type OutputCheck = (output: JsonValue) => string | null;
-
 interface PendingRequest extends Asked {
-  readonly check: OutputCheck | undefined;
   readonly resolve: (reply: Reply) => void;
   readonly limitMs: number;
   /** When the request was sent, by `performance.now()`. */
@@ -176,9 +171,7 @@ export class Conversation {
     if (!isWhole) return this.#abandon(mistake(line, `which goes on for over ${maxLineLength / 2 ** 20} MiB`));
 
     const reply = replyIn(line, this.#pending);
-    const problem = reply.kind === "ok" ? (this.#pending?.check?.(reply.output) ?? null) : null;
-    if (problem !== null) this.#abandon(mistake(line, problem));
-    else if (reply.kind === "mistake") this.#abandon(reply);
+    if (reply.kind === "mistake") this.#abandon(reply);
     else this.#settle(reply);
   }
 

@@ -14,6 +14,7 @@ import { fieldOf, type JsonValue } from "../../../history/index.js";
 import { Conversation } from "./conversation.js";
 import { seeProtocol, printable, type Reply } from "./protocol.js";
 import { assertShellAvailable, startHere } from "./start.js";
+import { problemOfNames, protocolFunctions } from "./user-data.js";
 
 export interface DescribeOptions {
   /** Further variables for each process of the client. */
@@ -99,9 +100,6 @@ const answerSchema = v.nullable(
   ),
   {},
 );
-
-/** Requests that belong to the protocol itself. A client lists them among its functions, but no workload calls them. */
-const protocolFunctions = ["describe", "open", "setup", "status", "digest", "admin", "draw", settledFunction, "judge"];
 
 /** Without a rule, `settled` is a function like any other, which tells the workload `effects` that no work is left. */
 const settlesEffects = (name: string, functions: readonly string[]): boolean =>
@@ -234,6 +232,9 @@ function problemOfRule({
   functions,
   reads,
 }: Readonly<Record<"functions" | "reads", readonly string[]>>): string | null {
+  const clash = functions.includes("judge") ? problemOfNames(functions, reads) : null;
+  if (clash !== null) return clash;
+
   const called = functions.filter((functionName) => !protocolFunctions.includes(functionName));
   const unlisted = reads.find((functionName) => !called.includes(functionName));
   if (unlisted !== undefined) return `whose "reads" has ${unlisted}, which is none of the client's own functions`;

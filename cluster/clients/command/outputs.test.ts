@@ -17,8 +17,3 @@ test("an event that the client has not decoded is its mistake, and a wrong event
   expect(ofEvent("k0/e1", 7)).toMatch(/must not contain the key/);
   expect([ofEvent("e1", 7), ofEvent("e1", null), ofEvent("e2", 8)]).toEqual([null, null, null]);
 });
-
-test("an id that a number cannot hold is refused", () => {
-  expect(problemOf("generate", 2 ** 60)).toMatch(/as a string/);
-  expect([2 ** 52, 0.5, "1152921504606846977"].map((id) => problemOf("generate", id))).toEqual([null, null, null]);
-});

@@ -6,8 +6,7 @@
 import { firstProblem, type ClientRequest, type Signatures } from "../../index.js";
 import { plural } from "../../../common/index.js";
 import { canonical, transactionFunction, type JsonValue } from "../../../history/index.js";
-import type { OutputCheck } from "./conversation.js";
-import { printable } from "./protocol.js";
+import { printable, type OutputCheck } from "./protocol.js";
 
 /** One step of a transaction: `[action, key, value]`, where the action is "r", "w" or "append". */
 export type JsonTransactionStep = readonly JsonValue[];

@@ -10,9 +10,9 @@
 import { messageOf, within } from "../../../common/index.js";
 import { Relay, type ClientPause, type NodeName, type RelayedOperation } from "../../index.js";
 import { noProcess } from "../../../history/index.js";
-import type { Conversation, OutputCheck } from "./conversation.js";
+import type { Conversation } from "./conversation.js";
 import { problemOfOpen } from "./describe.js";
-import type { Request, Reply } from "./protocol.js";
+import type { OutputCheck, Request, Reply } from "./protocol.js";
 
 /** The node to which a process sends its requests. Null for a client that chooses nodes by itself. */
 export type Destination = NodeName | null;

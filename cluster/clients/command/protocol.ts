@@ -5,6 +5,7 @@
 //
 // An `ok` may come with a `session_token`, which the next request of the same session then has too.
 import { brokenContract, type JsonValue } from "../../../history/index.js";
+import { problemOfValues } from "./user-data.js";
 
 /** A request without its id. `f` is the name of the function. */
 export type Request = { readonly f: string; readonly [field: string]: JsonValue };
@@ -23,10 +24,15 @@ export interface Trouble {
 
 export type Reply = Answer | Trouble;
 
+/** Returns what is wrong with the output of an `ok`, as a clause to follow "the client answered …, ", or null. */
+export type OutputCheck = (output: JsonValue) => string | null;
+
 /** The request that a process has not answered yet. */
 export interface Asked {
   readonly id: number;
   readonly line: string;
+  /** Absent if the output may have any form, and so is the user's own data. */
+  readonly check?: OutputCheck | undefined;
 }
 
 /** A hint for the user, which ends messages about a client's mistakes. */
@@ -107,7 +113,15 @@ export function replyIn(line: string, asked: Asked | null): Reply {
     return mistake(line, `but the answer to ${request} needs exactly one of the fields "ok", "fail" and "unknown"`);
 
   const value = fields[kind] ?? null;
-  if (kind === "ok") return { kind, output: value, sessionToken: fields["session_token"] };
+  if (kind === "ok") {
+    const sessionToken = fields["session_token"];
+    // An output with a known form repeats values that Minos has chosen. A huge number or a broken text in it is damage
+    // by the system, which must reach the checker.
+    const hasUserData = asked.check === undefined || sessionToken !== undefined;
+    const problem = (hasUserData ? problemOfValues(line, fields) : null) ?? asked.check?.(value) ?? null;
+    return problem === null ? { kind, output: value, sessionToken } : mistake(line, problem);
+  }
+
   // Only a string is accepted as a reason. `"fail": false` may well mean success, and if Minos recorded that write as
   // failed, the checker would blame the system when its value is read.
   if (typeof value !== "string") return mistake(line, `but "${kind}" takes the reason as a string`);

@@ -51,6 +51,13 @@ test("a rule that draws an unknown function ends the run with the reason", async
   expect(events).toEqual([{ type: "error", detail, endsRun: true, cause: "client" }]);
 });
 
+test("a rule that draws a request of Minos is told to rename its operation", async () => {
+  const { draw, events } = ruleOf(() => ({ ok: { f: "status" } }));
+
+  expect(await draw()).toBeNull();
+  expect(events).toMatchObject([{ detail: expect.stringContaining("Give your operation another name") as string }]);
+});
+
 test("a rule gets the history in the words of the protocol, and its violations end with their latest operation", async () => {
   const violation = { class: "sold twice", message: "Seat 12 was sold twice.", operations: [1, 0] };
   const { judge, requests } = ruleOf(() => ({ ok: { checked: 2, violations: [violation] } }));

@@ -11,6 +11,7 @@ import type { JsonValue, Outcome, RuleJudgement } from "../../../history/index.j
 import type { ClientRequest, ClientRule, DrawPrompt } from "../../index.js";
 import type { Conversation } from "./conversation.js";
 import { printable, type Reply } from "./protocol.js";
+import { adviceToRename, protocolFunctions } from "./user-data.js";
 
 export interface RuleProcessOptions {
   readonly conversation: Conversation;
@@ -35,7 +36,11 @@ const wordOf = { ok: "ok", fail: "fail", info: "unknown" } as const satisfies Re
 function drawnSchemaOf(functions: readonly string[], keys: readonly string[]) {
   return v.strictObject(
     {
-      f: v.picklist(functions, `expected one of ${functions.join(", ")}`),
+      f: v.picklist(functions, ({ input }) =>
+        protocolFunctions.includes(String(input))
+          ? adviceToRename(String(input))
+          : `expected one of ${functions.join(", ")}`,
+      ),
       input: v.optional(v.unknown(), null),
       key: v.nullish(v.picklist(keys, "expected one of the request's keys")),
     },

@@ -35,6 +35,7 @@ export function runningSystem(client: DescribedClient): { readonly system: Syste
     // address.
     timing: { ...base.timing, bootTimeoutMs: 15_000 },
     defaults: { ...base.defaults, nodes: 1, concurrency: 8, nemesis: "none" },
+    unsupportedFaults: { "break-connections": whyNoFaults },
     refuses: (nodes) => (nodes === 1 ? null : "Minos does not know the nodes of a system that already runs"),
   };
   return { system, on: { name: runningName, nodeNames: () => [node], create: async (options) => clusterOf(options) } };

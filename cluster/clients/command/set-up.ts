@@ -8,11 +8,10 @@ import { servingOf, SystemFailed } from "../../index.js";
 import type { ClientRequest, ClientSite, NodeName } from "../../index.js";
 import { canonical, transactionFunction, type JsonValue } from "../../../history/index.js";
 import { withPrefixedKeys } from "./client.js";
-import type { OutputCheck } from "./conversation.js";
 import type { DescribedClient } from "./describe.js";
 import { Outputs, type JsonTransactionStep } from "./outputs.js";
 import { Lease, type Destination, type Pool } from "./pool.js";
-import { seeProtocol, type Request } from "./protocol.js";
+import { seeProtocol, type Request, type OutputCheck } from "./protocol.js";
 
 export interface SetUpOptions {
   readonly described: DescribedClient;
@@ -189,6 +188,9 @@ export class SetUp {
   /** A read of the unwritten key, with the check for its answer. Null if the client has no function for that. */
   #probe(): { readonly request: Request; readonly check: OutputCheck } | null {
     const { described, site, prefix } = this.options;
+    // The `get` of a rule is the application's own, and may need an input, or answer anything for an unknown key.
+    if (described.rule !== undefined) return null;
+
     const reads: readonly ClientRequest[] = [
       // A client that has `get` without `put` must belong to a workload that the user has written. Minos does not know
       // which keys such a `get` accepts, so it does not call it.

@@ -84,7 +84,7 @@ function problemOf(output: JsonValue): string | null {
   const leader = output === null ? null : fieldOf(output, "leader");
   return leader === null || typeof leader === "string"
     ? null
-    : 'but status answers "ok":{"leader":…} with a node or null';
+    : 'but status answers "ok":{"leader":…} with a node or null. An operation of your own needs another name';
 }
 
 /** `[scheme://]host[:port][/]`, where the host may be in brackets. Captures the host and the port. */

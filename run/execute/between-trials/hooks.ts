@@ -4,7 +4,7 @@ import { allowsStaleReads, isCrash } from "../../../checker/index.js";
 import type { ClientRequest, Cluster, Driver, NodeName, Runtime } from "../../../cluster/index.js";
 import type { Recorder } from "../../../history/index.js";
 import { hasBursts, isBackToBack, trialsIn, type TrialHooks } from "../../../nemesis/index.js";
-import { getsOf, type WorkloadRun } from "../../../workloads/index.js";
+import { getsOf, readsOfLoad, type WorkloadRun } from "../../../workloads/index.js";
 import { listOption, withLoad } from "../listed-load.js";
 import type { LoadChanges } from "../load/load-changes.js";
 import { needNotRecover, nextFaultWasDue, TrialChecks, type Obstacle } from "./index.js";
@@ -53,7 +53,7 @@ function sweptWorkloadOf({ workload, options, keys, setup, ownsThread, rateShare
     // A read that changes the state, such as a dequeue, is left out. It must wait for the final reads.
     return readsOf(swept, options).filter((request) => workload.reads?.includes(request.function) ?? true);
   };
-  return { reads, readFunctions: setup?.declared?.reads ?? workload.reads, ownsThread };
+  return { reads, readFunctions: readsOfLoad(setup) ?? workload.reads, ownsThread };
 }
 
 /** What a run does between its trials. */

@@ -21,6 +21,9 @@ export class Refused extends Error {}
  * Any other field goes into the answer to `describe`, such as `reads: ["bookings"]`.
  */
 export async function serve({ connect, functions, draw, settled, judge, ...description }) {
+  const taken = ["describe", "open", "draw", "settled", "judge"].find((name) => name in functions);
+  if (taken !== undefined) exitWith(`"${taken}" is a request of Minos. Give your operation another name`);
+
   const rule = Object.entries({ draw, settled, judge }).flatMap(([name, part]) => (part ? [name] : []));
   const session = new Session(connect);
 
@@ -45,11 +48,21 @@ export async function serve({ connect, functions, draw, settled, judge, ...descr
       if (rule.includes(request.f)) console.error(error);
       answer = error instanceof Refused ? { fail: error.message } : { unknown: String(error) };
     }
-    await new Promise((resolve) => process.stdout.write(`${JSON.stringify({ id: request.id, ...answer })}\n`, resolve));
+    const text = JSON.stringify({ id: request.id, ...answer }, requireJson);
+    await new Promise((resolve) => process.stdout.write(`${text}\n`, resolve));
   }
 
   // The timers and sockets of a library must not keep the process alive.
   process.exit(0);
+}
+
+/** JSON.stringify would silently write null for NaN and {} for a Set, and your rule would judge those. */
+function requireJson(_name, value) {
+  const isOddNumber = typeof value === "bigint" || (typeof value === "number" && !Number.isFinite(value));
+  const hidesContent = [Map, Set, Promise].some((kind) => value instanceof kind);
+  if (isOddNumber || hidesContent)
+    exitWith(`JSON cannot hold the ${value.constructor.name} in an answer. Return a string, a list or a plain object`);
+  return value;
 }
 
 /** Keeps one connection, and replaces it after an error. A late reply must not pass for the next one. */
@@ -107,6 +120,10 @@ async function judgementOf(judge, history) {
 
 /** Ends the process with the name of a TODO that is still open. */
 export function fillIn(name) {
-  console.error(`fill in ${name} in minos-client.mjs`);
+  exitWith(`fill in ${name} in minos-client.mjs`);
+}
+
+function exitWith(message) {
+  console.error(message);
   process.exit(1);
 }

@@ -25,6 +25,9 @@ def serve(connect, functions, draw=None, settled=None, judge=None, **description
     description               further fields of the answer to describe, such as reads=["bookings"].
     """
     rule = {"draw": draw, "settled": settled, "judge": judge}
+    for name in {"describe", "open", *rule}.intersection(functions):
+        sys.exit(f'"{name}" is a request of Minos. Give your operation another name')
+
     names = [*functions, *(name for name, function in rule.items() if function is not None)]
     session = _Session(connect)
 

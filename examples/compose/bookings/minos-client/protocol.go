@@ -105,6 +105,12 @@ type request struct {
 
 // serve answers the requests of Minos until its input ends.
 func serve(client Client) {
+	for _, name := range []string{"describe", "open", "draw", "settled", "judge"} {
+		if client.Functions[name] != nil {
+			log.Fatalf("%q is a request of Minos. Give your operation another name", name)
+		}
+	}
+
 	// Standard output carries the answers, so whatever your code prints goes to the log instead.
 	requests, answers := json.NewDecoder(os.Stdin), json.NewEncoder(os.Stdout)
 	os.Stdout = os.Stderr
