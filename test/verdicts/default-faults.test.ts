@@ -1,0 +1,20 @@
+// Tests which faults an election gets if the user names none.
+import { expect, test } from "vitest";
+import { described } from "../../cluster/clients/command/testing/scripted.js";
+import { local, prepare, runningSystem, store, withClient, workloads } from "../../library/index.js";
+
+const candidate = { ...described, functions: ["leads"] };
+
+test("an election gets the faults of its candidates, even if its system has none by default", async () => {
+  const system = withClient({ ...(await store()), defaults: { nemesis: "none" } }, candidate);
+
+  const { plan } = await prepare({ system, on: local(), workload: workloads.election, seed: 1 });
+
+  expect(plan.nemesis.name).toBe("candidates");
+});
+
+test("an election on a system that already runs gets no faults", async () => {
+  const { plan } = await prepare({ ...runningSystem(candidate), workload: workloads.election, seed: 1 });
+
+  expect(plan.nemesis.name).toBe("none");
+});
