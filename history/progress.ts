@@ -15,9 +15,8 @@ export type Bound = {
  * - `application`: an application that promises at most once has accepted ids, and caused no effect for any of them.
  * - `election`: no candidate led.
  * - `replica`: the position in a node's digest stayed the same while that of another replica changed.
- * - `client`: operations failed until Minos restarted the user's clients.
  */
-export const stallSubjects = ["work", "application", "election", "replica", "client"] as const;
+export const stallSubjects = ["work", "application", "election", "replica"] as const;
 
 /** A wait for progress that was in vain. It is recorded when Minos gives up. */
 export type Stall = Bound & {

@@ -153,7 +153,7 @@ export const causes = {
     owner: "system",
     code: "not-settled",
     meaning:
-      "Work, an election, a replica or a client made no progress for as long as Minos waited without any fault. " +
+      "Work, an election or a replica made no progress for as long as Minos waited without any fault. " +
       "That breaks no bound that you have stated, so it may only be late. The report tells its story, and `minos " +
       "shrink` and `minos ci add` accept the run.",
     advice:

@@ -34,11 +34,6 @@ const rows: Readonly<Record<Stall["of"], Row>> = {
     advice:
       "an application that does nothing keeps at most once, so that promise is not tested; minos logs --errors may show why it has stopped",
   },
-  client: {
-    class: "stuck client",
-    seen: () => "only a restart of the clients ended the errors that they had got",
-    advice: "look in your client for a lock, a transaction or a broken connection that it keeps after an error",
-  },
 };
 
 function judgeStall({ time, detail }: RunnerEvent<"stalled">, run: PackedRun): Violation | UnknownReason {

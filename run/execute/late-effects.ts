@@ -47,7 +47,7 @@ const pausesMs = { first: 250, longest: 1_000 };
 
 /** Whether the run has already waited in vain for some progress, so that its verdict needs no second wait. */
 export const hasWaitedInVain = ({ others }: History): boolean =>
-  runnerEvents(others, "stalled").some(({ detail }) => detail.of !== "client") ||
+  runnerEvents(others, "stalled").length > 0 ||
   runnerEvents(others, "effects-awaited").some(({ detail }) => detail.outcome !== "arrived");
 
 /** Waits, and records how the wait has ended. Records nothing if the run has no effects, or if it is interrupted. */

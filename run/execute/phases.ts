@@ -32,10 +32,7 @@ export interface PhasesOptions {
     Plan,
     "recovery_bound_ms" | "assumed_recovery_bound_ms" | "operation_timeout_ms" | "consistency" | "convergence"
   >;
-  readonly system: Pick<
-    System,
-    "timing" | "initialValue" | "groupOfKey" | "onlyLeaderServes" | "guaranteesRecovery" | "clientCommand"
-  >;
+  readonly system: Pick<System, "timing" | "initialValue" | "groupOfKey" | "onlyLeaderServes" | "guaranteesRecovery">;
   /** The servers that must each answer. */
   readonly nodes: readonly NodeName[];
   /** All servers that get clients. Default: `nodes`. */
@@ -159,9 +156,9 @@ async function readFinally(options: PhasesOptions, refused: Quiet["refused"], co
   const hasStalled = hasWaitedInVain(recorder.history);
   const boundMs = hasStalled ? Math.min(readsAfterStallMs, plan.recovery_bound_ms) : plan.recovery_bound_ms;
   const reads = run.finalReads(boundMs, notServing(options, refused));
-  const readsAreOver = reconnectIfReadsFail(options);
+  const cancelReconnect = reconnectIfReadsFail(options);
   await loop.drive(reads, interrupted).finally(() => {
-    readsAreOver();
+    cancelReconnect();
     unsubscribe();
   });
   const detail = { reason: "its files were damaged, and it did not answer all final reads" };
@@ -244,7 +241,7 @@ async function loadAndHeal(options: PhasesOptions, settling: Settling): Promise<
     const { plan, system, groups, recorder, effectOf } = options;
     const groupOfKey = (key: JsonValue): number => system.groupOfKey(key, groups());
     const { history } = recorder;
-    const reconnect = options.runtime.inside === undefined ? () => restartClients(options) : null;
+    const reconnect = options.runtime.inside === undefined ? (): void => loop.reconnect() : null;
     isStallUndecided = watchStalls({ plan, history, groupOfKey, setup: run.setup, effectOf, nowNs, reconnect });
     await untilSettled(options, settling, quiet, () => isLoadRunning);
   }
@@ -320,33 +317,10 @@ async function untilSettled(
   }
 }
 
-/** If operations succeed this soon after the clients were restarted, the restart is taken to have cured them. */
-const curedWithinNs = 2e9;
-
 /**
- * Gives the load new clients, because one that keeps a broken connection looks just like a node that has not recovered.
- * Returns the function to call when the errors have ended. The user's client is under test too, and may have held a lock
- * that its restart has freed, so the history records such a cure.
- */
-function restartClients({ plan, system, loop, recording, nowNs }: PhasesOptions): () => void {
-  const restartedNs = nowNs();
-  loop.reconnect();
-
-  return () => {
-    if (system.clientCommand === undefined || nowNs() - restartedNs > curedWithinNs) return;
-    const beganNs = Math.max(0, Math.round(restartedNs - (plan.recovery_bound_ms / 2) * 1e6));
-    recording.record({
-      type: "runner",
-      what: "stalled",
-      detail: { of: "client", began_ns: beganNs, ...boundOf(plan) },
-    });
-  };
-}
-
-/**
- * Restarts the clients if some final read has still no answer after half of the recovery bound. Clients that answer,
- * and only say that nobody leads or that work is left, are not restarted, because that could repair the system.
- * Returns the function to call when the reads are over.
+ * Gives the final reads new clients if one of them has still no answer after half of the recovery bound. A client that
+ * keeps a broken connection looks just like a node that has not recovered. But candidates that answer, and only say that
+ * nobody leads, must stay, because their restart could free a leaked lock. Returns the function that cancels this.
  */
 function reconnectIfReadsFail(options: PhasesOptions): () => void {
   const { plan, runtime, recorder } = options;
@@ -360,19 +334,13 @@ function reconnectIfReadsFail(options: PhasesOptions): () => void {
     return [...lastOutcomes.values()].some((outcome) => outcome !== "ok");
   };
 
-  const over = new AbortController();
-  let onCured = (): void => undefined;
+  const done = new AbortController();
   const reconnect = (): void => {
-    if (!over.signal.aborted && hasFailingRead()) onCured = restartClients(options);
+    if (!done.signal.aborted && hasFailingRead()) options.loop.reconnect();
   };
   // The clients of a simulation need no such test.
-  if (runtime.inside !== undefined) return onCured;
-  void runtime.delay(plan.recovery_bound_ms / 2, over.signal).then(reconnect);
-
-  return () => {
-    over.abort();
-    if (!hasFailingRead()) onCured();
-  };
+  if (runtime.inside === undefined) void runtime.delay(plan.recovery_bound_ms / 2, done.signal).then(reconnect);
+  return () => done.abort();
 }
 
 interface CatchUpOptions {

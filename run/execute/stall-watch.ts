@@ -18,11 +18,8 @@ export interface StallWatchOptions {
   readonly setup: WorkloadSetup | undefined;
   readonly effectOf: ((name: string) => Effect | undefined) | undefined;
   readonly nowNs: () => number;
-  /**
-   * Gives the load new clients, and returns the function to call if the stalls end after that. Null in a simulation,
-   * whose clients need no such test.
-   */
-  readonly reconnect: (() => () => void) | null;
+  /** Gives the load new clients. Null in a simulation, whose clients need no such test. */
+  readonly reconnect: (() => void) | null;
 }
 
 /** The watch begins with this many of the latest events. Reading all of a long history would hold up the load. */
@@ -45,17 +42,13 @@ export function watchStalls(options: StallWatchOptions): () => boolean {
   const stalls = new WriteStalls({ history, groupOfKey, reads, effectOf, quietSinceNs, boundMs, fromPosition });
 
   let reconnectedNs: number | null = null;
-  let onCured: (() => void) | null = null;
   function isUndecided(timeNs: number): boolean {
     const longestMs = stalls
       .suspects()
       .reduce((maxMs, { beganNs, lastNs }) => Math.max(maxMs, (lastNs - Math.max(beganNs, quietSinceNs)) / 1e6), 0);
     if (reconnect !== null && reconnectedNs === null && longestMs >= boundMs / 2) {
       reconnectedNs = timeNs;
-      onCured = reconnect();
-    } else if (longestMs === 0) {
-      onCured?.();
-      onCured = null;
+      reconnect();
     }
 
     const triesNewClients = reconnectedNs !== null && timeNs - reconnectedNs < nextTryWithinMs * 1e6;

@@ -36,9 +36,9 @@ test("a rule that names only the sale is blamed on the kill after it, which a re
 });
 
 /** Hunts a bug of programs/local/late_damage.py, whose log says in which trial it has first struck. */
-async function huntPlantedBug(variant: string) {
+async function huntPlantedBug(variant: string, runs = 1) {
   const project = projectOf("local");
-  const options = "--runs 1 --speed 1 --time-limit 45s --recovery-bound 8s --json";
+  const options = `--runs ${runs} --speed 1 --time-limit 45s --recovery-bound 8s --json`;
   const summary = documentOf(await project.minos(onLocalNode("hunt", "late_damage", options), { VARIANT: variant }));
   const { finds, results } = summary as unknown as Summary;
   const { directory = "", origin, summary: story } = finds?.[0] ?? {};
@@ -48,7 +48,8 @@ async function huntPlantedBug(variant: string) {
   const { clock_zero_unix_ms: zeroMs } = JSON.parse(textOf(directory, "environment.json")) as {
     clock_zero_unix_ms: number;
   };
-  const guilty = results[0]?.reached?.trials.findLast((trial) => zeroMs + trial.begin_ns / 1e6 <= struckUnixMs);
+  const { reached } = results.find((run) => run["directory"] === directory) ?? {};
+  const guilty = reached?.trials.findLast((trial) => zeroMs + trial.begin_ns / 1e6 <= struckUnixMs);
   return { project, directory, origin, story, guilty, page: textOf(String(summary["directory"]), "summary.html") };
 }
 
@@ -77,7 +78,8 @@ test.each([
 });
 
 test("a crash long after its fault names the guilty trial among those that fit", async () => {
-  const { origin, guilty } = await huntPlantedBug("crash-after-pause");
+  // The first run in a store of one node has only restarts and crash points.
+  const { origin, guilty } = await huntPlantedBug("crash-after-pause", 3);
 
   expect([origin?.trial, ...(origin?.other_trials ?? [])]).toContain(guilty?.trial);
 });

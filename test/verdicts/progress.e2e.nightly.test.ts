@@ -40,8 +40,8 @@ test.each<readonly [string, Case]>([
     { run: ["indexer_stops", "--plan pause-then-kill.yaml --recovery-bound 10s"], code: 1, failure: "stuck work" },
   ],
   [
-    "a lock that only the restart of a client frees is a suspect",
-    { run: ["client_keeps_lock", "--plan pause.yaml --recovery-bound 6s --keys 4"], code: 2, failure: "stuck client" },
+    "a lock that a client has leaked is not freed before the verdict",
+    { run: ["client_keeps_lock", "--plan pause.yaml --recovery-bound 6s --keys 4"], code: 1, failure: "unavailable" },
   ],
   [
     "workers that leak one by one lose their effects",

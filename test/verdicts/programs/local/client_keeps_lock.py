@@ -1,5 +1,5 @@
 """Wrong. A put takes the lock of its key, which lasts as long as its connection. If the lock is granted slowly, the
-client gives up the put, but keeps the connection, and so the lock, until it is opened anew."""
+client gives up the put, but keeps the connection and so the lock."""
 from kit import *
 
 
