@@ -26,7 +26,7 @@ inputs:
     description: Time for the regressions; what would not end within it is not begun, and told. Empty for no limit.
     default: ""
   results:
-    description: The results folder, where runs and reports go.
+    description: The results folder, where runs and reports go. Upload it without the nodes' own files, as examples/workflows/pull-request.yml does.
     default: store
   minos:
     description: The command.

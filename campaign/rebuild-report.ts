@@ -4,10 +4,10 @@
 import { join } from "node:path";
 import * as v from "valibot";
 import { composeValidity, type Verdict } from "../checker/index.js";
-import { withholdKeysIn, type StatusSample } from "../cluster/index.js";
+import type { StatusSample } from "../cluster/index.js";
 import type { HistoryDocument } from "../history/index.js";
 import { writeReport, type ReportInput } from "../reports/index.js";
-import { judgeDocument, reportSubjectOf, rerunLine, sourceOf } from "../plan/index.js";
+import { judgeDocument, reportSubjectOf, rerunLine } from "../plan/index.js";
 import {
   DamagedFile,
   orDamage,
@@ -18,7 +18,6 @@ import {
   readStoredVerdict,
   reportInputOf,
   storedNodes,
-  withholdStoredPlaces,
   type Environment,
   type Plan,
   type RunDirectory,
@@ -55,9 +54,6 @@ export function rebuildReport(directory: RunDirectory): StoredReport {
  */
 export function readReport(directory: RunDirectory, maxCheckerMs = Infinity): StoredReport {
   const plan = readStoredPlan(directory);
-  // The plan keeps the arguments of its commands for a rerun, and the report must not show a key among them.
-  for (const command of sourceOf(plan).commands) withholdKeysIn(command);
-  withholdStoredPlaces(directory);
   const document = readStoredHistory(directory);
   const stored = orDamage(() => readStoredVerdict(directory));
   const judgedAgain = stored instanceof DamagedFile;

@@ -23,15 +23,7 @@ import {
   type Asked,
 } from "../plan/index.js";
 import { issueParagraphs, markdownList, systemOfPlan, writeReport, type ReportInput } from "../reports/index.js";
-import {
-  maskLogs,
-  quoted,
-  runDirectoryAt,
-  storeWithheldPlaces,
-  throughNpx,
-  type Environment,
-  type Plan,
-} from "../run/index.js";
+import { maskLogs, quoted, runDirectoryAt, throughNpx, type Environment, type Plan } from "../run/index.js";
 import type { Terminal } from "./terminal.js";
 
 /** The most characters of files that the Markdown quotes. Files that do not fit are only in the archive. */
@@ -148,11 +140,7 @@ export async function writeIssue(
   // their issue too, and also logs. So the report is written again, and the stored logs are masked again.
   for (const log of input.logs ?? []) hideInFile(log.lines.join("\n"), true);
   writeReport(page, input);
-  if (!isHistory) {
-    const directory = runDirectoryAt(dirname(page));
-    maskLogs(directory);
-    storeWithheldPlaces(directory);
-  }
+  if (!isHistory) maskLogs(runDirectoryAt(dirname(page)));
 
   const minos = packMinos();
   const { packArchive } = await import("../docker/index.js");

@@ -10,6 +10,7 @@ import { ClusterError } from "../cluster/index.js";
 import { Interrupted, LeftAtOnce } from "./interrupt.js";
 import type { CommandTerminal } from "./terminal.js";
 import { visible } from "./visible.js";
+import { redacted } from "../history/index.js";
 
 const maxLogLines = 20;
 
@@ -28,18 +29,20 @@ function failureOfCommand(error: unknown): Failure {
 /** Prints the error, and returns its exit code. */
 export function printError(error: unknown, terminal: CommandTerminal): ExitCode {
   const { colors } = terminal;
-  const { code, exitCode, message, hint } = failureOfCommand(error);
+  const { code, exitCode, message: unmasked, hint } = failureOfCommand(error);
+  // The message may quote a node or a client that has failed to start.
+  const message = redacted(unmasked, { isOwnSentence: true });
 
   terminal.status("");
   terminal.err(`${colors.red("minos:")} ${message}`);
   if (hint !== null) terminal.err(colors.dim(hint));
 
-  const logTail = error instanceof ClusterError ? error.logTail.slice(-maxLogLines) : [];
+  const logTail = error instanceof ClusterError ? error.logTail.slice(-maxLogLines).map((line) => redacted(line)) : [];
   if (logTail.length > 0) {
     terminal.err("the end of the node's log:");
     for (const line of logTail) terminal.err(`  ${visible(line)}`);
   }
-  if (code !== "usage" && process.env["MINOS_DEBUG"] !== undefined) terminal.err(inspect(error));
+  if (code !== "usage" && process.env["MINOS_DEBUG"] !== undefined) terminal.err(redacted(inspect(error)));
 
   // If the user's module, the system or the machine has failed, a test was attempted, and its verdict is unknown.
   const isUnknown = code === "module" || code === "system" || code === "machine";

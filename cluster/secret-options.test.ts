@@ -43,6 +43,7 @@ test.each([
   ["./client -H 'X-Consul-Token: kelp10'", "kelp10"],
   ["./client -u app:larch11", "larch11"],
   ["./client -pmoss12", "moss12"],
+  ["./client madeup7Kq2Xw9", "madeup7Kq2Xw9"],
   ["./client --password 4711", "4711"],
 ])("the command %s is masked, also when it is quoted, and can be restored", (command, secret) => {
   hideCommand(command);
@@ -55,6 +56,7 @@ test.each([
 test.each([
   "python3 -u client.py --keys 8 -p 5432",
   "PYTHONPATH=lib READS=stale CACHE_SECONDS=1 ./client http://db:8080/items",
+  "WORKER=c1-gives-up java Neo4jClient",
   "TOKEN=$FROM_OUTSIDE ./client",
   "STORAGE=rocksdb CODEC=lz4 TREE=WiredTiger JAVA_OPTS=-Xmx1g SEGMENT=1048576 BROKER=http://kafka:9092 ./client",
   "USE_TOKENS=no NUM_TOKENS=256 ./client --auth none",

@@ -9,11 +9,13 @@ import { existsSync, mkdirSync, statSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import {
   credentialForms,
+  fileNames,
   hiddenValues,
   hide,
   isPlainValue,
   isSecretName,
   placeholder,
+  randomWordsIn,
   withhold,
   withholdEnvironment,
   withholdRandomWords,
@@ -32,8 +34,9 @@ const harmlessName =
 /** Names under which even an ordinary word or number may be a secret, such as `pin`. */
 const unclearName = /^name$|(?:^|[_-])(?:key|pin|salt|licen[cs]e)$|pw$/i;
 
-/** Up to three short words, such as `WiredTiger` or `read-committed`, unless they mention a secret or a password. */
-const fewWords = /^(?!.*(?:[Ss]ecret|SECRET|[Pp]assw|PASSW))(?=.{0,20}$)(?:(?:[A-Z]?[a-z]+|[A-Z]{2,})[_.-]?){1,3}$/;
+/** Up to three short words, such as `WiredTiger` or `v2-fast-path`, unless they mention a secret or a password. */
+const fewWords =
+  /^(?!.*(?:[Ss]ecret|SECRET|[Pp]assw|PASSW))(?=.{0,20}$)(?:(?:[A-Z]?[a-z]+|[A-Z]{2,}|\b[a-z]\d\b)[_.-]?){1,3}$/;
 /** A short name such as `lz4`, or a quantity such as `512mb`. */
 const shortNameOrQuantity = /^(?:[a-z]{1,4}\d|[\d.]{1,12}[a-z%]{0,3})$/i;
 /** `host:port`, or a URL with a port and without credentials. */
@@ -46,7 +49,9 @@ const pathWithFolder = /^\.{0,2}\/.+\//;
 const fileExtension = /\.\w+$/;
 
 const isPath = (value: string): boolean =>
-  (pathWithFolder.test(value) && existsSync(dirname(value))) || (fileExtension.test(value) && existsSync(value));
+  fileNames.has(value) ||
+  (pathWithFolder.test(value) && existsSync(dirname(value))) ||
+  (fileExtension.test(value) && existsSync(value));
 const isOrdinary = (value: string): boolean => ordinaryValues.some((form) => form.test(value));
 
 const isHarmless = (name: string, value: string): boolean =>
@@ -136,16 +141,25 @@ export function hideCommand(command: string): void {
   hideForms(command, [...credentialForms, ...logins], true);
   for (const [, option = "", value = ""] of command.matchAll(unclearOptions))
     if (!isHarmless("", value.replace(/=.*/, ""))) hideFound(value, option, true);
-  withholdKeysIn(command);
+  hideKeysIn(command);
   withholdEnvironment(process.env);
 }
 
 /** The words of a shell command, without their quotes. */
 export const wordsOf = (command: string): readonly string[] => command.match(/[^\s"';|()]+/g) ?? [];
 
-/** Withholds the arguments of a shell command that look like generated keys. The name of a file may look so too. */
-export function withholdKeysIn(command: string): void {
-  for (const word of wordsOf(command)) if (!existsSync(word)) withholdRandomWords(word);
+/** Matches a word without dots and slashes that has at least two digits, unlike a class such as `Neo4jClient`. */
+const keyLikeWord = /^(?=(?:\D*\d){2})\w[\w+-]*=*$/;
+
+/** Hides the arguments of a shell command that look like generated keys. The name of a file may look so too. */
+function hideKeysIn(command: string): void {
+  for (const word of wordsOf(command)) {
+    if (existsSync(word)) continue;
+    withholdRandomWords(word);
+
+    const value = word.replace(/^-[\w-]+=/, "");
+    if (keyLikeWord.test(value) && randomWordsIn(value).length > 0) hideFound(value, "", true);
+  }
 }
 
 /** A larger file is most likely data or a program, and no configuration. */
@@ -160,11 +174,11 @@ export function withholdKeysOfFile(path: string): void {
 }
 
 /** Withholds each argument of a program that is not plainly harmless. `words` begins with the program. */
-export function withholdArguments(words: readonly string[]): void {
+export function withholdArguments(words: readonly string[], { isLiteral = false } = {}): void {
   for (const word of words.slice(1)) {
     // A word with spaces is a script for a shell, and most of its words are too common to be masked in a log.
     if (/\s/.test(word)) withholdRandomWords(word);
-    else if (!existsSync(word) && findProgram(word) === null) withhold({ name: "", value: word });
+    else if (!existsSync(word) && findProgram(word) === null) withhold({ name: "", value: word, isLiteral });
   }
 }
 

@@ -3,7 +3,7 @@
 import { setTimeout as elapse } from "node:timers/promises";
 import { Writable, type Readable } from "node:stream";
 import type Docker from "dockerode";
-import { LimitedFile, readTail, type LogFollower } from "../cluster/index.js";
+import { LimitedFile, maskedLines, originalLogOf, readTail, type LogFollower } from "../cluster/index.js";
 import { callEngine } from "./engine.js";
 
 /** An unfinished line that grows beyond this size is written as if it were complete. */
@@ -26,7 +26,7 @@ export class ContainerLog {
     /** Watches the file for crashes. */
     private readonly follower: LogFollower | null = null,
   ) {
-    this.#file = new LimitedFile(path, (reason) => onError(`a log is cut short: ${reason}`));
+    this.#file = new LimitedFile(originalLogOf(path), (reason) => onError(`a log is cut short: ${reason}`));
     // This creates the file, so that a silent container has a log too.
     this.#file.append(Buffer.alloc(0));
   }
@@ -97,9 +97,12 @@ export class ContainerLog {
   }
 
   #write(lines: Buffer): void {
+    // Only the log of a node is judged, and so has an original. Any other goes straight into the run's folder.
+    const bytes = this.follower === null ? maskedLines(lines) : lines;
+
     // The follower looks for crashes by reading the file. When the file is full, `append` returns false, and the
     // follower gets the lines directly, so that it misses no crash.
-    if (!this.#file.append(lines))
+    if (!this.#file.append(bytes))
       for (const line of lines.toString().trimEnd().split("\n")) this.follower?.judge(line);
   }
 }

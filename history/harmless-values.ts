@@ -15,6 +15,8 @@ export interface Variable {
   readonly value: string;
   /** Whether the value is known to be a secret. By default, the name decides. */
   readonly isSecret?: boolean;
+  /** The value stands openly in a compose file. Unless it is a secret, its plain words are then only names. */
+  readonly isLiteral?: boolean;
 }
 
 /** A stretch of a value, which begins at the offset `index`. */
@@ -52,11 +54,15 @@ function isSetQuantity(text: string): boolean {
   return digits.length <= 3 || isRound || Number.isInteger(Math.log2(Number(digits)));
 }
 
+/** The names of the project's files, with and without their extensions. A setting often chooses one of them. */
+export const fileNames = new Set<string>();
+
 const isHarmlessSecret = (text: string): boolean =>
   text === "secret" || isPlainValue(text) || commonWord.test(text) || readableValues.has(text);
 
 const isHarmlessWord = (text: string): boolean =>
   isHarmlessSecret(text) ||
+  fileNames.has(text) ||
   standardWords.has(text.toLowerCase()) ||
   isSetQuantity(text) ||
   versionOrShortName.test(text) ||

@@ -39,6 +39,7 @@ export { readHistory } from "./read-history.js";
 export { holdsCobraLogs, readTransactions } from "./read-transactions.js";
 export * from "./recorder.js";
 export * from "./harmless-values.js";
+export { maskedEvent } from "./masked-event.js";
 export * from "./secrets.js";
 export * from "./secrets-in-files.js";
 export * from "./stand-ins.js";

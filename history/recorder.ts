@@ -10,8 +10,7 @@
 // written together with the next event, which halves the system calls. If the runner is killed in between, that
 // operation is merely indeterminate.
 import { historyVersion } from "./event.js";
-import { brokenContractIn } from "./broken-contract.js";
-import { masked, maskedValue } from "./secrets.js";
+import { maskedEvent } from "./masked-event.js";
 import type { CompleteEvent, HeaderEvent, HistoryEvent, InvokeEvent } from "./event.js";
 import type { JsonValue, TimeNs } from "./operation.js";
 import { canonical } from "./canonical.js";
@@ -19,6 +18,7 @@ import { normaliseEmptyDequeue, formatEvent } from "./jsonl.js";
 import { notJsonIn, notJsonMessage } from "./meaning/json.js";
 import type { AppendSink } from "./sink.js";
 import { History, type Mutable } from "./table/history.js";
+import { maskedValue } from "./secrets.js";
 
 /** Returns nanoseconds since the run began. It may repeat a value, but must never go back. */
 export type MonotonicClock = () => TimeNs;
@@ -88,17 +88,8 @@ function requireJson(name: string, key: unknown, value: unknown): void {
   if (found !== null) throw new RecorderMisuse(notJsonMessage(`the operation ${name}`, found));
 }
 
-/**
- * Masks the secrets in an error, unless that would destroy one of the prefixes of broken-contract.ts, on which verdicts
- * depend.
- */
-function maskedError(error: string): string {
-  const text = masked(error);
-  return text === error || brokenContractIn(text) === brokenContractIn(error) ? text : error;
-}
-
 export class Recorder {
-  /** All that was recorded so far, as a reader of the file gets it. Do not append to it. */
+  /** All that was recorded so far, without the masks that the file has. Do not append to it. */
   readonly history = new History();
   readonly #clock: MonotonicClock;
   readonly #model: string;
@@ -184,7 +175,7 @@ export class Recorder {
     const time = this.#stamp(receivedNs);
     const event: Mutable<CompleteEvent> = { type, time, process, function: name, key, output };
     if (attempts !== undefined) event.attempts = attempts;
-    if (error !== undefined) event.error = maskedError(error);
+    if (error !== undefined) event.error = error;
     if (systemIndex !== undefined) event.systemIndex = systemIndex;
 
     this.#append(event, true);
@@ -195,7 +186,8 @@ export class Recorder {
 
   /** Writes a phase, fault, node or runner event at the present time. */
   record(record: OtherRecord): HistoryEvent {
-    const { type, ...rest } = maskedValue(record);
+    // The caller may go on changing its objects, so the history gets a copy.
+    const { type, ...rest } = maskedValue(record, [], (text) => text);
     const event = { type, time: this.#stamp(this.#now()), ...rest } as HistoryEvent;
     this.#append(event);
     return event;
@@ -244,8 +236,8 @@ export class Recorder {
     if (this.history.events.length >= this.#maxEvents)
       throw new RecorderMisuse(`more than ${this.#maxEvents} events in one run`);
 
-    if (this.#sink !== null && mayWait) this.#unwritten += formatEvent(event);
-    else if (this.#sink !== null) this.#write(formatEvent(event));
+    if (this.#sink !== null && mayWait) this.#unwritten += formatEvent(maskedEvent(event));
+    else if (this.#sink !== null) this.#write(formatEvent(maskedEvent(event)));
 
     if (event.type !== "header") this.#lastNs = event.time;
     this.history.append(normaliseEmptyDequeue(event, this.#model));

@@ -68,27 +68,58 @@ const pemBody = /BEGIN [\w ]*PRIVATE KEY[\w ]*-----((?:(?:\\n|\s)+[\w+/][\w+/=:,
 /** One line of such a body. It must not begin with the `n` of a written `\n`. */
 const base64Line = /(?<!\\)[\w+/]{16,}=*/g;
 
-/** Registers the secrets of a file that have a telling name or a known form, so that they are masked from now on. */
-export function hideInFile(text: string, isCode: boolean): void {
-  const forms = isCode ? formsInCode : formsInConfiguration;
-  const matches = forms.flatMap((form) => [...text.matchAll(new RegExp(form, "gim"))]);
-  const strings = text.match(quotedString) ?? [];
+export interface RecognisedSecret {
+  readonly value: string;
+  /** The text that has announced the secret, such as `password=`. */
+  readonly before: string;
+}
+
+const compiled = (forms: readonly string[]): readonly RegExp[] => forms.map((form) => new RegExp(form, "gim"));
+const patterns = { code: compiled(formsInCode), configuration: compiled(formsInConfiguration) };
+
+/** Each form has one of these pieces. The forms are slow, so they are tried only on the lines that have one. */
+const signOfSecret =
+  /pass|pwd|secret|token|credential|auth|(?:api|access|private|[_-])key|[_-]pw|cookie|encrypt|identified by|bearer |gh[opsu]_|github_pat_|xox[bp]-|sk_live_|eyJhbGci|:\/\/[^\s/@]*@|^user /im;
+
+/** The secrets of a file that have a telling name or a known form. */
+export function recognisedSecretsIn(text: string, isCode: boolean): readonly RecognisedSecret[] {
+  const isOneSecret = !isCode && wholeFileSecret.test(text);
+  const wholeLines = isOneSecret ? text.trim().split(/\s+/) : [];
+  // A log may quote a single line of a key, so each line counts by itself too.
+  const bodies = text.includes("PRIVATE KEY") ? [...text.matchAll(pemBody)] : [];
+  const keys = bodies.flatMap(([, body = ""]) => [body, ...(body.match(base64Line) ?? [])]);
+
+  return [
+    ...announcedSecretsIn(text, isCode ? patterns.code : patterns.configuration),
+    ...wholeLines.map((value) => ({ value, before: wholeFile })),
+    ...keys.map((value) => ({ value, before: privateKey })),
+  ];
+}
+
+function announcedSecretsIn(wholeText: string, forms: readonly RegExp[]): readonly RecognisedSecret[] {
+  if (!signOfSecret.test(wholeText)) return [];
+
+  // A value may stand on the line after its name.
+  const lines = wholeText.split("\n").filter((line) => line.trim() !== "");
+  const hasSign = lines.map((line) => signOfSecret.test(line));
+  const text = lines.filter((_, index) => hasSign[index] === true || hasSign[index - 1] === true).join("\n");
+
+  const matches = forms.flatMap((form) => [...text.matchAll(form)]);
+  const strings = (text.match(quotedString) ?? []).filter((string) => string.includes("="));
   const matchesInStrings = strings.flatMap((string) => [...string.matchAll(inConnectionString)]);
-  for (const [, before = "", value = ""] of [...matches, ...matchesInStrings]) {
+
+  return [...matches, ...matchesInStrings].flatMap(([, before = "", value = ""]) => {
     // A short value under a name such as `sort_key` only names some data, and a short value under `encrypt` is a
     // setting. Neither is a secret.
     const isShortSetting = /(?:[_-]key|encrypt)\W*$/i.test(before) && value.length < 12;
     const isSetting = isShortSetting || forwardingDirective.test(before);
-    if (!isSetting && !isPlainValue(value) && !notASecret.test(value)) hide(value, before);
-  }
+    return isSetting || isPlainValue(value) || notASecret.test(value) ? [] : { value, before };
+  });
+}
 
-  if (!isCode && wholeFileSecret.test(text)) for (const line of text.trim().split(/\s+/)) hide(line, wholeFile);
-
-  // A log may quote a single line of a key, so each line is hidden by itself too.
-  for (const [, body = ""] of text.matchAll(pemBody)) {
-    hide(body, privateKey);
-    for (const line of body.match(base64Line) ?? []) hide(line, privateKey);
-  }
+/** Registers the recognised secrets of a file, so that they are masked from now on, and get stand-ins. */
+export function hideInFile(text: string, isCode: boolean): void {
+  for (const { value, before } of recognisedSecretsIn(text, isCode)) hide(value, before);
 }
 
 /** Captures what precedes the value in a line such as `user=app`, `user: app` or `"user": "app",`, and the value. */

@@ -5,7 +5,8 @@
 // `hide`, and it is then masked wherever it appears. Besides, the common forms of credentials, such as `password=…`,
 // are masked by their form. The registry is global to the process.
 //
-// Logs and reports also lose the values that merely may be secrets; see withheld-values.ts.
+// Whatever quotes a node or a client also loses the values that merely may be secrets; see withheld-values.ts.
+import { isInExistingPath } from "./existing-paths.js";
 
 /**
  * Matches the end of a name that refers to a secret but does not hold one, as in `TOKEN_FILE` or `--auth-mode`.
@@ -169,9 +170,11 @@ export function masked(text: string, keepsLength = false): string {
   const maskOf = (value: string, shown = "***"): string => (keepsLength ? "*".repeat(value.length) : shown);
 
   anyHiddenValue ??= buildPatternOfHidden();
-  let result = text.replaceAll(anyHiddenValue, (value) =>
-    value.startsWith("masked-") ? value : maskOf(value, hiddenSecrets.get(value)?.shown),
-  );
+  let result = text.replaceAll(anyHiddenValue, (value, offset: number) => {
+    const stays =
+      value.startsWith("masked-") || (!keepsLength && isInExistingPath(text, offset, offset + value.length));
+    return stays ? value : maskOf(value, hiddenSecrets.get(value)?.shown);
+  });
 
   for (const form of credentialForms) {
     result = result.replaceAll(form, (match, before: string, value: string) =>
@@ -211,6 +214,9 @@ const quotingFields = [
   "line",
   "lines",
   "log_tail",
+  "logLine",
+  "path",
+  "idempotency_key",
   "version",
 ];
 

@@ -1,5 +1,5 @@
 // A value is private unless it is plainly harmless. A private one is masked in logs and gets a stand-in in files, and
-// it never changes a history. All values are made up.
+// it never changes a plan. All values are made up.
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { privatePartsOf } from "./harmless-values.js";
 import { keepReadable, masked } from "./secrets.js";
@@ -73,7 +73,7 @@ test("a short value is masked as a word, and not inside another word or a timest
   expect(redacted("12:00:01.8317 wrench wren a%3Dwren 8317")).toBe("12:00:01.8317 wrench *** a%3D*** ***");
 });
 
-test("a withheld value changes neither what a history records, nor a value or a sentence about one", () => {
+test("a withheld value changes neither what a plan records, nor a value or a sentence about one", () => {
   withhold({ name: "UNLOCK", value: "9263" });
   const data = { input: 9263, output: "9263", message: "a get returned 9263" };
 

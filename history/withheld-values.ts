@@ -1,19 +1,33 @@
-// Keeps the values of variables out of what people attach to a bug report: the nodes' logs, the HTML report, pictures
+// Keeps the values of variables out of all that quotes a node or a client: logs, histories, verdicts, reports, pictures
 // and the Markdown of an issue.
 //
 // `withhold` registers a value that may be a secret, because nothing shows that it is harmless (harmless-values.ts).
 // `redacted` then masks it, also in the encodings in which programs print values. Many withheld values are ordinary
-// words, such as the name of a database. So, unlike the known secrets of secrets.ts, they are never masked in a history
-// or a plan, where a mask could change a verdict or spoil a rerun. The registry is global to the process.
-import { isPassword, isSecretVariable, privatePartsOf, randomWordsIn, type Variable } from "./harmless-values.js";
-import { hideEnvironment, masked, maskedValue, readableValues } from "./secrets.js";
+// words, such as the name of a database. So, unlike the known secrets of secrets.ts, they are never masked in a plan or
+// in a command, where a mask would spoil a rerun. The registry is global to the process.
+import {
+  fileNames,
+  isPassword,
+  isSecretVariable,
+  privatePartsOf,
+  randomWordsIn,
+  type Variable,
+} from "./harmless-values.js";
+import { hiddenSecrets, hideEnvironment, masked, maskedValue, readableValues } from "./secrets.js";
+import { isInExistingPath } from "./existing-paths.js";
+import { recognisedSecretsIn } from "./secrets-in-files.js";
 
 /** The variables that `withhold` has registered, each under its name and its value. */
 export const withheld = new Map<string, Variable>();
 
 /** Registers a variable: from now on, `redacted` masks its value, unless that is plainly harmless. */
 export function withhold(variable: Variable): void {
-  withheld.set(`${variable.name}=${variable.value}`, variable);
+  const key = `${variable.name}=${variable.value}`;
+  // A value may be found in several ways, and the strictest one counts.
+  const known = withheld.get(key);
+  if (known?.isSecret === true || (known !== undefined && variable.isLiteral === true)) return;
+
+  withheld.set(key, variable);
   spellingsByPrefix = null;
 }
 
@@ -31,8 +45,39 @@ export function withholdEnvironment(environment: Readonly<Record<string, string 
 
 export const withheldVariables = (): readonly Variable[] => [...withheld.values()];
 
-/** The texts that `redacted` has masked outside the log files, each with whether it is known to be a secret. */
-export const maskedTexts = new Map<string, boolean>();
+/** False for the systems that come with Minos, which get nothing of the user's, and so are spared the costly searches. */
+export const mayMeetSecrets = (): boolean => withheld.size + hiddenSecrets.size + fileNames.size > 0;
+
+/** Matches a short word or a short number, which may well mean something else in another place. */
+const plainWord = /^(?:[A-Z]?[a-z]{1,12}|[A-Z]{1,12}|\d{1,7})$/;
+
+/** Withholds a value that only its place has shown to be a secret. That is a guess, as in `password: required`. */
+export function withholdRecognised(value: string): void {
+  withhold({ name: "", value, isSecret: value.length >= distinctiveLength && !plainWord.test(value) });
+}
+
+/** The secrets that a program has printed with their names. A number or a short `token` is most likely that of a lock. */
+function printedSecretsIn(text: string): readonly string[] {
+  return recognisedSecretsIn(text, true).flatMap(({ value, before }) => {
+    const isTooShort = value.length < (/token/i.test(before) ? 12 : minLength);
+    return isTooShort || /^(?:masked-|[\d.]+$)/.test(value) || readableValues.has(value) ? [] : value;
+  });
+}
+
+/** The values that `withholdLoggedSecrets` has registered. A server may log a new token with each request. */
+export const loggedSecrets = new Set<string>();
+const maxLoggedSecrets = 100;
+
+/** Withholds the secrets that a log shows with their names, because a later line may show them without. */
+export function withholdLoggedSecrets(text: string): void {
+  if (loggedSecrets.size >= maxLoggedSecrets) return;
+
+  for (const value of printedSecretsIn(text)) {
+    if (loggedSecrets.has(value) || loggedSecrets.size >= maxLoggedSecrets) continue;
+    loggedSecrets.add(value);
+    withholdRecognised(value);
+  }
+}
 
 /** A shorter text is not masked, because it is most likely something else. */
 const minLength = 4;
@@ -100,6 +145,7 @@ function privateTextsOf(variable: Variable): readonly PrivateText[] {
   const texts = [variable.value, ...parts, ...lines, ...parts.flatMap(randomWordsIn)];
   return [...new Set(texts)]
     .map((text) => ({ text, isSecret: isSecretVariable(variable) || passwords.includes(text) }))
+    .filter(({ text, isSecret }) => isSecret || variable.isLiteral !== true || !plainWord.test(text))
     .filter(({ text, isSecret }) => text.length >= (isSecret ? minSecretLength : minLength));
 }
 
@@ -112,15 +158,21 @@ const prefixKeyAt = (text: string, offset: number): number =>
  * the index must be built again, because a value was added. Each spelling comes with whether it is that of a secret.
  */
 let spellingsByPrefix: Map<number, Map<string, boolean>> | null = null;
-/** How many values were readable when the index was built. A further one may make a withheld value harmless. */
-let readableCount = 0;
+/** The size of all registries when the index was built. A further name may make a withheld value harmless. */
+let indexedCount = 0;
 
 function currentIndex(): ReadonlyMap<number, ReadonlyMap<string, boolean>> {
-  if (spellingsByPrefix !== null && readableCount === readableValues.size) return spellingsByPrefix;
-  readableCount = readableValues.size;
+  const count = withheld.size + hiddenSecrets.size + readableValues.size + fileNames.size;
+  if (spellingsByPrefix !== null && indexedCount === count) return spellingsByPrefix;
+  indexedCount = count;
+
+  // A node may print a known secret in an encoding, which only this index finds.
+  const secrets = [...hiddenSecrets.keys()]
+    .filter((value) => value.length >= distinctiveLength)
+    .map((value) => ({ name: "", value, isSecret: true }));
 
   spellingsByPrefix = new Map();
-  for (const { text, isSecret } of withheldVariables().flatMap(privateTextsOf)) {
+  for (const { text, isSecret } of [...withheldVariables(), ...secrets].flatMap(privateTextsOf)) {
     for (const spelling of spellingsOf(text)) {
       const key = prefixKeyAt(spelling, 0);
       const spellings = spellingsByPrefix.get(key) ?? new Map<string, boolean>();
@@ -166,8 +218,23 @@ function isValueAt(text: string, offset: number, spelling: string): boolean {
   return !continuesWord && !/[A-Za-z\d]/.test(after);
 }
 
+/** The length of the beginning of a secret at an offset, if a quote was cut short in that secret. Otherwise 0. */
+function cutLengthAt(text: string, offset: number, secret: string): number {
+  let length = 0;
+  while (length < secret.length && text[offset + length] === secret[length]) length += 1;
+  if (length < distinctiveLength || length === secret.length) return 0;
+
+  const endsQuote = /^[…").;]?$/.test(text.charAt(offset + length));
+  return endsQuote && !plainWord.test(secret.slice(0, length)) ? length : 0;
+}
+
+/** Whether a stretch of a sentence of Minos is something to type: a command, the name of an option, or a path. */
+function isToBeTyped(text: string, start: number, end: number): boolean {
+  const followsMinosOrDashes = /(?:\bminos |(?<![\w-])--[a-z-]*)$/.test(text.slice(Math.max(0, start - 32), start));
+  return (followsMinosOrDashes && plainWord.test(text.slice(start, end))) || isInExistingPath(text, start, end);
+}
+
 function withoutWithheld(text: string, options: RedactOptions): string {
-  if (withheld.size === 0) return text;
   const index = currentIndex();
 
   let result = "";
@@ -178,28 +245,42 @@ function withoutWithheld(text: string, options: RedactOptions): string {
     if (candidates === undefined) continue;
 
     for (const [spelling, isSecret] of candidates) {
-      const end = offset + spelling.length;
-      if (end <= doneUntil || !isValueAt(text, offset, spelling)) continue;
+      const cutLength = isSecret ? cutLengthAt(text, offset, spelling) : 0;
+      const end = offset + (cutLength || spelling.length);
+      if (end <= doneUntil || (cutLength === 0 && !isValueAt(text, offset, spelling))) continue;
       if (options.isOwnSentence && !isSecret && isOwnWord(spelling)) continue;
-      if (!options.keepsLength) maskedTexts.set(spelling, isSecret);
+      if (options.isOwnSentence && isToBeTyped(text, offset, end)) continue;
 
       const overlapsMask = offset < doneUntil;
       if (!overlapsMask) result += text.slice(doneUntil, offset);
       if (options.keepsLength) result += text.slice(Math.max(offset, doneUntil), end).replaceAll(/[^\n]/g, "*");
-      else if (!overlapsMask) result += "***";
+      else if (!overlapsMask) result += hiddenSecrets.get(spelling)?.shown ?? "***";
       doneUntil = end;
     }
   }
   return result + text.slice(doneUntil);
 }
 
+function withoutPrintedSecrets(line: string, { keepsLength }: RedactOptions): string {
+  const maskOf = (secret: string): string => "*".repeat(keepsLength ? secret.length : 3);
+  return printedSecretsIn(line).reduce((result, secret) => result.replaceAll(secret, maskOf), line);
+}
+
 /** The text without its secrets and without the withheld values. */
-export const redacted = (text: string, options: RedactOptions = {}): string =>
-  masked(withoutWithheld(text, options), options.keepsLength);
+export function redacted(text: string, options: RedactOptions = {}): string {
+  if (!mayMeetSecrets()) return masked(text, options.keepsLength);
+
+  const withoutKnown = masked(withoutWithheld(text, options), options.keepsLength);
+  return withoutKnown.replaceAll(/[^\n]+/g, (line) => withoutPrintedSecrets(line, options));
+}
 
 /** The fields that hold only what a system or a client has said. */
 const verbatimFields = new Set(["error", "errors", "call_error", "line", "lines", "log_tail", "panic", "text"]);
+/** The fields that hold a command for the user. A command repeats a plan, so it is masked only as a plan is. */
+const commandFields = new Set(["rerun", "again", "next"]);
 
-/** A copy of a JSON document in which each message and command is `redacted`. See `maskedValue` for `except`. */
+/** A copy of a JSON document in which each message is `redacted`. See `maskedValue` for `except`. */
 export const redactedValue = <Value>(value: Value, except: readonly string[] = []): Value =>
-  maskedValue(value, except, (text, field) => redacted(text, { isOwnSentence: !verbatimFields.has(field) }));
+  maskedValue(value, except, (text, field) =>
+    commandFields.has(field) ? masked(text) : redacted(text, { isOwnSentence: !verbatimFields.has(field) }),
+  );

@@ -1,7 +1,7 @@
 // Runs a plan in the simulation and judges it, all in memory. Searching for a failing plan and shrinking it take
 // thousands of such runs, so no folder and no report is written.
 import { createHash } from "node:crypto";
-import type { HistoryEvent } from "../history/index.js";
+import { maskedEvent, type HistoryEvent } from "../history/index.js";
 import type { Verdict } from "../checker/index.js";
 import type { DeterministicSystem } from "../cluster/index.js";
 import type { Trace } from "../cluster/simulation/index.js";
@@ -35,9 +35,11 @@ export async function simulateAndJudge(
 
 /**
  * A hash of a history. If a replay gives the same hash, it has repeated the run exactly. The results of the checkers,
- * which the last event holds as `findings`, are left out.
+ * which the last event holds as `findings`, are left out. The events are masked, so a stored history has the same hash.
  */
 export function historyHash(events: readonly HistoryEvent[]): string {
-  const withoutFindings = events.map((event) => (event.type === "phase" ? { ...event, findings: undefined } : event));
+  const withoutFindings = events
+    .map(maskedEvent)
+    .map((event) => (event.type === "phase" ? { ...event, findings: undefined } : event));
   return createHash("sha256").update(jsonLines(withoutFindings)).digest("hex");
 }

@@ -6,7 +6,7 @@ import { dirname } from "node:path";
 import { fileURLToPath } from "node:url";
 import { deflateRawSync } from "node:zlib";
 import { writeAtomically } from "../common/index.js";
-import { redacted } from "../history/index.js";
+import { masked, redacted } from "../history/index.js";
 import { decodeReport } from "./decode-report.js";
 import { encodePayload, type StreamedReport } from "./encode-payload.js";
 import { escapeHtml, markup } from "./html.js";
@@ -75,7 +75,7 @@ export function fillViewer(viewerHtml: string, input: StreamedReport, { elements
   const windowTitle = escapeHtml(`${headline(input)} · ${input.plan.name} · Minos`);
   const sentence = (text: string): string => redacted(text, { isOwnSentence: true });
   const heading = markup`<p><strong>${headline(input)}</strong>: ${sentence(input.verdict.summary)}</p>`;
-  const noscript = markup`<noscript>${heading}<p>${sentence(input.rerun)}</p></noscript>`.text;
+  const noscript = markup`<noscript>${heading}<p>${masked(input.rerun)}</p></noscript>`.text;
 
   return [
     viewerHtml.slice(0, title.index),

@@ -4,8 +4,9 @@
 //
 // The plan and the history go to the run's folder while it runs, so the run can be judged even if this process dies.
 import type { Verdict } from "../checker/index.js";
-import { atSpeed, capabilitiesOf, type Cluster } from "../cluster/index.js";
+import { atSpeed, capabilitiesOf, removeOriginalLogs, type Cluster } from "../cluster/index.js";
 import { messageOf, unknownName } from "../common/index.js";
+import { keepReadable, redacted, withholdEnvironment } from "../history/index.js";
 import { faultsOf, PointMemory } from "../nemesis/index.js";
 import type { MachineLoad } from "../reports/index.js";
 import { signaturesOf } from "../workloads/index.js";
@@ -25,11 +26,10 @@ import { clusterOptionsOf } from "./prepare/cluster-options.js";
 import type { Plan } from "./prepare/plan.js";
 import { prepare, withKindsLoaded } from "./prepare/prepare.js";
 import { isPrepared, type PreparedTest, type Test } from "./prepare/test.js";
-import { noProgress, silentObserver } from "./progress.js";
+import { noProgress, silentObserver, type RunObserver } from "./progress.js";
 import { RunFolder } from "./run-folder.js";
 import type { RunInput, RunOptions } from "./run-options.js";
 import { describeSpeed, storeSimulatedFiles } from "./simulated/node-files.js";
-import { maskLogs } from "./stored-runs/mask-logs.js";
 import { trimData, writeJson, type RunDirectory } from "./stored-runs/results-folder.js";
 
 /** What `run` resolves to. */
@@ -80,6 +80,8 @@ export interface Run {
  * ```
  */
 export async function run(test: Test | PreparedTest, options: RunOptions = {}): Promise<Run> {
+  // The caller's code may pass secrets from the environment to its nodes.
+  withholdEnvironment(process.env);
   return runWith(async (work) => work(), test, options);
 }
 
@@ -96,7 +98,7 @@ export async function runWith(
   const completeOptions: Required<RunOptions> = {
     results: options.results ?? "store",
     signal: options.signal,
-    observer: options.observer ?? silentObserver,
+    observer: withMaskedNotes(options.observer ?? silentObserver),
     freezeForMs: options.freezeForMs ?? null,
     memory: options.memory ?? null,
     provenance: options.provenance ?? {},
@@ -115,6 +117,12 @@ export async function runWith(
   return executeAndJudge(input, aroundJudging).finally(restoreInlining).finally(restoreSlack);
 }
 
+/** A note may quote a node or a client, and CI keeps what a job has printed. */
+const withMaskedNotes = (observer: RunObserver): RunObserver => ({
+  note: (text) => observer.note(redacted(text, { isOwnSentence: true })),
+  progress: (progress) => observer.progress(progress),
+});
+
 async function executeAndJudge(input: RunInput, aroundJudging: AroundJudging): Promise<Run> {
   const { plan, system, on, observer } = input;
   const folder = new RunFolder(input);
@@ -128,11 +136,12 @@ async function executeAndJudge(input: RunInput, aroundJudging: AroundJudging): P
   const memory = input.memory === null ? null : memoryFor(input.memory, plan.nodes);
   const pointMemory = new PointMemory(memory?.read());
   const cluster = await createCluster(input, folder);
+  for (const node of cluster.nodes) keepReadable(node);
 
   const cpuBefore = process.cpuUsage();
   const execution = new Execution({ ...input, pointMemory }, cluster, folder);
   const record = await execution.perform().catch((error: unknown) => {
-    maskLogs(directory);
+    removeOriginalLogs(directory.path);
     throw explainBootFailure(directory.path, error, plan.speed);
   });
   // Only a simulated cluster lets Minos look inside its nodes.
@@ -143,6 +152,7 @@ async function executeAndJudge(input: RunInput, aroundJudging: AroundJudging): P
   }
 
   const bugs = await withLoggedTimes(input.bugs ?? [], directory, folder.environment.clock_zero_unix_ms ?? null);
+  removeOriginalLogs(directory.path);
   const { verdict, coverage, story } = await judgeRun({ ...input, bugs }, folder, record, aroundJudging);
   const machine = machineLoadSoFar();
   if (verdict.valid === true) await trimData(directory.path, system.filesToCollect);

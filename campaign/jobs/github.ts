@@ -1,6 +1,6 @@
 // Writes a job (see `job.ts`) as a workflow of GitHub Actions, with one entry of a matrix for each shard. Runners share
 // no disk, so each shard uploads its results folder as an artifact, and the merge downloads them all into one.
-import { exitCodes } from "../../run/index.js";
+import { artifactPatterns, exitCodes } from "../../run/index.js";
 import { mergeMs, mergeArgs, retries, titleOf, workerArgs, type Job } from "./job.js";
 
 /** GitHub's limits: the most entries of a matrix, and the longest time of a job on the runners that GitHub hosts. */
@@ -21,9 +21,9 @@ const uploadStep = (name: string): string => `      - if: always()
         uses: actions/upload-artifact@v4
         with:
           name: ${name}
+          # The nodes' own files cannot be masked, so they are left out.
           path: |
-            store
-            !store/**/latest
+${artifactPatterns.map((pattern) => `            ${pattern}`).join("\n")}
           include-hidden-files: true
           overwrite: true`;
 

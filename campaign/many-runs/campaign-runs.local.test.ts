@@ -9,7 +9,8 @@ import { expect, onTestFinished, test } from "vitest";
 import type { BatchRecord } from "../record/record.js";
 import { performSession } from "../record/session.js";
 import { campaignWork, newRecord, newResultsFolder, resultOf } from "../testing/records.js";
-import { campaignRunner, runNameOf } from "./campaign-runs.js";
+import { campaignRunner } from "./campaign-runs.js";
+import { runNameOf } from "../record/header.js";
 
 /** Each call adds a line to `calls`. A history that contains `bad` is a violation. */
 const program = `

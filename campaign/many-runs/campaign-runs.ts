@@ -22,7 +22,7 @@ import { runMinosCommand } from "../batch/process.js";
 import { suspicionOf, type RunSummary } from "../batch/run-summary.js";
 import { failureKeyOf } from "../real-hunt/failure-key.js";
 import { canaryResult, whyUnfinished } from "../record/canary-summary.js";
-import { cellFlags, cellOf, isJob, isCanaryRun, runsOf, type CampaignWork, type Header } from "../record/header.js";
+import { cellFlags, cellOf, isJob, isCanaryRun, runNameOf, runsOf, type CampaignWork } from "../record/header.js";
 import { withPathsIn, runSchema, type BatchRecord } from "../record/record.js";
 import type { Runner } from "../record/session.js";
 import type { RunState } from "../record/tally.js";
@@ -77,12 +77,6 @@ export function campaignRunner(
       ? { collect: (run, result) => moveRun(resultsFolder, runNameOf(header, run), result, context) }
       : { cleanUp: () => cleanUpKilledSession(context) }),
   };
-}
-
-/** The name of a run's folder, such as `run-0007` or `canary-stale-read`. */
-export function runNameOf(header: Header, run: number): string {
-  const { canary } = cellOf(header, run);
-  return canary === undefined ? `run-${String(run + 1).padStart(4, "0")}` : `canary-${canary}`;
 }
 
 /**

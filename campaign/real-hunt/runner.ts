@@ -4,12 +4,14 @@
 // may hide others (`frequent-failures.ts`). Any other run gets the next turn of the rotation (`rotation.ts`), at the
 // speed that suits the machine (`machine-fit.ts`). These decisions read only the hunt's record, so a resumed hunt goes on
 // where it has stopped.
+import { basename, join } from "node:path";
 import { unknownReason } from "../../checker/index.js";
 import { trialsIn, familiesOf, isFaultAtPoint } from "../../nemesis/index.js";
-import { exitCodes, minBackToBackRatePerS, trimData } from "../../run/index.js";
+import { exitCodes, minBackToBackRatePerS } from "../../run/index.js";
 import { isOnlySmall, type RunSummary } from "../batch/run-summary.js";
+import { DiskLimit } from "../disk-limit.js";
 import { findsAtSpeed, needsFollowUp, type FindAtSpeed } from "../record/finds-at-speed.js";
-import type { Cell } from "../record/header.js";
+import { runNameOf, type Cell } from "../record/header.js";
 import { findAtSpeedOf, originOf } from "../record/origin.js";
 import { keyOfPair, triedPairsOf } from "../record/reach.js";
 import type { BatchRecord } from "../record/record.js";
@@ -21,11 +23,6 @@ import { frequentlyFailingPairs } from "./frequent-failures.js";
 import { MachineFit } from "./machine-fit.js";
 import { nextTurn, pairsOf, totalWeightOf, type EndedTurn, type Turn } from "./rotation.js";
 
-/**
- * The nodes' data can take hundreds of megabytes. So only the first this many runs of each distinct failure keep it.
- * Each cause in the system counts as one such failure, and so do all other unknown runs together.
- */
-const maxRunsKeepingData = 2;
 /** The load lasts at least this many times as long as the boot and the end of a run, so that little time is wasted. */
 const loadPerOverhead = 3;
 /** A run whose families have less than this share of all weights is shorter in proportion, down to `minShareOfLength`. */
@@ -49,8 +46,20 @@ export function realHuntRunner(
   let isFirst = true;
   if (trialsIn(hunt.prepared.plan.nemesis).length > 0) record.canTry(pairsOf(hunt.choices));
 
+  const diskLimit = new DiskLimit();
+  const countFiles = (run: number, result?: RunSummary | null): void => {
+    const parent = join(record.folder.directory, runNameOf(record.header, run));
+    if (typeof result?.directory === "string") diskLimit.add(join(parent, basename(result.directory)), result);
+    diskLimit.addAllIn(parent);
+  };
+
   return {
     ...campaignRunner,
+    async cleanUp() {
+      await campaignRunner.cleanUp?.();
+      for (const run of tally.drawn.keys()) countFiles(run, tally.state(run).last);
+    },
+
     requestOf(run, leftMs) {
       // The first run is made even if the time is short, so that no hunt ends without one.
       const loadLeftMs = leftMs - machine.overheadMs;
@@ -90,10 +99,7 @@ export function realHuntRunner(
       };
       machine.learnFrom(cell, result);
 
-      const { exit_code: code, directory, find } = result;
-      const sameFailures = tally.listed().filter((listed) => tally.state(listed).last?.find === find);
-      if (code !== exitCodes.valid && typeof directory === "string" && sameFailures.length >= maxRunsKeepingData)
-        void trimData(directory, hunt.prepared.system.filesToCollect);
+      countFiles(run, result);
       return result;
     },
 

@@ -212,3 +212,9 @@ export function cellOf({ work }: Header, run: number): Cell {
   if (cell === undefined) throw new Error(`the campaign has no run ${run}`);
   return cell;
 }
+
+/** The name of a run's folder, such as `run-0007` or `canary-stale-read`. */
+export function runNameOf(header: Header, run: number): string {
+  const { canary } = cellOf(header, run);
+  return canary === undefined ? `run-${String(run + 1).padStart(4, "0")}` : `canary-${canary}`;
+}

@@ -1,4 +1,5 @@
 // Turns the summary of a campaign or a hunt into its HTML page. `reports/` draws the page; this file prepares its data.
+import { existsSync } from "node:fs";
 import { relative, resolve } from "node:path";
 import { adviceOf, ownerOf, strengthOf } from "../../checker/index.js";
 import { transitionKinds } from "../../history/index.js";
@@ -45,9 +46,12 @@ export function summaryPage(summary: Summary, directory: string, live = false): 
   });
 }
 
+/** Of a run that the limit of disk space has removed, only the empty folder with its number is left. */
+const isRemoved = (file: string): boolean => !existsSync(resolve(file, "..")) && existsSync(resolve(file, "../.."));
+
 /** The relative URL from the page in `directory` to a file. */
 const linkTo = (path: string | null | undefined, directory: string): string | null =>
-  path == null ? null : relative(resolve(directory), path).split("\\").join("/");
+  path == null || isRemoved(path) ? null : relative(resolve(directory), path).split("\\").join("/");
 
 /** The row and the column of a run in the page's grid, which has the workloads down and the nemeses across. */
 function gridPositionOf({

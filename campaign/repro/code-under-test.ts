@@ -9,8 +9,7 @@ import { dirname, extname, join, resolve } from "node:path";
 import { orElse } from "../../common/index.js";
 import { codeOf, sourceOf } from "../../plan/index.js";
 import type { Plan } from "../../run/index.js";
-import { generatedName } from "./archive/inputs.js";
-import { isManifest, isProgramFile, pathsInCommand, referencesIn } from "./archive/references.js";
+import { isGenerated, isManifest, isProgramFile, pathsInCommand, referencesIn } from "../../cluster/index.js";
 
 export interface CodeUnderTest {
   /** Equal for equal code, also in another checkout. Null if nothing is known of the system's code or version. */
@@ -29,7 +28,7 @@ const holdsResults = (folder: string): boolean =>
   ["batch.json", "plan.json"].some((name) => existsSync(join(folder, name)));
 const entriesOf = (folder: string): readonly string[] =>
   orElse([], () => readdirSync(folder))
-    .filter((name) => !name.startsWith(".") && !generatedName.test(name))
+    .filter((name) => !name.startsWith(".") && !isGenerated(name))
     .toSorted()
     .map((name) => join(folder, name));
 

@@ -4,7 +4,7 @@ import { existsSync, statSync } from "node:fs";
 import { join, relative, resolve } from "node:path";
 import { composeFileIn } from "../../docker/compose/index.js";
 import { packageInfo, UsageError } from "../../common/index.js";
-import { isInstalledFor, quoted, throughNpx } from "../../run/index.js";
+import { artifactPatterns, isInstalledFor, quoted, throughNpx } from "../../run/index.js";
 import { subjects, type ClientChoice, type LanguageName } from "./init-questions.js";
 
 interface Language {
@@ -157,5 +157,7 @@ ${["- run: npm ci", ...setUp].map((line) => `      ${line}`).join("\n")}
         uses: actions/upload-artifact@v4
         with:
           name: minos-store
-          path: store
+          # The nodes' own files cannot be masked, so they are left out.
+          path: |
+${artifactPatterns.map((pattern) => `            ${pattern}`).join("\n")}
 `;

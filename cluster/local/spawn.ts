@@ -6,7 +6,7 @@ import { spawn, type ChildProcess } from "node:child_process";
 import { closeSync, openSync } from "node:fs";
 import { delimiter, join, resolve } from "node:path";
 import { ClusterError, isProgram, withCompanions, withoutImage, type Launch, type NodeName } from "../index.js";
-import { assertionsFileIn, assertionsVariable, type NodeInterceptor } from "../index.js";
+import { assertionsFileIn, assertionsVariable, originalLogOf, type NodeInterceptor } from "../index.js";
 import type { Confinement } from "./confine.js";
 import { markedCommand, type Mark } from "./marks.js";
 
@@ -49,7 +49,7 @@ export async function spawnNode(options: SpawnOptions): Promise<ChildProcess> {
   if (typeof confinement?.user === "number") interceptor?.admit(confinement.user);
   wrapperArgs.push(...(interceptor?.args(join(directory, "data")) ?? []));
 
-  const log = openSync(logPath, "a");
+  const log = openSync(originalLogOf(logPath), "a");
   try {
     const [command, args] = markedCommand(mark, [...wrapperArgs, ...withCompanions(main, companions)]);
     // The child is detached, so that Ctrl-C reaches only Minos, which heals faults and saves results before it ends

@@ -14,6 +14,7 @@ import { describeProcessEnd } from "../../history/index.js";
 import type { ClusterEvent } from "../cluster.js";
 import type { ExitStatus } from "../crashes.js";
 import type { ProcessEnd } from "./exits/process-ends.js";
+import { originalLogOf } from "./masked-logs.js";
 import { steadyUnixMs, type LogTimes } from "./log-times.js";
 import { PanicReader, type LogFinding } from "./panic-reader.js";
 
@@ -292,7 +293,7 @@ export class LogFollower {
   #hasGrown(): boolean {
     const polledAtMs = steadyUnixMs();
     try {
-      if ((statSync(this.path, { throwIfNoEntry: false })?.size ?? 0) > this.#offset) return true;
+      if ((statSync(originalLogOf(this.path), { throwIfNoEntry: false })?.size ?? 0) > this.#offset) return true;
     } catch {
       return true;
     }
@@ -304,9 +305,9 @@ export class LogFollower {
   async #read(): Promise<void> {
     let file: number | null = null;
     try {
-      file = openSync(this.path, "r");
+      file = openSync(originalLogOf(this.path), "r");
       const polledAtMs = steadyUnixMs();
-      const end = statSync(this.path).size;
+      const end = statSync(originalLogOf(this.path)).size;
       if (end > this.#offset) this.times?.grown(end, this.#polledAtMs, steadyUnixMs());
       this.#polledAtMs = polledAtMs;
 
@@ -356,7 +357,7 @@ export class LogFollower {
 export async function readTail(path: string, firstByte = 0): Promise<readonly string[]> {
   let file: FileHandle | null = null;
   try {
-    file = await open(path, "r");
+    file = await open(originalLogOf(path), "r");
     const { size } = await file.stat();
     const from = Math.min(size, Math.max(firstByte, size - tailBytes));
     const buffer = Buffer.alloc(size - from);

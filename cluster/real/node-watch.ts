@@ -8,6 +8,7 @@ import { basename, join } from "node:path";
 import type { ClusterEvent } from "../cluster.js";
 import type { Evidence } from "../crashes.js";
 import type { NodeName } from "../names.js";
+import { MaskedLog, originalLogOf } from "./masked-logs.js";
 import type { System } from "../system.js";
 import { LoggedAssertions } from "./logged-assertions.js";
 import { assertionsFileIn, followAssertions, type AssertionFollower } from "./assertion-file.js";
@@ -49,6 +50,8 @@ export interface NodeWatchOptions {
 
 export class NodeWatch {
   readonly log: LogFollower;
+  readonly #maskedLog: MaskedLog;
+  readonly #stopCopying: () => void;
   readonly assertions: AssertionFollower;
   readonly #loggedAssertions: LoggedAssertions;
   readonly networkLeftovers = new NetworkLeftovers();
@@ -76,6 +79,8 @@ export class NodeWatch {
   constructor(private readonly options: NodeWatchOptions) {
     const { node, directory, crashPatterns, emit } = options;
     this.assertions = followAssertions(node, assertionsFileIn(directory), emit);
+    this.#maskedLog = new MaskedLog(join(directory, logFile), (detail) => emit({ type: "notice", detail }));
+    this.#stopCopying = poll(() => void this.#maskedLog.copy());
     this.log = new LogFollower(
       join(directory, logFile),
       crashPatterns,
@@ -112,6 +117,7 @@ export class NodeWatch {
     // Read the assertions now, for two reasons. The next start may empty their file. And if a fault has given the node
     // a reason to fail, such as an injected disk error, that reason counts only until the next start.
     this.assertions.read(event.type === "exited");
+    this.#maskedLog.copy();
     this.#stopPolling();
     this.#processes = this.#newProcesses();
     this.#stopFollowingExits();
@@ -169,6 +175,13 @@ export class NodeWatch {
       : this.options.exitFeed.whyUnseen;
   }
 
+  /** Reads the rest of the log, and closes the files. Call this when the node has ended for good. */
+  async closeFiles(): Promise<void> {
+    this.#stopCopying();
+    this.#maskedLog.close();
+    await this.log.stop().finally(this.assertions.close);
+  }
+
   #restart(): void {
     const { node, member, emit } = this.options;
     const reportFailure = (error: unknown) =>
@@ -194,7 +207,9 @@ export class NodeWatch {
 
   #checkDisks(): void {
     const { node, member, emit } = this.options;
-    const fullPath = this.#fullDisk === undefined ? member().diskPaths().find(lacksRoom) : undefined;
+    if (this.#fullDisk !== undefined) return;
+
+    const fullPath = [...member().diskPaths(), originalLogOf(this.log.path)].find(lacksRoom);
     if (fullPath === undefined) return;
 
     this.#fullDisk = `the disk of ${node} had no room for more bytes or files (${fullPath})`;

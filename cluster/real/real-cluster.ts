@@ -221,7 +221,7 @@ export abstract class RealCluster<Node extends RealNode, Proxies extends LinkPro
     await this.clients?.close();
     const leftBehind = await this.interceptors.closeAfter(() => this.remove(wasRunning));
     await this.outsideService?.close();
-    for (const { log, assertions } of this.#watches.values()) await log.stop().finally(assertions.close);
+    for (const watch of this.#watches.values()) await watch.closeFiles();
     return { teardownMs: performance.now() - beganMs, leftBehind };
   }
 

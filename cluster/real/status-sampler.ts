@@ -3,7 +3,7 @@
 import { mkdirSync } from "node:fs";
 import { join } from "node:path";
 import { messageOf, withLimit } from "../../common/index.js";
-import { masked } from "../../history/index.js";
+import { redacted } from "../../history/index.js";
 import type { Cluster } from "../cluster.js";
 import { LimitedFile } from "./limited-file.js";
 import type { NodeName } from "../names.js";
@@ -111,7 +111,8 @@ async function sampleNode(
     const sample: StatusSample = { ...measured, process: previousIncarnation === observed ? observed : null };
     previousIncarnation = observed;
 
-    file.append(Buffer.from(`${JSON.stringify(sample)}\n`));
+    const stored = sample.error === null ? sample : { ...sample, error: redacted(sample.error) };
+    file.append(Buffer.from(`${JSON.stringify(stored)}\n`));
     options.onSample?.(sample);
     if (!signal.aborted) await nextRound();
   }
@@ -135,7 +136,7 @@ async function takeSample(
   const { cluster, signal, nowNs } = options;
   const answer = await withLimit(signal, answerTimeoutMs, (limited) => cluster.status(node, limited)).then(
     (status) => ({ status, error: null }),
-    (error: unknown) => ({ status: null, error: masked(messageOf(error)) }),
+    (error: unknown) => ({ status: null, error: messageOf(error) }),
   );
 
   // Take the time before observing the process, which may be slow. With a later time, the status would seem newer than

@@ -30,7 +30,7 @@ import { ComposeCluster } from "./cluster.js";
 import { mapValues, tiersOf, without } from "./file/model.js";
 import { readProject, type Project } from "./file/project.js";
 import { describeRoles, type Roles, type ServiceChoice } from "./file/roles.js";
-import { hideVariables, withholdMountedKeys } from "./file/secrets.js";
+import { learnSecretsOf } from "./file/inputs.js";
 import { clientPartition } from "./links/client-partition.js";
 import { upgradeToImage } from "./upgrade.js";
 
@@ -74,8 +74,7 @@ export async function buildComposedTest(name: string, options: ComposeOptions): 
 
   const project = await readProject(options.file, options, settings);
   // Secrets in the project and in the client's command are masked in all that Minos writes.
-  hideVariables(project.files, project.model, settings);
-  withholdMountedKeys(project);
+  learnSecretsOf(project, settings, client);
   hideCommand(client ?? "");
   const describedClient = client === undefined ? null : await describeProjectClient(project, client, settings);
 

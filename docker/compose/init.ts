@@ -18,7 +18,7 @@ import type { ObservedServices } from "./file/service-facts.js";
 import { mapValues, without } from "./file/model.js";
 import { readProject, type Project, type ProgressOptions } from "./file/project.js";
 import { describeRoles, type Roles } from "./file/roles.js";
-import { hideVariables } from "./file/secrets.js";
+import { learnSecretsOf } from "./file/inputs.js";
 import { describeProjectClient, type ComposeOptions } from "./composed.js";
 
 /** How long the services are watched after the boot. In this time, one-off tasks end and slower replicas come up. */
@@ -33,7 +33,7 @@ export async function writeRoles(
   progress: ProgressOptions & { signal: AbortSignal },
 ) {
   const project = await readProject(file, choice);
-  hideVariables(project.files, project.model, {});
+  learnSecretsOf(project, {});
   hideCommand(client ?? "");
   for (const note of project.notes) progress.onProgress?.(note);
 

@@ -7,7 +7,7 @@ import { join } from "node:path";
 import { setTimeout as elapse } from "node:timers/promises";
 import type Docker from "dockerode";
 import { allOrFirstError, withLimit } from "../../common/index.js";
-import { ClusterError, requireBooted, SystemFailed } from "../../cluster/index.js";
+import { ClusterError, maskedLines, requireBooted, SystemFailed } from "../../cluster/index.js";
 import { callEngine, ContainerLog, inspectContainer, label, type RunInEngine } from "../index.js";
 import type { Model } from "./file/model.js";
 import { allAwaited, keyOf, nextWave } from "./file/order.js";
@@ -96,7 +96,7 @@ async function composeUp(start: StartOptions, services: readonly string[]): Prom
   const { project, derived, directory, signal, onProgress } = start;
   const args = ["up", "--detach", "--no-build", "--no-recreate", "--no-deps", ...services];
   const { isOk, errors } = await project.call(args, derived, { signal, onProgress });
-  appendFileSync(join(directory, "compose.log"), `${errors.join("\n")}\n`);
+  appendFileSync(join(directory, "compose.log"), maskedLines(Buffer.from(`${errors.join("\n")}\n`)));
   signal.throwIfAborted();
   if (!isOk) throw await explainFailedStart(start, errors);
 }

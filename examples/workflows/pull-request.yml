@@ -24,4 +24,14 @@ jobs:
         uses: actions/upload-artifact@v4
         with:
           name: minos-store
-          path: store
+          # The nodes' own files cannot be masked, so they are left out.
+          path: |
+            store
+            !store/**/nodes/*/*
+            store/**/nodes/*/log.txt
+            store/**/nodes/*/log-times.jsonl
+            store/**/nodes/*/status.jsonl
+            store/**/nodes/*/decisions.jsonl
+            !store/**/nodes/*/data
+            !store/**/frozen/*/data
+            !store/**/latest

@@ -6,6 +6,7 @@ import { sessionField } from "../session.js";
 import { some, type ReadonlyList } from "../table/readonly-list.js";
 import { isMicroOperation, transactionFunction } from "../transactions/micro-operation.js";
 import { absentKeyword, answeringFunctions, jsonToEdn } from "./values.js";
+import { maskedEvent } from "../masked-event.js";
 
 /** Jepsen's names for Minos' functions, where they differ. */
 const jepsenNames: Readonly<Record<string, string>> = { get: "read", put: "write", [transactionFunction]: "txn" };
@@ -44,7 +45,7 @@ export function* ednPieces(events: ReadonlyList<HistoryEvent>, valid: boolean | 
   const lines = initialWrites(events, keyed).map(lineOf);
   for (const event of events) {
     if (event.type === "invoke") inputs.set(event.process, event.input);
-    const body = bodyOf(event, keyed, inputs);
+    const body = bodyOf(maskedEvent(event), keyed, inputs);
     if (body !== null) lines.push(lineOf(body));
     // `splice` empties the list, so each line is yielded once.
     if (lines.length > 10_000) yield lines.splice(0).join("");

@@ -2,7 +2,7 @@
 // diagram of messages from that trace. A run may have millions of messages, so the journal keeps only the first ones,
 // and counts the rest.
 import type { SendFate, TracedCommand, TraceEvent, TraceHeader } from "../../cluster/index.js";
-import { masked } from "../../history/index.js";
+import { redacted } from "../../history/index.js";
 import { shortened, type Body } from "./protocol.js";
 
 /** The most events to keep for messages between nodes. As many again are kept for the messages of clients. */
@@ -125,7 +125,7 @@ export class Journal {
     if (!this.isKept) return;
 
     this.#logLines += 1;
-    if (this.#logLines <= maxLogLines) this.note({ what: "log", node, text: shortened(masked(line)) });
+    if (this.#logLines <= maxLogLines) this.note({ what: "log", node, text: shortened(redacted(line)) });
     else this.#leftOut += 1;
   }
 

@@ -14,6 +14,8 @@ import {
   LimitedFile,
   logFile,
   LogFollower,
+  MaskedLog,
+  originalLogOf,
   type LogFinding,
   LogTimes,
   logTimesFile,
@@ -59,6 +61,7 @@ interface Incarnation {
 
 export class NodeProgram implements ProgramNode {
   readonly #log: LimitedFile;
+  readonly #maskedLog: MaskedLog;
   /** Records when each part of the log arrived. */
   readonly #times: LogTimes;
   /** Reads the log as it grows, to find the messages of a crash. */
@@ -80,7 +83,8 @@ export class NodeProgram implements ProgramNode {
     const { node, directory, emit } = options;
     mkdirSync(join(directory, "data"), { recursive: true });
 
-    this.#log = new LimitedFile(join(directory, logFile), (reason) =>
+    this.#maskedLog = new MaskedLog(join(directory, logFile), (detail) => emit({ type: "error", detail }));
+    this.#log = new LimitedFile(originalLogOf(join(directory, logFile)), (reason) =>
       emit({ type: "error", detail: `the log of ${node} ends here: ${reason}` }),
     );
     // Appending nothing creates the file, so that a node which never writes has a log too.
@@ -236,6 +240,7 @@ export class NodeProgram implements ProgramNode {
     await this.#follower.stop();
     this.#times.close();
     this.#log.close();
+    this.#maskedLog.close();
     return this.#current?.isOver !== false;
   }
 
@@ -271,6 +276,7 @@ export class NodeProgram implements ProgramNode {
   #logStandardError(bytes: Buffer): void {
     this.options.onError(bytes.toString());
     if (this.#log.append(bytes)) this.#times.grown(this.#log.bytes, steadyUnixMs(), steadyUnixMs());
+    this.#maskedLog.copy();
   }
 }
 

@@ -1,6 +1,7 @@
 // Finds the source of a system. `run/prepare/source.ts` has the interface. The extensions, such as that for Maelstrom
 // programs, are asked first. Then `--compose`, `--client` and `--system` decide, in that order.
-import { hideCommand, keepSecretsOf, unmasked } from "../../cluster/index.js";
+import { dirname, join } from "node:path";
+import { hideCommand, isProgramFile, keepSecretsOf, namesIn, unmasked, withholdProjectSecrets } from "../../cluster/index.js";
 import { UsageError } from "../../common/index.js";
 import type { SystemWithParts, SystemChoice, SystemSource } from "../../run/index.js";
 import { extensions } from "../checkers.js";
@@ -31,11 +32,21 @@ async function loadWithSecrets(choice: SystemChoice, isDryRun?: boolean): Promis
   }
 
   const source = selectSource({ ...choice, ...realValues });
+  const modules = source.paths.system === undefined ? [] : withProgramsBeside(source.paths.system);
+  // The hash of a replay covers the masked history, and so must not depend on the files beside a Maelstrom program.
+  const readsProject = source.commands.length + modules.length > 0 && source.isEditedInPlace !== true;
+  if (readsProject) withholdProjectSecrets(source.commands, modules);
   for (const command of source.commands) hideCommand(command);
   const system = await source.load(isDryRun);
   // The secrets are kept in a cache on this machine, so that the stored plan can be run again.
   for (const text of Object.values(realValues)) keepSecretsOf(text);
   return system;
+}
+
+/** A module often computes the path of its server, so the programs beside it may lead to secrets too. */
+function withProgramsBeside(module: string): readonly string[] {
+  const programs = namesIn(dirname(module)).filter(isProgramFile);
+  return [module, ...programs.map((name) => join(dirname(module), name))];
 }
 
 function selectSource(choice: SystemChoice): SystemSource {

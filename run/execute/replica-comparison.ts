@@ -9,7 +9,7 @@
 import { canonical, groupBy, show, systemViolation, type Violation } from "../../checker/index.js";
 import { askDigest, type Digest, type GroupLayout, type NodeName, type Runtime } from "../../cluster/index.js";
 import { messageOf, plural, withLimit } from "../../common/index.js";
-import { masked, type RunnerDetails, type TimeNs } from "../../history/index.js";
+import type { RunnerDetails, TimeNs } from "../../history/index.js";
 import type { PreparedTest } from "../prepare/test.js";
 
 /** The run whose replicas are compared. */
@@ -171,7 +171,7 @@ async function readRound(
       if (digest === null || (needsPositions && digest.position == null)) return;
       (isDamaged ? damaged : intact).push({ ...digest, node, group });
     } catch (error) {
-      if (!isDamaged) leftOut.push(`${node} gave no digest${ofGroup(group, options)}: ${masked(messageOf(error))}`);
+      if (!isDamaged) leftOut.push(`${node} gave no digest${ofGroup(group, options)}: ${messageOf(error)}`);
     }
   };
   await Promise.all(groups.flatMap(({ group, members }) => members.map((node) => readReplica(node, group))));

@@ -2,7 +2,7 @@
 // The watch gets the run's events, statuses and logs, and its findings go into the history.
 import { closeSync, openSync, readSync, statSync } from "node:fs";
 import { join } from "node:path";
-import { logFile, type Cluster, type NodeName, type Runtime } from "../../cluster/index.js";
+import { logFile, originalLogOf, type Cluster, type NodeName, type Runtime } from "../../cluster/index.js";
 import type { TimeNs } from "../../history/index.js";
 import { faultsOf, hasBursts, stepsOf, trialsIn, TransitionWatch } from "../../nemesis/index.js";
 import { signaturesOf } from "../../workloads/index.js";
@@ -59,7 +59,7 @@ const maxReadBytes = 1024 * 1024;
  * logs too, but too seldom for a transfer that lasts a few milliseconds.
  */
 function followLogs(nodes: readonly NodeName[], directory: string): (node: NodeName) => readonly string[] {
-  const pathOf = (node: NodeName): string => join(directory, "nodes", node, logFile);
+  const pathOf = (node: NodeName): string => originalLogOf(join(directory, "nodes", node, logFile));
   const sizeOf = (node: NodeName): number => statSync(pathOf(node), { throwIfNoEntry: false })?.size ?? 0;
   const offsets = new Map(nodes.map((node) => [node, sizeOf(node)]));
 

@@ -5,10 +5,9 @@ import { join } from "node:path";
 import { CertificateMismatch, findingsOf, type Verdict } from "../../checker/index.js";
 import { ClusterError } from "../../cluster/index.js";
 import { messageOf } from "../../common/index.js";
-import { formatEdn } from "../../history/index.js";
+import { formatEdn, maskedEvent, redactedValue } from "../../history/index.js";
 import { sentencesOf, systemOfPlan, writeReport } from "../../reports/index.js";
 import { quoted } from "../command-line.js";
-import { maskLogs } from "../stored-runs/mask-logs.js";
 import { jsonLines, writeText, type RunDirectory } from "../stored-runs/results-folder.js";
 import { coverageOf, type Coverage } from "./coverage.js";
 import { noProgress } from "../progress.js";
@@ -20,7 +19,6 @@ import { reportInputOf } from "./report-input.js";
 import { circumstancesOf, verdictOf } from "./verdict.js";
 import { DamagedFile, withStoredFile } from "../stored-runs/damage.js";
 import { hashOf, storeVerdict } from "../stored-runs/run-files.js";
-import { storeWithheldPlaces } from "../stored-runs/withheld-places.js";
 
 export interface JudgedRun {
   readonly verdict: Verdict;
@@ -84,7 +82,6 @@ function judgeHistory(input: RunInput, folder: RunFolder, record: RunRecord) {
     writeText(join(directory.path, "nodes", node, "decisions.jsonl"), jsonLines(decisions));
   }
   observer.progress(noProgress(plan, "check"));
-  maskLogs(directory);
 
   // The verdict is about the history in memory, so the file must hold the same.
   const fileHash = withStoredFile(directory.historyFile, () => hashOf(directory.historyFile));
@@ -92,20 +89,22 @@ function judgeHistory(input: RunInput, folder: RunFolder, record: RunRecord) {
     throw new DamagedFile(directory.historyFile, "was changed while the run wrote it");
   }
 
-  const verdict = verdictOf(record, input, history, {
+  const unmasked = verdictOf(record, input, history, {
     ...(plan.requirements_not_asked === undefined ? {} : { waivedRequirements: plan.requirements_not_asked }),
     corruptions: { seed: plan.seed },
     nearFaultNs: nearFaultInElectionTimeouts * system.timing.electionTimeoutMs * 1e6,
   });
+  // All decisions are made, so from here on a mask changes only what is shown.
+  const verdict = redactedValue(unmasked);
 
   // The file still lacks its last event, the end of the run, because that line also carries the findings.
   const findings = findingsOf(verdict, history, circumstancesOf(record, input));
   const lastEvent = history.others.at(-1);
   const hasEnd = lastEvent?.type === "phase" && lastEvent.phase === "end";
-  const lastLine = jsonLines(hasEnd ? [{ ...lastEvent, findings }] : []);
+  const lastLine = jsonLines(hasEnd ? [maskedEvent({ ...lastEvent, findings })] : []);
   appendFileSync(directory.historyFile, lastLine);
 
-  writeText(directory.faultsFile, jsonLines(history.others.filter((event) => event.type === "fault")));
+  writeText(directory.faultsFile, jsonLines(history.others.filter((event) => event.type === "fault").map(maskedEvent)));
   writeEdn(input, directory, record, verdict);
   return { verdict, historySha256: fileHash.update(lastLine).digest("hex") };
 }
@@ -133,7 +132,5 @@ function writeReportOfRun(input: RunInput, folder: RunFolder, { history, samples
   // A report with a trace of messages draws a diagram, which needs the events as objects. Any other report can use the
   // compact form that was prepared during the load (see `RunFolder.packWhileRecording`).
   const packed = report.trace === undefined ? folder.packed : null;
-  const story = writeReport(directory.reportFile, { ...report, subject, events: packed ?? history.events });
-  storeWithheldPlaces(directory);
-  return story;
+  return writeReport(directory.reportFile, { ...report, subject, events: packed ?? history.events });
 }

@@ -2,7 +2,7 @@
 // `Inside` is the view into the nodes that only a simulated cluster gives.
 import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import type { Inside, NodeName } from "../../cluster/index.js";
+import { maskedLines, type Inside, type NodeName } from "../../cluster/index.js";
 import type { RunRecord } from "../run-record.js";
 import { jsonLines, writeText, type RunDirectory } from "../stored-runs/results-folder.js";
 
@@ -17,7 +17,7 @@ export function storeSimulatedFiles(
     const folder = join(directory.path, "nodes", node);
     const log = inside.logOf(node).map((line) => `${line}\n`);
     mkdirSync(folder, { recursive: true });
-    writeFileSync(join(folder, "log.txt"), log.join(""));
+    writeFileSync(join(folder, "log.txt"), maskedLines(Buffer.from(log.join(""))));
     writeFileSync(join(folder, "status.jsonl"), jsonLines(record.samples.filter((sample) => sample.node === node)));
   }
   writeText(directory.traceFile, inside.trace());

@@ -1,24 +1,24 @@
-// Masks the secrets in the stored logs of a run.
+// Lists the stored logs of a run, and masks them once more for a bug report.
 import { closeSync, openSync, readSync, statSync, writeSync } from "node:fs";
 import { join } from "node:path";
-import { logFile } from "../../cluster/index.js";
-import { hiddenValues, redacted, withheldVariables } from "../../history/index.js";
+import { logFile, maskedLines, namesIn } from "../../cluster/index.js";
 import { storedNodes, type RunDirectory } from "./results-folder.js";
 
 /** A log is masked in pieces of this size. */
 const maskedPieceBytes = 2 ** 20;
 
-/**
- * Masks the secrets and the withheld values in a run's logs. This must happen at the end of the run, because a process
- * that builds a report later may not know them. A mask is as long as its text, so the offsets in the marks stay true.
- */
+/** The paths of the logs of a run's nodes, of its client and of its other services. */
+export function storedLogsOf(directory: RunDirectory): readonly string[] {
+  const ofNodes = storedNodes(directory).map((node) => join("nodes", node, logFile));
+  const ofServices = namesIn(join(directory.path, "services")).map((name) => join("services", name));
+  return ["compose.log", "toxiproxy.log", join("client", logFile), ...ofNodes, ...ofServices]
+    .map((name) => join(directory.path, name))
+    .filter((file) => statSync(file, { throwIfNoEntry: false })?.isFile() === true);
+}
+
+/** Masks in place what this process knows beyond what the run has masked, such as the arguments of the client. */
 export function maskLogs(directory: RunDirectory): void {
-  if (hiddenValues().length === 0 && withheldVariables().length === 0) return;
-  const nodeLogs = storedNodes(directory).map((node) => join("nodes", node, logFile));
-  for (const name of ["compose.log", join("client", logFile), ...nodeLogs]) {
-    const file = join(directory.path, name);
-    if (statSync(file, { throwIfNoEntry: false })?.isFile() === true) maskLog(file);
-  }
+  for (const file of storedLogsOf(directory)) maskLog(file);
 }
 
 /** A log may be longer than a string can be, so it is masked in pieces of whole lines. */
@@ -34,10 +34,7 @@ function maskLog(file: string): void {
       // A secret must not be split between two pieces, so a full buffer is cut at its last line break, if it has one.
       const endOfLastLine = buffer.lastIndexOf("\n") + 1;
       const end = length < buffer.length || endOfLastLine === 0 ? length : endOfLastLine;
-      // Latin-1 maps each byte to one character and back, so all other bytes are written back unchanged.
-      const text = buffer.toString("latin1", 0, end);
-      const maskedText = redacted(text, { keepsLength: true });
-      if (maskedText !== text) writeSync(descriptor, maskedText, offset, "latin1");
+      writeSync(descriptor, maskedLines(buffer.subarray(0, end)), 0, end, offset);
       offset += end;
     }
   } finally {

@@ -8,7 +8,7 @@
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import * as v from "valibot";
-import { logFile, logTimesFile, type LogMark } from "../../cluster/index.js";
+import { logFile, logTimesFile, originalLogOf, type LogMark } from "../../cluster/index.js";
 import type { CompleteEvent, FaultEvent, HistoryEvent, NodeEvent, RunnerEvent } from "../../history/index.js";
 import type { Environment } from "../environment.js";
 import { UsageError } from "../../common/index.js";
@@ -110,7 +110,7 @@ export async function* linesOf(
   zeroMs: number,
   query: Pick<LogQuery, "fromNs" | "toNs" | "grep">,
 ): AsyncGenerator<LogLine> {
-  const log = join(directory.path, "nodes", node, logFile);
+  const log = originalLogOf(join(directory.path, "nodes", node, logFile));
   if (!existsSync(log)) return;
   const marks = streamJsonLines<LogMark>(join(directory.path, "nodes", node, logTimesFile), markSchema);
   try {

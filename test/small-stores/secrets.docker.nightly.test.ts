@@ -106,7 +106,6 @@ await describeWithCompose("the bug report of a compose project", () => {
         "conf/acl.conf: a mounted file of directives",
         "conf/kubeconfig: a mounted kubeconfig",
         "image/Dockerfile: a Dockerfile",
-        "minos-plan.json: the command line of the client",
       ]);
     expect.soft(holds.map((line) => line.split(";")[0])).toEqual(expect.arrayContaining(Object.keys(files)));
     expect

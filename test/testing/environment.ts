@@ -1,5 +1,9 @@
 // The environment of the processes that tests start.
-//
+import { forgetSecrets } from "../../history/testing/forget-secrets.js";
+
+// Test files share their process, and the words of one file's project must not be masked in the next.
+forgetSecrets();
+
 // Node.js 20 parses the certificates of NODE_EXTRA_CA_CERTS at each start, which can triple the
 // cost of a start. Tests start hundreds of processes, and only npm needs the certificates.
 const certificates = process.env["NODE_EXTRA_CA_CERTS"];

@@ -52,7 +52,12 @@ async function hunt(checkout: string, folder: string): Promise<Measurement> {
     folder,
     ...huntOptions,
   ];
-  const env = { ...process.env, ...(release !== null && { MINOS_SYSTEMS: release.systemsFolder }) };
+  // The trials are counted from the histories of all runs, so the hunt must keep them.
+  const env = {
+    ...process.env,
+    MINOS_DISK_LIMIT_MB: "Infinity",
+    ...(release !== null && { MINOS_SYSTEMS: release.systemsFolder }),
+  };
 
   release?.reset();
   const beganMs = performance.now();

@@ -80,8 +80,10 @@ export async function performHunt(row: HuntRow, folder: string, stop: AbortSigna
   const log = openSync(`${folder}.log`, "w");
   const beganMs = Date.now();
   const args = [minos, "hunt", ...huntOptionsOf(row).split(" "), "--results", folder];
+  // Symptoms and speeds are read from the logs of all runs, so the hunt must keep them.
+  const env = { ...process.env, MINOS_DISK_LIMIT_MB: "Infinity" };
   // In a process group of its own, it gets Ctrl-C only once.
-  const child = spawn(process.execPath, args, { stdio: ["ignore", log, log], detached: true });
+  const child = spawn(process.execPath, args, { env, stdio: ["ignore", log, log], detached: true });
   closeSync(log);
   const isRunning = (): boolean => child.exitCode === null && child.signalCode === null;
   const runs = new Map<string, HuntRun>();

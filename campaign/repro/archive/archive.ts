@@ -7,7 +7,16 @@
 import { existsSync, statSync } from "node:fs";
 import { basename, dirname, join, relative, resolve, sep } from "node:path";
 import { isWithin, upwards, UsageError } from "../../../common/index.js";
-import { hideCredentials, unmasked, withholdArguments, withholdKeysOfFile, wordsOf } from "../../../cluster/index.js";
+import {
+  hideCredentials,
+  pathLikeWord,
+  pathsInCommand,
+  unmasked,
+  withholdArguments,
+  withholdInherited,
+  withholdKeysOfFile,
+  wordsOf,
+} from "../../../cluster/index.js";
 import {
   hiddenSecrets,
   hideInFile,
@@ -24,9 +33,8 @@ import {
 } from "../../../history/index.js";
 import { codeOf, parseSettingPairs, sourceOf, withRelativePaths } from "../../../plan/index.js";
 import type { Plan, SystemInputs } from "../../../run/index.js";
-import { contentOf, registerPrivateValues, withholdInherited } from "./contents.js";
+import { contentOf, registerPrivateValues } from "./contents.js";
 import { selectInputs, type Input } from "./inputs.js";
-import { pathLikeWord, pathsInCommand } from "./references.js";
 
 /** The name of the plan's file in an archive. */
 export const archivedPlan = "minos-plan.json";
@@ -172,6 +180,8 @@ export async function archiveOf(request: ArchiveRequest): Promise<Archive> {
   // A node may print a file that is left out.
   for (const path of leftOut.keys()) withholdKeysOfFile(path);
   if (plan !== undefined) registerOptions(plan);
+  // A run leaves the plain words of a compose file in its logs, but a bug report quotes those logs in public.
+  for (const variable of withheldVariables()) withhold({ ...variable, isLiteral: false });
   // A node may print a recognised secret in an encoding, which only the search for withheld values finds.
   for (const value of hiddenSecrets.keys()) withhold({ name: "", value });
   const variables = keepNamedValues(included, inputs);

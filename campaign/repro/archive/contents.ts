@@ -3,7 +3,7 @@
 // One file may repeat the secret of another. So `registerPrivateValues` must see all inputs before `contentOf` writes
 // any.
 import { basename } from "node:path";
-import { findProgram } from "../../../cluster/index.js";
+import { isConfiguration, withholdSecretsOfFile } from "../../../cluster/index.js";
 import { envFileLine } from "../../../common/index.js";
 import {
   hideInFile,
@@ -11,13 +11,10 @@ import {
   secretsInFile,
   standInOf,
   withhold,
-  withholdEnvironment,
-  withholdRandomWords,
   withStandIns,
   type Variable,
 } from "../../../history/index.js";
 import { isText, type Input } from "./inputs.js";
-import { isConfiguration, isManifest } from "./references.js";
 
 /** The values of a file of variables or of a secret file, all of which are private unless they are plainly harmless. */
 function variablesOf(path: string, input: Input): readonly Variable[] {
@@ -30,22 +27,6 @@ function variablesOf(path: string, input: Input): readonly Variable[] {
   }));
 }
 
-/** Matches a word that is no plain prose: one with both a letter and a digit, or a long number. */
-const unusualWord = /^(?:(?=.*\d)(?=.*[A-Za-z]).{6,}|\d{8,})$/;
-const stringLiteral = /(["'`]).*?\1/g;
-
-/**
- * A node may print its configuration, in which any word can be a secret. Masking every word would leave nothing of a
- * log, so the plain ones stay. Of source code, only the strings count.
- */
-function withholdUnusualWords(text: string, isConfigurationFile: boolean): void {
-  withholdRandomWords(text);
-  const values = isConfigurationFile ? text : (text.match(stringLiteral) ?? []).join(" ");
-  const words = [...new Set(values.match(/\w[\w+-]*/g))].filter((word) => unusualWord.test(word));
-  // The name of a program, such as `python3`, is no secret.
-  for (const value of words) if (findProgram(value) === null) withhold({ name: "", value });
-}
-
 /** Registers what must get a stand-in in the archive, and what must be masked if a log repeats it. */
 export function registerPrivateValues(path: string, input: Input): void {
   for (const variable of variablesOf(path, input)) {
@@ -55,22 +36,7 @@ export function registerPrivateValues(path: string, input: Input): void {
   if (input.kind !== "text") return;
 
   hideInFile(input.text, !isConfiguration(path));
-  // A manifest is full of the checksums of public packages.
-  if (!isManifest(path)) withholdUnusualWords(input.text, isConfiguration(path));
-
-  // A client or a module may read any variable of the user's shell that its source names.
-  const words = new Set(isConfiguration(path) ? [] : input.text.match(/\b[A-Z][A-Z\d_]+\b/g));
-  for (const name of words) {
-    const value = process.env[name];
-    if (value?.startsWith("/") === false) withhold({ name, value });
-  }
-}
-
-/** A client or a node may print the whole environment that it inherits. */
-export function withholdInherited(environment: NodeJS.ProcessEnv): void {
-  withholdEnvironment(environment);
-  for (const value of Object.values(environment))
-    if (value?.startsWith("/") === false) withholdUnusualWords(value, true);
+  withholdSecretsOfFile(path, input.text);
 }
 
 export interface Content {

@@ -1,8 +1,8 @@
 // Decides which files go into the archive of a run, and reads them.
 //
 // A file goes in only if it belongs to the project (project.ts) and something shows that the run needs it: the plan or
-// the compose file names it, or a program uses it (references.ts). Whatever else the search meets is left out with a
-// reason, which the user can overrule with `--include`.
+// the compose file names it, or a program uses it (cluster/secrets/references.ts). Whatever else the search meets is
+// left out with a reason, which the user can overrule with `--include`.
 //
 // A folder such as `./conf` is needed with all its files. But a mount of `.`, or a `COPY . .`, says nothing about the
 // notes and keys that lie beside the code. Of such a folder of sources, only programs go in, and the files that the
@@ -15,12 +15,14 @@ import type { NeededPath, SystemInputs } from "../../../run/index.js";
 import { projectAround, realPathOf } from "./project.js";
 import {
   isConfiguration,
+  isEnvFile,
+  isGenerated,
   isManifest,
   isProgramFile,
   pathLikeWord,
   referencesIn,
   withoutComments,
-} from "./references.js";
+} from "../../../cluster/index.js";
 
 /** A file or a folder that goes into the archive. `mode` has the Unix permission bits. */
 export type Input =
@@ -53,10 +55,6 @@ export interface Selection {
 const maxFilesInFolder = 200;
 /** A larger file is left out, because GitHub takes attachments of only up to 25 MB. */
 const maxFileBytes = 20 * 2 ** 20;
-
-/** Matches the folders of version control, of installed packages and of build output, which nobody misses. */
-export const generatedName = /^(?:\.git|\.venv|node_modules|__pycache__|venv|target)$/;
-const envFileName = /^\.env(?:\.|$)|\.env$/;
 
 export const isText = (content: Buffer): boolean => isUtf8(content) && !content.includes(0);
 /** An executable of Linux has "ELF" after its first byte. */
@@ -134,7 +132,7 @@ class InputSearch {
 
     if (isSecret && !this.request.included.some(isSame)) {
       this.inputs.set(path, { kind: "secret", content });
-    } else if (variables !== undefined || envFileName.test(basename(path))) {
+    } else if (variables !== undefined || isEnvFile(path)) {
       const text = content.toString();
       const isExported = /^export /m.test(text);
       this.inputs.set(path, { kind: "variables", variables: variables ?? parseEnvFile(text, process.env), isExported });
@@ -192,7 +190,7 @@ class InputSearch {
   #filesBelow(folder: string): readonly string[] {
     return readdirSync(folder, { withFileTypes: true }).flatMap((entry) => {
       const path = join(folder, entry.name);
-      if (generatedName.test(entry.name) || isWithin(this.request.resultFile, path)) return [];
+      if (isGenerated(path) || isWithin(this.request.resultFile, path)) return [];
 
       // A link to a folder is not followed, because it may lead in a circle.
       const isLinkToFile = entry.isSymbolicLink() && existsSync(path) && statSync(path).isFile();

@@ -1,10 +1,11 @@
 // `minos shrink` for a find on real nodes. `../trials/` has the search. This file keeps its results in the folder
 // `shrink` inside the run's own, and says what they show about each fault that is left.
 import { existsSync, mkdirSync } from "node:fs";
-import { join } from "node:path";
+import { join, resolve } from "node:path";
 import { orUsageError } from "../../../common/index.js";
 import type { ClusterSettings } from "../../../plan/index.js";
-import { writeJson } from "../../../run/index.js";
+import { foldersIn, writeJson } from "../../../run/index.js";
+import { DiskLimit } from "../../disk-limit.js";
 import type { InjectedFault } from "../injected-faults.js";
 import { planFileFor, type Candidate } from "../trials/candidate.js";
 import type { Find, Symptom } from "../trials/find.js";
@@ -17,6 +18,7 @@ import {
   Repeater,
   type RepeaterOptions,
   type RepeatObserver,
+  type RunPlans,
 } from "../trials/repeater.js";
 import { Search, type Attempt } from "../trials/search.js";
 
@@ -87,7 +89,7 @@ export async function shrinkRun(find: Find, options: ShrinkRunOptions): Promise<
   const args = Object.entries(flags).flatMap(([name, value]) => (value == null ? [] : [`--${name}`, value]));
   const repeater = new Repeater(search, {
     ...options,
-    run: inProcesses(find, { executable, signal, args }),
+    run: withinDiskLimit(inProcesses(find, { executable, signal, args }), flags.results),
     onAttempt(attempt, number) {
       journal.append(attempt);
       keepBest();
@@ -97,6 +99,26 @@ export async function shrinkRun(find: Find, options: ShrinkRunOptions): Promise<
 
   await repeater.shrink();
   return { ...resultOf(search), end: repeater.end, folder, planFile };
+}
+
+/** Keeps the runs in `resultsFolder` within the limit, also those of an earlier call and those that were dropped. */
+function withinDiskLimit(run: RunPlans, resultsFolder: string): RunPlans {
+  const diskLimit = new DiskLimit();
+  const countAll = (): void => {
+    for (const name of foldersIn(resultsFolder)) diskLimit.addAllIn(resolve(resultsFolder, name));
+  };
+  countAll();
+
+  return async function* (runs) {
+    try {
+      for await (const [planned, summary] of run(runs)) {
+        yield [planned, summary];
+        if (typeof summary.directory === "string") diskLimit.add(resolve(summary.directory), summary);
+      }
+    } finally {
+      countAll();
+    }
+  };
 }
 
 /** What a search has shown. */

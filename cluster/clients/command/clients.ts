@@ -5,7 +5,7 @@
 import { mkdirSync } from "node:fs";
 import { availableParallelism } from "node:os";
 import { join, resolve } from "node:path";
-import { LimitedFile, servingOf, type Client, type ClientProcess, type Clients } from "../../index.js";
+import { LimitedFile, maskedLines, servingOf, type Client, type ClientProcess, type Clients } from "../../index.js";
 import { adminActionLimitMs, type ClientSite, type NodeName, type Relay, type RelayTo } from "../../index.js";
 import type { JsonValue } from "../../../history/index.js";
 import type { RunProcesses } from "../../local/index.js";
@@ -238,7 +238,7 @@ export class CommandClients implements Clients {
     const number = ++this.#processCount;
     return new Conversation(this.#startProcess(), {
       overdueMs: this.#overdueMs,
-      log: (line) => this.#log.append(Buffer.from(`[${number}] ${line}\n`)),
+      log: (line) => this.#log.append(maskedLines(Buffer.from(`[${number}] ${line}\n`))),
       onLost,
     });
   }

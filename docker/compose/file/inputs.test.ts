@@ -51,7 +51,7 @@ test("a build reads what its Dockerfile copies, except what .dockerignore lists"
   expect(["conf/key.pem", "conf/ca.pem", "conf/db.toml"].map(isIgnored)).toEqual([true, false, false]);
 });
 
-test("a run masks declared secrets and the values of an env_file in its logs, but only keys in its history", () => {
+test("a run masks declared secrets and the values of an env_file in its logs, but only keys in its plan", () => {
   const { cwd } = folderWith({ "compose.yml": "CLUSTER: samphire", login: "robinia\nmadeup7x7q\n" });
   const services = { db: { environment: { CLUSTER: "samphire", FROM_ENV_FILE: "bergamot" } } };
   const line = "samphire bergamot robinia madeup7x7q";

@@ -3,7 +3,7 @@
 // variables.
 import { existsSync } from "node:fs";
 import { dirname, resolve } from "node:path";
-import { readText, withholdArguments } from "../../../cluster/index.js";
+import { readText, withholdArguments, withholdProjectSecrets } from "../../../cluster/index.js";
 import { parseEnvFile } from "../../../common/index.js";
 import { keepReadable, replaceInFiles, withhold } from "../../../history/index.js";
 import type { ComposeOptions } from "../composed.js";
@@ -22,7 +22,7 @@ export async function inputsOf({ file, settings = {}, ...choice }: ComposeOption
   const outerVariables = { ...variablesIn(folder), ...settings };
 
   hideVariables(files, model, settings);
-  withholdLiterals(model);
+  withholdGivenValues(model);
   for (const profile of outerVariables["COMPOSE_PROFILES"]?.split(",") ?? []) keepReadable(profile);
 
   // The model has a service for each replica, and `db-1` is the first one of `db`.
@@ -49,15 +49,34 @@ export async function inputsOf({ file, settings = {}, ...choice }: ComposeOption
   return { needed, writable, variables, secretFiles: [...secretFiles], build: hash };
 }
 
+/** Registers the secrets of a project and of its client's command, before a run or a boot writes any file. */
+export function learnSecretsOf(project: Project, settings: Readonly<Record<string, string>>, client = ""): void {
+  const { files, model, copies } = project;
+  const folder = dirname(resolve(files[0] ?? ""));
+  const variables = { ...variablesIn(folder), ...settings };
+  const { definitions, envFiles, secretFiles } = referencedFilesOf(files, variables, () => true);
+  const builds = Object.values(model.services).flatMap(({ build }) => (build ? buildInputsOf(build) : []));
+
+  const declared = [...definitions, resolve(folder, ".env"), ...envFiles.keys(), ...secretFiles];
+  const readable = [...mountedPathsOf(model), ...Object.values(copies), ...builds.map(({ path }) => path)];
+  withholdProjectSecrets([client], [...declared, ...readable]);
+  hideVariables(files, model, settings);
+  withholdGivenValues(model);
+}
+
 /**
- * Withholds the values and arguments that the compose files spell out. A run leaves most of them readable in its logs,
- * where they help to debug. A bug report quotes those logs in public.
+ * Withholds the variables and arguments of the services. The plain words that the compose files spell
+ * out stay readable, such as the name of a queue, without which a log would be of little use.
  */
-function withholdLiterals(model: Model): void {
-  for (const variable of variablesOfServices(model)) withhold(variable);
+function withholdGivenValues(model: Model): void {
+  for (const variable of variablesOfServices(model)) withhold({ ...variable, isLiteral: true });
   for (const { entrypoint, command, healthcheck } of Object.values(model.services)) {
     const commands = [entrypoint, command, healthcheck?.["test"]].filter((words) => Array.isArray(words));
-    for (const words of commands) withholdArguments(words.map((word) => unescapeDollars(String(word))));
+    for (const words of commands)
+      withholdArguments(
+        words.map((word) => unescapeDollars(String(word))),
+        { isLiteral: true },
+      );
   }
 }
 

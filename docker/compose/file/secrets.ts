@@ -1,8 +1,8 @@
 // Finds the secrets of a compose project, whether they come from the environment, `.env`, an `env_file`, a file of
 // `secrets:` or the compose file itself. Services and clients quote such values in logs and errors, so Minos masks
 // them.
-import { basename, dirname, join } from "node:path";
-import { hideCredentials, hideSetting, namesIn, readText, withholdKeysOfFile } from "../../../cluster/index.js";
+import { basename, dirname } from "node:path";
+import { hideCredentials, hideSetting, readText } from "../../../cluster/index.js";
 import {
   hide,
   isSecretName,
@@ -16,7 +16,6 @@ import {
 } from "../../../history/index.js";
 import { variablesIn } from "./files.js";
 import { firstPortOf, unescapeDollars, type Model, type Service } from "./model.js";
-import type { Project } from "./project.js";
 
 /** The names, addresses and paths by which the containers of a service are known. */
 function namesOf(name: string, service: Service): readonly string[] {
@@ -84,7 +83,7 @@ export function hideVariables(files: readonly string[], model: Model, settings: 
   const keptApart = variables.filter(({ value }) => !text.includes(value));
   for (const variable of [...keptApart, ...declaredSecretsOf(model, outsideValues)]) {
     withhold(variable);
-    // No verdict depends on a generated key, so such a word is also masked in the errors and crashes of the history.
+    // A generated key means nothing else anywhere, so such a word is masked even in plans and commands.
     const keys = privatePartsOf(variable).flatMap((part) => randomWordsIn(part.text));
     for (const key of keys) if (!text.includes(key)) hide(key, `${variable.name}=`);
   }
@@ -96,17 +95,4 @@ export function mountedPathsOf({ services, configs = {}, secrets = {} }: Model):
   const binds = Object.values(services).flatMap(({ volumes = [] }) => volumes.filter(({ type }) => type === "bind"));
   const files = [...Object.values(configs), ...Object.values(secrets)].flatMap(({ file }) => file ?? []);
   return [...binds.flatMap(({ source }) => source ?? []), ...files].map(unescapeDollars);
-}
-
-/** At most this many files of a mounted folder are searched, because every run pays for the search. */
-const maxSearchedFiles = 200;
-
-/** A server may print its configuration. So the keys in mounted files, and directly in mounted folders, are withheld. */
-export function withholdMountedKeys({ model, copies }: Pick<Project, "model" | "copies">): void {
-  for (const path of new Set([...mountedPathsOf(model), ...Object.values(copies)])) {
-    const filesInside = namesIn(path)
-      .slice(0, maxSearchedFiles)
-      .map((name) => join(path, name));
-    for (const file of [path, ...filesInside]) withholdKeysOfFile(file);
-  }
 }

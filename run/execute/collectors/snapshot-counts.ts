@@ -3,7 +3,7 @@
 // patterns of the log lines come from `System.snapshotLines`.
 import { statSync } from "node:fs";
 import { join } from "node:path";
-import { logFile } from "../../../cluster/index.js";
+import { logFile, originalLogOf } from "../../../cluster/index.js";
 import { readLines } from "../../read-lines.js";
 import type { Collector, CollectorContext } from "./collector.js";
 
@@ -19,7 +19,7 @@ export function collectSnapshotCounts({ test, cluster, directory }: CollectorCon
   return {
     // Some systems take and send snapshots while they boot, and those lines must not count.
     afterBoot() {
-      const paths = cluster.nodes.map((node) => join(directory, "nodes", node, logFile));
+      const paths = cluster.nodes.map((node) => originalLogOf(join(directory, "nodes", node, logFile)));
       logs = paths.map((path) => ({ path, fromByte: statSync(path, { throwIfNoEntry: false })?.size ?? 0 }));
     },
 

@@ -4,7 +4,7 @@
 // like file names, and keeps each that exists on the disk. So it misses a file whose name a program computes.
 import { existsSync, statSync } from "node:fs";
 import { basename, dirname, extname, isAbsolute, join, relative, resolve } from "node:path";
-import { findProgram } from "../../../cluster/index.js";
+import { findProgram } from "../real/programs.js";
 
 /** The files that list the packages of a program. */
 const manifests = ["package.json", "requirements.txt", "go.mod", "go.sum"];
@@ -27,6 +27,11 @@ export const isProgramFile = (path: string): boolean =>
  */
 export const isConfiguration = (path: string): boolean =>
   !isCode(path) && !isManifest(path) && basename(path) !== ".dockerignore";
+
+/** Whether a path is a folder of version control, of installed packages or of build output. */
+export const isGenerated = (path: string): boolean =>
+  /^(?:\.git|\.venv|node_modules|__pycache__|venv|target)$/.test(basename(path));
+export const isEnvFile = (path: string): boolean => /^\.env(?:\.|$)|\.env$/.test(basename(path));
 
 const isFile = (path: string): boolean => existsSync(path) && statSync(path).isFile();
 
