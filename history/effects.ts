@@ -61,6 +61,8 @@ export type EffectsAwaited = Bound & {
   readonly outcome: (typeof waitOutcomes)[number];
   /** When the wait began. The listings since then must be complete, like final reads. */
   readonly began_ns?: number | undefined;
+  /** Set if a call had got no answer, and the bound has passed without a retry of it. */
+  readonly is_retry_unseen?: boolean | undefined;
 };
 
 /**

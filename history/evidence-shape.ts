@@ -258,6 +258,7 @@ export const runnerDetailShapes: ShapesOf<RunnerDetails> = {
     bound_ms: isNumber,
     is_bound_assumed: optional(isBoolean),
     began_ns: optional(isNumber),
+    is_retry_unseen: optional(isBoolean),
   }),
   "abandoned-call": object<RunnerDetails["abandoned-call"]>({ caller: isString, ids: listOf(isInteger) }),
   stalled: object<RunnerDetails["stalled"]>({

@@ -71,3 +71,4 @@ export { artifactPatterns, nodeDataOf } from "./stored-runs/node-data.js";
 export { brokenConnections, describeSuspect, isContinued, isRepeated } from "./judge/broken-connections.js";
 export { parseYaml, readText } from "./user-files.js";
 export { duplicateSignalMs } from "./interrupt.js";
+export { biteNames } from "./judge/bites.js";

@@ -18,7 +18,8 @@ export interface CodeUnderTest {
   hasChanged(): boolean;
 }
 
-const settingsName = /(?:\.(?:ya?ml|toml|conf|cnf|cfg|ini|properties|sql|env)|Dockerfile)$/;
+const settingsName =
+  /(?:\.(?:ya?ml|toml|conf|cnf|cfg|ini|properties|sql|env)|Dockerfile|(?:config|settings)[^/]*(?:\/[^/]+)?\.json)$/;
 /** The search ends after this many files and folders, so that a mount of a huge tree does not hold up a command. */
 const maxPaths = 20_000;
 /** A larger file is not searched for the files that it uses. */
@@ -42,7 +43,8 @@ function filesFrom(roots: readonly string[]): readonly string[] {
     let further: readonly string[] = [];
     if (stats?.isDirectory() === true && (roots.includes(path) || !holdsResults(path))) further = entriesOf(path);
 
-    const isCompiled = extname(path) === "" && ((stats?.mode ?? 0) & 0o111) !== 0;
+    const isExecutable = extname(path) === "" && ((stats?.mode ?? 0) & 0o111) !== 0;
+    const isCompiled = isExecutable || [".so", ".dll"].includes(extname(path));
     if (
       stats?.isFile() === true &&
       (isProgramFile(path) || isManifest(path) || isCompiled || settingsName.test(path))

@@ -10,7 +10,7 @@
 // An id whose submit was indeterminate may have an effect or none. Effects may take any time, so an id counts as lost
 // only if the run has waited for it on a healed system (run/execute/late-effects.ts), and either for a bound that the
 // user has stated, or until the client said that no work was left. After any other wait, it is only overdue.
-import { plural } from "../../common/index.js";
+import { formatDuration, plural } from "../../common/index.js";
 import {
   filter,
   runnerEvents,
@@ -26,7 +26,14 @@ import type { Recorded } from "../common/judge-input.js";
 import { listsOf } from "../common/packed-run.js";
 import { answers, isNotNull, shapedModel, takes } from "../common/shapes.js";
 import { canonical, getOrCreate } from "../common/values.js";
-import { overdueReason, resultOf, type CheckerResult, type UnknownReason, type Violation } from "../common/verdict.js";
+import {
+  overdueReason,
+  resultOf,
+  withWarnings,
+  type CheckerResult,
+  type UnknownReason,
+  type Violation,
+} from "../common/verdict.js";
 import { maxShown } from "../objects/common.js";
 import { Explainer, isOnlyOverdue, modelName, type FirstEffect } from "./explain.js";
 import {
@@ -281,6 +288,15 @@ function judgeLosses(run: Recorded, effects: Effects, awaited: Awaited): Losses 
   return { unknown: [overdueReason(first, `${finding}, and no bound says that they are lost`)] };
 }
 
+function warningsOfWaits(run: Recorded): readonly string[] {
+  const waits = runnerEvents(othersOf(run), "effects-awaited").map(({ detail }) => detail);
+  const open = waits.find((wait) => wait.is_retry_unseen === true && wait.is_bound_assumed === true);
+  if (open === undefined) return [];
+  return [
+    `a call without an answer was not tried again within ${formatDuration(open.bound_ms)}, so a later retry, which could cause a duplicate, is not tested; state --recovery-bound, or give the client the function settled`,
+  ];
+}
+
 function check(run: Recorded): CheckerResult {
   const { effects, findings } = judgeSequences(run);
   const { promise, sequences } = effects;
@@ -310,7 +326,7 @@ function check(run: Recorded): CheckerResult {
   };
   const promised = `${promise.delivery.replaceAll("-", " ")}${promise.ordered ? " and in order" : ""}`;
   const message = `The promise was ${promised}. Of ${plural(accepted, "accepted id")}, ${accepted - missing.length} had an effect.`;
-  return { ...resultOf(modelName, violations, counts, unknown), message };
+  return withWarnings({ ...resultOf(modelName, violations, counts, unknown), message }, warningsOfWaits(run));
 }
 
 export const effectsModel = shapedModel(

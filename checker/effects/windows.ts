@@ -89,8 +89,14 @@ export function windowOfDuplicate(
 
   // A refused call has no effect at the service, so it explains only an effect that the client lists.
   const isListed = effects.promise.source === "client";
-  const disturbed = calls.find(({ trouble }) => trouble !== undefined && (isListed || trouble !== "refuse"));
-  if (disturbed !== undefined) return { fromNs, likelyNs: disturbed.timeNs, toNs: disturbed.timeNs };
+  const attempts = calls.filter(({ result }) => result !== "lookup");
+  const position = attempts.findLastIndex(({ trouble }) => trouble !== undefined && (isListed || trouble !== "refuse"));
+  // A disturbed call explains its own retry. If that has succeeded, any further call has another cause.
+  const disturbed = position >= attempts.length - 2 ? attempts[position] : undefined;
+  if (disturbed !== undefined) {
+    const hasRestart = nodeEvents(events, "started").some(({ time }) => time > disturbed.timeNs && time <= secondNs);
+    return { fromNs, likelyNs: disturbed.timeNs, toNs: hasRestart ? secondNs : disturbed.timeNs };
+  }
   if (submission.submits.length > 1) return { fromNs, likelyNs: fromNs, toNs: secondNs };
 
   const firstNs = calls.find(({ result }) => result === "carried-out")?.timeNs ?? fromNs;

@@ -6,6 +6,7 @@
 import { formatDuration } from "../../common/index.js";
 import { runnerEvents, type RunnerEvent, type Stall } from "../../history/index.js";
 import type { Checker } from "../common/checker.js";
+import { withCommonestError } from "../common/errors.js";
 import type { PackedRun } from "../common/packed-run.js";
 import { overdueReason, resultOf, systemViolation, type UnknownReason, type Violation } from "../common/verdict.js";
 import { seconds } from "../explain/moments.js";
@@ -36,13 +37,24 @@ const rows: Readonly<Record<Stall["of"], Row>> = {
   },
 };
 
+/** An error of `settled` may be a mistake of the client, and does not say that work is left. */
+function whySettledFailed({ of }: Stall, timeNs: number, { history }: PackedRun): string | null {
+  const questions = [
+    ...history.where((index) => history.function(index) === "settled" && history.completedNs(index) <= timeNs),
+  ];
+  const lastAnswers = [...new Map(questions.map((question) => [question.node, question])).values()];
+  if (of !== "work" || lastAnswers.some(({ output }) => output === false)) return null;
+  return `its last call failed${withCommonestError(lastAnswers)}`;
+}
+
 function judgeStall({ time, detail }: RunnerEvent<"stalled">, run: PackedRun): Violation | UnknownReason {
   const { of, began_ns: beganNs, well_ns: wellNs = beganNs } = detail;
   const row = rows[of];
   const seen = `${row.seen(detail)}, from ${seconds(beganNs)} to ${seconds(time)}`;
 
   const hasHadFault = run.faults.some(({ confirmedOn }) => confirmedOn !== null);
-  const doubt = hasHadFault || row.advice !== undefined ? null : "no fault came before it";
+  const doubt =
+    hasHadFault || row.advice !== undefined ? whySettledFailed(detail, time, run) : "no fault came before it";
   const excuse = whyNoViolation({ seen, doubt }, run);
   if (excuse !== null) return excuse;
 

@@ -143,6 +143,8 @@ function withDecisiveFirst(reasons: readonly UnknownReason[], run: PackedRun): r
   const isClientToBlame = run.interruptedByClient === true || brokenClient(run.history) !== null;
   const hasWorked = hasEverWorked(run);
   const explainsSuspicion = (reason: UnknownReason): boolean => {
+    // A lag of Minos itself does not explain why a system that had its processor did nothing for a whole bound.
+    if (suspicion.suspected !== undefined && causeOf(reason) === "runner-starved") return false;
     if (ownerOf(reason) !== "setup") return ownerOf(reason) === "machine";
     if (causeOf(reason) === "client-broke-contract" && isClientToBlame) return true;
     // Some mistakes of a set-up keep a correct node from coming back. The table of causes lists those above that one.

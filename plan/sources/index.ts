@@ -1,7 +1,14 @@
 // Finds the source of a system. `run/prepare/source.ts` has the interface. The extensions, such as that for Maelstrom
 // programs, are asked first. Then `--compose`, `--client` and `--system` decide, in that order.
 import { dirname, join } from "node:path";
-import { hideCommand, isProgramFile, keepSecretsOf, namesIn, unmasked, withholdProjectSecrets } from "../../cluster/index.js";
+import {
+  hideCommand,
+  isProgramFile,
+  keepSecretsOf,
+  namesIn,
+  unmasked,
+  withholdProjectSecrets,
+} from "../../cluster/index.js";
 import { UsageError } from "../../common/index.js";
 import type { SystemWithParts, SystemChoice, SystemSource } from "../../run/index.js";
 import { extensions } from "../checkers.js";

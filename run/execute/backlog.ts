@@ -4,7 +4,11 @@ import { settledFunction } from "../../cluster/index.js";
 import { runnerEvents, type History, type TimeNs } from "../../history/index.js";
 
 export interface Backlog {
-  /** When each id was accepted whose effect is still to come. */
+  /** When each id was accepted that has no effect so far. */
+  readonly missingSinceNs: readonly TimeNs[];
+  /** Whether some key has accepted ids since the last fault, and none of them has had its effect. */
+  readonly hasIdleKey: boolean;
+  /** When each id was accepted whose effect must still come. */
   readonly owedSinceNs: readonly TimeNs[];
   /** Whether a call has got no answer, and a retry of it, which could cause a duplicate, has yet to come. */
   readonly awaitsRetry: boolean;
@@ -30,35 +34,46 @@ export function backlogOf(history: History, sinceNs: TimeNs): Backlog {
   const isRelevant = (index: number): boolean =>
     history.function(index) === "submit" || (history.function(index) === "effects" && history.callNs(index) >= sinceNs);
   const effects = effectsIn(history.where(isRelevant), history.others);
+  const missing = missingEffects(effects, () => true);
 
+  // An application that promises at most once may drop ids, but it must not stop working. So it owes only the ids that
+  // it has accepted since the last fault, and only until a later id of the same key has its effect.
+  const calmNs = calmSinceNs(history);
+  const lastDoneNs = lastDoneByKey(effects, missing);
+  const newest = missing.filter(
+    ({ submission: { key, submits } }) => submits[0].callNs > Math.max(calmNs, lastDoneNs.get(key) ?? 0),
+  );
+
+  const timesOf = (ids: typeof missing): readonly TimeNs[] => ids.map(({ accepted }) => accepted.returnNs ?? 0);
   return {
-    owedSinceNs: owedIn(effects, calmSinceNs(history)).map(({ accepted }) => accepted.returnNs ?? 0),
+    missingSinceNs: timesOf(missing),
+    hasIdleKey: newest.some(({ submission: { key } }) => (lastDoneNs.get(key) ?? 0) <= calmNs),
+    owedSinceNs: timesOf(effects.promise.delivery === "at-most-once" ? newest : missing),
     awaitsRetry: effects.promise.delivery !== "at-least-once" && hasUnansweredCall(effects, history),
     mentions: mentionsOf(effects),
   };
 }
 
-/**
- * An application that promises at most once may drop ids, but it must not stop working. So it owes only the ids that it
- * has accepted since the last fault, and only until a later id of the same key has its effect.
- */
-function owedIn(effects: Effects, calmNs: TimeNs): ReturnType<typeof missingEffects> {
-  const missing = missingEffects(effects, () => true);
-  if (effects.promise.delivery !== "at-most-once") return missing;
-
+/** For each key, when the last id was submitted that has had its effect. */
+function lastDoneByKey(
+  { submissions }: Effects,
+  missing: ReturnType<typeof missingEffects>,
+): ReadonlyMap<string, TimeNs> {
   const withoutEffect = new Set(missing.map(({ submission }) => submission));
-  const done = effects.submissions.all.filter(
-    (submission) => submission.accepted !== null && !withoutEffect.has(submission),
-  );
-  const lastDoneNs = new Map(done.map(({ key, submits }) => [key, submits[0].callNs]));
-  return missing.filter(
-    ({ submission: { key, submits } }) => submits[0].callNs > Math.max(calmNs, lastDoneNs.get(key) ?? 0),
-  );
+  const done = submissions.all.filter((submission) => submission.accepted !== null && !withoutEffect.has(submission));
+  return new Map(done.map(({ key, submits }) => [key, submits[0].callNs]));
 }
 
-/** Whether the last call of some id has left its caller without a success. Calls before the last full wait are over. */
-function hasUnansweredCall({ calls, promise, submissions }: Effects, { others }: History): boolean {
-  const awaitedNs = runnerEvents(others, "effects-awaited").at(-1)?.time ?? 0;
+const lastUnseenRetryNs = ({ others }: History): TimeNs | undefined =>
+  runnerEvents(others, "effects-awaited").findLast(({ detail }) => detail.is_retry_unseen === true)?.time;
+
+/** Whether a whole bound has once passed without a retry. Further retries are then awaited only at the end of the run. */
+export const seemsNotToRetry = (history: History): boolean => lastUnseenRetryNs(history) !== undefined;
+
+/** Whether the last call of some id has left its caller without a success, and its retry was not yet awaited in vain. */
+function hasUnansweredCall({ calls, promise, submissions }: Effects, history: History): boolean {
+  const { others } = history;
+  const awaitedNs = lastUnseenRetryNs(history) ?? 0;
   const recent = calls.filter(({ timeNs }) => timeNs > awaitedNs);
   const lastCalls = new Map(recent.flatMap((call) => call.ids.map((id) => [id, call] as const)));
   const abandoned = runnerEvents(others, "abandoned-call");

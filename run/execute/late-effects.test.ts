@@ -63,7 +63,7 @@ async function waitFor({ arrivalsMs, repeatsAt = () => [], delivery = "exactly-o
   const { history } = recorder;
   await awaitLateEffects({
     history,
-    recording: { record: (event) => void recorder.record(event), nowNs: () => nowMs * 1e6 },
+    recording: { record: (event) => void recorder.record(event), nowNs: () => nowMs * 1e6, note: () => undefined },
     bound: { bound_ms: 10_000 },
     leaseMs,
     isLast: true,

@@ -13,13 +13,21 @@
 //
 // An application that is quiet need not be finished. After a call without an answer, Minos therefore waits up to the
 // bound for the retry, which may cause a duplicate. A client that answers `settled` can end all of these waits early.
-import { runnerEvents, type Bound, type EffectsAwaited, type History, type Stall } from "../../history/index.js";
-import { backlogOf, calmSinceNs, isSettledSince } from "./backlog.js";
+import { formatDuration } from "../../common/index.js";
+import {
+  nodeEvents,
+  runnerEvents,
+  type Bound,
+  type EffectsAwaited,
+  type History,
+  type Stall,
+} from "../../history/index.js";
+import { backlogOf, calmSinceNs, isSettledSince, seemsNotToRetry } from "./backlog.js";
 import type { Recording } from "./recording.js";
 
 export interface LateEffectsOptions {
   readonly history: History;
-  readonly recording: Pick<Recording, "record" | "nowNs">;
+  readonly recording: Pick<Recording, "record" | "nowNs" | "note">;
   readonly bound: Bound;
   /** How long a worker may keep a job without a sign of life, if the user has said so. */
   readonly leaseMs: number | undefined;
@@ -40,6 +48,8 @@ const minWaitMs = 2_000;
 const leasesUntilRetry = 2;
 /** Minos gives up on a backlog after this many bounds, even if effects still arrive. */
 const maxBounds = 10;
+/** The user is told what Minos waits for after this time. */
+const announceAfterMs = 5_000;
 /** Under at most once, it takes this many ids without an effect to show that the application has stopped. */
 const minIdsOfStop = 3;
 /** The pauses between two looks grow from the first of these to the second, because each look reads the whole history. */
@@ -63,12 +73,27 @@ export async function awaitLateEffects(options: LateEffectsOptions): Promise<voi
   const beganMs = nowMs();
   const isAtMostOnce = promise.delivery === "at-most-once";
 
-  const recordEnd = (outcome: EffectsAwaited["outcome"]): void =>
-    recording.record({ type: "runner", what: "effects-awaited", detail: { ...wait, outcome } });
+  const recordEnd = (outcome: EffectsAwaited["outcome"], isRetryUnseen = false): void =>
+    recording.record({
+      type: "runner",
+      what: "effects-awaited",
+      detail: { ...wait, outcome, ...(isRetryUnseen && { is_retry_unseen: true }) },
+    });
+  const wellNs = runnerEvents(history.others, "effects-awaited").at(-1)?.time ?? 0;
   const recordStall = (of: Stall["of"]): void =>
-    recording.record({ type: "runner", what: "stalled", detail: { ...wait, of } });
+    recording.record({
+      type: "runner",
+      what: "stalled",
+      detail: { ...wait, of, ...(of === "work" && { well_ns: wellNs }) },
+    });
+
+  // If no lease is stated, a stated bound is all that says when the job of a killed worker may return.
+  const lastExitNs = nodeEvents(history.others, "exited").at(-1)?.time ?? -Infinity;
+  const goesByBound = leaseMs === 0 && wait.is_bound_assumed !== true && promise.delivery !== "at-least-once";
+  const jobsReturnByMs = Math.max(beganMs + retriedAfterMs, goesByBound ? lastExitNs / 1e6 + boundMs : 0);
 
   const progress = new Progress();
+  let isAnnounced = false;
   let settledSinceMs = Infinity;
   for (let pauseMs = pausesMs.first; ; pauseMs = Math.min(2 * pauseMs, pausesMs.longest)) {
     const lookedMs = nowMs();
@@ -88,12 +113,20 @@ export async function awaitLateEffects(options: LateEffectsOptions): Promise<voi
     } else if (isSettled === false) {
       if (hasStopped) return recordStall("work");
     } else {
-      const mayRetry = awaitsRetry && lookedMs - calmSinceNs(history) / 1e6 < boundMs;
-      const mayReturn = options.isLast && lookedMs - beganMs < retriedAfterMs;
-      if (hasNoWork || !(mayRetry || mayReturn)) return recordEnd("arrived");
+      const isRetryOpen = awaitsRetry && isSettled !== true && (options.isLast || !seemsNotToRetry(history));
+      const mayRetry = isRetryOpen && lookedMs - calmSinceNs(history) / 1e6 < boundMs;
+      const mayReturn = options.isLast && lookedMs < jobsReturnByMs && !hasNoWork;
+      if (!mayRetry && !mayReturn) return recordEnd("arrived", isRetryOpen);
     }
 
     if (lookedMs - beganMs >= maxBounds * boundMs) return recordEnd("still-arriving");
+    if (!isAnnounced && lookedMs - beganMs >= announceAfterMs) {
+      isAnnounced = true;
+      const advice = isSettled === undefined ? "; a client with the function settled can end this wait early" : "";
+      recording.note(
+        `waiting for late effects and retries, until nothing has happened for ${formatDuration(boundMs)}${advice}`,
+      );
+    }
     await options.delay(pauseMs);
   }
 }

@@ -65,12 +65,23 @@ export class Settling {
   see(event: HistoryEvent): void {
     if (event.type === "invoke") this.#called(event);
     else if (event.type === "ok" || event.type === "fail" || event.type === "info") this.#completed(event);
-    else if (event.type === "phase") this.#isQuiet = event.phase === "quiet";
+    else if (event.type === "phase") this.#beginPhase(event.phase === "quiet", event.time);
     else if (event.type === "node" && event.what === "started" && !this.#isQuiet) this.returned(event.time);
     // A fault whose end was not confirmed counts as ended too. If it is still on, the final heal tries again.
     else if (event.type === "fault" && (event.stage === "confirmed-off" || event.stage === "unconfirmed")) {
       if (this.#needsLoadAfter(event)) this.returned(event.time);
     }
+  }
+
+  /**
+   * The checks after the last trial may have outlasted the time limit. Without final reads, the load must then show once
+   * more that the system serves.
+   */
+  #beginPhase(isQuiet: boolean, timeNs: TimeNs): void {
+    this.#isQuiet = isQuiet;
+    const hasWaited = (this.countsFromNs ?? Infinity) < timeNs;
+    if (isQuiet && hasWaited && this.options.onlyWrites === true)
+      this.returned(timeNs - this.options.afterReturnMs * 1e6);
   }
 
   /**

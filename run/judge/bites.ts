@@ -6,9 +6,11 @@
 import { faultSpans } from "../../checker/index.js";
 import { runnerEvents, type History, type TimeNs } from "../../history/index.js";
 
+/** Regressions store these names, so they must not be reworded. */
+export const biteNames = ["abandoned call", "call taken over", "abandoned request", "retry awaited"] as const;
+
 export interface Bite {
-  /** Regressions store this name, so it must not be reworded. */
-  readonly name: "abandoned call" | "call taken over" | "abandoned request";
+  readonly name: (typeof biteNames)[number];
   readonly timeNs: TimeNs;
 }
 
@@ -39,10 +41,21 @@ function abandonedRequestsIn(history: History): readonly Bite[] {
   );
 }
 
+/** A call has lost its answer, and Minos has seen its retry or knows that none will come. */
+function awaitedRetriesIn({ others }: History): readonly Bite[] {
+  const mayRetryLater = runnerEvents(others, "effects-awaited").some(
+    ({ detail }) => detail.is_retry_unseen === true && detail.is_bound_assumed === true,
+  );
+  const unanswered = runnerEvents(others, "service-call").filter(
+    ({ detail }) => detail.trouble === "lose-answer" || detail.trouble === "hold",
+  );
+  return mayRetryLater ? [] : unanswered.map(({ time }) => ({ name: "retry awaited", timeNs: time }));
+}
+
 export function bitesIn(history: History): readonly Bite[] {
   const abandonedCalls = runnerEvents(history.others, "abandoned-call").map(({ time }): Bite => ({
     name: "abandoned call",
     timeNs: time,
   }));
-  return [...abandonedCalls, ...takeoversIn(history), ...abandonedRequestsIn(history)];
+  return [...abandonedCalls, ...takeoversIn(history), ...abandonedRequestsIn(history), ...awaitedRetriesIn(history)];
 }

@@ -35,6 +35,14 @@ test("a rule that names only the sale is blamed on the kill after it, which a re
   expect(replay.out).toContain("REPRODUCED");
 });
 
+test("a lost answer whose retry has succeeded is not blamed for what a later restart sends again", async () => {
+  const project = projectOf("local");
+
+  await project.minos(onLocalNode("run", "replays", "--plan lose-kill.yaml --recovery-bound 5s"));
+
+  expect(project.verdict().violations[0]).toMatchObject({ class: "duplicate effect", trial: { trial: 2 } });
+});
+
 /** Hunts a bug of programs/local/late_damage.py, whose log says in which trial it has first struck. */
 async function huntPlantedBug(variant: string, runs = 1) {
   const project = projectOf("local");

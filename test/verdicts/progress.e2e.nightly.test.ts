@@ -71,6 +71,50 @@ test.each<readonly [string, Case]>([
       failure: "duplicate effect",
     },
   ],
+  [
+    "a restart that rebuilds the index does not hide its damage",
+    { run: ["drops_queue", "--plan pause-then-kill.yaml"], code: 1, failure: "not indexed" },
+  ],
+  [
+    "a rule without settled is judged before the restart too",
+    { run: ["no_settled", "--plan pause-then-kill.yaml --recovery-bound 4s"], code: 1, failure: "not indexed" },
+  ],
+  [
+    "a job that stays claimed after its effect is stuck work",
+    { run: ["unacked", "--plan lose-kill.yaml --recovery-bound 4s"], code: 1, failure: "stuck work" },
+  ],
+  [
+    "a job that returns within the bound after a kill is a duplicate",
+    { run: ["late_return", "--plan kill.yaml --recovery-bound 12s"], code: 1, failure: "duplicate effect" },
+  ],
+  [
+    "a sender that never tries again is valid",
+    { run: ["plain_mailer", "--plan lose-answer.yaml --recovery-bound 6s"], code: 0 },
+  ],
+  [
+    "a slow sender has not stopped",
+    { run: ["slow_mailer", "--plan late-refuse.yaml --recovery-bound 5s --rate 10"], code: 0 },
+  ],
+  [
+    "a circuit breaker may drop mails within the bound",
+    { run: ["breaker", "--plan refuse.yaml --recovery-bound 15s"], code: 0 },
+  ],
+  [
+    "a backlog that shrinks is no stuck work",
+    { run: ["slow_indexer", "--plan late-kill.yaml --recovery-bound 4s"], code: 0 },
+  ],
+  [
+    "a settled that throws accuses nobody",
+    { run: ["settled_throws", "--plan kill.yaml --recovery-bound 4s"], code: 2 },
+  ],
+  [
+    "replicas that keep moving need not meet",
+    { run: ["ticking", "--nodes 3 --concurrency 3 --plan kill.yaml --recovery-bound 5s"], code: 0 },
+  ],
+  [
+    "a process may end at a refusal of the outside service",
+    { run: ["job_process", "--plan long-refusal.yaml"], code: 0 },
+  ],
 ])("%s", async (_, { run, environment, code, failure }) => {
   const project = projectOf("local");
 

@@ -47,7 +47,11 @@ function violationOf(reported: RuleViolation, history: History): Violation {
 
   // An operation that a fault has hit may do its harm much later, for example through a retry in the background.
   const broken = new Set(runnerEvents(history.others, "broken-connection").map(({ detail }) => detail.operation));
-  const disturbed = ofLoad.find((index) => history.outcome(index) !== "ok" || broken.has(index));
+  // A system that has settled since then has no such retry left.
+  const openSinceNs = history.hasFunction(settledFunction) ? heldNs : 0;
+  const disturbed = ofLoad
+    .filter((index) => history.callNs(index) >= openSinceNs)
+    .find((index) => history.outcome(index) !== "ok" || broken.has(index));
   const likelyNs = disturbed === undefined ? Math.max(firstNs, heldNs) : history.callNs(disturbed);
 
   const sentence = /[.?!]$/.test(reported.message) ? reported.message : `${reported.message}.`;

@@ -25,7 +25,7 @@ import {
   type RunDirectory,
 } from "../../../run/index.js";
 import { sharesOf } from "../../../workloads/index.js";
-import { codeUnderTest } from "../code-under-test.js";
+import { codeUnderTest, type CodeUnderTest } from "../code-under-test.js";
 import { injectedFaults, type InjectedFault } from "../injected-faults.js";
 import { commandOfRegression } from "../regressions/regressions.js";
 import { assertViolation, type StoredRepro } from "../repro.js";
@@ -61,6 +61,8 @@ export interface Find {
   readonly hasFixedTimes: boolean;
   /** Identifies the code and the settings that would run now. It changes with most fixes, but not with all. */
   readonly build: string;
+  /** Tells whether the user has changed that code since the find was read. */
+  readonly code?: CodeUnderTest;
 }
 
 export interface FindOptions {
@@ -103,7 +105,7 @@ export async function readFind(repro: StoredRepro, { classes, cluster = {} }: Fi
 
   const { trial, window } = matching[0] ?? {};
   const { system_version: version, settings } = prepared.plan;
-  const build = (await codeUnderTest([prepared.plan])).id;
+  const code = await codeUnderTest([prepared.plan]);
   return {
     folder: directory.path,
     plan,
@@ -116,7 +118,8 @@ export async function readFind(repro: StoredRepro, { classes, cluster = {} }: Fi
     limits,
     sizesByWorkload: sizesByWorkloadOf(prepared, limits),
     hasFixedTimes: prepared.workload.ownFaults != null || plan.nemesis.type === "overlapping",
-    build: [build, version, settings].join(" "),
+    code,
+    build: [code.id, version, settings].join(" "),
   };
 }
 

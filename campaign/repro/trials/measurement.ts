@@ -10,6 +10,7 @@
 //
 // A trial counts only if it has done what the measured ones did. If the leader is no longer replaced, for example, a
 // clean trial says nothing about a bug in the election.
+import { biteNames } from "../../../run/index.js";
 import { chanceOfMissing, cleanRunsNeeded, rateLowerBound } from "../rates.js";
 import type { Outcome } from "./outcome.js";
 
@@ -37,8 +38,8 @@ const errorChance = (1 - fixedConfidence) / 2;
  * failures if each trial fails, and about ten otherwise. A more exact rate would save only a few clean trials.
  */
 const wantedShareOfRate = 0.45;
-/** An effect is required if at least this share of the measured trials had it. */
-const minShareOfEffect = 0.8;
+/** An effect is required if at least this share of the measured trials had it. A bite is less likely to be chance. */
+const minShareOf = (effect: string): number => (biteNames.some((name) => name === effect) ? 0.45 : 0.8);
 
 /** Whether a run has come to a verdict about the failure. */
 const isConclusive = ({ end }: Outcome): boolean => end === "failed" || end === "clean";
@@ -61,7 +62,7 @@ export function measurementOf(outcomes: readonly Outcome[], passes = Infinity): 
   // An effect without which the failure has come cannot be one that it needs.
   const failing = runs.flatMap(({ end, trials: ofRun }) => (end === "failed" ? ofRun.slice(-1) : []));
   const effects = [...new Set(trials.flat())].filter(
-    (effect) => shareOf(effect) >= minShareOfEffect && failing.every((trial) => trial.includes(effect)),
+    (effect) => shareOf(effect) >= minShareOf(effect) && failing.every((trial) => trial.includes(effect)),
   );
   return { failures: failing.length, ...countTrials(runs, effects), effects };
 }

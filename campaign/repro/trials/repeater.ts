@@ -190,9 +190,15 @@ export class Repeater {
     }
   }
 
-  /** Throws UsageError if Minos refuses the best candidate, or if several runs in a row have ended with an error. */
+  /** Throws UsageError if the code has changed, the best candidate is refused, or several runs in a row had an error. */
   #learnFrom({ step, plan }: PlannedRun, run: RunSummary): void {
     const { search, options } = this;
+    if (search.find.code?.hasChanged() === true)
+      throw new UsageError(
+        "the code under test has changed, so further runs cannot be counted with the earlier ones",
+        "run the same command again",
+      );
+
     const attempt = { ...step, ...outcomeOf(run, plan.nemesis.trials ?? [], search.find.signature) };
 
     const isBestRefused = attempt.end === "refused" && isSameCandidate(step.candidate, search.best);

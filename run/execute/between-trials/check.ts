@@ -63,7 +63,7 @@ export interface CheckContext extends Pick<PreparedTest, "plan" | "system"> {
   /** The run's clock, which is virtual in a simulation. A check must use no other. */
   readonly runtime: Pick<Runtime, "nowMs" | "delay">;
   readonly isVirtual: boolean;
-  readonly recording: Pick<Recording, "record" | "nowNs">;
+  readonly recording: Pick<Recording, "record" | "nowNs" | "note">;
   /** The groups with their current members, and the status that each node has given last (cluster/status.ts). */
   readonly watch: Pick<StatusWatch, "groups" | "statusOf">;
   /** Knows the nodes that are down or damaged, which a check must not accuse. */
@@ -85,8 +85,8 @@ export interface CheckContext extends Pick<PreparedTest, "plan" | "system"> {
   readonly onViolation: (violation: Violation) => void;
 }
 
-/** A wait that has taken this share of the bound, and this long, has probably met something that is stuck. */
-const suspiciousWait = { shareOfBound: 0.25, minMs: 3_000 };
+/** A wait that has taken this long may well have met something that is stuck. */
+const suspiciousWaitMs = 3_000;
 
 /**
  * The signal for a wait that begins now. The fixed time of the next fault ends a short wait. After a long one, that
@@ -94,11 +94,10 @@ const suspiciousWait = { shareOfBound: 0.25, minMs: 3_000 };
  */
 export function signalOfWait(
   { signal, stopped }: TimeForChecks,
-  { plan, runtime }: Pick<CheckContext, "plan" | "runtime">,
+  { runtime }: Pick<CheckContext, "runtime">,
 ): AbortSignal {
   if (signal.aborted) return signal;
-  const suspiciousFromMs =
-    runtime.nowMs() + Math.max(suspiciousWait.minMs, suspiciousWait.shareOfBound * plan.recovery_bound_ms);
+  const suspiciousFromMs = runtime.nowMs() + suspiciousWaitMs;
 
   const cutShort = new AbortController();
   signal.addEventListener("abort", () => {

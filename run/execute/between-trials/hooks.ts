@@ -155,7 +155,7 @@ export function betweenTrials(test: PreparedTest, run: WorkloadRun, context: Run
 
       await checks.afterTrial(detail.trial, time);
       if (!time.stopped.aborted) recording.record({ type: "runner", what: "trial-end", detail });
-      if (checks.hasStalled) recording.cut({ reason: "the system has made no progress", cause: "violation" });
+      if (checks.hasStalled) recording.cut({ reason: "a check after the last trial has failed", cause: "violation" });
       return goesOn() && !checks.hasStalled;
     },
   };

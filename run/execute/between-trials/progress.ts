@@ -6,15 +6,16 @@
 //
 //   trial 1 ─► the system serves ─► its effects arrive ─► trial 2 ─► the system serves ─► ··· the bound ··· ─► ✗
 //
-// This file only waits and records. checker/effects/ and checker/recovery/stalls.ts judge the records.
+// This file only waits and records. checker/effects/, checker/recovery/stalls.ts and the user's rule judge.
 import { canonical, leadsFunction } from "../../../checker/index.js";
 import { settledFunction, type ClientRequest } from "../../../cluster/index.js";
-import { runnerEvents, type Operation, type Stall, type TimeNs } from "../../../history/index.js";
+import { runnerEvents, type Operation, type RuleJudgement, type Stall, type TimeNs } from "../../../history/index.js";
 import { boundOf } from "../../prepare/plan.js";
 import type { RunningWorkload } from "../../prepare/sharing.js";
-import { backlogOf, calmSinceNs, isSettledSince } from "../backlog.js";
+import { backlogOf, calmSinceNs, isSettledSince, seemsNotToRetry, type Backlog } from "../backlog.js";
 import { awaitLateEffects, hasWaitedInVain } from "../late-effects.js";
 import { signalOfWait, type CheckContext, type TrialCheck } from "./check.js";
+import { CheckpointRule } from "./checkpoint-rule.js";
 
 /** Whether the system under this workload goes on working after its answers. */
 export const worksInBackground = ({ workload }: RunningWorkload): boolean =>
@@ -32,7 +33,8 @@ export const progressCheck: TrialCheck = {
       async afterTrial(time) {
         const signal = signalOfWait(time, context);
         await waits.afterTrial(signal);
-        if (hasWaitedInVain(context.history)) return "stalled";
+        const isRuleBroken = runnerEvents(context.history.others, "rule-judged").length > 0;
+        if (isRuleBroken || hasWaitedInVain(context.history)) return "stalled";
         return signal.aborted ? undefined : "done";
       },
     };
@@ -45,23 +47,28 @@ const underLoadMs = 2_000;
 const maxWarmUpMs = 1_000;
 /** A lease may have to run out before anybody can lead again, so that wait is longer than the bound by this many. */
 const leasesToRecover = 2;
+/** A backlog that keeps shrinking gets at most this many bounds. */
+const maxBounds = 10;
 const pausesMs = { first: 50, longest: 500 };
 
 class ProgressWaits {
   /** When the last wait ended that has seen progress. */
   #wellNs = 0;
+  readonly #rule: CheckpointRule;
 
   constructor(
     private readonly context: CheckContext,
     private readonly running: RunningWorkload,
-  ) {}
+  ) {
+    this.#rule = new CheckpointRule(context);
+  }
 
   async afterTrial(signal: AbortSignal): Promise<void> {
     const { workload, options } = this.running;
     const leaseMs = workload.leaseMsOf?.(options.own);
 
     if (leaseMs !== undefined) await this.#untilElected(leaseMs, signal);
-    else if (workload.asksRule === true) await this.#atRest(() => this.#untilSettled(signal), signal);
+    else if (workload.asksRule === true) await this.#atRest(() => this.#checkRule(signal), signal);
     else await this.#untilEffects(signal);
 
     if (!signal.aborted) this.#wellNs = this.context.recording.nowNs();
@@ -98,44 +105,101 @@ class ProgressWaits {
   }
 
   /** Returns the index of the first read of the settled system, or undefined if there are no such reads. */
-  async #untilSettled(signal: AbortSignal): Promise<number | undefined> {
+  async #checkRule(signal: AbortSignal): Promise<number | undefined> {
     const { history, recording, plan, system } = this.context;
+    const settles = system.clientRule?.settles === true;
+    if (settles && !(await this.#untilSettled(signal))) return undefined;
+
+    let firstRead: number | undefined;
+    let broken = null as RuleJudgement | null;
+    const isDecided = async (): Promise<boolean> => {
+      const index = history.length;
+      firstRead = (await this.#readAll(signal)) ? index : undefined;
+      broken = firstRead === undefined ? null : await this.#rule.violatedWithFinalReadsFrom(firstRead);
+      // Without `settled`, these reads may only have come too early, so they are repeated up to the bound.
+      const isPast = ({ operations }: RuleJudgement["violations"][number]): boolean =>
+        operations.length > 1 && operations.every((operation) => operation < index);
+      return broken === null || settles || broken.violations.some(isPast);
+    };
+    const isCertain = (await this.#holdsWithin(plan.recovery_bound_ms, isDecided, signal)) || !signal.aborted;
+
+    if (broken !== null && isCertain) recording.record({ type: "runner", what: "rule-judged", detail: broken });
+    return firstRead;
+  }
+
+  /** A load that is too fast leaves a backlog. So the system gets a further bound as long as its reads keep changing. */
+  async #untilSettled(signal: AbortSignal): Promise<boolean> {
+    const { history, recording, plan } = this.context;
     const beganNs = recording.nowNs();
 
     const isSettled = async (): Promise<boolean> => {
       await this.#ask([{ function: settledFunction, key: null, input: null }], signal);
       return isSettledSince(history, beganNs) !== false;
     };
-    if (system.clientRule?.settles === true && !(await this.#holdsWithin(plan.recovery_bound_ms, isSettled, signal))) {
-      this.#recordStall("work", beganNs, signal);
-      return undefined;
-    }
+    const readState = async (): Promise<string> => {
+      const firstRead = history.length;
+      await this.#readAll(signal);
+      const reads = history.where((index) => index >= firstRead && history.outcome(index) === "ok");
+      return Array.from(reads, ({ node, key, output }) => canonical([node, key, output]))
+        .toSorted()
+        .join();
+    };
 
-    const firstRead = history.length;
-    return (await this.#readAll(signal)) && !signal.aborted ? firstRead : undefined;
+    const halfBoundMs = plan.recovery_bound_ms / 2;
+    for (let bounds = 1; !signal.aborted; bounds += 1) {
+      if (await this.#holdsWithin(halfBoundMs, isSettled, signal)) return true;
+      const earlierState = await readState();
+      if (await this.#holdsWithin(halfBoundMs, isSettled, signal)) return true;
+      if (bounds === maxBounds || (await readState()) === earlierState) break;
+    }
+    this.#recordStall("work", beganNs, signal);
+    return false;
+  }
+
+  /** Only new ids can show that an application which may drop ids works again, so this wait needs the load. */
+  async #untilWorking(signal: AbortSignal): Promise<boolean> {
+    const { history, recording, plan } = this.context;
+    const beganNs = recording.nowNs();
+    const look = async (): Promise<Backlog> => {
+      await this.#readAll(signal);
+      return backlogOf(history, beganNs);
+    };
+    const works = async (): Promise<boolean> => !(await look()).hasIdleKey;
+    const oldIdsLeft = ({ missingSinceNs }: Backlog): number =>
+      missingSinceNs.filter((sinceNs) => sinceNs <= beganNs).length;
+
+    for (let before = await look(); !(await this.#holdsWithin(plan.recovery_bound_ms, works, signal));) {
+      const after = await look();
+      if (signal.aborted || after.mentions.size === 0) return false;
+      if (oldIdsLeft(after) >= oldIdsLeft(before)) {
+        this.#recordStall("application", beganNs, signal);
+        return false;
+      }
+      before = after;
+    }
+    return true;
   }
 
   async #untilEffects(signal: AbortSignal): Promise<void> {
     const { history, recording, runtime, plan, system } = this.context;
-    const beganNs = recording.nowNs();
     const isAtMostOnce = runnerEvents(history.others, "effects-promise")[0]?.detail.delivery === "at-most-once";
+    if (isAtMostOnce && !(await this.#untilWorking(signal))) return;
 
     // The ids that the load submits meanwhile are not waited for, or the wait would never end.
-    const hasArrived = async (withRetries: boolean): Promise<boolean> => {
+    const beganNs = recording.nowNs();
+    const hasArrived = async (): Promise<boolean> => {
       await this.#readAll(signal);
       const { owedSinceNs, awaitsRetry } = backlogOf(history, beganNs);
-      return owedSinceNs.every((sinceNs) => sinceNs > beganNs) && !(withRetries && awaitsRetry);
+      return owedSinceNs.every((sinceNs) => sinceNs > beganNs) && (!awaitsRetry || seemsNotToRetry(history));
     };
 
-    // Only new ids can show that an application which may drop ids works again, so that wait needs the load.
-    if (isAtMostOnce && !(await this.#holdsWithin(plan.recovery_bound_ms, () => hasArrived(false), signal))) {
-      if (backlogOf(history, beganNs).mentions.size > 0) this.#recordStall("application", beganNs, signal);
-      return;
-    }
-    if ((await this.#holdsWithin(underLoadMs, () => hasArrived(true), signal)) || signal.aborted) return;
+    // A job may be stuck although its effect has arrived, and only an application at rest can tell.
+    const questions = questionsOnWork(system.functions, this.running);
+    if (questions.length === 0 && (await this.#holdsWithin(underLoadMs, hasArrived, signal))) return;
+    if (signal.aborted) return;
 
     const look = async (): Promise<void> => {
-      await this.#ask(questionsOnWork(system.functions, this.running), signal);
+      await this.#ask(questions, signal);
       await this.#readAll(signal);
     };
     const delay = (ms: number): Promise<void> => runtime.delay(ms, signal);

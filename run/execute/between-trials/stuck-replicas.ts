@@ -14,7 +14,8 @@ const idleMs = 3_000;
 const pausesMs = { first: 100, longest: 1_000 };
 
 const shardOf = ({ group, shard = null }: Replica): string => canonical([group, shard]);
-const standingOf = (replica: Replica): string => `${replica.node} ${setIdOf(replica)}`;
+/** Equal as long as a replica stays at one position. */
+export const standingOf = (replica: Replica): string => `${replica.node} ${setIdOf(replica)}`;
 
 /** The replicas of each shard whose replicas are not all at one position. */
 export const unevenShardsOf = (replicas: readonly Replica[]): readonly (readonly Replica[])[] =>

@@ -12,7 +12,7 @@ import {
   type Comparison,
 } from "../replica-comparison.js";
 import type { Collector, CollectorContext, EndOfLoad } from "./collector.js";
-import { unevenShardsOf } from "../between-trials/stuck-replicas.js";
+import { standingOf, unevenShardsOf } from "../between-trials/stuck-replicas.js";
 
 export function collectReplicaDigests({ test, cluster, runtime, recording }: CollectorContext): Collector {
   const { plan, system } = test;
@@ -30,6 +30,8 @@ export interface ComparisonInput extends ComparedRun, EndOfLoad {
 
 /** How long the run waits for replicas that lag or do not answer. */
 const patienceMs = 10_000;
+/** Replicas at different positions are watched for at least this much longer, because heartbeats may keep all moving. */
+const minFurtherMs = 2_000;
 
 /** Records in the history which nodes were compared, and why not the others. Returns a checker if replicas differ. */
 export async function compareAtEnd(input: ComparisonInput): Promise<Checker | undefined> {
@@ -42,12 +44,13 @@ export async function compareAtEnd(input: ComparisonInput): Promise<Checker | un
 
   const groups = input.groups.filter(({ members }) => members.length > 1);
   const options = { groups, damaged: heal.corrupt, patienceMs, extensionMs: 2 * plan.recovery_bound_ms };
-  const isUneven = (found: Comparison | null): boolean =>
-    found !== null && found.differences.length === 0 && unevenShardsOf(found.replicas).length > 0;
+  const unevenIn = (found: Comparison | null): readonly string[] =>
+    found === null || found.differences.length > 0 ? [] : unevenShardsOf(found.replicas).flat().map(standingOf);
 
   let comparison = await compareReplicas(input, options, signal);
-  const furtherMs = plan.recovery_bound_ms - patienceMs;
-  if (isUneven(comparison) && furtherMs > 0)
+  const earlierStandings = unevenIn(comparison);
+  const furtherMs = Math.max(minFurtherMs, plan.recovery_bound_ms - patienceMs);
+  if (earlierStandings.length > 0)
     comparison = await compareReplicas(input, { ...options, patienceMs: furtherMs }, signal);
   if (comparison === null) return undefined;
 
@@ -56,7 +59,8 @@ export async function compareAtEnd(input: ComparisonInput): Promise<Checker | un
 
   // Without a load, nothing shows that a replica would stay behind for ever, so this is only a suspicion.
   const message = `the replicas did not come to one position after the load had ended: ${coverage?.incomplete}`;
-  const unknown = isUneven(comparison) ? [unknownReason("not-settled", message)] : [];
+  const standsStill = unevenIn(comparison).some((standing) => earlierStandings.includes(standing));
+  const unknown = standsStill ? [unknownReason("not-settled", message)] : [];
   if (differences.length + warnings.length + unknown.length === 0) return undefined;
 
   const violations = differences.map((difference) => violationOfDifference(difference, history.endNs));

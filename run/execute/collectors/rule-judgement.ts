@@ -26,6 +26,8 @@ export function collectRuleJudgement({ test, cluster, recording, runtime }: Coll
       const rule = cluster.clients?.rule;
       if (rule == null) return;
       const judgement = await rule.judge(operationsOf(history), limitMs);
+      // A violation that the rule has found between two trials stands, even if the load has overwritten the damage since.
+      if (judgement.violations.length === 0 && runnerEvents(history.others, "rule-judged").length > 0) return;
 
       const giveUpMs = runtime.nowMs() + limitMs;
       const violations = await withTimes(judgement.violations, history, async (operations) => {
