@@ -6,10 +6,8 @@
 import { execFileSync } from "node:child_process";
 import { existsSync, lstatSync, mkdirSync, renameSync } from "node:fs";
 import { join } from "node:path";
-import type { Verdict } from "../checker/index.js";
 import { assertNoMountIn, isOwnFolder, logFile, logTimesFile, namesIn, removeFolderOfRuns } from "../cluster/index.js";
 import { orElse, UsageError, writeAtomically } from "../common/index.js";
-import { nameOf } from "../reports/index.js";
 import { foldersIn, nodeDataOf, readJson, runDirectoryAt, storedLogsOf, timeOfStamp } from "../run/index.js";
 import type { RunSummary } from "./batch/run-summary.js";
 import { failureKeyOf } from "./real-hunt/failure-key.js";
@@ -88,12 +86,6 @@ type Part = keyof typeof removers;
 
 type Result = Pick<RunSummary, "valid" | "violations" | "unknown">;
 
-/** Reads a run's verdict, and names its violations as a summary does, so that both give the same key of a failure. */
-function storedResultOf(folder: string): Result {
-  const { valid, unknown, violations } = readJson(runDirectoryAt(folder).verdictFile) as Verdict;
-  return { valid, unknown, violations: violations.map((violation) => ({ ...violation, name: nameOf(violation) })) };
-}
-
 interface EndedRun {
   readonly folder: string;
   readonly isValid: boolean;
@@ -115,7 +107,7 @@ export class DiskLimit {
   add(folder: string, result?: Result): void {
     if (this.#runs.has(folder) || !existsSync(folder)) return;
 
-    const outcome: Result = result ?? orElse({}, () => storedResultOf(folder));
+    const outcome: Result = result ?? orElse({}, () => readJson(runDirectoryAt(folder).verdictFile) as Result);
     const failure = failureKeyOf(outcome) || (findAtSpeedOf(outcome)?.withheld?.class ?? "");
     const isValid = outcome.valid === true;
     // A valid run has only the files that the system has asked to collect.

@@ -73,7 +73,7 @@ test("the stored log never holds a part of a secret, and a crash is seen behind 
   const path = join(temporaryFolder(), "log.txt");
   const log = new MaskedLog(path, fail);
   const original = originalLogOf(path);
-  const crashes: string[] = [];
+  const crashes: unknown[] = [];
 
   appendFileSync(original, "ready\na melt");
   log.copy();
@@ -81,11 +81,11 @@ test("the stored log never holds a part of a secret, and a crash is seen behind 
 
   appendFileSync(original, "down");
   log.close();
-  await new LogFollower(path, [/meltdown/], ({ line }) => crashes.push(line), fail).stop();
+  await new LogFollower(path, [/meltdown/], (finding) => crashes.push(finding), fail).stop();
   removeOriginalLogs(dirname(path));
 
   expect(readFileSync(path, "utf8")).toBe("ready\na ********");
-  expect(crashes).toEqual(["a meltdown"]);
+  expect(crashes).toMatchObject([{ type: "panic", line: "a meltdown" }]);
   expect(existsSync(original)).toBe(false);
 });
 
