@@ -46,6 +46,8 @@ class Incarnation {
    * An exit that fits this request is not a crash.
    */
   endRequest: string | null = null;
+  /** Whether the node has got its stop signal. It may then end by that, even if a kill has followed. */
+  wasAskedToStop = false;
   /** Whether the engine has reported that the kernel killed a process for lack of memory. */
   outOfMemory = false;
   /** Whether the engine has sent a signal that ends the container, for Minos or for anybody else. */
@@ -60,7 +62,7 @@ class Incarnation {
   /** Whether an exit with this signal is the one that Minos has asked for. */
   isRequestedExit(signal: string | null, outOfMemory: boolean): boolean {
     if (this.endRequest === "out-of-memory") return outOfMemory;
-    if (this.endRequest === "SIGKILL") return signal === "SIGKILL";
+    if (this.endRequest === "SIGKILL" && !this.wasAskedToStop) return signal === "SIGKILL";
     // A program may end in any way after its stop signal.
     return this.endRequest !== null;
   }
@@ -155,6 +157,7 @@ export abstract class ContainerNode<Options extends ContainerNodeOptions = Conta
 
     const earlierRequest = incarnation.endRequest;
     incarnation.endRequest = signal;
+    incarnation.wasAskedToStop ||= signal !== "SIGKILL";
     this.options.follower.expectEnd();
     this.options.interceptor?.expectEnd(signal);
 

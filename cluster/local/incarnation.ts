@@ -18,6 +18,8 @@ interface Exit {
 export class Incarnation {
   /** The signal with which Minos has asked the node to end. This is set before the signal is sent. */
   endRequested: NodeJS.Signals | null = null;
+  /** Whether the node has got its stop signal. It may then end by that, even if a kill has followed. */
+  wasAskedToStop = false;
   /** The processes that have been sent `endRequested`, each as `incarnationOf` names it. */
   readonly signalled = new Set<string>();
   /** The exit of the spawned process. */
@@ -49,17 +51,17 @@ export function isOutlived({ exit }: Incarnation): boolean {
 
 /**
  * Returns the exit code and signal of the node, and whether Minos has caused its end. After a stop signal, any exit is
- * expected. After SIGKILL, only a death by that signal is, because a process that has crashed just before shows its own
+ * expected. After only SIGKILL, just a death by that signal is, because a process that has crashed just before shows its own
  * code or signal.
  */
-export function classifyExit({ endRequested, exit, isOutlived }: Incarnation) {
+export function classifyExit({ endRequested, wasAskedToStop, exit, isOutlived }: Incarnation) {
   const wasRequested = endRequested !== null;
   const wasKilled = endRequested === "SIGKILL";
   // Minos is not the parent of a daemon, and does not learn its exit status.
   if (isOutlived) return { code: null, signal: wasKilled ? "SIGKILL" : null, expected: wasRequested };
 
   const { code = null, signal = null } = exit ?? {};
-  return { code, signal, expected: wasKilled ? signal === "SIGKILL" : wasRequested };
+  return { code, signal, expected: wasKilled && !wasAskedToStop ? signal === "SIGKILL" : wasRequested };
 }
 
 /**

@@ -227,6 +227,7 @@ export class NodeProcess {
     this.log.expectEnd();
     this.options.interceptor?.expectEnd(signal);
     current.endRequested = signal;
+    current.wasAskedToStop ||= signal !== "SIGKILL";
     current.signalled.clear();
 
     this.#signalEnd(current, living);
