@@ -12,6 +12,7 @@ const acceptedBug = { valid: false, violations: [{ class: "crash", known: { isAc
 test.each<readonly [string, AccountedRun, Validity]>([
   ["clean runs make up for a busy machine", unknownBy("runner-starved"), true],
   ["clean runs make up for a boot that failed", { error: { code: "system", message: "no boot" } }, true],
+  ["clean runs make up for a proxy that died", unknownBy("test-failed", "cut-short"), true],
   ["an accepted bug does not count", acceptedBug, true],
   ["any other violation is red", { valid: false, violations: [{ class: "crash" }] }, false],
   ["a suspect is never green", unknownBy("overdue"), "unknown"],

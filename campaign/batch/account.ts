@@ -43,8 +43,9 @@ export function kindOfRun(run: AccountedRun): RunKind {
   // A real system may fail to boot once by chance. It has had no fault by then, so no violation is lost.
   if (valid === undefined || error !== undefined) return error?.code === "system" ? "inconclusive" : "unjudged";
 
-  const causes = unknown.map(causeOf);
-  return causes.includes("cut-short") || causes[0] === "client-broke-contract" ? "unjudged" : "inconclusive";
+  // Only the decisive reason counts here, because a failure of the machine also cuts its run short.
+  const [cause] = unknown.map(causeOf);
+  return cause === "cut-short" || cause === "client-broke-contract" ? "unjudged" : "inconclusive";
 }
 
 export function countKinds(kinds: readonly RunKind[]): RunCounts {
