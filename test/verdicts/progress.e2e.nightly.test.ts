@@ -37,7 +37,12 @@ test.each<readonly [string, Case]>([
   ],
   [
     "a kill waits until a stopped indexer is judged",
-    { run: ["indexer_stops", "--plan pause-then-kill.yaml --recovery-bound 10s"], code: 1, failure: "stuck work" },
+    {
+      run: ["indexer", "--plan pause-then-kill.yaml --recovery-bound 10s"],
+      environment: { VARIANT: "stops" },
+      code: 1,
+      failure: "stuck work",
+    },
   ],
   [
     "a lock that a client has leaked is not freed before the verdict",
@@ -73,15 +78,30 @@ test.each<readonly [string, Case]>([
   ],
   [
     "a restart that rebuilds the index does not hide its damage",
-    { run: ["drops_queue", "--plan pause-then-kill.yaml"], code: 1, failure: "not indexed" },
+    {
+      run: ["indexer", "--plan pause-then-kill.yaml"],
+      environment: { VARIANT: "drops" },
+      code: 1,
+      failure: "not indexed",
+    },
   ],
   [
     "a rule without settled is judged before the restart too",
-    { run: ["no_settled", "--plan pause-then-kill.yaml --recovery-bound 4s"], code: 1, failure: "not indexed" },
+    {
+      run: ["indexer", "--plan pause-then-kill.yaml --recovery-bound 4s"],
+      environment: { VARIANT: "no-settled" },
+      code: 1,
+      failure: "not indexed",
+    },
   ],
   [
     "a job that stays claimed after its effect is stuck work",
-    { run: ["unacked", "--plan lose-kill.yaml --recovery-bound 4s"], code: 1, failure: "stuck work" },
+    {
+      run: ["job_queue", "--plan lose-kill.yaml --recovery-bound 4s"],
+      environment: { VARIANT: "dead-letter" },
+      code: 1,
+      failure: "stuck work",
+    },
   ],
   [
     "a job that returns within the bound after a kill is a duplicate",
@@ -89,27 +109,35 @@ test.each<readonly [string, Case]>([
   ],
   [
     "a sender that never tries again is valid",
-    { run: ["plain_mailer", "--plan lose-answer.yaml --recovery-bound 6s"], code: 0 },
+    { run: ["mailer", "--plan lose-answer.yaml --recovery-bound 6s"], code: 0 },
   ],
   [
     "a slow sender has not stopped",
-    { run: ["slow_mailer", "--plan late-refuse.yaml --recovery-bound 5s --rate 10"], code: 0 },
+    {
+      run: ["mailer", "--plan late-refuse.yaml --recovery-bound 5s --rate 10"],
+      environment: { VARIANT: "slow" },
+      code: 0,
+    },
   ],
   [
     "a circuit breaker may drop mails within the bound",
-    { run: ["breaker", "--plan refuse.yaml --recovery-bound 15s"], code: 0 },
+    { run: ["mailer", "--plan refuse.yaml --recovery-bound 15s"], environment: { VARIANT: "breaker" }, code: 0 },
   ],
   [
     "a backlog that shrinks is no stuck work",
-    { run: ["slow_indexer", "--plan late-kill.yaml --recovery-bound 4s"], code: 0 },
+    { run: ["indexer", "--plan late-kill.yaml --recovery-bound 4s"], environment: { VARIANT: "slow" }, code: 0 },
   ],
   [
     "a settled that throws accuses nobody",
-    { run: ["settled_throws", "--plan kill.yaml --recovery-bound 4s"], code: 2 },
+    { run: ["indexer", "--plan kill.yaml --recovery-bound 4s"], environment: { VARIANT: "settled-throws" }, code: 2 },
   ],
   [
     "replicas that keep moving need not meet",
-    { run: ["ticking", "--nodes 3 --concurrency 3 --plan kill.yaml --recovery-bound 5s"], code: 0 },
+    {
+      run: ["stuck_replica", "--nodes 3 --concurrency 3 --plan kill.yaml --recovery-bound 5s"],
+      environment: { VARIANT: "heartbeats" },
+      code: 0,
+    },
   ],
   [
     "a process may end at a refusal of the outside service",

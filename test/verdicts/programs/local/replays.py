@@ -1,5 +1,7 @@
-"""Wrong: a restart sends everything again, with new keys. Lost answers are handled rightly."""
+"""Wrong. It handles a lost answer correctly, but a restart sends everything again, with new idempotency keys."""
 from kit import *
+
 if IS_NODE:
-    n = life(); database("jobs (id integer primary key, due)")("update jobs set due = 0")
-outbox(lambda j: post("/c", {"p": j}, {"Idempotency-Key": f"{n}-{j}"}))
+    starts = life()
+    database("jobs (id integer primary key, due)")("update jobs set due = 0")
+outbox(lambda payment: post("/charges", {"payment": payment}, {"Idempotency-Key": f"{starts}-{payment}"}))

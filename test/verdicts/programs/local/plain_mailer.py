@@ -1,5 +1,0 @@
-"""Correct at most once."""
-from kit import *
-def send(job):
-    post("/mails", {"mail": job}); return True
-outbox(send, promise="at-most-once")
