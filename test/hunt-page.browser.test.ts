@@ -15,7 +15,7 @@ const [family] = option("--nemesis").split(",").slice(1);
 const none = { seen: 0, interrupted: 0 };
 const transitions = { election: { seen: 7, interrupted: 2 }, "catch-up": none, "snapshot-transfer": none, start: none, shutdown: none };
 const reached = { trials: [{ trial: 1, family, begin_ns: 0, confirmed: true }], workloads: [{ name: "set", judged: true }], transitions };
-const violation = { class: "lost write", checker: "set", fingerprint: "f", message: "It is gone.", timeNs: 1 };
+const violation = { class: "lost write", checker: "set", fingerprint: "f", message: "It is gone.", timeNs: 1, trial: { trial: 1, family } };
 const directory = option("--results");
 const found = { valid: false, violations: [violation], story: ["Minos paused <b>n1</b>."], directory, report: directory + "/report.html" };
 const timer = setInterval(() => {
