@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { groupBy } from "../../checker/index.js";
-import { workloads } from "../../workloads/index.js";
+import { combineWorkloads, workloads } from "../../workloads/index.js";
 import type { ScheduleLimits } from "../check-schedule.js";
 import { drawn, limitsOf, systemWith, unable, type DrawnFault } from "../testing/schedule-limits.js";
 
@@ -41,6 +41,13 @@ test("slow watchers meet a compaction in each of their trials, after they have h
     expect(faults).toContainEqual(expect.objectContaining({ kind: "operation", name: "compact" }));
     expect(faults.find(({ background }) => background !== true)?.quiet_before_ms).toBeGreaterThanOrEqual(1_500);
   }
+});
+
+test("readers get longer to fall behind if their workload shares the rate with others", () => {
+  const parts = ["register", "set", "watch"].flatMap((name) => workloads.get(name) ?? []);
+  const [faults = []] = trialsOf("slow-readers", { ...limits, workload: combineWorkloads(parts) });
+
+  expect(faults.find(({ background }) => background !== true)?.quiet_before_ms).toBeGreaterThanOrEqual(7_500);
 });
 
 test("clients that cannot use a relay get no trials of slow readers", () => {

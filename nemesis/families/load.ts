@@ -7,7 +7,7 @@
 // queues and timers of a system change its behaviour.
 import { needsLeader } from "../../cluster/index.js";
 import type { Random } from "../../common/index.js";
-import { hasWatchers } from "../../workloads/index.js";
+import { hasWatchers, partsOf } from "../../workloads/index.js";
 import { isConnectionFault } from "../faults/client-control.js";
 import { largestValueBytes, minBytesPerS, needsLoad } from "../faults/load.js";
 import { stepsOf, type FaultsOfTrial, type Sequence, type Step } from "../trial.js";
@@ -95,11 +95,18 @@ export const loadBackgrounds: readonly Background[] = [
   },
 ];
 
-/** The slow readers fall behind for about this long before the first fault of their trial. */
+/** The slow readers of a single workload fall behind for about this long before the first fault of their trial. */
 const fallBehindMs = { min: 2_500, max: 4_000 };
 /** The slow readers then read on for about this long before each further fault. */
 const betweenFaultsMs = { min: 500, max: 1_000 };
 const actionsPerTrial = 1;
+
+/**
+ * A reader falls behind by writes, and not by seconds. The workloads of a run share its rate, so each of four gets only
+ * about a quarter of the writes. Its readers must then be slower by this factor, and need that much more time.
+ */
+const workloadCountOf = ({ limits: { workload } }: TrialContext): number =>
+  workload === undefined ? 1 : partsOf(workload).length;
 
 /** The large values and the slow clients of `slowReaders`. */
 export function backgroundOfSlowReaders(context: TrialContext): readonly Step[] {
@@ -107,8 +114,8 @@ export function backgroundOfSlowReaders(context: TrialContext): readonly Step[] 
   const largeValues = largeValuesOf(context, 2_048, 8_192);
   // A reader is furthest from the main path if it still makes progress, but only by a few values a second.
   const valueBytes = largeValues[0]?.bytes ?? 100;
-  const slowClients = slowClientsOf(valueBytes * logUniform(context.random, 2, 16));
-  return [...largeValues, slowClients];
+  const valuesPerS = logUniform(context.random, 2, 16) / workloadCountOf(context);
+  return [...largeValues, slowClientsOf(valueBytes * valuesPerS)];
 }
 
 /**
@@ -137,8 +144,11 @@ export function slowReaders(context: TrialContext): readonly Sequence[] {
   const restart: Step = { kind: "kill", for_ms: 1, target: { by: "leader", group: group.group } };
   const outage = hasMinority(context) ? leaderOutage(context) : [single(restart)];
   return [...requests.map(single), ...outage].map((sequence, index) => {
-    const { min, max } = index === 0 ? fallBehindMs : betweenFaultsMs;
-    return { ...sequence, quiet_before_ms: Math.max(sequence.quiet_before_ms ?? 0, random.integer(min, max)) };
+    const quietMs =
+      index === 0
+        ? random.integer(fallBehindMs.min, fallBehindMs.max) * workloadCountOf(context)
+        : random.integer(betweenFaultsMs.min, betweenFaultsMs.max);
+    return { ...sequence, quiet_before_ms: Math.max(sequence.quiet_before_ms ?? 0, quietMs) };
   });
 }
 
