@@ -2,7 +2,7 @@
 stops           Wrong. The indexer takes a pause for the loss of its lease, and ends.
 drops           The same, but the blog then says that no work is left.
 no-settled      The same, with a client that lacks the function settled.
-slow            Correct. It indexes only four posts a second.
+slow            Correct. For nine seconds after each start, it indexes only four posts a second.
 settled-throws  Correct, but the client's function settled has a mistake."""
 from kit import *
 
@@ -23,10 +23,11 @@ has_stopped = threading.Event()
 
 
 def index():
-    batch_size, rest_s = (1, 0.25) if VARIANT == "slow" else (1000, 0.05)
-    renewed = time.monotonic()
+    started = renewed = time.monotonic()
     while VARIANT in ("slow", "settled-throws") or time.monotonic() - renewed < 0.6:
         renewed = time.monotonic()
+        is_slow = VARIANT == "slow" and renewed - started < 9
+        batch_size, rest_s = (1, 0.25) if is_slow else (1000, 0.05)
         sql("update posts set indexed = 1 where rowid in (select rowid from posts where not indexed limit ?)", batch_size)
         time.sleep(rest_s)
     has_stopped.set()
