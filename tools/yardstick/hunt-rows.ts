@@ -94,12 +94,7 @@ export const huntRows: readonly HuntRow[] = [
     table: "unreported",
     options: "--system ./test/ratis/system.mjs",
     hunts: 3,
-    bug: {
-      report: null,
-      symptom: symptoms.readAtCutOffLeader,
-      missing:
-        "The first hunt never cut a leader off, so that is now a family of its own. The second one found stale reads at a replaced leader in its first and its third run. Those leaders had been paused and not cut off, so the finds do not count here.",
-    },
+    bug: { report: null, symptom: symptoms.readAtCutOffLeader },
   },
   {
     name: "jgroups-raft",
