@@ -8,12 +8,18 @@ import { longestTimerMs } from "./threads.js";
 /** After the first signal, the process gets this share of its time limit once more. */
 const shareForCleanEnd = 0.25;
 
+/** A run whose batch is interrupted gets this long to stop its nodes and to judge its history. */
+export const afterInterruptionMs = 120_000;
+
 export class ProcessDeadline {
   /** The id of the process, once it has started. */
   pid: number | null = null;
   /** The latest time limit. Null until the process has had one. */
   limitMs: number | null = null;
   hasPassed = false;
+  /** Whether the process was killed because it did not end after an interruption. */
+  hasOutlastedInterruption = false;
+  #isInterrupted = false;
   #timer: NodeJS.Timeout | undefined;
 
   /** Lets a new time limit count from now, unless the process has already been told to end. */
@@ -22,6 +28,8 @@ export class ProcessDeadline {
     if (this.hasPassed) return;
 
     this.limitMs = limitMs;
+    if (this.#isInterrupted) return;
+
     this.cancel();
     if (pid === null || limitMs > longestTimerMs) return;
 
@@ -30,6 +38,22 @@ export class ProcessDeadline {
       sendSignal({ pid }, "SIGINT");
       this.#timer = setTimeout(() => sendSignal({ pid }, "SIGKILL"), shareForCleanEnd * limitMs);
     }, limitMs);
+  }
+
+  /**
+   * Call this when the batch has told the process to end. A checker cannot handle a signal while it computes, and the
+   * user may have given it hours.
+   */
+  interrupt(): void {
+    const { pid } = this;
+    if (pid === null) return;
+
+    this.#isInterrupted = true;
+    this.cancel();
+    this.#timer = setTimeout(() => {
+      this.hasOutlastedInterruption = true;
+      sendSignal({ pid }, "SIGKILL");
+    }, afterInterruptionMs);
   }
 
   /** Call this when the process has ended, because its id may then go to another one. */

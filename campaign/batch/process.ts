@@ -14,7 +14,7 @@ import {
   type ExitCode,
 } from "../../run/index.js";
 import { withLogTail, type RunSummary } from "./run-summary.js";
-import { ProcessDeadline } from "./process-deadline.js";
+import { afterInterruptionMs, ProcessDeadline } from "./process-deadline.js";
 
 export interface ProcessRequest {
   /** The options of `minos run`, without `--json`. */
@@ -123,8 +123,12 @@ export async function runInProcess(request: ProcessRequest, options: ProcessOpti
     },
   };
 
+  const onAbort = (): void => deadline.interrupt();
+  options.signal?.addEventListener("abort", onAbort, { once: true });
   const answer = await runMinosCommand(["run", ...args], { ...options, ...hooks }, cwd);
+  options.signal?.removeEventListener("abort", onAbort);
   deadline.cancel();
+
   const { document } = answer;
   const { limitMs, hasPassed } = deadline;
   const hasBooted = limitMs !== null;
@@ -136,6 +140,12 @@ export async function runInProcess(request: ProcessRequest, options: ProcessOpti
   // The nodes of a process that has died would go on taking the machine from the other runs.
   if (document === null && hasBooted)
     await runMinosCommand(["clean", "--keep-images"], { executable: options.executable });
+
+  if (deadline.hasOutlastedInterruption) {
+    const message = `the run had no verdict ${formatDuration(afterInterruptionMs)} after it was told to end, so Minos killed it; a resume looks for a violation in what it has recorded`;
+    return { ...summary, summary: message, error: { code: "killed", message } };
+  }
+
   if (!hasBooted || !hasPassed || summary.valid !== undefined) return summary;
 
   const message = `the run was stuck for ${formatDuration(limitMs)}, so Minos ended it; a resume looks for a violation in what it has recorded`;
