@@ -39,8 +39,8 @@ export function expectValid(ended: Ended, minFaults: number): void {
 }
 
 /**
- * The first violation must have the mutant's class. Each one of that class must name
- * operations.
+ * The first violation must have the mutant's class. Each one of that class must name its evidence: operations, or else a
+ * key that was written once, because the writes and reads of those keys are no operations of the workload.
  */
 export function expectDetected(ended: Ended, id: string): void {
   const document = documentOf(ended);
@@ -48,12 +48,17 @@ export function expectDetected(ended: Ended, id: string): void {
   expect(ended.code).toBe(1);
   const violations = document["violations"] as readonly {
     readonly class: string;
+    readonly checker: string;
+    readonly message: string;
     readonly operations: readonly number[];
   }[];
   const own = expectedOf(id).classes;
   expect(own, JSON.stringify(violations)).toContain(violations[0]?.class);
   const detecting = violations.filter((violation) => own.includes(violation.class));
-  for (const { operations } of detecting) expect(operations.length).toBeGreaterThan(0);
+  for (const { checker, message, operations } of detecting) {
+    if (checker === "written-once") expect(message).toMatch(/\bonce\d+/);
+    else expect(operations.length).toBeGreaterThan(0);
+  }
 }
 
 /** A scenario holds; the third one kills a node, whose death is in the record, by signal. */
