@@ -71,3 +71,4 @@ export type { Bound, Stall } from "./progress.js";
 export { deliveries, effectIds, serviceTroubles } from "./effects.js";
 export type { Delivery, EffectsAwaited, EffectsPromise, ServiceCall, ServiceTrouble } from "./effects.js";
 export { timeOfStop } from "./stops.js";
+export * from "./requests.js";
