@@ -17,7 +17,7 @@ inputs:
     description: Makes a campaign of these seeds instead of one run, e.g. "1..5".
     default: ""
   hunt:
-    description: Arguments for `minos hunt`, e.g. "--system ./system.mts --budget 60s".
+    description: Arguments for `minos hunt`, e.g. "--budget 5m". Unless they name a system, the hunt takes the inputs compose and client.
     default: ""
   regressions:
     description: The folder of regressions; empty for none. The default folder need not exist.
@@ -93,16 +93,27 @@ runs:
           if [ -n "$value" ]; then run_args+=("$1" "$value"); fi
         }
         add_input --plan "${MINOS_ACTION_PLAN:-}"
+        system_start=${#run_args[@]}
         add_input --compose "${MINOS_ACTION_COMPOSE:-}"
         add_input --client "${MINOS_ACTION_CLIENT:-}"
+        system_args=("${run_args[@]:system_start}")
         add_input --seed "${MINOS_ACTION_SEEDS:-}"
+
+        hunt_lacks_system() {
+          [ ${#hunt_args[@]} -gt 0 ] && [[ ! " ${hunt_args[*]}" =~ \ --(system|compose|client|program)[\ =] ]]
+        }
+        # Such a hunt takes the system of the inputs. It replaces the run, unless another input asks for one.
+        if hunt_lacks_system; then
+          hunt_args+=("${system_args[@]}")
+          if [ ${#run_args[@]} -eq ${#system_args[@]} ]; then run_args=(); fi
+        fi
         if [ "$regressions" = regressions ] && [ ! -e regressions ]; then regressions=; fi
 
         if [ -z "$regressions" ] && [ ${#hunt_args[@]} -eq 0 ] && [ ${#run_args[@]} -eq 0 ]; then
           refuse 'nothing names a system to test. Under "with", write "compose: docker-compose.yml" and "client: python client.py", or "plan: plan.yaml" (docs/ci.md)'
         fi
-        if [ ${#hunt_args[@]} -gt 0 ] && [[ ! " ${hunt_args[*]}" =~ \ --(system|compose|client|program)[\ =] ]]; then
-          refuse 'the input hunt names no system to test. Add --system, --compose with --client, or --program to it, or remove the input (docs/ci.md)'
+        if hunt_lacks_system; then
+          refuse 'the input hunt names no system to test. Give the inputs compose and client, or add --system or --program to it, or remove the input (docs/ci.md)'
         fi
         worst=0
 

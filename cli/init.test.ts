@@ -46,13 +46,13 @@ test.each([
     expect(written["files"]).toEqual([...own, ".github/workflows/minos.yml", ".gitignore"]);
     expect(written["next"]).toContain(`npx --no-install minos run --compose 'my: stack.yml' --client ${client}`);
     const read = (file: string): unknown => parse(readFileSync(file, "utf8"));
-    const given = { compose: "my: stack.yml", client: client.replaceAll("'", ""), seeds: "1..3" };
+    const given = { compose: "my: stack.yml", client: client.replaceAll("'", ""), hunt: "--budget 5m" };
     expect(read(join(cwd, ".github/workflows/minos.yml"))).toMatchObject({
       jobs: {
         minos: { steps: expect.arrayContaining([{ uses: "./node_modules/minos-suite", with: given }]) as unknown },
       },
     });
-    expect(read("action.yml")).toMatchObject({ inputs: { compose: {}, client: {}, seeds: {} } });
+    expect(read("action.yml")).toMatchObject({ inputs: { compose: {}, client: {}, hunt: {} } });
   },
 );
 

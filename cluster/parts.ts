@@ -7,9 +7,10 @@ import type { Client } from "./client.js";
 import type { DamagedFile } from "./damage.js";
 import type { MemberChange, RemovedNode } from "./membership.js";
 import type { DirectedLink, NodeName } from "./names.js";
-import type { ServiceRelay } from "./relay/service-relay.js";
+import type { ServiceRelay } from "./requests/service-relay.js";
 import type { DiskFile } from "./system.js";
 import type { NotReset, PowerCutRecord } from "../history/index.js";
+import type { RequestTrace } from "./requests/trace.js";
 
 export interface Processes {
   start(node: NodeName): Promise<void>;
@@ -47,6 +48,8 @@ export interface Programs {
 export interface ServiceConnections {
   /** The links from a caller to a node that it may call. They are known before the boot. */
   readonly links: readonly DirectedLink[];
+  /** Gathers the requests on these links. */
+  readonly trace: RequestTrace;
   /** Leads the link's new connections through the relay, and resets those that exist. */
   divert(link: DirectedLink, relay: ServiceRelay): Promise<void>;
   /** Lets new connections go directly again, and closes the relay with its connections. */

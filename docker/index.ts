@@ -25,6 +25,6 @@ export { ContainerLog } from "./log.js";
 export { createLoopDisks } from "./loop-disks.js";
 export { packetToolFiles } from "./packet-rules.js";
 export { removeCluster } from "./remove.js";
-export { startInside } from "./run-inside.js";
+export { startInside, startInteractive } from "./run-inside.js";
 export { volumeOf } from "./volumes.js";
 export { NodeDisk } from "./node-disk.js";

@@ -39,6 +39,7 @@ import {
   type ShapesOf,
 } from "./shape.js";
 import { stallSubjects } from "./progress.js";
+import { requestBreakages, requestMoments, unreadableReasons } from "./requests.js";
 
 /** The shape of the field `extra`, which holds any further measurements. */
 const extra = optional(recordOf(isPresent));
@@ -89,8 +90,7 @@ const linkEvidenceShape = object<LinkEvidence>({
 const brokenRequestsShape = object<BrokenRequests>({
   link: isString,
   how: isString,
-  request: isInteger,
-  command: optional(isString),
+  kind: optional(isString),
   count: isInteger,
 });
 
@@ -237,6 +237,21 @@ export const runnerDetailShapes: ShapesOf<RunnerDetails> = {
   "resumed-session": object<RunnerDetails["resumed-session"]>({ operation: isInteger, moved_from: optional(isString) }),
   "process-failed": object<RunnerDetails["process-failed"]>({ node: isString, process: processShape }),
   "exits-unseen": object<RunnerDetails["exits-unseen"]>({ node: isString, why: isString }),
+  "request-kind": object<RunnerDetails["request-kind"]>({
+    link: isString,
+    kind: isString,
+    moment: oneOf(requestMoments),
+    unreadable: optional(oneOf(unreadableReasons)),
+  }),
+  "broken-request": object<RunnerDetails["broken-request"]>({
+    link: isString,
+    kind: isString,
+    caller: isString,
+    server: isString,
+    how: oneOf(requestBreakages),
+    ids: listOf(isInteger),
+    retry: optional(isTrue),
+  }),
   "server-replaced": object<RunnerDetails["server-replaced"]>({ node: isString, program: isString }),
   "effects-promise": object<RunnerDetails["effects-promise"]>({
     delivery: oneOf(deliveries),

@@ -43,10 +43,8 @@ export type BrokenRequests = {
   readonly link: string;
   /** How the connection was broken, such as "answer-lost". */
   readonly how: string;
-  /** The number of the request in its exchange, which is a series of requests without a pause. It counts from 1. */
-  readonly request: number;
-  /** The request's command, such as "COMMIT", if Minos could tell. */
-  readonly command?: string;
+  /** The kind of the request (requests.ts). Older histories lack it. */
+  readonly kind?: string;
   readonly count: number;
 };
 

@@ -16,7 +16,7 @@ export const requestsFileName = "requests.jsonl";
  * - `answer-lost`: the server carries the request out, and the connection closes in place of the answer.
  * - `answer-withheld`: the connection passes nothing for a while, from the answer on.
  * - `closed-after-answer`: the caller gets the answer, and then the connection closes.
- * - `caller-killed`: the caller gets the answer, and is killed before the server gets its next request.
+ * - `caller-killed`: the server has answered, and the caller is killed before any further request of it gets through.
  */
 export const requestBreakages = [
   "request-lost",
@@ -50,4 +50,42 @@ export type TracedRequest = {
   readonly answer?: { readonly time: TimeNs; readonly summary: string } | undefined;
   /** How Minos has broken the request. Absent if it has passed. */
   readonly broken?: RequestBreakage | undefined;
+};
+
+/** A request can be broken on its way to the server, or at its answer. A pushed message counts as an answer. */
+export const requestMoments = ["request", "answer"] as const;
+export type RequestMoment = (typeof requestMoments)[number];
+
+export const momentOfBreakage: Readonly<Record<RequestBreakage, RequestMoment>> = {
+  "request-lost": "request",
+  "request-held": "request",
+  "request-withheld": "request",
+  "answer-lost": "answer",
+  "answer-withheld": "answer",
+  "closed-after-answer": "answer",
+  "caller-killed": "answer",
+};
+
+/** Why Minos cannot name the requests of a connection: it is encrypted, or its protocol is unknown. */
+export const unreadableReasons = ["encrypted", "unknown"] as const;
+export type Unreadable = (typeof unreadableReasons)[number];
+
+/** A link has carried a kind of request, or an answer to it, for the first time in the run. */
+export type SeenRequestKind = {
+  /** The tier that calls and the tier that is called, such as "worker>db". */
+  readonly link: string;
+  readonly kind: string;
+  readonly moment: RequestMoment;
+  readonly unreadable?: Unreadable;
+};
+
+/** A fault has broken a request. */
+export type BrokenRequest = Pick<SeenRequestKind, "link" | "kind"> & {
+  readonly caller: string;
+  readonly server: string;
+  readonly how: RequestBreakage;
+  /** The submitted ids that the request, or its transaction so far, has named. */
+  readonly ids: readonly number[];
+  /** The request was a part of the retry after an earlier break. */
+  readonly retry?: true;
 };

@@ -2,7 +2,7 @@
 // (docs/faults.md#rules-for-schedules). A fault that cannot be injected, or a schedule under which no correct system
 // could serve, would waste a run or accuse the system wrongly. So Minos refuses such a plan before anything starts, and
 // names all its problems at once.
-import type { Capabilities, GroupLayout, NodeName, AdminActions, System } from "../cluster/index.js";
+import type { AdminActions, Capabilities, DirectedLink, GroupLayout, NodeName, System } from "../cluster/index.js";
 import { plural } from "../common/index.js";
 import { transitionKinds } from "../history/index.js";
 import { definitionOf, needsOf, type Fault, type FaultKinds, type Target } from "./faults/index.js";
@@ -40,8 +40,8 @@ export interface ScheduleLimits {
   readonly capabilities: Capabilities;
   /** The admin actions that the cluster offers, such as a compaction. Default: none. */
   readonly adminActions?: AdminActions["offered"];
-  /** The nodes that other nodes call as their clients, such as the database of an application. Default: none. */
-  readonly calledNodes?: readonly NodeName[];
+  /** The links on which a node calls another as its client, as an application does its database. Default: none. */
+  readonly callingLinks?: readonly DirectedLink[] | undefined;
   /** The versions of `--upgrade-to`. Default: none. */
   readonly upgradeTo?: readonly string[] | undefined;
 }

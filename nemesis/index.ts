@@ -56,3 +56,4 @@ export * from "./written-list.js";
 export * from "./executors/numbering.js";
 export { presetNames } from "./presets.js";
 export { needsLoad } from "./faults/load.js";
+export { maxNamedRequests } from "./faults/service-connections.js";

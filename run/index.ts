@@ -60,8 +60,8 @@ export { mergedLogs, operationTime, type LogEntry, type LogQuery } from "./store
 export * from "./stored-runs/run-files.js";
 export * from "./stored-runs/results-folder.js";
 export type { CompleteTest, Load, PreparedTest, Test } from "./prepare/test.js";
-export type { Reached } from "./judge/reached.js";
-export { sizeNames, sizesOf, type Sizes } from "./judge/states.js";
+export type { Reached, ReachedRequest } from "./judge/reached.js";
+export { forgetStates, sizeNames, sizesOf, type Sizes } from "./judge/states.js";
 export { afterFirstWrite } from "./prepare/prepare.js";
 export { verdictOf } from "./judge/verdict.js";
 export { watchPrefix } from "./execute/watch-prefix.js";

@@ -137,6 +137,7 @@ async function executeAndJudge(input: RunInput, aroundJudging: AroundJudging): P
   const pointMemory = new PointMemory(memory?.read());
   const cluster = await createCluster(input, folder);
   for (const node of cluster.nodes) keepReadable(node);
+  if (cluster.serviceConnections !== undefined) cluster.serviceConnections.trace.kinds.shared = memory;
 
   const cpuBefore = process.cpuUsage();
   const execution = new Execution({ ...input, pointMemory }, cluster, folder);

@@ -32,6 +32,7 @@ test("the package holds no tests, maps or pictures, and stays below 500 files an
       "cluster/real/boot/program/boot-x64",
       "cluster/real/exits/program/exits-x64",
       "cluster/real/os/program/sockets-x64",
+      "cluster/requests/program/capture-x64",
       "cluster/real/interceptor/program/interceptor-x64",
       "system/kafka/install.sh",
       "system/zookeeper/known-bugs.yaml",

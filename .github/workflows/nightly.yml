@@ -35,9 +35,5 @@ jobs:
       - run: apt-get update && apt-get install -y gcc gcc-aarch64-linux-gnu linux-libc-dev-arm64-cross
       - run: sha256sum interceptor-* >/tmp/committed && sh build.sh && sha256sum --check /tmp/committed
         working-directory: cluster/real/interceptor/program
-      - run: sha256sum boot-* >/tmp/committed && sh build.sh && sha256sum --check /tmp/committed
-        working-directory: cluster/real/boot/program
-      - run: sha256sum sockets-* >/tmp/committed && sh build.sh && sha256sum --check /tmp/committed
-        working-directory: cluster/real/os/program
-      - run: sha256sum exits-* >/tmp/committed && sh build.sh && sha256sum --check /tmp/committed
-        working-directory: cluster/real/exits/program
+      - run: find cluster -name '*-x64' -o -name '*-arm64' | xargs sha256sum >/tmp/committed
+      - run: sh tools/build-programs.sh && sha256sum --check /tmp/committed

@@ -11,8 +11,9 @@ import { groupBy } from "../../checker/index.js";
 import { formatDuration, plural } from "../../common/index.js";
 import { transitionKinds, type TransitionKind } from "../../history/index.js";
 import { familiesOf, type TransitionCount, type TransitionCounts } from "../../nemesis/index.js";
-import type { Reached } from "../../run/index.js";
+import type { Reached, ReachedRequest } from "../../run/index.js";
 import { isStarved } from "../batch/parallel.js";
+import { requestLines, requestsOf, unfinishedAmong } from "./request-reach.js";
 import type { DrawnRun, Tally } from "./tally.js";
 
 /** A workload and a family of faults, by their names. */
@@ -31,6 +32,8 @@ export interface HuntReach {
   /** At how many distinct crash points a fault came, and at how many of them first in the last third of the time. */
   readonly crash_points: number;
   readonly late_crash_points: number;
+  /** The kinds of requests between services, with the ways in which they were hit. */
+  readonly requests?: readonly ReachedRequest[];
   /** How many pairs the system allows. It is 0 if the faults are no trials. */
   readonly possible_pairs: number;
   /** The pairs that no run has tried. `attempts` counts the runs in which the pair's trial began, without success. */
@@ -95,6 +98,7 @@ export function reachOf(tally: Tally): HuntReach {
     transitions: sumTransitions(reached),
     crash_points: crashPoints,
     late_crash_points: crashPoints - pointsAfterTwoThirds,
+    requests: requestsOf(reached),
     possible_pairs: possiblePairs.size,
     untried_pairs: [...untried.values()].map((pair) => ({
       ...pair,
@@ -184,7 +188,14 @@ export function reachLines(reach: HuntReach): readonly string[] {
     ? []
     : ["  Minos sees elections only if the nodes, or the client's `status`, name a leader."];
   const moreTime = adviceOnTime(reach).map((advice) => `time     ${advice}`);
-  return [`reached  ${totals.join(", ")}`, ...transitions, ...blindSpot, ...pairLines(reach), ...moreTime];
+  return [
+    `reached  ${totals.join(", ")}`,
+    ...transitions,
+    ...blindSpot,
+    ...requestLines(reach.requests ?? []),
+    ...pairLines(reach),
+    ...moreTime,
+  ];
 }
 
 /** After this many attempts, a pair is not expected to work in a later run either. */
@@ -220,8 +231,10 @@ function describePairs(pairs: readonly Pair[]): readonly string[] {
 export function adviceOnTime(reach: HuntReach): readonly string[] {
   const { untried_pairs: untried, late_crash_points: latePoints, possible_pairs: possible } = reach;
   const waitingCount = untried.filter(({ attempts }) => attempts < maxAttempts).length;
+  const unfinishedCount = unfinishedAmong(reach.requests ?? []).length;
   const reasons = [
     ...(waitingCount > 0 ? [`it has ${plural(waitingCount, "pair")} left to try`] : []),
+    ...(unfinishedCount > 0 ? [`it has not hit ${plural(unfinishedCount, "kind")} of requests in every way`] : []),
     ...(latePoints > 0 ? [`the last third of its time still reached ${plural(latePoints, "new crash point")}`] : []),
   ];
 

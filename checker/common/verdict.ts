@@ -96,6 +96,8 @@ export interface CauseWindow {
   readonly likelyNs: number;
   /** The moment by which the damage was done. The violation may have become certain much later. */
   readonly toNs: number;
+  /** The kinds of the requests between services that faults have broken while they carried the violation's id. */
+  readonly requests?: readonly string[];
   /** The trials whose faults fit the window, in their order. Only the verdict of a run with trials has them. */
   readonly trials?: readonly TrialMark[];
 }

@@ -15,6 +15,7 @@ import {
   type Submission,
   type TimedCall,
 } from "./submissions.js";
+import { atBrokenRequest } from "./broken-requests.js";
 
 export const modelName = "effects";
 
@@ -129,7 +130,9 @@ export class Explainer {
       message,
       hints,
     );
-    return { ...violation, window: windowOfDuplicate(this.effects, submission, violation.timeNs ?? 0, this.events) };
+    const seenNs = violation.timeNs ?? 0;
+    const window = windowOfDuplicate(this.effects, submission, seenNs, this.events);
+    return { ...violation, window: atBrokenRequest(window, this.effects, submission, seenNs) };
   }
 
   refused({ listing }: EffectSequence, submission: Submission, { call }: Occurrence): Violation {
@@ -194,7 +197,9 @@ export class Explainer {
 
     const timeNs = listing === null ? awaited?.time : undefined;
     const violation = this.#violation(name, submission.submits, listing, timeNs, message, hints);
-    return { ...violation, window: windowOfLoss(this.effects, missing, violation.timeNs ?? 0) };
+    const seenNs = violation.timeNs ?? 0;
+    const window = windowOfLoss(this.effects, missing, seenNs);
+    return { ...violation, window: atBrokenRequest(window, this.effects, missing.submission, seenNs) };
   }
 
   /** A sentence on the last disturbed call that has named an id, with a space before it. Empty if there was none. */

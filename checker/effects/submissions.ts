@@ -10,6 +10,7 @@ import {
   type HistoryEvent,
   type JsonValue,
   type Operation,
+  type RunnerEvent,
   type ServiceCall,
   type TimeNs,
 } from "../../history/index.js";
@@ -87,6 +88,8 @@ export interface Effects {
   readonly sequences: readonly EffectSequence[];
   /** All calls to the outside service, also those without an effect. */
   readonly calls: readonly TimedCall[];
+  /** The requests between services that faults have broken. */
+  readonly brokenRequests: readonly RunnerEvent<"broken-request">[];
   /** The listings that got no answer. */
   readonly failedListings: readonly Operation[];
 }
@@ -112,7 +115,14 @@ export function effectsIn(operations: Iterable<Operation>, others: readonly Hist
   }
 
   const sequences = promise.source === "client" ? listings : [sequenceOfCalls(calls, submissions)];
-  return { promise, submissions, sequences, calls, failedListings };
+  return {
+    promise,
+    submissions,
+    sequences,
+    calls,
+    brokenRequests: runnerEvents(others, "broken-request"),
+    failedListings,
+  };
 }
 
 const sequenceOfListing = (listing: Operation): EffectSequence => ({

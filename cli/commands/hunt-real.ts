@@ -7,12 +7,13 @@ import { argsOfOptions, cellOf, realHuntOf, realHuntRunner } from "../../campaig
 import type { BatchRecord, HuntWork, RealHunt, Summary } from "../../campaign/index.js";
 import { messageOf } from "../../common/index.js";
 import { sourceOf } from "../../plan/index.js";
-import type { ExitCode } from "../../run/index.js";
+import { forgetStates, type ExitCode } from "../../run/index.js";
 import { optionsFrom, clusterSettingsFrom } from "../run-options.js";
 import type { Terminal } from "../terminal.js";
 import { openAndPerformBatch, runOptionsOf, sessionOf } from "./campaign.js";
 import type { HuntFlags } from "./hunt.js";
 import { performShrink } from "./shrink.js";
+import { isHitOfRequest } from "../../cluster/index.js";
 
 /** The options of `minos run` that only a hunt on real nodes takes. */
 // prettier-ignore
@@ -55,6 +56,8 @@ export function performRealHunt(flags: HuntFlags, openHunt: OpenHunt, terminal: 
   const { results, parallel, shrinkBudget } = flags;
   const { speed: _speed, ...ofEveryRun } = work.words ?? {};
   const words = { ...ofEveryRun, crashPointFile: memoryFileOf(openHunt) };
+  // An application has no version that would tell a change of its code. So each new hunt breaks all requests again.
+  if (record.tally.endedRuns.length === 0) forgetStates(words.crashPointFile, isHitOfRequest);
 
   /**
    * With --shrink-budget, shrinks one run of each kind of violation that the hunt has found (`finds`). A find that cannot

@@ -133,7 +133,7 @@ function installSteps(directory: string): readonly string[] {
 const workflowOf = (
   file: string,
   { setUp, client }: Language,
-): string => `# Tests the system of the compose file under faults. The job is green only if each run is valid.
+): string => `# Repeats the regressions, and hunts for new bugs in the system of the compose file.
 name: minos
 on: pull_request
 permissions:
@@ -152,7 +152,7 @@ ${["- run: npm ci", ...setUp].map((line) => `      ${line}`).join("\n")}
         with:
           compose: ${JSON.stringify(file)}
           client: ${client}
-          seeds: 1..3
+          hunt: --budget 5m
       - if: always()
         uses: actions/upload-artifact@v4
         with:

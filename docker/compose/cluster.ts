@@ -10,7 +10,7 @@ import { resolve } from "node:path";
 import { setTimeout as elapse } from "node:timers/promises";
 import type Docker from "dockerode";
 import { allOrFirstError, unlessAborted } from "../../common/index.js";
-import { ClusterError, requireBooted, RealCluster } from "../../cluster/index.js";
+import { ClusterError, requireBooted, RealCluster, RequestKinds, RequestTrace } from "../../cluster/index.js";
 import type { Address, BootReport, ClusterEvent, ClusterOptions, NodeName, NodeStatus } from "../../cluster/index.js";
 import type { Evidence, Inspection, Packets, Processes, RelayTo, Resources } from "../../cluster/index.js";
 import { connectEngine, ContainerLog, createLoopDisks, endsContainer, EngineEvents, Images } from "../index.js";
@@ -25,6 +25,7 @@ import { firstPortOf, graceMsOf, restartPolicyOf, type Model } from "./file/mode
 import type { Project } from "./file/project.js";
 import { healthCommandOf } from "./health.js";
 import { behindInterceptors } from "./interceptors.js";
+import { Captures } from "./links/captures.js";
 import { callingLinksOf, Diversions } from "./links/diversions.js";
 import { attachFilter, filterImage, type Filter } from "./links/filter.js";
 import { filterCommand } from "./links/filter-program.js";
@@ -52,6 +53,7 @@ const megabyte = 1024 * 1024;
 export class ComposeCluster extends RealCluster<ServiceNode, FilteredLinks> {
   override readonly versions: ServiceVersions;
   readonly serviceConnections: Diversions;
+  readonly #captures: Captures;
   readonly #identity: RunIdentity;
   /** Resolves when the services run. Rejects if the teardown comes first. */
   readonly running: Deferred<{ readonly docker: Docker; readonly started: StartedProject }>;
@@ -106,10 +108,18 @@ export class ComposeCluster extends RealCluster<ServiceNode, FilteredLinks> {
     });
 
     this.versions = new ServiceVersions(this, options, (event) => this.emit(event));
-    this.serviceConnections = new Diversions(callingLinksOf(options.project), {
-      started: async () => (await running.promise).started,
-      filterOf: this.#filterOf,
-    });
+
+    const links = callingLinksOf(options.project);
+    const trace = new RequestTrace(new RequestKinds(options.system.services));
+    const started = async () => (await running.promise).started;
+    this.serviceConnections = new Diversions(links, trace, { started, filterOf: this.#filterOf });
+    // A capture costs processor time, so it runs only if ids are followed, or if faults aim at requests.
+    const needsRequests =
+      options.functions?.includes("submit") === true || options.prepare?.includes("service-connections") === true;
+    this.#captures = new Captures(needsRequests ? links : [], trace, started, (line) =>
+      this.emit({ type: "output", line }),
+    );
+
     this.running = running;
     this.#relays = relays;
     this.#identity = newIdentity(options.runId);
@@ -462,6 +472,7 @@ export class ComposeCluster extends RealCluster<ServiceNode, FilteredLinks> {
     for (const member of this.realNodes.values()) member.expectEnd();
     this.#events?.close();
     this.serviceConnections.close();
+    this.#captures.close();
     // A connection that is still being opened is closed as soon as it is there.
     for (const filter of this.#filters.values()) filter.then((opened) => opened.close()).catch(() => undefined);
 
@@ -477,6 +488,9 @@ export class ComposeCluster extends RealCluster<ServiceNode, FilteredLinks> {
 
   async #handleEvent(event: ContainerEvent): Promise<void> {
     const { role, node, action, exitCode } = event;
+    if (action === "start" && role === "filter" && this.#docker !== null)
+      this.#captures.begin(this.#docker, node ?? "", event.containerId);
+
     const hasServiceFailed = action === "die" && role === "service" && exitCode !== 0;
     if (this.stage === "booting" && hasServiceFailed) this.#failBootIfStuck(node ?? "", event).catch(() => undefined);
     // If this reset fails, the filter has ended, and the boot reports that.

@@ -104,6 +104,16 @@ const runnerDetails: RunnerDetails = {
   "resumed-session": { operation: 0, moved_from: "n2" },
   "process-failed": { node: "n1", process: { program: "postgres", code: 1, signal: null } },
   "exits-unseen": { node: "n1", why: "the kernel has dropped some of its reports" },
+  "request-kind": { link: "api>db", kind: "encrypted request 1", moment: "answer", unreadable: "encrypted" },
+  "broken-request": {
+    link: "api>db",
+    kind: "COMMIT",
+    caller: "api-1",
+    server: "db",
+    how: "answer-lost",
+    ids: [1_100_000_042],
+    retry: true,
+  },
   "server-replaced": { node: "n1", program: "postgres" },
   "rule-judged": {
     checked: 3,

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { nodeNames } from "../../cluster/index.js";
+import { nodeName, nodeNames } from "../../cluster/index.js";
 import { ruleWorkload, workloads } from "../../workloads/index.js";
 import type { ScheduleLimits } from "../check-schedule.js";
 import { kindsWith } from "../faults/index.js";
@@ -18,7 +18,7 @@ const takingAll: ScheduleLimits = {
   groups: [{ group: 0, members: nodeNames(3), spares: nodeNames(4).slice(3) }],
   kinds: kindsWith([ownKind]),
   workload: workloads.get("watch"),
-  calledNodes: nodeNames(1),
+  callingLinks: [{ from: nodeName("n2"), to: nodeName("n1") }],
   system: systemWith({
     claimsDurability: true,
     toleratesDamage: true,

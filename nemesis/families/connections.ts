@@ -6,6 +6,7 @@ import type { ScheduleLimits } from "../check-schedule.js";
 import { connectionFaults, type ConnectionFault } from "../faults/client-control.js";
 import type { Sequence, Step } from "../trial.js";
 import { inTurn, single, type DrawSequences, type TrialContext } from "./common/family.js";
+import { partsOf } from "../../workloads/index.js";
 
 /**
  * How long each kind lasts. The first two last longest, because a mistake after a lost answer or a reconnect shows
@@ -42,8 +43,8 @@ function serviceConnectionFault(kind: ConnectionFault, nodes: GroupLayout["membe
 }
 
 /** The nodes among these that other nodes call, if the cluster can break those connections. */
-const calledAmong = (nodes: GroupLayout["members"], { capabilities, calledNodes = [] }: ScheduleLimits) =>
-  capabilities["service-connections"].able ? nodes.filter((node) => calledNodes.includes(node)) : [];
+const calledAmong = (nodes: GroupLayout["members"], { capabilities, callingLinks = [] }: ScheduleLimits) =>
+  capabilities["service-connections"].able ? nodes.filter((node) => callingLinks.some(({ to }) => to === node)) : [];
 
 /** The four faults take turns, and each is brief. */
 export function brokenConnections(context: TrialContext): readonly Sequence[] {
@@ -59,6 +60,24 @@ export function brokenServiceConnections(context: TrialContext): readonly Sequen
 
   const round = Math.floor(context.turn / connectionFaults.length);
   return [single(serviceConnectionFault(kind, called, round % 3 === 0))];
+}
+
+/** The nodes that call others take turns at being killed after an answer. */
+export function killedCaller(context: TrialContext): readonly Sequence[] {
+  const { callingLinks = [] } = context.limits;
+  const callers = context.group.members.filter((node) => callingLinks.some(({ from }) => from === node));
+  const caller = inTurn(callers, context);
+  return caller === undefined
+    ? []
+    : [single({ kind: "kill-caller", for_ms: 1, target: { by: "name", nodes: [caller] } })];
+}
+
+/** Some statements, such as a rollback, come only after a failed call. So half of the trials have such calls too. */
+export function failingCalls({ limits, random }: TrialContext): readonly Step[] {
+  const submitsIds =
+    limits.workload !== undefined && partsOf(limits.workload).some(({ awaitsEffects }) => awaitsEffects);
+  if (!submitsIds || random.chance(0.5)) return [];
+  return [{ kind: "outside-service", how: "lose-answer", for_ms: 300, target: { by: "all" } }];
 }
 
 /** Draws a long fault of this kind for the clients of all groups, and then one for the connections between services. */

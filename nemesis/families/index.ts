@@ -3,7 +3,7 @@
 import { faultsOfCandidates } from "./candidates.js";
 import { wrongClocks } from "./clocks.js";
 import type { Family } from "./common/family.js";
-import { brokenConnections, brokenServiceConnections } from "./connections.js";
+import { brokenConnections, brokenServiceConnections, failingCalls, killedCaller } from "./connections.js";
 import {
   compactionsUnderWatchers,
   crashAtPointOfRecovery,
@@ -99,7 +99,24 @@ export const families: readonly Family[] = [
     drawsPerTrial: 2,
     draw: brokenConnections,
   },
-  { name: "service-connections", weight: 30, needsSteadyLoad: true, drawsPerTrial: 4, draw: brokenServiceConnections },
+  {
+    name: "service-connections",
+    weight: 10,
+    favouriteOf: ["application"],
+    needsSteadyLoad: true,
+    drawsPerTrial: 4,
+    draw: brokenServiceConnections,
+    drawBackground: failingCalls,
+  },
+  {
+    name: "killed-callers",
+    weight: 6,
+    favouriteOf: ["application"],
+    needsSteadyLoad: true,
+    drawsPerTrial: 4,
+    draw: killedCaller,
+    drawBackground: failingCalls,
+  },
   { name: "candidates", weight: 40, needsSteadyLoad: true, opensEachRun: true, draw: faultsOfCandidates },
   { name: "wrong-clocks", weight: 1, slowsRun: true, draw: wrongClocks },
   {

@@ -19,7 +19,7 @@ import { defineKind } from "./definition.js";
 import { oneOf, optional, type Target } from "./fields.js";
 import type { Sample } from "./observe.js";
 import { planProcessFault } from "./planning.js";
-import { breakServiceConnections } from "./service-connections.js";
+import { breakServiceConnections, requestsField } from "./service-connections.js";
 
 const bypassedMessage =
   "the client's operations succeed without the addresses that Minos gave it, so its library dials others that it has learned";
@@ -67,7 +67,8 @@ const breakConnections = (fault: ConnectionFault, nodes: readonly NodeName[], ca
 });
 
 /** Refuses a fault of the connections between services that names a node which no other node calls. */
-function uncalledTargets(target: Target, { calledNodes = [] }: ScheduleLimits): readonly string[] {
+function uncalledTargets(target: Target, { callingLinks = [] }: ScheduleLimits): readonly string[] {
+  const calledNodes = [...new Set(callingLinks.map(({ to }) => to))];
   if (target.by !== "name" || calledNodes.length === 0) return [];
 
   const uncalled = target.nodes.filter((node) => !calledNodes.some((called) => called === node));
@@ -79,8 +80,9 @@ const defineConnectionFault = <const K extends ConnectionFault>(kind: K, descrip
     fields: {
       of: optional(
         oneOf(["clients", "services"]),
-        "Whose connections to the target break: those of Minos' clients, which is the default, or [those of the other services](client-libraries.md#between-services).",
+        "Whose connections to the target break: those of Minos' clients, which is the default, or [those of the other services](requests.md).",
       ),
+      ...requestsField,
       ...candidateField,
     },
     description,
@@ -92,16 +94,20 @@ const defineConnectionFault = <const K extends ConnectionFault>(kind: K, descrip
     layer: "clients",
     needs: ["break-connections"],
     needsOf: ({ of }) => [of === "services" ? "service-connections" : "break-connections"],
-    problems({ of, target, candidate }, limits) {
+    problems({ of, target, candidate, requests }, limits) {
+      if (requests !== undefined && of !== "services") return ['only a fault with "of: services" takes "requests"'];
+
       const hitsCandidate = of !== "services" && limits.leaseMs !== undefined;
       if (candidate !== undefined && !hitsCandidate) return ['only the clients of an election take "candidate"'];
       return of === "services" ? uncalledTargets(target, limits) : [];
     },
     needsOfSystem: "a client that connects over TCP to the addresses that Minos gives it",
     onlyByName: true,
-    plan({ of, candidate }, nodes, view, random) {
+    plan({ of, candidate, requests }, nodes, view, random) {
       const action =
-        of === "services" ? breakServiceConnections(kind, nodes, random) : breakConnections(kind, nodes, candidate);
+        of === "services"
+          ? breakServiceConnections({ kind, requests }, nodes, random)
+          : breakConnections(kind, nodes, candidate);
       return planProcessFault(nodes, view, action);
     },
     draw: ({ members }) => ({ target: { by: "name" as const, nodes: members } }),

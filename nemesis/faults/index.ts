@@ -11,6 +11,7 @@ import { listTargets, type TargetedFault, type FaultDefinition } from "./definit
 import { diskDamageFaults } from "./disk-damage.js";
 import { diskLimitFaults } from "./disk-limits.js";
 import { lateAnswers } from "./late-answers.js";
+import { killCaller } from "./kill-caller.js";
 import { killAfter } from "./kill-after.js";
 import { leftBehind } from "./left-behind.js";
 import { killAgain } from "./kill-again.js";
@@ -54,6 +55,7 @@ const definitions = [
   crashPoint,
   killAgain,
   killAfter,
+  killCaller,
   leftBehind,
   ...memberFaults,
   adminAction,

@@ -1,94 +1,151 @@
-// The faults of connections (connections.ts) with `of: services`. They break the connections that other nodes open to
-// the targets, as an application does to its database.
+// The faults of the requests that one node sends to another, as an application does to its database. These are the faults
+// of connections (connections.ts) with `of: services`, and `kill-caller` (kill-caller.ts).
 //
-// While the fault lasts, each such link leads through a relay (cluster/relay/service-relay.ts). The connections that
+// While the fault lasts, each such link leads through a relay (cluster/requests/service-relay.ts). The connections that
 // exist at its start are reset, so that a pool opens them again through the relay. At its end, the relay closes them
-// in a pause. So no relay stands between two nodes while any other fault is on.
+// in a pause. So no relay stands between two nodes while a fault of their link is on.
 import { linkName, partOf, ServiceRelay } from "../../cluster/index.js";
-import type { Breakage, DirectedLink, NodeName } from "../../cluster/index.js";
+import type { Cluster, DirectedLink, NodeName } from "../../cluster/index.js";
 import { allOrFirstError, type Random } from "../../common/index.js";
-import type { BrokenRequests } from "../../history/index.js";
+import type { BrokenRequests, RequestBreakage } from "../../history/index.js";
 import type { Action } from "./actions.js";
 import type { ConnectionFault } from "./client-control.js";
 import { confirmGathered, notYet, type Observation } from "./confirmation.js";
+import { listOf, name, optional } from "./fields.js";
+import type { NodeControl } from "./node-control.js";
 
-const breakagesOf: Readonly<Record<ConnectionFault, readonly Breakage[]>> = {
+const breakagesOf: Readonly<Record<ConnectionFault, readonly RequestBreakage[]>> = {
   "lost-answers": ["answer-lost"],
   "closed-connections": ["closed-after-answer", "request-lost"],
   "late-requests": ["request-held"],
   "silent-connections": ["request-withheld", "answer-withheld"],
 };
 
-/** A request of Redis is a list of strings, and the first of them names the command. */
-const redisCommand = /^\*\d+\r\n\$\d+\r\n([a-z]+)\r\n/i;
-/** A statement of SQL follows a short header, which depends on the database. */
-const sqlCommand = /^.{0,24}?(BEGIN|COMMIT|ROLLBACK|SELECT|INSERT|UPDATE|DELETE)\b/is;
+/** A caller may pause for some seconds before it connects again, and its first hit waits until it works. */
+export const maxFirstHitMs = 7_000;
+export const maxNamedRequests = 20;
 
-/**
- * Returns the command with which a request of Redis or SQL begins. Only this word enters the history, because the other
- * bytes may be secrets.
- */
-export function commandIn(request: Buffer): string | undefined {
-  const start = request.toString("latin1", 0, 64);
-  const match = redisCommand.exec(start) ?? sqlCommand.exec(start);
-  return match?.[1]?.toUpperCase();
-}
+export const requestsField = {
+  requests: optional(
+    listOf(name, maxNamedRequests),
+    "The [kinds of requests](requests.md) between services that are hit before all others, such as `[COMMIT]`. The beginning of a kind is enough.",
+  ),
+};
 
-interface RelayedLink {
-  readonly link: DirectedLink;
-  readonly relay: ServiceRelay;
+/** The relays of one fault. */
+export class RelayedLinks {
+  #relayed: readonly { readonly link: DirectedLink; readonly relay: ServiceRelay }[] = [];
+
+  constructor(
+    private readonly breakages: readonly RequestBreakage[],
+    private readonly wanted: readonly string[] | undefined,
+    private readonly random: Random,
+  ) {}
+
+  /** Leads the links that `isTarget` accepts through relays. `onBreak` learns the caller of each broken request. */
+  async divert(
+    cluster: Cluster,
+    isTarget: (link: DirectedLink) => boolean,
+    onBreak?: (caller: NodeName) => void,
+  ): Promise<void> {
+    const { breakages, wanted, random } = this;
+    const connections = partOf(cluster, "serviceConnections");
+    const { trace } = connections;
+    trace.kinds.share();
+
+    this.#relayed = connections.links.filter(isTarget).map((link) => {
+      const relay = new ServiceRelay({ trace, link, breakages, wanted, random: random.fork(linkName(link)) });
+      relay.onBreak = () => onBreak?.(link.from);
+      return { link, relay };
+    });
+    await allOrFirstError(this.#relayed.map(({ link, relay }) => connections.divert(link, relay)));
+  }
+
+  /**
+   * Waits until each tier of callers has had a hit, if its requests carry ids. Otherwise a short fault would hit only
+   * the callers that connect again at once, and never a worker that pauses first.
+   */
+  async waitForHits(cluster: Cluster, control: NodeControl): Promise<void> {
+    const { kinds } = partOf(cluster, "serviceConnections").trace;
+    const isHit = (link: DirectedLink): boolean =>
+      this.#relayed.some((other) => kinds.of(other.link) === kinds.of(link) && other.relay.breaks.length > 0);
+    const busy = this.#relayed.filter(({ link }) =>
+      kinds
+        .of(link)
+        .recent("answer")
+        .some((kind) => kinds.of(link).carriesIds(kind)),
+    );
+
+    await control.pollUntil(() => busy.every(({ link }) => isHit(link)), maxFirstHitMs);
+  }
+
+  /** Lets nothing of this caller pass any more. */
+  freeze(caller: NodeName): void {
+    for (const { link, relay } of this.#relayed) if (link.from === caller) relay.freeze();
+  }
+
+  stopBreaking(): void {
+    for (const { relay } of this.#relayed) relay.stopBreaking();
+  }
+
+  async restore(cluster: Cluster): Promise<void> {
+    const connections = partOf(cluster, "serviceConnections");
+    this.stopBreaking();
+    connections.trace.kinds.share();
+    await allOrFirstError(this.#relayed.map(({ link }) => connections.restore(link)));
+  }
+
+  /** Confirms the fault once a relay has broken a request. One link is enough, because the others may be idle. */
+  observe(): Observation {
+    const brokenRequests = this.brokenRequests();
+    const sightings = Object.fromEntries(this.#relayed.map(({ link, relay }) => [linkName(link), relay.sightings]));
+    const extra = { requests_and_answers: sightings };
+    if (brokenRequests.length > 0) return { confirmed: true, evidence: { broken_requests: brokenRequests, extra } };
+
+    const message = "the services sent too few requests through the relays";
+    return notYet({ no_effect: { cause: "relay-bypassed", message }, extra });
+  }
+
+  /** Counts the breaks that are alike in their link, their way and their kind. */
+  brokenRequests(): readonly BrokenRequests[] {
+    const byKey = new Map<string, BrokenRequests>();
+    for (const { link, relay } of this.#relayed) {
+      for (const { how, kind } of relay.breaks) {
+        const alike = { link: linkName(link), how, kind };
+        const key = JSON.stringify(alike);
+        byKey.set(key, { ...alike, count: (byKey.get(key)?.count ?? 0) + 1 });
+      }
+    }
+    return [...byKey.values()];
+  }
 }
 
 /** The action that breaks the connections from other nodes to these nodes. */
-export function breakServiceConnections(fault: ConnectionFault, nodes: readonly NodeName[], random: Random): Action {
-  let relayed: readonly RelayedLink[] = [];
+export function breakServiceConnections(
+  fault: { readonly kind: ConnectionFault; readonly requests?: readonly string[] | undefined },
+  nodes: readonly NodeName[],
+  random: Random,
+): Action {
+  const links = new RelayedLinks(breakagesOf[fault.kind], fault.requests, random);
   let hasEnded = false;
 
   return {
-    async begin(cluster) {
-      const connections = partOf(cluster, "serviceConnections");
-      relayed = connections.links
-        .filter(({ to }) => nodes.includes(to))
-        .map((link) => ({ link, relay: new ServiceRelay(breakagesOf[fault], random.fork(linkName(link))) }));
-      await allOrFirstError(relayed.map(({ link, relay }) => connections.divert(link, relay)));
+    async begin(cluster, control) {
+      await links.divert(cluster, ({ to }) => nodes.includes(to));
+      await links.waitForHits(cluster, control);
     },
     async end(cluster) {
-      for (const { relay } of relayed) relay.stopBreaking();
-      await allOrFirstError(relayed.map(({ link }) => partOf(cluster, "serviceConnections").restore(link)));
+      await links.restore(cluster);
       hasEnded = true;
     },
+    hasSteps: true,
     probesBefore: {},
-    confirmOn: () => confirmGathered(() => observeBreaks(relayed)),
+    confirmOn: () => confirmGathered(() => links.observe()),
     confirmOff: () =>
       confirmGathered(() => ({
         confirmed: hasEnded,
         isFinal: true,
-        evidence: { broken_requests: brokenRequestsOf(relayed) },
+        evidence: { broken_requests: links.brokenRequests() },
       })),
   };
-}
-
-/** Confirms the fault once a relay has broken a connection. One link is enough, because the others may be idle. */
-function observeBreaks(relayed: readonly RelayedLink[]): Observation {
-  const brokenRequests = brokenRequestsOf(relayed);
-  const exchanges = Object.fromEntries(relayed.map(({ link, relay }) => [linkName(link), relay.exchanges]));
-  if (brokenRequests.length > 0)
-    return { confirmed: true, evidence: { broken_requests: brokenRequests, extra: { exchanges } } };
-
-  const message = "the other services sent its targets too few requests through the relays";
-  return notYet({ no_effect: { cause: "relay-bypassed", message }, extra: { exchanges } });
-}
-
-/** Counts the breaks that are alike in their link, their way, their place in the exchange and their command. */
-function brokenRequestsOf(relayed: readonly RelayedLink[]): readonly BrokenRequests[] {
-  const byKey = new Map<string, BrokenRequests>();
-  for (const { link, relay } of relayed) {
-    for (const broken of relay.breaks) {
-      const command = commandIn(broken.bytes);
-      const alike = { link: linkName(link), how: broken.how, request: broken.request, ...(command && { command }) };
-      const key = JSON.stringify(alike);
-      byKey.set(key, { ...alike, count: (byKey.get(key)?.count ?? 0) + 1 });
-    }
-  }
-  return [...byKey.values()];
 }

@@ -132,6 +132,14 @@ function markEntry(mark: MarkRecord): LogEntry | [] {
       const phrase = trouble === undefined ? "" : troublePhrases[trouble];
       return eventAt(timeNs, `${call}${phrase}.`, { node: caller, kind: `${kind} ${trouble}` });
     }
+    case "broken-request": {
+      const { caller, server, kind: request, how, ids } = mark.detail;
+      const subject = ids.length === 0 ? request : `${request} for [${ids.join(", ")}]`;
+      return eventAt(timeNs, `Minos broke a request from ${caller} to ${server} (${how}): ${subject}`, {
+        node: caller,
+        kind: `${kind} ${how} ${request}`,
+      });
+    }
     case "lagging-replica":
       return eventAt(timeNs, `${mark.detail.node} has not caught up.`, { node: mark.detail.node, kind });
     default:

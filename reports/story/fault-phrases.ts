@@ -80,6 +80,8 @@ const phrases: { readonly [Kind in BuiltInKind]?: (parts: Parts, specs: readonly
   "power-cut": ({ nodes }, specs) =>
     `cut the power of ${nodes}${specs.every((spec) => spec.flush === true) ? " after a flush" : ""}`,
   "kill-again": ({ nodes }) => `killed ${nodes} several times in a row`,
+  "kill-caller": ({ nodes }, specs) =>
+    `killed ${nodes} just after the answer to ${listed(specs.flatMap(({ requests }) => requests ?? "a request"))}`,
   "kill-after": ({ nodes }, specs) =>
     `killed ${nodes} just after the admin action ${either(specs.map((spec) => spec.operation))}`,
   "crash-point": crashPointPhrase,
@@ -239,7 +241,12 @@ const maxPhrases = 4;
  * The kinds of faults that do not strike when they are requested. A crash point, for example, waits until its node makes
  * a certain call. So the story gives a range of time for such a fault, from its request to the exit of its nodes.
  */
-const waitingKinds: ReadonlySet<string> = new Set<BuiltInKind>(["crash-point", "kill-after", "power-cut"]);
+const waitingKinds: ReadonlySet<string> = new Set<BuiltInKind>([
+  "crash-point",
+  "kill-after",
+  "kill-caller",
+  "power-cut",
+]);
 
 function describeStart(run: Run, faults: Disturbance): string {
   const { kind = "", targets = [], confirmedOnNs: confirmedNs = null } = faults[0]?.record ?? {};

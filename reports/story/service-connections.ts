@@ -21,6 +21,9 @@ function breaksOf({ record }: FaultSpan): readonly BrokenRequests[] {
   return lists.findLast((list) => list !== undefined) ?? [];
 }
 
+/** The verb of a statement or a command. A login has none, and neither has a request that Minos cannot read. */
+const commandOf = (kind: string): string | undefined => /^(?:[A-Z]+|\w+\.\w+)\b/.exec(kind)?.[0];
+
 const distinct = (names: readonly string[]): readonly string[] => [...new Set(names)].toSorted(byName);
 
 /**
@@ -45,8 +48,8 @@ export function serviceConnectionsPhrase(
   const callees = distinct(ends.map(([, to = ""]) => to));
   const phrase = `${deeds[kind](count)} from ${listed(callers)} to ${listed(callees)} ${parts.lasting}`;
 
-  const commands = distinct(breaks.flatMap(({ command }) => command ?? []));
+  const commands = distinct(breaks.flatMap(({ kind: request = "" }) => commandOf(request) ?? []));
   if (commands.length === 0) return phrase;
-  const hasOthers = breaks.some(({ command }) => command === undefined);
+  const hasOthers = breaks.some(({ kind: request = "" }) => commandOf(request) === undefined);
   return `${phrase} (at ${listed(commands)}${hasOthers ? ", among others" : ""})`;
 }

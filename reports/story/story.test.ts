@@ -160,8 +160,8 @@ test("the peers that a power cut only kills are not said to have lost power", ()
 
 test("a fault between services is told with its links, and with the commands that it has hit", () => {
   const brokenRequests = [
-    { link: "n2>n1", how: "answer-lost", request: 3, command: "COMMIT", count: 2 },
-    { link: "n3>n1", how: "answer-lost", request: 2, count: 1 },
+    { link: "n2>n1", how: "answer-lost", kind: "COMMIT after INSERT into outbox", count: 2 },
+    { link: "n3>n1", how: "answer-lost", kind: "login", count: 1 },
   ];
   const spec = { kind: "lost-answers", of: "services" };
   const events = fault(0, spec, ["n1"], 45, 46);

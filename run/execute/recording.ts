@@ -65,6 +65,11 @@ export class Recording {
     for (const event of this.#assertionsOfBoot.splice(0)) this.see(event);
   }
 
+  /** Calls `listener` with each later event of the history. Call this after `begin`. */
+  subscribe(listener: Parameters<Recorder["subscribe"]>[0]): void {
+    this.#recorder?.subscribe(listener);
+  }
+
   end(): void {
     this.#recorder = null;
   }

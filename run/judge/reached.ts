@@ -2,10 +2,19 @@
 //
 // A hunt claims that a workload has met a family of faults. That claim needs two facts from the same run: a fault of the
 // family's trial was seen to take effect, and the workload's checker came to a verdict with enough strength.
-import type { Verdict } from "../../checker/index.js";
-import { runnerEvents, trialAt, trialsOf, type History, type TimeNs } from "../../history/index.js";
+import { groupBy, type Verdict } from "../../checker/index.js";
+import {
+  runnerEvents,
+  trialAt,
+  trialsOf,
+  type History,
+  type RequestBreakage,
+  type SeenRequestKind,
+  type TimeNs,
+} from "../../history/index.js";
 import { countTransitions, type TransitionCounts } from "../../nemesis/index.js";
 import { bitesIn } from "./bites.js";
+import { itemAt, momentOfBreakage, redacted, requestBreakages } from "../../history/index.js";
 
 /** The trials, the workloads and the transitions of one run. */
 export interface Reached {
@@ -24,6 +33,16 @@ export interface Reached {
   readonly workloads: readonly { readonly name: string; readonly judged: boolean }[];
   /** How many elections, catch-ups, starts and shutdowns Minos has seen, and how many of them a fault interrupted. */
   readonly transitions: TransitionCounts;
+  /** The kinds of requests between services. Absent if no service has called another. */
+  readonly requests?: readonly ReachedRequest[];
+}
+
+/** A kind of request, with the ways in which it was broken, and those in which it could have been. */
+export interface ReachedRequest extends Omit<SeenRequestKind, "moment"> {
+  readonly hit: readonly RequestBreakage[];
+  readonly not_hit: readonly RequestBreakage[];
+  /** How often it was broken as a part of a retry. */
+  readonly retry_hits: number;
 }
 
 /** The transitions that count as effects of a trial. Others are so short that whether Minos sees them is chance. */
@@ -53,5 +72,30 @@ export function reachedBy(verdict: Verdict, history: History, workloadName: stri
 
   const ofWorkloads = verdict.workloads ?? [{ name: workloadName, valid: verdict.valid }];
   const workloads = ofWorkloads.map(({ name, valid }) => ({ name, judged: valid !== "unknown" }));
-  return { trials, workloads, transitions: countTransitions(events) };
+  const requests = requestsIn(history);
+  return { trials, workloads, transitions: countTransitions(events), ...(requests.length > 0 && { requests }) };
+}
+
+function requestsIn({ others }: History): readonly ReachedRequest[] {
+  const keyOf = ({ detail }: { readonly detail: Pick<SeenRequestKind, "link" | "kind"> }): string =>
+    `${detail.link} ${detail.kind}`;
+  const breaksByKind = groupBy(runnerEvents(others, "broken-request"), keyOf);
+
+  return [...groupBy(runnerEvents(others, "request-kind"), keyOf)].map(([key, sightings]) => {
+    const { link, kind, unreadable } = itemAt(sightings, 0).detail;
+    const breaks = (breaksByKind.get(key) ?? []).map(({ detail }) => detail);
+    const possible = requestBreakages.filter((how) =>
+      sightings.some(({ detail }) => detail.moment === momentOfBreakage[how]),
+    );
+    const hit = possible.filter((how) => breaks.some((broken) => broken.how === how));
+
+    return {
+      link,
+      kind: redacted(kind),
+      ...(unreadable && { unreadable }),
+      hit,
+      not_hit: possible.filter((how) => !hit.includes(how)),
+      retry_hits: breaks.filter(({ retry }) => retry).length,
+    };
+  });
 }

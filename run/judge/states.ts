@@ -64,6 +64,13 @@ export function remember(file: string, states: readonly string[]): void {
   writeJson(file, Object.fromEntries([...counts].slice(-maxStatesInMemory)), { durable: false });
 }
 
+/** Removes the states that `isOutdated` accepts from a file. */
+export function forgetStates(file: string, isOutdated: (state: string) => boolean): void {
+  const counts = readMemory(file);
+  const kept = [...counts].filter(([state]) => !isOutdated(state));
+  if (kept.length < counts.size) writeJson(file, Object.fromEntries(kept), { durable: false });
+}
+
 /** The states of a single node have this prefix in the file. */
 const singleNodePrefix = "single node, ";
 

@@ -504,7 +504,7 @@ export async function scheduleLimits(test: TestToSchedule): Promise<ScheduleLimi
     electionTimeoutMs: system.timing.electionTimeoutMs,
     capabilities: capabilitiesOf(cluster, system),
     adminActions: cluster.adminActions?.offered ?? [],
-    calledNodes: [...new Set(cluster.serviceConnections?.links.map(({ to }) => to))],
+    callingLinks: cluster.serviceConnections?.links,
     upgradeTo: plan.upgrade_to?.split(","),
   };
 }

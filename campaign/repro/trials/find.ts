@@ -6,6 +6,7 @@ import type { Violation } from "../../../checker/index.js";
 import { kindOfCrash, messageOf, UsageError } from "../../../common/index.js";
 import type { FaultEvent } from "../../../history/index.js";
 import {
+  maxNamedRequests,
   numbered,
   numberedStepsOf,
   splitIntoTrials,
@@ -112,7 +113,7 @@ export async function readFind(repro: StoredRepro, { classes, cluster = {} }: Fi
     summary,
     signature,
     symptom: symptomOf(matching[0] ?? { class: "violation" }),
-    injected,
+    injected: injected.map((fault) => aimedAtRequests(fault, window)),
     seenMs,
     ...(trial && { suspectedTrials: { best: trial.trial, last: (window?.trials?.at(-1) ?? trial).trial } }),
     limits,
@@ -121,6 +122,15 @@ export async function readFind(repro: StoredRepro, { classes, cluster = {} }: Fi
     code,
     build: [code.id, version, settings].join(" "),
   };
+}
+
+/** An application may have hundreds of kinds of requests, so a repeat begins with those that have led to the violation. */
+function aimedAtRequests(injected: InjectedFault, window: Violation["window"]): InjectedFault {
+  const { fault, startNs, endNs } = injected;
+  if (window?.requests === undefined || window.likelyNs < startNs || window.likelyNs > endNs) return injected;
+
+  const requests = window.requests.slice(-maxNamedRequests);
+  return "of" in fault && fault.of === "services" ? { ...injected, fault: { ...fault, requests } } : injected;
 }
 
 export const symptomOf = (violation: Pick<Violation, "class" | "workload">): Symptom => ({

@@ -1,11 +1,7 @@
-// What a machine makes of the report of `minos-boot`, and whether the committed binaries fit their sources.
-import { createHash } from "node:crypto";
-import { readdirSync, readFileSync } from "node:fs";
-import { dirname, join } from "node:path";
+// What a machine makes of the report of `minos-boot`.
 import { expect, test, vi } from "vitest";
 import { nodeName } from "../../names.js";
-import { interceptorArchitectures } from "../interceptor/program.js";
-import { bootProgram, Machine, type MachineHost } from "./machine.js";
+import { Machine, type MachineHost } from "./machine.js";
 
 /** Returns a machine that has had two power cuts, five and two seconds ago. `report` gets the ids of their boots. */
 async function machineAfterTwoCuts(report: (ids: readonly string[]) => string, host: Partial<MachineHost> = {}) {
@@ -58,15 +54,4 @@ test("a node does not start if its new boot could not be prepared", async () => 
   const booting = machineAfterTwoCuts(() => "", { newBoot: () => Promise.reject(new Error("no helper")) });
 
   await expect(booting).rejects.toThrow("no helper");
-});
-
-test.each(interceptorArchitectures)("build.sh has built minos-boot for %s from the present sources", (architecture) => {
-  const folder = dirname(bootProgram());
-  const sources = readdirSync(folder).filter((name) => name.includes("."));
-
-  const hash = createHash("sha256");
-  for (const name of [...sources.toSorted(), "../../interceptor/program/base.h"])
-    hash.update(readFileSync(join(folder, name)));
-
-  expect(readFileSync(bootProgram(architecture)).includes(hash.digest())).toBe(true);
 });

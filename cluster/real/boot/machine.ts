@@ -20,8 +20,7 @@ import type { NotReset } from "../../../history/index.js";
 import type { NodeName } from "../../names.js";
 
 /** The executable of `minos-boot`. The package contains it, built for each architecture from the C in program/. */
-export const bootProgram = (architecture: string = process.arch): string =>
-  join(packageInfo().root, "cluster/real/boot/program", `boot-${architecture}`);
+export const bootProgram = (): string => join(packageInfo().root, "cluster/real/boot/program", `boot-${process.arch}`);
 
 /** Shared memory that has outlasted a power cut. */
 export interface OldMemory extends Omit<NotReset, "node" | "state" | "cut_ms_ago"> {

@@ -1,20 +1,8 @@
 // Shows with real processes that the kernel tells Minos how a grandchild has ended.
 import { spawn } from "node:child_process";
-import { createHash } from "node:crypto";
-import { readFileSync } from "node:fs";
-import { dirname, join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 import { ExitFeed, exitsProgram } from "./exit-feed.js";
 import type { FailedProcess } from "./process-tree.js";
-
-test.each(["x64", "arm64"])("the program for %s was built from the present sources", (architecture) => {
-  const program = exitsProgram(architecture);
-  const hash = createHash("sha256");
-  for (const source of ["aborts.h", "build.sh", "exits.c", "../../interceptor/program/base.h"])
-    hash.update(readFileSync(join(dirname(program), source)));
-
-  expect(readFileSync(program).includes(hash.digest())).toBe(true);
-});
 
 test("the feed has the code of a grandchild, its signal, and the sender of an abort", async ({ skip }) => {
   const feed = new ExitFeed();

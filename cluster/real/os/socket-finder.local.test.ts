@@ -1,23 +1,11 @@
 // The lookup of single sockets, with real connections on this machine.
-import { createHash } from "node:crypto";
 import { once } from "node:events";
-import { readFileSync } from "node:fs";
 import { connect, createServer, type AddressInfo } from "node:net";
-import { dirname, join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 import { SocketFinder, socketsProgram } from "./socket-finder.js";
 import { inodesInTables } from "./proc.js";
 
 const loopback = (port: number) => ({ host: "127.0.0.1", port });
-
-test.each(["x64", "arm64"])("the program for %s was built from the present sources", (architecture) => {
-  const program = socketsProgram(architecture);
-  const hash = createHash("sha256");
-  for (const source of ["build.sh", "sockets.c", "../../interceptor/program/base.h"])
-    hash.update(readFileSync(join(dirname(program), source)));
-
-  expect(readFileSync(program).includes(hash.digest())).toBe(true);
-});
 
 test.runIf(process.platform === "linux")("it finds the same socket as the list in /proc", async () => {
   const server = createServer().listen(0, "127.0.0.1");

@@ -5,7 +5,7 @@
 // setting, and its check of a certificate still succeeds.
 import { allOrFirstError } from "../../../common/index.js";
 import { ClusterError, linkName, nodeName } from "../../../cluster/index.js";
-import type { DirectedLink, ServiceConnections, ServiceRelay } from "../../../cluster/index.js";
+import type { DirectedLink, RequestTrace, ServiceConnections, ServiceRelay } from "../../../cluster/index.js";
 import type { Project } from "../file/project.js";
 import { factsOf, type ServiceFacts } from "../file/service-facts.js";
 import { openPorts } from "../relays.js";
@@ -53,6 +53,7 @@ export class Diversions implements ServiceConnections {
 
   constructor(
     readonly links: readonly DirectedLink[],
+    readonly trace: RequestTrace,
     private readonly project: RunningProject,
   ) {}
 

@@ -3,7 +3,7 @@
 import { createInterface } from "node:readline";
 import { PassThrough, type Duplex } from "node:stream";
 import type Docker from "dockerode";
-import { ClusterError, findProgram } from "../../../cluster/index.js";
+import { captureProgram, ClusterError, findProgram } from "../../../cluster/index.js";
 import { callEngine, packetToolFiles, type Images } from "../../index.js";
 import { isFilterable } from "./filter-program.js";
 
@@ -23,7 +23,7 @@ export async function filterImage(images: Images): Promise<string> {
   const missing = ["perl", "iptables-nft"].filter((name) => findProgram(name) === null);
   if (missing.length > 0)
     throw new ClusterError(`this machine lacks ${missing.join(" and ")}`, "on Debian, install perl-base and iptables");
-  return images.withOnly("filter", ["perl", ...packetToolFiles()]);
+  return images.withOnly("filter", ["perl", captureProgram(), ...packetToolFiles()]);
 }
 
 export async function attachFilter(docker: Docker, container: Docker.Container, service: string): Promise<Filter> {

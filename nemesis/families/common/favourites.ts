@@ -16,6 +16,8 @@ const clusterTraits = {
     system.electsLeaders === true && groups.some(({ members }) => members.length >= minLargeGroup),
   /** Safety rests on a leader that notices the end of its lease. */
   "leader-lease": ({ system }) => system.electsLeaders === true && system.timing.leaseMs !== undefined,
+  /** The services keep their state elsewhere, so their mistakes lie between one request and the next. */
+  application: ({ callingLinks = [], system }) => callingLinks.length > 0 && system.electsLeaders !== true,
 } as const satisfies Record<string, (limits: ScheduleLimits) => boolean>;
 
 export type ClusterTrait = keyof typeof clusterTraits;

@@ -6,6 +6,7 @@ import { collectDecidedLogs } from "./decided-logs.js";
 import { collectFlushes } from "./flushes.js";
 import { collectPowerCuts } from "./power-cuts.js";
 import { collectReplicaDigests } from "./replica-digests.js";
+import { collectRequests } from "./requests.js";
 import { collectServiceCalls } from "./service-calls.js";
 import { collectRuleJudgement } from "./rule-judgement.js";
 import { collectSnapshotCounts } from "./snapshot-counts.js";
@@ -18,6 +19,7 @@ const allCollectors: readonly CreateCollector[] = [
   collectFlushes,
   collectUsedLinks,
   collectServiceCalls,
+  collectRequests,
   collectDecidedLogs,
   collectReplicaDigests,
   collectRuleJudgement,

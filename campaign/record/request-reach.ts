@@ -1,0 +1,73 @@
+// Adds up which kinds of requests the services of an application have sent during a hunt, and which of them were hit:
+//
+//   requests 11 of 13 kinds of requests between services were hit in every way
+//     never hit  worker>db: UPDATE jobs SET failed = ? WHERE id = ?
+//     partly hit api>db: ROLLBACK (not by caller-killed)
+import { groupBy } from "../../checker/index.js";
+import { plural } from "../../common/index.js";
+import { itemAt } from "../../history/index.js";
+import type { Reached, ReachedRequest } from "../../run/index.js";
+
+/** The terminal lists this many kinds. The file summary.json has all. */
+const maxListed = 12;
+const maxShownLength = 100;
+
+/** Joins the kinds of several runs. A hit counts only if its run came to a verdict. */
+export function requestsOf(runs: readonly Reached[]): readonly ReachedRequest[] {
+  const all = runs.flatMap(({ requests = [], workloads }) =>
+    workloads.some(({ judged }) => judged) ? requests : requests.map(withoutHits),
+  );
+
+  return [...groupBy(all, ({ link, kind }) => `${link} ${kind}`).values()].map((alike) => {
+    const hit = new Set(alike.flatMap((request) => request.hit));
+    const missed = new Set(alike.flatMap((request) => request.not_hit).filter((how) => !hit.has(how)));
+    const retryHits = alike.reduce((sum, request) => sum + request.retry_hits, 0);
+    return { ...itemAt(alike, 0), hit: [...hit], not_hit: [...missed], retry_hits: retryHits };
+  });
+}
+
+const withoutHits = (request: ReachedRequest): ReachedRequest => ({
+  ...request,
+  hit: [],
+  not_hit: [...request.hit, ...request.not_hit],
+  retry_hits: 0,
+});
+
+/** The kinds that Minos can name, and that it has not hit in every way. */
+export const unfinishedAmong = (requests: readonly ReachedRequest[]): readonly ReachedRequest[] =>
+  requests.filter(({ unreadable, not_hit: missed }) => unreadable === undefined && missed.length > 0);
+
+/** The lines of a summary. There are none if no service has called another. */
+export function requestLines(requests: readonly ReachedRequest[]): readonly string[] {
+  if (requests.length === 0) return [];
+
+  const namedCount = requests.filter(({ unreadable }) => unreadable === undefined).length;
+  const unfinished = unfinishedAmong(requests).toSorted((first, second) => first.hit.length - second.hit.length);
+  const retryHits = requests.reduce((sum, request) => sum + request.retry_hits, 0);
+  const share = `${namedCount - unfinished.length} of ${plural(namedCount, "kind")} of requests between services`;
+  const total =
+    namedCount === 0
+      ? "Minos could read no request between services"
+      : `${share} were hit in every way, and ${plural(retryHits, "break")} hit a retry`;
+
+  const rest =
+    unfinished.length > maxListed ? [`and ${unfinished.length - maxListed} more, which summary.json lists`] : [];
+  const details = [...unfinished.slice(0, maxListed).map(describeUnfinished), ...rest, ...unreadableLinks(requests)];
+  return [`requests ${total}`, ...details.map((line) => `  ${line}`)];
+}
+
+function describeUnfinished({ link, kind, hit, not_hit: missed }: ReachedRequest): string {
+  const shown = kind.length > maxShownLength ? `${kind.slice(0, maxShownLength)}…` : kind;
+  return hit.length === 0
+    ? `never hit   ${link}: ${shown}`
+    : `partly hit  ${link}: ${shown} (not by ${missed.join(", ")})`;
+}
+
+function unreadableLinks(requests: readonly ReachedRequest[]): readonly string[] {
+  const consequence = "so Minos can hit its requests only by their order, and cannot say which ones it has missed";
+  const lines = requests.flatMap(({ link, unreadable }) => {
+    if (unreadable === "encrypted") return `${link} is encrypted, ${consequence}; turn TLS off for the test`;
+    return unreadable === "unknown" ? `${link} has a protocol that Minos cannot read, ${consequence}` : [];
+  });
+  return [...new Set(lines)];
+}

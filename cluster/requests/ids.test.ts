@@ -1,0 +1,30 @@
+// The forms in which an id is found in a request.
+import { expect, test } from "vitest";
+import { recordingTrace, submittedId } from "./testing/recording-trace.js";
+
+const bigEndian = Buffer.from(submittedId.toString(16).padStart(16, "0"), "hex");
+const uuid = "5f0c1a2b-0000-4000-8000-abcdefabcdef";
+
+test.each([
+  ["as text", Buffer.from(`order-${submittedId}C`)],
+  ["as an integer of PostgreSQL", bigEndian],
+  ["as an integer of MySQL or BSON", Buffer.from(bigEndian.toReversed())],
+  ["inside Base64", Buffer.from(`{"body": "${btoa(`[[${submittedId}], {}]`)}"}`)],
+])("an id is found %s", (_, frame) => {
+  expect(recordingTrace().trace.ids.namedIn(frame)).toEqual([submittedId]);
+});
+
+test("a number that nobody has submitted is no id", () => {
+  expect(recordingTrace().trace.ids.namedIn(Buffer.from(`${submittedId + 1} ${submittedId}0`))).toEqual([]);
+});
+
+test("a UUID stands for the id beside which it first came, until it comes beside another", () => {
+  const { ids } = recordingTrace().trace;
+  ids.add(submittedId + 1);
+
+  ids.namedIn(Buffer.from(`${submittedId} ${uuid}`));
+  expect(ids.namedIn(Buffer.from(uuid))).toEqual([submittedId]);
+
+  ids.namedIn(Buffer.from(`${submittedId + 1} ${uuid}`));
+  expect(ids.namedIn(Buffer.from(uuid))).toEqual([]);
+});

@@ -1,0 +1,134 @@
+// The protocol of Redis and Valkey, RESP 2 and 3.
+//
+// A kind is a command with the fixed words of its first key, such as "BRPOP jobs" or "HSET job:?". A script is told from
+// others by the start of its hash. All commands from MULTI to EXEC are one request, because they take effect together.
+import { createHash } from "node:crypto";
+import {
+  ignored,
+  lineAt,
+  login,
+  nameWithoutValues,
+  type Decoder,
+  type Frame,
+  type Message,
+  type Protocol,
+} from "./protocol.js";
+
+interface Value {
+  /** The sign with which the value begins, such as `*` for a list. */
+  readonly type: string;
+  readonly text: string;
+  readonly items: readonly Value[];
+  readonly isEmpty: boolean;
+  readonly end: number;
+}
+
+function valueAt(bytes: Buffer, start: number): Value | null {
+  const line = lineAt(bytes, start);
+  if (line === null) return null;
+
+  const type = line.text.charAt(0);
+  const text = line.text.slice(1);
+  if ("+-:_,#(".includes(type)) return { type, text, items: [], isEmpty: type === "_" || text === "0", end: line.end };
+
+  const size = Number(text);
+  if (!Number.isInteger(size)) throw new Error("this is no value of RESP");
+  if (size < 0) return { type, text: "", items: [], isEmpty: true, end: line.end };
+  if ("$=!".includes(type)) {
+    const end = line.end + size + 2;
+    return end > bytes.length
+      ? null
+      : { type, text: bytes.toString("latin1", line.end, end - 2), items: [], isEmpty: false, end };
+  }
+
+  const items: Value[] = [];
+  let { end } = line;
+  while (items.length < (type === "%" ? 2 * size : size)) {
+    const item = valueAt(bytes, end);
+    if (item === null) return null;
+    items.push(item);
+    end = item.end;
+  }
+  return { type, text: "", items, isEmpty: items.every(({ isEmpty }) => isEmpty), end };
+}
+
+/** These commands set a connection up, and may hold a password. */
+const loginCommands: ReadonlySet<string> = new Set(["AUTH", "HELLO", "CLIENT", "SELECT"]);
+const maxNamedCommands = 8;
+
+function kindOf(command: string, args: readonly string[]): string {
+  const [first = "", keyCount = "0", firstKey = ""] = args;
+  if (loginCommands.has(command)) return login;
+  if (command === "PING" || command === "ECHO") return command;
+
+  if (command.startsWith("EVAL")) {
+    // A library sends a script's text once, and from then on its hash. Both are the same kind.
+    const hash = command.includes("SHA") ? first : createHash("sha1").update(first, "latin1").digest("hex");
+    return `EVAL ${hash.slice(0, 7)} ${keyCount === "0" ? "" : nameWithoutValues(firstKey)}`.trim();
+  }
+
+  const key = command.startsWith("XREAD") ? args[args.findIndex((word) => /^streams$/i.test(word)) + 1] : first;
+  return `${command} ${nameWithoutValues(key ?? "")}`.trim();
+}
+
+function summaryOf({ type, text, isEmpty }: Value): string {
+  if (type === "-") return `error ${/^[A-Z]*/.exec(text)?.[0]}`.trim();
+  if (type === ":") return text.length === 1 ? text : "a number";
+  if (type === "+") return "ok";
+  return isEmpty ? "nothing" : "a value";
+}
+
+class RedisDecoder implements Decoder {
+  /** The kinds of the commands since MULTI, or null outside of a transaction. */
+  #queued: Set<string> | null = null;
+  /** For each unanswered command, whether its reply ends a request. */
+  readonly #endsRequest: boolean[] = [];
+  #hasSubscribed = false;
+
+  caller(bytes: Buffer): Frame | null {
+    const value = valueAt(bytes, 0);
+    if (value === null) return null;
+
+    const [command = "", ...args] = value.items.map(({ text }) => text);
+    return { length: value.end, message: this.#requestOf(command.toUpperCase(), args) };
+  }
+
+  server(bytes: Buffer): Frame | null {
+    const value = valueAt(bytes, 0);
+    return value === null ? null : { length: value.end, message: this.#answerOf(value) };
+  }
+
+  #requestOf(command: string, args: readonly string[]): Message | undefined {
+    const kind = kindOf(command, args);
+    // The server confirms each channel by itself, so no single reply is the answer.
+    if (command.endsWith("SUBSCRIBE")) {
+      this.#hasSubscribed = true;
+      return { type: "request", kind, isOneWay: true };
+    }
+
+    if (command === "MULTI") this.#queued = new Set();
+    const queued = this.#queued;
+    const endsRequest = queued === null || command === "EXEC" || command === "DISCARD";
+    this.#endsRequest.push(endsRequest);
+    if (!endsRequest) return void queued.add(kind);
+
+    this.#queued = null;
+    const earlier = [...(queued ?? [])].slice(0, maxNamedCommands);
+    return { type: "request", kind: [...earlier, kind].join("; ") };
+  }
+
+  #answerOf(value: Value): Message | undefined {
+    const [subject = "", channel = ""] = value.items.map(({ text }) => text);
+    if (this.#hasSubscribed && /^[ps]?message$/.test(subject))
+      return { type: "push", kind: `message on ${nameWithoutValues(channel)}` };
+    if (value.type === ">" || (this.#hasSubscribed && subject.endsWith("subscribe"))) return ignored;
+
+    if (this.#endsRequest.shift() === false) return undefined;
+    return { type: "answer", summary: summaryOf(value), hasData: !value.isEmpty && !"+-".includes(value.type) };
+  }
+}
+
+export const redis: Protocol = {
+  recognises: (bytes, side) => side === "caller" && /^\*\d+\r\n/.test(bytes.toString("latin1", 0, 12)),
+  createDecoder: () => new RedisDecoder(),
+};

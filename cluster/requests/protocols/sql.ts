@@ -1,0 +1,74 @@
+// Turns SQL statements into kinds of requests, by taking their values out:
+//
+//   insert into outbox values (17, 'a'), (18, 'b')   ──►   INSERT into outbox values (?)
+//
+// A lost COMMIT means something else in each transaction. So it is named after the transaction's first write, as in
+// "COMMIT after INSERT into outbox", and each of these is a kind of its own.
+
+const maxReadLength = 20_000;
+const maxKindLength = 300;
+
+/** Matches the comments, the quoted names and the strings of a dialect. A statement may have been cut short in one. */
+const quotedParts = {
+  postgresql:
+    /--.*|\/\*[^]*?(?:\*\/|$)|"[^"]*"|\bE'(?:[^'\\]|\\[^]?|'')*(?:'|$)|'(?:[^']|'')*(?:'|$)|(\$(?:[a-z_]\w*)?\$)[^]*?(?:\1|$)/gi,
+  mysql: /(?:-- |#).*|\/\*[^]*?(?:\*\/|$)|`[^`]*`|'(?:[^'\\]|\\[^]?|'')*(?:'|$)|"(?:[^"\\]|\\[^]?|"")*(?:"|$)/g,
+};
+export type Dialect = keyof typeof quotedParts;
+
+const quoteOfNames: Readonly<Record<Dialect, string>> = { postgresql: '"', mysql: "`" };
+
+/** The kind of a request that only prepares a statement. One kind is enough, because none of them changes data. */
+export const preparation = "preparation of a statement";
+/** Stands for a statement that was prepared before Minos watched its connection. */
+export const unknownStatement = "EXECUTE ?";
+
+/** The statement without its values and comments, in one line. */
+export function statementWithoutValues(statement: string, dialect: Dialect): string {
+  const replaceQuoted = (part: string): string => {
+    if (/^[-/#]/.test(part)) return " ";
+    return part.startsWith(quoteOfNames[dialect]) ? part.slice(1, -1) : "?";
+  };
+
+  const withoutValues = statement
+    .slice(0, maxReadLength)
+    .replaceAll(quotedParts[dialect], replaceQuoted)
+    .replaceAll(/\s+/g, " ")
+    .replaceAll(/\b(savepoint|deallocate(?: prepare)?) (?!all\b)[\w-]+/gi, "$1 ?")
+    .replaceAll(/(?<!\w)[$-]?\d[\w.]*/g, "?")
+    .replaceAll(/\w+/g, (name) => (/\d{4}|[\da-f]{12}/.test(name) ? "?" : name))
+    .replaceAll(/\?::\w+/g, "?");
+
+  // The length of a list depends on the data, and a long list of columns would hide the table.
+  return withoutValues
+    .replaceAll(/(?:\?|\b(?:null|true|false|default))(?: ?, ?(?:\?|(?:null|true|false|default)\b))+/gi, "?")
+    .replaceAll(/(\((?:[^()]|\([^()]*\))*\))(?: ?, ?\1)+/g, "$1")
+    .replaceAll(/\b(select) (?:(?! from )[^()]){60,}(?= from )/gi, "$1 …")
+    .replaceAll(/\((?=[\w ,]{60})(?:\w+, ?)+\w+\)/g, "(…)")
+    .replaceAll(/^[ ;]+|[ ;]+$/g, "")
+    .replace(/^\w+/, (verb) => verb.toUpperCase());
+}
+
+const write = /\b(?:(?:insert|replace|merge)(?: ignore)? into|(?<!for |key |do )update|delete from|call) [\w.?]+/i;
+
+/** Names the requests of one connection. */
+export class SqlSession {
+  #firstWrite: string | undefined;
+
+  /** The kind of a request that carries out these statements, which have no values any more. */
+  kindOf(statements: readonly string[]): string {
+    const text = [...new Set(statements)].join("; ");
+    if (text === "") return "empty statement";
+    if (/^(?:COMMIT|END)$/.test(text) && this.#firstWrite !== undefined) return `COMMIT after ${this.#firstWrite}`;
+
+    this.#firstWrite ??= write.exec(text)?.[0];
+    if (text.length <= maxKindLength) return text;
+    // Long statements often differ only in their conditions, which stand at the end.
+    return `${text.slice(0, maxKindLength / 2)} … ${text.slice(3 - maxKindLength / 2)}`;
+  }
+
+  /** Call this when the server says that no transaction is open. */
+  endTransaction(): void {
+    this.#firstWrite = undefined;
+  }
+}

@@ -1,0 +1,77 @@
+// The fault `kill-caller` kills a service at the moment when another one has answered its request.
+//
+//   worker     ── DELETE job ──►      ── COMMIT ──►     x killed        | starts again
+//   database                    1 row               ok
+//
+// A worker that has taken a job, and has not done it yet, is in that state for a millisecond, so a kill at a random time
+// seldom meets it. These are the crash points of a service that keeps its data elsewhere. Successive faults go through
+// the kinds of its requests (cluster/requests/chooser.ts).
+import type { NodeName } from "../../cluster/index.js";
+import { allOrFirstError, type Random } from "../../common/index.js";
+import type { Action } from "./actions.js";
+import { confirmGathered } from "./confirmation.js";
+import { defineKind, listTargets } from "./definition.js";
+import { planProcessFault } from "./planning.js";
+import { confirmRecovered, confirmStopped, endsWithRestart } from "./processes.js";
+import { maxFirstHitMs, RelayedLinks, requestsField } from "./service-connections.js";
+
+export const killCaller = defineKind("kill-caller", {
+  fields: requestsField,
+  ...endsWithRestart,
+  description:
+    "Kills the target just after another service, such as its database, has answered one of its requests. No further request of the target gets through. When the fault ends, the node starts again. See [requests between services](requests.md).",
+  confirmedOn: "a request of each target was answered, and the old process has exited",
+  title: () => "kill after an answer",
+  begins: (_, targets) => `Killed just after the answer to a request: ${listTargets(targets)}`,
+  countsAs: () => ["kill-caller", "kill"],
+  needs: ["service-connections", "kill"],
+  needsOfSystem: "a compose file in which one service calls another",
+  onlyByName: true,
+  problems({ target }, { callingLinks = [] }) {
+    const named = target.by === "name" && callingLinks.length > 0 ? target.nodes : [];
+    const idle = named.filter((node) => !callingLinks.some(({ from }) => from === node));
+    return idle.map((node) => `${node} calls no other node, so it gets no answer after which it could be killed`);
+  },
+  plan: ({ requests }, nodes, view, random) => planProcessFault(nodes, view, killAfterAnswer(nodes, requests, random)),
+});
+
+function killAfterAnswer(nodes: readonly NodeName[], requests: readonly string[] | undefined, random: Random): Action {
+  const links = new RelayedLinks(["caller-killed"], requests, random);
+  const kills = new Map<NodeName, Promise<void>>();
+  const areAllKilled = (): boolean => kills.size === nodes.length;
+  const message = "its target got no answer from another service in time";
+
+  return {
+    async begin(cluster, control) {
+      const kill = (caller: NodeName): void => {
+        links.freeze(caller);
+        const killing = control.stopAndWait(caller, "kill");
+        // A failure is reported below, and must not count as an unhandled rejection until then.
+        killing.catch(() => undefined);
+        kills.set(caller, killing);
+      };
+
+      try {
+        await links.divert(cluster, ({ from }) => nodes.includes(from), kill);
+        await control.pollUntil(areAllKilled, maxFirstHitMs);
+        links.stopBreaking();
+        await allOrFirstError([...kills.values()]);
+      } finally {
+        await links.restore(cluster);
+      }
+    },
+    end: (_, control) => allOrFirstError([...kills.keys()].map((node) => control.startIfDown(node))),
+    chosen: () => (kills.size === 0 ? {} : { requests: links.brokenRequests().flatMap(({ kind }) => kind ?? []) }),
+    startsNodes: true,
+    hasSteps: true,
+    confirmOn: ({ last }) =>
+      areAllKilled()
+        ? confirmStopped(nodes, last)
+        : confirmGathered(() => ({
+            confirmed: false,
+            isFinal: true,
+            evidence: { no_effect: { cause: "relay-bypassed", message } },
+          })),
+    confirmOff: ({ last }) => confirmRecovered([...kills.keys()], last),
+  };
+}

@@ -1,0 +1,19 @@
+// The committed binaries carry the hash of their sources, so a change without a new build shows here.
+import { createHash } from "node:crypto";
+import { readdirSync, readFileSync } from "node:fs";
+import { dirname, join } from "node:path";
+import { expect, test } from "vitest";
+
+const programs = readFileSync("tools/build-programs.sh", "utf8").match(/(?<=^build ).*/gm) ?? [];
+const binaries = programs.flatMap((program) => [`${program}-x64`, `${program}-arm64`]);
+
+test.each(binaries)("%s was built from the present sources", (binary) => {
+  const folder = dirname(binary);
+  const sources = readdirSync(folder).filter((name) => /\.[ch]$/.test(name));
+
+  const hash = createHash("sha256");
+  for (const name of sources.toSorted()) hash.update(readFileSync(join(folder, name)));
+  hash.update(readFileSync("cluster/real/interceptor/program/base.h"));
+
+  expect(readFileSync(binary).includes(hash.digest())).toBe(true);
+});
