@@ -266,7 +266,8 @@ describe("a drawn schedule", () => {
   test("contains every named kind, or says why it cannot", () => {
     const defaults = limitsOf();
     const spares = [nodeName("spare")];
-    const limits = { ...defaults, groups: defaults.groups.map((one) => (one.group === 0 ? { ...one, spares } : one)) };
+    const groups = defaults.groups.map((layout) => (layout.group === 0 ? { ...layout, spares } : layout));
+    const limits = { ...defaults, groups, callingLinks: [{ from: nodeName("n2"), to: nodeName("n1") }] };
     const inPlansOnly = ["latent-error", "wipe-disk", "fail-fsync", "upgrade-node"];
     for (const kind of builtInKinds.keys()) {
       // Only an election has candidates that could be paused.

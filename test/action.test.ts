@@ -98,9 +98,14 @@ test.each(["--compose compose.yml --client ./client", "--program=node.js"])("a h
 
 test("a hunt that names no system takes the inputs compose and client, and replaces the run", () => {
   const cwd = temporaryFolder();
-  const { out } = runAction({ hunt: "--budget 5m", compose: "c.yml", client: "./client", minos: endingAs({}, cwd) }, cwd);
+  const { out } = runAction(
+    { hunt: "--budget 5m", compose: "c.yml", client: "./client", minos: endingAs({}, cwd) },
+    cwd,
+  );
 
-  expect(out.match(/^(?:hunt|run) .*/gm)).toEqual([expect.stringMatching(/^hunt .* --budget 5m --compose c.yml --client .\/client /)]);
+  expect(out.match(/^(?:hunt|run) .*/gm)).toEqual([
+    expect.stringMatching(/^hunt .* --budget 5m --compose c.yml --client .\/client /),
+  ]);
 });
 
 test.each(["\n", "\r\n"])("arguments after the line break %j reach the command", (end) => {

@@ -103,8 +103,7 @@ export class RequestChooser {
     progress.sightings += 1;
 
     if (progress.resumedMs === null) {
-      const expectsIds = this.#kinds.recent("answer").some((kind) => this.#kinds.carriesIds(kind));
-      const hasWork = ids.length > 0 || (!expectsIds && progress.sightings >= sightingsToResume);
+      const hasWork = ids.length > 0 || (!this.#kinds.expectsIds && progress.sightings >= sightingsToResume);
       if (!hasWork && nowMs - progress.firstMs < maxResumeMs) return null;
       progress.resumedMs = nowMs;
     }

@@ -10,7 +10,9 @@ import { link, recordingTrace } from "./testing/recording-trace.js";
 type Chunk = readonly [Side, string];
 
 function recordingOf(protocol: string): readonly Chunk[] {
-  const lines = readFileSync(new URL(`testing/recordings/${protocol}.jsonl`, import.meta.url), "utf8").trim().split("\n");
+  const lines = readFileSync(new URL(`testing/recordings/${protocol}.jsonl`, import.meta.url), "utf8")
+    .trim()
+    .split("\n");
   return lines.map((line) => JSON.parse(line) as Chunk);
 }
 
@@ -23,7 +25,12 @@ function decoded(chunks: readonly Chunk[]) {
 }
 
 function lineOf({ kind, answer, pushed, ids, transaction }: TracedRequest): string {
-  const notes = [pushed && "pushed", answer?.summary, ids.length > 0 && "with the id", transaction !== undefined && "in a transaction"];
+  const notes = [
+    pushed && "pushed",
+    answer?.summary,
+    ids.length > 0 && "with the id",
+    transaction !== undefined && "in a transaction",
+  ];
   return [kind, ...notes.filter(Boolean)].join(" | ");
 }
 
@@ -49,5 +56,7 @@ test.each<[string, string, readonly Chunk[]]>([
   ["asks PostgreSQL for TLS", "encrypted", [["caller", "\0\0\0\x08\x04\xd2\x16\x2f"], ["server", "S"], tlsHandshake]],
   ["speaks HTTP/2", "unknown", [["caller", "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n"]]],
 ])("a connection that %s is %s, and its requests go by their order", (_, unreadable, chunks) => {
-  expect(decoded(chunks).kinds).toEqual([{ link: "worker>db", kind: `${unreadable} request 1`, moment: "request", unreadable }]);
+  expect(decoded(chunks).kinds).toEqual([
+    { link: "worker>db", kind: `${unreadable} request 1`, moment: "request", unreadable },
+  ]);
 });

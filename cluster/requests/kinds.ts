@@ -3,6 +3,7 @@
 // Faults work in rounds. Within a round, each kind is hit once in each way, so a rare statement gets as many breaks as a
 // frequent ping. Replicas send the same statements, and so share their rounds. The runs of a hunt share the first round.
 import { createHash } from "node:crypto";
+import { momentOfBreakage, requestMoments } from "../../history/index.js";
 import type { RequestBreakage, RequestMoment, Unreadable } from "../../history/index.js";
 import type { DirectedLink } from "../names.js";
 
@@ -80,6 +81,16 @@ export class LinkKinds {
   /** The kinds that have lately come at this moment. */
   recent(moment: RequestMoment): readonly string[] {
     return [...this.#lastSeen].filter(([, moments]) => this.#isRecent(moments[moment].anyMs)).map(([kind]) => kind);
+  }
+
+  /** Whether the link has lately carried work, and will probably carry more. */
+  get expectsIds(): boolean {
+    return requestMoments.some((moment) => this.recent(moment).some((kind) => this.carriesIds(kind)));
+  }
+
+  /** How many of the kinds that have lately come were never hit in this way. */
+  neverHitCount(how: RequestBreakage): number {
+    return this.recent(momentOfBreakage[how]).filter((kind) => !this.wasEverHit(kind, how)).length;
   }
 
   carriesIds(kind: string): boolean {

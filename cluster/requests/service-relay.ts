@@ -121,7 +121,8 @@ export class ServiceRelay {
   #breakOf({ how, isFirst }: Choice): Break {
     const inTurn = (lengthsMs: readonly number[]): number =>
       itemAt(lengthsMs, (this.#firstTurn + this.breaks.length) % lengthsMs.length);
-    if (isSilence(how)) return { how, passes: false, forMs: inTurn(silencesMs) };
+    // The first round keeps to the shorter silences, so that it soon gets through all kinds.
+    if (isSilence(how)) return { how, passes: false, forMs: inTurn(isFirst ? silencesMs.slice(0, 3) : silencesMs) };
     if (how === "request-held") return { how, passes: false, forMs: inTurn(latenessesMs) };
 
     // A caller that dies before it has acted on the answer may lose work. One that dies just before its next request

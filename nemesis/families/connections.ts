@@ -62,14 +62,14 @@ export function brokenServiceConnections(context: TrialContext): readonly Sequen
   return [single(serviceConnectionFault(kind, called, round % 3 === 0))];
 }
 
-/** The nodes that call others take turns at being killed after an answer. */
-export function killedCaller(context: TrialContext): readonly Sequence[] {
-  const { callingLinks = [] } = context.limits;
-  const callers = context.group.members.filter((node) => callingLinks.some(({ from }) => from === node));
-  const caller = inTurn(callers, context);
-  return caller === undefined
-    ? []
-    : [single({ kind: "kill-caller", for_ms: 1, target: { by: "name", nodes: [caller] } })];
+/** A kill reaches only one kind of request, so a draw has several. */
+const maxKillsPerDraw = 3;
+
+/** Kills some of the nodes that call others, one after the other, and each just after an answer. */
+export function killedCallers({ limits: { callingLinks = [] }, group, random }: TrialContext): readonly Sequence[] {
+  const callers = group.members.filter((node) => callingLinks.some(({ from }) => from === node));
+  const victims = random.shuffle(callers).slice(0, maxKillsPerDraw);
+  return victims.map((victim) => single({ kind: "kill-caller", for_ms: 1, target: { by: "name", nodes: [victim] } }));
 }
 
 /** Some statements, such as a rollback, come only after a failed call. So half of the trials have such calls too. */

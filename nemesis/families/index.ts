@@ -3,7 +3,7 @@
 import { faultsOfCandidates } from "./candidates.js";
 import { wrongClocks } from "./clocks.js";
 import type { Family } from "./common/family.js";
-import { brokenConnections, brokenServiceConnections, failingCalls, killedCaller } from "./connections.js";
+import { brokenConnections, brokenServiceConnections, failingCalls, killedCallers } from "./connections.js";
 import {
   compactionsUnderWatchers,
   crashAtPointOfRecovery,
@@ -114,7 +114,7 @@ export const families: readonly Family[] = [
     favouriteOf: ["application"],
     needsSteadyLoad: true,
     drawsPerTrial: 4,
-    draw: killedCaller,
+    draw: killedCallers,
     drawBackground: failingCalls,
   },
   { name: "candidates", weight: 40, needsSteadyLoad: true, opensEachRun: true, draw: faultsOfCandidates },

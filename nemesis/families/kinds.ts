@@ -14,6 +14,7 @@ import { cutModes } from "../faults/partitions.js";
 import { hasMinority, single, type ChosenFamily, type DrawSequences, type TrialContext } from "./common/family.js";
 import { drawOutageMs } from "./common/spacing.js";
 import { briefMs } from "./leader-changes.js";
+import { killedCallers } from "./connections.js";
 
 /** What a kind may draw from. By default: all modes, shapes and values, and one node as the target. */
 export interface Features {
@@ -160,6 +161,7 @@ export const powerCuts: Variants = {
 const variantsByKind: ReadonlyMap<string, Variants> = new Map([
   ["partition", partitions],
   ["kill", kills],
+  ["kill-caller", { main: [spaced("kill-caller", (context) => killedCallers(context).slice(0, 1))], further: [] }],
   ["pause", pauses],
   ["terminate", stopsBy("terminate")],
   ["power-cut", powerCuts],

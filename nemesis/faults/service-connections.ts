@@ -23,6 +23,8 @@ const breakagesOf: Readonly<Record<ConnectionFault, readonly RequestBreakage[]>>
 
 /** A caller may pause for some seconds before it connects again, and its first hit waits until it works. */
 export const maxFirstHitMs = 7_000;
+/** A fault goes on for up to `maxMs` more, while it hits a new kind at least every `patienceMs`. */
+const firstRound = { maxMs: 8_000, patienceMs: 2_000 };
 export const maxNamedRequests = 20;
 
 export const requestsField = {
@@ -69,14 +71,27 @@ export class RelayedLinks {
     const { kinds } = partOf(cluster, "serviceConnections").trace;
     const isHit = (link: DirectedLink): boolean =>
       this.#relayed.some((other) => kinds.of(other.link) === kinds.of(link) && other.relay.breaks.length > 0);
-    const busy = this.#relayed.filter(({ link }) =>
-      kinds
-        .of(link)
-        .recent("answer")
-        .some((kind) => kinds.of(link).carriesIds(kind)),
-    );
+    const busy = this.#relayed.filter(({ link }) => kinds.of(link).expectsIds);
 
     await control.pollUntil(() => busy.every(({ link }) => isHit(link)), maxFirstHitMs);
+  }
+
+  /** In a hunt, waits for as long as the relays find kinds that were never hit. A new fault would first reset them all again. */
+  async waitForFirstRound(cluster: Cluster, control: NodeControl): Promise<void> {
+    const { kinds } = partOf(cluster, "serviceConnections").trace;
+    if (kinds.shared === null) return;
+
+    const neverHitCount = (): number =>
+      this.#relayed
+        .flatMap(({ link }) => this.breakages.map((how) => kinds.of(link).neverHitCount(how)))
+        .reduce((sum, count) => sum + count, 0);
+    const giveUpMs = kinds.nowMs() + firstRound.maxMs;
+
+    let hasProgressed = true;
+    while (hasProgressed && kinds.nowMs() < giveUpMs) {
+      const before = neverHitCount();
+      hasProgressed = before > 0 && (await control.pollUntil(() => neverHitCount() !== before, firstRound.patienceMs));
+    }
   }
 
   /** Lets nothing of this caller pass any more. */
@@ -133,6 +148,7 @@ export function breakServiceConnections(
     async begin(cluster, control) {
       await links.divert(cluster, ({ to }) => nodes.includes(to));
       await links.waitForHits(cluster, control);
+      if (fault.requests === undefined) await links.waitForFirstRound(cluster, control);
     },
     async end(cluster) {
       await links.restore(cluster);

@@ -1,5 +1,6 @@
 // The lookup of single sockets, with real connections on this machine.
 import { once } from "node:events";
+import { readFileSync } from "node:fs";
 import { connect, createServer, type AddressInfo } from "node:net";
 import { expect, onTestFinished, test } from "vitest";
 import { SocketFinder, socketsProgram } from "./socket-finder.js";
