@@ -52,6 +52,31 @@ test("a repeat after a lost answer is told with both calls, and with the advice 
   ]);
 });
 
+test("a loss is dated by the broken request that carried its id, and not by a later one of another id", () => {
+  const brokenAt = (seconds: number, kind: string, id: number): HistoryEvent => ({
+    type: "runner",
+    time: seconds * secondNs,
+    what: "broken-request",
+    detail: { link: "relay>db", caller: "relay", server: "db", kind, how: "answer-lost", ids: [id] },
+  });
+  const run = runWith([{ ids: [second] }]);
+  const events = [...(run.events ?? [])].toSpliced(
+    -1,
+    0,
+    brokenAt(8, "BRPOP jobs", first),
+    brokenAt(9, "DEL jobs", second),
+  );
+
+  const { violations } = checker.check({ ...run, events });
+
+  expect(violations?.[0]?.window).toEqual({
+    fromNs: 0,
+    likelyNs: 8 * secondNs,
+    toNs: 8 * secondNs,
+    requests: ["BRPOP jobs"],
+  });
+});
+
 test("a repeat of an undisturbed call is not blamed on a lost answer", () => {
   const { violations } = checker.check(runWith([{}, {}, { ids: [second] }]));
 

@@ -22,6 +22,11 @@ test("a service calls another whose address it is given", () => {
   expect(linksIn({ api, stock: { image: "stock" } })).toEqual(["api>stock"]);
 });
 
+test("two programs of an application call each other although they share an image", () => {
+  const api = { image: "shop", command: ["node", "api.js"], environment: { STOCK_URL: "http://stock:80" } };
+  expect(linksIn({ api, stock: { image: "shop", command: ["node", "stock.js"] } })).toEqual(["api>stock"]);
+});
+
 test("the replicas of one system do not count as each other's callers", () => {
   const replica = { image: "redis", command: ["--replicaof", "primary"] };
   expect(linksIn({ primary: { image: "redis" }, replica })).toEqual([]);

@@ -13,14 +13,18 @@ import type { StartedProject } from "../start.js";
 import type { Filter } from "./filter.js";
 import { filterPort } from "./filter-program.js";
 
+/** The services of an application may share an image too, but they run different programs, and a caller keeps no data. */
+const areOneStore = (from: ServiceFacts, to: ServiceFacts): boolean =>
+  from.image === to.image && (from.isDatastore || from.keepsData || from.peers.includes(to.name));
+
 /**
- * Returns the links on which a node calls another as its client. Nodes of one image are parts of one system, whose
- * connections the faults of links test. An application may name its database only in a file of its own, so a link to a
+ * Returns the links on which a node calls another as its client. Links within one store are left to the faults
+ * of links. An application may name its database only in a file of its own, so a link to a
  * well-known datastore counts even if the compose file shows no use.
  */
 export function callingLinksOf({ model, roles }: Pick<Project, "model" | "roles">): readonly DirectedLink[] {
   const calls = (from: ServiceFacts, to: ServiceFacts): boolean =>
-    (to.isDatastore && !from.isDatastore) || (from.uses.includes(to.name) && from.image !== to.image);
+    (to.isDatastore && !from.isDatastore) || (from.uses.includes(to.name) && !areOneStore(from, to));
   // An internal network has no gateway, at which a relay could listen.
   const networksOf = ({ service }: ServiceFacts): readonly string[] =>
     Object.keys(service.networks ?? {}).filter((key) => model.networks?.[key]?.["internal"] !== true);
