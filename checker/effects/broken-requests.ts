@@ -2,25 +2,31 @@
 //
 // An id may wait in a backlog while several faults come and go. If one of them has broken a statement that carried the
 // id, that is far likelier to be the cause than the fault which happened to be on at the submit.
+import { nodeEvents, type HistoryEvent } from "../../history/index.js";
 import type { CauseWindow } from "../common/verdict.js";
 import type { Effects, Submission } from "./submissions.js";
 
-/** `seenNs` is when the violation became certain. */
+/** A caller that is killed at a request has exited within this time. */
+const killNs = 1e9;
+
+/** `seenNs` is when the violation became certain, and `events` are those of the history. */
 export function atBrokenRequest(
   window: CauseWindow,
   effects: Effects,
   { id }: Submission,
   seenNs: number,
+  events: readonly HistoryEvent[],
 ): CauseWindow {
   const breaks = effects.brokenRequests.filter(({ time, detail }) => time <= seenNs && detail.ids.includes(Number(id)));
   const lastNs = breaks.at(-1)?.time;
   if (lastNs === undefined) return window;
 
-  // An id that has come as far as a disturbed call has survived the breaks before that.
+  // An id that was seen alive after the break, and has then met a disturbed call or a kill, has survived the break.
+  const disturbedCalls = effects.calls.filter(({ ids, trouble }) => trouble !== undefined && ids.includes(Number(id)));
+  const hasLaterCall = disturbedCalls.some(({ timeNs }) => timeNs > lastNs && timeNs <= window.toNs);
+  const hasLaterExit = nodeEvents(events, "exited").some(({ time }) => time > lastNs + killNs && time <= window.toNs);
+  if (window.likelyNs > lastNs && (hasLaterCall || hasLaterExit)) return window;
+
   const requests = [...new Set(breaks.map(({ detail }) => detail.kind))];
-  const hasLaterTrouble = effects.calls.some(
-    ({ ids, trouble, timeNs }) =>
-      trouble !== undefined && timeNs > lastNs && timeNs <= window.likelyNs && ids.includes(Number(id)),
-  );
-  return hasLaterTrouble ? window : { ...window, likelyNs: lastNs, toNs: Math.max(window.toNs, lastNs), requests };
+  return { ...window, likelyNs: lastNs, toNs: Math.max(window.toNs, lastNs), requests };
 }

@@ -69,7 +69,7 @@ test("a loss is dated by the broken request that carried its id, and not by a la
 
   const { violations } = checker.check({ ...run, events });
 
-  expect(violations?.[0]?.window).toEqual({
+  expect(violations?.[0]).toHaveProperty("window", {
     fromNs: 0,
     likelyNs: 8 * secondNs,
     toNs: 8 * secondNs,

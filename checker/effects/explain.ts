@@ -132,7 +132,7 @@ export class Explainer {
     );
     const seenNs = violation.timeNs ?? 0;
     const window = windowOfDuplicate(this.effects, submission, seenNs, this.events);
-    return { ...violation, window: atBrokenRequest(window, this.effects, submission, seenNs) };
+    return { ...violation, window: atBrokenRequest(window, this.effects, submission, seenNs, this.events) };
   }
 
   refused({ listing }: EffectSequence, submission: Submission, { call }: Occurrence): Violation {
@@ -199,7 +199,7 @@ export class Explainer {
     const violation = this.#violation(name, submission.submits, listing, timeNs, message, hints);
     const seenNs = violation.timeNs ?? 0;
     const window = windowOfLoss(this.effects, missing, seenNs);
-    return { ...violation, window: atBrokenRequest(window, this.effects, missing.submission, seenNs) };
+    return { ...violation, window: atBrokenRequest(window, this.effects, missing.submission, seenNs, this.events) };
   }
 
   /** A sentence on the last disturbed call that has named an id, with a space before it. Empty if there was none. */

@@ -89,3 +89,36 @@ test("the next run of a hunt goes on where the last one has stopped", () => {
 
   expect(kindsOf([...firstHits(1, { shared }), ...firstHits(1, { shared })])).toEqual(["FETCH", "ACK"]);
 });
+
+/** The hits of a caller that sends one transaction a second. Only its SELECT may name ids. */
+function hitsOfPoller(idsOf: (second: number) => readonly number[]): readonly string[] {
+  let nowMs = 0;
+  const { trace } = recordingTrace(() => nowMs);
+  const chooser = new RequestChooser({ trace, link, breakages: ["request-lost"], random: createRandom(1) });
+
+  return Array.from({ length: 300 }, (_, second) => second).flatMap((second) => {
+    nowMs = second * 1_000;
+    const isHit = (kind: string): boolean => {
+      const sighting = {
+        kind,
+        moment: "request",
+        connection: 0,
+        ids: kind === "SELECT" ? idsOf(second) : [],
+        hasData: false,
+      } as const;
+      trace.learn(link, sighting);
+      return chooser.choose(sighting) !== null;
+    };
+    return ["SELECT", "UPDATE", "COMMIT"].find(isHit) ?? [];
+  });
+}
+
+test("the last statement of a slow poller gets its share of the hits", () => {
+  const hits = hitsOfPoller(() => []);
+
+  expect(hits.filter((kind) => kind === "COMMIT").length).toBeGreaterThan(hits.length / 5);
+});
+
+test("a job is spared after two hits, even in a batch with new ones, and in statements that do not name it", () => {
+  expect(hitsOfPoller((second) => [-1, second])).toHaveLength(2);
+});

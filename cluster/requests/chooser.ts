@@ -40,7 +40,7 @@ export interface Choice {
   readonly how: RequestBreakage;
   /** Whether the request belongs to the retry after an earlier break. */
   readonly isRetry: boolean;
-  /** Whether the kind has never been hit in this way. */
+  /** Whether the kind has never been hit in this way. A plan names a kind to repeat a hit, so that is never the first. */
   readonly isFirst: boolean;
 }
 
@@ -70,6 +70,10 @@ export class RequestChooser {
   /** What the link has carried since the last break, or since the start of the fault, which resets its connections. */
   #sinceBreak: { firstMs: number; sightings: number; resumedMs: number | null } | null = null;
   #hitsInRow = 0;
+  /** A request without an id may belong to the job that was named last, so its hit counts for that job. */
+  #latestIds: readonly number[] = [];
+  /** How often each kind has passed in each way since the last hit. */
+  readonly #passCounts = new Map<string, number>();
 
   constructor(private readonly options: ChooserOptions) {
     const { trace, link, breakages, wanted = [] } = options;
@@ -83,14 +87,15 @@ export class RequestChooser {
     const workedMs = this.#noteProgress(sighting);
 
     const how = breakages.find((breakage) => momentOfBreakage[breakage] === sighting.moment);
-    const isSpared =
-      sighting.ids.length > 0 && sighting.ids.every((id) => (trace.kinds.hitsById.get(id) ?? 0) >= maxHitsInRow);
+    if (sighting.ids.length > 0) this.#latestIds = sighting.ids;
+    const isSpared = this.#latestIds.some((id) => (trace.kinds.hitsById.get(id) ?? 0) >= maxHitsInRow);
     if (how === undefined || isSpared || this.#hitsInRow >= maxHitsInRow || this.#kinds.isIdle(sighting)) return null;
 
     const isRetry = this.#takesAsRetry(sighting, how);
     if (!isRetry && !this.#isDue(sighting.kind, how, workedMs)) return null;
 
-    const choice = { how, isRetry, isFirst: !this.#kinds.wasEverHit(sighting.kind, how) };
+    const isNamed = this.#wanted.some((wanted) => isWanted(wanted, sighting.kind, how));
+    const choice = { how, isRetry, isFirst: !isNamed && !this.#kinds.wasEverHit(sighting.kind, how) };
     this.#noteHit(sighting, choice);
     return choice;
   }
@@ -114,22 +119,30 @@ export class RequestChooser {
   }
 
   #isDue(kind: string, how: RequestBreakage, workedMs: number | null): boolean {
-    const hasWorkedFor = (ms: number): boolean => workedMs !== null && workedMs >= ms;
     if (this.#wanted.some((wanted) => isWanted(wanted, kind, how))) return true;
-    if (this.#wanted.length > 0 && !hasWorkedFor(waitsMs.forWantedKind)) return false;
-    this.#wanted = [];
+
+    // Time alone does not show that the other kinds have had their chance, because a poller is mostly idle. They have had
+    // it when this kind comes a second time.
+    const passCount = this.#passCounts.get(`${how} ${kind}`) ?? 0;
+    const hasWorkedFor = (ms: number): boolean => workedMs !== null && workedMs >= ms;
+    const hasGivenWayFor = (ms: number): boolean => passCount > 0 && hasWorkedFor(ms);
+    if (hasWorkedFor(waitsMs.least)) this.#passCounts.set(`${how} ${kind}`, passCount + 1);
+
+    const showsWork = this.#kinds.carriesIds(kind) || !this.#kinds.expectsIds;
+    if (showsWork && hasGivenWayFor(waitsMs.forWantedKind)) this.#wanted = [];
+    if (this.#wanted.length > 0) return false;
 
     // Some kinds come only while the caller connects or recovers, so a kind's first hit need not wait for the work.
     const isNew = !this.#kinds.wasEverHit(kind, how);
     if (!isNew && !hasWorkedFor(waitsMs.least)) return false;
 
-    const givesWayMs = how === "caller-killed" ? waitsMs.forWantedKind : waitsMs.forBetterKind;
-    if (this.#hasBetterKind(kind, how) && !hasWorkedFor(givesWayMs)) return false;
-    if (!this.#kinds.wasHitInRound(kind, how)) return true;
+    const patienceMs = how === "caller-killed" ? waitsMs.forWantedKind : waitsMs.forBetterKind;
+    const givesWayMs = this.#hasBetterKind(kind, how) ? patienceMs : 0;
+    if (!this.#kinds.wasHitInRound(kind, how)) return givesWayMs === 0 || hasGivenWayFor(givesWayMs);
 
-    // A request that was not hit in this round gets a little more time than one that only had to give way.
-    const roundEndsMs = waitsMs.forNextRound + (this.#hasBetterKind(kind, how) ? givesWayMs : 0);
-    if (hasWorkedFor(roundEndsMs)) this.#beginRound();
+    // The kinds that the round still lacks may have had to give way once, and get another chance.
+    const minPasses = givesWayMs === 0 ? 1 : 2;
+    if (passCount >= minPasses && hasWorkedFor(givesWayMs + waitsMs.forNextRound)) this.#beginRound();
     return false;
   }
 
@@ -182,9 +195,10 @@ export class RequestChooser {
     const { hitsById, nowMs } = trace.kinds;
 
     this.#kinds.noteHit(sighting.kind, how);
-    for (const id of sighting.ids) hitsById.set(id, (hitsById.get(id) ?? 0) + 1);
+    for (const id of this.#latestIds) hitsById.set(id, (hitsById.get(id) ?? 0) + 1);
     this.#wanted = this.#wanted.filter((wanted) => !isWanted(wanted, sighting.kind, how));
     this.#sinceBreak = null;
+    this.#passCounts.clear();
     this.#hitsInRow += 1;
 
     // A second break can also hide a bug, such as a retry that writes twice. So half of the retries pass.

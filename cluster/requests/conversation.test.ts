@@ -60,3 +60,14 @@ test.each<[string, string, readonly Chunk[]]>([
     { link: "worker>db", kind: `${unreadable} request 1`, moment: "request", unreadable },
   ]);
 });
+
+test("the chunks of an answer that goes on and on are pushed messages", () => {
+  const { trace, requests } = recordingTrace();
+  const conversation = new Conversation(trace, link);
+
+  conversation.read("caller", Buffer.from("GET /watch HTTP/1.1\r\n\r\n"), 2_000);
+  conversation.read("server", Buffer.from("HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n"), 2_000);
+  conversation.read("server", Buffer.from("2\r\n{}\r\n"));
+
+  expect(requests.map(lineOf)).toEqual(["GET /watch | 200", "event of GET /watch | pushed"]);
+});

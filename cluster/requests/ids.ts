@@ -1,7 +1,7 @@
 // Finds the submitted ids in the bytes of a request, whatever its protocol.
 //
 // An id may travel as decimal digits, as a binary integer, or inside Base64. Only ids that the run has submitted count,
-// so other numbers hardly ever pass for one. An application also gives its jobs names of its own. A UUID that first
+// so other numbers hardly ever pass for one. An application also gives its jobs names of its own. A UUID that
 // appears beside a single id therefore stands for that id, until it appears beside another:
 //
 //   LPUSH jobs {"order": 1100000042, "tag": "5f0c…"}     names 1100000042
@@ -38,10 +38,12 @@ export class SubmittedIds {
   }
 
   #learn(uuid: string, named: readonly number[]): void {
+    const [id] = named;
+    if (id === undefined || this.#idsByUuid.size >= maxUuids) return;
+
     const known = this.#idsByUuid.get(uuid);
-    if (known === undefined && this.#idsByUuid.size < maxUuids)
-      this.#idsByUuid.set(uuid, named.length === 1 ? (named[0] ?? null) : null);
-    if (typeof known === "number" && named.length > 0 && !named.includes(known)) this.#idsByUuid.set(uuid, null);
+    if (known === undefined && named.length === 1) this.#idsByUuid.set(uuid, id);
+    if (typeof known === "number" && !named.includes(known)) this.#idsByUuid.set(uuid, null);
   }
 }
 

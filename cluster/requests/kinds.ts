@@ -9,7 +9,7 @@ import type { DirectedLink } from "../names.js";
 
 /** A link with more kinds than this has values in their names. Further ones are told apart only by their first words. */
 const maxKindsOfLink = 300;
-/** A kind that has not come for this long, or not with work, is no longer expected to. */
+/** A kind that has not come for this long is no longer expected to. */
 const recentMs = 10_000;
 
 /** One request at one of its moments. */
@@ -24,9 +24,13 @@ export interface Sighting {
   readonly unreadable?: Unreadable | undefined;
 }
 
-/** When a kind last came at all, when with an id, and when with data. */
-type LastSeen = Record<"anyMs" | "withIdMs" | "withDataMs", number>;
-const neverSeen: Readonly<LastSeen> = { anyMs: -Infinity, withIdMs: -Infinity, withDataMs: -Infinity };
+/** When a kind last came, and whether it has ever come with an id, or with data. */
+interface LastSeen {
+  timeMs: number;
+  hadId: boolean;
+  hadData: boolean;
+}
+const neverSeen: Readonly<LastSeen> = { timeMs: -Infinity, hadId: false, hadData: false };
 
 /** The texts that the runs of a hunt pass on to each other (run/judge/states.ts). */
 export interface SharedStates {
@@ -64,23 +68,23 @@ export class LinkKinds {
     this.#lastSeen.set(kind, moments);
 
     const seen = moments[moment];
-    const isFirst = seen.anyMs === -Infinity;
-    seen.anyMs = this.nowMs();
-    if (ids.length > 0) seen.withIdMs = seen.anyMs;
-    if (hasData) seen.withDataMs = seen.anyMs;
+    const isFirst = seen.timeMs === -Infinity;
+    seen.timeMs = this.nowMs();
+    seen.hadId ||= ids.length > 0;
+    seen.hadData ||= hasData;
     return isFirst;
   }
 
   /** Whether others of its kind carry work, and this one does not. A poll that has found nothing is not worth a hit. */
   isIdle({ kind, moment, ids, hasData }: Sighting): boolean {
-    const { withIdMs, withDataMs } = this.#lastSeen.get(kind)?.[moment] ?? neverSeen;
+    const { hadId, hadData } = this.#lastSeen.get(kind)?.[moment] ?? neverSeen;
     if (ids.length > 0) return false;
-    return this.#isRecent(withIdMs) || (this.#isRecent(withDataMs) && !hasData);
+    return hadId || (hadData && !hasData);
   }
 
   /** The kinds that have lately come at this moment. */
   recent(moment: RequestMoment): readonly string[] {
-    return [...this.#lastSeen].filter(([, moments]) => this.#isRecent(moments[moment].anyMs)).map(([kind]) => kind);
+    return [...this.#lastSeen].filter(([, moments]) => this.#isRecent(moments[moment].timeMs)).map(([kind]) => kind);
   }
 
   /** Whether the link has lately carried work, and will probably carry more. */
@@ -94,7 +98,7 @@ export class LinkKinds {
   }
 
   carriesIds(kind: string): boolean {
-    return Object.values(this.#lastSeen.get(kind) ?? {}).some(({ withIdMs }) => withIdMs > -Infinity);
+    return Object.values(this.#lastSeen.get(kind) ?? {}).some(({ hadId }) => hadId);
   }
 
   /** Whether this run or another one of its hunt has hit the kind in this way. */

@@ -24,6 +24,11 @@ const afterSilenceMs = 1_000;
 /** At the end, a connection is closed when it has been idle for `pauseMs`, and at the latest after `maxMs`. */
 const draining = { pauseMs: 20, maxMs: 500 };
 
+export interface RelayOptions extends ChooserOptions {
+  /** Whether a caller that is to be killed still gets its answer. `isFirst` is that of `Choice`. */
+  readonly mayAct?: (isFirst: boolean) => boolean;
+}
+
 export class ServiceRelay {
   readonly breaks: BrokenRequest[] = [];
   /** How many requests and answers the relay has seen. */
@@ -37,7 +42,7 @@ export class ServiceRelay {
   readonly #firstTurn: number;
   #state: "breaking" | "passing" | "frozen" = "breaking";
 
-  constructor(private readonly options: ChooserOptions) {
+  constructor(private readonly options: RelayOptions) {
     this.#chooser = new RequestChooser(options);
     this.#firstTurn = options.random.integer(0, silencesMs.length - 1);
   }
@@ -125,9 +130,7 @@ export class ServiceRelay {
     if (isSilence(how)) return { how, passes: false, forMs: inTurn(isFirst ? silencesMs.slice(0, 3) : silencesMs) };
     if (how === "request-held") return { how, passes: false, forMs: inTurn(latenessesMs) };
 
-    // A caller that dies before it has acted on the answer may lose work. One that dies just before its next request
-    // may do the work twice. The first kill after each kind is of the first sort, and half of the later ones are too.
-    if (how === "caller-killed") return { how, passes: !isFirst && this.options.random.chance(0.5) };
+    if (how === "caller-killed") return { how, passes: this.options.mayAct?.(isFirst) === true };
     return { how, passes: how === "closed-after-answer" };
   }
 }

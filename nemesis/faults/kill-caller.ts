@@ -14,9 +14,16 @@ import { defineKind, listTargets } from "./definition.js";
 import { planProcessFault } from "./planning.js";
 import { confirmRecovered, confirmStopped, endsWithRestart } from "./processes.js";
 import { maxFirstHitMs, RelayedLinks, requestsField } from "./service-connections.js";
+import { flag, optional } from "./fields.js";
 
 export const killCaller = defineKind("kill-caller", {
-  fields: requestsField,
+  fields: {
+    ...requestsField,
+    may_act: optional(
+      flag,
+      "Whether the target may still act on the answer, up to its next request. By default, it may in half of the kills after a kind that was hit before, unless `requests` is given.",
+    ),
+  },
   ...endsWithRestart,
   description:
     "Kills the target just after another service, such as its database, has answered one of its requests. No further request of the target gets through. When the fault ends, the node starts again. See [requests between services](requests.md).",
@@ -32,11 +39,22 @@ export const killCaller = defineKind("kill-caller", {
     const idle = named.filter((node) => !callingLinks.some(({ from }) => from === node));
     return idle.map((node) => `${node} calls no other node, so it gets no answer after which it could be killed`);
   },
-  plan: ({ requests }, nodes, view, random) => planProcessFault(nodes, view, killAfterAnswer(nodes, requests, random)),
+  plan: (fault, nodes, view, random) => planProcessFault(nodes, view, killAfterAnswer(nodes, fault, random)),
 });
 
-function killAfterAnswer(nodes: readonly NodeName[], requests: readonly string[] | undefined, random: Random): Action {
-  const links = new RelayedLinks(["caller-killed"], requests, random);
+function killAfterAnswer(
+  nodes: readonly NodeName[],
+  fault: { readonly requests?: readonly string[] | undefined; readonly may_act?: boolean | undefined },
+  random: Random,
+): Action {
+  // A caller that dies before it has acted on the answer may lose work. One that dies after that may do the work twice.
+  let mayAct = fault.may_act;
+  const decide = (isFirst: boolean): boolean => {
+    mayAct ??= !isFirst && fault.requests === undefined && random.chance(0.5);
+    return mayAct;
+  };
+
+  const links = new RelayedLinks({ breakages: ["caller-killed"], wanted: fault.requests, random, mayAct: decide });
   const kills = new Map<NodeName, Promise<void>>();
   const areAllKilled = (): boolean => kills.size === nodes.length;
   const message = "its target got no answer from another service in time";
@@ -61,7 +79,8 @@ function killAfterAnswer(nodes: readonly NodeName[], requests: readonly string[]
       }
     },
     end: (_, control) => allOrFirstError([...kills.keys()].map((node) => control.startIfDown(node))),
-    chosen: () => (kills.size === 0 ? {} : { requests: links.brokenRequests().flatMap(({ kind }) => kind ?? []) }),
+    chosen: () =>
+      kills.size === 0 ? {} : { requests: links.brokenRequests().flatMap(({ kind }) => kind ?? []), may_act: mayAct },
     startsNodes: true,
     hasSteps: true,
     confirmOn: ({ last }) =>

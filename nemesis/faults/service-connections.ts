@@ -5,7 +5,7 @@
 // exist at its start are reset, so that a pool opens them again through the relay. At its end, the relay closes them
 // in a pause. So no relay stands between two nodes while a fault of their link is on.
 import { linkName, partOf, ServiceRelay } from "../../cluster/index.js";
-import type { Cluster, DirectedLink, NodeName } from "../../cluster/index.js";
+import type { Cluster, DirectedLink, NodeName, RelayOptions } from "../../cluster/index.js";
 import { allOrFirstError, type Random } from "../../common/index.js";
 import type { BrokenRequests, RequestBreakage } from "../../history/index.js";
 import type { Action } from "./actions.js";
@@ -38,11 +38,7 @@ export const requestsField = {
 export class RelayedLinks {
   #relayed: readonly { readonly link: DirectedLink; readonly relay: ServiceRelay }[] = [];
 
-  constructor(
-    private readonly breakages: readonly RequestBreakage[],
-    private readonly wanted: readonly string[] | undefined,
-    private readonly random: Random,
-  ) {}
+  constructor(private readonly options: Omit<RelayOptions, "trace" | "link">) {}
 
   /** Leads the links that `isTarget` accepts through relays. `onBreak` learns the caller of each broken request. */
   async divert(
@@ -50,13 +46,13 @@ export class RelayedLinks {
     isTarget: (link: DirectedLink) => boolean,
     onBreak?: (caller: NodeName) => void,
   ): Promise<void> {
-    const { breakages, wanted, random } = this;
+    const { options } = this;
     const connections = partOf(cluster, "serviceConnections");
     const { trace } = connections;
     trace.kinds.share();
 
     this.#relayed = connections.links.filter(isTarget).map((link) => {
-      const relay = new ServiceRelay({ trace, link, breakages, wanted, random: random.fork(linkName(link)) });
+      const relay = new ServiceRelay({ ...options, trace, link, random: options.random.fork(linkName(link)) });
       relay.onBreak = () => onBreak?.(link.from);
       return { link, relay };
     });
@@ -64,7 +60,7 @@ export class RelayedLinks {
   }
 
   /**
-   * Waits until each tier of callers has had a hit, if its requests carry ids. Otherwise a short fault would hit only
+   * Waits for the first hit, and for one in each tier of callers whose requests carry ids. Otherwise a short fault would hit only
    * the callers that connect again at once, and never a worker that pauses first.
    */
   async waitForHits(cluster: Cluster, control: NodeControl): Promise<void> {
@@ -73,7 +69,9 @@ export class RelayedLinks {
       this.#relayed.some((other) => kinds.of(other.link) === kinds.of(link) && other.relay.breaks.length > 0);
     const busy = this.#relayed.filter(({ link }) => kinds.of(link).expectsIds);
 
-    await control.pollUntil(() => busy.every(({ link }) => isHit(link)), maxFirstHitMs);
+    const hasTraffic = this.#relayed.some(({ link }) => kinds.of(link).recent("request").length > 0);
+    const isDone = (): boolean => busy.every(({ link }) => isHit(link)) && (!hasTraffic || this.observe().confirmed);
+    await control.pollUntil(isDone, maxFirstHitMs);
   }
 
   /** In a hunt, waits for as long as the relays find kinds that were never hit. A new fault would first reset them all again. */
@@ -83,7 +81,7 @@ export class RelayedLinks {
 
     const neverHitCount = (): number =>
       this.#relayed
-        .flatMap(({ link }) => this.breakages.map((how) => kinds.of(link).neverHitCount(how)))
+        .flatMap(({ link }) => this.options.breakages.map((how) => kinds.of(link).neverHitCount(how)))
         .reduce((sum, count) => sum + count, 0);
     const giveUpMs = kinds.nowMs() + firstRound.maxMs;
 
@@ -141,7 +139,7 @@ export function breakServiceConnections(
   nodes: readonly NodeName[],
   random: Random,
 ): Action {
-  const links = new RelayedLinks(breakagesOf[fault.kind], fault.requests, random);
+  const links = new RelayedLinks({ breakages: breakagesOf[fault.kind], wanted: fault.requests, random });
   let hasEnded = false;
 
   return {

@@ -46,8 +46,11 @@ function lengthOf(head: string, bytes: Buffer): number | null {
 
 /** A body that says "nothing", such as `[]` or `null`, is no longer than this. */
 const maxEmptyBodyLength = 5;
+/** A body whose chunks keep coming for this long is a stream of events, as that of a watch is. */
+const minStreamMs = 500;
 
 class HttpDecoder implements Decoder {
+  #answerBeganMs: number | null = null;
   /** The kinds of the unanswered requests. */
   readonly #unanswered: string[] = [];
   /** Set while the server sends a body that has no foreseeable end. Each part of it is this message. */
@@ -69,7 +72,7 @@ class HttpDecoder implements Decoder {
     return { length, message: { type: "request", kind } };
   }
 
-  server(bytes: Buffer): Frame | null {
+  server(bytes: Buffer, timeMs: number): Frame | null {
     if (this.#stream !== null) return this.#partOfStream(bytes, this.#stream);
     const head = headOf(bytes);
     if (head === null) return null;
@@ -80,13 +83,17 @@ class HttpDecoder implements Decoder {
 
     const [kind = ""] = this.#unanswered;
     const hasBody = !kind.startsWith("HEAD ") && status !== 204 && status !== 304;
-    const hasEvents = headerOf(head, "content-type")?.startsWith("text/event-stream") === true;
+    this.#answerBeganMs ??= timeMs;
+    const hasEvents =
+      timeMs - this.#answerBeganMs > minStreamMs ||
+      headerOf(head, "content-type")?.startsWith("text/event-stream") === true;
     const hasLength = headerOf(head, "content-length") !== undefined;
     const isStream = hasBody && !hasLength && (hasEvents || !isChunked(head));
     const length = hasBody && !isStream ? lengthOf(head, bytes) : head.length;
     if (length === null) return null;
 
     this.#unanswered.shift();
+    this.#answerBeganMs = null;
     if (isStream)
       this.#stream = {
         message: hasEvents ? { type: "push", kind: `event of ${kind}` } : ignored,

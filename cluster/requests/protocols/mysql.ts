@@ -3,10 +3,10 @@
 // Each packet has a length and a sequence number. A command has the number 0, and its answer begins with 1.
 import { plural } from "../../../common/index.js";
 import { beginsTls, ignored, login, type Decoder, type Frame, type Message, type Protocol } from "./protocol.js";
-import { preparation, SqlSession, statementWithoutValues, unknownStatement } from "./sql.js";
+import { preparation, SqlSession, statementWithoutValues, unknownStatement, type Dialect } from "./sql.js";
 
 const capabilities = { compress: 0x20, tls: 0x800, noEof: 0x100_0000, queryAttributes: 0x800_0000 };
-const statuses = { inTransaction: 0x1, moreResults: 0x8, hasCursor: 0x40 };
+const statuses = { inTransaction: 0x1, moreResults: 0x8, hasCursor: 0x40, noEscapes: 0x200 };
 const headers = { ok: 0, end: 0xfe, error: 0xff };
 const commands = { query: 0x03, ping: 0x0e, prepare: 0x16, execute: 0x17, close: 0x19, executeBulk: 0xfa };
 /** The server answers neither QUIT, nor a part of a long value, nor the closing of a statement. */
@@ -42,6 +42,7 @@ class MysqlDecoder implements Decoder {
       if (body[0] === headers.error) return this.#endAnswer(`error ${body.readUInt16LE(1)}`);
       if (!this.#isLoggedIn) {
         this.#isLoggedIn = body[0] === headers.ok;
+        if (this.#isLoggedIn) this.#status = body.readUInt16LE(3);
         return this.#isLoggedIn ? { type: "answer", summary: "ok", hasData: false } : ignored;
       }
 
@@ -49,6 +50,10 @@ class MysqlDecoder implements Decoder {
       const beginsResult = sequence === 1 || (this.#status & statuses.moreResults) !== 0;
       return beginsResult ? this.#beginResult(body) : ignored;
     });
+  }
+
+  get #dialect(): Dialect {
+    return (this.#status & statuses.noEscapes) === 0 ? "mysql" : "mysql-without-escapes";
   }
 
   #has(capability: keyof typeof capabilities): boolean {
@@ -60,7 +65,8 @@ class MysqlDecoder implements Decoder {
     if (command === commands.close) this.#prepared.delete(body.readUInt32LE(1));
     if (unansweredCommands.has(command)) return ignored;
 
-    const prepared = command === commands.prepare ? statementWithoutValues(body.toString("utf8", 1), "mysql") : null;
+    const prepared =
+      command === commands.prepare ? statementWithoutValues(body.toString("utf8", 1), this.#dialect) : null;
     if (prepared !== null) this.#prepared.set(latestStatementId, prepared);
     this.#unanswered.push(prepared);
     return { type: "request", kind: this.#kindOf(command, body) };
@@ -72,7 +78,7 @@ class MysqlDecoder implements Decoder {
         // The values of attributes would stand before the statement, and must not get into its kind.
         if (this.#has("queryAttributes") && body[1] !== 0) return "statement with attributes";
         const text = body.toString("utf8", this.#has("queryAttributes") ? 3 : 1);
-        return this.#session.kindOf([statementWithoutValues(text, "mysql")]);
+        return this.#session.kindOf([statementWithoutValues(text, this.#dialect)]);
       }
       case commands.execute:
       case commands.executeBulk:

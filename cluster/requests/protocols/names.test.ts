@@ -19,6 +19,11 @@ test.each([
   ["a string between dollars vanishes", "select $x$a'b$x$, E'c\\'d'", "SELECT ?"],
   ["a string without an end vanishes", "select 'cut short", "SELECT ?"],
   ["a generated name vanishes", 'SAVEPOINT "s1407_x3"', "SAVEPOINT ?"],
+  [
+    "a part for each row counts once",
+    "update t set a = case when 1 then 2 when 3 then 4 when 5 then 6 end",
+    "UPDATE t set a = case when ? then ? end",
+  ],
   ["a quoted name stays", 'select 1 from "jobs"', "SELECT ? from jobs"],
 ])("in PostgreSQL, %s", (_, statement, kind) => {
   expect(statementWithoutValues(statement, "postgresql")).toBe(kind);
@@ -26,6 +31,10 @@ test.each([
 
 test("in MySQL, double quotes enclose a value, and a backslash escapes", () => {
   expect(statementWithoutValues("update `t` set a = \"one\", b = 'it\\'s'", "mysql")).toBe("UPDATE t set a = ?, b = ?");
+});
+
+test("a backslash ends no value early if the server of MySQL knows no escapes", () => {
+  expect(statementWithoutValues("call f('a\\', 'some words')", "mysql-without-escapes")).toBe("CALL f(?)");
 });
 
 test("a commit is named after the first write of its own transaction", () => {
@@ -41,6 +50,7 @@ test("a commit is named after the first write of its own transaction", () => {
 test.each([
   ["/v1/orders/17/line_items", "/v1/orders/?/line_items"],
   ["/users/someone@example.org/mail", "/users/?/mail"],
+  ["/SendSMS/order_17", "/SendSMS/order_?"],
   ["session:qZxWvUtSrQpOnMlK", "session:?"],
   ["task-meta-5f0c1a2b-0000-4000-8000-abcdefabcdef", "task-meta-?"],
 ])("the name %s becomes %s", (name, kind) => {

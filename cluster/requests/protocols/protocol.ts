@@ -67,14 +67,18 @@ const maxNameLength = 80;
 
 /** Whether a part of a name was probably written by a programmer, such as `orders` or `v2`, and not generated. */
 const isFixedWord = (word: string): boolean =>
-  /^(?:v\d|[A-Z_]{1,12}|[_$-]*(?:[A-Z]?[a-z]{2,16}(?![a-z])[_-]*){1,4}|[a-z])$/.test(word);
+  /^(?:v\d|[A-Z_]{1,12}|[_$-]*(?:[A-Z]?[a-z]{2,16}(?![a-z])[_-]*){1,5}(?:[A-Z]{2,4})?|[a-z])$/.test(word);
+
+/** A value often follows a fixed prefix, as in `order_17`. */
+const withoutValue = (word: string): string =>
+  isFixedWord(word) ? word : `${/^(?:[a-z]{3,16}[_-])*/.exec(word)?.[0]}?`;
 
 /** Takes the values out of a path, a key or the name of a queue: `/orders/17/items` becomes `/orders/?/items`. */
 export function nameWithoutValues(name: string): string {
   return name
     .slice(0, 4 * maxNameLength)
     .replaceAll(/[^/:]*(?:@|%40)[^/:]*|[\da-f]{8}-[\da-f-]{27}/gi, "?")
-    .replaceAll(/[^/:.{}?]+/g, (word) => (isFixedWord(word) ? word : "?"))
+    .replaceAll(/[^/:.{}?]+/g, withoutValue)
     .replaceAll(/\?(?:[:.]?\?)+/g, "?")
     .slice(0, maxNameLength);
 }

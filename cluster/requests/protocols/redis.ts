@@ -23,33 +23,57 @@ interface Value {
   readonly end: number;
 }
 
-function valueAt(bytes: Buffer, start: number): Value | null {
-  const line = lineAt(bytes, start);
-  if (line === null) return null;
+/** Reads the values of one side. It keeps its place in an incomplete one, because a long list arrives in many pieces. */
+class ValueReader {
+  #position = 0;
+  /** The lists whose items are being read, with the outermost first. */
+  readonly #lists: { readonly type: string; readonly size: number; readonly items: Value[] }[] = [];
 
-  const type = line.text.charAt(0);
-  const text = line.text.slice(1);
-  if ("+-:_,#(".includes(type)) return { type, text, items: [], isEmpty: type === "_" || text === "0", end: line.end };
+  /** The value with which the bytes begin, or null if it is not complete. */
+  read(bytes: Buffer): Value | null {
+    for (;;) {
+      const value = this.#closeList() ?? this.#next(bytes);
+      if (value === null) return null;
+      if (value === "list") continue;
 
-  const size = Number(text);
-  if (!Number.isInteger(size)) throw new Error("this is no value of RESP");
-  if (size < 0) return { type, text: "", items: [], isEmpty: true, end: line.end };
-  if ("$=!".includes(type)) {
-    const end = line.end + size + 2;
-    return end > bytes.length
-      ? null
-      : { type, text: bytes.toString("latin1", line.end, end - 2), items: [], isEmpty: false, end };
+      const list = this.#lists.at(-1);
+      list?.items.push(value);
+      this.#position = list === undefined ? 0 : value.end;
+      if (list === undefined) return value;
+    }
   }
 
-  const items: Value[] = [];
-  let { end } = line;
-  while (items.length < (type === "%" ? 2 * size : size)) {
-    const item = valueAt(bytes, end);
-    if (item === null) return null;
-    items.push(item);
-    end = item.end;
+  #closeList(): Value | null {
+    const list = this.#lists.at(-1);
+    if (list === undefined || list.items.length < list.size) return null;
+
+    this.#lists.pop();
+    return { ...list, text: "", isEmpty: list.items.every(({ isEmpty }) => isEmpty), end: this.#position };
   }
-  return { type, text: "", items, isEmpty: items.every(({ isEmpty }) => isEmpty), end };
+
+  /** Reads a plain value, or only the head of a list. */
+  #next(bytes: Buffer): Value | "list" | null {
+    const line = lineAt(bytes, this.#position);
+    if (line === null) return null;
+
+    const type = line.text.charAt(0);
+    const text = line.text.slice(1);
+    if ("+-:_,#(".includes(type))
+      return { type, text, items: [], isEmpty: type === "_" || text === "0", end: line.end };
+
+    const size = Number(text);
+    if (!Number.isInteger(size)) throw new Error("this is no value of RESP");
+    if ("$=!".includes(type) && size >= 0) {
+      const end = line.end + size + 2;
+      if (end > bytes.length) return null;
+      return { type, text: bytes.toString("latin1", line.end, end - 2), items: [], isEmpty: false, end };
+    }
+
+    // A negative size stands for null, which is as good as an empty list here.
+    this.#lists.push({ type, size: type === "%" ? 2 * size : size, items: [] });
+    this.#position = line.end;
+    return "list";
+  }
 }
 
 /** These commands set a connection up, and may hold a password. */
@@ -79,6 +103,8 @@ function summaryOf({ type, text, isEmpty }: Value): string {
 }
 
 class RedisDecoder implements Decoder {
+  readonly #commands = new ValueReader();
+  readonly #replies = new ValueReader();
   /** The kinds of the commands since MULTI, or null outside of a transaction. */
   #queued: Set<string> | null = null;
   /** For each unanswered command, whether its reply ends a request. */
@@ -86,7 +112,7 @@ class RedisDecoder implements Decoder {
   #hasSubscribed = false;
 
   caller(bytes: Buffer): Frame | null {
-    const value = valueAt(bytes, 0);
+    const value = this.#commands.read(bytes);
     if (value === null) return null;
 
     const [command = "", ...args] = value.items.map(({ text }) => text);
@@ -94,7 +120,7 @@ class RedisDecoder implements Decoder {
   }
 
   server(bytes: Buffer): Frame | null {
-    const value = valueAt(bytes, 0);
+    const value = this.#replies.read(bytes);
     return value === null ? null : { length: value.end, message: this.#answerOf(value) };
   }
 

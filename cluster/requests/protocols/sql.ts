@@ -13,10 +13,11 @@ const quotedParts = {
   postgresql:
     /--.*|\/\*[^]*?(?:\*\/|$)|"[^"]*"|\bE'(?:[^'\\]|\\[^]?|'')*(?:'|$)|'(?:[^']|'')*(?:'|$)|(\$(?:[a-z_]\w*)?\$)[^]*?(?:\1|$)/gi,
   mysql: /(?:-- |#).*|\/\*[^]*?(?:\*\/|$)|`[^`]*`|'(?:[^'\\]|\\[^]?|'')*(?:'|$)|"(?:[^"\\]|\\[^]?|"")*(?:"|$)/g,
+  "mysql-without-escapes": /(?:-- |#).*|\/\*[^]*?(?:\*\/|$)|`[^`]*`|'(?:[^']|'')*(?:'|$)|"(?:[^"]|"")*(?:"|$)/g,
 };
 export type Dialect = keyof typeof quotedParts;
 
-const quoteOfNames: Readonly<Record<Dialect, string>> = { postgresql: '"', mysql: "`" };
+const quoteOfNames: Readonly<Record<Dialect, string>> = { postgresql: '"', mysql: "`", "mysql-without-escapes": "`" };
 
 /** The kind of a request that only prepares a statement. One kind is enough, because none of them changes data. */
 export const preparation = "preparation of a statement";
@@ -37,16 +38,35 @@ export function statementWithoutValues(statement: string, dialect: Dialect): str
     .replaceAll(/\b(savepoint|deallocate(?: prepare)?) (?!all\b)[\w-]+/gi, "$1 ?")
     .replaceAll(/(?<!\w)[$-]?\d[\w.]*/g, "?")
     .replaceAll(/\w+/g, (name) => (/\d{4}|[\da-f]{12}/.test(name) ? "?" : name))
-    .replaceAll(/\?::\w+/g, "?");
+    .replaceAll(/\?::\w+(?: with(?:out)? time zone| precision| varying)?/gi, "?");
 
   // The length of a list depends on the data, and a long list of columns would hide the table.
-  return withoutValues
+  const withoutLists = withoutValues
     .replaceAll(/(?:\?|\b(?:null|true|false|default))(?: ?, ?(?:\?|(?:null|true|false|default)\b))+/gi, "?")
-    .replaceAll(/(\((?:[^()]|\([^()]*\))*\))(?: ?, ?\1)+/g, "$1")
+    .replaceAll(/(\((?:[^()]|\([^()]*\))*\))(?: ?, ?\1)+/g, "$1");
+  return withoutRepeats(withoutLists)
     .replaceAll(/\b(select) (?:(?! from )[^()]){60,}(?= from )/gi, "$1 …")
     .replaceAll(/\((?=[\w ,]{60})(?:\w+, ?)+\w+\)/g, "(…)")
     .replaceAll(/^[ ;]+|[ ;]+$/g, "")
     .replace(/^\w+/, (verb) => verb.toUpperCase());
+}
+
+/** A part that a batch repeats for each of its rows has at most this many words and signs. */
+const maxRepeatedTokens = 40;
+
+/** Keeps only one of several equal parts with a value that follow each other, such as `WHEN id = ? THEN ?`. */
+function withoutRepeats(statement: string): string {
+  const kept: string[] = [];
+  for (const token of statement.match(/ ?(?:\w+|\S)/g) ?? []) {
+    kept.push(token);
+    for (let length = 2; length <= maxRepeatedTokens; length += 1) {
+      if (kept.at(-1 - length) !== token) continue;
+
+      const last = kept.slice(-length).join("");
+      if (last.includes("?") && last === kept.slice(-2 * length, -length).join("")) kept.length -= length;
+    }
+  }
+  return kept.join("");
 }
 
 const write = /\b(?:(?:insert|replace|merge)(?: ignore)? into|(?<!for |key |do )update|delete from|call) [\w.?]+/i;
@@ -59,7 +79,8 @@ export class SqlSession {
   kindOf(statements: readonly string[]): string {
     const text = [...new Set(statements)].join("; ");
     if (text === "") return "empty statement";
-    if (/^(?:COMMIT|END)$/.test(text) && this.#firstWrite !== undefined) return `COMMIT after ${this.#firstWrite}`;
+    if (/^(?:COMMIT|END)(?: work| transaction)?$/i.test(text) && this.#firstWrite !== undefined)
+      return `COMMIT after ${this.#firstWrite}`;
 
     this.#firstWrite ??= write.exec(text)?.[0];
     if (text.length <= maxKindLength) return text;
