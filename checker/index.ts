@@ -90,4 +90,4 @@ export { whySessionsAreUnknown } from "./common/sessions.js";
 export { byWorkload, severalWorkloads } from "./workloads/by-workload.js";
 export { reasonOfWorkload } from "./workloads/whole-indices.js";
 export { effectsModel } from "./effects/checker.js";
-export { effectsIn, missingEffects, type Effects } from "./effects/submissions.js";
+export { effectsIn, missingEffects, type Effects, type Submission } from "./effects/submissions.js";

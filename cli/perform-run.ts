@@ -142,6 +142,7 @@ export async function runAndPrint(
   const end = {
     verdict,
     story: result.story,
+    notes: result.notes,
     faults: faultSpans(readJsonLines(directory.faultsFile) as readonly HistoryEvent[]),
     directory: fromHere(directory.path),
     report: fromHere(directory.reportFile),

@@ -37,6 +37,7 @@ function said(verdict: Partial<Verdict>, more: Partial<EndOfRun> = {}): readonly
   const end = {
     verdict: { ...valid, notTested, ...verdict },
     story: [],
+    notes: [],
     faults,
     ...paths,
     isSimulated: false,

@@ -24,6 +24,8 @@ export interface EndOfRun {
   readonly verdict: Verdict;
   /** The sentences that tell how the first violation came about. */
   readonly story: readonly string[];
+  /** The advice and the remarks that stand apart from the story of an id. */
+  readonly notes: readonly string[];
   readonly faults: readonly FaultSpan[];
   /** The path of the run's folder. */
   readonly directory: string;
@@ -92,7 +94,7 @@ function notTestedLines({ notTested = [] }: Verdict): readonly string[] {
 
 /** What happened, where to look, and what to run. The proof and the statistics are in the report and in --json. */
 function violationLines(end: EndOfRun, label: string): readonly string[] {
-  const { verdict, story, faults, shrink, control, isSimulated } = end;
+  const { verdict, story, notes, faults, shrink, control, isSimulated } = end;
   const [first] = failuresOf(verdict);
   const [reason] = verdict.valid === false ? [] : verdict.unknown;
   const title = first === undefined ? verdict.summary : violationTitle(first);
@@ -100,6 +102,7 @@ function violationLines(end: EndOfRun, label: string): readonly string[] {
   const lines = [
     ...folded(label, withModel(verdict, title)),
     ...folded("", [...story, ...describeFurtherViolations(verdict)].join(" ")),
+    ...(notes.length === 0 ? [] : folded("note", notes.join(" "))),
     ...(reason === undefined ? [] : folded("advice", adviceOf(reason))),
     ...documentedLines(verdict),
     ...(first?.known === undefined ? [] : describeKnown(verdict.violations)).flatMap((text) => folded("known", text)),

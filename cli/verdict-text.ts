@@ -130,6 +130,7 @@ export function resultDocument(result: Run, seed: number): Readonly<Record<strin
     consistency: verdict.consistency,
     summary: verdict.summary,
     story: result.story,
+    notes: result.notes,
     ...(isolation === undefined ? {} : { level: isolation.level, levels: isolation.levels }),
     seed,
     directory: directory.path,

@@ -4,6 +4,7 @@ import { plural } from "../common/index.js";
 import type { CampaignPageRun } from "./campaign-page.js";
 import { mark, marks } from "./campaign-sections.js";
 import { markup, section, type Content, type Html } from "./html.js";
+import { withCode } from "./story/phrases.js";
 
 /** One distinct failure, which several runs may have shown. */
 export interface FindCard {
@@ -11,6 +12,8 @@ export interface FindCard {
   readonly title: string;
   /** How it came about in the first of its runs, as that run's report tells it. */
   readonly story: string;
+  /** The advice and the remarks that stand apart from the story of an id. */
+  readonly note?: string | undefined;
   /** A sentence on a known bug or a documented weakness that explains it, or null. */
   readonly explanation: string | null;
   /** Where it showed first, such as "trial 5, family absence, workload set", or "". */
@@ -37,11 +40,13 @@ export function findsSection(finds: readonly FindCard[], runs: readonly Campaign
 }
 
 function card(find: FindCard, runs: readonly CampaignPageRun[], runCount: number): Html {
-  const { title, story, explanation, origin, next } = find;
+  const { title, note, explanation, origin, next } = find;
+  const story = withCode<Content>(find.story, (code) => markup`<code>${code}</code>`, String);
   const link = runs.find((run) => run.link !== null)?.link ?? null;
   const first = `first in run ${find.runs[0]}${origin === "" ? "" : ` (${origin})`}`;
 
   return markup`<article class="card"><h3>${title}</h3><p>${story}</p>${[
+    note !== undefined && markup`<p class="muted">${note}</p>`,
     explanation !== null && markup`<p><strong>${explanation}</strong></p>`,
     markup`<p class="muted">It showed in ${find.runs.length} of ${plural(runCount, "run")}, ${first}.</p>`,
     markup`<div class="actions">${link !== null && markup`<a class="open" href="${link}">Open the report</a>`}${marks(runs)}</div>`,

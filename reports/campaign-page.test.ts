@@ -190,3 +190,17 @@ test("a mutant's score counts the runs that detected it, and the headline says t
   expect(html).toContain("Only runs with bug=M14 have violations.");
   expect(page([...runs, run(4, "set", "none", "violation")], false)).not.toContain("Only runs with");
 });
+
+test("a hunt gets charts only once they can show a trend, and its totals are no terminal text", () => {
+  const pageAfter = (runCount: number): string => {
+    const points = Array.from({ length: runCount }, (_, index) => ({ ms: 1000 * (index + 1), count: 7 + index }));
+    const reach = { growths: [{ name: "trials", points }], notes: [], pairs: [] };
+    const lines = ["untested power cuts", "         clocks"];
+    const hunt = { name: "hunt", valid: true, headline: "", finds: [], runs: [], canary: null };
+    return campaignPage({ ...hunt, allRuns: runCount, reach, lines });
+  };
+
+  expect(pageAfter(1)).toContain("<figure><figcaption><strong>7</strong> trials</figcaption></figure>");
+  expect(pageAfter(1)).toContain("<dt>untested</dt><dd>power cuts</dd><dd>clocks</dd>");
+  expect(pageAfter(3)).toContain("<svg");
+});

@@ -18,6 +18,7 @@ import {
 } from "./html.js";
 import { findsSection, undecidedSection, type FindCard } from "./campaign-finds.js";
 import { growthSection, pairsSection, type Growth, type PairCell } from "./campaign-reach.js";
+import { withCode } from "./story/phrases.js";
 import { verdictNames, verdictTitles } from "./verdict-labels.js";
 import { extremesSection, mark, scoresSection, seedMark, type CanaryRow } from "./campaign-sections.js";
 
@@ -122,7 +123,7 @@ export function campaignPage(unmasked: CampaignPage): string {
 
   const cards = findsSection(finds, runs, allRuns ?? runs.length);
   const undecided = undecidedSection(runs, allRuns ?? runs.length);
-  const confidence = lines.length > 0 && section("Coverage and confidence", markup`<pre>${lines.join("\n")}</pre>`);
+  const confidence = lines.length > 0 && section("Coverage and confidence", definitionList(lines));
 
   const header = {
     title: `${verdict} · ${name}`,
@@ -134,8 +135,9 @@ export function campaignPage(unmasked: CampaignPage): string {
 
   // A campaign with too many runs to list gets a shorter page, with counts in place of the matrix.
   if (allRuns !== undefined) {
-    const reached = reach !== undefined && [growthSection(reach.growths, reach.notes), pairsSection(reach.pairs)];
-    const main = [cards, reached, countsSection(combinations), undecided, confidence, scoresSection([], canary)];
+    const growth = reach !== undefined && growthSection(reach.growths, reach.notes);
+    const grids = [reach !== undefined && pairsSection(reach.pairs), countsSection(combinations)];
+    const main = [cards, growth, confidence, grids, undecided, scoresSection([], canary)];
     return htmlPage({ ...header, main });
   }
 
@@ -153,6 +155,18 @@ export function campaignPage(unmasked: CampaignPage): string {
       section("Machines and times", machinesAndTimes(runs)),
     ],
   });
+}
+
+/** Matches the label in the first nine columns of a terminal's line. An indented line goes on with the label above it. */
+const labelColumn = /^\S.{7} (?=\S)/;
+
+function definitionList(lines: readonly string[]): Html {
+  const items = lines.map((line) => {
+    const [label = ""] = labelColumn.exec(line) ?? [];
+    const text = withCode<Content>(line.slice(label.length).trim(), (code) => markup`<code>${code}</code>`, String);
+    return markup`${label !== "" && markup`<dt>${label.trim()}</dt>`}<dd>${text}</dd>`;
+  });
+  return markup`<dl class="coverage">${items}</dl>`;
 }
 
 /** A note for the headline if all runs with a violation had special settings, such as a mutant. Otherwise "". */

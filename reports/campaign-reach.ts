@@ -27,6 +27,8 @@ export interface PairCell {
 
 const chartWidth = 240;
 const chartHeight = 70;
+/** A line through fewer points shows no trend, so the count then stands alone. */
+const minChartPoints = 3;
 
 /** Each count has a small chart of its own, because their sizes differ too much for one scale. */
 export function growthSection(growths: readonly Growth[], notes: readonly string[]): Content {
@@ -45,8 +47,11 @@ function chart({ name, points, possible }: Growth): Html {
 
   const amount = [total, possible ?? []].flat().map((count) => count.toLocaleString("en-US"));
   const label = `${amount.join(" of ")} ${name}`;
+  const caption = markup`<figcaption><strong>${amount.join(" of ")}</strong> ${name}</figcaption>`;
+  if (points.length < minChartPoints) return markup`<figure>${caption}</figure>`;
+
   const paths = markup`<path class="area" d="${line} V${chartHeight} Z"/><path class="line" d="${line}"/>`;
-  return markup`<figure><figcaption>${label}</figcaption>${[
+  return markup`<figure>${caption}${[
     markup`<svg viewBox="0 0 ${chartWidth} ${chartHeight}" preserveAspectRatio="none" role="img" aria-label="${label}, over time">${paths}</svg>`,
     markup`<div class="axis muted"><span>0 s</span><span>${formatDuration(endMs)}</span></div>`,
   ]}</figure>`;

@@ -2,7 +2,13 @@
 // calls of operations and their ends (`ok`, `fail` or `info`) become compressed columns. Faults, phases and other
 // events become small JSON records. The events may come from a generator, so that millions of them are never in memory
 // at once.
-import { redactedValue, type HistoryEvent, type JsonValue, type ReadonlyList } from "../history/index.js";
+import {
+  redactedValue,
+  type HistoryEvent,
+  type JsonValue,
+  type ReadonlyList,
+  type TracedRequest,
+} from "../history/index.js";
 import { keepsBound, describeMeasure, type Verdict } from "../checker/index.js";
 import type { TraceDocument } from "../cluster/index.js";
 import { ByteWriter } from "./encoding/bytes.js";
@@ -28,6 +34,8 @@ export interface ReportInput<Events = ReadonlyList<HistoryEvent>> {
   /** The statuses that Minos polled from the nodes. They tell who led which replica group, and who gave no answer. */
   readonly status?: readonly ReportStatusSample[];
   readonly logs?: readonly NodeLog[];
+  /** Reads the requests between services. There may be very many, and only the story of an id needs them. */
+  readonly readRequests?: () => readonly TracedRequest[];
   /**
    * The messages and state changes of the nodes. A run has a trace only if Minos itself carries the nodes' messages,
    * which it does in a simulation, and for programs that speak the protocol of Jepsen's Maelstrom.

@@ -133,8 +133,9 @@ pre{margin:0;white-space:pre-wrap;overflow-wrap:anywhere;font-size:.85rem}code{f
 .actions{display:flex;flex-wrap:wrap;gap:.8rem;align-items:center}
 .open{padding:.2rem .7rem;border:1px solid var(--line);border-radius:5px;background:var(--panel);font-weight:600;text-decoration:none}
 .charts{display:grid;grid-template-columns:repeat(auto-fill,minmax(13rem,1fr));gap:1rem 1.6rem}
-figure{display:flex;flex-direction:column;margin:0}figcaption{flex:1;font-weight:600}figure svg{display:block;width:100%;height:70px;margin-top:.3rem;border-bottom:1px solid var(--line);overflow:visible}
+figure{display:flex;flex-direction:column;margin:0}figcaption{flex:1}figcaption strong{font-size:1.4rem}figure svg{display:block;width:100%;height:70px;margin-top:.3rem;border-bottom:1px solid var(--line);overflow:visible}
 .area{fill:var(--good-soft)}.line{fill:none;stroke:var(--good);stroke-width:2;vector-effect:non-scaling-stroke}
+.coverage{display:grid;grid-template-columns:auto minmax(0,1fr);gap:.3rem 1.2rem;margin:0}.coverage dt{grid-column:1;font-weight:600}.coverage dt::first-letter{text-transform:uppercase}.coverage dd{grid-column:2;margin:0;max-width:100ch;overflow-wrap:anywhere}
 .axis{display:flex;justify-content:space-between;font-size:.8rem}
 .pairs th,.pairs td{padding:.05rem .7rem;font-size:.85rem}.pairs td{text-align:center;border:1px solid var(--panel)}
 .pairs td.good{background:var(--good-soft)}.pairs td.unsure{background:var(--unsure-soft)}.pairs td.bad{background:var(--bad-soft);font-weight:700}

@@ -31,5 +31,5 @@ export { decodeReport } from "./decode-report.js";
 export { foldedLogOf, repeatsText } from "./logs/excerpt.js";
 export { parseLine } from "./logs/line.js";
 export type { NodeLog } from "./logs/table.js";
-export { sentencesOf } from "./story/story.js";
+export { notesOf, sentencesOf } from "./story/story.js";
 export { PackedHistory } from "./encoding/pack-events.js";

@@ -9,13 +9,15 @@ import type { FoldedEntry } from "./logs/entries.js";
 import { foldedLogOf, repeatsText } from "./logs/excerpt.js";
 import { withoutTimestamp } from "./logs/line.js";
 import { isRecorded } from "./payload.js";
-import { sentencesOf, type Story } from "./story/story.js";
+import { withCode } from "./story/phrases.js";
+import { notesOf, sentencesOf, type Story } from "./story/story.js";
 import { kindsOf, nameOf } from "./verdict-labels.js";
 import { outageOf, planPhrases, promiseOf, testedSystemOf, versionsOf } from "./viewer/src/facts.js";
 import { faultsDuring, targetText, type Span } from "./viewer/src/faults.js";
 import { letter, plural, seconds } from "./viewer/src/format.js";
 import { describeOperation } from "./viewer/src/describe-operation.js";
 import { badgeOf, coreOf, operationOf, describeClient, type Run } from "./viewer/src/run.js";
+import { mermaidOf } from "./way/mermaid.js";
 
 /** The description of each kind of fault, by its name. */
 type FaultKinds = ReadonlyMap<string, { readonly description: string }>;
@@ -84,10 +86,12 @@ export function issueParagraphs(input: ReportInput, kinds: FaultKinds): readonly
 
   return [
     `# Violation: ${escapeMarkdown(nameOf(violation))}${titleSuffix}`,
-    escapeMarkdown(told),
+    story.ways === null ? escapeMarkdown(told) : describeId(story),
     escapeMarkdown(`Minos, a fault-injection tester, found: ${findings}.${tested} ${promiseOf(run, violation)}`),
     escapeMarkdown(documented && `The system documents this: ${documented.message} ${documented.source}`),
     escapeMarkdown(known && `Known bug: ${known.title} ${known.link}`),
+    ...section("The way of the id", describeWays(story)),
+    ...section("Advice and notes", [markdownList(notesOf(story))]),
     ...section("Leads", describeLeads(story)),
     ...section("Operations", [
       told.includes(violation.message) ? "" : escapeMarkdown(violation.message),
@@ -97,6 +101,24 @@ export function issueParagraphs(input: ReportInput, kinds: FaultKinds): readonly
     ...section("Set-up", [markdownList([...planPhrases(run.payload), ...versionsOf(run)])]),
     ...section("Logs", describeLogs(report, story, Math.min(story.fromNs, ...callsNs))),
   ].filter(Boolean);
+}
+
+/** The story of an id, with its requests as code and its outcome in bold. */
+function describeId({ circumstances, outcome }: Story): string {
+  const markdownOf = (sentences: readonly string[]): string =>
+    withCode(sentences.join(" "), (code) => `\`${oneLine(code)}\``, escapeMarkdown).join("");
+  return `${markdownOf(circumstances)} **${markdownOf(outcome)}**`;
+}
+
+function describeWays({ ways }: Story): readonly string[] {
+  if (ways === null) return [];
+  const { failed, other, notes } = ways;
+
+  const comparison =
+    other === null
+      ? []
+      : [escapeMarkdown(`For comparison, this is the way of ${other.id}, which is ${other.title}:`), mermaidOf(other)];
+  return [mermaidOf(failed), ...comparison, escapeMarkdown(notes.join(" "))];
 }
 
 function describeLeads({ leads }: Story): readonly string[] {

@@ -38,6 +38,8 @@ export interface Run {
   readonly verdict: Verdict;
   /** A few plain sentences that tell how the first violation came about, as the report does. Empty if there is none. */
   readonly story: readonly string[];
+  /** The advice and the remarks that stand apart from the story of an id. */
+  readonly notes: readonly string[];
   /** The path of the HTML report. */
   readonly report: string;
   /** The run's folder is `directory.path`. The other fields are the paths of its files. */
@@ -154,7 +156,7 @@ async function executeAndJudge(input: RunInput, aroundJudging: AroundJudging): P
 
   const bugs = await withLoggedTimes(input.bugs ?? [], directory, folder.environment.clock_zero_unix_ms ?? null);
   removeOriginalLogs(directory.path);
-  const { verdict, coverage, story } = await judgeRun({ ...input, bugs }, folder, record, aroundJudging);
+  const { verdict, coverage, story, notes } = await judgeRun({ ...input, bugs }, folder, record, aroundJudging);
   const machine = machineLoadSoFar();
   if (verdict.valid === true) await trimData(directory.path, system.filesToCollect);
 
@@ -171,6 +173,7 @@ async function executeAndJudge(input: RunInput, aroundJudging: AroundJudging): P
   return {
     verdict,
     story,
+    notes,
     report: directory.reportFile,
     directory,
     plan,

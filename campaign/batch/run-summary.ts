@@ -28,6 +28,8 @@ export interface RunSummary {
   readonly summary: string;
   /** The sentences that tell how the first violation came about. Only a run in a process has them. */
   readonly story?: readonly string[];
+  /** The advice and the remarks that stand apart from the story of an id. */
+  readonly notes?: readonly string[];
   /** Absent if the run came to no verdict. */
   readonly valid?: Validity;
   /** The error that kept the run from a verdict. The code `hung` means that the run did not end. */

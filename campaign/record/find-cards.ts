@@ -3,7 +3,7 @@ import { groupBy } from "../../checker/index.js";
 import type { FindCard } from "../../reports/index.js";
 import { asTyped, exitCodes } from "../../run/index.js";
 import type { SeenViolation } from "../batch/run-summary.js";
-import type { Find } from "./finds.js";
+import { noteOf, type Find } from "./finds.js";
 import { describeOrigin } from "./origin.js";
 import type { Summary, SummaryRow } from "./summary.js";
 
@@ -18,12 +18,13 @@ export function findCardsOf({ finds, suspects, results }: Summary): readonly Fin
 }
 
 /** A hunt on real nodes has grouped its failures already. */
-function cardOfFind({ classes, runs, summary, origin, shrink }: Find, rows: readonly SummaryRow[]): FindCard {
+function cardOfFind({ classes, runs, summary, note, origin, shrink }: Find, rows: readonly SummaryRow[]): FindCard {
   const [violation] = rows.find(({ run }) => run === runs[0])?.violations ?? [];
   return {
     // The report may have a more exact name for the first violation than its class, such as "lost write".
     title: [...new Set([violation?.name ?? [], classes].flat())].join(", "),
     story: summary,
+    note,
     explanation: violation?.known === undefined ? null : explanationOf(violation),
     origin: describeOrigin(origin),
     runs,
@@ -48,6 +49,7 @@ function cardsByFingerprint(rows: readonly SummaryRow[]): readonly FindCard[] {
     return {
       title: violation.name ?? violation.class,
       story: story.length > 0 ? story.join(" ") : violation.message,
+      note: story.length > 0 ? noteOf(row) : undefined,
       explanation: explanationOf(violation),
       origin: row.title,
       runs: [...new Set(alike.map(({ row: { run } }) => run))],

@@ -21,6 +21,8 @@ export interface Find {
   readonly runs: readonly number[];
   /** The story of the violation, as its report tells it. */
   readonly summary: string;
+  /** The advice and the remarks that stand apart from the story of an id. */
+  readonly note?: string | undefined;
   /** The trial, the family of faults and the workload in which it showed. Null if the run has not said. */
   readonly origin: Origin | null;
   /** The paths of the run's folder and of its report, unless its files are lost. */
@@ -59,6 +61,7 @@ export function findsOf(rows: readonly SummaryRow[], options: Options): readonly
       other_classes: [...new Set(sameRuns.flatMap(classesOf))].filter((name) => !classes.includes(name)),
       runs: sameRuns.map(({ run }) => run),
       summary: source === undefined ? summary : `The system documents this (${source}). ${summary}`,
+      note: noteOf(first),
       origin: originOf(first),
       directory,
       report,
@@ -72,6 +75,9 @@ export function findsOf(rows: readonly SummaryRow[], options: Options): readonly
 /** `allowingCode` reads the settings under their name in a plan. On the command line they are `--set`. */
 const commandFor = (command: string, directory: string, options: Options): string =>
   allowingCode(`minos ${command} ${quoted(directory)}`, { ...options, settings: options["set"] });
+
+export const noteOf = ({ notes = [] }: SummaryRow): string | undefined =>
+  notes.length === 0 ? undefined : notes.join(" ");
 
 const directoryOf = ({ directory }: SummaryRow): string | undefined =>
   typeof directory === "string" ? directory : undefined;
@@ -105,6 +111,7 @@ export function suspectGroupsOf(rows: readonly SummaryRow[], options: Options = 
       runs: [],
       summary: story.length > 0 ? story.join(" ") : summary,
       shrink: name === undefined || directory === undefined ? undefined : commandFor("shrink", directory, options),
+      note: noteOf(row),
       origin: originOf(row),
       advice,
       directory,
@@ -119,18 +126,26 @@ export function suspectGroupsOf(rows: readonly SummaryRow[], options: Options = 
 
 /** The terminal lines of a find. */
 export function findLines(find: Find): readonly string[] {
-  const { classes, runs, summary, origin, report, again, shrink } = find;
+  const { classes, runs, summary, note, origin, report, again, shrink } = find;
   const beside = find.other_classes.join(", ");
   const heading = `found    ${classes.join(", ")} in ${describeRuns(runs)}`;
   const also = describeLaterRuns(runs.slice(1));
-  return [heading, `  ${summary}`, ...detailLines({ in: describeOrigin(origin), report, again, shrink, also, beside })];
+  return [
+    heading,
+    `  ${summary}`,
+    ...detailLines({ note, in: describeOrigin(origin), report, again, shrink, also, beside }),
+  ];
 }
 
 /** The terminal lines of a group of suspects. */
 export function suspectLines(group: SuspectGroup): readonly string[] {
-  const { cause, runs, summary, origin, advice, report, logs, again, shrink } = group;
+  const { cause, runs, summary, note, origin, advice, report, logs, again, shrink } = group;
   const heading = `suspect  ${group.class ?? cause} in ${describeRuns(runs)}`;
-  return [heading, `  ${summary}`, ...detailLines({ in: describeOrigin(origin), advice, report, logs, again, shrink })];
+  return [
+    heading,
+    `  ${summary}`,
+    ...detailLines({ note, in: describeOrigin(origin), advice, report, logs, again, shrink }),
+  ];
 }
 
 const maxNamedRuns = 5;

@@ -131,6 +131,10 @@ export function confidenceLines(summary: Summary, medium: "terminal" | "page" = 
   const covered = findingLines(summary, isForPage ? [] : groupLines(summary));
   if (hunt === null) return covered;
 
+  const totalsLine = (totals: string): string =>
+    isForPage
+      ? `in all   ${totals.replaceAll("  ", ", ")}. The first run had the seed ${hunt.first_seed}.`
+      : `from seed ${hunt.first_seed}: ${totals}`;
   const warnings = hunt.warnings.map((warning) => `warning  ${warning}`);
   if (reached !== null) {
     const totals = [
@@ -139,7 +143,7 @@ export function confidenceLines(summary: Summary, medium: "terminal" | "page" = 
       `${formatCount(hunt.faults)} ${hunt.faults === 1 ? "fault" : "faults"}`,
     ];
     const reach = isForPage ? [] : reachLines(reached);
-    return [`from seed ${hunt.first_seed}: ${totals.join(", ")}`, ...reach, ...covered, ...warnings];
+    return [totalsLine(totals.join(", ")), ...reach, ...covered, ...warnings];
   }
 
   const { per_run: perRun } = hunt;
@@ -151,7 +155,7 @@ export function confidenceLines(summary: Summary, medium: "terminal" | "page" = 
   const hasViolation = (summary.counts.violation ?? 0) > 0;
 
   return [
-    `from seed ${hunt.first_seed}: ${figuresLine(hunt)}`,
+    totalsLine(figuresLine(hunt)),
     ...(isForPage ? [] : growthLines(hunt, summary.runs)),
     // The sizes of the runs say how much a clean result is worth. Beside a violation, they would only distract.
     ...(hasViolation ? [] : ["  in a run, min / p10 / median / p90 / max", ...sizeLines]),

@@ -30,7 +30,7 @@ const verdict: Verdict = {
 test("a wrong answer comes with its story, a node that has not recovered, and the option for a weaker model", () => {
   const unknown = [unknownReason("not-settled", "n1 had not recovered")];
 
-  expect(linesOnViolation({ verdict: { ...verdict, unknown }, story: ["Minos cut n1 off."] })).toEqual([
+  expect(linesOnViolation({ verdict: { ...verdict, unknown }, story: ["Minos cut n1 off."], notes: [] })).toEqual([
     "story        Minos cut n1 off.",
     "also         n1 had not recovered",
     "advice       If the system promises less than Minos has required, say so, for",

@@ -8,13 +8,18 @@ const advice =
   "If the system promises less than Minos has required, say so, for example with --consistency (docs/own-system.md). Otherwise the report shows a likely bug, and minos hunt looks for others.";
 
 /** The story of the violation, what else went wrong in the run, and the next step. */
-export function linesOnViolation({ verdict, story }: Pick<Run, "verdict" | "story">): readonly string[] {
+export function linesOnViolation({
+  verdict,
+  story,
+  notes,
+}: Pick<Run, "verdict" | "story" | "notes">): readonly string[] {
   // The smoke test goes on after a violation, so it may also have shown that a node does not recover.
   const reasonsByCause = groupBy(withoutSymptoms(verdict.unknown), causeOf);
   const furtherProblems = [...reasonsByCause.values()].flatMap(([first]) => first?.brief ?? first?.message ?? []);
 
   return [
     ...(story.length === 0 ? [] : folded("story", story.join(" "))),
+    ...(notes.length === 0 ? [] : folded("note", notes.join(" "))),
     ...furtherProblems.flatMap((problem) => folded("also", problem)),
     ...folded("advice", advice),
   ];

@@ -78,7 +78,7 @@ export class EventPacker {
 export class PackedHistory {
   readonly #packer = new EventPacker();
 
-  constructor(private readonly history: History) {}
+  constructor(readonly history: History) {}
 
   /** The number of events that are not packed yet. */
   get backlog(): number {

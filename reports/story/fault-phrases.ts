@@ -190,7 +190,7 @@ function killedPeersOf(fault: FaultSpan): readonly string[] {
 }
 
 /** The phrase for one fault, or for several of one kind that are told as one. */
-function phraseOf(faults: readonly FaultSpan[]): string {
+export function phraseOf(faults: readonly FaultSpan[]): string {
   const [first] = faults;
   if (first === undefined) return "";
   const { kind, title, healRequestedNs, confirmedOffNs } = first.record;

@@ -10,3 +10,8 @@ const maxQuotedLength = 150;
 
 export const shortened = (text: string): string =>
   text.length > maxQuotedLength ? `${text.slice(0, maxQuotedLength).trimEnd()}…` : text;
+
+/** Splits a sentence at its backticks, and renders the code between them in one way and the rest in another. */
+export function withCode<Part>(sentence: string, code: (text: string) => Part, plain: (text: string) => Part): Part[] {
+  return sentence.split(/`([^`]+)`/).map((text, index) => (index % 2 === 1 ? code(text) : plain(text)));
+}

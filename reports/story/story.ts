@@ -5,12 +5,14 @@
 //   1.99 s before the read began.
 //
 // The page, the picture, the Markdown, the terminal and the page of a hunt all show this one story. It states only what
-// was recorded, and never says that one thing has caused another.
+// was recorded, and never says that one thing has caused another. A violation of effects is told as the way of its id
+// (../way/sentences.ts).
 import type { Violation } from "../../checker/index.js";
 import { logEntriesOf, type LogTable } from "../logs/entries.js";
 import { outageOf } from "../viewer/src/facts.js";
 import type { Span } from "../viewer/src/faults.js";
 import type { Run } from "../viewer/src/run.js";
+import type { Ways } from "../way/way.js";
 import { describeIndeterminate, describeWrongAnswer, indeterminateWritesOf, nameInLogs } from "./answer.js";
 import { describeMachine, describeReaction, describeRoles, groupOf } from "./cluster.js";
 import { describeFaults } from "./fault-phrases.js";
@@ -26,6 +28,10 @@ export interface Story extends Span {
   readonly opensWithOutcome: boolean;
   /** What else a reader should know, such as indeterminate writes on the same key, or an overloaded machine. */
   readonly remarks: readonly string[];
+  /** The way of the violation's id beside that of another one, or null if the violation is not about an id. */
+  readonly ways: Ways | null;
+  /** The advice that stands apart from the story of an id. Any other story has its advice in `outcome`. */
+  readonly advice: readonly string[];
   /** The log lines and events that set this time apart from the rest of the run, the most unusual first. */
   readonly leads: readonly Lead[];
   /** The numbers of the faults that the story tells. */
@@ -37,14 +43,20 @@ export interface Story extends Span {
 }
 
 /** The sentences of a story in their order, without its leads. */
-export const sentencesOf = ({ circumstances, outcome, opensWithOutcome, remarks }: Story): readonly string[] =>
-  opensWithOutcome ? [...outcome, ...circumstances, ...remarks] : [...circumstances, ...outcome, ...remarks];
+export function sentencesOf({ circumstances, outcome, opensWithOutcome, remarks, ways }: Story): readonly string[] {
+  const told = opensWithOutcome ? [...outcome, ...circumstances] : [...circumstances, ...outcome];
+  return ways === null ? [...told, ...remarks] : told;
+}
+
+/** The advice and the remarks that `sentencesOf` leaves out, so that the story of an id stays short. */
+export const notesOf = ({ ways, advice, remarks }: Story): readonly string[] =>
+  ways === null ? [] : [...advice, ...remarks];
 
 /** This many characters fill about ten lines on a phone. More would push the outcome off its first screen. */
 const maxOpeningLength = 360;
 
 /** Names the trial that fits the violation best, and says so if others fit too. */
-function describeTrials({ trial, window }: Violation): readonly string[] {
+export function describeTrials({ trial, window }: Violation): readonly string[] {
   if (trial === undefined) return [];
   const best = `trial ${trial.trial}${trial.family === "listed" ? "" : ` (${trial.family})`}`;
 
@@ -77,6 +89,8 @@ export function storyOf(run: Run, logs: LogTable): Story | null {
       ...describeMachine(scene),
       ...nameInLogs(violation, logs),
     ],
+    ways: null,
+    advice: [],
     leads: logs.coversRun ? leadsOf(scene, logEntriesOf(run, logs), logs.incompleteKinds) : [],
     faults: [...scene.disturbances.flat(), ...scene.backgrounds].map(({ record }) => record.fault),
     group: group?.group ?? null,

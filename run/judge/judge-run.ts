@@ -6,7 +6,7 @@ import { CertificateMismatch, findingsOf, type Verdict } from "../../checker/ind
 import { ClusterError } from "../../cluster/index.js";
 import { messageOf } from "../../common/index.js";
 import { formatEdn, maskedEvent, redactedValue } from "../../history/index.js";
-import { sentencesOf, systemOfPlan, writeReport } from "../../reports/index.js";
+import { notesOf, sentencesOf, systemOfPlan, writeReport } from "../../reports/index.js";
 import { quoted } from "../command-line.js";
 import { jsonLines, writeText, type RunDirectory } from "../stored-runs/results-folder.js";
 import { coverageOf, type Coverage } from "./coverage.js";
@@ -26,6 +26,8 @@ export interface JudgedRun {
   readonly coverage: Coverage;
   /** The sentences that tell how the first violation came about. Empty if there is none. */
   readonly story: readonly string[];
+  /** The advice and the remarks that stand apart from the story of an id. */
+  readonly notes: readonly string[];
 }
 
 /**
@@ -53,7 +55,8 @@ export async function judgeRun(
 
     input.observer.progress(noProgress(input.plan, "report"));
     const story = writeReportOfRun(input, folder, record, verdict);
-    if (diskFull === null) return { verdict, coverage, story: story === null ? [] : sentencesOf(story) };
+    const told = story === null ? { story: [], notes: [] } : { story: sentencesOf(story), notes: notesOf(story) };
+    if (diskFull === null) return { verdict, coverage, ...told };
   } catch (error) {
     if (diskFull === null && !isDiskFull(error)) {
       // A CertificateMismatch means that a second, independent check contradicts the verdict. Such an error is

@@ -13,6 +13,7 @@ import type { Plan } from "../prepare/plan.js";
 import { DamagedFile, orDamage, withStoredFile } from "../stored-runs/damage.js";
 import { limitsOfLog, logSizeIn, readNodeLog } from "../stored-runs/report-logs.js";
 import { readJsonLines, storedNodes, type RunDirectory } from "../stored-runs/results-folder.js";
+import { readTracedRequests } from "../stored-runs/traced-requests.js";
 
 /** Reads the history file of a run. Throws DamagedFile. */
 export function readStoredHistory({ historyFile }: RunDirectory): HistoryDocument {
@@ -55,6 +56,7 @@ export function reportInputOf(run: ReportOfRun): Omit<ReportInput, "events"> {
     verdict: { ...verdict, warnings: [...verdict.warnings, ...warnings] },
     status: samples,
     logs,
+    readRequests: () => readTracedRequests(directory),
     ...(trace === null || trace instanceof DamagedFile ? {} : { trace }),
     rerun: asTyped(rerun),
   };

@@ -49,7 +49,8 @@ async function huntPlantedBug(variant: string, runs = 1) {
   const options = `--runs ${runs} --speed 1 --time-limit 45s --recovery-bound 8s --json`;
   const summary = documentOf(await project.minos(onLocalNode("hunt", "late_damage", options), { VARIANT: variant }));
   const { finds, results } = summary as unknown as Summary;
-  const { directory = "", origin, summary: story } = finds?.[0] ?? {};
+  const { directory = "", origin, summary: told, note = "" } = finds?.[0] ?? {};
+  const story = `${told} ${note}`;
   expect(directory, JSON.stringify(results.map((run) => run.summary))).not.toBe("");
 
   const struckUnixMs = 1000 * Number(/PLANTED (\S+)/.exec(textOf(directory, "nodes/n1/log.txt"))?.[1]);

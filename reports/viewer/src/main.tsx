@@ -13,6 +13,7 @@ import "./style/timeline.css";
 import "./style/logs.css";
 import "./style/messages.css";
 import "./style/media.css";
+import "./style/ways.css";
 import { followAddress } from "./deep-link.js";
 import { watchScrollers } from "./keyboard-scroll.js";
 import { dataElements, isRecorded, pageClock } from "../../payload.js";

@@ -1,8 +1,10 @@
 // The top of the report, which a reader sees without scrolling. For a violation, it tells the story beside one picture,
 // and the proof follows right below. For any other verdict, it gives the reason and the summary of the run.
+import type { ComponentChild } from "preact";
 import { useState } from "preact/hooks";
 import type { Validity, Violation } from "../../../../checker/index.js";
 import { isRecorded } from "../../../payload.js";
+import { withCode } from "../../../story/phrases.js";
 import type { Story } from "../../../story/story.js";
 import { describeFurtherViolations, kindsOf, meaningOf, ownerSentences } from "../../../verdict-labels.js";
 import { signPaths, verdictNames, verdictTitles } from "../../../verdict-labels.js";
@@ -16,6 +18,7 @@ import { storyDrawingOf } from "../story-drawing.js";
 import type { RunViewProperties, SectionProperties } from "../view.js";
 import { SourcedStatement } from "./sourced.js";
 import { SummaryOfRun } from "./summary.js";
+import { WayDiagrams } from "./ways.js";
 
 export function VerdictSign({ valid, size }: { readonly valid: Validity; readonly size: number }) {
   const { shape, mark } = signPaths[`${valid}`];
@@ -103,13 +106,34 @@ function Leads({ story, viewModel }: Omit<StoryProperties, "run">) {
   );
 }
 
-/** The sentences of the story, and what is known about its violation from elsewhere. */
-function StoryText({ run, story, viewModel, violation }: StoryProperties & { readonly violation: Violation }) {
+const prose = (sentences: readonly string[]) =>
+  withCode<ComponentChild>(sentences.join(" "), (code) => <code>{code}</code>, String);
+
+function StoryText({ circumstances, outcome, opensWithOutcome, ways }: Story) {
+  if (ways !== null) {
+    return (
+      <p class="circumstances value-text">
+        {prose(circumstances)} <strong>{prose(outcome)}</strong>
+      </p>
+    );
+  }
+
+  const sentence = <p class="sentence value-text">{outcome.join(" ")}</p>;
+  return (
+    <>
+      {opensWithOutcome && sentence}
+      {circumstances.length > 0 && <p class="circumstances value-text">{circumstances.join(" ")}</p>}
+      {!opensWithOutcome && sentence}
+    </>
+  );
+}
+
+/** The remarks on the story, what is known about its violation from elsewhere, and where to look next. */
+function StoryRemarks({ run, story, viewModel, violation }: StoryProperties & { readonly violation: Violation }) {
   const { verdict, plan } = run.payload;
   const { documented, known } = violation;
   const remarks = [...story.remarks, ...describeFurtherViolations(verdict)];
   const reasonCount = verdict.unknown.length + verdict.warnings.length;
-  const outcome = <p class="sentence value-text">{story.outcome.join(" ")}</p>;
 
   const showTimeline = (): void => {
     showViolation(run, viewModel);
@@ -122,9 +146,6 @@ function StoryText({ run, story, viewModel, violation }: StoryProperties & { rea
 
   return (
     <>
-      {story.opensWithOutcome && outcome}
-      {story.circumstances.length > 0 && <p class="circumstances value-text">{story.circumstances.join(" ")}</p>}
-      {!story.opensWithOutcome && outcome}
       {remarks.length > 0 && <p class="meanwhile value-text">{remarks.join(" ")}</p>}
       {documented && <SourcedStatement lead="The system documents this." {...documented} />}
       {known && <SourcedStatement lead="Known bug:" message={known.title} source={known.link} />}
@@ -178,6 +199,8 @@ export function FirstScreen({ run, story, viewModel }: SectionProperties) {
   const [firstKind, ...otherKinds] = kindsOf(verdict);
   const hasStory = story !== null && violation !== undefined;
   const system = testedSystemOf(run);
+  const ways = story?.ways ?? null;
+  const remarks = hasStory && <StoryRemarks run={run} story={story} viewModel={viewModel} violation={violation} />;
 
   return (
     <header class="top">
@@ -188,7 +211,7 @@ export function FirstScreen({ run, story, viewModel }: SectionProperties) {
         {!isRecorded(plan) && <span class="muted value">{run.payload.run.id}</span>}
         <ThemeButton />
       </div>
-      <div class={`verdict verdict-${verdictNames[`${verdict.valid}`]}`}>
+      <div class={`verdict verdict-${verdictNames[`${verdict.valid}`]}${ways === null ? "" : " of-id"}`}>
         <VerdictSign valid={verdict.valid} size={hasStory ? 40 : 64} />
         <div>
           <h1>
@@ -201,13 +224,25 @@ export function FirstScreen({ run, story, viewModel }: SectionProperties) {
               </span>
             )}
           </h1>
-          {hasStory ? (
-            <StoryText run={run} story={story} viewModel={viewModel} violation={violation} />
-          ) : (
-            <Meaning run={run} />
-          )}
+          {hasStory ? <StoryText {...story} /> : <Meaning run={run} />}
+          {ways === null && remarks}
         </div>
-        {hasStory && <StoryEvidence run={run} story={story} viewModel={viewModel} />}
+        {hasStory && ways === null && <StoryEvidence run={run} story={story} viewModel={viewModel} />}
+        {hasStory && ways !== null && (
+          <>
+            {story.advice.length > 0 && (
+              <div class="story-advice">
+                <h2>Advice</h2>
+                <p class="value-text">{prose(story.advice)}</p>
+              </div>
+            )}
+            <WayDiagrams {...ways} />
+            <div class="below-ways">
+              {remarks}
+              <Leads story={story} viewModel={viewModel} />
+            </div>
+          </>
+        )}
       </div>
       {!hasStory && <SummaryOfRun run={run} />}
     </header>

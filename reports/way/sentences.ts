@@ -1,0 +1,200 @@
+// Tells the way of an id (way.ts) in three or four sentences: its submit, the step that a fault has hit, what followed,
+// and what is wrong in the end. For example:
+//
+//   api accepted the id 1100000042 at 3.149 s. At 3.198 s, after `DELETE FROM outbox` and `COMMIT`, relay called
+//   `POST /charges`, which Minos refused. Minos saw no further request for it. The id never had an effect.
+//
+// Like every story, this states only what was recorded. Requests stand in backticks, which the pages show as code.
+import type { Effects, Submission } from "../../checker/index.js";
+import { describeFaults } from "../story/fault-phrases.js";
+import { listed } from "../story/phrases.js";
+import type { Scene } from "../story/scene.js";
+import { nameOf } from "../verdict-labels.js";
+import { seconds } from "../viewer/src/format.js";
+import { signatureOf } from "./shorten.js";
+import { abbreviated, isDisturbed, type Step } from "./way.js";
+
+interface Account {
+  readonly scene: Scene;
+  readonly effects: Effects;
+  readonly submission: Submission;
+  /** All steps of the id but its log lines, without folds. */
+  readonly steps: readonly Step[];
+  /** The steps of the healthy id after the two ways have parted. */
+  readonly healthyRest: readonly Step[];
+  /** The second id of a violation that is about two. */
+  readonly rival: Submission | undefined;
+}
+
+export interface ToldWay {
+  readonly circumstances: readonly string[];
+  readonly outcome: string;
+  /** The outcome in a few words, for the end of the diagram. */
+  readonly ending?: string;
+}
+
+const maxQuotedLength = 72;
+const quoted = ({ text }: Step): string => `\`${abbreviated(text.replaceAll("`", ""), maxQuotedLength)}\``;
+
+const isSent = ({ type }: Step): boolean => type === "request" || type === "call";
+/** Matches the requests that only frame a transaction, and so do not say what it was for. */
+const framing = /^(?:begin|start transaction|commit|rollback)\b[^;]*$/i;
+const isSubstantial = (step: Step): boolean => isSent(step) && !framing.test(step.kind);
+
+/**
+ * The step that the story turns on. An id may survive several faults, so this is the last one before its second effect
+ * or its end. A broken request that names the id says more than a fault that only came at the same time.
+ */
+export function decisiveStepOf(steps: readonly Step[]): Step | undefined {
+  const second = steps.findIndex(({ effect = 0 }) => effect > 1);
+  const before = second === -1 ? steps : steps.slice(0, second);
+  const first = before.findLastIndex(
+    ({ effect, type, kind }) => effect === 1 && type === "call" && kind === steps[second]?.kind,
+  );
+
+  // What makes an application repeat its work is the first thing that goes wrong once the work is done.
+  const afterWork = first === -1 ? [] : before.slice(first).filter(isDisturbed);
+  const candidates = afterWork.length > 0 ? afterWork : before.filter(isDisturbed).toReversed();
+  return (
+    candidates.find((step) => isSent(step) && step.isInferred !== true) ?? candidates.find(isSent) ?? candidates[0]
+  );
+}
+
+function describeSubmits({ id, submits, accepted }: Submission): string {
+  const { node, callNs, outcome } = accepted ?? submits[0];
+  const submitted = `The id ${id} was submitted${node === null ? "" : ` to ${node}`} at ${seconds(callNs)}`;
+  if (accepted === null) return `${submitted}, ${outcome === "fail" ? "and refused" : "without a definite answer"}.`;
+  if (accepted === submits[0]) return `${submitted}, and accepted.`;
+
+  const firstAnswer = submits[0].outcome === "fail" ? "a refusal" : "an indeterminate answer";
+  return `The id ${id} was submitted at ${seconds(submits[0].callNs)}, and accepted when it came again after ${firstAnswer}.`;
+}
+
+const deedOf = (step: Step): string =>
+  step.type === "call" ? `${step.from} called ${quoted(step)}` : `${step.from} sent ${step.to} ${quoted(step)}`;
+
+/** What the node of a step had last done for the id, as in "after `DELETE FROM outbox` and `COMMIT`". */
+function describeLeadUp(step: Step, steps: readonly Step[]): string {
+  const earlier = steps.slice(0, steps.indexOf(step)).filter(isSent);
+  const ofNode = earlier.filter(({ from, to }) => step.from === undefined || from === step.from || to === step.from);
+  const last = ofNode.findLast((other) => isSubstantial(other) && other.kind !== step.kind);
+  if (last === undefined) return "";
+
+  const closing = ofNode.slice(ofNode.indexOf(last)).find((other) => !isSubstantial(other));
+  const isClosed = closing !== undefined && !/^(?:begin|start)/i.test(closing.kind);
+  return ` after ${quoted(last)}${isClosed ? ` and ${quoted(closing)}` : ""},`;
+}
+
+function describeDecisive(step: Step, steps: readonly Step[]): string {
+  const opening = `At ${seconds(step.timeNs)},${describeLeadUp(step, steps)}`;
+  if (step.interference === undefined) return `${opening} ${step.text}.`;
+
+  const earlier = steps.slice(0, steps.indexOf(step)).filter(({ interference }) => interference !== undefined);
+  const alikeCount = earlier.filter((other) => signatureOf(other) === signatureOf(step)).length;
+  const other = earlier.findLast(({ kind }) => kind !== step.kind);
+  const additions = [
+    alikeCount > 0 ? ` (as on ${alikeCount === 1 ? "one earlier try" : `${alikeCount} earlier tries`})` : "",
+    other === undefined ? "" : `; Minos had also disturbed ${quoted(other)} at ${seconds(other.timeNs)}`,
+  ];
+  return `${opening} ${deedOf(step)}, ${step.interference.clause}${additions.join("")}.`;
+}
+
+/** What has followed the decisive step, up to the second effect, and which step of the healthy id never came. */
+function describeSequel(decisive: Step, { steps, healthyRest }: Account): string {
+  const position = steps.indexOf(decisive);
+  const second = steps.findIndex(({ effect = 0 }) => effect > 1);
+  const later = steps.slice(position + 1, second === -1 ? undefined : second + 1).filter(isSent);
+  const telling = later.some(isSubstantial) ? later.filter(isSubstantial) : later;
+
+  const isRepeat = (step: Step): boolean => steps.slice(0, position + 1).some(({ kind }) => kind === step.kind);
+  const repeats = telling.filter(isRepeat);
+  const told = second !== -1 && repeats.length > 0 ? repeats : telling;
+  const deeds = [...told.slice(0, 1), ...told.slice(-1)].map(
+    (step) => `${deedOf(step)}${isRepeat(step) ? " again" : ""}`,
+  );
+
+  const sequel = deeds.length === 0 ? "Minos saw no further request for this id" : `Then ${listed(deeds)}`;
+  return `${sequel}${describeMissing(steps, healthyRest)}.`;
+}
+
+function describeMissing(steps: readonly Step[], healthyRest: readonly Step[]): string {
+  const lacking = healthyRest.filter((step) => isSubstantial(step) && !steps.some(({ kind }) => kind === step.kind));
+  const missing = lacking.find(({ isInferred }) => isInferred !== true);
+  return missing === undefined ? "" : `, whereas a healthy id went on with ${quoted(missing)}`;
+}
+
+/** The sentences for an id whose own steps no fault has hit. */
+function describeUndisturbed({ scene, steps, healthyRest }: Account): readonly string[] {
+  const last = steps.findLast((step) => isSubstantial(step) && step.isInferred !== true);
+  const seen =
+    last === undefined
+      ? "Minos saw no request or call that named it"
+      : `Its last step came at ${seconds(last.timeNs)}, when ${deedOf(last)}`;
+  return [...describeFaults(scene).slice(0, 1), `${seen}${describeMissing(steps, healthyRest)}.`];
+}
+
+function describeKeys({ idempotencyKey: first }: Step, { idempotencyKey: second }: Step): string {
+  if (first === undefined && second === undefined) return "without an idempotency key";
+  if (first === undefined || second === undefined) return "once without an idempotency key";
+  return first === second ? "in spite of the same idempotency key" : "with different idempotency keys";
+}
+
+/** The clause on what is wrong, how a count of such ids goes on, and the words below the diagram. */
+function wrongOf({ scene, steps, rival, healthyRest }: Account): { clause: string; counted: string; ending?: string } {
+  const effects = steps.filter(({ effect }) => effect !== undefined);
+  const lacking = healthyRest.find(({ effect, kind }) => effect === 1 && !effects.some((own) => own.kind === kind));
+  const missing =
+    effects.length === 0 ? "an effect" : lacking ? `the effect of ${quoted(lacking)}` : "all of its effects";
+
+  switch (scene.violation.class) {
+    case "lost effect":
+      return effects.some(({ type }) => type === "listing")
+        ? {
+            clause: "The id's effect was listed, and later missing",
+            counted: "were lost",
+            ending: "The effect is gone",
+          }
+        : { clause: `The id never had ${missing}`, counted: "were lost", ending: "The effect never came" };
+    case "overdue effect":
+      return {
+        clause: `The id did not have ${missing} when Minos stopped waiting`,
+        counted: "are overdue",
+        ending: "The effect has not come yet",
+      };
+    case "duplicate effect": {
+      const second = effects.find(({ effect = 0 }) => effect > 1);
+      const alike = effects.filter(({ type, kind }) => type === "listing" || kind === second?.kind);
+      const count = alike.at(-1)?.effect ?? 2;
+      const times = count === 2 ? "twice" : `${count} times`;
+      const clause =
+        second?.type === "call"
+          ? `The outside service carried the id out ${times}, ${describeKeys(alike[0] ?? second, second)}`
+          : `The client listed the id's effect ${times}`;
+      return { clause, counted: "happened more than once", ending: `The effect happened ${times}` };
+    }
+    case "effect of a refused submit":
+      return { clause: "The id had an effect, although its submit was refused", counted: "had no accepted submit" };
+    case "reordered effect":
+      return {
+        clause: `The id ${rival?.id} was submitted later, but had its effect first`,
+        counted: "came out of order",
+      };
+    default:
+      return { clause: `The id shows the violation "${nameOf(scene.violation)}"`, counted: "show it" };
+  }
+}
+
+export function tellWay(account: Account): ToldWay {
+  const { scene, effects, submission, steps } = account;
+  const decisive = decisiveStepOf(steps);
+  const middle =
+    decisive === undefined
+      ? describeUndisturbed(account)
+      : [describeDecisive(decisive, steps), describeSequel(decisive, account)];
+
+  const { clause, counted, ...ending } = wrongOf(account);
+  const { count } = scene.violation;
+  const acceptedCount = effects.submissions.all.filter(({ accepted }) => accepted !== null).length;
+  const total = count === undefined ? "" : `; in all, ${count} of ${Math.max(count, acceptedCount)} effects ${counted}`;
+  return { circumstances: [describeSubmits(submission), ...middle], outcome: `${clause}${total}.`, ...ending };
+}

@@ -1,0 +1,135 @@
+// The ways of ids in small made-up runs: which steps belong to them, where they part, and what their stories say.
+import { expect, test } from "vitest";
+import { decodeReport, issueParagraphs, notesOf, sentencesOf, type ReportInput } from "../index.js";
+import { call, failedId, healthyId, laterId, listing, request } from "../testing/sample-application.js";
+import { sampleApplication, take, work } from "../testing/sample-application.js";
+import { rowsOf, type Way } from "./way.js";
+
+const textsOf = (way: Way | null): readonly string[] => (way === null ? [] : rowsOf(way).map(({ text }) => text));
+
+function told(input: ReportInput) {
+  const { story } = decodeReport(input);
+  if (story?.ways == null) throw new Error("the run has no way");
+  return { ...story.ways, sentences: sentencesOf(story), apart: notesOf(story), rows: textsOf(story.ways.failed) };
+}
+
+const refused = { trouble: "refuse", result: "refused" } as const;
+const lostCommit = take(2100, [failedId], { broken: "answer-lost" });
+const parting = "Here the two ways part";
+
+test("a commit that names no id is told with the statement that it commits, and the advice stands apart", () => {
+  const { sentences, apart } = told(sampleApplication(lostCommit));
+
+  expect(sentences).toEqual([
+    "The id 1100000002 was submitted to api at 2.000 s, and accepted.",
+    "At 2.102 s, after `UPDATE jobs SET taken`, worker sent db `COMMIT`, whose answer Minos dropped.",
+    "Minos saw no further request for this id, whereas a healthy id went on with `POST /charges`.",
+    "The id never had an effect.",
+  ]);
+  expect(apart.join()).toContain("--recovery-bound");
+});
+
+test("the ways part at the broken request, and end before the worker looks for its next job", () => {
+  const { rows, other } = told(sampleApplication([...lostCommit, ...take(2110, [])]));
+
+  const shared = ["submit", "INSERT INTO jobs", "BEGIN", "UPDATE jobs SET taken", parting, "COMMIT"];
+  expect(rows).toEqual(shared);
+  expect(textsOf(other)).toEqual([...shared, "POST /charges", "UPDATE jobs SET done"]);
+});
+
+test("a broken acknowledgement on another connection is told, and drawn as inferred", () => {
+  const firstTry = work(2100, failedId, { broken: "request-lost", connection: 7, answer: undefined });
+
+  const { sentences, failed } = told(sampleApplication([...firstTry, ...work(5000, failedId)]));
+
+  expect(sentences.slice(1)).toEqual([
+    "At 2.110 s, after `POST /charges`, worker sent db `UPDATE jobs SET done`, which Minos dropped before it arrived.",
+    "Then worker sent db `UPDATE jobs SET taken` again and worker called `POST /charges` again.",
+    "The outside service carried the id out twice, without an idempotency key.",
+  ]);
+  expect(failed.steps.find(({ interference }) => interference !== undefined)?.isInferred).toBe(true);
+});
+
+test("a broken request in the transaction of another id stays out", () => {
+  const ofOther = take(2110, [1_100_000_009], { broken: "answer-lost" });
+
+  const { sentences } = told(sampleApplication([...take(2100, [failedId]), call(2105, failedId, refused), ...ofOther]));
+
+  expect(sentences[1]).toBe(
+    "At 2.105 s, after `UPDATE jobs SET taken` and `COMMIT`, worker called `POST /charges`, which Minos refused.",
+  );
+});
+
+test("a request that has waited stands at the time of its answer", () => {
+  const answer = { time: 2003e6, summary: "1 item" };
+
+  const { rows } = told(
+    sampleApplication([request(1500, "BRPOP", { ids: [failedId], answer, broken: "answer-lost" })]),
+  );
+
+  expect(rows).toEqual(["submit", "INSERT INTO jobs", parting, "BRPOP"]);
+});
+
+test("a break on an encrypted link is shown if nothing else has touched the id", () => {
+  const { rows, notes } = told(sampleApplication([request(2100, "encrypted request 3", { broken: "answer-lost" })]));
+
+  expect(rows.at(-1)).toBe("encrypted request 3");
+  expect(notes.join()).toContain("may belong to other work");
+});
+
+test("fifty tries are folded into one row", () => {
+  const timesMs = Array.from({ length: 50 }, (_, index) => 2100 + 100 * index);
+  const tries = timesMs.flatMap((atMs) => [...take(atMs, [failedId]), call(atMs + 5, failedId, refused)]);
+
+  const { rows } = told(sampleApplication(tries));
+
+  expect(rows.slice(-2)).toEqual(["POST /charges", "worker repeated the last 4 steps 49 times, until 7.005 s"]);
+});
+
+test("a long way is abridged around its broken request", () => {
+  const statements = Array.from({ length: 60 }, (_, index) =>
+    request(2100 + index, `step ${index}`, { ids: [failedId], broken: index === 30 ? "answer-lost" : undefined }),
+  );
+
+  const { rows } = told(sampleApplication(statements));
+
+  expect(rows.length).toBeLessThan(18);
+  expect(rows).toEqual(expect.arrayContaining(["submit", "step 29", "step 30", "step 31"]));
+});
+
+test("a run without recorded requests shows the calls and the lines that name the id, and says what it lacks", () => {
+  const lines = [`gave up on job_${failedId}`, `checksum ${failedId}7`];
+  const logs = [{ node: "worker", lines, timesNs: [3e9, 3e9] }];
+
+  const { rows, notes } = told({ ...sampleApplication([call(2105, failedId, refused)]), logs, readRequests: () => [] });
+
+  expect(rows).toEqual(["submit", parting, "POST /charges", lines[0]]);
+  expect(notes).toEqual(["Minos has recorded no requests between services in this run."]);
+});
+
+test("the query with which the client lists the effects is no step of an id", () => {
+  const query = request(6001, "SELECT id FROM ledger", { caller: "api", ids: [healthyId, failedId] });
+  const steps = [...work(2100, failedId), listing(6000, [healthyId, failedId, failedId]), query];
+
+  const { rows, sentences } = told(sampleApplication(steps, { source: "client" }));
+
+  expect(rows).not.toContain(query.kind);
+  expect(sentences.at(-1)).toBe("The client listed the id's effect twice.");
+});
+
+test("an overtaken id stands beside the one that has overtaken it", () => {
+  const { failed, other } = told(sampleApplication(work(9500, failedId), { ordered: true }));
+
+  expect([failed.id, other?.id]).toEqual([String(failedId), String(laterId)]);
+});
+
+test("the Markdown has both diagrams, and no statement can break out of them", () => {
+  const hostile = request(2100, "a;\n```<b>%%#", { ids: [failedId], broken: "request-lost", answer: undefined });
+
+  const paragraphs = issueParagraphs(sampleApplication([hostile]), new Map());
+
+  const diagrams = paragraphs.filter((paragraph) => paragraph.startsWith("```mermaid\nsequenceDiagram\n"));
+  expect(diagrams).toHaveLength(2);
+  expect(diagrams[0]).toContain("p3-xp2: (2.100 s) a#59; #96;#96;#96;#60;b#62;#37;#37;#35;\n");
+  expect(paragraphs[1]).toMatch(/^[^*]+\*\*The id never had an effect\.\*\*$/);
+});
