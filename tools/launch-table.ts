@@ -52,6 +52,11 @@ export const launchables: Readonly<Record<string, Readonly<Record<string, Launch
       description: "the checker of transactions, beside Elle",
       needsBuild: true,
     },
+    tutorial: {
+      file: "bench/tutorial.ts",
+      description: "the first tutorial, from the hunt to the green regression, beside an earlier build",
+      needsBuild: true,
+    },
     workloads: { file: "bench/workloads.ts", description: "the checker of each workload", nodeOptions: "--expose-gc" },
   },
   fuzz: {

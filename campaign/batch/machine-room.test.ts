@@ -55,7 +55,7 @@ test("no second cluster starts before the first has booted and shown its cost", 
   expect(machineWith({}).room.allows(1, 1)).toBe(false);
 });
 
-test("only a plan with bursts is repeated side by side", () => {
-  expect(roomForRepeats([{ load: "steady" }, {}], ".")).toBe(1);
-  expect(roomForRepeats([{ faults: [{ load: "bursts" }] }], ".")).toBeInstanceOf(MachineRoom);
+test("of a system that may not isolate its runs, only a plan with bursts is repeated side by side", async () => {
+  expect(await roomForRepeats([{ load: "steady" }, {}], ".")).toBe(1);
+  expect(await roomForRepeats([{ faults: [{ load: "bursts" }] }], ".")).toBeInstanceOf(MachineRoom);
 });

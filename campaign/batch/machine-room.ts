@@ -15,7 +15,9 @@ import { availableParallelism, cpus } from "node:os";
 import { orElse } from "../../common/index.js";
 import { hasMuchLag, type Parallel } from "./parallel.js";
 import type { RunSummary } from "./run-summary.js";
-import { readThrottling } from "../../run/index.js";
+import { beginsAtOnce, type Trial } from "../../nemesis/index.js";
+import { sourceOf } from "../../plan/index.js";
+import { readThrottling, type Plan } from "../../run/index.js";
 
 /** What a machine has left at one moment. */
 export interface MachineReading {
@@ -125,17 +127,27 @@ export class MachineRoom implements Parallel {
 export const roomOfMachine = (folder: string): Parallel => new MachineRoom(() => readMachine(folder));
 
 /**
- * How many repeats of a plan run at a time. A plan with bursts comes from a hunt, which has shown its failure beside
- * other clusters. Any other plan may need the whole machine for its load or for its timing.
+ * How many repeats of a plan run at a time. Two sorts of plans run as those of a hunt do, beside other clusters: a plan
+ * with bursts, and one whose trials wait for a system that is known to isolate its runs. Any other plan may need the whole
+ * machine for its load or for its timing. Without `plan`, nothing is known of the system. Rejects as loading it does.
  */
-export function roomForRepeats(trials: readonly unknown[], folder: string): Parallel | number {
-  return trials.some(hasBursts) ? roomOfMachine(folder) : 1;
+export async function roomForRepeats(
+  entries: readonly unknown[],
+  folder: string,
+  plan: Partial<Plan> = {},
+): Promise<Parallel | number> {
+  const trials = entries.flatMap(trialsOfEntry);
+  if (trials.some(({ load }) => load === "bursts" || load === "heavy")) return roomOfMachine(folder);
+
+  const waitsForSystem = trials.some(beginsAtOnce) && plan.rate_per_s !== "max";
+  const mayShareMachine = waitsForSystem && (await sourceOf(plan).isolatesRuns?.()) === true;
+  return mayShareMachine ? roomOfMachine(folder) : 1;
 }
 
 /** `entry` is a trial of a plan file, or a loop of trials. */
-function hasBursts(entry: unknown): boolean {
-  const { load, faults } = (entry ?? {}) as { readonly load?: unknown; readonly faults?: unknown };
-  return load === "bursts" || load === "heavy" || (Array.isArray(faults) && faults.some(hasBursts));
+function trialsOfEntry(entry: unknown): readonly Trial[] {
+  const { faults } = (entry ?? {}) as { readonly faults?: unknown };
+  return Array.isArray(faults) ? faults.flatMap(trialsOfEntry) : [(entry ?? {}) as Trial];
 }
 
 function readMachine(folder: string): MachineReading {

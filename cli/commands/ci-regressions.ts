@@ -154,7 +154,7 @@ function requirementsOf(regression: RegressionFile): readonly string[] {
         knownBad === undefined
           ? `fails    in ${describeRate(measured)}; until it is fixed, minos ci is red`
           : `known bad ${knownBad}: ${classes.join(", ")}, in ${describeRate(measured)}`,
-        `fixed    after ${needed}, ${confidence}; that takes about ${formatDuration(tookMs)}`,
+        `fixed    after ${needed}, ${confidence}; these runs take about ${formatDuration(tookMs)} together`,
         ...(effects.length === 0 ? [] : [`a trial  counts only with ${effects.join(", ")}`]),
       ];
     }

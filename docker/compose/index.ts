@@ -30,6 +30,13 @@ export const compose = async (options: ComposeOptions): Promise<Composed> =>
 /** Lists the files and variables that the project reads. Starts nothing, and rejects as `compose` does. */
 export const composeInputs = async (options: ComposeOptions) => (await import("./file/inputs.js")).inputsOf(options);
 
+/** Whether several copies of the project can run at once. Starts nothing, and rejects as `compose` does. */
+export async function isolatesRuns({ file, settings, ...choice }: ComposeOptions): Promise<boolean> {
+  const { readProject } = await import("./file/project.js");
+  const project = await readProject(file, choice, settings);
+  return project.isolatesRuns;
+}
+
 /** Finds the roles of a compose file's services, and writes them to a file beside it, as `minos init` does. */
 export const writeRoles = async (...args: Parameters<typeof import("./init.js").writeRoles>) =>
   (await import("./init.js")).writeRoles(...args);

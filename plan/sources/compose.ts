@@ -2,7 +2,7 @@
 // nodes, so this system brings its own backend, which runs them. Its client comes from `--client`, or from a system
 // that `--system` names, such as etcd. The servers are then still those of the file.
 import { settingsText, unmasked } from "../../cluster/index.js";
-import { compose, composeInputs, composeName } from "../../docker/compose/index.js";
+import { compose, composeInputs, composeName, isolatesRuns } from "../../docker/compose/index.js";
 import { systemOfPlan } from "../../reports/index.js";
 import { UsageError } from "../../common/index.js";
 import {
@@ -40,6 +40,7 @@ export function composeSource(file: string, choice: SystemChoice): SystemSource 
       compose: files.map((path) => pathFrom(root, path)).join(),
     }),
     inputs: () => composeInputs({ ...composeOptionsOf(choice), file: files }),
+    isolatesRuns: () => isolatesRuns({ ...composeOptionsOf(choice), file: files }),
     needsCheckout: true,
     needs: [`the compose file ${file}`, ...clientOrNamed.needs],
     needsDockerFor: "a compose file",

@@ -78,6 +78,8 @@ export interface SystemSource {
   relocate(root: string): Partial<Plan>;
   /** What the system reads besides `commands` and `paths`. Rejects as `load` does. */
   inputs?(): Promise<SystemInputs>;
+  /** Whether two runs certainly share no address, port or file. Rejects as `load` does. */
+  isolatesRuns?(): Promise<boolean>;
   /** The system reads more of the working folder than `paths`, so a run of another commit needs a whole checkout. */
   readonly needsCheckout?: true;
   /** What a machine must have besides Minos, such as "the system etcd". */

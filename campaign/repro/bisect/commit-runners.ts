@@ -91,7 +91,7 @@ const checkoutRunner = (
     };
 
     try {
-      const workers = threads === 1 ? 1 : roomForRepeats(trialsIn(plan.nemesis), folder);
+      const workers = threads === 1 ? 1 : await roomForRepeats(trialsIn(plan.nemesis), folder);
       const requirements = workers === 1 ? lenientRequirements : requirementsSideBySide;
       writeJson(planFile, { ...plan, ...paths, requirements, on_violation: "end" });
       for await (const [{ seed, results }, run] of batch(requests(), { workers, executable, signal })) {

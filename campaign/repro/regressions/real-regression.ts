@@ -5,7 +5,7 @@
 // has a known-bad build, which is a version of the system that still has the bug, that build must also still fail.
 import { join } from "node:path";
 import { formatDuration, plural } from "../../../common/index.js";
-import { readPlanFile, sourceOf } from "../../../plan/index.js";
+import { readPlanFields, readPlanFile, sourceOf } from "../../../plan/index.js";
 import type { Plan } from "../../../run/index.js";
 import { countTrials, fixedConfidence, type TrialCounts } from "../trials/measurement.js";
 import { kindOfEnd, outcomeOf, type Outcome as TrialsOfRun } from "../trials/outcome.js";
@@ -104,7 +104,8 @@ async function runSeries(regression: RepeatsToPerform, options: SeriesOptions, c
     context.onProgress?.(`${name}: ${progress}`);
   };
 
-  const workers = roomForRepeats(faults ?? [], context.resultsFolder);
+  // If the system cannot be loaded, the first run says why, and the other regressions still get their turn.
+  const workers = await roomForRepeats(faults ?? [], context.resultsFolder, readPlanFields(planFile)).catch(() => 1);
   while (!series.has(wanted) && !isOver() && !context.signal.aborted) {
     showProgress();
     for await (const run of runOnClusters(neededRuns(), context, workers)) {

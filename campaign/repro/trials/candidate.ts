@@ -64,6 +64,24 @@ export const sequencesOf = (injected: readonly InjectedFault[]): readonly (reado
   ).values(),
 ];
 
+/**
+ * Only the sequence that fits the window of the violation best, under the workload that has seen it. Null if the find has
+ * no such window, or if no sequence lies in it.
+ */
+export function suspectedCandidateOf(find: Find): Candidate | null {
+  const { narrowWindow: window, symptom } = find;
+  if (window === undefined || find.hasFixedTimes) return null;
+
+  const fits = ({ fault, startNs, endNs }: InjectedFault): boolean =>
+    fault.background !== true && endNs >= window.likelyNs && startNs <= window.toNs;
+  const injected = sequencesOf(find.injected).find((steps) => steps.some(fits));
+  if (injected === undefined) return null;
+
+  const recorded = recordedCandidateOf(find);
+  const workloads = symptom.workload === null ? recorded.workloads : [symptom.workload];
+  return { ...recorded, injected, workloads, keepsTimes: false };
+}
+
 /** Divides the faults into those that come once, and those of the loop. */
 function splitAtLoop(injected: readonly InjectedFault[], loopsAll: boolean) {
   const lastTrial = trialsOf({ injected }).at(-1);

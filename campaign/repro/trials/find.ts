@@ -53,6 +53,8 @@ export interface Find {
   readonly seenMs: number;
   /** The trial that fits the window of the violation best, and the last one that fits at all. Absent without trials. */
   readonly suspectedTrials?: { readonly best: number; readonly last: number };
+  /** The window of the violation, if it says that the damage was done before it showed, as that of a lost effect does. */
+  readonly narrowWindow?: Violation["window"];
   readonly limits: ScheduleLimits;
   /** How many clients and keys each workload has had. Empty if the run had only one workload. */
   readonly sizesByWorkload: ReadonlyMap<string, Pick<Plan, "concurrency" | "keys">>;
@@ -116,6 +118,7 @@ export async function readFind(repro: StoredRepro, { classes, cluster = {} }: Fi
     injected: injected.map((fault) => aimedAtRequests(fault, window)),
     seenMs,
     ...(trial && { suspectedTrials: { best: trial.trial, last: (window?.trials?.at(-1) ?? trial).trial } }),
+    ...(window !== undefined && window.toNs / 1e6 < seenMs && { narrowWindow: window }),
     limits,
     sizesByWorkload: sizesByWorkloadOf(prepared, limits),
     hasFixedTimes: prepared.workload.ownFaults != null || plan.nemesis.type === "overlapping",

@@ -6,17 +6,26 @@
 //   ci add    reproduce, measure
 //   shrink    shrink, tune, measure
 //
-// Several runs may be under way at once. When one of them changes the best candidate, the others are dropped, because
-// they were chosen for the old one. Otherwise all of them end and count. A failure ends its run early, so counting only
-// the first runs to end would make the failure seem more frequent than it is.
+// Several runs may be under way at once. When one of them changes the best candidate, the others are dropped, unless
+// they all have the new one. Otherwise all of them end and count. A failure ends its run early, so counting only the
+// first runs to end would make the failure seem more frequent than it is.
+//
+// If the window of the violation points to a single fault, the result of shrinking is probably known in advance. Its
+// measurement then begins beside the run that has yet to confirm it:
+//
+//   only that fault   |-----------✗
+//   measuring            |-----------✗
+//   measuring               |-----------✗      and so on
+//   without the fault                 |-----|
 import { mkdirSync, rmSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { scratchFolder } from "../../../cluster/index.js";
 import { UsageError } from "../../../common/index.js";
 import { writeJson } from "../../../run/index.js";
 import { batch } from "../../batch/batch.js";
+import type { Parallel } from "../../batch/parallel.js";
 import { suspicionOf, type RunSummary } from "../../batch/run-summary.js";
-import { planFileFor, type CandidatePlan } from "./candidate.js";
+import { planFileFor, type CandidatePlan, type Choice } from "./candidate.js";
 import { isExactEnough, measurementOf, type Measurement } from "./measurement.js";
 import { outcomeOf } from "./outcome.js";
 import { isSameCandidate, type Attempt, type Search, type NextRun } from "./search.js";
@@ -73,10 +82,10 @@ const reserve = { failures: 6, minShare: 0.15, maxShare: 0.25 };
 /** If a failure is rare, shrinking leaves this share of the budget to tuning, once the plan has at most `fewFaults`. */
 const tuningShare = 0.1;
 const fewFaults = 4;
-/** So many failures measure any rate exactly enough, so no more runs are under way than could bring that many. */
-const ampleFailures = 10;
 
 export class Repeater {
+  readonly #beganMs = performance.now();
+  /** The longest chain of runs of which each began after the end of the one before it. */
   #spentMs = 0;
   #errorsInRow = 0;
   #isCutShort = false;
@@ -87,7 +96,8 @@ export class Repeater {
   ) {}
 
   get leftMs(): number {
-    return this.options.budgetMs - this.#spentMs;
+    // Runs side by side also begin between two ends, and only the clock knows of that time.
+    return this.options.budgetMs - Math.max(this.#spentMs, performance.now() - this.#beganMs);
   }
 
   get isInterrupted(): boolean {
@@ -113,6 +123,10 @@ export class Repeater {
   shrink(): Promise<void> {
     const { search } = this;
     return this.makeRuns((leftMs, underWay) => {
+      const likely = search.likelyResultAmong(underWay);
+      if (likely !== null && !willBeMeasured(search, likely, underWay)) return { ...likely, stage: "measuring" };
+      if (likely !== null && !search.isReproduced) return null;
+
       if (!search.isReproduced) return search.mostShrinking(leftMs, underWay) ?? search.mostFrequent(leftMs);
 
       const forTuningMs = leftMs - this.#msForMeasuring();
@@ -140,12 +154,9 @@ export class Repeater {
   }
 
   #nextMeasuring(leftMs: number, underWay: readonly NextRun[]): NextRun | null {
-    const measurement = measurementIn(this.search);
-    if (!this.search.isReproduced || isExactEnough(measurement)) return null;
-
-    const measuring = underWay.filter(({ stage }) => stage === "measuring").length;
-    if (measuring > 0 && measurement.failures + measuring >= ampleFailures) return null;
-    return { ...this.search.resultWithin(leftMs), stage: "measuring" };
+    const { search } = this;
+    if (!search.isReproduced || willBeMeasured(search, search.result, underWay)) return null;
+    return { ...search.resultWithin(leftMs), stage: "measuring" };
   }
 
   /**
@@ -170,7 +181,10 @@ export class Repeater {
         if (!this.isInterrupted || run.valid === false || suspicionOf(run) !== null) this.#learnFrom(planned, run);
 
         const isRepeated = planned.step.stage === "repeating" && search.attempts.at(-1)?.end === "failed";
-        if (search.best !== best || isRepeated) break;
+        const hasOtherCandidate = [...underWay.keys()].some(
+          ({ candidate, variation }) => variation !== undefined || !isSameCandidate(candidate, search.best),
+        );
+        if ((search.best !== best && hasOtherCandidate) || isRepeated) break;
       }
     }
   }
@@ -199,9 +213,13 @@ export class Repeater {
         "run the same command again",
       );
 
-    const attempt = { ...step, ...outcomeOf(run, plan.nemesis.trials ?? [], search.find.signature) };
+    const outcome = outcomeOf(run, plan.nemesis.trials ?? [], search.find.signature);
+    const isOfBest = isSameCandidate(step.candidate, search.best);
+    // The failure by which a candidate becomes the best one never counts for its rate, whatever its run was meant for.
+    const choosesCandidate = step.stage === "measuring" && outcome.end === "failed" && !isOfBest;
+    const attempt: Attempt = { ...step, ...outcome, stage: choosesCandidate ? "shrinking" : step.stage };
 
-    const isBestRefused = attempt.end === "refused" && isSameCandidate(step.candidate, search.best);
+    const isBestRefused = attempt.end === "refused" && isOfBest;
     this.#errorsInRow = run.valid === undefined && attempt.end !== "refused" ? this.#errorsInRow + 1 : 0;
     if (isBestRefused || this.#errorsInRow >= maxErrorsInRow)
       throw new UsageError(
@@ -213,9 +231,24 @@ export class Repeater {
   }
 }
 
-/** The runs that have measured the result of a search. */
-export const measuringAttemptsIn = (search: Search): readonly Attempt[] =>
-  search.attemptsOf(search.best).filter(({ stage }) => stage === "measuring");
+/** The runs that have measured a candidate, which by default is the result of the search. */
+export const measuringAttemptsIn = (search: Search, candidate = search.best): readonly Attempt[] =>
+  search.attemptsOf(candidate).filter(({ stage }) => stage === "measuring");
+
+/** Whether a rate is exact enough once the runs under way have failed, each after as many trials as is usual so far. */
+function willBeMeasured(search: Search, { candidate, passes }: Choice, underWay: readonly NextRun[]): boolean {
+  const measured = measurementOf(measuringAttemptsIn(search, candidate), passes);
+  const { failures, trials, clusters } = measured;
+  const count = underWay.filter(({ stage }) => stage === "measuring").length;
+  const trialsPerFailure = Math.max(1, trials) / Math.max(1, failures);
+
+  return isExactEnough({
+    ...measured,
+    failures: failures + count,
+    trials: trials + Math.round(count * trialsPerFailure),
+    clusters: clusters + count,
+  });
+}
 
 /** How often the result of a search has failed in fresh runs. */
 export const measurementIn = (search: Search): Measurement =>
@@ -231,9 +264,10 @@ export interface ProcessRunOptions {
 
 /** Runs each plan as a `minos run` in a process of its own. The caller has checked that the plan's code may run. */
 export function inProcesses(find: Find, { executable, signal, args }: ProcessRunOptions): RunPlans {
-  const workers = roomForRepeats(trialsIn(find.plan.nemesis), find.folder);
+  let workers: Parallel | number | undefined;
 
   return async function* (runs) {
+    workers ??= await roomForRepeats(trialsIn(find.plan.nemesis), find.folder, find.plan);
     const temporary = scratchFolder("plans");
     function* requests() {
       let count = 0;

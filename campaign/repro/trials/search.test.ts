@@ -4,7 +4,7 @@ import { isNightly } from "../../../test/testing/cases.js";
 import type { RunSummary } from "../../batch/run-summary.js";
 import { runsWith, simulatedFind, type Bug } from "../../testing/simulated-find.js";
 import { resultOf } from "../shrink/shrink-run.js";
-import { inSeries, measurementIn, Repeater, type RepeaterOptions, type RunPlan } from "./repeater.js";
+import { inSeries, measurementIn, Repeater, type RepeaterOptions, type RunPlan, type RunPlans } from "./repeater.js";
 import { Search } from "./search.js";
 
 const minuteMs = 60_000;
@@ -170,4 +170,52 @@ test("reproducing ends at the first failure, and its run is not used for the rat
 
   expect(repeater.search.attempts.at(-1)?.end).toBe("failed");
   expect(measurementIn(repeater.search).trials).toBe(0);
+});
+
+describe("side by side, with a window that points to one fault", () => {
+  // Of each trial, this find has only the first step. The window lies in the third trial.
+  const injected = simulatedFind.injected.filter(({ index }) => index % 3 === 0);
+  const find = { ...simulatedFind, injected, narrowWindow: { fromNs: 14e9, likelyNs: 14e9, toNs: 15e9 } };
+  const suspected = 6;
+
+  /** Shrinks with four runs at a time, of which the oldest or the newest ends first. */
+  async function shrunkSideBySide(bug: Bug, firstToEnd: "oldest" | "newest" = "oldest", seed = 1) {
+    const runOne = runsWith(bug, seed);
+    const run: RunPlans = async function* (runs) {
+      const underWay = [];
+      for (const planned of runs) {
+        underWay.push(planned);
+        if (underWay.length === 4) yield* inSeries(runOne)(underWay.splice(firstToEnd === "oldest" ? 0 : -1, 1));
+      }
+      yield* inSeries(runOne)(underWay);
+    };
+
+    const started: string[] = [];
+    const search = new Search(find);
+    const options = { run, budgetMs: 40 * minuteMs, signal: new AbortController().signal };
+    await new Repeater(search, { ...options, onStart: ({ stage }) => void started.push(stage) }).shrink();
+    return { search, started };
+  }
+
+  test("one run confirms the fault, five measure it meanwhile, and one goes without it", async () => {
+    const { search, started } = await shrunkSideBySide(always([suspected]));
+
+    expect(indexesOf(search)).toEqual([suspected]);
+    expect(started.join(" ")).toBe("shrinking measuring measuring measuring measuring measuring shrinking");
+    expect(measurementIn(search)).toMatchObject({ failures: 5, trials: 5, clusters: 5 });
+  });
+
+  test("a measuring run that is the first to fail does not count for the rate", async () => {
+    const { search } = await shrunkSideBySide(always([suspected]), "newest");
+
+    expect(search.attempts[0]).toMatchObject({ stage: "shrinking", end: "failed" });
+    expect(measurementIn(search).failures).toBe(5);
+  });
+
+  test("if the window misleads, the search still finds what is needed, and measures only that", async () => {
+    const { search } = await shrunkSideBySide(always([3, 21]));
+
+    expect(indexesOf(search)).toEqual([3, 21]);
+    expect(measurementIn(search)).toMatchObject({ failures: 5, trials: 5 });
+  });
 });

@@ -13,6 +13,7 @@ import {
   canLoop,
   lengthsOf,
   recordedCandidateOf,
+  suspectedCandidateOf,
   trialOf,
   trialsOf,
   type Candidate,
@@ -76,6 +77,10 @@ function textOf(candidate: Candidate): string {
 }
 
 export const isSameCandidate = (first: Candidate, second: Candidate): boolean => textOf(first) === textOf(second);
+
+/** Whether a single fault is all that a search could still remove. */
+const hasOneFault = ({ injected, workloads, keepsTimes }: Candidate): boolean =>
+  injected.length === 1 && workloads.length === 1 && !keepsTimes;
 
 /** One way to spend a run, with what it promises. */
 interface Prospect {
@@ -183,6 +188,9 @@ export class Search {
 
   /** The run that promises the most failures per minute, among those that probably end within `leftMs`. */
   mostFrequent(leftMs: number): NextRun {
+    const suspected = this.#firstChoice(leftMs);
+    if (suspected !== null) return { ...suspected, stage: "repeating" };
+
     const prospects = this.#prospects(leftMs);
     const { choice } = prospects.reduce((best, next) => (next.failuresPerMs > best.failuresPerMs ? next : best));
     return { ...choice, stage: "repeating" };
@@ -193,6 +201,14 @@ export class Search {
    * candidate is worth less for each of its runs that is `underWay`, so runs side by side try different ones.
    */
   mostShrinking(leftMs: number, underWay: readonly Choice[] = []): NextRun | null {
+    const suspected = underWay.length === 0 ? this.#firstChoice(leftMs) : null;
+    if (suspected !== null) return { ...suspected, stage: "shrinking" };
+
+    // One run usually tells whether a frequent failure needs its last fault.
+    const isLastRemovalUnderWay =
+      hasOneFault(this.best) && underWay.some(({ candidate }) => candidate.injected.length === 0);
+    if (isLastRemovalUnderWay && this.#isFrequent) return null;
+
     const rated = this.#prospects(leftMs, underWay.length > 0).map(({ choice, removedSize, failuresPerMs }) => {
       const twins = underWay.filter(({ candidate }) => isSameCandidate(candidate, choice.candidate));
       return { choice, removedSize, gain: (removedSize ** sizeExponent * failuresPerMs) / (1 + twins.length) };
@@ -201,9 +217,33 @@ export class Search {
     return removedSize === 0 ? null : { ...choice, stage: "shrinking" };
   }
 
+  /** The search begins with the faults to which the window of the violation points. Null after its first run. */
+  #firstChoice(leftMs: number): Choice | null {
+    const candidate = this.attempts.length === 0 ? suspectedCandidateOf(this.find) : null;
+    return candidate && this.#mostFrequentFor(candidate, leftMs);
+  }
+
+  /**
+   * The choice of the runs under way, if they all have only the one fault to which the window points, and no run has
+   * missed the failure yet. The search will then probably end with it.
+   */
+  likelyResultAmong(underWay: readonly Choice[]): Choice | null {
+    const candidate = suspectedCandidateOf(this.find);
+    const [first] = underWay;
+    if (first === undefined || candidate === null || !hasOneFault(candidate)) return null;
+
+    const areAllAlike = underWay.every((run) => isSameCandidate(run.candidate, candidate));
+    const hasMissed = this.attempts.some(({ end }) => end !== "failed");
+    return areAllAlike && !hasMissed ? { candidate, passes: first.passes } : null;
+  }
+
+  get #isFrequent(): boolean {
+    return this.#forecast.chanceOfFailure(1) >= frequentFrom;
+  }
+
   /** The next run that may make the failure more frequent. Null if it is frequent, or no variation is left. */
   nextVariation(leftMs: number): NextRun | null {
-    if (this.#forecast.chanceOfFailure(1) >= frequentFrom) return null;
+    if (this.#isFrequent) return null;
     const variations = variationsOf(this.find, this.best, this.#larger);
     const variation = variations.find(({ name }) => !this.#rejectedVariations.has(name));
     if (variation === undefined) return null;

@@ -52,7 +52,8 @@ const networkFields = [
   "external_links",
 ];
 const logging = { driver: engineLog.Type, options: engineLog.Config };
-const filterNameOf = (name: string): string => `${name}-minos-filter`;
+/** Names the filter of a service in the project of a run. */
+export const filterNameOf = (name: string): string => `${name}-minos-filter`;
 
 /**
  * Names an object of the run in the Docker engine. Unlike `nameOf`, this leaves out the id of the run, to keep the name

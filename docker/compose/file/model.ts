@@ -66,6 +66,8 @@ export interface Service extends UntypedFields {
 export interface Resource extends UntypedFields {
   readonly name?: string;
   readonly external?: boolean;
+  /** The ranges of addresses that the file fixes for a network. */
+  readonly ipam?: { readonly config?: readonly UntypedFields[] };
   readonly driver?: string;
   readonly driver_opts?: Readonly<Record<string, string>>;
   readonly labels?: UntypedFields;

@@ -1,7 +1,8 @@
 // Computes the order in which services start, from their `depends_on`. Compose could wait only for the engine's own
 // health checks, which derive.ts turns off for nodes. So Minos starts the services in waves: each wave has all
 // services whose conditions are met by then.
-import type { Model } from "./model.js";
+import { filterNameOf } from "./derive.js";
+import { namespaceOwnerOf, type Model } from "./model.js";
 
 /** A condition in a `depends_on` that takes waiting: the service `name` must be healthy, or have exited with code 0. */
 export interface Awaited {
@@ -41,5 +42,13 @@ export function nextWave(model: Model, started: ReadonlySet<string>, met: Readon
     return result;
   };
 
-  return Object.keys(model.services).filter((name) => !started.has(name) && canStart(name));
+  const unstarted = Object.keys(model.services).filter((name) => !started.has(name));
+  const startable = unstarted.filter(canStart);
+
+  // Compose starts one container after another. So the filters of blocked services get a wave of their own, and start
+  // while the services that block them are booting.
+  const laterFilters = unstarted.filter((name) => !canStart(name)).map(filterNameOf);
+  const neededNow = startable.map((name) => namespaceOwnerOf(model.services[name] ?? {}));
+  const urgent = startable.filter((name) => !laterFilters.includes(name) || neededNow.includes(name));
+  return urgent.length > 0 ? urgent : startable;
 }

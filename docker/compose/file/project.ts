@@ -26,7 +26,7 @@ import {
 import { findCompose, linesOf, type ComposeCall, type ComposeResult } from "./program.js";
 import { extensionOf } from "./extension.js";
 import { rolesOf, type Roles, type ServiceChoice } from "./roles.js";
-import { assertSafe } from "./safety.js";
+import { assertSafe, sharesNothing } from "./safety.js";
 
 /** How a caller cancels a long call of Compose, and hears of its progress. */
 export type ProgressOptions = Pick<ComposeCall, "signal" | "onProgress">;
@@ -47,6 +47,8 @@ export interface Project {
   readonly model: Model;
   /** The paths of which each run gets a private copy. */
   readonly copies: Copies;
+  /** Whether several runs can use the project at once. */
+  readonly isolatesRuns: boolean;
   readonly roles: Roles;
   /** Guesses the roles again, with further evidence: what `minos init` saw when it booted the project (../init.ts). */
   rolesAfter(observations: ObservedServices): Roles;
@@ -147,6 +149,7 @@ export async function readProject(
     files,
     notes,
     copies,
+    isolatesRuns: sharesNothing(model, roles.allowed),
     version: program.version,
     call,
     model,

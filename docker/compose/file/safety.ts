@@ -45,6 +45,12 @@ export function assertSafe(model: Model, file: string, allowed: readonly Allowan
   );
 }
 
+/** Whether two copies of a project stay apart. They would share all that the user has allowed, and a fixed subnet. */
+export function sharesNothing({ networks = {} }: Model, allowed: readonly Allowance[]): boolean {
+  const fixedRanges = Object.values(networks).flatMap((network) => network?.ipam?.config ?? []);
+  return allowed.length === 0 && fixedRanges.length === 0;
+}
+
 /** Whether a volume has its data outside the project: it is external, has another driver, or mounts a device. */
 export function isExternalVolume({ external, driver = "local", driver_opts: options = {} }: Resource): boolean {
   const mountsDevice = Object.keys(options).length > 0 && options["type"] !== "tmpfs";
