@@ -144,6 +144,11 @@ const cases: Record<Cause, Case> = {
     /no write/,
     /before it takes writes/,
   ],
+  "first-id": [
+    { checker: saying({ valid: "unknown", unknown: [unknownReason("first-id", "no id went all the way")] }) },
+    /no id/,
+    /does not finish its work/,
+  ],
   "faults-tested-nothing": [
     { checker: saying({ valid: "unknown", unknown: [unknownReason("faults-tested-nothing", "no fault has tested")] }) },
     /no fault/,

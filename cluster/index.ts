@@ -82,4 +82,7 @@ export * from "./clients/watching.js";
 export { Turns, turns } from "./turns.js";
 export * from "./unsupported-fault.js";
 export type { ServiceFault } from "./outside-service/desk.js";
+export type { Entrance } from "./outside-service/entrance.js";
+export type { ProviderSettings } from "./outside-service/ledger.js";
+export { problemOfRoutes, type RouteRules } from "./outside-service/routes.js";
 export { needsOutsideService, serviceUrlVariable, type OutsideService } from "./outside-service/service.js";

@@ -16,33 +16,55 @@ export type EffectsPromise = {
   readonly ordered: boolean;
   /** Whether the effects are the calls to the outside service, or the entries that the client's function `effects` lists. */
   readonly source: "service" | "client";
+  /** The routes on which each id must have an effect, if the user has stated them. */
+  readonly routes?: readonly string[] | undefined;
 };
 
 /**
  * What the outside service has made of a call.
  * - `carried-out`: the call had its effect.
  * - `repeat`: an earlier call had the same idempotency key, so this one only got the same answer.
- * - `refused`: a fault made the service answer 503, without any effect.
- * - `lookup`: the method was GET or HEAD, which only asks whether an id has had its effect.
+ * - `refused`: a fault made the service answer with an error, without any effect.
+ * - `lookup`: the call is on a route without effects. For example, a GET only asks whether an id has had its effect.
+ * - `rejected`: the user's mock answered with an error, or could not be reached.
+ * - `misaddressed`: the call lacked the path of MINOS_SERVICE_URL, so the service answered 403.
  */
-export const callResults = ["carried-out", "repeat", "refused", "lookup"] as const;
+export const callResults = ["carried-out", "repeat", "refused", "lookup", "rejected", "misaddressed"] as const;
 
-/** The ways in which a fault disturbs the calls to the outside service. */
-export const serviceTroubles = ["lose-answer", "refuse", "hold"] as const;
+/** The ways in which a fault disturbs the calls to the outside service. cluster/outside-service/desk.ts explains them. */
+export const serviceTroubles = ["lose-answer", "refuse", "hold", "throttle", "fail-after"] as const;
 export type ServiceTrouble = (typeof serviceTroubles)[number];
+
+/** Whether a call with this trouble gets an error, and has no effect. */
+export const isRefusal = (trouble: ServiceTrouble | undefined): trouble is "refuse" | "throttle" =>
+  trouble === "refuse" || trouble === "throttle";
+
+/** An outage of the outside service that lasts this long outlasts the few quick retries that most libraries make. */
+export const longOutageMs = 12_000;
 
 /** One call to the outside service. It is recorded when its result is decided, and so before its answer leaves. */
 export type ServiceCall = {
   /** The node, or the service of a compose file, that has called. */
   readonly caller: string;
+  /** The mock or the host of `x-minos.outside` that was called. A call to MINOS_SERVICE_URL has none. */
+  readonly service?: string | undefined;
+  /** A method of HTTP, or `MAIL` for a mail, or `TCP` for data that Minos has passed on without understanding it. */
   readonly method: string;
-  /** The path below the service's address, without the query. */
+  /** The path below the service's address, without the query. For a mail, these are its recipients. */
   readonly path: string;
+  /** What the call does, such as `POST /charges/*`. Each route has its own effects. */
+  readonly route?: string | undefined;
   /** The ids that the path, the query and the body name, in their order, and each only once. */
   readonly ids: readonly number[];
   /** Set if the service could not read the body, which may therefore have named further ids. */
   readonly unread_body?: boolean | undefined;
+  /** A short hash of the query and the body. */
+  readonly digest?: string | undefined;
   readonly idempotency_key?: string | undefined;
+  /** Set on a repeat whose body differs from the first call's. It says whether the user has ruled that out. */
+  readonly other_body?: "tolerated" | "forbidden" | undefined;
+  /** The status of HTTP or the reply code of SMTP that was sent to the caller, unless the answer was dropped. */
+  readonly status?: number | undefined;
   readonly result: (typeof callResults)[number];
   /** How a fault has disturbed the call, if one has. */
   readonly trouble?: ServiceTrouble | undefined;

@@ -15,8 +15,9 @@ export type Bound = {
  * - `application`: an application that promises at most once has accepted ids, and caused no effect for any of them.
  * - `election`: no candidate led.
  * - `replica`: the position in a node's digest stayed the same while that of another replica changed.
+ * - `first-id`: before any fault, no id of an application had its effects and came to rest.
  */
-export const stallSubjects = ["work", "application", "election", "replica"] as const;
+export const stallSubjects = ["work", "application", "election", "replica", "first-id"] as const;
 
 /** A wait for progress that was in vain. It is recorded when Minos gives up. */
 export type Stall = Bound & {

@@ -34,6 +34,8 @@ export interface HuntReach {
   readonly late_crash_points: number;
   /** The kinds of requests between services, with the ways in which they were hit. */
   readonly requests?: readonly ReachedRequest[];
+  /** The longest outage of the outside service in a run that was judged. Absent if no such run has called it. */
+  readonly longest_outage_ms?: number;
   /** How many pairs the system allows. It is 0 if the faults are no trials. */
   readonly possible_pairs: number;
   /** The pairs that no run has tried. `attempts` counts the runs in which the pair's trial began, without success. */
@@ -86,6 +88,8 @@ export function reachOf(tally: Tally): HuntReach {
   }
   const withAllPairs = overTime.find(({ pairs }) => pairs > 0 && pairs === possiblePairs.size);
 
+  const outagesMs = reached.filter((run) => triedPairsOf(run).length > 0).flatMap((run) => run.longest_outage_ms ?? []);
+
   // A run on an overloaded machine does not show that its pairs cannot work.
   const fairRuns = endedRuns.filter(({ result }) => !isStarved(result));
 
@@ -99,6 +103,7 @@ export function reachOf(tally: Tally): HuntReach {
     crash_points: crashPoints,
     late_crash_points: crashPoints - pointsAfterTwoThirds,
     requests: requestsOf(reached),
+    ...(outagesMs.length > 0 && { longest_outage_ms: Math.max(...outagesMs) }),
     possible_pairs: possiblePairs.size,
     untried_pairs: [...untried.values()].map((pair) => ({
       ...pair,
@@ -178,6 +183,9 @@ export const transitionTitles: Readonly<Record<TransitionKind, string>> = {
 /** The lines of a summary that say what the hunt has reached, and whether more time would help. */
 export function reachLines(reach: HuntReach): readonly string[] {
   const totals = [plural(trialCountOf(reach), "trial"), `faults at ${plural(reach.crash_points, "crash point")}`];
+  if (reach.longest_outage_ms !== undefined)
+    totals.push(`outages of the outside service of up to ${formatDuration(reach.longest_outage_ms)}`);
+
   const transitions = transitionKinds.map((kind) => {
     const { seen, interrupted } = reach.transitions[kind];
     const counts = seen === 0 ? "none seen" : `${seen}, and a fault interrupted ${interrupted}`;

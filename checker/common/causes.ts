@@ -259,6 +259,16 @@ export const causes = {
       "remove the cause of that error, in the client or in the system's set-up; if the system only needs more time " +
       "before it takes writes, raise --recovery-bound",
   },
+  "first-id": {
+    owner: "setup",
+    code: "vacuous",
+    meaning:
+      "Before any fault, no id of an application had its effects and came to rest. Either no effect arrived, or the " +
+      "application kept repeating calls that had succeeded.",
+    advice:
+      "minos logs --errors may show why the application does not finish its work; if one id only takes longer, raise " +
+      "--recovery-bound (docs/outside-service.md)",
+  },
   "relay-bypassed": {
     owner: "setup",
     code: "vacuous",

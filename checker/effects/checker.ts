@@ -7,6 +7,8 @@
 //   If one id was accepted before another was first submitted,        `ordered`, for two ids of one key
 //   its first effect comes first. Refused submits do not count.
 //
+// At the outside service, each route has its own effects, so these rules hold for each by itself (routes.ts).
+//
 // An id whose submit was indeterminate may have an effect or none. Effects may take any time, so an id counts as lost
 // only if the run has waited for it on a healed system (run/execute/late-effects.ts), and either for a bound that the
 // user has stated, or until the client said that no work was left. After any other wait, it is only overdue.
@@ -25,7 +27,7 @@ import { FinalReadRule, isMarkedAsFinal } from "../common/final-reads.js";
 import type { Recorded } from "../common/judge-input.js";
 import { listsOf } from "../common/packed-run.js";
 import { answers, isNotNull, shapedModel, takes } from "../common/shapes.js";
-import { canonical, getOrCreate } from "../common/values.js";
+import { canonical, getOrCreate, groupBy } from "../common/values.js";
 import {
   overdueReason,
   resultOf,
@@ -35,7 +37,19 @@ import {
   type Violation,
 } from "../common/verdict.js";
 import { maxShown } from "../objects/common.js";
+import {
+  describeOutage,
+  longestOutageMs,
+  unseenReason,
+  warningsOfCalls,
+  whyNoEffect,
+  whyRouteFails,
+  whyTurnedAway,
+  whyUnread,
+} from "./calls.js";
 import { Explainer, isOnlyOverdue, modelName, type FirstEffect } from "./explain.js";
+import { calmUntilNs, firstSeriesOf, whyNoFaultBegan, whyRestless } from "./first-id.js";
+import { routeOf } from "./routes.js";
 import {
   effectsIn,
   firstPossibleSubmit,
@@ -140,53 +154,27 @@ function judgeSequences(run: Recorded) {
   const effects = effectsIn(listsOf(run).operations, othersOf(run));
   const explainer = new Explainer(effects, run.clock, othersOf(run));
   const findings = new Findings();
-  for (const sequence of effects.sequences) judgeSequence(sequence, effects, explainer, findings);
+  for (const { occurrences, listing } of effects.sequences) {
+    for (const ofRoute of groupBy(occurrences, ({ call }) => routeOf(call)).values())
+      judgeSequence({ occurrences: ofRoute, listing }, effects, explainer, findings);
+  }
+
+  for (const repeat of effects.calls.filter((call) => call.other_body === "forbidden")) {
+    const [submission] = repeat.ids.flatMap((id) => effects.submissions.find(String(id), null) ?? []);
+    if (submission !== undefined)
+      findings.add("key with two bodies", submission.id, () => explainer.otherBody(submission, repeat));
+  }
   return { effects, findings };
 }
 
-/** A reason why the effects could not be seen well enough. */
-const reason = (message: string, advice: string): UnknownReason => ({
-  ...unknownReason("no-observation", message),
-  advice: `${advice} (docs/applications.md)`,
-});
-
-/** Says why no effect may have been seen. That is more often a mistake in the set-up than a loss of everything. */
-function noEffectReason({ promise, calls }: Effects): UnknownReason {
-  if (promise.source === "client")
-    return reason(
-      "the client's function effects has listed no id",
-      "let it list the ids of its key that have had an effect",
-    );
-  if (calls.length === 0)
-    return reason(
-      "the application made no call to the outside service",
-      "let it call the address in MINOS_SERVICE_URL, from a network that is not internal, or give the client the function effects",
-    );
-  return reason(
-    `none of the ${plural(calls.length, "call")} to the outside service was a POST, PUT, PATCH or DELETE that named a submitted id`,
-    "put the id into the path, the query or the body, with no letter or digit next to it",
+/** Says that a violation may rest on a random number, or returns null. */
+function whyChance({ doubtfulIds: [id] }: Findings): UnknownReason | null {
+  if (id === undefined) return null;
+  return unseenReason(
+    `the calls that name ${id} would break the promise, but the application's calls also hold many other numbers of ten digits, and one of those may equal that id by chance`,
+    "leave such numbers, for example checksums, out of the calls",
   );
 }
-
-/** What the calls to the outside service leave open. */
-function doubtsOfCalls(effects: Effects, { doubtfulIds }: Findings): UnknownReason[] {
-  const doubts: UnknownReason[] = [];
-  const unreadCount = unreadCallsOf(effects).length;
-  if (unreadCount > 0) {
-    const message = `the outside service could not read the body of ${plural(unreadCount, "call")}`;
-    doubts.push(reason(message, "send at most 16 MiB, and compress it only with gzip, deflate or br"));
-  }
-
-  const [id] = doubtfulIds;
-  if (id !== undefined) {
-    const message = `the calls that name ${id} would break the promise, but the application's calls also hold many other numbers of ten digits, and one of those may equal that id by chance`;
-    doubts.push(reason(message, "leave such numbers, for example checksums, out of the calls"));
-  }
-  return doubts;
-}
-
-const unreadCallsOf = ({ promise, calls }: Effects): Effects["calls"] =>
-  promise.source === "service" ? calls.filter((call) => call.unread_body === true) : [];
 
 /** Whether the listing that lacks an id was followed only by listings that failed, so that the effect may have come since. */
 function isLastAnswerOutdated({ listing }: MissingEffect, effects: Effects): boolean {
@@ -236,6 +224,7 @@ const countPhrases: Readonly<Record<string, string>> = {
   "overdue effect": "are overdue",
   "duplicate effect": "happened more than once",
   "reordered effect": "came out of order",
+  "key with two bodies": "were tried again with another body",
 };
 
 const describeCount = (name: string, count: number, total: number): string =>
@@ -263,6 +252,12 @@ function missingAfter(awaited: Awaited, run: Recorded, effects: Effects) {
   return { hasMarks, missing: missingEffects(effects, (listing) => !hasMarks || isFinal(listing)) };
 }
 
+const habitReason = (suspected: Violation, finding: string, route = ""): UnknownReason => ({
+  ...overdueReason(suspected, `${finding} on ${route}, which each of the first ids took`),
+  advice:
+    "list the routes that each id must take, with effect: true in the workload's option routes (docs/outside-service.md#routes)",
+});
+
 function judgeLosses(run: Recorded, effects: Effects, awaited: Awaited): Losses {
   const { missing, hasMarks } = missingAfter(awaited, run, effects);
   if (missing.length === 0) return {};
@@ -276,14 +271,23 @@ function judgeLosses(run: Recorded, effects: Effects, awaited: Awaited): Losses 
     doubtOfLoss(run, awaited) ?? (provable.length > 0 && lost.length === 0 ? "the last listings failed" : null);
   if (doubt !== null) return { unknown: [unknownReason("not-settled", `${finding}, but ${doubt}`)] };
 
+  // No application can cause an effect that the mock does not accept, and the ids behind that one may wait for it.
+  const lastCalls = new Map(effects.calls.flatMap((call) => call.ids.map((id) => [String(id), call] as const)));
+  const lastCallOf = ({ submission }: MissingEffect) => lastCalls.get(submission.id) ?? [];
+  const turnedAway = whyTurnedAway(lost.flatMap(lastCallOf));
+  if (turnedAway !== null) return { unknown: [{ ...turnedAway, message: `${finding}, but ${turnedAway.message}` }] };
+
   const explainer = new Explainer(effects, run.clock, othersOf(run));
   const total = acceptedCountOf(effects);
-  const violations = lost
+  const certain = lost.filter(({ route }) => route?.because !== "usual");
+  const shown = certain.length > 0 ? certain : lost;
+  const violations = shown
     .slice(0, maxShown)
-    .map((loss) => withCount(explainer.lost(loss, awaited), lost.length, total));
+    .map((loss) => withCount(explainer.lost(loss, awaited), shown.length, total));
 
   const [first] = violations;
   if (first === undefined) return { unknown: [unmarkedReason(run, finding)] };
+  if (certain.length === 0) return { unknown: [habitReason(first, finding, lost[0]?.route?.name)] };
   if (!isOnlyOverdue(awaited?.detail)) return { violations };
   return { unknown: [overdueReason(first, `${finding}, and no bound says that they are lost`)] };
 }
@@ -299,18 +303,21 @@ function warningsOfWaits(run: Recorded): readonly string[] {
 
 function check(run: Recorded): CheckerResult {
   const { effects, findings } = judgeSequences(run);
-  const { promise, sequences } = effects;
+  const restless = whyRestless(effects, calmUntilNs(effects, othersOf(run)));
+  if (restless !== null) return resultOf(modelName, [], undefined, [restless]);
+
+  const { promise } = effects;
   const accepted = acceptedCountOf(effects);
   const violations = findings.violations.map((violation) =>
     withCount(violation, findings.count(violation.class), accepted),
   );
 
-  const hasEffects = sequences.some(({ occurrences }) => occurrences.length > 0);
-  const unknown = doubtsOfCalls(effects, findings);
-  if (!hasEffects) unknown.push(noEffectReason(effects));
+  const noEffect = whyNoEffect(effects);
+  const unseen = whyNoFaultBegan(othersOf(run), noEffect) ?? noEffect ?? whyUnread(effects) ?? whyRouteFails(effects);
+  const unknown = [unseen, whyChance(findings)].filter((reason) => reason !== null);
 
   const awaited = decisiveWaitOf(othersOf(run));
-  if (hasEffects && unreadCallsOf(effects).length === 0 && promise.delivery !== "at-most-once") {
+  if (unseen === null && promise.delivery !== "at-most-once") {
     const isBetweenTrials = awaited !== undefined && awaited.time < (startOfPhase(othersOf(run), "heal") ?? 0);
     const losses = judgeLosses(run, isBetweenTrials ? effectsAt(run, awaited.time) : effects, awaited);
     violations.push(...(losses.violations ?? []));
@@ -318,15 +325,27 @@ function check(run: Recorded): CheckerResult {
   }
 
   const { missing } = missingAfter(awaited, run, effects);
+  const outageMs = effects.calls.length > 0 ? longestOutageMs(othersOf(run)) : null;
   const counts = {
     accepted,
     without_effect: missing.length,
     duplicated: findings.count("duplicate effect"),
     reordered: findings.count("reordered effect"),
+    ...(outageMs !== null && { longest_outage_ms: outageMs }),
   };
   const promised = `${promise.delivery.replaceAll("-", " ")}${promise.ordered ? " and in order" : ""}`;
-  const message = `The promise was ${promised}. Of ${plural(accepted, "accepted id")}, ${accepted - missing.length} had an effect.`;
-  return withWarnings({ ...resultOf(modelName, violations, counts, unknown), message }, warningsOfWaits(run));
+  const message = `The promise was ${promised}. Of ${plural(accepted, "accepted id")}, ${accepted - missing.length} had an effect.${outageMs === null ? "" : ` ${describeOutage(outageMs)}`}`;
+  const warnings = [...warningsOfCalls(effects), ...warningsOfWaits(run)];
+  return withWarnings({ ...resultOf(modelName, violations, counts, unknown), message }, warnings);
+}
+
+/** If the first ids are repeated without any fault, only the end of the run can tell a bug from a broken set-up. */
+function checkPrefix(run: Recorded): CheckerResult {
+  const { effects, findings } = judgeSequences(run);
+  const mayBeRestless = firstSeriesOf(effects).some((series) => series.length > 1);
+  const isUndecided =
+    effects.firstFaultNs === Infinity ? mayBeRestless : whyRestless(effects, effects.firstFaultNs) !== null;
+  return resultOf(modelName, isUndecided ? [] : findings.violations);
 }
 
 export const effectsModel = shapedModel(
@@ -334,7 +353,7 @@ export const effectsModel = shapedModel(
     name: modelName,
     question: "whether each submitted id had its effect as often as promised",
     check,
-    checkPrefix: (run) => resultOf(modelName, judgeSequences(run).findings.violations),
+    checkPrefix,
     traits: { provesWrite: ({ function: name }) => name === "submit" },
   },
   {

@@ -5,6 +5,8 @@ import type { EffectsAwaited, HistoryEvent, Operation, RunnerEvent } from "../..
 import { violationAt, type Violation, type ViolationClass } from "../common/verdict.js";
 import { seconds, type Clock } from "../explain/moments.js";
 import { clientOf, describeWith } from "../objects/common.js";
+import { adviceOnSteps } from "./first-id.js";
+import { routeOf } from "./routes.js";
 import { callsOf, overtakingOf, windowOfDuplicate, windowOfLoss, windowUntil, type Overtaking } from "./windows.js";
 import {
   firstPossibleSubmit,
@@ -32,6 +34,8 @@ const troubleClauses = {
   "lose-answer": ", whose answer Minos dropped",
   hold: ", which Minos held",
   refuse: ", which Minos refused",
+  throttle: ", which Minos refused with a rate limit",
+  "fail-after": ", which Minos answered with 500 after the work was done",
 } as const;
 
 /** Names a call, as in `POST /charges by relay-1 at 1.203 s, whose answer Minos dropped`. */
@@ -52,9 +56,8 @@ function describeSubmits({ id, submits, accepted }: Submission, at: At): string 
 
 /** Why the outside service could not recognise the second call as a repeat. */
 function remedyOf(first: TimedCall, second: TimedCall): string {
-  const resourceOf = ({ method, path }: TimedCall): string => `${method} ${path.replaceAll(/[^/]*\d[^/]*/g, "")}`;
-  if (resourceOf(first) !== resourceOf(second))
-    return "The two calls differ in more than their numbers. If they are two steps of one effect, send only one of them to MINOS_SERVICE_URL.";
+  if (first.method === "MAIL" && first.trouble !== undefined && first.idempotency_key === undefined)
+    return "SMTP has no idempotency keys, so a sender that tries again can promise only at-least-once. If your receivers drop repeats by their Message-ID, name that header in the option idempotency_keys.";
 
   const firstKey = first.idempotency_key;
   const secondKey = second.idempotency_key;
@@ -100,6 +103,8 @@ function describeWait(awaited: EffectsAwaited | undefined) {
   return { name: "lost effect", wait, hints: [hint] };
 }
 
+const hintOnOptionalRoute = "If the promise does not cover that route, give it effect: false in the option routes.";
+
 export class Explainer {
   constructor(
     private readonly effects: Effects,
@@ -118,6 +123,7 @@ export class Explainer {
 
     const hints = [
       ...(first.call !== undefined && second.call !== undefined ? [remedyOf(first.call, second.call)] : []),
+      ...(first.call?.trouble === undefined && first.call?.digest !== second.call?.digest ? [adviceOnSteps] : []),
       ...(submission.submits.length > 1
         ? ["The option resubmit says that the application recognises an id that it already has."]
         : []),
@@ -130,9 +136,31 @@ export class Explainer {
       message,
       hints,
     );
+    const ofRoute = this.#onRoute(second.call?.route);
     const seenNs = violation.timeNs ?? 0;
-    const window = windowOfDuplicate(this.effects, submission, seenNs, this.events);
-    return { ...violation, window: atBrokenRequest(window, this.effects, submission, seenNs, this.events) };
+    const window = windowOfDuplicate(ofRoute, submission, seenNs, this.events);
+    return { ...violation, window: atBrokenRequest(window, ofRoute, submission, seenNs, this.events) };
+  }
+
+  /** `repeat` has the idempotency key of an earlier call, and another body. */
+  otherBody(submission: Submission, repeat: TimedCall): Violation {
+    const ofRoute = this.#onRoute(repeat.route);
+    const key = repeat.idempotency_key;
+    const first = ofRoute.calls.find((call) => call.result === "carried-out" && call.idempotency_key === key);
+    const earlier = first === undefined ? "a call during the boot" : describeCall(first);
+    const message = (at: At): string =>
+      `${describeSubmits(submission, at)} The idempotency key "${key}" came with one body in ${earlier}, and with another in ${describeCall(repeat)}.`;
+
+    const hint =
+      "The option same_body says that the provider refuses this. Build the body once, and send it with each try.";
+    const violation = this.#violation("key with two bodies", submission.submits, null, repeat.timeNs, message, [hint]);
+    return { ...violation, window: windowOfDuplicate(ofRoute, submission, repeat.timeNs, this.events) };
+  }
+
+  /** The effects with only the calls of one route. A disturbed call on another route explains nothing on this one. */
+  #onRoute(route: string | undefined): Effects {
+    if (route === undefined) return this.effects;
+    return { ...this.effects, calls: this.effects.calls.filter((call) => routeOf(call) === route) };
   }
 
   refused({ listing }: EffectSequence, submission: Submission, { call }: Occurrence): Violation {
@@ -179,13 +207,16 @@ export class Explainer {
 
   /** `awaited` tells how long the run has waited. The history of another tool has no such event. */
   lost(missing: MissingEffect, awaited: RunnerEvent<"effects-awaited"> | undefined): Violation {
-    const { submission, listing } = missing;
+    const { submission, listing, route } = missing;
     const overtaking = overtakingOf(this.effects, missing);
     // The history of another tool may count lines, which must not be told as seconds.
     const overtaken = overtaking === null || awaited === undefined ? "" : ` ${describeOvertaking(overtaking)}`;
 
-    const lastCall = callsOf(this.effects, submission).at(-1);
-    const { name, wait, hints } = describeWait(awaited?.detail);
+    const isAttempted = route?.because === "attempted";
+    const lastCall = callsOf(isAttempted ? this.#onRoute(route.name) : this.effects, submission).at(-1);
+    const { name, wait, hints: hintsOnWait } = describeWait(awaited?.detail);
+    const hints = isAttempted ? [...hintsOnWait, hintOnOptionalRoute] : hintsOnWait;
+    const where = route === undefined ? "" : ` on ${route.name}, but only on other routes`;
 
     const evidenceOf = (at: At): string => {
       if (listing !== null) return `${this.#listed(listing, at)} lacked it.${this.#disturbance(submission)}`;
@@ -193,7 +224,7 @@ export class Explainer {
       return `The last call that named it was ${describeCall(lastCall)}${lastCall.result === "repeat" ? ", and had the idempotency key of an earlier call" : ""}.`;
     };
     const message = (at: At): string =>
-      `${describeSubmits(submission, at)} It never had an effect. ${evidenceOf(at)}${overtaken}${wait}`;
+      `${describeSubmits(submission, at)} It never had an effect${where}. ${evidenceOf(at)}${overtaken}${wait}`;
 
     const timeNs = listing === null ? awaited?.time : undefined;
     const violation = this.#violation(name, submission.submits, listing, timeNs, message, hints);

@@ -15,6 +15,7 @@ import {
   type TimeNs,
 } from "../../history/index.js";
 import { arrayOrEmpty, canonical, getOrCreate } from "../common/values.js";
+import { owedRoutes, type OwedRoute } from "./routes.js";
 
 /** All submits of one id. */
 export interface Submission {
@@ -92,6 +93,8 @@ export interface Effects {
   readonly brokenRequests: readonly RunnerEvent<"broken-request">[];
   /** The listings that got no answer. */
   readonly failedListings: readonly Operation[];
+  /** When the first fault was requested, or Infinity if there was none. */
+  readonly firstFaultNs: TimeNs;
 }
 
 /** A history that states no promise is judged by the strongest one that needs no order. */
@@ -122,6 +125,7 @@ export function effectsIn(operations: Iterable<Operation>, others: readonly Hist
     calls,
     brokenRequests: runnerEvents(others, "broken-request"),
     failedListings,
+    firstFaultNs: others.find((event) => event.type === "fault")?.time ?? Infinity,
   };
 }
 
@@ -163,6 +167,8 @@ export interface MissingEffect {
   readonly accepted: Operation;
   /** A last listing that began after the id was accepted, and lacks it. Null if there is no such listing. */
   readonly listing: Operation | null;
+  /** Set if the id has had effects on other routes, and lacks one on this. */
+  readonly route?: OwedRoute;
 }
 
 /**
@@ -182,6 +188,7 @@ export function missingEffects(effects: Effects, isLate: (listing: Operation) =>
   const idsOf = (sequence: EffectSequence) =>
     getOrCreate(idsBySequence, sequence, () => new Set(sequence.occurrences.map(({ id }) => id)));
 
+  const owedRouteOf = effects.promise.source === "service" ? owedRoutes(effects) : () => undefined;
   const missing: MissingEffect[] = [];
   for (const submission of effects.submissions.all) {
     const { id, key, accepted } = submission;
@@ -189,7 +196,11 @@ export function missingEffects(effects: Effects, isLate: (listing: Operation) =>
 
     const last = [...((lastByKey.get(null) ?? lastByKey.get(key))?.values() ?? [])];
     const lacking = last.filter((sequence) => !idsOf(sequence).has(id));
-    if (last.length > 0 && lacking.length === 0) continue;
+    if (last.length > 0 && lacking.length === 0) {
+      const route = owedRouteOf(submission);
+      if (route !== undefined) missing.push({ submission, accepted, listing: null, route });
+      continue;
+    }
 
     const later = lacking.find(({ listing }) => listing !== null && listing.callNs > (accepted.returnNs ?? Infinity));
     missing.push({ submission, accepted, listing: later?.listing ?? null });

@@ -6,7 +6,7 @@
 //   a call that Minos has disturbed named it     that call is the likeliest cause
 //   it never had an effect                       it was due when the ids after it had theirs
 //   it had two                                   the cause came soon after the first, or just before the second
-import { nodeEvents, type HistoryEvent, type TimeNs } from "../../history/index.js";
+import { isRefusal, nodeEvents, type HistoryEvent, type TimeNs } from "../../history/index.js";
 import type { CauseWindow } from "../common/verdict.js";
 import type { Effects, MissingEffect, Submission, TimedCall } from "./submissions.js";
 
@@ -90,7 +90,7 @@ export function windowOfDuplicate(
   // A refused call has no effect at the service, so it explains only an effect that the client lists.
   const isListed = effects.promise.source === "client";
   const attempts = calls.filter(({ result }) => result !== "lookup");
-  const position = attempts.findLastIndex(({ trouble }) => trouble !== undefined && (isListed || trouble !== "refuse"));
+  const position = attempts.findLastIndex(({ trouble }) => trouble !== undefined && (isListed || !isRefusal(trouble)));
   // A disturbed call explains its own retry. If that has succeeded, any further call has another cause.
   const disturbed = position >= attempts.length - 2 ? attempts[position] : undefined;
   if (disturbed !== undefined) {

@@ -22,7 +22,7 @@ interface Row {
   readonly advice?: string;
 }
 
-const rows: Readonly<Record<Stall["of"], Row>> = {
+const rows: Readonly<Record<Exclude<Stall["of"], "first-id">, Row>> = {
   work: { class: "stuck work", seen: () => "the client's function settled did not answer true" },
   election: { class: "no leader", seen: () => "no candidate led" },
   replica: {
@@ -47,8 +47,11 @@ function whySettledFailed({ of }: Stall, timeNs: number, { history }: PackedRun)
   return `its last call failed${withCommonestError(lastAnswers)}`;
 }
 
-function judgeStall({ time, detail }: RunnerEvent<"stalled">, run: PackedRun): Violation | UnknownReason {
+function judgeStall({ time, detail }: RunnerEvent<"stalled">, run: PackedRun): Violation | UnknownReason | [] {
   const { of, began_ns: beganNs, well_ns: wellNs = beganNs } = detail;
+  // The checker of effects knows why the first id has not come through, and says so.
+  if (of === "first-id") return [];
+
   const row = rows[of];
   const seen = `${row.seen(detail)}, from ${seconds(beganNs)} to ${seconds(time)}`;
 
@@ -74,7 +77,7 @@ export function stallCheckers(run: PackedRun): readonly Checker[] {
   if (stalls.length === 0) return [];
 
   const check: Checker["check"] = () => {
-    const judged = stalls.map((stall) => judgeStall(stall, run));
+    const judged = stalls.flatMap((stall) => judgeStall(stall, run));
     const violations = judged.filter((finding) => "class" in finding);
     const reasons = judged.filter((finding) => "code" in finding);
     return { ...resultOf(name, violations, undefined, reasons), isBoundByTime: true };

@@ -6,6 +6,7 @@
 // accused. So smoke-test.ts runs the system once with each basic fault, and each function here compares one part of the
 // description with what that run recorded.
 import {
+  adviceOf,
   downTimes,
   faultSpans,
   isRefusedCas,
@@ -72,7 +73,11 @@ interface Observed extends SmokeTest {
 
 /** All findings, the most serious first. */
 export function findingsOf(smokeTest: SmokeTest): readonly Finding[] {
-  const { events } = smokeTest;
+  const { events, verdict } = smokeTest;
+  // No fault has begun then, so the other findings would only be consequences of this one.
+  const firstId = verdict.unknown.find(({ cause }) => cause === "first-id");
+  if (firstId !== undefined) return [wrong(firstId.message, adviceOf(firstId))];
+
   const observed = { ...smokeTest, operations: operationsOf(events), faults: faultSpans(events) };
   const order = ["wrong", "risky", "missing", "unused"];
 

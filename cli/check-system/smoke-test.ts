@@ -9,7 +9,7 @@ import { connectionFaults } from "../../nemesis/index.js";
 import { backendNamed, defaultWorkloadOf, moduleAdvice, sourceOf, workloadsOf } from "../../plan/index.js";
 import type { PlanRequest } from "../../plan/index.js";
 import { UsageError } from "../../common/index.js";
-import { noRequirements, readStoredHistory, workloadSets } from "../../run/index.js";
+import { afterFirstWrite, noRequirements, readStoredHistory, workloadSets } from "../../run/index.js";
 import type { OptionValues, PreparedTest, Run } from "../../run/index.js";
 import { builtInWorkloads, fittingWorkload, partsOf, type Workload } from "../../workloads/index.js";
 import { sinceLoad } from "../../reports/index.js";
@@ -79,6 +79,8 @@ export function smokeTestOf(system: System, flags: OptionValues): PlanRequest {
         ...(hasLogTransactions ? { processing_transactions: 0, aborted_transactions: 0, takeovers: 0 } : {}),
       },
       workloadOptions: {},
+      // Like those of a hunt, the faults of an application wait until one id has gone all the way.
+      ...(system.functions.includes("submit") && { nemesisOptions: { [afterFirstWrite]: true } }),
     },
   };
 }

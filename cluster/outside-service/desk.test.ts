@@ -1,21 +1,27 @@
 // What the outside service makes of calls, with and without faults.
+import { setImmediate as nextTurn } from "node:timers/promises";
 import { expect, test } from "vitest";
 import type { ServiceCall } from "../../history/index.js";
 import { Desk } from "./desk.js";
-import { idsIn, type ServiceRequest } from "./ledger.js";
+import type { ProviderSettings } from "./ledger.js";
+import { idsIn, type ServiceRequest } from "./request.js";
+import { problemOfRoutes } from "./routes.js";
 
 const id = 1_100_000_042;
 
-function openDesk() {
+function openDesk(settings: Partial<ProviderSettings> = {}) {
   const desk = new Desk();
+  desk.ledger.settings = { ...desk.ledger.settings, ...settings };
   const calls: ServiceCall[] = [];
   /** The status of each answer, or null for a connection that was closed. */
   const statuses: (number | null)[] = [];
   desk.onCall = (call) => calls.push(call);
 
-  const call = (fields: Partial<ServiceRequest> = {}): void => {
+  const call = async (fields: Partial<ServiceRequest> = {}) => {
     const request = { caller: "n1", method: "POST", target: `/charges/${id}`, headers: {}, body: "", ...fields };
-    desk.take(request, (answer) => statuses.push(answer?.status ?? null));
+    const answer = await desk.take(request);
+    statuses.push(answer?.status ?? null);
+    return answer;
   };
   return { desk, call, calls, statuses, results: () => calls.map(({ result }) => result) };
 }
@@ -43,10 +49,10 @@ test.each([
   expect(idsIn(text)).toEqual([]);
 });
 
-test("a call is carried out once for each idempotency key, and each time without one", () => {
+test("a call is carried out once for each idempotency key, and each time without one", async () => {
   const { call, results } = openDesk();
 
-  for (const fields of [withKey("a"), withKey("a"), withKey("b"), {}, {}]) call(fields);
+  for (const fields of [withKey("a"), withKey("a"), withKey("b"), {}, {}]) await call(fields);
 
   expect(results()).toEqual(["carried-out", "repeat", "carried-out", "carried-out", "carried-out"]);
 });
@@ -56,66 +62,168 @@ test.each<[string, (key: string) => Partial<ServiceRequest>]>([
   ["a field of a form", (key) => ({ body: `idempotency_key=${key}&sent=${Math.random()}` })],
   ["a part of the query", (key) => ({ target: `/charges/${id}?idempotency_token=${key}` })],
   ["a header behind a setting", (key) => ({ headers: { "idempotency-ttl": "60", "idempotency-key": key } })],
-])("an idempotency key may be %s", (_, fieldsWith) => {
-  const { call, results } = openDesk();
+  ["the header of Standard Webhooks", (key) => ({ headers: { "webhook-id": key } })],
+  ["the field of SNS", (key) => ({ body: `Action=Publish&MessageDeduplicationId=${key}` })],
+  ["a header that the user has named", (key) => ({ headers: { "order-ref": key } })],
+  ["a field that the user has named", (key) => ({ body: `metadata%5Border_ref%5D=${key}` })],
+])("an idempotency key may be %s", async (_, fieldsWith) => {
+  const { call, results } = openDesk({ keyNames: ["Order-Ref"] });
 
-  for (const key of ["a", "a", "b"]) call(fieldsWith(key));
+  for (const key of ["a", "a", "b"]) await call(fieldsWith(key));
 
   expect(results()).toEqual(["carried-out", "repeat", "carried-out"]);
 });
 
-test("a service that ignores keys carries a repeated call out again", () => {
-  const { desk, call, results } = openDesk();
-  desk.ledger.honoursKeys = false;
+test("a service that ignores keys carries a repeated call out again", async () => {
+  const { call, results } = openDesk({ honoursKeys: false });
 
-  call(withKey("a"));
-  call(withKey("a"));
+  await call(withKey("a"));
+  await call(withKey("a"));
 
   expect(results()).toEqual(["carried-out", "carried-out"]);
 });
 
-test("a lookup has no effect, and finds an id only after its call", () => {
+test("a lookup has no effect, and finds an id only after its call", async () => {
   const { call, results, statuses } = openDesk();
 
-  for (const method of ["GET", "POST", "GET"]) call({ method });
+  for (const method of ["GET", "POST", "GET"]) await call({ method });
 
   expect(results()).toEqual(["lookup", "carried-out", "lookup"]);
   expect(statuses).toEqual([404, 200, 200]);
 });
 
-test("a call whose answer is lost has had its effect, and the next call gets through", () => {
+test("a call whose answer is lost has had its effect, and the next call gets through", async () => {
   const { desk, call, calls, statuses } = openDesk();
   const fault = desk.disturb("lose-answer");
 
-  call();
-  call();
+  await call();
+  await call();
 
   expect(calls[0]).toMatchObject({ result: "carried-out", trouble: "lose-answer" });
   expect(statuses).toEqual([null, 200]);
   expect(fault.disturbedCount).toBe(1);
 });
 
-test("a refused call does not use up its idempotency key", () => {
+test("a refused call does not use up its idempotency key", async () => {
   const { desk, call, results, statuses } = openDesk();
   const fault = desk.disturb("refuse");
 
-  call(withKey("a"));
+  await call(withKey("a"));
   fault.end();
-  call(withKey("a"));
+  await call(withKey("a"));
 
   expect(results()).toEqual(["refused", "carried-out"]);
   expect(statuses).toEqual([503, 200]);
 });
 
-test("only one caller is held, and its calls are carried out in turn before and after the wait", () => {
+test("only one caller is held, and its calls are carried out in turn before and after the wait", async () => {
   const { desk, call, calls, statuses } = openDesk();
   desk.disturb("hold");
 
-  for (const caller of ["n1", "n1", "n2"]) call({ caller });
+  const answers = ["n1", "n1", "n2"].map((caller) => call({ caller }));
+  await nextTurn();
   expect(calls.map(({ caller }) => caller)).toEqual(["n1", "n2"]);
   expect(statuses).toHaveLength(1);
 
   desk.endAllFaults();
+  await Promise.all(answers);
   expect(calls.map(({ caller }) => caller)).toEqual(["n1", "n2", "n1"]);
   expect(statuses).toEqual([200, 200, 200]);
+});
+
+test("names that are the same in all calls, or that receivers only log, are no idempotency keys", async () => {
+  const { call, calls } = openDesk();
+
+  await call({ headers: { "x-request-id": "a", "x-trace-id": "b" }, body: '{"webhook_id": 7, "client_token": "c"}' });
+
+  expect(calls[0]).not.toHaveProperty("idempotency_key");
+});
+
+test("a key is noticed if it comes with other values, but not with another order of its fields", async () => {
+  const { call, calls } = openDesk();
+
+  for (const body of ['{"a":1,"b":2}', '{"b": 2, "a": 1}', '{"a":1,"b":3}']) await call({ ...withKey("a"), body });
+
+  expect(calls.map((recorded) => recorded.other_body)).toEqual([undefined, undefined, "tolerated"]);
+});
+
+test("an id is found in a field in Base64", async () => {
+  const { call, calls } = openDesk();
+
+  await call({ target: "/publish", body: JSON.stringify({ messages: [{ data: btoa(`order ${id}`) }] }) });
+
+  expect(calls[0]?.ids).toEqual([id]);
+});
+
+test.each<[string, string, Partial<ServiceRequest>]>([
+  ["ids and tokens", "POST /v1/orders/*/*/capture", { target: `/v1/orders/${id}/pi_3Mt9/capture?try=2` }],
+  ["a numbered endpoint", "POST /hooks/2", { target: "/hooks/2" }],
+  [
+    "an action in a form",
+    "POST / Publish orders",
+    { target: "/", body: "TopicArn=arn:aws:sns:1:orders&Action=Publish" },
+  ],
+  [
+    "an action in a header",
+    "POST / PutItem",
+    { target: "/", headers: { "x-amz-target": "DynamoDB_20120810.PutItem" } },
+  ],
+  ["a type of event", "POST /hook order.paid", { target: "/hook", body: '{"type":"order.paid"}' }],
+  [
+    "a recipient",
+    "MAIL *@example.com at mailpit",
+    { method: "MAIL", target: `u${id}@example.com`, service: "mailpit" },
+  ],
+  ["a stated word", "POST /mails shipped", { target: "/mails", body: "subject=It+has+shipped" }],
+])("a call with %s has the route %s", async (_, route, fields) => {
+  const { call, calls } = openDesk({ routes: { "POST /mails shipped": { effect: true } } });
+
+  await call(fields);
+
+  expect(calls[0]?.route).toBe(route);
+});
+
+test("a POST has no effect if it only reads from AWS, or if the user says so", async () => {
+  const { call, results } = openDesk({ routes: { "POST /search": { effect: false } } });
+
+  await call({ headers: { "x-amz-target": "DynamoDB_20120810.GetItem" } });
+  await call({ target: `/search?order=${id}` });
+
+  expect(results()).toEqual(["lookup", "lookup"]);
+});
+
+test("a stated answer takes each field from the first rule that has it, and can name the id", async () => {
+  const routes = { "POST /charges/*": { answer: { order: "{{id}}" } }, "*": { status: 201, answer: "ok" } };
+  const { call } = openDesk({ routes });
+
+  expect(await call()).toMatchObject({ status: 201, body: `{"order":"${id}"}` });
+});
+
+test("a misspelt field of a route is refused by its name", () => {
+  expect(problemOfRoutes({ "POST /charges": { body: {} } })).toContain(
+    "at POST /charges.body: expected only the fields",
+  );
+});
+
+test("a rate limit says when to try again, and an error after the work leaves the effect", async () => {
+  const { desk, call, results } = openDesk();
+
+  desk.disturb("throttle");
+  expect(await call()).toMatchObject({ status: 429, headers: { "retry-after": "1" } });
+
+  desk.endAllFaults();
+  desk.disturb("fail-after");
+  expect(await call()).toMatchObject({ status: 500 });
+  expect(results()).toEqual(["refused", "carried-out"]);
+});
+
+test("of simultaneous calls with one key, the mock gets one at a time until it has accepted one", async () => {
+  const { call, results } = openDesk();
+  const statusesOfMock = [404, 201, 202];
+  const forward = async () => ({ status: statusesOfMock.shift() ?? 0, body: "" });
+
+  const answers = await Promise.all([1, 2, 3].map(() => call({ ...withKey("a"), forward })));
+
+  expect(answers.map((answer) => answer?.status)).toEqual([404, 201, 201]);
+  expect(results().toSorted()).toEqual(["carried-out", "rejected", "repeat"]);
 });

@@ -1,25 +1,28 @@
 // Decides what the outside service makes of each call. This file has no sockets and no clock.
 //
-// The application calls Minos in the format of its real provider, which Minos does not know. So the ledger looks for
-// ids anywhere in the path, the query and the body. All of these calls name the id 1100000042:
-//
-//   POST /charges/1100000042        POST /v1/charges?order=pay_1100000042        {"metadata": {"id": 1100000042}}
-import { effectIds, type ServiceCall } from "../../history/index.js";
+// A call has its effect if the user's mock accepts it, or at once if there is no mock. Few mocks know idempotency keys, so
+// the ledger honours them itself: a repeat gets the first call's answer, and never reaches the mock.
+import type { ServiceCall } from "../../history/index.js";
+import { jsonAnswer, ownAnswer, statesAnswer } from "./answers.js";
+import { idempotencyKeyOf } from "./idempotency-keys.js";
+import { digestOf, fieldsOf, idsOf, type ServiceAnswer, type ServiceRequest } from "./request.js";
+import { pathOf, routeOf, type Route, type RouteRules } from "./routes.js";
 
-/** A call as it has arrived. */
-export interface ServiceRequest {
-  readonly caller: string;
-  readonly method: string;
-  /** The path and the query below the service's address, as they were sent. */
-  readonly target: string;
-  readonly headers: Readonly<Record<string, string | readonly string[] | undefined>>;
-  /** Null if the body is too large, or compressed in a way that the service cannot undo. */
-  readonly body: string | null;
+/** How the user's real provider behaves. */
+export interface ProviderSettings {
+  /** Whether a call with a known idempotency key only gets the first call's answer. Otherwise it is carried out again. */
+  readonly honoursKeys: boolean;
+  /** The names of idempotency keys, beside the usual ones. */
+  readonly keyNames: readonly string[];
+  readonly routes: RouteRules;
 }
 
-export interface ServiceAnswer {
-  readonly status: number;
-  readonly body: { readonly status: string; readonly id?: string };
+/** A call with all that Minos has read from it. */
+export interface ReadCall {
+  readonly request: ServiceRequest;
+  readonly route: Route;
+  readonly key: string | undefined;
+  readonly record: Omit<ServiceCall, "result">;
 }
 
 /** A call as the history records it, with the answer that belongs to it. */
@@ -28,91 +31,94 @@ export interface Decision {
   readonly answer: ServiceAnswer;
 }
 
-/**
- * Ten digits that stand by themselves. Digits next to a letter may be a part of a hash, and digits after a decimal
- * point are a fraction, unless a name such as `k0` stands before the point. An escape, such as `%22` in a form or `\n` in
- * JSON, separates like the sign that it stands for.
- */
-const tenDigits = /(?<![\dA-Za-z]|(?<![\dA-Za-z])\d{1,20}\.)\d{10}(?![\dA-Za-z])/g;
-const escapes = /%[\dA-Fa-f]{2}|\\u[\dA-Fa-f]{4}|\\[nrt]/g;
-/** The history keeps this many characters of a path and of a key. */
+/** The history keeps this many characters of a path, a route and a key. */
 const maxRecordedLength = 200;
 
-/** The ids that a text names, in their order, and each only once. */
-export function idsIn(text: string): readonly number[] {
-  const numbers = (text.replaceAll(escapes, " ").match(tenDigits) ?? []).map(Number);
-  return [...new Set(numbers.filter((number) => number >= effectIds.min && number <= effectIds.max))];
-}
-
-/**
- * How the name of an idempotency key ends, as in `X-Idempotency-Key`, `idempotenceKey` or `idempotency_token`. A setting
- * such as `Idempotency-TTL` is the same in each call, and must not be taken for a key.
- */
-const keyName = "idempoten(?:cy|ce|t)[-_]?(?:key|token|id)";
-const keyHeader = new RegExp(`(?:${keyName}|idempotency)$`, "i");
-/** A key in a query or a form, or as a field of JSON. */
-const keyField = new RegExp(`${keyName}(?:=([^&\\s]+)|"\\s*:\\s*(?:"([^"]+)"|(\\d+)))`, "gi");
-
-/** Most providers take the key in a header, and some as a field. The keys of a batch together are the key of its call. */
-function idempotencyKeyOf({ headers, target, body }: ServiceRequest): string | undefined {
-  const header = Object.keys(headers).find((name) => keyHeader.test(name));
-  const fields = [...`${target} ${body ?? ""}`.matchAll(keyField)].map((match) => match.slice(1).join(""));
-  const key = header === undefined ? fields.join() : String(headers[header]);
-  return key === "" ? undefined : key;
-}
-
-function recordOf(request: ServiceRequest, result: ServiceCall["result"]): ServiceCall {
-  const { caller, method, target, body } = request;
-  const [path = ""] = target.split("?");
-  const key = idempotencyKeyOf(request);
-  return {
-    caller,
-    method,
-    path: path.slice(0, maxRecordedLength),
-    ids: idsIn(`${target} ${body ?? ""}`),
-    ...(body === null && { unread_body: true }),
-    ...(key !== undefined && { idempotency_key: key.slice(0, maxRecordedLength) }),
-    result,
-  };
-}
-
-/** Whether a call only asks, and so has no effect. */
-export const isLookup = ({ method }: ServiceRequest): boolean => ["GET", "HEAD", "OPTIONS"].includes(method);
+/** A form that was accepted often leads to another page, with 302 or 303. The other redirections ask for a new call. */
+const isSuccess = ({ status }: ServiceAnswer): boolean => status < 300 || status === 302 || status === 303;
 
 export class Ledger {
-  /** Whether a call with a known idempotency key only gets the first call's answer. Otherwise it is carried out again. */
-  honoursKeys = true;
+  settings: ProviderSettings = { honoursKeys: true, keyNames: [], routes: {} };
 
-  readonly #answersByKey = new Map<string, ServiceAnswer>();
+  /** For each route and key, the call that was carried out, or that the mock is working on. */
+  readonly #firstByKey = new Map<string, Promise<Decision>>();
   /** The answer of the first call that was carried out for each id. */
   readonly #answersById = new Map<number, ServiceAnswer>();
-  #carriedOutCount = 0;
+  #ownAnswerCount = 0;
+
+  read(request: ServiceRequest): ReadCall {
+    const fields = fieldsOf(request);
+    const route = routeOf(request, fields, this.settings.routes);
+    const key = idempotencyKeyOf(request, this.settings.keyNames);
+
+    const record = {
+      caller: request.caller,
+      ...(request.service !== undefined && { service: request.service }),
+      method: request.method,
+      path: pathOf(request).slice(0, maxRecordedLength),
+      route: route.name.slice(0, maxRecordedLength),
+      ids: idsOf(request, fields),
+      ...(request.body === null ? { unread_body: true } : { digest: digestOf(fields) }),
+      ...(key !== undefined && { idempotency_key: key.slice(0, maxRecordedLength) }),
+    };
+    return { request, route, key, record };
+  }
 
   /** Carries the call out, unless it is a lookup or repeats an earlier call. */
-  accept(request: ServiceRequest): Decision {
-    if (isLookup(request)) return this.#lookUp(recordOf(request, "lookup"));
+  async accept(read: ReadCall): Promise<Decision> {
+    const { route, key, record } = read;
+    if (!route.hasEffects) return { call: { ...record, result: "lookup" }, answer: await this.#lookUp(read) };
+    if (key === undefined || !this.settings.honoursKeys) return this.#carryOut(read);
 
-    const key = this.honoursKeys ? idempotencyKeyOf(request) : undefined;
-    const firstAnswer = key === undefined ? undefined : this.#answersByKey.get(key);
-    if (firstAnswer !== undefined) return { call: recordOf(request, "repeat"), answer: firstAnswer };
+    const slot = `${route.name}\n${key}`;
+    const earlier = this.#firstByKey.get(slot);
+    if (earlier === undefined) return this.#carryOutFirst(read, slot);
 
-    this.#carriedOutCount += 1;
-    const call = recordOf(request, "carried-out");
-    const answer = { status: 200, body: { status: "succeeded", id: `call_${this.#carriedOutCount}` } };
-    if (key !== undefined) this.#answersByKey.set(key, answer);
-    for (const id of call.ids) if (!this.#answersById.has(id)) this.#answersById.set(id, answer);
-    return { call, answer };
+    const first = await earlier;
+    if (first.call.result === "rejected") return this.accept(read);
+
+    const otherBody = route.rule.same_body === true ? "forbidden" : "tolerated";
+    const hasOtherBody = first.call.digest !== record.digest;
+    return {
+      call: { ...record, result: "repeat", ...(hasOtherBody && { other_body: otherBody }) },
+      answer: first.answer,
+    };
   }
 
-  /** Refuses the call. Its idempotency key stays unused, so the application can try again. */
-  refuse(request: ServiceRequest): Decision {
-    return { call: recordOf(request, "refused"), answer: { status: 503, body: { status: "unavailable" } } };
+  /** A call that the mock rejects leaves its key unused, so the application can try again. */
+  #carryOutFirst(read: ReadCall, slot: string): Promise<Decision> {
+    const decided = this.#carryOut(read).then((decision) => {
+      if (decision.call.result === "rejected") this.#firstByKey.delete(slot);
+      return decision;
+    });
+    this.#firstByKey.set(slot, decided);
+    return decided;
   }
 
-  /** A lookup without an id, such as a health check, always succeeds. */
-  #lookUp(call: ServiceCall): Decision {
-    const [id] = call.ids;
-    if (id === undefined) return { call, answer: { status: 200, body: { status: "ok" } } };
-    return { call, answer: this.#answersById.get(id) ?? { status: 404, body: { status: "not-found" } } };
+  async #carryOut(read: ReadCall): Promise<Decision> {
+    const { record } = read;
+    const answer = await this.#answerOf(read);
+    if (!isSuccess(answer)) return { call: { ...record, result: "rejected" }, answer };
+
+    for (const id of record.ids) if (!this.#answersById.has(id)) this.#answersById.set(id, answer);
+    return { call: { ...record, result: "carried-out" }, answer };
+  }
+
+  async #answerOf({ request, route: { rule }, record }: ReadCall): Promise<ServiceAnswer> {
+    if (request.forward !== undefined && !statesAnswer(rule)) return request.forward();
+
+    this.#ownAnswerCount += 1;
+    return ownAnswer(request, rule, { id: record.ids[0], call: this.#ownAnswerCount });
+  }
+
+  /** Without a mock, a lookup finds an id once that has had an effect. One without an id, such as a health check, succeeds. */
+  async #lookUp(read: ReadCall): Promise<ServiceAnswer> {
+    const { request, route, record } = read;
+    if (request.forward !== undefined || route.rule.effect === false) return this.#answerOf(read);
+
+    const [id] = record.ids;
+    const found = id === undefined ? jsonAnswer(200, { status: "ok" }) : this.#answersById.get(id);
+    if (found === undefined) return jsonAnswer(404, { status: "not-found" });
+    return statesAnswer(route.rule) ? this.#answerOf(read) : found;
   }
 }

@@ -1,26 +1,25 @@
-// The *outside service*: an HTTP endpoint that an application calls in place of its payment provider, its mail service
-// or a webhook. It runs inside Minos, so it survives every fault, and knows exactly which calls it has carried out.
+// The *outside service*: what an application calls in place of its payment provider, its mail server or a webhook. It
+// runs inside Minos, so it survives every fault, and knows exactly which calls it has carried out.
 //
-// Each node gets an address of its own in the variable MINOS_SERVICE_URL, such as `http://127.0.0.1:40123/5f1c…`. The
-// random path tells the service who calls, and keeps out whoever was not given an address. The service listens only
-// where the run's nodes need it: on the loopback interface, or on this machine's side of a network of containers.
+//   node ──► entrance ──► http.ts or smtp.ts ──► desk.ts (faults) ──► ledger.ts (keys) ──► the user's mock, if any
+//
+// Each node finds one entrance (entrance.ts) in the variable MINOS_SERVICE_URL, such as `http://127.0.0.1:40123/5f1c…`.
+// The random path keeps out whoever was not given the address. A compose file may also have the calls to its own mocks
+// led to entrances. They listen only on the loopback interface, or on this machine's side of a network of containers.
 import { randomBytes } from "node:crypto";
 import { once } from "node:events";
-import { createServer, type IncomingMessage, type Server, type ServerResponse } from "node:http";
-import type { AddressInfo } from "node:net";
-import { brotliDecompressSync, unzipSync } from "node:zlib";
+import { connect, createServer, type AddressInfo, type Server, type Socket } from "node:net";
+import { pipeline } from "node:stream";
 import { messageOf } from "../../common/index.js";
 import { ClusterError } from "../cluster.js";
+import type { Address } from "../names.js";
 import type { System } from "../system.js";
-import { Desk, type Respond } from "./desk.js";
+import { Desk } from "./desk.js";
+import type { Entrance, Protocol } from "./entrance.js";
+import { httpServerOf } from "./http.js";
 
 /** The environment variable in which a node finds its address of the outside service. */
 export const serviceUrlVariable = "MINOS_SERVICE_URL";
-
-/** A body that is larger than this, before or after it is unpacked, is not read. */
-const maxBodyBytes = 16 * 2 ** 20;
-/** The service closes no idle connection within this time, because that would be a fault that no plan has. */
-const keepAliveMs = 24 * 3_600_000;
 
 /** Whether a system's effects can arrive only at the outside service, because its client submits ids and lists none. */
 export const needsOutsideService = ({ functions }: Pick<System, "functions">): boolean =>
@@ -28,54 +27,37 @@ export const needsOutsideService = ({ functions }: Pick<System, "functions">): b
 
 export class OutsideService {
   readonly desk = new Desk();
-  /** Tells whether an IP address belongs to the run. A cluster sets this if strangers could reach the service's port. */
+  /** Tells whether an IP address belongs to the run. A cluster sets this if strangers could reach the service's ports. */
   isOwnAddress: (address: string) => Promise<boolean> = async () => true;
 
-  /** The server on each IP address of this machine. */
-  readonly #servers = new Map<string, Promise<Server>>();
-  readonly #callersBySecret = new Map<string, string>();
+  readonly #servers: Server[] = [];
+  readonly #sockets = new Set<Socket>();
   readonly #urlsByCaller = new Map<string, string>();
 
-  /**
-   * Lets a node call the service at `host`, which is an IP address of this machine. Returns the node's URL.
-   * Throws ClusterError if Minos cannot listen there.
-   */
+  /** Gives a node its MINOS_SERVICE_URL at `host`, and returns that URL. */
   async admit(caller: string, host: string): Promise<string> {
-    const server = this.#servers.get(host) ?? this.#listenOn(host);
-    this.#servers.set(host, server);
-    const { port } = (await server).address() as AddressInfo;
+    const basePath = `/${randomBytes(16).toString("hex")}`;
+    const port = await this.open({ caller, protocol: "http", basePath }, host);
 
-    const secret = randomBytes(16).toString("hex");
-    const url = `http://${host}:${port}/${secret}`;
-    this.#callersBySecret.set(secret, caller);
+    const url = `http://${host}:${port}${basePath}`;
     this.#urlsByCaller.set(caller, url);
     return url;
   }
 
-  /** The variables that tell a node its address. There are none before the node was admitted. */
-  environmentOf(caller: string): Readonly<Record<string, string>> {
-    const url = this.#urlsByCaller.get(caller);
-    return url === undefined ? {} : { [serviceUrlVariable]: url };
-  }
-
-  async close(): Promise<void> {
-    const opened = await Promise.allSettled(this.#servers.values());
-    this.#servers.clear();
-    for (const server of opened.filter((result) => result.status === "fulfilled")) {
-      server.value.close();
-      server.value.closeAllConnections();
-    }
-  }
-
-  async #listenOn(host: string): Promise<Server> {
-    const server = createServer({ keepAliveTimeout: keepAliveMs }, (request, response) => {
-      // A caller that dies in the middle of its request has made no call.
-      this.#serve(request, response).catch(() => response.destroy());
+  /**
+   * Opens an entrance at `host`, which is an IP address of this machine, and returns its port.
+   * Throws ClusterError if Minos cannot listen there.
+   */
+  async open(entrance: Entrance, host: string): Promise<number> {
+    const serve = this.#serverOf(entrance);
+    const server = createServer({ noDelay: true, pauseOnConnect: true }, (socket) => {
+      serve(this.#tracked(socket)).catch(() => socket.destroy());
     });
+    this.#servers.push(server.unref());
 
     try {
       await once(server.listen(0, host), "listening");
-      return server;
+      return (server.address() as AddressInfo).port;
     } catch (error) {
       throw new ClusterError(
         `the outside service cannot listen on ${host}: ${messageOf(error)}`,
@@ -84,56 +66,76 @@ export class OutsideService {
     }
   }
 
-  async #serve(request: IncomingMessage, response: ServerResponse): Promise<void> {
-    let hasResponded = false;
-    const respond: Respond = (answer) => {
-      hasResponded = true;
-      if (answer === null) response.destroy();
-      else response.writeHead(answer.status, { "content-type": "application/json" }).end(JSON.stringify(answer.body));
+  /** The variables that tell a node its address. There are none before the node was admitted. */
+  environmentOf(caller: string): Readonly<Record<string, string>> {
+    const url = this.#urlsByCaller.get(caller);
+    return url === undefined ? {} : { [serviceUrlVariable]: url };
+  }
+
+  close(): void {
+    for (const server of this.#servers.splice(0)) server.close();
+    for (const socket of this.#sockets) socket.destroy();
+  }
+
+  #tracked(socket: Socket): Socket {
+    this.#sockets.add(socket);
+    return socket.on("error", () => undefined).once("close", () => this.#sockets.delete(socket));
+  }
+
+  /** Returns the function that serves each connection to an entrance. */
+  #serverOf(entrance: Entrance): (socket: Socket) => Promise<void> {
+    const { mock } = entrance;
+    const serveHttp = httpServerOf(entrance, this.desk);
+    let serveSmtp: ((socket: Socket) => void) | undefined;
+    let { protocol } = entrance;
+
+    return async (socket) => {
+      if (!(await this.isOwnAddress(socket.remoteAddress ?? ""))) return void socket.destroy();
+
+      if (protocol === undefined && mock !== undefined) {
+        const detected = await detectProtocol(socket, this.#tracked(connect(mock)));
+        if (detected === null) return this.#passUnread(entrance, socket, mock);
+        protocol = detected;
+      }
+
+      if (protocol === "smtp") {
+        const { smtpServerOf } = await import("./smtp.js");
+        serveSmtp ??= await smtpServerOf(entrance, this.desk);
+        serveSmtp(socket);
+      } else serveHttp(socket);
+      socket.resume();
     };
+  }
 
-    const [, secret = "", target = ""] = /^\/([^/?]*)(.*)$/.exec(request.url ?? "") ?? [];
-    const caller = this.#callersBySecret.get(secret);
-    const { method = "GET", headers, socket } = request;
-    // The body is read at once, because a caller may hang up while its address is checked.
-    const [body, isOwn] = await Promise.all([
-      caller === undefined ? null : bodyOf(request),
-      caller !== undefined && this.isOwnAddress(socket.remoteAddress ?? ""),
-    ]);
-
-    if (caller === undefined || !isOwn)
-      return respond({ status: 403, body: { status: `forbidden: keep the whole address in ${serviceUrlVariable}` } });
-
-    const call = { caller, method, target, headers, body };
-    response.once("close", () => {
-      if (!hasResponded) this.desk.abandon(call);
-    });
-    this.desk.take(call, respond);
+  /** Lets a connection through that Minos cannot read, such as one with TLS, and records that it may hide effects. */
+  #passUnread({ caller, service }: Entrance, socket: Socket, mock: Address): void {
+    const call = { caller, service, method: "TCP", path: `${service}:${mock.port}`, ids: [], unread_body: true };
+    pipeline(socket, this.#tracked(connect(mock)), socket, () => undefined);
+    // The connection may date from the boot, when nothing is recorded, so each piece of data counts as a call.
+    socket.on("data", () => this.desk.onCall({ ...call, result: "carried-out" }));
   }
 }
 
-/** For each value of the header Content-Encoding, the function that undoes it. */
-const unpackers = new Map<string, (body: Buffer, limits: { maxOutputLength: number }) => Buffer>([
-  ["identity", (body) => body],
-  ["gzip", unzipSync],
-  ["deflate", unzipSync],
-  ["br", brotliDecompressSync],
-]);
+/**
+ * Tells the protocol by who speaks first: the server in SMTP, and the caller in HTTP. Resolves to null for any other one,
+ * and rejects if either side hangs up. The caller's bytes are put back, and the `probe` to the mock is closed.
+ */
+function detectProtocol(socket: Socket, probe: Socket): Promise<Protocol | null> {
+  return new Promise((resolve, reject) => {
+    const finish = (protocol: Protocol | null): void => {
+      socket.off("data", onRequest).pause();
+      probe.destroy();
+      resolve(protocol);
+    };
+    const onRequest = (bytes: Buffer): void => {
+      // HTTP/2 begins with the method PRI.
+      finish(/^(?!PRI )[A-Z]+(?: |$)/.test(bytes.toString("latin1", 0, 16)) ? "http" : null);
+      socket.unshift(bytes);
+    };
 
-/** Reads a body as text, and unpacks it if it is compressed. Returns null if it is too large, or cannot be unpacked. */
-async function bodyOf(request: IncomingMessage): Promise<string | null> {
-  const chunks: Buffer[] = [];
-  let totalBytes = 0;
-  for await (const chunk of request as AsyncIterable<Buffer>) {
-    totalBytes += chunk.length;
-    if (totalBytes <= maxBodyBytes) chunks.push(chunk);
-  }
-  if (totalBytes > maxBodyBytes) return null;
-
-  const unpack = unpackers.get(request.headers["content-encoding"]?.toLowerCase() ?? "identity");
-  try {
-    return unpack?.(Buffer.concat(chunks), { maxOutputLength: maxBodyBytes }).toString() ?? null;
-  } catch {
-    return null;
-  }
+    socket.on("data", onRequest).resume();
+    socket.once("close", () => probe.destroy());
+    probe.once("data", (bytes: Buffer) => finish(bytes.toString().startsWith("220") ? "smtp" : null));
+    probe.once("close", () => reject(new Error("the connection has ended before its first byte")));
+  });
 }

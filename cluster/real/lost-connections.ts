@@ -11,11 +11,11 @@
 
 /**
  * Matches the words with which a message reports a lost connection. The bare word "connection" is not among them,
- * because it may just be the name of a variable in another error. An answer of 503 counts too, because a fault of the
- * outside service gives it.
+ * because it may just be the name of a variable in another error. The statuses 429, 500 and 503 count too, because the
+ * faults of the outside service give them.
  */
 const wordsOfLostConnection =
-  /connection (?:\w+ ){0,2}(?:refused|reset|closed|lost|terminated|timeout)|(?:lost|closed) (?:the )?connection|(?:not|to) connect\b|timed out|i\/o timeout|context deadline exceeded|no such host|network is unreachable|broken pipe|socket hang up|no route to host|fetch failed|server disconnected|failed to respond|service unavailable|(?:status|code|error|HTTP)\W{1,3}503\b|while sending to the backend/i;
+  /connection (?:\w+ ){0,2}(?:refused|reset|closed|lost|terminated|timeout)|(?:lost|closed) (?:the )?connection|(?:not|to) connect\b|timed out|i\/o timeout|context deadline exceeded|no such host|network is unreachable|broken pipe|socket hang up|no route to host|fetch failed|server disconnected|failed to respond|service unavailable|too many requests|internal server error|(?:status|code|error|HTTP)\W{1,3}(?:429|50[03])\b|while sending to the backend/i;
 
 /** Matches the names of the classes and the error codes that stand for a lost connection. */
 const nameOfLostConnection =

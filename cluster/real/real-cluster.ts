@@ -220,7 +220,7 @@ export abstract class RealCluster<Node extends RealNode, Proxies extends LinkPro
     if (wasRunning) await this.versions.close();
     await this.clients?.close();
     const leftBehind = await this.interceptors.closeAfter(() => this.remove(wasRunning));
-    await this.outsideService?.close();
+    this.outsideService?.close();
     for (const watch of this.#watches.values()) await watch.closeFiles();
     return { teardownMs: performance.now() - beganMs, leftBehind };
   }

@@ -20,7 +20,7 @@ import { behindBoots, oldMemoryOf } from "./boots.js";
 import { startIn, argsOf } from "./client-service.js";
 import { withFilledCopies } from "./copies.js";
 import { dataMountsOf, disksOf } from "./file/data.js";
-import { deriveProject, filterContainerOf, servicesWithFilter } from "./file/derive.js";
+import { deriveProject, filterContainerOf, servicesWithFilter, servicesWithLinks } from "./file/derive.js";
 import { firstPortOf, graceMsOf, restartPolicyOf, type Model } from "./file/model.js";
 import type { Project } from "./file/project.js";
 import { healthCommandOf } from "./health.js";
@@ -31,11 +31,12 @@ import { attachFilter, filterImage, type Filter } from "./links/filter.js";
 import { filterCommand } from "./links/filter-program.js";
 import { FilteredLinks, type Endpoint } from "./links/filtered-links.js";
 import { resetAfterExit, resetAfterPowerCut, type FilterOf } from "./network-reset.js";
+import { OutsideRedirects } from "./outside-redirects.js";
 import { namesOutsideService, withOutsideService } from "./outside-service.js";
 import { relaysTo } from "./relays.js";
 import { unsupportedReasonsOf, rejectFileAccess } from "./unsupported.js";
 import { ServiceNode } from "./service-node.js";
-import { endedAtBoot, hostOf, serviceLog, startProject, type StartedProject } from "./start.js";
+import { endedAtBoot, hostOf, serviceLog, type StartedProject } from "./start.js";
 import { ServiceVersions } from "./upgrade.js";
 
 export interface ComposeClusterOptions extends ClusterOptions {
@@ -55,6 +56,7 @@ export class ComposeCluster extends RealCluster<ServiceNode, FilteredLinks> {
   readonly serviceConnections: Diversions;
   readonly #captures: Captures;
   readonly #identity: RunIdentity;
+  readonly #redirects: OutsideRedirects;
   /** Resolves when the services run. Rejects if the teardown comes first. */
   readonly running: Deferred<{ readonly docker: Docker; readonly started: StartedProject }>;
   /**
@@ -95,7 +97,7 @@ export class ComposeCluster extends RealCluster<ServiceNode, FilteredLinks> {
     };
     const relays = deferred<RelayTo>();
 
-    const realOptions = { ...options, namesOutsideService: namesOutsideService(options.project.model) };
+    const realOptions = { ...options, namesOutsideService: namesOutsideService(options.project) };
     super(realOptions, unsupportedReasonsOf(options.project, options.system), {
       addresses: () => new Map([...nodes, ...servers].map((name) => [name, this.clientAddress(name)])),
       hostnames: serviceNames,
@@ -120,6 +122,7 @@ export class ComposeCluster extends RealCluster<ServiceNode, FilteredLinks> {
       this.emit({ type: "output", line }),
     );
 
+    this.#redirects = new OutsideRedirects(options.project, this.outsideService, this.#filterOf);
     this.running = running;
     this.#relays = relays;
     this.#identity = newIdentity(options.runId);
@@ -216,7 +219,8 @@ export class ComposeCluster extends RealCluster<ServiceNode, FilteredLinks> {
 
     const directory = resolve(this.options.directory);
     const { bootTimeoutMs } = system.timing;
-    const started = await startProject({ ...run, project, derived, directory, bootTimeoutMs, signal, onProgress });
+    const start = { ...run, project, derived, directory, bootTimeoutMs, signal, onProgress };
+    const started = await this.#redirects.startProject(start);
     for (const name of started.services.keys()) this.#hosts.set(name, hostOf(name, started, project.roles.client));
     this.running.resolve({ docker, started });
 
@@ -236,11 +240,11 @@ export class ComposeCluster extends RealCluster<ServiceNode, FilteredLinks> {
     };
   }
 
-  /** Connects to the packet filter of each service that has one, and tells the filters each other's addresses. */
+  /** Connects to the packet filter of each service with links, and tells the filters each other's addresses. */
   async #connectLinks({ filters }: StartedProject): Promise<void> {
     const { project, probes = true } = this.options;
     const ends = await allOrFirstError(
-      servicesWithFilter(project).map(async (name) => {
+      servicesWithLinks(project).map(async (name) => {
         const { NetworkSettings } = requireBooted(filters.get(name), `a filter for ${name}`);
         const networks = Object.entries(NetworkSettings.Networks);
         const hasIpv6 = networks.some(([, { GlobalIPv6Address }]) => GlobalIPv6Address !== "");
@@ -279,7 +283,13 @@ export class ComposeCluster extends RealCluster<ServiceNode, FilteredLinks> {
     if (node === undefined) return;
 
     const { State } = await inspectContainer(requireBooted(this.#docker, "an engine").getContainer(containerId), node);
-    if (State.Restarting) await resetAfterExit(this.options.project.model, node, this.#filterOf);
+    if (State.Restarting) await this.#resetNetwork(node);
+  }
+
+  async #resetNetwork(node: NodeName): ReturnType<typeof resetAfterExit> {
+    const result = await resetAfterExit(this.options.project.model, node, this.#filterOf);
+    await this.#redirects.restoreAfterReset(node);
+    return result;
   }
 
   protected override async removeSockets(node: NodeName): Promise<void> {
@@ -312,7 +322,7 @@ export class ComposeCluster extends RealCluster<ServiceNode, FilteredLinks> {
       graceMs: graceMsOf(this.options.project.model.services[node] ?? {}),
       disk: this.loopDisks.get(node) ?? null,
       data: dataMountsOf(this.options.project, node),
-      resetNetwork: () => resetAfterExit(this.options.project.model, node, this.#filterOf),
+      resetNetwork: () => this.#resetNetwork(node),
       networkLeftovers: this.watchOf(node).networkLeftovers,
       interceptor: this.interceptors.of(node),
       machine: this.machines.get(node),

@@ -12,7 +12,7 @@ import type { Filter } from "./links/filter.js";
 export type FilterOf = (service: string) => Promise<Filter> | undefined;
 
 /** Whether the service may change the addresses, routes and packet rules of its network namespace. */
-function mayConfigureNetwork({ privileged = false, cap_add: capabilities = [] }: Service): boolean {
+export function mayConfigureNetwork({ privileged = false, cap_add: capabilities = [] }: Service): boolean {
   return privileged || capabilities.some((name) => /^(?:CAP_)?(?:NET_ADMIN|ALL)$/i.test(name));
 }
 

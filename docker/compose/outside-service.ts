@@ -6,11 +6,13 @@
 import type Docker from "dockerode";
 import { ClusterError, serviceUrlVariable, type OutsideService } from "../../cluster/index.js";
 import { label, type RunInEngine } from "../index.js";
+import { callersOfOutside } from "./file/derive.js";
 import { serviceUrlPlaceholder, type Model, type Service } from "./file/model.js";
+import type { Project } from "./file/project.js";
 
-/** Whether the compose file passes the address of the outside service on. */
-export const namesOutsideService = ({ services }: Model): boolean =>
-  JSON.stringify(services).includes(serviceUrlPlaceholder);
+/** Whether the compose file has `x-minos.outside`, or passes the address of the outside service on. */
+export const namesOutsideService = (project: Project): boolean =>
+  callersOfOutside(project).length > 0 || JSON.stringify(project.model.services).includes(serviceUrlPlaceholder);
 
 /**
  * Opens the outside service for the services with these names, and returns the project with their addresses.
@@ -22,7 +24,9 @@ export async function withOutsideService(
   outsideService: OutsideService,
   run: RunInEngine,
 ): Promise<Model> {
-  const host = await gatewayOf(run.docker);
+  // Containers reach the default network's gateway from any network that is not internal. Unlike the gateways of the run's
+  // own networks, it is known before they are created.
+  const host = await gatewayOf(run.docker, "bridge");
   outsideService.isOwnAddress = ownAddressTest(run, host);
 
   const services = { ...model.services };
@@ -34,22 +38,19 @@ export async function withOutsideService(
   return { ...model, services };
 }
 
-/**
- * This machine's address in the engine's default network. Containers reach it from any network that is not internal, and
- * unlike the gateways of the run's own networks, it is known before they are created.
- */
-async function gatewayOf(docker: Docker): Promise<string> {
-  const bridge = await docker
-    .getNetwork("bridge")
+/** This machine's address in a network of the engine. */
+export async function gatewayOf(docker: Docker, name: string): Promise<string> {
+  const network = await docker
+    .getNetwork(name)
     .inspect()
     .catch(() => null);
-  const range = bridge?.IPAM?.Config?.find(({ Subnet }) => Subnet?.includes(".") === true);
+  const range = network?.IPAM?.Config?.find(({ Subnet }) => Subnet?.includes(".") === true);
   // An engine does not name the gateway after its very first start. It is the first address of the network then.
   const gateway = range?.Gateway ?? range?.Subnet?.replace(/\d+\/\d+$/, (last) => `${Number.parseInt(last, 10) + 1}`);
   if (gateway !== undefined) return gateway;
 
   throw new ClusterError(
-    "Docker has no default network `bridge`, through which containers would reach the outside service",
+    `Docker has no network \`${name}\` with IPv4, through which containers would reach the outside service`,
     "start Docker with that network, or give the client the function `effects` (docs/applications.md)",
   );
 }

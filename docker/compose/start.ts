@@ -18,6 +18,8 @@ export interface StartOptions extends RunInEngine {
   readonly project: Project;
   /** The project of this run, from file/derive.ts. */
   readonly derived: Model;
+  /** The services that an earlier call has started. A job among them must not run again. */
+  readonly alreadyStarted?: readonly string[];
   /** The run's directory. */
   readonly directory: string;
   readonly bootTimeoutMs: number;
@@ -75,7 +77,8 @@ async function startInOrder(start: StartOptions): Promise<void> {
       continue;
     }
 
-    await composeUp(start, wave);
+    const fresh = wave.filter((name) => start.alreadyStarted?.includes(name) !== true);
+    if (fresh.length > 0) await composeUp(start, fresh);
     for (const name of wave) started.add(name);
 
     const found = await containersOf(start);

@@ -220,13 +220,13 @@ test("a rule of the user gets no faults of the outside service because it has a 
   expect(namesFor({ ...takingAll, workload })).not.toContain("outside-failures");
 });
 
-test("each run of an application begins with a trial that disturbs the outside service in all three ways", () => {
+test("each run of an application begins with a trial that disturbs the outside service in all five ways", () => {
   const faults = drawn({ ...application, seed: 1, nemesis: "partition-shapes" });
 
   const opening = faults.filter(({ trial, background }) => trial === 1 && background !== true);
 
   const ways = opening.map((fault) => ("how" in fault ? fault.how : fault.kind));
-  expect(ways.toSorted()).toEqual(["hold", "lose-answer", "refuse"]);
+  expect(ways.toSorted()).toEqual(["fail-after", "hold", "lose-answer", "refuse", "throttle"]);
 });
 
 test("an election gets no change of the load, which would not reach the libraries of its candidates", () => {

@@ -44,6 +44,8 @@ export interface TrialHooks {
   aroundDiskError?<T>(inject: () => Promise<T>): Promise<T>;
   /** Called before each trial that has no fixed time. A run that shares its machine may let the others go first. */
   untilMachineHasTime?(signal: AbortSignal): Promise<void>;
+  /** Checks that the system works at all, when the first trial is due. Returns false if no fault shall begin. */
+  beforeFirstTrial?(signal: AbortSignal): Promise<boolean>;
   /** Called before the first fault of a trial. */
   beginTrial?(trial: TrialMark, load: TrialLoad): void;
   /** Called before a fault is injected or healed, which waits for the result. The run may send operations first. */
@@ -114,6 +116,7 @@ export async function runTrials(trials: readonly NumberedTrial[], options: Trial
 
     const waitsForFirstService = previous === null && trial.at_ms === undefined;
     if (waitsForFirstService && !(await hooks.untilServed(stopped))) return;
+    if (previous === null && hooks.beforeFirstTrial !== undefined && !(await hooks.beforeFirstTrial(stopped))) return;
     if (stopped.aborted) return;
 
     hooks.beginTrial?.(mark, trial.load ?? "steady");

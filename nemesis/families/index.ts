@@ -21,7 +21,7 @@ import { backgroundOfSlowReaders, quietElections, slowReaders } from "./load.js"
 import { lostMessages } from "./lost-messages.js";
 import { changeOfMembers } from "./members.js";
 import { churn, isolatedLeader, staleLeader, stalledLeader, withMinority } from "./outages.js";
-import { troubleOfOutsideService } from "./outside-service.js";
+import { outageOfOutsideService, troubleOfOutsideService } from "./outside-service.js";
 import { restartOfAll, writesAfterDiskError } from "./restarts.js";
 import {
   faultOfClients,
@@ -123,10 +123,11 @@ export const families: readonly Family[] = [
     name: "outside-failures",
     weight: 16,
     needsSteadyLoad: true,
-    drawsPerTrial: 3,
+    drawsPerTrial: 5,
     opensEachRun: true,
     draw: troubleOfOutsideService,
   },
+  { name: "outside-outages", weight: 8, needsSteadyLoad: true, draw: outageOfOutsideService },
   { name: "own-faults", weight: 3, needsSteadyLoad: true, draw: faultOfUser },
   { name: "lasting-damage", weight: 1, slowsRun: true, endsRun: true, draw: lastingDamage },
 ];

@@ -11,6 +11,11 @@ const descriptions: Readonly<Record<ServiceTrouble, { readonly title: string; re
   "lose-answer": { title: "lost answers of the service", begins: "The outside service loses every second answer" },
   refuse: { title: "service unavailable", begins: "The outside service refuses all calls" },
   hold: { title: "held calls to the service", begins: "The outside service holds the calls of one caller" },
+  throttle: { title: "rate limit of the service", begins: "The outside service limits the rate of all calls" },
+  "fail-after": {
+    title: "errors after the work",
+    begins: "The outside service fails after every second call that it carries out",
+  },
 };
 
 const confirmBy = (observe: () => Observation): Confirmation => ({ probes: () => ({}), evaluate: observe });
@@ -21,7 +26,7 @@ function disturbCalls(trouble: ServiceTrouble): Action {
   const observeStart = (): Observation =>
     fault !== undefined && fault.disturbedCount > 0
       ? { confirmed: true, evidence: evidence() }
-      : notYet({ missing: "the application made no call to MINOS_SERVICE_URL" });
+      : notYet({ missing: "the application made no call to the outside service" });
 
   return {
     async begin(cluster) {
@@ -37,9 +42,9 @@ function disturbCalls(trouble: ServiceTrouble): Action {
 export const outsideServiceFault = defineKind("outside-service", {
   fields: { how: oneOf(serviceTroubles) },
   description:
-    "Disturbs the calls to [the outside service](applications.md#faults-of-the-outside-service). With `how: " +
-    "lose-answer`, every other call is carried out and gets no answer. With `refuse`, each call gets 503. With " +
-    "`hold`, the calls of one caller get no answer until the fault ends.",
+    "Disturbs the calls to [the outside service](outside-service.md#faults). With `how: lose-answer`, every other " +
+    "call is carried out and gets no answer, and with `fail-after` it then gets 500. With `refuse`, each call gets " +
+    "503, and with `throttle` 429. With `hold`, the calls of one caller get no answer until the fault ends.",
   confirmedOn: "the service has disturbed a call",
   confirmedOff: "the service has answered the calls that it held",
   title: ({ how }) => descriptions[how].title,

@@ -95,6 +95,8 @@ const troublePhrases: Readonly<Record<ServiceTrouble, string>> = {
   "lose-answer": ", and Minos dropped the answer",
   refuse: ", and Minos refused the call",
   hold: ", and Minos held the call",
+  throttle: ", and Minos refused the call with a rate limit",
+  "fail-after": ", and Minos answered 500 after the work was done",
 };
 
 /** The entry for an event of a node or of the runner. Most of the runner's events are bookkeeping, and get none. */

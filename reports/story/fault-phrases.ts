@@ -68,6 +68,8 @@ const serviceActions: Readonly<Record<SpecOf<"outside-service">["how"], string>>
   "lose-answer": "dropped every second answer of the outside service",
   refuse: "refused all calls to the outside service",
   hold: "held the calls of one caller to the outside service",
+  throttle: "refused all calls to the outside service with a rate limit",
+  "fail-after": "let every second call to the outside service fail after its work was done",
 };
 
 /** The phrases that follow "Minos". A kind without a row is named by its title, and so is a fault of the user. */

@@ -60,6 +60,16 @@ const troubles: Readonly<Record<ServiceTrouble, Interference>> = {
   "lose-answer": { ...droppedAnswer, caption: "Minos dropped the answer" },
   refuse: { caption: "Minos refused the call", clause: "which Minos refused", hits: "request" },
   hold: { caption: "Minos held the call without an answer", clause: "which Minos held", hits: "answer" },
+  throttle: {
+    caption: "Minos refused the call with a rate limit",
+    clause: "which Minos refused with a rate limit",
+    hits: "request",
+  },
+  "fail-after": {
+    caption: "Minos answered 500 after the work was done",
+    clause: "which Minos answered with 500 after the work was done",
+    hits: "answer",
+  },
 };
 
 const submitAnswers = { ok: "accepted", fail: "refused", info: "no definite answer" } as const;
@@ -93,7 +103,8 @@ export function requestStep(request: TracedRequest, submittedNs: number, isInfer
 
 function callSteps({ calls, sequences }: Effects, { id }: Submission): readonly Step[] {
   const ofService = sequences.filter(({ listing }) => listing === null);
-  const effects = ofService.map(({ occurrences }) => occurrences.filter((occurrence) => occurrence.id === id));
+  const own = ofService.flatMap(({ occurrences }) => occurrences.filter((occurrence) => occurrence.id === id));
+  const effects = [...groupBy(own, ({ call }) => call?.route).values()];
   const effectByCall = new Map(effects.flatMap((alike) => alike.map(({ call }, index) => [call, index + 1] as const)));
 
   const ofId = calls.filter(({ ids }) => ids.includes(Number(id)));

@@ -1,7 +1,7 @@
 // Reads from a growing history what an application still owes: effects that are missing, and retries that may yet come.
-import { effectsIn, missingEffects, type Effects } from "../../checker/index.js";
+import { effectsIn, firstSeriesOf, missingEffects, restNsOf, whyRestless, type Effects } from "../../checker/index.js";
 import { settledFunction } from "../../cluster/index.js";
-import { runnerEvents, type History, type TimeNs } from "../../history/index.js";
+import { isRefusal, runnerEvents, type History, type TimeNs } from "../../history/index.js";
 
 export interface Backlog {
   /** When each id was accepted that has no effect so far. */
@@ -30,10 +30,25 @@ export function isSettledSince(history: History, sinceNs: TimeNs): boolean | und
 }
 
 /** Only the listings since `sinceNs` count. */
-export function backlogOf(history: History, sinceNs: TimeNs): Backlog {
+function effectsSince(history: History, sinceNs: TimeNs): Effects {
   const isRelevant = (index: number): boolean =>
     history.function(index) === "submit" || (history.function(index) === "effects" && history.callNs(index) >= sinceNs);
-  const effects = effectsIn(history.where(isRelevant), history.others);
+  return effectsIn(history.where(isRelevant), history.others);
+}
+
+/** Whether some id has had all of its effects, and the calls for one of the first ids have ended `quietNs` ago. */
+export function isFirstIdAtRest(history: History, nowNs: TimeNs, quietNs: number): boolean {
+  const effects = effectsSince(history, 0);
+  const acceptedCount = effects.submissions.all.filter(({ accepted }) => accepted !== null).length;
+  if (missingEffects(effects, () => true).length === acceptedCount) return false;
+  if (whyRestless(effects, nowNs) !== null) return false;
+
+  const allSeries = firstSeriesOf(effects);
+  return allSeries.length === 0 || allSeries.some((series) => restNsOf(series, quietNs) <= nowNs);
+}
+
+export function backlogOf(history: History, sinceNs: TimeNs): Backlog {
+  const effects = effectsSince(history, sinceNs);
   const missing = missingEffects(effects, () => true);
 
   // An application that promises at most once may drop ids, but it must not stop working. So it owes only the ids that
@@ -70,18 +85,24 @@ const lastUnseenRetryNs = ({ others }: History): TimeNs | undefined =>
 /** Whether a whole bound has once passed without a retry. Further retries are then awaited only at the end of the run. */
 export const seemsNotToRetry = (history: History): boolean => lastUnseenRetryNs(history) !== undefined;
 
-/** Whether the last call of some id has left its caller without a success, and its retry was not yet awaited in vain. */
+/** Whether the last call of some id on some route had no success, and its retry was not yet awaited in vain. */
 function hasUnansweredCall({ calls, promise, submissions }: Effects, history: History): boolean {
   const { others } = history;
   const awaitedNs = lastUnseenRetryNs(history) ?? 0;
   const recent = calls.filter(({ timeNs }) => timeNs > awaitedNs);
-  const lastCalls = new Map(recent.flatMap((call) => call.ids.map((id) => [id, call] as const)));
+  const lastCalls = new Map(
+    recent.flatMap((call) => call.ids.map((id) => [`${id} ${call.route}`, { ...call, id }] as const)),
+  );
   const abandoned = runnerEvents(others, "abandoned-call");
 
-  return [...lastCalls].some(([id, { trouble }]) => {
+  // An application that has looked an id up after its call knows the outcome, and need not try again.
+  const lookups = recent.filter(({ result, trouble }) => result === "lookup" && trouble === undefined);
+
+  return [...lastCalls.values()].some(({ id, trouble, timeNs }) => {
     if (trouble === undefined || submissions.find(String(id), null) === undefined) return false;
+    if (lookups.some((lookup) => lookup.timeNs > timeNs && lookup.ids.includes(id))) return false;
     // The retry of a refused call is the first effect at the service, but may be the second one that the client lists.
-    if (trouble !== "hold") return trouble === "lose-answer" || promise.source === "client";
+    if (trouble !== "hold") return !isRefusal(trouble) || promise.source === "client";
 
     const heldCount = calls.filter((call) => call.trouble === "hold" && call.ids.includes(id)).length;
     return abandoned.filter(({ detail }) => detail.ids.includes(id)).length >= heldCount;

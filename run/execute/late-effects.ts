@@ -13,8 +13,10 @@
 //
 // An application that is quiet need not be finished. After a call without an answer, Minos therefore waits up to the
 // bound for the retry, which may cause a duplicate. A client that answers `settled` can end all of these waits early.
+import { longestOutageMs } from "../../checker/index.js";
 import { formatDuration } from "../../common/index.js";
 import {
+  longOutageMs,
   nodeEvents,
   runnerEvents,
   type Bound,
@@ -46,6 +48,8 @@ export interface LateEffectsOptions {
 const minWaitMs = 2_000;
 /** A job of a lost worker should have run again after this many leases. */
 const leasesUntilRetry = 2;
+/** A back-off that doubles has reached the length of a long outage when that ends, and jitter may add half of it. */
+const outagesUntilRetry = 1.5;
 /** Minos gives up on a backlog after this many bounds, even if effects still arrive. */
 const maxBounds = 10;
 /** The user is told what Minos waits for after this time. */
@@ -68,7 +72,9 @@ export async function awaitLateEffects(options: LateEffectsOptions): Promise<voi
 
   const nowMs = (): number => recording.nowNs() / 1e6;
   const retriedAfterMs = Math.max(minWaitMs, leasesUntilRetry * leaseMs);
-  const boundMs = Math.max(options.bound.bound_ms, retriedAfterMs);
+  const outageMs = longestOutageMs(history.others);
+  const backOffMs = outageMs >= longOutageMs / 2 ? Math.ceil((outagesUntilRetry * outageMs) / 1_000) * 1_000 : 0;
+  const boundMs = Math.max(options.bound.bound_ms, retriedAfterMs, backOffMs);
   const wait = { ...options.bound, bound_ms: boundMs, began_ns: recording.nowNs() };
   const beganMs = nowMs();
   const isAtMostOnce = promise.delivery === "at-most-once";

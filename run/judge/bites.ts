@@ -4,7 +4,7 @@
 // 5 s, the same fault is still confirmed, and tests nothing any more. The bug of the retry is still there. So a
 // regression requires of each trial what its faults did while they showed the bug (campaign/repro/trials/measurement.ts).
 import { faultSpans } from "../../checker/index.js";
-import { runnerEvents, type History, type TimeNs } from "../../history/index.js";
+import { isRefusal, runnerEvents, type History, type TimeNs } from "../../history/index.js";
 
 /** Regressions store these names, so they must not be reworded. */
 export const biteNames = ["abandoned call", "call taken over", "abandoned request", "retry awaited"] as const;
@@ -47,7 +47,7 @@ function awaitedRetriesIn({ others }: History): readonly Bite[] {
     ({ detail }) => detail.is_retry_unseen === true && detail.is_bound_assumed === true,
   );
   const unanswered = runnerEvents(others, "service-call").filter(
-    ({ detail }) => detail.trouble === "lose-answer" || detail.trouble === "hold",
+    ({ detail }) => detail.trouble !== undefined && !isRefusal(detail.trouble),
   );
   return mayRetryLater ? [] : unanswered.map(({ time }) => ({ name: "retry awaited", timeNs: time }));
 }

@@ -2,7 +2,7 @@
 //
 // A hunt claims that a workload has met a family of faults. That claim needs two facts from the same run: a fault of the
 // family's trial was seen to take effect, and the workload's checker came to a verdict with enough strength.
-import { groupBy, type Verdict } from "../../checker/index.js";
+import { groupBy, longestOutageMs, type Verdict } from "../../checker/index.js";
 import {
   runnerEvents,
   trialAt,
@@ -33,6 +33,8 @@ export interface Reached {
   readonly workloads: readonly { readonly name: string; readonly judged: boolean }[];
   /** How many elections, catch-ups, starts and shutdowns Minos has seen, and how many of them a fault interrupted. */
   readonly transitions: TransitionCounts;
+  /** How long the longest outage of the outside service lasted. Absent if nobody has called that service. */
+  readonly longest_outage_ms?: number;
   /** The kinds of requests between services. Absent if no service has called another. */
   readonly requests?: readonly ReachedRequest[];
 }
@@ -73,7 +75,13 @@ export function reachedBy(verdict: Verdict, history: History, workloadName: stri
   const ofWorkloads = verdict.workloads ?? [{ name: workloadName, valid: verdict.valid }];
   const workloads = ofWorkloads.map(({ name, valid }) => ({ name, judged: valid !== "unknown" }));
   const requests = requestsIn(history);
-  return { trials, workloads, transitions: countTransitions(events), ...(requests.length > 0 && { requests }) };
+  return {
+    trials,
+    workloads,
+    transitions: countTransitions(events),
+    ...(requests.length > 0 && { requests }),
+    ...(runnerEvents(events, "service-call").length > 0 && { longest_outage_ms: longestOutageMs(events) }),
+  };
 }
 
 function requestsIn({ others }: History): readonly ReachedRequest[] {

@@ -1,11 +1,12 @@
 // The outside service, as a node in a container reaches it.
 import { expect, test } from "vitest";
+import { serviceTroubles } from "../../history/index.js";
 import { describeWithDocker } from "../../docker/testing/require-docker.js";
 import { runMailer } from "./mailer.js";
 
 await describeWithDocker("the outside service", () => {
   test("a node on an internal network reaches it, and is valid under each of its faults", async () => {
-    const { code, document } = await runMailer("same-key", ["lose-answer", "refuse", "hold"], "docker");
+    const { code, document } = await runMailer("same-key", serviceTroubles, "docker");
 
     expect(code, JSON.stringify(document)).toBe(0);
   });

@@ -1,10 +1,11 @@
 // The workload `effects` and the outside service, with a real application on this machine.
 import { expect, test } from "vitest";
+import { serviceTroubles } from "../../history/index.js";
 import { minos } from "../testing/minos.js";
 import { runMailer } from "./mailer.js";
 
 test("an application that tries again with the same key is valid under each fault of the service", async () => {
-  const { code, document } = await runMailer("same-key", ["lose-answer", "refuse", "hold"]);
+  const { code, document } = await runMailer("same-key", serviceTroubles);
 
   expect(code, JSON.stringify(document)).toBe(0);
 });

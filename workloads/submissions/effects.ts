@@ -4,16 +4,35 @@
 // The effects are the calls that arrive at the outside service (cluster/outside-service/). If the client has the function
 // `effects`, they are the ids that it lists instead.
 import { anyAnswer, effectsModel } from "../../checker/index.js";
-import type { ClientRequest } from "../../cluster/index.js";
+import { problemOfRoutes, type ClientRequest, type ProviderSettings, type RouteRules } from "../../cluster/index.js";
 import { createRandom, type Random } from "../../common/index.js";
 import { deliveries, effectIds, type Delivery, type EffectsPromise, type JsonValue } from "../../history/index.js";
 import { generatedWorkload, withoutStaleReads, type LoadContext } from "../generated-workload.js";
 import { keySuccessors } from "../keys.js";
 import { burstOption, pickerOf, shapeOptions } from "../load-shape.js";
-import { flag, oneOf, valueOf } from "../options.js";
+import { flag, oneOf, valueOf, type OptionDeclaration } from "../options.js";
 import { declareFunctions } from "../signatures.js";
 import { once, TaskLoad, type Task, type TaskSource } from "../task-load.js";
 import type { WorkloadOptions } from "../workload.js";
+
+const isKeyName = (name: JsonValue): boolean => typeof name === "string" && /^[\w-]+$/.test(name);
+
+const keysOption: OptionDeclaration = {
+  name: "idempotency_keys",
+  default: true,
+  meaning:
+    "whether the outside service carries out only one call for each [idempotency key](outside-service.md#idempotency-keys), or further names of such keys",
+  problem: (value) =>
+    typeof value === "boolean" || isKeyName(value) || (Array.isArray(value) && value.every(isKeyName))
+      ? null
+      : "is neither true, nor false, nor the name of a header or a field, nor a list of such names",
+};
+const routesOption: OptionDeclaration = {
+  name: "routes",
+  default: {},
+  meaning: "the answers of the outside service, and which of its [routes](outside-service.md#routes) have effects",
+  problem: problemOfRoutes,
+};
 
 const table = [
   oneOf(
@@ -23,7 +42,8 @@ const table = [
   ),
   flag("ordered", false, "whether the effects of one key come in the order of their submits"),
   flag("resubmit", false, "whether Minos may submit an id again after an indeterminate answer"),
-  flag("idempotency_keys", true, "whether the outside service carries out only one call for each idempotency key"),
+  keysOption,
+  routesOption,
   ...shapeOptions,
   burstOption,
 ];
@@ -42,12 +62,19 @@ const listingOf = (key: JsonValue): ClientRequest => ({ function: "effects", key
 
 /** What the workload's options promise, and how the outside service is to behave. */
 export function effectsSettingsOf(options: Pick<WorkloadOptions, "own" | "functions">) {
+  const routes = valueOf(table, options.own, "routes") as RouteRules;
+  const owedRoutes = Object.keys(routes).filter((pattern) => routes[pattern]?.effect === true);
   const promise: EffectsPromise = {
     delivery: valueOf(table, options.own, "promise") as Delivery,
     ordered: valueOf(table, options.own, "ordered") === true,
     source: isListing(options) ? "client" : "service",
+    ...(owedRoutes.length > 0 && !isListing(options) && { routes: owedRoutes }),
   };
-  return { promise, honoursKeys: valueOf(table, options.own, "idempotency_keys") === true };
+
+  const keys = valueOf(table, options.own, "idempotency_keys") as boolean | string | string[];
+  const keyNames = typeof keys === "boolean" ? [] : [keys].flat();
+  const provider: ProviderSettings = { honoursKeys: keys !== false, keyNames, routes };
+  return { promise, provider };
 }
 
 /**

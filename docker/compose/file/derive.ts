@@ -10,7 +10,7 @@
 //
 // The filter keeps running when the node is killed, so the node keeps its address, its names and its links' faults.
 // The filter resets the rest of the namespace after each exit of the node (../network-reset.ts).
-import { assertionsInside, assertionsVariable, type NodeName } from "../../../cluster/index.js";
+import { assertionsInside, assertionsVariable, nodeName, type NodeName } from "../../../cluster/index.js";
 import { engineLog, labelsOf, volumeOf, type RunIdentity } from "../../index.js";
 import { disksOf } from "./data.js";
 import {
@@ -22,6 +22,7 @@ import {
   type Resource,
   type Service,
 } from "./model.js";
+import type { PlayedHost } from "./outside.js";
 import type { Project } from "./project.js";
 
 export interface DerivationOptions {
@@ -67,13 +68,27 @@ export const filterContainerOf = (identity: RunIdentity, service: string): strin
   shortNameOf(identity, `filter-${service}`);
 
 /**
- * Returns the services that get a filter: the nodes and the clients' service. A service with a `network_mode` gets
- * none, because it has no ordinary network namespace of its own.
+ * Returns the services whose links can get faults: the nodes and the clients' service. A service with a `network_mode`
+ * is left out, because it has no ordinary network namespace of its own.
  */
-export function servicesWithFilter({ model, roles }: DerivationOptions["project"]): readonly NodeName[] {
+export function servicesWithLinks({ model, roles }: DerivationOptions["project"]): readonly NodeName[] {
   const names = roles.client === null ? roles.nodes : [...roles.nodes, roles.client];
   return names.filter((name) => model.services[name]?.network_mode === undefined);
 }
+
+/** Returns the services whose calls to `x-minos.outside` are redirected. A service without faults may cause effects too. */
+export function callersOfOutside({ model, roles }: DerivationOptions["project"]): readonly NodeName[] {
+  const { mocks, played } = roles.outside;
+  if (mocks.length + played.length === 0) return [];
+
+  const names = [...roles.nodes, ...roles.others.map(nodeName)];
+  return names.filter((name) => !mocks.includes(name) && model.services[name]?.network_mode === undefined);
+}
+
+/** Returns the services that get a filter. */
+export const servicesWithFilter = (project: DerivationOptions["project"]): readonly NodeName[] => [
+  ...new Set([...servicesWithLinks(project), ...callersOfOutside(project)]),
+];
 
 /** Returns a function that gives a network or a volume the run's name and labels, unless it is external. */
 const privateResource =
@@ -216,10 +231,22 @@ const behindFilter = (name: string, service: Service): Service => ({
   sysctls: sysctlsOf(service, false),
 });
 
+/** Returns the `extra_hosts` of a service, in which the hosts that Minos plays replace entries of the same name. */
+function extraHostsWith(played: readonly PlayedHost[], service: Service): readonly string[] {
+  // Depending on its version, Compose prints a list or a map.
+  const stated = (service["extra_hosts"] ?? []) as string[] | Record<string, string>;
+  const entries = Array.isArray(stated) ? stated : Object.entries(stated).map((entry) => entry.join(":"));
+
+  const kept = entries.filter((entry) => played.every(({ hostname }) => hostname !== entry.split(/[:=]/)[0]));
+  return [...kept, ...new Set(played.map(({ hostname, host }) => `${hostname}:${host}`))];
+}
+
 /** Returns the service that runs the filter of the service `name`, and takes over its network settings. */
-function filterServiceFor(name: string, service: Service, { identity, filter }: DerivationOptions): Service {
+function filterServiceFor(name: string, service: Service, { project, identity, filter }: DerivationOptions): Service {
+  const { played } = project.roles.outside;
   return {
     ...Object.fromEntries(Object.entries(service).filter(([field]) => networkFields.includes(field))),
+    ...(played.length > 0 && { extra_hosts: extraHostsWith(played, service) }),
     image: filter.image,
     pull_policy: "never",
     entrypoint: filter.command.map(escapeDollars),

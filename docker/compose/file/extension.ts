@@ -22,6 +22,7 @@ const entries = {
   serve: names,
   exclude: names,
   client: v.optional(v.string("expected the name of a service")),
+  outside: names,
   may_exit: names,
   crash_patterns: v.optional(
     v.array(v.string("expected a text"), 'expected a list of regular expressions, such as ["^FATAL "]'),

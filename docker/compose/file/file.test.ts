@@ -235,3 +235,23 @@ test("a service is not removed from its group if Minos cannot bring it back", ()
     "replace-member": expect.stringContaining("volumes of a compose file"),
   });
 });
+
+describe("x-minos.outside", () => {
+  const modelWith = (own: object) => modelOf({ app: {}, cron: {}, bank: {} }, { "x-minos": own });
+
+  test("a mock gets no faults and no filter, and a caller without faults gets a filter", () => {
+    const { services } = derived(modelWith({ outside: ["bank", "smtp://mail.example"], exclude: ["cron"] }));
+
+    expect(Object.keys(services)).toEqual(["app", "app-minos-filter", "cron", "cron-minos-filter", "bank"]);
+    expect(services["cron-minos-filter"]?.["extra_hosts"]).toEqual(["mail.example:192.0.2.1"]);
+  });
+
+  test.each([
+    ["a misspelt service", { outside: ["bnak"] }, 'unknown service "bnak"'],
+    ["an address with TLS", { outside: ["https://bank.example"] }, "nor a URL with http:// or smtp://"],
+    ["the URL of a service", { outside: ["http://bank:8080"] }, "write only its name"],
+    ["a mock that is a node", { outside: ["bank"], nodes: ["app", "bank"] }, "is also listed as a node"],
+  ])("%s is refused", (_, own, message) => {
+    expect(() => projectOf(modelWith(own))).toThrow(message);
+  });
+});

@@ -8,6 +8,7 @@ import { nodeName, nodeNamePattern, type NodeName, type System } from "../../../
 import { extensionHint, extensionOf, type Extension } from "./extension.js";
 import { guessRoles } from "./guess.js";
 import { jobsOf, replicasOf, withSingleContainers, type Model } from "./model.js";
+import { outsideOf, type Outside } from "./outside.js";
 import { allowances, type Allowance } from "./safety.js";
 import type { ObservedServices } from "./service-facts.js";
 
@@ -39,6 +40,8 @@ export interface Roles {
   readonly serviceNames: Readonly<Record<string, string>>;
   /** The service in whose container the clients run, or null if they run on this machine. */
   readonly client: NodeName | null;
+  /** The mocks and the hosts whose calls go to the outside service. */
+  readonly outside: Outside;
   /** Nodes that end by design when something fails. Minos starts them again. */
   readonly mayExit: readonly NodeName[];
   /** Lines of a log that mean a crash, beside the panics that Minos knows. */
@@ -106,11 +109,25 @@ export function rolesOf(model: Model, file: string, choice: Choice, inactive: In
     resolve(choice[option], `--${option}`) ?? resolve(lists[field], `${file}: x-minos.${field}`);
 
   const client = clientOf(extension, file, resolve);
+  const outsideOrigin = `${file}: x-minos.outside`;
+  const outside = outsideOf(
+    extension.outside ?? [],
+    model,
+    outsideOrigin,
+    (names) => resolve(names, outsideOrigin) ?? [],
+  );
   const excluded = statedList("exclude", "exclude") ?? [];
   const statedNodes = statedList("targets", "nodes");
-  // No faults go to the excluded services, the client's service, and jobs, for whose end other services wait.
+  // No faults go to the excluded services, the client's service, mocks, and jobs, for whose end other services wait.
   const jobs = resolve(jobsOf(model), file) ?? [];
-  const leftAlone = new Set([...excluded, client, ...jobs]);
+  const leftAlone = new Set([...excluded, client, ...outside.mocks, ...jobs]);
+
+  const mockWithFaults = statedNodes?.find((name) => outside.mocks.includes(name));
+  if (mockWithFaults !== undefined)
+    throw new UsageError(
+      `${outsideOrigin}: the mock ${mockWithFaults} is also listed as a node`,
+      "take it out of the nodes; Minos disturbs the calls to a mock, and leaves its container alone",
+    );
 
   // A service may be listed both as a node and as excluded. If one list is an option and the other is in the file, the
   // option wins. If both are options, or both are in the file, that is an error.
@@ -145,6 +162,7 @@ export function rolesOf(model: Model, file: string, choice: Choice, inactive: In
 
   const reasonOf = (name: NodeName): string => {
     if (name === client) return "runs the client";
+    if (outside.mocks.includes(name)) return "a mock, whose calls Minos records and disturbs";
     if (leftAlone.has(name) && !nodes.includes(name) && !excluded.includes(name)) return "awaited as a job";
     // If the user has stated both lists, the guess has decided nothing.
     const guessedReason = statedServers && targets ? undefined : guess.reasons.get(name);
@@ -155,7 +173,16 @@ export function rolesOf(model: Model, file: string, choice: Choice, inactive: In
   const serviceNames = Object.fromEntries(
     [...replicas].flatMap(([service, names]) => names.map((name) => [name, service])),
   );
-  return { nodes, servers, others, reasons, serviceNames, client, ...settingsOf(extension, file, choice, resolve) };
+  return {
+    nodes,
+    servers,
+    others,
+    reasons,
+    serviceNames,
+    client,
+    outside,
+    ...settingsOf(extension, file, choice, resolve),
+  };
 }
 
 function assertUsableNames(containers: readonly string[], file: string): void {
@@ -193,7 +220,7 @@ function settingsOf(
   file: string,
   choice: Choice,
   resolve: ResolveNames,
-): Omit<Roles, "nodes" | "servers" | "others" | "reasons" | "serviceNames" | "client"> {
+): Omit<Roles, "nodes" | "servers" | "others" | "reasons" | "serviceNames" | "client" | "outside"> {
   const originOf = (field: string): string => `${file}: x-minos.${field}`;
   const durationMsOf = (
     field: "election_timeout" | "boot_timeout" | "recovery_bound" | "lease",

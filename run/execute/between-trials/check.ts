@@ -34,6 +34,8 @@ export interface CheckHooks {
    * hook must return soon once `time.signal` aborts, and then counts as skipped unless it returns a violation.
    */
   afterTrial?(time: TimeForChecks): Promise<CheckOutcome | undefined>;
+  /** The first fault is due, and waits for this hook. A plan that keeps its own times does not call it. */
+  beforeFirstTrial?(signal: AbortSignal): Promise<"done" | "stalled">;
   /** The clients have rested, and this sequence is about to begin. */
   beforeIdleSequence?(sequence: Sequence, signal: AbortSignal): Promise<void>;
   /** The faults of a sequence are over, and the wait for the system is about to begin. */

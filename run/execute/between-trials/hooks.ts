@@ -5,6 +5,7 @@ import type { ClientRequest, Cluster, Driver, NodeName, Runtime } from "../../..
 import type { Recorder } from "../../../history/index.js";
 import { hasBursts, isBackToBack, trialsIn, type TrialHooks } from "../../../nemesis/index.js";
 import { getsOf, readsOfLoad, type WorkloadRun } from "../../../workloads/index.js";
+import { waitsForWrite } from "../first-write.js";
 import { listOption, withLoad } from "../listed-load.js";
 import type { LoadChanges } from "../load/load-changes.js";
 import { needNotRecover, nextFaultWasDue, TrialChecks, type Obstacle } from "./index.js";
@@ -117,7 +118,14 @@ export function betweenTrials(test: PreparedTest, run: WorkloadRun, context: Run
   /** Whether the latest wait for the system was cut short, and whether any wait of this trial has lacked requests. */
   const waits = { wasCutShort: false, wasUnasked: false };
 
+  async function beforeFirstTrial(signal: AbortSignal): Promise<boolean> {
+    await checks.beforeFirstTrial(signal);
+    if (checks.hasStalled) recording.cut({ reason: "a check before the first fault has failed", cause: "violation" });
+    return !checks.hasStalled;
+  }
+
   const hooks: TrialHooks = {
+    ...(waitsForWrite(test) && { beforeFirstTrial }),
     async untilServed(signal) {
       await checks.afterSequence(signal);
       const service = (await load?.untilServed(signal)) ?? "served";

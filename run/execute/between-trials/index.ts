@@ -72,6 +72,10 @@ export class TrialChecks {
     for (const { hooks } of this.#checks) hooks.see?.(event);
   }
 
+  async beforeFirstTrial(signal: AbortSignal): Promise<void> {
+    for (const { hooks } of this.#checks) this.hasStalled ||= (await hooks.beforeFirstTrial?.(signal)) === "stalled";
+  }
+
   async beforeIdleSequence(sequence: Sequence, signal: AbortSignal): Promise<void> {
     for (const { hooks } of this.#checks) await hooks.beforeIdleSequence?.(sequence, signal);
   }

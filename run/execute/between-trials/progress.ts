@@ -12,7 +12,7 @@ import { settledFunction, type ClientRequest } from "../../../cluster/index.js";
 import { runnerEvents, type Operation, type RuleJudgement, type Stall, type TimeNs } from "../../../history/index.js";
 import { boundOf } from "../../prepare/plan.js";
 import type { RunningWorkload } from "../../prepare/sharing.js";
-import { backlogOf, calmSinceNs, isSettledSince, seemsNotToRetry, type Backlog } from "../backlog.js";
+import { backlogOf, calmSinceNs, isFirstIdAtRest, isSettledSince, seemsNotToRetry, type Backlog } from "../backlog.js";
 import { awaitLateEffects, hasWaitedInVain } from "../late-effects.js";
 import { signalOfWait, type CheckContext, type TrialCheck } from "./check.js";
 import { CheckpointRule } from "./checkpoint-rule.js";
@@ -30,6 +30,10 @@ export const progressCheck: TrialCheck = {
 
     const waits = new ProgressWaits(context, workload);
     return {
+      async beforeFirstTrial(signal) {
+        if (workload.workload.awaitsEffects === true) await waits.untilFirstIdRests(signal);
+        return hasWaitedInVain(context.history) ? "stalled" : "done";
+      },
       async afterTrial(time) {
         const signal = signalOfWait(time, context);
         await waits.afterTrial(signal);
@@ -49,6 +53,8 @@ const maxWarmUpMs = 1_000;
 const leasesToRecover = 2;
 /** A backlog that keeps shrinking gets at most this many bounds. */
 const maxBounds = 10;
+/** The first id is at rest once no call has named it for this long, or for half of the load so far if that is less. */
+const firstIdQuietNs = 1.5e9;
 const pausesMs = { first: 50, longest: 500 };
 
 class ProgressWaits {
@@ -72,6 +78,31 @@ class ProgressWaits {
     else await this.#untilEffects(signal);
 
     if (!signal.aborted) this.#wellNs = this.context.recording.nowNs();
+  }
+
+  /**
+   * Faults say nothing about an application that does not finish its work without them (checker/effects/first-id.ts).
+   * The load has run for a while by now, so a healthy application passes at the first look.
+   */
+  async untilFirstIdRests(signal: AbortSignal): Promise<void> {
+    const { history, recording, plan, system } = this.context;
+    const beganNs = recording.nowNs();
+
+    const isAtRest = async (): Promise<boolean> => {
+      await this.#readAll(signal);
+      return isFirstIdAtRest(history, recording.nowNs(), Math.min(firstIdQuietNs, recording.nowNs() / 2));
+    };
+    if (!(await this.#holdsWithin(plan.recovery_bound_ms, isAtRest, signal)))
+      return this.#recordStall("first-id", beganNs, signal);
+
+    const questions = questionsOnWork(system.functions, this.running);
+    if (questions.length === 0) return;
+
+    const isSettled = async (): Promise<boolean> =>
+      (await this.#ask(questions, signal)) && isSettledSince(history, beganNs) === true;
+    await this.#atRest(async () => {
+      if (!(await this.#holdsWithin(underLoadMs, isSettled, signal))) await this.#awaitLateEffects(signal);
+    }, signal);
   }
 
   /**
@@ -181,7 +212,7 @@ class ProgressWaits {
   }
 
   async #untilEffects(signal: AbortSignal): Promise<void> {
-    const { history, recording, runtime, plan, system } = this.context;
+    const { history, recording, system } = this.context;
     const isAtMostOnce = runnerEvents(history.others, "effects-promise")[0]?.detail.delivery === "at-most-once";
     if (isAtMostOnce && !(await this.#untilWorking(signal))) return;
 
@@ -196,15 +227,18 @@ class ProgressWaits {
     // A job may be stuck although its effect has arrived, and only an application at rest can tell.
     const questions = questionsOnWork(system.functions, this.running);
     if (questions.length === 0 && (await this.#holdsWithin(underLoadMs, hasArrived, signal))) return;
-    if (signal.aborted) return;
+    if (!signal.aborted) await this.#atRest(() => this.#awaitLateEffects(signal), signal);
+  }
 
+  #awaitLateEffects(signal: AbortSignal): Promise<void> {
+    const { history, recording, runtime, plan, system } = this.context;
     const look = async (): Promise<void> => {
-      await this.#ask(questions, signal);
+      await this.#ask(questionsOnWork(system.functions, this.running), signal);
       await this.#readAll(signal);
     };
     const delay = (ms: number): Promise<void> => runtime.delay(ms, signal);
     const options = { history, recording, bound: boundOf(plan), leaseMs: system.timing.leaseMs, isLast: false };
-    await this.#atRest(() => awaitLateEffects({ ...options, delay, look, interrupted: signal }), signal);
+    return awaitLateEffects({ ...options, delay, look, interrupted: signal });
   }
 
   /** Lets the load rest during `wait`, which may return the index of its first read of the state at rest. */

@@ -9,18 +9,20 @@ export function collectServiceCalls({ test, cluster, recording }: CollectorConte
   const submitting = partsOf(workload).find(({ awaitsEffects }) => awaitsEffects);
   if (desk === undefined && submitting === undefined) return null;
 
+  const { options } = plan.workload;
+  const own = submitting && (workload === submitting ? options : ownOptionsOf(submitting, options));
+  const settings = own && effectsSettingsOf({ own, functions: system.functions });
+  // An application may need a stated answer while it boots, for example to log in.
+  if (desk !== undefined && settings !== undefined) desk.ledger.settings = settings.provider;
+
   return {
     beforeLoad() {
       if (desk !== undefined) {
         desk.onCall = (detail) => recording.record({ type: "runner", what: "service-call", detail });
         desk.onAbandoned = (detail) => recording.record({ type: "runner", what: "abandoned-call", detail });
       }
-      if (submitting === undefined) return;
-
-      const own = workload === submitting ? plan.workload.options : ownOptionsOf(submitting, plan.workload.options);
-      const { promise, honoursKeys } = effectsSettingsOf({ own, functions: system.functions });
-      recording.record({ type: "runner", what: "effects-promise", detail: promise });
-      if (desk !== undefined) desk.ledger.honoursKeys = honoursKeys;
+      if (settings !== undefined)
+        recording.record({ type: "runner", what: "effects-promise", detail: settings.promise });
     },
   };
 }

@@ -1,6 +1,6 @@
 // A client of an application with effects, for Minos (docs/applications.md). Fill in the two TODOs.
 //
-// Let the application call MINOS_SERVICE_URL in place of its provider. If its effects are rows or messages instead, add
+// Name your provider's mock in x-minos.outside, or call MINOS_SERVICE_URL. If its effects are rows or messages instead, add
 // a function `effects` below, which returns the ids of a key that have had their effect.
 import { fillIn, serve } from "./minos.mjs";
 

@@ -1,0 +1,91 @@
+// How the calls of an id on several routes are judged, and when its repeats show a broken set-up instead of a bug.
+import { expect, test } from "vitest";
+import type { EffectsPromise, HistoryEvent, ServiceCall } from "../../history/index.js";
+import { operation } from "../testing/builders.js";
+import { effectsModel } from "./checker.js";
+
+type Calls = readonly Partial<ServiceCall>[];
+
+const authorise = { route: "POST /authorizations" };
+const charge = { route: "POST /charges" };
+const refusedCharge = { ...charge, result: "refused", trouble: "throttle" } as const;
+const fallBack = { route: "POST /invoices" };
+
+/** Judges a run that submits one id each second. Twelve ids make the `usual` calls, and then one makes the `last`. */
+function judge(usual: Calls, last: Calls, promise: Partial<EffectsPromise> = {}) {
+  const callsOfIds = [...Array.from({ length: 12 }, () => usual), last];
+  const idOf = (index: number): number => 1_100_000_001 + index;
+  const operations = callsOfIds.map((_, index) =>
+    operation(index, "submit", idOf(index), null, index * 1e9, index * 1e9 + 1),
+  );
+
+  const calls = callsOfIds.flatMap((ofId, index) =>
+    ofId.map((fields, position): HistoryEvent => ({
+      type: "runner",
+      time: index * 1e9 + (position + 1) * 1e8,
+      what: "service-call",
+      detail: {
+        caller: "relay",
+        method: "POST",
+        path: "/",
+        ids: [idOf(index)],
+        result: "carried-out",
+        status: 200,
+        ...fields,
+      },
+    })),
+  );
+  const detail = { delivery: "exactly-once", ordered: false, source: "service", ...promise } as const;
+  const events: HistoryEvent[] = [
+    { type: "runner", time: 0, what: "effects-promise", detail },
+    ...calls,
+    { type: "runner", time: 60e9, what: "effects-awaited", detail: { outcome: "stopped", bound_ms: 30_000 } },
+  ];
+
+  const result = effectsModel.checker.check({ mode: "run", initial: null, faults: [], operations, events });
+  return result.violations?.[0]?.class ?? result.unknown?.[0]?.cause ?? "valid";
+}
+
+test.each<[string, Calls, string]>([
+  ["one call on each route is valid", [authorise, charge], "valid"],
+  ["a second charge is a duplicate", [authorise, charge, charge], "duplicate effect"],
+  ["a charge that is given up after a refusal is lost", [authorise, refusedCharge], "lost effect"],
+  ["a charge that is tried again after a refusal is valid", [authorise, refusedCharge, charge], "valid"],
+  ["another route may replace a refused charge", [authorise, refusedCharge, fallBack], "valid"],
+  ["a charge that was never tried is only suspected", [authorise], "overdue"],
+  ["an id that the mock rejects is no loss", [{ ...authorise, result: "rejected" }], "no-observation"],
+  [
+    "a retry with another body breaks same_body",
+    [authorise, charge, { ...charge, result: "repeat", other_body: "forbidden" }],
+    "key with two bodies",
+  ],
+])("if ids are authorised and charged, %s", (_, last, verdict) => {
+  expect(judge([authorise, charge], last)).toBe(verdict);
+});
+
+test("each id owes the stated routes, and no others", () => {
+  expect(judge([authorise, charge], [authorise], { routes: [charge.route] })).toBe("lost effect");
+  expect(judge([authorise, charge], [charge], { routes: [charge.route] })).toBe("valid");
+});
+
+test("a stated route that no call has taken is a mistake in the set-up", () => {
+  expect(judge([charge], [charge], { routes: ["POST /chargse"] })).toBe("no-observation");
+});
+
+test.each<[string, Calls, string]>([
+  ["is retried after each success, the set-up is broken", [charge, charge, charge], "first-id"],
+  ["has two different calls on one route, they may be steps", [{ digest: "a" }, { digest: "b" }], "first-id"],
+  [
+    "has its second step rejected, the run is not valid",
+    [authorise, { ...charge, result: "rejected" }],
+    "no-observation",
+  ],
+  ["is sent twice, that is a duplicate", [charge, charge], "duplicate effect"],
+  [
+    "is sent by each of three workers, that is a duplicate",
+    ["a", "b", "c"].map((caller) => ({ caller })),
+    "duplicate effect",
+  ],
+])("if without a fault each id %s", (_, calls, verdict) => {
+  expect(judge(calls, calls)).toBe(verdict);
+});

@@ -1,0 +1,62 @@
+// Says on which route an id still lacks an effect, although it has had one on another.
+//
+// A payment that was authorised and never charged is lost too. But an application may choose among routes, or fall back
+// to another provider, so not every id needs every route. An id owes a route for one of three reasons:
+//
+//   stated      The user has listed the route with `effect: true`. Only such routes are owed then.
+//   attempted   A fault has refused its call on the route, and no call on another route has taken that one's place.
+//   usual       Each id before the first fault took the route. That is only a habit, so its absence is only suspicious.
+import type { ServiceCall } from "../../history/index.js";
+import { getOrCreate } from "../common/values.js";
+import type { Effects, Submission, TimedCall } from "./submissions.js";
+
+export interface OwedRoute {
+  readonly name: string;
+  readonly because: "stated" | "attempted" | "usual";
+}
+
+/** The calls of a history without routes all count as one. */
+export const routeOf = (call: ServiceCall | undefined): string => call?.route ?? "the outside service";
+
+export const hasSucceeded = ({ result }: ServiceCall): boolean => result === "carried-out" || result === "repeat";
+
+/** Fewer ids than this show no habit. */
+const minHealthyIds = 5;
+
+const carriedOutRoutesOf = (calls: readonly TimedCall[]): readonly string[] =>
+  calls.filter(({ result }) => result === "carried-out").map(routeOf);
+
+/** Returns the function that names the first route which an id owes. */
+export function owedRoutes(effects: Effects): (submission: Submission) => OwedRoute | undefined {
+  const { promise, submissions, firstFaultNs } = effects;
+  const callsById = new Map<string, TimedCall[]>();
+  for (const call of effects.calls) for (const id of call.ids) getOrCreate(callsById, String(id), () => []).push(call);
+
+  // The later half of the ids before the first fault may still have been under way when it came.
+  const early = submissions.all.filter(({ submits }) => submits[0].callNs < firstFaultNs);
+  const healthy = early
+    .slice(0, Math.ceil(early.length / 2))
+    .map(({ id }) => carriedOutRoutesOf(callsById.get(id) ?? []))
+    .filter((routes) => routes.length > 0);
+  const usual = (healthy[0] ?? []).filter((route) => healthy.every((routes) => routes.includes(route)));
+
+  return ({ id }) => {
+    const calls = callsById.get(id) ?? [];
+    const done = carriedOutRoutesOf(calls);
+    const firstLacking = (names: readonly string[], because: OwedRoute["because"]): OwedRoute | undefined => {
+      const name = names.find((route) => !done.includes(route));
+      return name === undefined ? undefined : { name, because };
+    };
+    if (promise.routes !== undefined) return firstLacking(promise.routes, "stated");
+
+    // Two usual routes are two steps, so neither replaces the other.
+    const replaces = (other: TimedCall, failed: TimedCall): boolean =>
+      hasSucceeded(other) &&
+      (usual.includes(routeOf(failed)) ? !usual.includes(routeOf(other)) : other.timeNs > failed.timeNs);
+    const failedCalls = calls.filter((call) => call.result === "refused" && !done.includes(routeOf(call)));
+    const attempted = failedCalls.filter((failed) => !calls.some((other) => replaces(other, failed))).map(routeOf);
+
+    const isOnUsualWay = healthy.length >= minHealthyIds && done.every((route) => usual.includes(route));
+    return firstLacking(attempted, "attempted") ?? firstLacking(isOnUsualWay ? usual : [], "usual");
+  };
+}

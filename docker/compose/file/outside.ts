@@ -1,0 +1,66 @@
+// Reads `x-minos.outside`, the list of the addresses at which an application calls its providers.
+//
+//   outside: [wiremock, "smtp://mail.example.com:587"]
+//
+// The name of a service stands for a mock, in front of which Minos records and disturbs the calls. A URL names a host
+// that the file lacks, and that Minos plays by itself. ../outside-redirects.ts leads the calls to Minos.
+import { isIP } from "node:net";
+import { UsageError } from "../../../common/index.js";
+import type { Entrance, NodeName } from "../../../cluster/index.js";
+import type { Model } from "./model.js";
+
+/** A host that Minos plays. */
+export interface PlayedHost {
+  readonly hostname: string;
+  /** The IP address to which the containers resolve that name. Nothing has it, and its connections are redirected. */
+  readonly host: string;
+  readonly port: number;
+  readonly protocol: NonNullable<Entrance["protocol"]>;
+}
+
+export interface Outside {
+  readonly mocks: readonly NodeName[];
+  readonly played: readonly PlayedHost[];
+}
+
+const hint = "see docs/outside-service.md";
+const defaultPorts = { http: 80, smtp: 25 };
+const isUrl = (entry: string): boolean => entry.includes(":");
+
+/** `containersOf` expands names of services, and `origin` is what an error names. Throws UsageError for a wrong entry. */
+export function outsideOf(
+  entries: readonly string[],
+  { services }: Model,
+  origin: string,
+  containersOf: (names: readonly string[]) => readonly NodeName[],
+): Outside {
+  const names = entries.filter((entry) => !isUrl(entry));
+  const withoutAddress = names.find((name) => services[name]?.network_mode !== undefined);
+  if (withoutAddress !== undefined)
+    throw new UsageError(
+      `${origin}: ${withoutAddress} has a network_mode, but a mock needs an address of its own`,
+      hint,
+    );
+
+  const urls = entries.filter(isUrl).map((entry) => {
+    const url = URL.canParse(entry) ? new URL(entry) : null;
+    if (url === null || !["http:", "smtp:"].includes(url.protocol) || url.hostname === "")
+      throw new UsageError(`${origin}: ${entry} is neither a service, nor a URL with http:// or smtp://`, hint);
+    if (Object.hasOwn(services, url.hostname))
+      throw new UsageError(
+        `${origin}: ${url.hostname} is a service, so write only its name in place of ${entry}`,
+        hint,
+      );
+    if (url.hostname === "localhost" || isIP(url.hostname) !== 0)
+      throw new UsageError(`${origin}: ${entry} must have the name of another machine as its host`, hint);
+    return url;
+  });
+
+  const played = urls.map(({ protocol: scheme, hostname, port }): PlayedHost => {
+    const protocol = scheme === "smtp:" ? "smtp" : "http";
+    // RFC 5737 reserves 192.0.2.0/24 for examples.
+    const host = `192.0.2.${urls.findIndex((url) => url.hostname === hostname) + 1}`;
+    return { hostname, host, port: Number(port) || defaultPorts[protocol], protocol };
+  });
+  return { mocks: containersOf(names), played };
+}
