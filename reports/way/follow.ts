@@ -14,7 +14,7 @@ import type { Run } from "../viewer/src/run.js";
 import { RequestIndex } from "./requests.js";
 import { decisiveStepOf, tellWay, type ToldWay } from "./sentences.js";
 import { signatureOf, withFoldedRepeats, withHiddenSteps } from "./shorten.js";
-import { arrowsOf, eventSteps, inOrder, logSteps, requestStep } from "./steps.js";
+import { arrowsOf, eventSteps, inOrder, logSteps, requestStep, resetSteps } from "./steps.js";
 import { isArrow, isDisturbed, lifelinesOf, type Step, type Way, type Ways } from "./way.js";
 
 /** What a run has recorded about all of its ids. The page does not carry this. */
@@ -93,8 +93,9 @@ function partingOf(failed: readonly Step[], healthy: readonly Step[]) {
 function failedSteps(submission: Submission, scene: Scene, effects: Effects, index: RequestIndex): readonly Step[] {
   const span = { fromNs: submittedNsOf(submission), toNs: scene.toNs };
   const arrows = arrowsOf(submission, effects, index, scene.violation.operations);
-  const steps = inOrder([...arrows, ...eventSteps(scene, span, lifelinesOf(arrows))]);
-  if (steps.some(isDisturbed)) return steps;
+  const events = eventSteps(scene, span, lifelinesOf(arrows));
+  const steps = inOrder([...arrows, ...events, ...resetSteps(scene, arrows)]);
+  if (events.length > 0 || arrows.some(isDisturbed)) return steps;
 
   const { likelyNs } = windowOf(scene.run, scene.violation);
   const suspects = index.brokenWithoutIds({ ...span, fromNs: likelyNs }).slice(0, 2);

@@ -116,7 +116,10 @@ export class RequestIndex {
       const answeredNs = submits.findLast(({ node }) => node === caller)?.returnNs ?? Infinity;
       return time > answeredNs && !activities.some(({ node, timeNs }) => node === caller && timeNs > answeredNs);
     };
-    return { certain, inferred: new Set(nearby.filter((request) => !certain.has(request) && !isAfterAnswer(request))) };
+    // A pool's test of a connection belongs to no id, so its failure is worth showing only for want of a better one.
+    const hasBreak = [...certain].some(({ broken }) => broken !== undefined);
+    const isNoise = (request: TracedRequest) => isAfterAnswer(request) || (hasBreak && housekeeping.test(request.kind));
+    return { certain, inferred: new Set(nearby.filter((request) => !certain.has(request) && !isNoise(request))) };
   }
 
   /** The broken requests of a time that may have carried any id, such as those of an encrypted link. */

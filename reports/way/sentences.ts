@@ -12,7 +12,7 @@ import type { Scene } from "../story/scene.js";
 import { nameOf } from "../verdict-labels.js";
 import { seconds } from "../viewer/src/format.js";
 import { signatureOf } from "./shorten.js";
-import { abbreviated, isDisturbed, type Step } from "./way.js";
+import { abbreviated, isDisturbed, isRepeatedEffect, type Step } from "./way.js";
 
 interface Account {
   readonly scene: Scene;
@@ -33,31 +33,46 @@ export interface ToldWay {
   readonly ending?: string;
 }
 
-const maxQuotedLength = 72;
-const quoted = ({ text }: Step): string => `\`${abbreviated(text.replaceAll("`", ""), maxQuotedLength)}\``;
+/** The story quotes the broken request at some length. Of any other one, the verb and the table are enough. */
+const maxQuotedLengths = { broken: 72, other: 34 };
+const quoted = ({ text }: Step, maxLength = maxQuotedLengths.other): string =>
+  `\`${abbreviated(text.replaceAll("`", ""), maxLength)}\``;
 
 const isSent = ({ type }: Step): boolean => type === "request" || type === "call";
 /** Matches the requests that only frame a transaction, and so do not say what it was for. */
 const framing = /^(?:begin|start transaction|commit|rollback)\b[^;]*$/i;
 const isSubstantial = (step: Step): boolean => isSent(step) && !framing.test(step.kind);
 
-/**
- * The step that the story turns on. An id may survive several faults, so this is the last one before its second effect
- * or its end. A broken request that names the id says more than a fault that only came at the same time.
- */
-export function decisiveStepOf(steps: readonly Step[]): Step | undefined {
-  const second = steps.findIndex(({ effect = 0 }) => effect > 1);
-  const before = second === -1 ? steps : steps.slice(0, second);
-  const first = before.findLastIndex(
-    ({ effect, type, kind }) => effect === 1 && type === "call" && kind === steps[second]?.kind,
-  );
+const isCertain = (step: Step): boolean => isSent(step) && step.isInferred !== true;
 
-  // What makes an application repeat its work is the first thing that goes wrong once the work is done.
-  const afterWork = first === -1 ? [] : before.slice(first).filter(isDisturbed);
-  const candidates = afterWork.length > 0 ? afterWork : before.filter(isDisturbed).toReversed();
-  return (
-    candidates.find((step) => isSent(step) && step.isInferred !== true) ?? candidates.find(isSent) ?? candidates[0]
+/** The first disturbed step. A broken request that names the id says more than a fault that only came at the same time. */
+function firstDisturbed(steps: readonly Step[]): Step | undefined {
+  const disturbed = steps.filter(isDisturbed);
+  return disturbed.find(isCertain) ?? disturbed.find(isSent) ?? disturbed[0];
+}
+
+/** An application repeats its work because of what went wrong between its first effect and its next try, or else before. */
+function decisiveOfDuplicate(steps: readonly Step[], first: number): Step | undefined {
+  const doneKinds = new Set(steps.slice(0, first).map(({ kind }) => kind));
+  const retry = steps.findIndex(
+    (step, index) => index > first && isCertain(step) && isSubstantial(step) && doneKinds.has(step.kind),
   );
+  const afterEffect = steps.slice(first, retry === -1 ? undefined : retry);
+  return firstDisturbed(afterEffect) ?? steps.slice(0, first).findLast(isDisturbed) ?? firstDisturbed(steps);
+}
+
+/** The step that the story turns on. An id may survive several faults, so that need not be the first disturbed one. */
+export function decisiveStepOf(allSteps: readonly Step[]): Step | undefined {
+  const second = allSteps.find(isRepeatedEffect);
+  const steps = second === undefined ? allSteps : allSteps.slice(0, allSteps.indexOf(second));
+  const first = steps.findIndex(({ effect, kind }) => effect === 1 && kind === second?.kind);
+  if (first !== -1) return decisiveOfDuplicate(steps, first);
+
+  // What has hit the node that had the id last comes first, and then the latest of the other faults.
+  const last = steps.findLast((step) => isCertain(step) && isSubstantial(step));
+  const sinceLast = last === undefined ? [] : steps.slice(steps.indexOf(last));
+  const atItsNode = sinceLast.filter(({ from }) => from === last?.from || from === last?.to);
+  return firstDisturbed(atItsNode) ?? firstDisturbed(steps.toReversed());
 }
 
 function describeSubmits({ id, submits, accepted }: Submission): string {
@@ -70,8 +85,9 @@ function describeSubmits({ id, submits, accepted }: Submission): string {
   return `The id ${id} was submitted at ${seconds(submits[0].callNs)}, and accepted when it came again after ${firstAnswer}.`;
 }
 
-const deedOf = (step: Step): string =>
-  step.type === "call" ? `${step.from} called ${quoted(step)}` : `${step.from} sent ${step.to} ${quoted(step)}`;
+const actionOf = (step: Step, maxLength?: number): string =>
+  step.type === "call" ? `called ${quoted(step, maxLength)}` : `sent ${quoted(step, maxLength)}`;
+const deedOf = (step: Step): string => `${step.from} ${actionOf(step, maxQuotedLengths.broken)}`;
 
 /** What the node of a step had last done for the id, as in "after `DELETE FROM outbox` and `COMMIT`". */
 function describeLeadUp(step: Step, steps: readonly Step[]): string {
@@ -87,7 +103,7 @@ function describeLeadUp(step: Step, steps: readonly Step[]): string {
 
 function describeDecisive(step: Step, steps: readonly Step[]): string {
   const opening = `At ${seconds(step.timeNs)},${describeLeadUp(step, steps)}`;
-  if (step.interference === undefined) return `${opening} ${step.text}.`;
+  const deed = step.interference === undefined ? step.text : `${deedOf(step)}, ${step.interference.clause}`;
 
   const earlier = steps.slice(0, steps.indexOf(step)).filter(({ interference }) => interference !== undefined);
   const alikeCount = earlier.filter((other) => signatureOf(other) === signatureOf(step)).length;
@@ -96,30 +112,34 @@ function describeDecisive(step: Step, steps: readonly Step[]): string {
     alikeCount > 0 ? ` (as on ${alikeCount === 1 ? "one earlier try" : `${alikeCount} earlier tries`})` : "",
     other === undefined ? "" : `; Minos had also disturbed ${quoted(other)} at ${seconds(other.timeNs)}`,
   ];
-  return `${opening} ${deedOf(step)}, ${step.interference.clause}${additions.join("")}.`;
+  return `${opening} ${deed}${additions.join("")}.`;
 }
 
 /** What has followed the decisive step, up to the second effect, and which step of the healthy id never came. */
-function describeSequel(decisive: Step, { steps, healthyRest }: Account): string {
-  const position = steps.indexOf(decisive);
-  const second = steps.findIndex(({ effect = 0 }) => effect > 1);
-  const later = steps.slice(position + 1, second === -1 ? undefined : second + 1).filter(isSent);
+function describeSequel(decisive: Step, { steps: allSteps, healthyRest }: Account): string {
+  const second = allSteps.find(isRepeatedEffect);
+  const steps = second === undefined ? allSteps : allSteps.slice(0, allSteps.indexOf(second) + 1);
+  const later = steps.slice(steps.indexOf(decisive) + 1).filter(isSent);
   const telling = later.some(isSubstantial) ? later.filter(isSubstantial) : later;
 
-  const isRepeat = (step: Step): boolean => steps.slice(0, position + 1).some(({ kind }) => kind === step.kind);
-  const repeats = telling.filter(isRepeat);
-  const told = second !== -1 && repeats.length > 0 ? repeats : telling;
-  const deeds = [...told.slice(0, 1), ...told.slice(-1)].map(
-    (step) => `${deedOf(step)}${isRepeat(step) ? " again" : ""}`,
-  );
+  const originalOf = (step: Step): Step => steps.find(({ kind }) => kind === step.kind) ?? step;
+  const repeats = telling.filter((step) => originalOf(step) !== step);
+  const told = second !== undefined && repeats.length > 0 ? repeats : telling;
+  const ends = told[0]?.kind === told.at(-1)?.kind ? told.slice(-1) : [...told.slice(0, 1), ...told.slice(-1)];
 
+  const deeds = ends.map((step, index) => {
+    const original = originalOf(step);
+    const subject = step.from === ends[index - 1]?.from ? "" : `${step.from} `;
+    const isNews = step.answer !== undefined && (step.hasFailed === true || step.answer !== original.answer);
+    return `${subject}${actionOf(step)}${original === step ? "" : " again"}${isNews ? ` (${step.answer})` : ""}`;
+  });
   const sequel = deeds.length === 0 ? "Minos saw no further request for this id" : `Then ${listed(deeds)}`;
   return `${sequel}${describeMissing(steps, healthyRest)}.`;
 }
 
 function describeMissing(steps: readonly Step[], healthyRest: readonly Step[]): string {
   const lacking = healthyRest.filter((step) => isSubstantial(step) && !steps.some(({ kind }) => kind === step.kind));
-  const missing = lacking.find(({ isInferred }) => isInferred !== true);
+  const missing = lacking.find(isCertain) ?? lacking[0];
   return missing === undefined ? "" : `, whereas a healthy id went on with ${quoted(missing)}`;
 }
 
@@ -162,7 +182,7 @@ function wrongOf({ scene, steps, rival, healthyRest }: Account): { clause: strin
         ending: "The effect has not come yet",
       };
     case "duplicate effect": {
-      const second = effects.find(({ effect = 0 }) => effect > 1);
+      const second = effects.find(isRepeatedEffect);
       const alike = effects.filter(({ type, kind }) => type === "listing" || kind === second?.kind);
       const count = alike.at(-1)?.effect ?? 2;
       const times = count === 2 ? "twice" : `${count} times`;

@@ -2,12 +2,13 @@
 // which are folded into one row. If the way is still too long, the steps that say least are hidden.
 import { listed } from "../story/phrases.js";
 import { plural, seconds } from "../viewer/src/format.js";
-import { isDisturbed, type Step } from "./way.js";
+import { isDisturbed, isRepeatedEffect, type Step } from "./way.js";
 
 /** A series of up to this many steps is recognised when it repeats. */
 const maxPeriod = 12;
 /** About this many steps fit on the first screen. */
-const maxShownSteps = 13;
+const maxShownSteps = 14;
+const minShownSteps = 10;
 /** A page carries at most this many steps of one way. */
 const maxSteps = 200;
 
@@ -24,8 +25,8 @@ function repeatAt(signatures: readonly string[], start: number) {
     while (end < signatures.length && signatures[end] === signatures[end - period]) end += 1;
 
     const count = Math.floor((end - start) / period) - 1;
-    // A fold takes a row itself, so it must replace at least two.
-    if (count * period > Math.max(1, best.count * best.period)) best = { period, count };
+    // A fold takes a row itself, so it must replace at least three.
+    if (count * period > Math.max(2, best.count * best.period)) best = { period, count };
   }
   return best;
 }
@@ -61,7 +62,10 @@ export function withFoldedRepeats(steps: readonly Step[]): readonly Step[] {
 /** Hides the steps that are far from the index `focus`, unless they are of a sort that a reader must see. */
 export function withHiddenSteps(steps: readonly Step[], focus: number): readonly Step[] {
   const signatures = steps.map(signatureOf);
+  const proven = steps.findIndex(isRepeatedEffect);
   const rankOf = (step: Step, index: number): number => {
+    if (proven !== -1 && index > proven) return 2 * steps.length + index;
+
     const isFirstOfSort = signatures.indexOf(signatureOf(step)) === index;
     const isProof = step.type === "submit" || step.type === "listing" || step.effect !== undefined;
     if (isFirstOfSort && (isProof || isDisturbed(step))) return 0;
@@ -72,7 +76,10 @@ export function withHiddenSteps(steps: readonly Step[], focus: number): readonly
 
   const ranked = steps.map((step, index) => ({ index, rank: rankOf(step, index) }));
   ranked.sort((first, second) => first.rank - second.rank);
-  const hidden = new Set(ranked.slice(maxShownSteps).map(({ index }) => index));
+  // A broken request takes about two rows, because of its caption.
+  const brokenCount = steps.filter(({ interference }) => interference !== undefined).length;
+  const shownCount = Math.max(minShownSteps, maxShownSteps - brokenCount);
+  const hidden = new Set(ranked.slice(shownCount).map(({ index }) => index));
 
   // To hide a single step would save no row.
   const isHidden = (index: number) => hidden.has(index) && (hidden.has(index - 1) || hidden.has(index + 1));

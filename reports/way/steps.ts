@@ -6,9 +6,9 @@ import type { Operation, RequestBreakage, ServiceTrouble, TracedRequest } from "
 import type { LogEntry } from "../logs/entries.js";
 import { withoutTimestamp } from "../logs/line.js";
 import { phraseOf } from "../story/fault-phrases.js";
-import { shortened } from "../story/phrases.js";
+import { listed, shortened } from "../story/phrases.js";
 import type { Scene } from "../story/scene.js";
-import type { FaultSpan, Span } from "../viewer/src/faults.js";
+import { faultsDuring, type FaultSpan, type Span } from "../viewer/src/faults.js";
 import { momentOf, type RequestIndex } from "./requests.js";
 import { clientLifeline, serviceLifeline, type Interference, type Step } from "./way.js";
 
@@ -176,7 +176,7 @@ export function logSteps(entries: readonly LogEntry[], { id, submits }: Submissi
     ({ type, text }) => type === "line" && text.includes(id) && text.split(/[^\dA-Za-z]/).includes(id),
   );
 
-  return [...groupBy(lines, ({ kind }) => kind).values()].flatMap(([first, ...repeats]): Step | [] => {
+  return [...groupBy(lines, ({ kind, node }) => `${kind} ${node}`).values()].flatMap(([first, ...repeats]): Step | [] => {
     if (first === undefined) return [];
     return {
       type: "log",
@@ -191,9 +191,30 @@ export function logSteps(entries: readonly LogEntry[], { id, submits }: Submissi
   });
 }
 
+const breaksRequests = ({ record }: FaultSpan): boolean =>
+  record.kind === "kill-caller" || ("of" in record.spec && record.spec["of"] === "services");
+
 /** Such a fault shows in the requests and calls that it has hit, and says nothing about an id that it has missed. */
-const hitsSingleRequests = ({ record }: FaultSpan): boolean =>
-  record.kind === "outside-service" || record.evidence.some(({ evidence }) => evidence.broken_requests !== undefined);
+const hitsSingleRequests = (fault: FaultSpan): boolean => fault.record.kind === "outside-service" || breaksRequests(fault);
+
+/** The connections are reset within this time after the request of a fault. */
+const resetDelayNs = 5e8;
+
+/**
+ * A fault of requests resets all open connections when it begins. No request is marked as broken by that, but a worker
+ * that holds the id loses its next one. So the reset is a step if it came while the id was under way.
+ */
+export function resetSteps({ run }: Scene, arrows: readonly Step[]): readonly Step[] {
+  const timesNs = arrows.filter(({ type }) => type !== "listing").map(({ timeNs }) => timeNs);
+  const fromNs = (timesNs[0] ?? 0) - resetDelayNs;
+  const toNs = (timesNs.at(-1) ?? 0) + resetDelayNs;
+  const faults = faultsDuring(run.faults, fromNs, toNs).filter((fault) => breaksRequests(fault) && fault.fromNs >= fromNs);
+
+  return faults.map(({ fromNs: timeNs, nodes, record }) => {
+    const text = `Minos reset the open connections ${record.kind === "kill-caller" ? "of" : "to"} ${listed(nodes)}`;
+    return { type: "event", timeNs, text, kind: "event" };
+  });
+}
 
 /** The faults of the scene within `span`, and the other exits of the nodes that the id has passed. */
 export function eventSteps({ run, disturbances }: Scene, span: Span, nodes: readonly string[]): readonly Step[] {

@@ -22,7 +22,7 @@ test("a commit that names no id is told with the statement that it commits, and 
 
   expect(sentences).toEqual([
     "The id 1100000002 was submitted to api at 2.000 s, and accepted.",
-    "At 2.102 s, after `UPDATE jobs SET taken`, worker sent db `COMMIT`, whose answer Minos dropped.",
+    "At 2.102 s, after `UPDATE jobs SET taken`, worker sent `COMMIT`, whose answer Minos dropped.",
     "Minos saw no further request for this id, whereas a healthy id went on with `POST /charges`.",
     "The id never had an effect.",
   ]);
@@ -43,8 +43,8 @@ test("a broken acknowledgement on another connection is told, and drawn as infer
   const { sentences, failed } = told(sampleApplication([...firstTry, ...work(5000, failedId)]));
 
   expect(sentences.slice(1)).toEqual([
-    "At 2.110 s, after `POST /charges`, worker sent db `UPDATE jobs SET done`, which Minos dropped before it arrived.",
-    "Then worker sent db `UPDATE jobs SET taken` again and worker called `POST /charges` again.",
+    "At 2.110 s, after `POST /charges`, worker sent `UPDATE jobs SET done`, which Minos dropped before it arrived.",
+    "Then worker sent `UPDATE jobs SET taken` again and called `POST /charges` again.",
     "The outside service carried the id out twice, without an idempotency key.",
   ]);
   expect(failed.steps.find(({ interference }) => interference !== undefined)?.isInferred).toBe(true);
@@ -132,4 +132,16 @@ test("the Markdown has both diagrams, and no statement can break out of them", (
   expect(diagrams).toHaveLength(2);
   expect(diagrams[0]).toContain("p3-xp2: (2.100 s) a#59; #96;#96;#96;#60;b#62;#37;#37;#35;\n");
   expect(paragraphs[1]).toMatch(/^[^*]+\*\*The id never had an effect\.\*\*$/);
+});
+
+test("a duplicate is told with the reset that cost its acknowledgement, and not with a break of its retry", () => {
+  const spec = { kind: "closed-connections", of: "services" };
+  const reset = { type: "fault", time: 2104e6, fault: 0, kind: spec.kind, stage: "requested", targets: ["db"], spec, evidence: {} } as const;
+  const firstTry = [...take(2100, [failedId]), reset, call(2105, failedId)];
+  const brokenRetry = take(4000, [failedId], { broken: "request-lost" });
+
+  const { sentences } = told(sampleApplication([...firstTry, ...brokenRetry, ...work(5000, failedId)]));
+
+  expect(sentences[1]).toContain("Minos reset the open connections to db");
+  expect(sentences[2]).toContain("a healthy id went on with `UPDATE jobs SET done`");
 });

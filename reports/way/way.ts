@@ -69,6 +69,7 @@ export interface Ways {
 }
 
 export const isArrow = ({ from, to }: Step): boolean => from !== undefined && to !== undefined;
+export const isRepeatedEffect = ({ effect = 0 }: Step): boolean => effect > 1;
 export const isDisturbed = ({ type, interference }: Step): boolean => type === "event" || interference !== undefined;
 
 /** The lifelines in the order in which the id has reached them, with the outside service last. */
@@ -107,12 +108,13 @@ export function rowsOf({ steps, partsAt }: Way, showsAll = false): readonly Row[
 /** What a long SQL statement can best do without: the columns that it selects, and its longer parentheses. */
 const dispensableParts = [/(?<=^select ).{20,}?(?= from )/i, /(?<=\()(?:[^()]|\([^()]*\)){16,}(?=\))/g];
 
-/** Shortens a request so that its verb, its table and its end remain. */
+/** Shortens a request so that its verb and its table remain. */
 export function abbreviated(text: string, maxLength: number): string {
   let short = text;
   for (const part of dispensableParts) if (short.length > maxLength) short = short.replace(part, "…");
   if (short.length <= maxLength) return short;
 
-  const tailLength = Math.floor(maxLength / 4);
-  return `${short.slice(0, maxLength - tailLength - 1)}…${short.slice(-tailLength)}`;
+  const start = short.slice(0, maxLength);
+  const wordEnd = start.lastIndexOf(" ");
+  return wordEnd > maxLength / 2 ? `${start.slice(0, wordEnd)} …` : `${start}…`;
 }

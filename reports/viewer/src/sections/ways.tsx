@@ -6,8 +6,10 @@ import { titleOfEffect, titleOfLifeline, type Step, type Way, type Ways } from "
 import { PlainButton } from "../components.js";
 import { seconds } from "../format.js";
 
-/** Until the reader asks for everything, a request has one line, or about two if Minos has broken it. */
-const maxLengths = { plain: 64, disturbed: 130, key: 22 };
+/** Until the reader asks for everything, a request gets one line. A broken one and a note get about two. */
+const maxLengths = { oneLine: 68, twoLines: 130 };
+/** Two keys may differ at either end. */
+const middleOfLongKey = /(?<=^.{10}).{5,}(?=.{10}$)/;
 
 interface StepProperties {
   readonly step: Step;
@@ -18,15 +20,15 @@ interface StepProperties {
 function Label({ step, showsAll }: Omit<StepProperties, "lifelines">) {
   const { type, from, to, text, answer, idempotencyKey: key, effect } = step;
   const fitted = (whole: string, maxLength: number): string => (showsAll ? whole : abbreviated(whole, maxLength));
-  const maxLength = isDisturbed(step) ? maxLengths.disturbed : maxLengths.plain;
+  const maxLength = isArrow(step) && !isDisturbed(step) ? maxLengths.oneLine : maxLengths.twoLines;
 
   return (
     <div class="way-label">
       {from !== undefined && <span class="hidden">{to === undefined ? `${from}: ` : `${from} to ${to}: `}</span>}
       <span class="way-words" title={text}>
         {type === "log" && <span class="way-detail">{from} logs</span>}
-        <span class="way-text">{isArrow(step) ? fitted(text, maxLength) : text}</span>
-        {key !== undefined && <span class="way-detail">key {fitted(key, maxLengths.key)}</span>}
+        <span class="way-text">{fitted(text, maxLength)}</span>
+        {key !== undefined && <span class="way-detail">key {showsAll ? key : key.replace(middleOfLongKey, "…")}</span>}
         {answer !== undefined && <span class="way-detail way-answer">{isArrow(step) ? `→ ${answer}` : answer}</span>}
         {effect !== undefined && <span class={`way-effect ${effect > 1 ? "again" : ""}`}>{titleOfEffect(effect)}</span>}
       </span>
@@ -84,7 +86,7 @@ function Diagram({ way, isFailed }: { readonly way: Way; readonly isFailed: bool
           <span key={name}>{titleOfLifeline(name)}</span>
         ))}
       </div>
-      <ol style={{ "--lifelines": String(lifelines.length) }}>
+      <ol>
         {rowsOf(way, showsAll).map((row, index) =>
           "kind" in row ? (
             <StepRow key={index} step={row} lifelines={lifelines} showsAll={showsAll} />
