@@ -12,7 +12,7 @@ import { windowOf } from "../viewer/src/facts.js";
 import { duration, seconds } from "../viewer/src/format.js";
 import type { Run } from "../viewer/src/run.js";
 import { RequestIndex } from "./requests.js";
-import { decisiveStepOf, tellWay, type ToldWay } from "./sentences.js";
+import { decisiveStepOf, isOverlap, tellWay, type ToldWay } from "./sentences.js";
 import { signatureOf, withFoldedRepeats, withHiddenSteps } from "./shorten.js";
 import { arrowsOf, eventSteps, inOrder, logSteps, requestStep, resetSteps } from "./steps.js";
 import { isArrow, isDisturbed, lifelinesOf, type Step, type Way, type Ways } from "./way.js";
@@ -34,16 +34,18 @@ const maxCandidates = 30;
 const submittedNsOf = ({ submits }: Submission): number => submits[0].callNs;
 const effectCountOf = ({ steps }: Followed): number => steps.filter(({ effect }) => effect !== undefined).length;
 
-/** The ids that had an effect, and no second one. If the client lists the effects, its last list must still have them. */
+/** The ids that had an effect, and no second one on its route. Of a client's listings, the last ones count. */
 function idsWithOneEffect({ sequences }: Effects): ReadonlySet<string> {
   const bySource = groupBy(sequences, (sequence) =>
     sequence.listing ? JSON.stringify(sequence.listing.key) : sequence,
   );
   const latest = [...bySource.values()].flatMap((alike) => alike.slice(-1));
-  const groups = latest.flatMap(({ occurrences }) => [...groupBy(occurrences, ({ id }) => id)]);
+  const groups = latest.flatMap(({ occurrences }) => [
+    ...groupBy(occurrences, ({ id, call }) => `${id} ${call?.route}`).values(),
+  ]);
 
-  const ids = new Set(groups.map(([id]) => id));
-  for (const [id, occurrences] of groups) if (occurrences.length > 1) ids.delete(id);
+  const ids = new Set(groups.flat().map(({ id }) => id));
+  for (const [, second] of groups) if (second !== undefined) ids.delete(second.id);
   return ids;
 }
 
@@ -68,12 +70,14 @@ function healthyBeside(failed: Submission, { run }: Scene, effects: Effects, ind
 }
 
 /**
- * The index in each way at which they part. That is the first step of the failed way that a fault has hit, or that the
- * healthy way lacks. Nodes work side by side, so the order of the steps may differ without a meaning.
+ * The index in each way at which they part. That is the decisive step of the failed way, because the id has recovered
+ * from any earlier detour. Without one, it is the first step that the healthy way lacks. Nodes work side by side, so the
+ * order of the steps may differ without a meaning.
  */
 function partingOf(failed: readonly Step[], healthy: readonly Step[]) {
   const unmatched: (string | null)[] = healthy.map(signatureOf);
   const submitIndex = failed.findIndex(({ type }) => type === "submit");
+  const decisiveIndex = failed.findIndex(({ isDecisive }) => isDecisive === true);
   let inHealthy = 0;
 
   for (const [index, step] of failed.entries()) {
@@ -81,8 +85,11 @@ function partingOf(failed: readonly Step[], healthy: readonly Step[]) {
     const signature = signatureOf(step.type === "submit" ? { ...step, hasFailed: false } : step);
     const match = unmatched.indexOf(signature);
     const isCertain = isArrow(step) && step.isInferred !== true;
-    if (match === -1 && index > submitIndex && (isCertain || isDisturbed(step))) return { inFailed: index, inHealthy };
-    if (match === -1 || !isArrow(step)) continue;
+    const parts = decisiveIndex > submitIndex ? index === decisiveIndex : match === -1 && isCertain;
+    if (parts) return { inFailed: index, inHealthy };
+    // A repeated step must not stand for a later one of the healthy way, as a second BEGIN would.
+    const isTooFar = match > inHealthy && failed.slice(0, index).some(({ kind }) => kind === step.kind);
+    if (match === -1 || isTooFar) continue;
 
     unmatched[match] = null;
     if (isCertain || match === inHealthy) inHealthy = Math.max(inHealthy, match + 1);
@@ -100,6 +107,14 @@ function failedSteps(submission: Submission, scene: Scene, effects: Effects, ind
   const { likelyNs } = windowOf(scene.run, scene.violation);
   const suspects = index.brokenWithoutIds({ ...span, fromNs: likelyNs }).slice(0, 2);
   return inOrder([...steps, ...suspects.map((request) => requestStep(request, span.fromNs, true))]);
+}
+
+/** Marks the decisive step, or the step into which it was folded. */
+function withDecisiveStep(steps: readonly Step[], decisive: Step | undefined): readonly Step[] {
+  if (decisive === undefined) return steps;
+
+  const drawn = steps.findLast((step) => step.timeNs <= decisive.timeNs && signatureOf(step) === signatureOf(decisive));
+  return steps.map((step) => (step === drawn ? { ...step, isDecisive: true } : step));
 }
 
 function endingOf({ submission, steps }: Followed): string {
@@ -132,7 +147,8 @@ function followId(
   const named = scene.violation.operations.flatMap(
     (row) => effects.submissions.all.find(({ submits }) => submits.some(({ index }) => index === row)) ?? [],
   );
-  const submission = named.at(-1);
+  // Of two ids, the story follows the one that was there first.
+  const submission = isOverlap(scene) ? named[0] : named.at(-1);
   if (submission === undefined) return null;
 
   const index = new RequestIndex(requests, effects);
@@ -144,19 +160,17 @@ function followId(
   // The times of log lines are less exact, so they would break up the repeats if they came in before the fold.
   const drawnSteps = (way: Followed) =>
     inOrder([...withFoldedRepeats(way.steps), ...logSteps(entries, way.submission)]);
-  const ofFailed = drawnSteps(failed);
+  const ofFailed = withDecisiveStep(drawnSteps(failed), decisiveStepOf(failed.steps));
   const ofOther = other === null ? [] : drawnSteps(other);
   const parting = healthy === null ? null : partingOf(ofFailed, ofOther);
 
   const healthyRest = parting === null ? [] : ofOther.slice(parting.inHealthy);
-  const told = tellWay({ scene, effects, ...failed, healthyRest, rival });
-  const decisiveNs = decisiveStepOf(failed.steps)?.timeNs ?? Infinity;
-  const focus = ofFailed.findLastIndex(({ timeNs }) => timeNs <= decisiveNs);
+  const told = tellWay({ scene, effects, ...failed, healthyRest, rival: rival === undefined ? null : other });
 
   const failedWay: Way = {
     id: submission.id,
     title: nameOf(scene.violation),
-    steps: withHiddenSteps(ofFailed, focus),
+    steps: withHiddenSteps(ofFailed, parting?.inFailed ?? ofFailed.length),
     partsAt: parting?.inFailed ?? null,
     ending: told.ending ?? endingOf(failed),
   };

@@ -1,6 +1,6 @@
 // Writes the way of an id (way.ts) as a sequence diagram in Mermaid, which GitHub and GitLab draw in an issue.
 import { seconds } from "../viewer/src/format.js";
-import { abbreviated, isDisturbed, lifelinesOf, rowsOf, titleOfEffect, titleOfLifeline } from "./way.js";
+import { abbreviated, isDisturbed, lifelinesOf, rowsOf, titleOfEffect, titleOfLifeline, truncated } from "./way.js";
 import type { Step, Way } from "./way.js";
 
 const maxTextLength = 160;
@@ -24,7 +24,7 @@ export function mermaidOf(way: Way): string {
 
   const statementsOf = (step: Step): readonly string[] => {
     const { type, from, to, answer, interference, idempotencyKey, effect } = step;
-    const text = `${abbreviated(step.text, maxTextLength)}${answer === undefined ? "" : ` → ${answer}`}`;
+    const text = `${(type === "request" ? abbreviated : truncated)(step.text, maxTextLength)}${answer === undefined ? "" : ` → ${answer}`}`;
     const timed = `(${seconds(step.timeNs)}) ${type === "log" ? "logs " : ""}${text}`;
     if (from === undefined || to === undefined) return [noteOf(timed, from)];
 

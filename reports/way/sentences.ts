@@ -10,6 +10,7 @@ import { describeFaults } from "../story/fault-phrases.js";
 import { listed } from "../story/phrases.js";
 import type { Scene } from "../story/scene.js";
 import { nameOf } from "../verdict-labels.js";
+import { windowOf } from "../viewer/src/facts.js";
 import { seconds } from "../viewer/src/format.js";
 import { signatureOf } from "./shorten.js";
 import { abbreviated, isDisturbed, isRepeatedEffect, type Step } from "./way.js";
@@ -23,7 +24,7 @@ interface Account {
   /** The steps of the healthy id after the two ways have parted. */
   readonly healthyRest: readonly Step[];
   /** The second id of a violation that is about two. */
-  readonly rival: Submission | undefined;
+  readonly rival: Pick<Account, "submission" | "steps"> | null;
 }
 
 export interface ToldWay {
@@ -35,8 +36,14 @@ export interface ToldWay {
 
 /** The story quotes the broken request at some length. Of any other one, the verb and the table are enough. */
 const maxQuotedLengths = { broken: 72, other: 34 };
-const quoted = ({ text }: Step, maxLength = maxQuotedLengths.other): string =>
-  `\`${abbreviated(text.replaceAll("`", ""), maxLength)}\``;
+/** Matches the conditions and the values of an SQL statement. */
+const detailsOfStatement = / (?:where|values|=) .*/i;
+
+function quoted({ text }: Step, maxLength = maxQuotedLengths.other): string {
+  const plain = text.replaceAll("`", "");
+  const short = abbreviated(plain, maxLength);
+  return `\`${short.endsWith("…") ? short.replace(detailsOfStatement, " …") : short}\``;
+}
 
 const isSent = ({ type }: Step): boolean => type === "request" || type === "call";
 /** Matches the requests that only frame a transaction, and so do not say what it was for. */
@@ -66,7 +73,8 @@ export function decisiveStepOf(allSteps: readonly Step[]): Step | undefined {
   const second = allSteps.find(isRepeatedEffect);
   const steps = second === undefined ? allSteps : allSteps.slice(0, allSteps.indexOf(second));
   const first = steps.findIndex(({ effect, kind }) => effect === 1 && kind === second?.kind);
-  if (first !== -1) return decisiveOfDuplicate(steps, first);
+  // A held call may be carried out only after its own retry, and is then the second effect.
+  if (first !== -1) return decisiveOfDuplicate(steps, first) ?? (second?.interference && second);
 
   // What has hit the node that had the id last comes first, and then the latest of the other faults.
   const last = steps.findLast((step) => isCertain(step) && isSubstantial(step));
@@ -123,6 +131,11 @@ function describeSequel(decisive: Step, { steps: allSteps, healthyRest }: Accoun
   const telling = later.some(isSubstantial) ? later.filter(isSubstantial) : later;
 
   const originalOf = (step: Step): Step => steps.find(({ kind }) => kind === step.kind) ?? step;
+  if (decisive === second) {
+    const first = steps.find(({ effect, kind }) => effect === 1 && kind === second.kind) ?? second;
+    return `Its first effect had come at ${seconds(first.timeNs)}, when ${deedOf(first)}.`;
+  }
+
   const repeats = telling.filter((step) => originalOf(step) !== step);
   const told = second !== undefined && repeats.length > 0 ? repeats : telling;
   const ends = told[0]?.kind === told.at(-1)?.kind ? told.slice(-1) : [...told.slice(0, 1), ...told.slice(-1)];
@@ -130,7 +143,10 @@ function describeSequel(decisive: Step, { steps: allSteps, healthyRest }: Accoun
   const deeds = ends.map((step, index) => {
     const original = originalOf(step);
     const subject = step.from === ends[index - 1]?.from ? "" : `${step.from} `;
-    const isNews = step.answer !== undefined && (step.hasFailed === true || step.answer !== original.answer);
+    const isNews =
+      step.answer !== undefined &&
+      (step.hasFailed === true || step.answer !== original.answer) &&
+      step.effect === undefined;
     return `${subject}${actionOf(step)}${original === step ? "" : " again"}${isNews ? ` (${step.answer})` : ""}`;
   });
   const sequel = deeds.length === 0 ? "Minos saw no further request for this id" : `Then ${listed(deeds)}`;
@@ -192,11 +208,17 @@ function wrongOf({ scene, steps, rival, healthyRest }: Account): { clause: strin
           : `The client listed the id's effect ${times}`;
       return { clause, counted: "happened more than once", ending: `The effect happened ${times}` };
     }
+    case "key with two bodies":
+      return {
+        clause: "One idempotency key came with two different bodies",
+        counted: "were tried again with another body",
+        ending: "The retry had another body",
+      };
     case "effect of a refused submit":
       return { clause: "The id had an effect, although its submit was refused", counted: "had no accepted submit" };
     case "reordered effect":
       return {
-        clause: `The id ${rival?.id} was submitted later, but had its effect first`,
+        clause: `The id ${rival?.submission.id} was submitted later, but had its effect first`,
         counted: "came out of order",
       };
     default:
@@ -204,7 +226,37 @@ function wrongOf({ scene, steps, rival, healthyRest }: Account): { clause: strin
   }
 }
 
+/** The time at which a call began is derived from its rounded length, and may be this much too late. */
+const roundingNs = 1e7;
+
+/** The window of overlapping jobs reaches from the start of one call to the start of the other. */
+function tellOverlap({ scene, submission, steps, rival }: Account): ToldWay | null {
+  const { likelyNs, toNs } = windowOf(scene.run, scene.violation);
+  const isCallSince = ({ type, timeNs }: Step, fromNs: number) => type === "call" && timeNs >= fromNs - roundingNs;
+
+  const second = (rival?.steps ?? steps).find((step) => isCallSince(step, toNs));
+  const first = steps.find((step) => step !== second && isCallSince(step, likelyNs));
+  if (first === undefined || second === undefined) return null;
+
+  const held = first.interference === undefined ? "" : `, ${first.interference.clause}`;
+  const otherId = rival === null ? "the same id" : `the id ${rival.submission.id}, which has the same key`;
+  return {
+    circumstances: [
+      describeSubmits(submission),
+      `At ${seconds(likelyNs)},${describeLeadUp(first, steps)} ${deedOf(first)}${held}.`,
+      `At ${seconds(toNs)},${describeLeadUp(second, rival?.steps ?? steps)} ${deedOf(second)} for ${otherId}.`,
+    ],
+    outcome: "The first call was still open, so two jobs of one key ran at the same time.",
+    ending: `Its call was still open at ${seconds(toNs)}`,
+  };
+}
+
+export const isOverlap = ({ violation }: Scene): boolean => violation.class === "overlapping jobs";
+
 export function tellWay(account: Account): ToldWay {
+  const overlap = isOverlap(account.scene) ? tellOverlap(account) : null;
+  if (overlap !== null) return overlap;
+
   const { scene, effects, submission, steps } = account;
   const decisive = decisiveStepOf(steps);
   const middle =

@@ -64,6 +64,7 @@ export function withHiddenSteps(steps: readonly Step[], focus: number): readonly
   const signatures = steps.map(signatureOf);
   const proven = steps.findIndex(isRepeatedEffect);
   const rankOf = (step: Step, index: number): number => {
+    if (step.isDecisive === true || index === proven) return -1;
     if (proven !== -1 && index > proven) return 2 * steps.length + index;
 
     const isFirstOfSort = signatures.indexOf(signatureOf(step)) === index;

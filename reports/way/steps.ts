@@ -2,7 +2,7 @@
 // under test loses its secrets here, before anything shortens it.
 import { groupBy, type Effects, type Submission } from "../../checker/index.js";
 import { redacted } from "../../history/index.js";
-import type { Operation, RequestBreakage, ServiceTrouble, TracedRequest } from "../../history/index.js";
+import type { Operation, RequestBreakage, ServiceCall, ServiceTrouble, TracedRequest } from "../../history/index.js";
 import type { LogEntry } from "../logs/entries.js";
 import { withoutTimestamp } from "../logs/line.js";
 import { phraseOf } from "../story/fault-phrases.js";
@@ -101,24 +101,31 @@ export function requestStep(request: TracedRequest, submittedNs: number, isInfer
   };
 }
 
+function answerOfCall({ result, status, other_body: otherBody }: ServiceCall): string | undefined {
+  if (result === "repeat") return otherBody === undefined ? "known key, no effect" : "known key, but another body";
+  return status?.toString();
+}
+
 function callSteps({ calls, sequences }: Effects, { id }: Submission): readonly Step[] {
-  const ofService = sequences.filter(({ listing }) => listing === null);
-  const own = ofService.flatMap(({ occurrences }) => occurrences.filter((occurrence) => occurrence.id === id));
-  const effects = [...groupBy(own, ({ call }) => call?.route).values()];
-  const effectByCall = new Map(effects.flatMap((alike) => alike.map(({ call }, index) => [call, index + 1] as const)));
+  const ofService = sequences.find(({ listing }) => listing === null)?.occurrences ?? [];
+  const effects = ofService.flatMap((occurrence) => (occurrence.id === id ? (occurrence.call ?? []) : []));
+  // Each route has its own effects, so an authorisation and a charge are both first ones.
+  const byRoute = [...groupBy(effects, ({ route }) => route).values()];
+  const effectByCall = new Map(byRoute.flatMap((alike) => alike.map((call, index) => [call, index + 1] as const)));
 
   const ofId = calls.filter(({ ids }) => ids.includes(Number(id)));
   return ofId.map((call) => {
-    const { timeNs, caller, method, path, result, trouble, idempotency_key: key } = call;
-    const text = redacted(`${method} ${path === "" ? "/" : path}`);
+    const { timeNs, caller, method, path, route, status = 0, trouble, idempotency_key: key } = call;
+    const text = redacted(route ?? `${method} ${path === "" ? "/" : path}`);
     return {
       type: "call",
       timeNs,
       from: caller,
       to: serviceLifeline,
       text,
-      kind: text.replaceAll(/[^/ ]*\d[^/]*/g, "?"),
-      answer: result === "repeat" ? "known key, no effect" : undefined,
+      kind: text,
+      answer: answerOfCall(call),
+      hasFailed: status >= 400 || call.other_body === "forbidden",
       interference: trouble && troubles[trouble],
       idempotencyKey: key && redacted(key),
       effect: effectByCall.get(call),
@@ -176,43 +183,48 @@ export function logSteps(entries: readonly LogEntry[], { id, submits }: Submissi
     ({ type, text }) => type === "line" && text.includes(id) && text.split(/[^\dA-Za-z]/).includes(id),
   );
 
-  return [...groupBy(lines, ({ kind, node }) => `${kind} ${node}`).values()].flatMap(([first, ...repeats]): Step | [] => {
-    if (first === undefined) return [];
-    return {
-      type: "log",
-      // The time of a line is rounded, which must not put it before the submit.
-      timeNs: Math.max(first.timeNs, submits[0].callNs),
-      from: first.node ?? undefined,
-      text: withoutTimestamp(first.text).trim().slice(0, maxLogLength),
-      kind: `log ${first.kind}`,
-      answer: repeats.length === 0 ? undefined : `${repeats.length + 1} times`,
-      hasFailed: first.level === "error" || first.level === "warning",
-    };
-  });
+  return [...groupBy(lines, ({ kind, node }) => `${kind} ${node}`).values()].flatMap(
+    ([first, ...repeats]): Step | [] => {
+      if (first === undefined) return [];
+      return {
+        type: "log",
+        // The time of a line is rounded, which must not put it before the submit.
+        timeNs: Math.max(first.timeNs, submits[0].callNs),
+        from: first.node ?? undefined,
+        text: withoutTimestamp(first.text).trim().slice(0, maxLogLength),
+        kind: `log ${first.kind}`,
+        answer: repeats.length === 0 ? undefined : `${repeats.length + 1} times`,
+        hasFailed: first.level === "error" || first.level === "warning",
+      };
+    },
+  );
 }
 
 const breaksRequests = ({ record }: FaultSpan): boolean =>
   record.kind === "kill-caller" || ("of" in record.spec && record.spec["of"] === "services");
 
 /** Such a fault shows in the requests and calls that it has hit, and says nothing about an id that it has missed. */
-const hitsSingleRequests = (fault: FaultSpan): boolean => fault.record.kind === "outside-service" || breaksRequests(fault);
+const hitsSingleRequests = (fault: FaultSpan): boolean =>
+  fault.record.kind === "outside-service" || breaksRequests(fault);
 
 /** The connections are reset within this time after the request of a fault. */
 const resetDelayNs = 5e8;
 
 /**
- * A fault of requests resets all open connections when it begins. No request is marked as broken by that, but a worker
- * that holds the id loses its next one. So the reset is a step if it came while the id was under way.
+ * A fault of requests resets all open connections when it begins and ends. That marks no request as broken, but a
+ * worker that holds the id loses its next one. So the reset is a step if it came while the id was under way.
  */
 export function resetSteps({ run }: Scene, arrows: readonly Step[]): readonly Step[] {
   const timesNs = arrows.filter(({ type }) => type !== "listing").map(({ timeNs }) => timeNs);
   const fromNs = (timesNs[0] ?? 0) - resetDelayNs;
   const toNs = (timesNs.at(-1) ?? 0) + resetDelayNs;
-  const faults = faultsDuring(run.faults, fromNs, toNs).filter((fault) => breaksRequests(fault) && fault.fromNs >= fromNs);
+  const faults = faultsDuring(run.faults, fromNs, toNs).filter(breaksRequests);
 
-  return faults.map(({ fromNs: timeNs, nodes, record }) => {
+  return faults.flatMap(({ nodes, record }) => {
     const text = `Minos reset the open connections ${record.kind === "kill-caller" ? "of" : "to"} ${listed(nodes)}`;
-    return { type: "event", timeNs, text, kind: "event" };
+    const resetsNs = [record.requestedNs, record.healRequestedNs ?? Infinity];
+    const meanwhileNs = resetsNs.filter((timeNs) => timeNs >= fromNs && timeNs <= toNs);
+    return meanwhileNs.map((timeNs): Step => ({ type: "event", timeNs, text, kind: "event" }));
   });
 }
 

@@ -136,7 +136,16 @@ test("the Markdown has both diagrams, and no statement can break out of them", (
 
 test("a duplicate is told with the reset that cost its acknowledgement, and not with a break of its retry", () => {
   const spec = { kind: "closed-connections", of: "services" };
-  const reset = { type: "fault", time: 2104e6, fault: 0, kind: spec.kind, stage: "requested", targets: ["db"], spec, evidence: {} } as const;
+  const reset = {
+    type: "fault",
+    time: 2104e6,
+    fault: 0,
+    kind: spec.kind,
+    stage: "requested",
+    targets: ["db"],
+    spec,
+    evidence: {},
+  } as const;
   const firstTry = [...take(2100, [failedId]), reset, call(2105, failedId)];
   const brokenRetry = take(4000, [failedId], { broken: "request-lost" });
 
@@ -144,4 +153,38 @@ test("a duplicate is told with the reset that cost its acknowledgement, and not 
 
   expect(sentences[1]).toContain("Minos reset the open connections to db");
   expect(sentences[2]).toContain("a healthy id went on with `UPDATE jobs SET done`");
+});
+
+test("an effect on another route is no second effect, and the story names the route that is missing", () => {
+  const authorisations = [
+    call(1104, healthyId, { route: "POST /holds" }),
+    call(2104, failedId, { route: "POST /holds" }),
+  ];
+
+  const { sentences, other } = told(sampleApplication([...authorisations, call(2105, failedId, refused)]));
+
+  expect(other?.steps.flatMap(({ effect }) => effect ?? [])).toEqual([1, 1]);
+  expect(sentences.at(-1)).toBe("The id never had the effect of `POST /charges`.");
+});
+
+test("a held call that is carried out after its own retry is the one that the story turns on", () => {
+  const { sentences } = told(sampleApplication([...work(3000, failedId), call(5000, failedId, { trouble: "hold" })]));
+
+  expect(sentences[1]).toContain("which Minos held");
+  expect(sentences[2]).toBe("Its first effect had come at 3.005 s, when worker called `POST /charges`.");
+});
+
+test("overlapping jobs are told with the calls of both ids", () => {
+  const run = sampleApplication([call(9500, failedId, { trouble: "hold", caller: "slow" })], { ordered: true });
+  const overlap = {
+    class: "overlapping jobs",
+    operations: [1, 2],
+    window: { fromNs: 2e9, likelyNs: 7e9, toNs: 9105e6 },
+  };
+  const violations = run.verdict.violations.map((violation) => ({ ...violation, ...overlap }));
+
+  const { sentences } = told({ ...run, verdict: { ...run.verdict, violations } });
+
+  expect(sentences[1]).toBe("At 7.000 s, slow called `POST /charges`, which Minos held.");
+  expect(sentences[2]).toContain("worker called `POST /charges` for the id 1100000003, which has the same key");
 });

@@ -45,6 +45,8 @@ export interface Step {
   readonly effect?: number | undefined;
   /** Set if neither the request nor its transaction names the id, so that only its time and place tie it to the id. */
   readonly isInferred?: boolean | undefined;
+  /** Set on the disturbed step that the story turns on. */
+  readonly isDecisive?: boolean | undefined;
   /** Set if the diagram has no room for the step until the reader asks for all of them. */
   readonly isHidden?: boolean | undefined;
 }
@@ -112,9 +114,13 @@ const dispensableParts = [/(?<=^select ).{20,}?(?= from )/i, /(?<=\()(?:[^()]|\(
 export function abbreviated(text: string, maxLength: number): string {
   let short = text;
   for (const part of dispensableParts) if (short.length > maxLength) short = short.replace(part, "…");
-  if (short.length <= maxLength) return short;
+  return truncated(short, maxLength);
+}
 
-  const start = short.slice(0, maxLength);
+export function truncated(text: string, maxLength: number): string {
+  if (text.length <= maxLength) return text;
+
+  const start = text.slice(0, maxLength);
   const wordEnd = start.lastIndexOf(" ");
   return wordEnd > maxLength / 2 ? `${start.slice(0, wordEnd)} …` : `${start}…`;
 }

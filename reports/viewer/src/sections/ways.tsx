@@ -1,12 +1,12 @@
 // Draws the ways of two ids (reports/way/way.ts) as sequence diagrams. They are lists in HTML, so that a long statement
 // wraps on a phone, and a reader can copy it or search for it. Each row tells the style sheet where its arrow lies.
 import { useState } from "preact/hooks";
-import { abbreviated, isArrow, isDisturbed, lifelinesOf, rowsOf } from "../../../way/way.js";
+import { abbreviated, isArrow, isDisturbed, lifelinesOf, rowsOf, truncated } from "../../../way/way.js";
 import { titleOfEffect, titleOfLifeline, type Step, type Way, type Ways } from "../../../way/way.js";
 import { PlainButton } from "../components.js";
 import { seconds } from "../format.js";
 
-/** Until the reader asks for everything, a request gets one line. A broken one and a note get about two. */
+/** Until the reader asks for everything, a request gets one line. The decisive one and a note get about two. */
 const maxLengths = { oneLine: 68, twoLines: 130 };
 /** Two keys may differ at either end. */
 const middleOfLongKey = /(?<=^.{10}).{5,}(?=.{10}$)/;
@@ -19,15 +19,15 @@ interface StepProperties {
 
 function Label({ step, showsAll }: Omit<StepProperties, "lifelines">) {
   const { type, from, to, text, answer, idempotencyKey: key, effect } = step;
-  const fitted = (whole: string, maxLength: number): string => (showsAll ? whole : abbreviated(whole, maxLength));
-  const maxLength = isArrow(step) && !isDisturbed(step) ? maxLengths.oneLine : maxLengths.twoLines;
+  const shorten = type === "request" ? abbreviated : truncated;
+  const maxLength = isArrow(step) && step.isDecisive !== true ? maxLengths.oneLine : maxLengths.twoLines;
 
   return (
     <div class="way-label">
       {from !== undefined && <span class="hidden">{to === undefined ? `${from}: ` : `${from} to ${to}: `}</span>}
       <span class="way-words" title={text}>
         {type === "log" && <span class="way-detail">{from} logs</span>}
-        <span class="way-text">{fitted(text, maxLength)}</span>
+        <span class="way-text">{showsAll ? text : shorten(text, maxLength)}</span>
         {key !== undefined && <span class="way-detail">key {showsAll ? key : key.replace(middleOfLongKey, "…")}</span>}
         {answer !== undefined && <span class="way-detail way-answer">{isArrow(step) ? `→ ${answer}` : answer}</span>}
         {effect !== undefined && <span class={`way-effect ${effect > 1 ? "again" : ""}`}>{titleOfEffect(effect)}</span>}
@@ -47,6 +47,7 @@ function StepRow({ step, lifelines, showsAll }: StepProperties) {
   const classes = [
     `way-${type}`,
     isDisturbed(step) && "disturbed",
+    step.isDecisive === true && "decisive",
     step.isInferred === true && "inferred",
     step.hasFailed === true && "failed",
   ];
