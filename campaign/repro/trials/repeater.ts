@@ -84,7 +84,7 @@ const tuningShare = 0.1;
 const fewFaults = 4;
 
 export class Repeater {
-  readonly #beganMs = performance.now();
+  #firstStartMs = Infinity;
   /** The longest chain of runs of which each began after the end of the one before it. */
   #spentMs = 0;
   #errorsInRow = 0;
@@ -97,7 +97,7 @@ export class Repeater {
 
   get leftMs(): number {
     // Runs side by side also begin between two ends, and only the clock knows of that time.
-    return this.options.budgetMs - Math.max(this.#spentMs, performance.now() - this.#beganMs);
+    return this.options.budgetMs - Math.max(this.#spentMs, performance.now() - this.#firstStartMs);
   }
 
   get isInterrupted(): boolean {
@@ -198,6 +198,7 @@ export class Repeater {
         return;
       }
 
+      this.#firstStartMs = Math.min(this.#firstStartMs, performance.now());
       underWay.set(step, this.#spentMs);
       this.options.onStart?.(step, this.leftMs);
       yield { step, plan: planFileFor(this.search.find, step) };
