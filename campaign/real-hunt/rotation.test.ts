@@ -247,6 +247,19 @@ test("the favourite of the only size stays out of the runs of slow families, who
   expect(new Set(runs.map((run) => run.families[0]))).toEqual(new Set(["c", "e"]));
 });
 
+test("a favourite with long trials begins the first run, and leaves the second to the other families", () => {
+  const choices = oneSet.map((choice) => ({ ...choice, favourites: ["c"] }));
+
+  const runs = hunt({
+    runs: 2,
+    choices,
+    families: [{ name: "c", weight: 1, hasLongTrials: true }],
+    end: afterTwoTrials,
+  });
+
+  expect(runs.map((run) => run.families[0] === "c")).toEqual([true, false]);
+});
+
 test("a favourite that keeps failing is left out like any other family", () => {
   const choices = oneSet.map((choice) => ({ ...choice, favourites: ["c"] }));
 

@@ -54,7 +54,7 @@ export interface EndedTurn extends Turn {
   readonly blamed: { readonly workload: string | null; readonly family: string | null } | null;
 }
 
-export type Family = Pick<FaultFamily, "name" | "weight" | "slowsRun" | "interceptsFiles">;
+export type Family = Pick<FaultFamily, "name" | "weight" | "slowsRun" | "interceptsFiles" | "hasLongTrials">;
 
 export interface Rotation<C extends Choice> {
   readonly choices: readonly C[];
@@ -177,7 +177,10 @@ function inOrderOfTrials(
   const isUsualSize = choice.nodes === rotation.choices[0]?.nodes;
   // The faults of a favourite may exclude those of a slow family, which would then never have its turn.
   const isForSlowFamilies = isUsualSize && families.some((name) => isSlow(name, rotation));
-  const favourites = isForSlowFamilies ? [] : allowed.filter((name) => choice.favourites?.includes(name));
+  const isOddRun = (rotation.ended.length + rotation.underWay.length) % 2 === 1;
+  const leads = (name: string): boolean =>
+    choice.favourites?.includes(name) === true && !(isOddRun && familyNamed(name, rotation).hasLongTrials === true);
+  const favourites = isForSlowFamilies ? [] : allowed.filter(leads);
 
   const others = isUsualSize || favourites.length === 0 ? families : families.slice(0, familiesBesideFavourites);
   const failingLast = others.toSorted((first, second) => failuresOf(first, rotation) - failuresOf(second, rotation));

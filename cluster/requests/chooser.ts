@@ -22,7 +22,7 @@ const waitsMs = {
   least: 60,
   /** A kind gives way for this long to a more valuable one, which may never come. */
   forBetterKind: 400,
-  /** It gives way for longer to a kind that the plan names, or if the fault has only one hit. */
+  /** It gives way for longer to a kind that the plan names or that was never hit, and if the fault has only one hit. */
   forWantedKind: 1_500,
   /** If only kinds that were already hit have come for this long, the round is over. */
   forNextRound: 250,
@@ -136,7 +136,9 @@ export class RequestChooser {
     const isNew = !this.#kinds.wasEverHit(kind, how);
     if (!isNew && !hasWorkedFor(waitsMs.least)) return false;
 
-    const patienceMs = how === "caller-killed" ? waitsMs.forWantedKind : waitsMs.forBetterKind;
+    // Some kinds come only on a connection that has lived for a while, which quick repeats would never allow.
+    const awaitsNewKind = !isNew && this.options.breakages.some((way) => this.#kinds.neverHitCount(way) > 0);
+    const patienceMs = awaitsNewKind || how === "caller-killed" ? waitsMs.forWantedKind : waitsMs.forBetterKind;
     const givesWayMs = this.#hasBetterKind(kind, how) ? patienceMs : 0;
     if (!this.#kinds.wasHitInRound(kind, how)) return givesWayMs === 0 || hasGivenWayFor(givesWayMs);
 

@@ -289,3 +289,11 @@ test("a system that needs survivors never has a majority of its nodes stopped by
   expect(stops.length).toBeGreaterThan(0);
   expect(stops.filter((fault) => namesOf(fault).length > 2 || "behind_ms" in fault)).toEqual([]);
 });
+
+test.each([1, 2, 3, 4])("with the seed %i, an application gets its families in the order of their names", (seed) => {
+  const named = ["service-connections", "killed-callers", "restarts", "processes"];
+
+  const faults = drawn({ ...application, seed, nemesis: named.join(",") });
+
+  expect(familiesOfTrials(faults).slice(0, 5)).toEqual(["outside-failures", ...named]);
+});

@@ -74,7 +74,8 @@ function presetOf(name: string): Preset {
 const presetOfFamily = (family: Family): Preset => ({
   name: family.name,
   ...huntDefaults,
-  families: [openingFamilies, [asInHunt(family)]],
+  // A row that the test cannot take would push this family behind those that are named after it.
+  families: (limits) => [openingFamilies.filter((opening) => canTake(opening, limits)), [asInHunt(family)]],
   assertFits(limits) {
     if (canTake(asInHunt(family), limits)) return;
 

@@ -45,6 +45,8 @@ export interface FaultFamily {
   readonly interceptsFiles?: true;
   /** The sorts of clusters that are at their weakest under this family (`favourites.ts`). */
   readonly favouriteOf?: readonly ClusterTrait[];
+  /** One trial takes much of a run. As a favourite, the family therefore leaves every other run to the rest. */
+  readonly hasLongTrials?: true;
   /**
    * The family gets one trial, which is the last of its run: its damage lasts, or a later fault would repair it. That
    * trial comes even after the time limit.
