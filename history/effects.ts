@@ -61,7 +61,7 @@ export type ServiceCall = {
   /** A short hash of the query and the body. */
   readonly digest?: string | undefined;
   readonly idempotency_key?: string | undefined;
-  /** Set on a repeat whose body differs from the first call's. It says whether the user has ruled that out. */
+  /** Set if an earlier call had the same key and another body. It says whether the user has ruled that out. */
   readonly other_body?: "tolerated" | "forbidden" | undefined;
   /** The status of HTTP or the reply code of SMTP that was sent to the caller, unless the answer was dropped. */
   readonly status?: number | undefined;

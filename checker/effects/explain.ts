@@ -5,7 +5,7 @@ import type { EffectsAwaited, HistoryEvent, Operation, RunnerEvent } from "../..
 import { violationAt, type Violation, type ViolationClass } from "../common/verdict.js";
 import { seconds, type Clock } from "../explain/moments.js";
 import { clientOf, describeWith } from "../objects/common.js";
-import { adviceOnSteps } from "./first-id.js";
+import { adviceOnAnswers, adviceOnSteps, firstSeriesOf } from "./first-id.js";
 import { routeOf } from "./routes.js";
 import { callsOf, overtakingOf, windowOfDuplicate, windowOfLoss, windowUntil, type Overtaking } from "./windows.js";
 import {
@@ -103,6 +103,8 @@ function describeWait(awaited: EffectsAwaited | undefined) {
   return { name: "lost effect", wait, hints: [hint] };
 }
 
+/** A retry that comes only after the first fault has escaped the check of the first ids (first-id.ts). */
+const hintOnAnswers = `If the first answer has caused an error, ${adviceOnAnswers}.`;
 const hintOnOptionalRoute = "If the promise does not cover that route, give it effect: false in the option routes.";
 
 export class Explainer {
@@ -124,6 +126,7 @@ export class Explainer {
     const hints = [
       ...(first.call !== undefined && second.call !== undefined ? [remedyOf(first.call, second.call)] : []),
       ...(first.call?.trouble === undefined && first.call?.digest !== second.call?.digest ? [adviceOnSteps] : []),
+      ...(firstSeriesOf(this.effects).some(([call]) => call === first.call) ? [hintOnAnswers] : []),
       ...(submission.submits.length > 1
         ? ["The option resubmit says that the application recognises an id that it already has."]
         : []),

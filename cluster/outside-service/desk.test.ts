@@ -147,6 +147,14 @@ test("a key is noticed if it comes with other values, but not with another order
   expect(calls.map((recorded) => recorded.other_body)).toEqual([undefined, undefined, "tolerated"]);
 });
 
+test("two steps that share a key are both carried out, and their bodies are noticed", async () => {
+  const { call, calls } = openDesk();
+
+  for (const step of ["authorise", "charge"]) await call({ ...withKey("a"), target: `/${step}`, body: step });
+
+  expect(calls[1]).toMatchObject({ result: "carried-out", other_body: "tolerated" });
+});
+
 test("an id is found in a field in Base64", async () => {
   const { call, calls } = openDesk();
 

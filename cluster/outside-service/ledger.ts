@@ -37,11 +37,18 @@ const maxRecordedLength = 200;
 /** A form that was accepted often leads to another page, with 302 or 303. The other redirections ask for a new call. */
 const isSuccess = ({ status }: ServiceAnswer): boolean => status < 300 || status === 302 || status === 303;
 
+function withBodyCompared(repeat: ServiceCall, firstDigest: string | undefined, { rule }: Route): ServiceCall {
+  if (repeat.digest === firstDigest) return repeat;
+  return { ...repeat, other_body: rule.same_body === true ? "forbidden" : "tolerated" };
+}
+
 export class Ledger {
   settings: ProviderSettings = { honoursKeys: true, keyNames: [], routes: {} };
 
   /** For each route and key, the call that was carried out, or that the mock is working on. */
   readonly #firstByKey = new Map<string, Promise<Decision>>();
+  /** For each service and key, the digest of the first call that was carried out, on whichever route. */
+  readonly #digestsByKey = new Map<string, string | undefined>();
   /** The answer of the first call that was carried out for each id. */
   readonly #answersById = new Map<number, ServiceAnswer>();
   #ownAnswerCount = 0;
@@ -77,19 +84,22 @@ export class Ledger {
     const first = await earlier;
     if (first.call.result === "rejected") return this.accept(read);
 
-    const otherBody = route.rule.same_body === true ? "forbidden" : "tolerated";
-    const hasOtherBody = first.call.digest !== record.digest;
-    return {
-      call: { ...record, result: "repeat", ...(hasOtherBody && { other_body: otherBody }) },
-      answer: first.answer,
-    };
+    return { call: withBodyCompared({ ...record, result: "repeat" }, first.call.digest, route), answer: first.answer };
   }
 
   /** A call that the mock rejects leaves its key unused, so the application can try again. */
   #carryOutFirst(read: ReadCall, slot: string): Promise<Decision> {
-    const decided = this.#carryOut(read).then((decision) => {
-      if (decision.call.result === "rejected") this.#firstByKey.delete(slot);
-      return decision;
+    const decided = this.#carryOut(read).then(({ call, answer }) => {
+      if (call.result === "rejected") {
+        this.#firstByKey.delete(slot);
+        return { call, answer };
+      }
+
+      // Some providers keep the keys of all their routes together, so two steps that share one get a warning.
+      const keyOfService = `${call.service}\n${read.key}`;
+      const firstDigest = this.#digestsByKey.get(keyOfService) ?? call.digest;
+      this.#digestsByKey.set(keyOfService, firstDigest);
+      return { call: firstDigest === call.digest ? call : { ...call, other_body: "tolerated" as const }, answer };
     });
     this.#firstByKey.set(slot, decided);
     return decided;
