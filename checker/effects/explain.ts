@@ -215,10 +215,11 @@ export class Explainer {
     // The history of another tool may count lines, which must not be told as seconds.
     const overtaken = overtaking === null || awaited === undefined ? "" : ` ${describeOvertaking(overtaking)}`;
 
-    const isAttempted = route?.because === "attempted";
-    const lastCall = callsOf(isAttempted ? this.#onRoute(route.name) : this.effects, submission).at(-1);
+    const isAttempted = route !== undefined && callsOf(this.#onRoute(route.name), submission).length > 0;
+    const ofRoute = this.#onRoute(isAttempted ? route.name : undefined);
+    const lastCall = callsOf(ofRoute, submission).at(-1);
     const { name, wait, hints: hintsOnWait } = describeWait(awaited?.detail);
-    const hints = isAttempted ? [...hintsOnWait, hintOnOptionalRoute] : hintsOnWait;
+    const hints = route?.because === "attempted" ? [...hintsOnWait, hintOnOptionalRoute] : hintsOnWait;
     const where = route === undefined ? "" : ` on ${route.name}, but only on other routes`;
 
     const evidenceOf = (at: At): string => {
@@ -232,8 +233,8 @@ export class Explainer {
     const timeNs = listing === null ? awaited?.time : undefined;
     const violation = this.#violation(name, submission.submits, listing, timeNs, message, hints);
     const seenNs = violation.timeNs ?? 0;
-    const window = windowOfLoss(this.effects, missing, seenNs);
-    return { ...violation, window: atBrokenRequest(window, this.effects, missing.submission, seenNs, this.events) };
+    const window = windowOfLoss(ofRoute, missing, seenNs);
+    return { ...violation, window: atBrokenRequest(window, ofRoute, missing.submission, seenNs, this.events) };
   }
 
   /** A sentence on the last disturbed call that has named an id, with a space before it. Empty if there was none. */
