@@ -231,6 +231,7 @@ export const runnerDetailShapes: ShapesOf<RunnerDetails> = {
     started_again: isBoolean,
     reused: optional(isTrue),
     answered_late: optional(isBoolean),
+    again_at_request: optional(isInteger),
     arrived_during: optional(isInteger),
     arrived_after: optional(isInteger),
   }),

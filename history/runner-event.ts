@@ -29,6 +29,8 @@ export type BrokenConnection = {
   readonly how: (typeof breakages)[number];
   /** Which of the operation's requests was hit by the break, counted from 1. */
   readonly request: number;
+  /** If the retry was broken too, in the same way: the request that was hit then, counted like `request`. */
+  readonly again_at_request?: number;
   /** How many connections the client opened after the break, within this operation. */
   readonly new_connections: number;
   /** How many requests the client sent after the break, within this operation. */

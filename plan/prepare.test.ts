@@ -1,6 +1,9 @@
 // The printed command repeats the run: with flags if possible, else with the stored plan.
-import { join } from "node:path";
+import { writeFileSync } from "node:fs";
+import { join, resolve } from "node:path";
+import { pathToFileURL } from "node:url";
 import { expect, test } from "vitest";
+import { temporaryFolder } from "../test/testing/minos.js";
 import { parsePlanFile } from "./plan-file.js";
 import { controlLine, prepareRun } from "./prepare.js";
 import { rerunLine } from "./rerun.js";
@@ -32,6 +35,21 @@ test("the control of a run with a client command is the same run without it", as
   expect(await controlLine({ ...plan, client: "./client" }, withClient)).toBe(
     "minos run --on simulation --workload register --nodes 3 --seed 7",
   );
+});
+
+test.for([
+  ["the control of a database is serializable, so that a weak level cannot make it fail", {}, "serializable"],
+  ["the control keeps a level that the user has set", { settings: "isolation=read-committed" }, "read-committed"],
+] as const)("%s", async ([, given, level]) => {
+  const example = pathToFileURL(resolve("examples/primary-backup.mjs"));
+  const system = join(temporaryFolder(), "database.mjs");
+  const module = `import system from "${example.href}";
+    export const settings = { isolation: "repeatable-read" };
+    export default () => system;`;
+  writeFileSync(system, module);
+  const { plan, provenance } = await prepareRun({ flags: { system, ...given }, file: null }, settings);
+
+  expect(await controlLine({ ...plan, client: "./client" }, provenance)).toContain(`--set isolation=${level}`);
 });
 
 test("no control is suggested if the system's own client lacks the workload", async () => {

@@ -27,6 +27,7 @@ import { formOf, hasTransactions, withDefaultOptions, type Workload } from "../w
 import { backendNamed, defaultWorkloadOf, workloadNamed, nemesisNamed, type ClusterSettings } from "./names.js";
 import { givenOptions, type PlanRequest } from "./request.js";
 import { controlRunOf, provenanceOf } from "./rerun.js";
+import { parseSettingPairs } from "./settings.js";
 import { slowedDown } from "./slow-down.js";
 import { sourceOf } from "./sources/index.js";
 import { reportSubjectOf } from "./systems.js";
@@ -55,7 +56,18 @@ export async function prepareRun(request: PlanRequest, settings: ClusterSettings
 
 /** The command of a control run (see `controlRunOf`). Undefined if there is none, or if Minos would refuse it. */
 export async function controlLine(plan: Plan, provenance: Provenance | null): Promise<string | undefined> {
-  const control = controlRunOf(plan, provenance);
+  // The user's client chooses its isolation level by itself. A control at a weaker level could fail for that reason
+  // alone, and so blame the database. A system without this setting refuses the stricter run.
+  const isLevelGiven = parseSettingPairs(plan.settings).some(([name]) => name === "isolation");
+  const settings = [plan.settings ?? [], "isolation=serializable"].flat().join();
+  const strict = isLevelGiven
+    ? undefined
+    : controlRunOf({ ...plan, settings }, provenance, ["settings", "consistency"]);
+
+  return (await commandIfAccepted(strict)) ?? commandIfAccepted(controlRunOf(plan, provenance));
+}
+
+async function commandIfAccepted(control: ReturnType<typeof controlRunOf>): Promise<string | undefined> {
   if (control === undefined) return undefined;
 
   return prepareRun(control.request).then(

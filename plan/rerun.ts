@@ -104,13 +104,21 @@ function optionsToRepeat(plan: Plan, provenance: Provenance) {
  * A control run: the same run with the system's own client in place of the user's. It shows whether a violation is the
  * client's fault. Undefined if the system has no client of its own, or if the run needs a plan file. The system's own
  * client may still lack the workload, so the caller must try to prepare `request` before it suggests `command`.
+ * `changed` names the fields of `plan` that the command must state, although the user has not.
  */
-export function controlRunOf(plan: Plan, provenance: Provenance | null) {
+export function controlRunOf(
+  plan: Plan,
+  provenance: Provenance | null,
+  changed: readonly ("settings" | "consistency")[] = [],
+) {
   const controlPlan = sourceOf(plan).withOwnClient?.(plan);
   if (controlPlan === undefined || !canRepeatWithFlags(provenance)) return undefined;
 
   // The default workload may depend on the client. So the command names the workload, to get the same one.
-  const ofControl: Provenance = { ...provenance, workload: { value: plan.workload.name, from: "flag" } };
+  const stated = Object.fromEntries(
+    changed.map((name) => [name, { value: plan[name] ?? null, from: "flag" } as const]),
+  );
+  const ofControl: Provenance = { ...provenance, ...stated, workload: { value: plan.workload.name, from: "flag" } };
   const flags = optionsToRepeat(controlPlan, ofControl).map(({ option, value }) => [option.name, value]);
   const request: PlanRequest = { flags: Object.fromEntries(flags) as PlanRequest["flags"], file: null };
   return { command: rerunLine(controlPlan, ofControl, ""), request };

@@ -60,6 +60,10 @@ export class RelayedOperation {
   readonly requests: Buffer[] = [];
   /** Where the relay has broken the connection, or null if it has not. */
   broken: BreakPoint | null = null;
+  /** The run sets this if the relay must also break the retry that follows the first break. */
+  plannedAgain: BreakPoint | null = null;
+  /** Where the relay has broken that retry, or null if it has not. */
+  brokenAgain: BreakPoint | null = null;
   /** The number of connections that the client has opened during the operation. */
   connections = 0;
   /** How many of those connections were opened after the break. */

@@ -246,16 +246,18 @@ export class Relay {
 
 /**
  * Returns a function that says whether this request must now be broken in a given way. If so, the function also records
- * the break in the operation. An operation is broken only once, so a retry gets through.
+ * the break in the operation. A retry gets through, unless the run has planned a second break for it.
  */
 const breakerOf =
   (operation: RelayedOperation, request: number) =>
   (breakage: Breakage): boolean => {
-    const { planned, broken, faultOver } = operation;
-    const isDue = broken === null && planned?.how === breakage && planned.request === request && !faultOver.aborted;
+    const { broken, faultOver } = operation;
+    const planned = broken === null ? operation.planned : operation.plannedAgain;
+    const isDue = planned?.how === breakage && planned.request === request && !faultOver.aborted;
     if (!isDue) return false;
 
-    operation.broken = planned;
+    if (broken === null) operation.broken = planned;
+    else operation.brokenAgain = planned;
     operation.onBroken(planned);
     return true;
   };

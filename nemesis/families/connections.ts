@@ -7,6 +7,7 @@ import { connectionFaults, type ConnectionFault } from "../faults/client-control
 import type { Sequence, Step } from "../trial.js";
 import { inTurn, single, type DrawSequences, type TrialContext } from "./common/family.js";
 import { partsOf } from "../../workloads/index.js";
+import { testsClientLibrary } from "./common/favourites.js";
 
 /**
  * How long each kind lasts. The first two last longest, because a mistake after a lost answer or a reconnect shows
@@ -46,8 +47,11 @@ function serviceConnectionFault(kind: ConnectionFault, nodes: GroupLayout["membe
 const calledAmong = (nodes: GroupLayout["members"], { capabilities, callingLinks = [] }: ScheduleLimits) =>
   capabilities["service-connections"].able ? nodes.filter((node) => callingLinks.some(({ to }) => to === node)) : [];
 
-/** The four faults take turns, and each is brief. */
+/** The four faults take turns, and each is brief. A library that is itself under test gets all four at full length. */
 export function brokenConnections(context: TrialContext): readonly Sequence[] {
+  if (testsClientLibrary(context.limits))
+    return connectionFaults.flatMap((kind) => allConnectionsBrokenBy(kind)(context));
+
   const kind = inTurn(connectionFaults, context);
   return kind === undefined ? [] : [single(connectionFault(kind, context.group.members, 500))];
 }

@@ -94,6 +94,7 @@ export const families: readonly Family[] = [
   {
     name: "broken-connections",
     weight: 1,
+    favouriteOf: ["client-library"],
     needsSteadyLoad: true,
     slowsRun: true,
     drawsPerTrial: 2,

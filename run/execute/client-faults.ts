@@ -16,6 +16,7 @@ import { onlyReads } from "../../workloads/index.js";
 import { getOrCreate } from "../../checker/index.js";
 import { Candidates, type CandidatesContext } from "./candidates.js";
 import { Breaker, type BreakerMemory } from "./connection-breaker.js";
+import { RetryBreaks } from "./retry-breaks.js";
 
 /** In a simulation, a client dies this long after its request. The time is short so that few answers come first. */
 export const deathAfterNs = 1e6;
@@ -82,7 +83,12 @@ export class ClientFaults implements ClientControl {
    * What the breakers learn about the clients (connection-breaker.ts). Its random numbers have a fixed seed, and not
    * the run's: only real runs have connections, and no seed could repeat a real run exactly anyway.
    */
-  readonly #memory: BreakerMemory = { random: createRandom(0, "connections"), lengths: new Map(), redials: new Set() };
+  readonly #memory: BreakerMemory = {
+    random: createRandom(0, "connections"),
+    lengths: new Map(),
+    redials: new Set(),
+    retries: new RetryBreaks(),
+  };
   /** Whether any fault of connections has begun in this run. Until then, no breaker needs to hear of writes. */
   #hasBreakers = false;
   /** Null unless the clients are the candidates of an election. */

@@ -16,6 +16,7 @@ import { createRandom } from "../../common/index.js";
 import type { ConnectionFault } from "../../nemesis/index.js";
 import { eventually } from "../../test/testing/clock.js";
 import { Breaker } from "./connection-breaker.js";
+import { RetryBreaks } from "./retry-breaks.js";
 
 const ask = (socket: Socket, word: string): Promise<unknown> =>
   new Promise((resolve, reject) => {
@@ -72,7 +73,11 @@ async function putsUnder(fault: ConnectionFault, { retries = false, chances = [t
     pick: <T>(items: readonly T[]) => items[Math.min(picks, items.length - 1)] as T,
   });
   const counts = { broken: 0, relayed: 0, bypassed: 0, relayProblem: null };
-  const breaker = new Breaker(fault, { random, lengths: new Map(), redials: new Set() }, counts);
+  const breaker = new Breaker(
+    fault,
+    { random, lengths: new Map(), redials: new Set(), retries: new RetryBreaks() },
+    counts,
+  );
   const outcomes = [] as string[];
   const evidence = [] as object[];
   for (const input of [0, 1, 2, 3]) {
@@ -242,4 +247,19 @@ test("a held request arrives whole, also if its client has sent it in parts", as
   vi.useRealTimers();
   late.held?.deliver(() => undefined);
   expect(await heard).toBe("put k 1");
+});
+
+test("a relay breaks a retry at the planned request, and lets the next retry through", async () => {
+  const { address, carry } = await relayTo((socket) => socket.on("data", () => socket.write("ok")));
+  const attempt = (): Promise<string> => {
+    const socket = connect(address).on("error", () => undefined);
+    return ask(socket, "put").then(String, () => "cut");
+  };
+  carry().end(true);
+
+  const operation = carry({ how: "answer-lost", request: 1 });
+  operation.plannedAgain = { how: "answer-lost", request: 2 };
+
+  expect([await attempt(), await attempt(), await attempt()]).toEqual(["cut", "cut", "ok"]);
+  expect(operation).toMatchObject({ broken: { request: 1 }, brokenAgain: { request: 2 } });
 });

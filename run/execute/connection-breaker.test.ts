@@ -177,3 +177,34 @@ test("a silence that the end of the fault lifts in time is no break", () => {
   while (!put(0, "ok", endingTheFault));
   expect(clients.counts(n1).broken).toBe(0);
 });
+
+/** The breaks that are planned for 400 puts of two requests, whose library retries with three further ones. */
+function plannedBreaks(ifHit: Outcome) {
+  const { put } = under("lost-answers");
+  const operations: RelayedOperation[] = [];
+  const play = (relayed: RelayedOperation): undefined => {
+    const count = relayed.planned === null ? 2 : relayed.planned.request + 3;
+    relayed.requests.push(...Array.from({ length: count }, () => Buffer.from("put")));
+    operations.push(relayed);
+  };
+  for (let count = 0; count < 400; count += 1) put(0, ifHit, play);
+
+  return {
+    single: operations.filter(({ planned, plannedAgain }) => planned !== null && plannedAgain === null),
+    double: operations.flatMap(({ planned, plannedAgain }) =>
+      plannedAgain === null ? [] : `${planned?.request} ${plannedAgain.request}`,
+    ),
+  };
+}
+
+test("each request of a retry is broken after each first break, before any such pair is repeated", () => {
+  expect(plannedBreaks("ok").double.slice(0, 6).toSorted()).toEqual(["1 2", "1 3", "1 4", "2 3", "2 4", "2 5"]);
+});
+
+test("three of four writes still get a single break, whose retry gets through", () => {
+  expect(plannedBreaks("ok").single.length / 400).toBeCloseTo(0.75, 1);
+});
+
+test("a library that gives up at a break never gets a second one", () => {
+  expect(plannedBreaks("info").double).toEqual([]);
+});

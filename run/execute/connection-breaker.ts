@@ -4,7 +4,7 @@
 // An operation may take several requests, such as BEGIN, UPDATE and COMMIT. The breaker learns that number, the
 // "length" of a function, from operations that pass undisturbed, and then draws the request to hit. A repeated write
 // does visible harm only if another write of its key comes between the two copies. So a break may wait briefly for such
-// a "rival".
+// a "rival". If the library recovers from breaks by itself, some further writes are broken twice (retry-breaks.ts).
 //
 // A request that is held back reaches the server either after the client's next write, or between two requests of that
 // write. The first finds a server that applies an old request again. The second finds a server that takes an old
@@ -23,6 +23,7 @@ import {
 import type { Random } from "../../common/index.js";
 import { canonical, type JsonValue, type Mutable, type Outcome, type BrokenConnection } from "../../history/index.js";
 import type { ClientCounts, ConnectionFault } from "../../nemesis/index.js";
+import type { RetryBreaks, TwoBreaks } from "./retry-breaks.js";
 
 /**
  * Limits the indeterminate outcomes that breaks cause, because many of them make a history hard to judge. A thread may
@@ -36,6 +37,13 @@ const allowance = { atFirst: 3, operationsForOne: 20 };
  * fault `closed-connections` also operations of a single request, which keep no state in their connection.
  */
 const hitShare = { ofWrites: 0.75, ofOthers: 0.05 };
+/** Of the writes that `hitShare` lets pass, this share is broken twice. So no single break is given up for that. */
+const shareBrokenTwice = 0.8;
+/** The faults that break a retry too, and how. The others go on working after their break, and must not be cut short. */
+const breakageOfRetries: Readonly<Partial<Record<ConnectionFault, Breakage>>> = {
+  "lost-answers": "answer-lost",
+  "closed-connections": "request-lost",
+};
 /** For each function, the lengths of this many operations are kept. */
 const rememberedLengths = 8;
 /** A break waits at most this long for a rival, which is another client's write of the same key. */
@@ -57,6 +65,7 @@ export interface BreakerMemory {
   hasWrites?: true;
   /** The functions that open a new connection for each request, and so keep no state in a connection. */
   readonly redials: Set<string>;
+  readonly retries: RetryBreaks;
 }
 
 /** The counters of a node's clients that confirm the fault. */
@@ -72,6 +81,8 @@ interface WatchedOperation {
   readonly isRead: boolean;
   /** The relay's record of the operation's requests and of its break. */
   readonly relayed: RelayedOperation;
+  /** Null unless the operation is to be broken twice. */
+  readonly twoBreaks: TwoBreaks | null;
   /** The held request that has arrived between two requests of this operation, or null. */
   interruptedBy: LateRequest | null;
 }
@@ -109,12 +120,21 @@ function drawPoint(fault: ConnectionFault, length: number, random: Random): Brea
   }
 }
 
+/** Credits a thread with one more operation, and returns whether it can afford an indeterminate outcome now. */
+function earnAllowance(usedByThread: Map<number, number>, thread: number): boolean {
+  const used = Math.max(0, (usedByThread.get(thread) ?? 0) - 1 / allowance.operationsForOne);
+  usedByThread.set(thread, used);
+  return used + 1 <= allowance.atFirst;
+}
+
 /** Carries out one fault of connections for the clients of one node. */
 export class Breaker {
   /** Aborts when the fault ends. */
   readonly #faultEnded = new AbortController();
   /** How much of its `allowance` of indeterminate outcomes each thread has used. */
   readonly #usedAllowances = new Map<number, number>();
+  /** Few libraries survive two breaks, so these have an allowance of their own, and do not use up the other one. */
+  readonly #usedByTwoBreaks = new Map<number, number>();
   /**
    * For each thread, the request that `late-requests` holds back until the thread's next write. No other operation of
    * that thread is hit meanwhile.
@@ -143,13 +163,10 @@ export class Breaker {
     const isRead = seemsRead && hasWrites;
     const knownLengths = lengths.get(name) ?? [];
 
-    const usedAllowance = Math.max(0, (this.#usedAllowances.get(thread) ?? 0) - 1 / allowance.operationsForOne);
-    this.#usedAllowances.set(thread, usedAllowance);
+    const mayBreak = earnAllowance(this.#usedAllowances, thread);
+    const mayBreakTwice = earnAllowance(this.#usedByTwoBreaks, thread);
     const isSpared =
-      knownLengths.length === 0 ||
-      this.#held.has(thread) ||
-      usedAllowance + 1 > allowance.atFirst ||
-      (isRead && this.fault === "late-requests");
+      knownLengths.length === 0 || this.#held.has(thread) || !mayBreak || (isRead && this.fault === "late-requests");
 
     // The true length of this operation is not known yet, so it is guessed from earlier ones. The greater of two draws
     // is used, which favours long operations: those are usually the ones that got as far as writing.
@@ -159,22 +176,31 @@ export class Breaker {
     const isMinor = isRead || (this.fault === "closed-connections" && length === 1 && this.#hasBroken);
     const isHit = !isSpared && random.chance(isMinor ? hitShare.ofOthers : hitShare.ofWrites);
     const point = isHit ? drawPoint(this.fault, length, random) : null;
+    const twoBreaks = mayBreakTwice && !isSpared && !isHit && !isMinor ? this.#drawTwoBreaks(name, length) : null;
 
     // Only one break waits for a rival at a time. If all clients waited, none would be left to write.
     const waitsForRival = point !== null && !isRead && this.#waiting === null;
     const relayed = new RelayedOperation(
-      point,
+      twoBreaks?.first ?? point,
       this.#faultEnded.signal,
       waitsForRival ? Math.min(maxRivalMs, timeoutMs / 3) : 0,
     );
+    relayed.plannedAgain = twoBreaks?.second ?? null;
     if (waitsForRival) this.#waiting = { relayed, key };
 
-    const watched: WatchedOperation = { thread, name, isRead, relayed, interruptedBy: null };
+    const watched: WatchedOperation = { thread, name, isRead, relayed, twoBreaks, interruptedBy: null };
     if (!isRead && this.#held.has(thread)) this.#planArrival(watched, knownLengths, timeoutMs);
 
     const completed = (outcome: Outcome, index: number, record: RecordBreak): void =>
       this.#completed(watched, outcome, index, record);
     return { relayed, completed };
+  }
+
+  #drawTwoBreaks(name: string, length: number): TwoBreaks | null {
+    const { random, retries } = this.memory;
+    const how = breakageOfRetries[this.fault];
+    if (how === undefined || !retries.isRetried(name) || !random.chance(shareBrokenTwice)) return null;
+    return retries.draw(name, how, length, random);
   }
 
   /**
@@ -202,11 +228,12 @@ export class Breaker {
   }
 
   #completed(watched: WatchedOperation, outcome: Outcome, index: number, record: RecordBreak): void {
-    const { thread, isRead, relayed: operation } = watched;
+    const { thread, name, isRead, twoBreaks, relayed: operation } = watched;
     operation.end(outcome === "ok");
-    const { requests, broken, held, problem, newConnections } = operation;
+    const { requests, broken, brokenAgain, held, problem, newConnections } = operation;
     const { counts } = this;
     if (this.#waiting?.relayed === operation) this.#waiting = null;
+    if (twoBreaks !== null && operation.mayGreet) this.memory.retries.putBack(name, twoBreaks);
 
     // An operation that succeeds without a request at the relay has gone around it.
     if (requests.length > 0) counts.relayed += outcome === "ok" || broken !== null ? 1 : 0;
@@ -231,13 +258,18 @@ export class Breaker {
     if (neededNoAnswer || wasOnlyDelayed) return;
 
     this.#hasBroken = true;
-    if (outcome === "info") this.#usedAllowances.set(thread, (this.#usedAllowances.get(thread) ?? 0) + 1);
+    const usedByThread = twoBreaks === null ? this.#usedAllowances : this.#usedByTwoBreaks;
+    if (outcome === "info") usedByThread.set(thread, (usedByThread.get(thread) ?? 0) + 1);
+
+    const hasRetried = outcome === "ok" && brokenAgain === null && broken.how !== "closed-while-idle";
+    if (hasRetried) this.memory.retries.learn(name, requests.length - broken.request);
 
     const isSentAgain = (request: Buffer | undefined): boolean =>
       request !== undefined && requests.slice(broken.request).some((later) => later.includes(request));
     let evidence: BrokenConnection = {
       operation: index,
       ...broken,
+      ...(brokenAgain !== null && { again_at_request: brokenAgain.request }),
       new_connections: newConnections,
       later_requests: requests.length - broken.request,
       sent_again: isSentAgain(requests[broken.request - 1]),

@@ -202,6 +202,12 @@ function describeReaction(suspect: Suspect): { readonly reaction: string; readon
   const { outcome } = suspect.hit;
   const reported = `reported \`${outcome}\``;
 
+  if (suspect.again_at_request !== undefined && outcome === "ok") {
+    return {
+      reaction: `tried once more and ${reported}, so it may have repeated a part of the operation, or left one out`,
+      advice: "turn the library's retries and replays off, and let the application decide whether to start again",
+    };
+  }
   if (isRepeated(suspect)) {
     const repetition = suspect.sent_again ? "sent the same request again" : "started the operation again";
     if (suspect.openWrite !== undefined) {
@@ -260,5 +266,7 @@ export function describeSuspect(suspect: Suspect): { readonly message: string; r
   const operation = `the ${name} of process ${process}${throughNode} at ${(callNs / 1e9).toFixed(3)} s`;
 
   const { reaction, advice } = describeReaction(suspect);
-  return { message: `In ${operation}, Minos ${describeBreak(suspect)}. The client ${reaction}.`, advice };
+  const { again_at_request: againAt, request } = suspect;
+  const again = againAt === undefined ? "" : `, and did the same at request ${againAt - request} of the retry`;
+  return { message: `In ${operation}, Minos ${describeBreak(suspect)}${again}. The client ${reaction}.`, advice };
 }

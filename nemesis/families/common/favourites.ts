@@ -8,6 +8,13 @@ const minLargeGroup = 5;
 /** A favourite has this many times its usual weight. */
 export const favouriteFactor = 4;
 
+/**
+ * Whether a client of the user's talks to a released server of somebody else. The client's library is then the part
+ * that is new. The candidates of an election have a family of their own.
+ */
+export const testsClientLibrary = ({ system, leaseMs }: ScheduleLimits): boolean =>
+  system.clientCommand !== undefined && system.buildHash === null && system.version !== "" && leaseMs === undefined;
+
 const clusterTraits = {
   /** No peer repairs what the only node has lost in a crash. */
   "single-node": ({ groups }) => groups.length === 1 && groups.every(({ members }) => members.length === 1),
@@ -18,6 +25,7 @@ const clusterTraits = {
   "leader-lease": ({ system }) => system.electsLeaders === true && system.timing.leaseMs !== undefined,
   /** The services keep their state elsewhere, so their mistakes lie between one request and the next. */
   application: ({ callingLinks = [], system }) => callingLinks.length > 0 && system.electsLeaders !== true,
+  "client-library": testsClientLibrary,
 } as const satisfies Record<string, (limits: ScheduleLimits) => boolean>;
 
 export type ClusterTrait = keyof typeof clusterTraits;
