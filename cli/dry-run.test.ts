@@ -46,3 +46,27 @@ test.each<[claim: string, options: readonly string[], code: number]>([
   const ended = await folderWith({}).minos("run", "--dry-run", ...options);
   expect(ended.code, ended.err).toBe(code);
 });
+
+test.each([
+  ["on real nodes lists its choices", "--on local --nodes 3 --nemesis churn", { nodes: [3], families: ["churn"] }],
+  ["in the simulation says so", "--on simulation", { simulated: true }],
+])("the dry run of a hunt %s, and writes nothing", async (_, options, expected) => {
+  const { cwd, minos } = folderWith({});
+
+  const ended = await minos("hunt", "--dry-run", "--workload", "set", "--json", ...options.split(" "));
+
+  expect(documentOf(ended)).toMatchObject({ workloads: ["set"], ...expected });
+  expect(readdirSync(cwd)).toEqual([]);
+});
+
+test.each(["run", "hunt"])("%s leads a client that no workload fits to effects and rule", async (command) => {
+  const { err } = await folderWith({}).minos(command, "--dry-run", ...clientWith("pay", "statement"));
+
+  expect(err).toMatch(/no workload fits .* pay, statement[^]*workload effects[^]*workload rule/);
+});
+
+test("a message does not call the user's system by the name of its backend", async () => {
+  const { out } = await folderWith({}).minos("run", "--dry-run", "--json", ...clientWith("get", "put"));
+
+  expect(out).toContain("the system does not call the outside service");
+});

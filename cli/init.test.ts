@@ -7,6 +7,9 @@ import { parse } from "yaml";
 import { documentOf } from "../test/testing/minos.js";
 import { folderWith } from "./testing/perform.js";
 
+/** The file states its roles, so `init` starts no service. */
+const composeFile = "{ services: { db: { image: minos.local/absent } }, x-minos: { nodes: [db] } }";
+
 test("a new folder gets the whole scaffold, and the steps that run it", async () => {
   const { cwd, minos } = folderWith({});
   const written = documentOf(await minos("init", "my system", "--json"));
@@ -41,7 +44,7 @@ test.each([
 ])(
   "for a compose file and %s, the workflow and the printed steps name the same test",
   async (language, own, client) => {
-    const { cwd, minos } = folderWith({ "my: stack.yml": "services: {}" });
+    const { cwd, minos } = folderWith({ "my: stack.yml": composeFile });
     const written = documentOf(await minos("init", "--compose", "my: stack.yml", "--language", language, "--json"));
     expect(written["files"]).toEqual([...own, ".github/workflows/minos.yml", ".gitignore"]);
     expect(written["next"]).toContain(`npx --no-install minos run --compose 'my: stack.yml' --client ${client}`);
@@ -57,7 +60,7 @@ test.each([
 );
 
 test("a project keeps its own .gitignore, and still gets its client", async () => {
-  const { cwd, minos } = folderWith({ "compose.yml": "services: {}", ".gitignore": "mine" });
+  const { cwd, minos } = folderWith({ "compose.yml": composeFile, ".gitignore": "mine" });
 
   await minos("init", "--test", "store");
 
@@ -70,7 +73,7 @@ test.each([
   ["election", "elections.md", "leads"],
   ["rule", "own-rule.md", "judge"],
 ])("--test %s writes the matching client, and names its guide", async (subject, guide, clientFunction) => {
-  const { cwd, minos } = folderWith({ "compose.yml": "services: {}" });
+  const { cwd, minos } = folderWith({ "compose.yml": composeFile });
 
   const { out } = await minos("init", "--test", subject);
 

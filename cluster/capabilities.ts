@@ -7,7 +7,7 @@
 import { ClusterError, type Cluster } from "./cluster.js";
 import { sparesOf } from "./membership.js";
 import type { LinkShape } from "./parts.js";
-import type { System } from "./system.js";
+import { nameInMessages, type System } from "./system.js";
 
 /** Each capability, with the part of a cluster that provides it. Null means that it needs no part. */
 const partFor = {
@@ -94,7 +94,8 @@ const declarerOf = ({ name, clientCommand }: System): string => (clientCommand =
 
 /** The capabilities that the system itself rules out, on any cluster, each with the reason. */
 export function unsupportedBySystem(system: System): UnsupportedReasons {
-  const { name, repeatsRequests, membership } = system;
+  const { repeatsRequests, membership } = system;
+  const name = nameInMessages(system);
   const unlessDeclared = (isDeclared: boolean | undefined, claim: string) =>
     isDeclared === true ? null : `${declarerOf(system)} does not say that ${claim}`;
   const whyMembersAreFixed = unlessDeclared(
@@ -159,7 +160,7 @@ function whyNot(cluster: Cluster, system: System, name: CapabilityName): string 
   }
 
   if (part === "outsideService" && cluster.outsideService === undefined)
-    return `${system.name} does not call the outside service (docs/applications.md)`;
+    return `${nameInMessages(system)} does not call the outside service (docs/applications.md)`;
 
   const missingPart = part !== null && cluster[part] === undefined ? "this backend does not support such faults" : null;
   const reasonOfCluster = cluster.whyUnsupported?.(name) ?? cluster.whyUnsupported?.(underlyingCapability(name));

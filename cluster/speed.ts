@@ -13,7 +13,7 @@
 import type { RunSpeed } from "../history/index.js";
 import type { Capabilities } from "./capabilities.js";
 import type { ClusterPlan } from "./plan.js";
-import type { System, SystemTiming } from "./system.js";
+import { nameInMessages, type System, type SystemTiming } from "./system.js";
 
 /**
  * By default, the load goes on for this long after the last node has returned from a fault. Some bugs show that late:
@@ -56,7 +56,8 @@ export function speedLimitOf(system: System, surroundings: Surroundings): SpeedL
   const obstacle = whyNoSpeed(system, surroundings);
   if (obstacle !== null) return { ...speedWithFactor(system, 1), why: obstacle };
 
-  const { name, maxSpeed } = system;
+  const { maxSpeed } = system;
+  const name = nameInMessages(system);
   const why = maxSpeed === undefined ? `${name} states no highest speed` : `${name} states that as its highest speed`;
   return { ...speedWithFactor(system, maxSpeed ?? defaultMaxSpeed), why };
 }
@@ -71,7 +72,8 @@ function whyNoSpeed(system: System, { isVirtual, capabilities, outsiders }: Surr
   // A stated `maxSpeed` is a promise that none of the following signs matters.
   if (system.maxSpeed !== undefined) return null;
 
-  const { name, timing, clockTolerance } = system;
+  const { timing, clockTolerance } = system;
+  const name = nameInMessages(system);
   if (timing.leaseMs !== undefined) return `${name} relies on a lease, which may need bounded delays`;
   if (clockTolerance !== undefined && clockTolerance.offsetMs !== Infinity)
     return `${name} relies on the time of day, since it tolerates only a limited error of its clocks`;

@@ -471,3 +471,7 @@ export interface System extends SystemDescription {
   refuses(nodes: number, replication: number, settings?: string): string | null;
   status(admin: Address, signal: AbortSignal, asked: StatusSite): Promise<NodeStatus>;
 }
+
+/** What a message calls a system. One that is known only through its client has no name but that of its backend. */
+export const nameInMessages = ({ name, version, clientCommand }: Pick<System, "name" | "version" | "clientCommand">): string =>
+  clientCommand !== undefined && version === "" ? "the system" : name;

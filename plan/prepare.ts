@@ -3,6 +3,7 @@
 // - A run request (`request.ts`) leaves many options open. `testOf` turns its names into a system, a backend, a
 //   workload and a nemesis. `prepareRun` then also fills in the defaults and draws the faults.
 // - A stored plan has decided everything already. `storedTest` only looks up its backend and its workload by name.
+import { nameInMessages } from "../cluster/index.js";
 import { isWeaker } from "../checker/index.js";
 import type { System } from "../cluster/index.js";
 import { transactionFunction } from "../history/index.js";
@@ -100,7 +101,7 @@ export async function testOf(
   const canaryProblem = canary === undefined ? null : whyNotApplicable(canary, workload.functions, consistency);
   if (canaryProblem !== null)
     throw new UsageError(
-      `--canary ${canary}: ${canaryProblem} in ${workload.name} on ${system.name}`,
+      `--canary ${canary}: ${canaryProblem} in ${workload.name} on ${nameInMessages(system)}`,
       "choose another --canary or another --workload",
     );
   const onViolation = options.on_violation ?? system.defaults?.on_violation ?? "end";

@@ -1,5 +1,6 @@
 // Lists the built-in workloads, and finds one that fits a system. A new workload needs one line in `builtInWorkloads`.
 import type { Signatures, System } from "../cluster/index.js";
+import { UsageError } from "../common/index.js";
 import { counter } from "./counter.js";
 import { election } from "./election.js";
 import { logTransactions } from "./log/transaction-workload.js";
@@ -97,3 +98,14 @@ export function fittingWorkload(
   const preferredCandidates = preferred.filter((workload) => candidates.includes(workload));
   return preferredCandidates.find(fits) ?? candidates.find(fits);
 }
+
+/** A client whose functions fit no workload usually belongs to an application, and not to a store. */
+export const adviceOnApplications =
+  "if your application accepts work and does it later, give the client the function submit, for the workload effects (docs/applications.md); " +
+  "for any other promise, keep your functions and add draw and judge, for the workload rule (docs/own-rule.md)";
+
+export const noWorkloadFits = ({ functions }: Pick<System, "functions">): UsageError =>
+  new UsageError(
+    `no workload fits a client that has ${functions.length === 0 ? "no functions" : `only the functions ${functions.join(", ")}`}`,
+    `${adviceOnApplications}; docs/workloads.md lists the functions of the other workloads`,
+  );

@@ -521,3 +521,14 @@ describe("the summary", () => {
     expect(summary().exit_code).toBe(2);
   });
 });
+
+test("a hunt is unknown until it has tried each family that --nemesis names", () => {
+  const record = newRecord(newResultsFolder(), huntWork(null, { words: { on: "local", nemesis: "churn" } }));
+  const { make, summary } = sessionOf({ ...smallHunt, pinned: { ...smallHunt.pinned, nemesis: true } }, record);
+
+  make(validAfter(1));
+  expect(summary()).toMatchObject({ exit_code: 2, reached: { untried_named_families: ["churn"] } });
+
+  make(validAfter(2));
+  expect(summary().exit_code).toBe(0);
+});

@@ -10,8 +10,8 @@
 import { groupBy } from "../../checker/index.js";
 import { formatDuration, plural } from "../../common/index.js";
 import { transitionKinds, type TransitionKind } from "../../history/index.js";
-import { familiesOf, type TransitionCount, type TransitionCounts } from "../../nemesis/index.js";
 import type { Reached, ReachedRequest } from "../../run/index.js";
+import { familiesOf, familyNames, type TransitionCount, type TransitionCounts } from "../../nemesis/index.js";
 import { isStarved } from "../batch/parallel.js";
 import { requestLines, requestsOf, unfinishedAmong } from "./request-reach.js";
 import type { DrawnRun, Tally } from "./tally.js";
@@ -40,6 +40,8 @@ export interface HuntReach {
   readonly possible_pairs: number;
   /** The pairs that no run has tried. `attempts` counts the runs in which the pair's trial began, without success. */
   readonly untried_pairs: readonly (Pair & { readonly attempts: number })[];
+  /** The families that `--nemesis` names, and of which no pair was tried. The hunt has then not done what it was asked. */
+  readonly untried_named_families: readonly string[];
   /** The pairs that were tried, each with the number of its trials. */
   readonly tried_pairs: readonly (Pair & { readonly trials: number })[];
   /** The totals after each run, with the working time at its end. */
@@ -90,6 +92,11 @@ export function reachOf(tally: Tally): HuntReach {
 
   const outagesMs = reached.filter((run) => triedPairsOf(run).length > 0).flatMap((run) => run.longest_outage_ms ?? []);
 
+  const { work } = tally.header;
+  const named = work.kind === "hunt" ? (work.words?.["nemesis"]?.split(",") ?? []) : [];
+  const triedPairs = trialsByPair(reached);
+  const isUntried = (name: string): boolean => !triedPairs.some(({ family }) => family === name);
+
   // A run on an overloaded machine does not show that its pairs cannot work.
   const fairRuns = endedRuns.filter(({ result }) => !isStarved(result));
 
@@ -109,7 +116,8 @@ export function reachOf(tally: Tally): HuntReach {
       ...pair,
       attempts: fairRuns.filter((run) => hasBegun(pair, run)).length,
     })),
-    tried_pairs: trialsByPair(reached),
+    untried_named_families: named.filter((name) => familyNames.includes(name) && isUntried(name)),
+    tried_pairs: triedPairs,
     over_time: overTime,
     all_pairs_after_ms: withAllPairs?.ms ?? null,
     failed_boots: failedBootsOf(endedRuns),
@@ -153,9 +161,14 @@ function failedBootsOf(endedRuns: readonly DrawnRun[]): HuntReach["failed_boots"
   }));
 }
 
-/** Whether the hunt has pairs, and has tried none of them. It has then looked at nothing, whatever its runs say. */
-export const hasTriedNoPair = ({ possible_pairs: possible, untried_pairs: untried }: HuntReach): boolean =>
-  possible > 0 && untried.length === possible;
+/** Says why the hunt has not looked where it should, whatever its runs say. Null if it has. */
+export function whyReachIsTooSmall(reach: HuntReach | null): string | null {
+  if (reach === null) return null;
+
+  const { possible_pairs: possible, untried_pairs: untried, untried_named_families: named } = reach;
+  if (possible > 0 && untried.length === possible) return "no run has judged a workload under the faults of a trial";
+  return named.length === 0 ? null : `no run has judged a workload under ${named.join(" or ")}, which --nemesis names`;
+}
 
 const trialCountOf = ({ trials }: HuntReach): number => Object.values(trials).reduce((sum, count) => sum + count, 0);
 const triedCountOf = (reach: HuntReach): number => reach.possible_pairs - reach.untried_pairs.length;

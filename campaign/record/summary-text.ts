@@ -6,7 +6,7 @@ import { kindOfRun } from "../batch/account.js";
 import { coverageLines } from "./coverage.js";
 import { findAtSpeedLines } from "./finds-at-speed.js";
 import { findLines, suspectLines } from "./finds.js";
-import { failedBootLines, hasTriedNoPair, reachLines } from "./reach.js";
+import { failedBootLines, reachLines, whyReachIsTooSmall } from "./reach.js";
 import { isMostlyInconclusive, type Summary } from "./summary.js";
 import type { HuntFigures } from "./tally.js";
 
@@ -224,6 +224,7 @@ function findingLines(summary: Summary, groups: readonly string[]): readonly str
 
   const hasNoNewViolation = violation === accepted;
   const hasKnownBugs = knownRunsOf(summary) > 0;
+  const whyTooSmall = whyReachIsTooSmall(reached);
   if (hasNoNewViolation && (hunt !== null || hasKnownBugs) && isMostlyInconclusive(clean, runs)) {
     const orKnown = hasKnownBugs ? ", or end in a known bug (fix it, or leave out its faults with --nemesis)" : "";
     lines.push(
@@ -234,8 +235,8 @@ function findingLines(summary: Summary, groups: readonly string[]): readonly str
         `  The machine was too busy for ${summary.starved} of them. Stop other programs, make one run at a time with --parallel 1,`,
         "  or lighten the load with fewer workloads, a lower --rate or a longer --operation-timeout.",
       );
-  } else if (hasNoNewViolation && reached !== null && hasTriedNoPair(reached)) {
-    lines.push("unknown  no run has judged a workload under the faults of a trial, so this hunt proves too little");
+  } else if (hasNoNewViolation && whyTooSmall !== null) {
+    lines.push(`unknown  ${whyTooSmall}, so this hunt proves too little`);
   }
   return lines;
 }

@@ -29,7 +29,7 @@ import {
   type Cell,
 } from "./header.js";
 import { combinationsOf, isLarge, rowsToList, type Combination } from "./large-campaign.js";
-import { hasTriedNoPair, reachOf, type HuntReach } from "./reach.js";
+import { reachOf, whyReachIsTooSmall, type HuntReach } from "./reach.js";
 import { tallyOf } from "./record.js";
 import { timeIsUp } from "./session.js";
 import { allShards, shardSize, type Shard } from "./shards.js";
@@ -232,7 +232,7 @@ export function summarise(tally: Tally, stopped: string | null): Summary {
   const hasOpenFind = atSpeed.some((find) => !find.is_settled);
 
   const hasTooFewCleanRuns = clean <= 0 || isMostlyInconclusive(clean, runs);
-  const hasLookedTooLittle = hasTooFewCleanRuns || (reached !== null && hasTriedNoPair(reached));
+  const hasLookedTooLittle = hasTooFewCleanRuns || whyReachIsTooSmall(reached) !== null;
   const { suspect = 0, unjudged = 0 } = tally.kinds;
   const kinds = {
     ...tally.kinds,

@@ -11,12 +11,14 @@ import type { PlanRequest } from "../../plan/index.js";
 import { UsageError } from "../../common/index.js";
 import { afterFirstWrite, noRequirements, readStoredHistory, workloadSets } from "../../run/index.js";
 import type { OptionValues, PreparedTest, Run } from "../../run/index.js";
-import { builtInWorkloads, fittingWorkload, partsOf, type Workload } from "../../workloads/index.js";
+import { builtInWorkloads, fittingWorkload, noWorkloadFits, partsOf, type Workload } from "../../workloads/index.js";
 import { sinceLoad } from "../../reports/index.js";
 import type { Validity } from "../../checker/index.js";
 import { readStatuses, workloadsSupportedBy } from "../../campaign/index.js";
 import { findingsOf } from "./findings.js";
 
+/** The rate of operations, unless an application cannot keep up with it (fitted-load.ts). */
+export const fullRatePerS = 50;
 /** The time without faults at the beginning. */
 const quietMs = 3_000;
 /** How long each fault of the clients' connections lasts. */
@@ -25,7 +27,7 @@ const connectionFaultMs = 2_000;
 const connectionFaultEveryMs = 2_500;
 
 /** Plans the smoke test. `flags` are the user's options, which name `system`. */
-export function smokeTestOf(system: System, flags: OptionValues): PlanRequest {
+export function smokeTestOf(system: System, flags: OptionValues, ratePerS = fullRatePerS): PlanRequest {
   const { electionTimeoutMs } = system.timing;
   // A fault must last long enough for an election, and for some operations to time out.
   const faultMs = Math.max(2_000, 2 * electionTimeoutMs, 3 * (system.defaults?.operation_timeout_ms ?? 0));
@@ -62,7 +64,9 @@ export function smokeTestOf(system: System, flags: OptionValues): PlanRequest {
         name: "check-system",
         nodes,
         replication: nodes,
-        rate_per_s: 50,
+        rate_per_s: ratePerS,
+        // A connection is broken only after some operations have passed through it, so a low rate needs few clients.
+        ...(ratePerS < fullRatePerS / 2 && { concurrency: Math.max(2, (system.servers ?? allNodes).length) }),
         keys: system.defaults?.keys ?? 4,
         workload,
         // The run goes on after a violation. Otherwise the later faults would be missing, and their absence would be
@@ -106,7 +110,7 @@ function faultsOfConnections(system: System, nodes: readonly NodeName[]) {
 /** The faults of nodes, without their times. `group` is the first replication group. */
 function faultsOfNodes(system: System, group: readonly NodeName[], allNodes: readonly NodeName[]) {
   const [first, ...peers] = group;
-  if (first === undefined) throw new UsageError(`${system.name} has no node to test`);
+  if (first === undefined) throw new UsageError("the system has no node to test");
   const targeting = (node = first) => ({ by: "name", nodes: [node] });
 
   // A node that serves no clients, such as the database behind an application, must be tried too. So the kill hits
@@ -140,13 +144,9 @@ function faultsOfNodes(system: System, group: readonly NodeName[], allNodes: rea
 
 /** The name of a workload that needs only the system's functions. Throws UsageError if there is none. */
 function workloadFor(system: System): string {
-  const { functions } = system;
   const fitting = fittingWorkload(workloadsOf(system), system);
   if (fitting !== undefined) return fitting.name;
-  throw new UsageError(
-    `no workload fits a client that has ${functions.length === 0 ? "no functions" : `only the functions ${functions.join(", ")}`}`,
-    "add the functions of a workload (docs/workloads.md), or export your own workload from the system's module (docs/library.md#write-a-workload)",
-  );
+  throw noWorkloadFits(system);
 }
 
 /**

@@ -1,11 +1,12 @@
 // minos check-system: tests what the user has written about a system (its client, compose file or module), before any
 // verdict relies on that. It makes one smoke test, and prints the flaws that ../check-system/findings.ts finds in it.
 import type { Command } from "commander";
-import { smokeTestOf, judgeDescription } from "../check-system/smoke-test.js";
+import { effectTimesIn, fittedRatePerS, measuringRunOf } from "../check-system/fitted-load.js";
+import { fullRatePerS, smokeTestOf, judgeDescription } from "../check-system/smoke-test.js";
 import type { Finding } from "../check-system/findings.js";
 import { linesOnViolation } from "../check-system/violation-text.js";
 import { UsageError, plural } from "../../common/index.js";
-import { exitCodeOf, type ExitCode } from "../../run/index.js";
+import { exitCodeOf, readStoredHistory, type ExitCode } from "../../run/index.js";
 import { prepareRun, sourceOf } from "../../plan/index.js";
 import type { Session } from "../cli.js";
 import { labelled } from "../labelled.js";
@@ -66,7 +67,20 @@ async function performCheckSystem(file: string | undefined, options: RunFlags, t
   const name = isBareFileName ? `./${file}` : file;
   const flags = { ...request.flags, ...(name === undefined ? {} : { system: name }) };
   const system = await sourceOf(flags).load();
-  const prepared = await prepareRun(smokeTestOf(system, flags), clusterSettingsFrom(options));
+  const cluster = clusterSettingsFrom(options);
+  const atFullRate = smokeTestOf(system, flags);
+  let prepared = await prepareRun(atFullRate, cluster);
+
+  if (prepared.workload.awaitsEffects === true) {
+    terminal.err("measuring how fast the application works, in a short run without faults");
+    const measuring = await prepareRun(measuringRunOf(atFullRate), cluster);
+    const { directory, verdict } = await performRun(measuring, options.results, terminal);
+    if (verdict.unknown.some(({ code }) => code === "interrupted")) return exitCodeOf(verdict);
+
+    const ratePerS = fittedRatePerS(effectTimesIn(readStoredHistory(directory).events), fullRatePerS);
+    terminal.err(`the clients will send ${ratePerS} requests a second`);
+    prepared = await prepareRun(smokeTestOf(system, flags, ratePerS), cluster);
+  }
 
   const { plan } = prepared;
   const size = plural(plan.nodes, "node");

@@ -8,6 +8,7 @@ import type { BatchRecord, HuntWork, RealHunt, Summary } from "../../campaign/in
 import { messageOf } from "../../common/index.js";
 import { sourceOf } from "../../plan/index.js";
 import { forgetStates, type ExitCode } from "../../run/index.js";
+import { folded } from "../labelled.js";
 import { optionsFrom, clusterSettingsFrom } from "../run-options.js";
 import type { Terminal } from "../terminal.js";
 import { openAndPerformBatch, runOptionsOf, sessionOf } from "./campaign.js";
@@ -37,6 +38,21 @@ export async function beginRealHunt(flags: HuntFlags) {
   // Each run states its own speed, because one that follows up a find has the normal speed whatever the user has given.
   const { speed: _speed, ...ofEveryRun } = runOptions;
   return { hunt, words: runOptions, load, load_words: argsOfOptions(ofEveryRun), build: hunt.build };
+}
+
+/** Carries out --dry-run: prints what the hunt would choose from. */
+export function printChoices({ prepared, choices }: RealHunt, terminal: Terminal): void {
+  const pairs = choices.flatMap((choice) => choice.pairs);
+  const lists = {
+    nodes: [...new Set(choices.map(({ nodes }) => nodes))],
+    workloads: [...new Set(pairs.map(({ workload }) => workload))],
+    families: [...new Set(pairs.map(({ family }) => family))],
+  };
+
+  const { notes = [] } = prepared.on;
+  const lines = Object.entries(lists).flatMap(([label, list]) => folded(label, list.join(", ")));
+  for (const line of [...notes, ...lines]) terminal.out(line);
+  terminal.document({ simulated: false, notes, ...lists });
 }
 
 /** A hunt whose folder is open. */

@@ -34,7 +34,7 @@ import { performBatch } from "../perform-batch.js";
 import { addResultOptions } from "../result-files.js";
 import type { Terminal } from "../terminal.js";
 import { keepSuspect, shrinkAndKeep } from "./hunt-case.js";
-import { beginRealHunt, performRealHunt, optionsForRealNodes, prepareRealHunt } from "./hunt-real.js";
+import { beginRealHunt, performRealHunt, optionsForRealNodes, prepareRealHunt, printChoices } from "./hunt-real.js";
 
 /** The parsed options. `budget` and `shrinkBudget` are in milliseconds. */
 export interface HuntFlags {
@@ -60,6 +60,7 @@ export interface HuntFlags {
   readonly shard?: string;
   readonly job?: string;
   readonly resume?: string;
+  readonly dryRun?: true;
   readonly results: string;
 }
 
@@ -179,8 +180,16 @@ export function registerHunt(command: Command, session: Session): void {
         "Continue the hunt in this folder. Write `latest` for the most recent hunt, and add --budget to give it more time.",
       ).conflicts(fixedAtStart),
     )
+    .addOption(
+      new Option(
+        "--dry-run",
+        "Check the options and the client, but make no run. For real nodes, Minos prints their roles, and the workloads and faults that it would try.",
+      ).conflicts(["resume", "junit", "sarif"]),
+    )
     .addOption(resultsOption())
     .action(async (flags: HuntFlags) => {
+      if (flags.dryRun) return printDryHunt(flags, session.terminal);
+
       try {
         // `tryRun` makes a run in a worker thread, which is stopped if the user's program loops forever.
         session.exitCode = await withWatchdog((tryRun) => performHunt(flags, tryRun, session.terminal));
@@ -193,6 +202,17 @@ export function registerHunt(command: Command, session: Session): void {
   for (const option of optionsOfRealRuns)
     command.addOption(Object.assign(option, { description: helpInHunt[option.name()] ?? option.description }));
   addResultOptions(addClusterOptions(command), session.terminal);
+}
+
+async function printDryHunt(flags: HuntFlags, terminal: Terminal): Promise<void> {
+  const isSimulated = await huntsInSimulation({ ...flags, settings: flags.set });
+  if (!isSimulated) return printChoices((await beginRealHunt(flags)).hunt, terminal);
+
+  const { seed = 0 } = flags;
+  const hunt = await huntOf({ load: loadOf(flags), first_seed: seed });
+  const { name } = hunt.planOf(seed).workload;
+  terminal.out(`The hunt would simulate the workload ${name}, with other faults in each run.`);
+  terminal.document({ simulated: true, workloads: [name] });
 }
 
 async function performHunt(flags: HuntFlags, tryRun: TryRun, terminal: Terminal): Promise<ExitCode> {

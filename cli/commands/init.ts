@@ -103,7 +103,8 @@ async function withAnswers(flags: ComposeFlags, path: string, terminal: Terminal
 
 /**
  * Finds the role of each service of the compose file, writes the roles, and returns the lines to print. With `mayFail`,
- * a problem of usage or of the machine only becomes such a line, so that the other files are still written.
+ * a problem of the machine only becomes such a line, so that the other files are still written. A file that is refused
+ * is always an error, because none of the next steps would work.
  */
 function findRoles(
   options: Parameters<typeof writeRoles>[0],
@@ -113,7 +114,7 @@ function findRoles(
   const find = (signal: AbortSignal) => writeRoles(options, { signal, onProgress: terminal.err });
   return interruptible(terminal, "removing the services", find).catch((error: unknown) => {
     const { code, message, hint } = failureOf(error);
-    if (!mayFail || (code !== "usage" && code !== "machine")) throw error;
+    if (!mayFail || code !== "machine") throw error;
     const reason = `no roles are written: ${message}`;
     // The last lines of a failed build or boot usually name its cause.
     const lastLines = error instanceof ClusterError ? error.logTail.map((line) => `  ${line}`) : [];

@@ -2,6 +2,7 @@
 // before it starts. That depends on the machine, and on what the system declares. Each backend adds further reasons.
 import { capabilityNames, needsLinks, type UnsupportedReasons } from "../capabilities.js";
 import { ClusterError, type ClusterOptions } from "../cluster.js";
+import { nameInMessages } from "../system.js";
 import { unsupportedByInterceptors, whyNoInterceptors } from "./interceptor/program.js";
 import type { RealClusterOptions } from "./real-cluster.js";
 import { mixesTraffic } from "./topology.js";
@@ -15,7 +16,7 @@ export const kernelCountsOnly =
  * built-in proxy carries the traffic between the nodes, and not a real Toxiproxy.
  */
 export function unsupportedOnRealNodes({ system }: RealClusterOptions, isBuiltin: boolean): UnsupportedReasons {
-  const { name } = system;
+  const name = nameInMessages(system);
   const reasonUnless = (isSupported: boolean | undefined, reason: string) => (isSupported === true ? null : reason);
   const whyNoLinkFaults = reasonUnless(
     isBuiltin || !mixesTraffic(system.ports),

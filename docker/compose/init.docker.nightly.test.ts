@@ -1,5 +1,5 @@
 // `minos init`, `--dry-run` and the errors of a boot, with the real Docker Compose.
-import { existsSync, readFileSync, writeFileSync } from "node:fs";
+import { existsSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { expect, test } from "vitest";
 import { nodeNames } from "../../cluster/index.js";
@@ -44,6 +44,27 @@ await describeWithCompose("the roles of a compose file", () => {
     const text = readFileSync(join(cwd, "compose.minos.yml"), "utf8");
     expect(text).toMatch(/"n2" # answered the client; listens on .*; talks to n1; has a volume at \/data\n/);
     expect(text).toContain('"once" # ended with code 0');
+  }, 120_000);
+
+  test("init fails and writes nothing if Compose refuses the file", async () => {
+    const cwd = temporaryFolder();
+    writeFileSync(join(cwd, "compose.yml"), "services: { db: { imgae: db } }");
+
+    const { code, err } = await minos(["init", "--test", "effects"], { cwd });
+
+    expect(code, err).toBe(254);
+    expect(readdirSync(cwd)).toEqual(["compose.yml"]);
+  });
+
+  test("init keeps the log of a service that dies while it is watched", async () => {
+    const cwd = temporaryFolder();
+    const worker = await script("setTimeout(() => { console.log('no licence'); process.exit(3) }, 6000)");
+    writeFileSync(join(cwd, "compose.yml"), JSON.stringify({ services: { api: await script(idle), worker } }));
+
+    const { err } = await minos(["init"], { cwd, environment: { TMPDIR: temporaryFolder() } });
+
+    const [, log = err] = /its log is (\S+\.txt)/.exec(err) ?? [];
+    expect(readFileSync(log, "utf8")).toContain("no licence");
   }, 120_000);
 
   test("a helper that fails during the boot is named with its log, after the roles", async () => {

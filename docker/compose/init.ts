@@ -98,10 +98,15 @@ async function observe(
     ? { ...withoutClient, clientsAt: (site) => tryClientsAt({ ...site, nodes }) }
     : withoutClient;
 
-  // The folder stays after a failure, because the error points to a log in it.
+  // The folder stays if the boot fails or a service dies, because the user is then pointed to a log in it.
   const run = { runId: `init-${process.pid}`, directory: mkdtempSync(join(tmpdir(), "minos-init-")), replication: 0 };
   const cluster = new ComposeCluster({ ...run, system, project, client: client.command, nodes: [] });
-  cluster.onEvent((event) => event.type === "output" && onProgress?.(event.line));
+  let hasNamedLog = false;
+  cluster.onEvent((event) => {
+    if (event.type !== "output") return;
+    hasNamedLog ||= event.line.includes(run.directory);
+    onProgress?.(event.line);
+  });
 
   const bootAndObserve = async (): Promise<ObservedServices> => {
     await cluster.boot(signal);
@@ -118,7 +123,7 @@ async function observe(
   } finally {
     await cluster.teardown();
   }
-  rmSync(run.directory, { recursive: true, force: true });
+  if (!hasNamedLog) rmSync(run.directory, { recursive: true, force: true });
   return observations;
 }
 

@@ -1,10 +1,11 @@
 // Says which answer was wrong, and what else happened on its key.
 import type { Violation } from "../../checker/index.js";
-import { isOnKey, outcomeInfo, outcomeOpen } from "../encoding/columns.js";
+import { isOnKey, outcomeFail, outcomeInfo, outcomeOpen } from "../encoding/columns.js";
 import type { LogTable } from "../logs/entries.js";
 import type { GroupRecord } from "../payload.js";
 import { nameOf } from "../verdict-labels.js";
 import { intervalOf, isRead } from "../viewer/src/core.js";
+import { faultsDuring } from "../viewer/src/faults.js";
 import { count, duration, seconds } from "../viewer/src/format.js";
 import { coreOf, operationOf } from "../viewer/src/run.js";
 import { replacementOf } from "./cluster.js";
@@ -73,6 +74,37 @@ export function describeIndeterminate({ run, violation }: Scene, rows: readonly 
   const subject = rows.length === 1 ? "One request" : `${count(rows.length)} requests`;
   const onKey = `on ${keyTextOf(violation)} (${functions})`;
   return [`${subject} ${onKey} got no definite answer meanwhile, and may or may not have taken effect.`];
+}
+
+/** A failure is told if it has ended at most this long before the wrong answer was asked for. */
+const maxFailureAgeNs = 1e9;
+const maxErrorLength = 100;
+
+/**
+ * Names the writes on the violation's key that had just failed, although no fault was on. The proof takes them to have
+ * had no effect, but a library that mishandles an error, such as a deadlock, may have left a part of one behind.
+ */
+export function describeFailedWrites({ run, violation, culprit, keyIndex, toNs }: Scene): readonly string[] {
+  const { operations } = run;
+  if (keyIndex === null || culprit === null) return [];
+
+  const rows: number[] = [];
+  for (let row = 0; row < operations.count && (operations.callNs[row] ?? 0) <= toNs; row += 1) {
+    if (operations.outcome[row] !== outcomeFail || !isOnKey(operations, row, keyIndex)) continue;
+
+    const { function: name, callNs, endNs } = operationOf(run, row);
+    if (endNs === null || endNs < culprit.callNs - maxFailureAgeNs || isRead(name)) continue;
+    if (operations.error(row) !== null && faultsDuring(run.faults, callNs, endNs).length === 0) rows.push(row);
+  }
+
+  const last = rows.at(-1);
+  if (last === undefined) return [];
+
+  const error = operations.error(last) ?? "";
+  const shown = error.length > maxErrorLength ? `${error.slice(0, maxErrorLength)}…"` : error;
+  const subject = rows.length === 1 ? "One request" : `${count(rows.length)} requests`;
+  const functions = listed(rows.map((row) => operationOf(run, row).function));
+  return [`${subject} on ${keyTextOf(violation)} (${functions}) had just failed${rows.length === 1 ? "" : ", the last one"} with ${shown}.`];
 }
 
 /** Matches the names that clients give to their keys, such as `minos-9b36-k3` or `/minos/9b36/k3`. */

@@ -105,10 +105,22 @@ const minLagMs = 200;
 /** A standstill explains nothing if the story is this many times as long, as with an outage of minutes. */
 const maxSceneToLagRatio = 100;
 
-/** Says if time ran faster than usual, and if the machine was overloaded. */
+/** The classes of violations that a late answer, a time-out or an expired lease can cause. */
+const classesOfDelays: ReadonlySet<string> = new Set([
+  "unavailable", "crash", "stuck work", "lost effect", "overdue effect", "duplicate effect", "two leaders", "lock held twice",
+]);
+
+/** A slow machine can make something late, or depose a leader. It does not make a sum wrong. */
+function canOverloadExplain(scene: Scene): boolean {
+  const { class: name, operations } = scene.violation;
+  return classesOfDelays.has(name) || operations.length === 0 || electionsIn(scene, groupOf(scene)).length > 0;
+}
+
+/** Says if time ran faster than usual, and if an overloaded machine may have had a part in the violation. */
 export function describeMachine(scene: Scene): readonly string[] {
   const { speed } = scene.run.payload.verdict;
   const sentences = speed === undefined ? [] : [`The system ran at ${speed.factor} times its normal speed.`];
+  if (speed === undefined && !canOverloadExplain(scene)) return [];
 
   const starved = marksIn(scene, "node-starved").map(({ detail }) => detail.node);
   const lagsMs = marksIn(scene, "lag").flatMap(({ detail }) => (detail.worst === true ? [] : detail.lag_ms));

@@ -233,14 +233,29 @@ test("a run without faults says so", () => {
   expect(storyOfStaleRead({}).circumstances).toEqual(["Minos had injected no fault."]);
 });
 
-test("an overloaded machine is told only if that was at the time of the violation", () => {
+test("an overloaded machine is told only if that was at the time of the violation, and can explain it", () => {
   const starvedAt = (time: number) =>
     runnerEvent(time * second, "node-starved", { node: "n2", waited_ms: 900, ran_ms: 9 });
 
-  expect(storyOfStaleRead({ others: [...pause(0, 45, 48), starvedAt(46)] }).remarks).toEqual([
+  const status = members.map((node) => sample(1, node, "n1"));
+  const remarksWith = (...others: Other[]) => storyOfStaleRead({ others: [...pause(0, 45, 48), ...others], status }).remarks;
+
+  expect(remarksWith(starvedAt(46), election(47))).toEqual([
     "The machine was overloaded at that time: n2 had to wait for a processor.",
   ]);
-  expect(storyOfStaleRead({ others: [...pause(0, 45, 48), starvedAt(20)] }).remarks).toEqual([]);
+  expect(remarksWith(starvedAt(20), election(47))).toEqual([]);
+  expect(remarksWith(starvedAt(46))).toEqual([]);
+});
+
+test("a write that has just failed is told with its error, unless a fault explains the failure", () => {
+  const write = { process: 9, thread: 9, node: "n2", function: "put", key: "k", input: 3 };
+  const failed = [
+    { ...write, type: "invoke", time: 49.2 * second, phase: "load" },
+    { ...write, type: "fail", time: 49.5 * second, error: "Deadlock found" },
+  ] as unknown as Other[];
+
+  expect(storyOfStaleRead({ others: failed }).remarks).toEqual(['One request on k (put) had just failed with "Deadlock found".']);
+  expect(storyOfStaleRead({ others: [...failed, ...pause(0, 49, 50)] }).remarks).toEqual([]);
 });
 
 test("the story keeps the hints of a violation, although it replaces its message", () => {

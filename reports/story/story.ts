@@ -13,7 +13,7 @@ import { outageOf } from "../viewer/src/facts.js";
 import type { Span } from "../viewer/src/faults.js";
 import type { Run } from "../viewer/src/run.js";
 import type { Ways } from "../way/way.js";
-import { describeIndeterminate, describeWrongAnswer, indeterminateWritesOf, nameInLogs } from "./answer.js";
+import { describeFailedWrites, describeIndeterminate, describeWrongAnswer, indeterminateWritesOf, nameInLogs } from "./answer.js";
 import { describeMachine, describeReaction, describeRoles, groupOf } from "./cluster.js";
 import { describeFaults } from "./fault-phrases.js";
 import { leadsOf, type Lead } from "./leads.js";
@@ -86,6 +86,7 @@ export function storyOf(run: Run, logs: LogTable): Story | null {
     remarks: [
       ...describeTrials(violation),
       ...describeIndeterminate(scene, indeterminateWrites),
+      ...describeFailedWrites(scene),
       ...describeMachine(scene),
       ...nameInLogs(violation, logs),
     ],

@@ -48,6 +48,7 @@ import {
   withDefaultOptions,
   type Workload,
   type WorkloadOptions,
+adviceOnApplications, fittingWorkload, noWorkloadFits, workloads,
 } from "../../workloads/index.js";
 import { consistencyOf, convergenceOf } from "./consistency.js";
 import type { Plan } from "./plan.js";
@@ -547,9 +548,15 @@ export function assertFunctionsSupported(workload: Workload, system: System): vo
 
   const lacking = workload.functions.filter((name) => !system.functions.includes(name));
   if (lacking.length === 0) return;
+
+  const isBuiltIn = workloads.has(workload.name);
+  const fitsAny = system.clientRule !== undefined || fittingWorkload([...workloads.values()], system) !== undefined;
+  // A client that has some of the functions is probably meant for this workload.
+  if (isBuiltIn && !fitsAny && lacking.length === workload.functions.length) throw noWorkloadFits(system);
+
   const lacks = system.clientCommand === undefined ? `${system.name} lacks` : "the client's answer to describe lacks";
   throw new UsageError(
     `the workload ${workload.name} calls ${lacking.join(", ")}, which ${lacks}`,
-    `add the missing functions to the client, or choose a --workload that calls only ${system.functions.join(", ")} (docs/workloads.md)`,
+    `add the missing functions to the client, or choose a --workload that calls only ${system.functions.join(", ")} (docs/workloads.md)${fitsAny ? "" : `; ${adviceOnApplications}`}`,
   );
 }

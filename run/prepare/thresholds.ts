@@ -3,7 +3,7 @@
 // `System.thresholds` lists small values for it, and some presets of faults draw one of them from the seed
 // (docs/deep.md#small-thresholds).
 import { createRandom, plural, unknownName, UsageError } from "../../common/index.js";
-import { groupsThreshold, thresholdsIn } from "../../cluster/index.js";
+import { groupsThreshold, thresholdsIn, nameInMessages } from "../../cluster/index.js";
 import { hasWatchers } from "../../workloads/index.js";
 import type { Plan } from "./plan.js";
 import type { CompleteTest } from "./test.js";
@@ -27,10 +27,10 @@ export function thresholdsOf(
   if (unknown !== undefined)
     throw names.length === 0
       ? new UsageError(
-          `--thresholds: ${system.name} has no thresholds that Minos can set on ${on.name}`,
+          `--thresholds: ${nameInMessages(system)} has no thresholds that Minos can set on ${on.name}`,
           "leave the option out, or declare them (docs/deep.md#small-thresholds)",
         )
-      : unknownName(`threshold of ${system.name}`, unknown, names, "--thresholds: ");
+      : unknownName(`threshold of ${nameInMessages(system)}`, unknown, names, "--thresholds: ");
 
   const { maxGroups, why } = groupLimitOf(test);
   const statedGroups = stated[groupsThreshold] ?? 1;

@@ -48,8 +48,12 @@ export function guessRoles(
     const isKnownServer = statedServers?.includes(facts.name) || facts.observed?.answersClient;
     if (reason !== null && !isKnownServer) reasons.set(facts.name, reason);
   }
-  // If every service was set aside, the system under test must itself look like a monitor, so all are kept.
-  if (reasons.size === all.length) reasons.clear();
+  // If every service was set aside, the system under test must itself look like a monitor, so all are kept, except
+  // for the pages that show it.
+  if (reasons.size === all.length) {
+    const withoutViewers = all.filter((facts) => !facts.isNamedLike("viewer"));
+    for (const { name } of withoutViewers.length > 0 ? withoutViewers : all) reasons.delete(name);
+  }
 
   // Many facts are relations between services, so they are computed again without the services that were set aside.
   const remainingNames = namesOf(all).filter((name) => !reasons.has(name));
@@ -124,6 +128,16 @@ function isConsole(facts: ServiceFacts, all: readonly ServiceFacts[]): boolean {
   return used.some(isNamedAfter) || (facts.isNamedLike("coordinator") && used.every(({ peers }) => peers.length > 1));
 }
 
+/**
+ * Whether the service looks like ready-made pages in front of a server, whatever its image is called. It often has the
+ * only published port, because only a browser comes from outside. A web application has a datastore, or is built.
+ */
+function mayBeConsole(facts: ServiceFacts, all: readonly ServiceFacts[]): boolean {
+  const { isInFront, peers, service, isNamedLike } = facts;
+  const isPlacedLikeConsole = isInFront && facts.hasOwnImage && peers.length === 1 && !service.build && !usesDatastore(facts, all);
+  return isPlacedLikeConsole && isNamedLike("console", "viewer") && !isNamedLike("balancer", "gateway");
+}
+
 const datastoresUsedBy = ({ uses }: ServiceFacts, all: readonly ServiceFacts[]): readonly ServiceFacts[] =>
   all.filter(({ name, isDatastore }) => isDatastore && uses.includes(name));
 
@@ -195,7 +209,9 @@ function chooseServers(services: readonly ServiceFacts[], reasons: Map<string, s
   prefer((facts) => !facts.isNamedLike("storage", "follower"), "in front of the backends", "named like a backend");
   prefer((facts) => !isBackingService(facts), "in front of the databases and queues", "a database or a queue");
   prefer((facts) => !isFrontEnd(facts), "the API behind a front end", "named like a front end");
+  prefer((facts) => !mayBeConsole(facts, services), "behind a web console", "named like a web console");
   prefer(anyPeerPublishes, "with a published port", "no published port");
+  prefer(({ publishesOnlyUdp }) => !publishesOnlyUdp, "with a published TCP port", "publishes only UDP ports");
   prefer((facts) => !facts.isNamedLike("background"), "in front of the workers", "named like a worker");
   prefer(isApplication, "built from source", "behind what is built from source");
   prefer(isGateway, "named like a proxy or a gateway", "behind a proxy or a gateway");

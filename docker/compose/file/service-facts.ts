@@ -38,6 +38,8 @@ export interface ServiceFacts {
   /** Whether no other service has the same image. */
   readonly hasOwnImage: boolean;
   readonly publishesPort: boolean;
+  /** Whether all of its published ports are for UDP, as those of a receiver of logs or metrics are. */
+  readonly publishesOnlyUdp: boolean;
   /** Whether the service is a well-known database, queue, cache or object store. */
   readonly isDatastore: boolean;
   /** The services that run the same program, including this one. */
@@ -70,9 +72,11 @@ const typicalWords = {
     client cli mc shell tools? toolbox bench* workload loadgen`),
   monitor: anyOf(`dashboards? (?:web|g)?ui console *admin adminer *explorer *navigator *insight browser viewer studio
     monitor* metrics *exporter alert* pushgateway tracing prometheus grafana kibana jaeger zipkin loki promtail tempo otel
-    opentelemetry cadvisor flower kafdrop akhq kowl pgweb pghero dbgate cloudbeaver asynqmon portainer dozzle swagger`),
+    opentelemetry cadvisor flower kafdrop akhq kowl pgweb pghero dbgate cloudbeaver asynqmon portainer karma dozzle swagger`),
   // These words also occur in the names of servers, so they mean a console only if the service is placed like one.
   console: anyOf("manager management commander express board center web"),
+  // A system under test may itself be a monitor. These words tell the pages in front of it from that system.
+  viewer: anyOf("dashboards? (?:web|g)?ui console *explorer browser viewer grafana kibana karma"),
   // These help to develop or to operate a system. Some stand in for an outside service, such as a mail server.
   helper: anyOf(`mailhog mailpit maildev mailcatcher mailcrab inbucket smtp *mock* stub fake watchtower
     autoheal certbot letsencrypt playwright cypress selenium ngrok cloudflared docs`),
@@ -183,6 +187,7 @@ export function factsOf(
 
   return names.map((name) => {
     const service = serviceNamed(name);
+    const { ports = [] } = service;
     const others = names.filter((other) => other !== name);
     const peers = peersOf(name);
     const nonPeers = others.filter((other) => !peers.includes(other));
@@ -201,7 +206,8 @@ export function factsOf(
       image: imageOf(service),
       imageName,
       hasOwnImage,
-      publishesPort: Boolean(service.ports?.length),
+      publishesPort: ports.length > 0,
+      publishesOnlyUdp: ports.length > 0 && ports.every(({ protocol }) => protocol === "udp"),
       isDatastore: datastores.includes(name),
       peers,
       uses: others.filter((other) => uses(name, other)),
