@@ -473,5 +473,9 @@ export interface System extends SystemDescription {
 }
 
 /** What a message calls a system. One that is known only through its client has no name but that of its backend. */
-export const nameInMessages = ({ name, version, clientCommand }: Pick<System, "name" | "version" | "clientCommand">): string =>
+export const nameInMessages = ({
+  name,
+  version,
+  clientCommand,
+}: Pick<System, "name" | "version" | "clientCommand">): string =>
   clientCommand !== undefined && version === "" ? "the system" : name;

@@ -14,6 +14,8 @@ export type EffectsPromise = {
   readonly delivery: Delivery;
   /** Whether the effects of one key must come in the order of their submits. */
   readonly ordered: boolean;
+  /** Set if only one job of a key may run at a time. */
+  readonly exclusive?: boolean | undefined;
   /** Whether the effects are the calls to the outside service, or the entries that the client's function `effects` lists. */
   readonly source: "service" | "client";
   /** The routes on which each id must have an effect, if the user has stated them. */
@@ -60,6 +62,8 @@ export type ServiceCall = {
   readonly unread_body?: boolean | undefined;
   /** A short hash of the query and the body. */
   readonly digest?: string | undefined;
+  /** For the call of a scheduled job, the time for which it says that it was due, in milliseconds since 1970. */
+  readonly due_ms?: number | undefined;
   readonly idempotency_key?: string | undefined;
   /** Set if an earlier call had the same key and another body. It says whether the user has ruled that out. */
   readonly other_body?: "tolerated" | "forbidden" | undefined;

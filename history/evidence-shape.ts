@@ -257,6 +257,7 @@ export const runnerDetailShapes: ShapesOf<RunnerDetails> = {
   "effects-promise": object<RunnerDetails["effects-promise"]>({
     delivery: oneOf(deliveries),
     ordered: isBoolean,
+    exclusive: optional(isBoolean),
     source: oneOf(["service", "client"]),
     routes: optional(listOf(isString)),
   }),
@@ -271,6 +272,7 @@ export const runnerDetailShapes: ShapesOf<RunnerDetails> = {
     other_body: optional(oneOf(["tolerated", "forbidden"])),
     status: optional(isInteger),
     unread_body: optional(isBoolean),
+    due_ms: optional(isNumber),
     idempotency_key: optional(isString),
     result: oneOf(callResults),
     trouble: optional(oneOf(serviceTroubles)),
@@ -283,6 +285,12 @@ export const runnerDetailShapes: ShapesOf<RunnerDetails> = {
     is_retry_unseen: optional(isBoolean),
   }),
   "abandoned-call": object<RunnerDetails["abandoned-call"]>({ caller: isString, ids: listOf(isInteger) }),
+  "call-closed": object<RunnerDetails["call-closed"]>({
+    caller: isString,
+    ids: listOf(isInteger),
+    open_ms: isNumber,
+    is_abandoned: isBoolean,
+  }),
   stalled: object<RunnerDetails["stalled"]>({
     of: oneOf(stallSubjects),
     node: optional(isString),

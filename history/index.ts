@@ -72,3 +72,4 @@ export { deliveries, effectIds, isRefusal, longOutageMs, serviceTroubles } from 
 export type { Delivery, EffectsAwaited, EffectsPromise, ServiceCall, ServiceTrouble } from "./effects.js";
 export { timeOfStop } from "./stops.js";
 export * from "./requests.js";
+export * from "./jobs.js";

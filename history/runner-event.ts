@@ -2,6 +2,7 @@
 // the checkers need later, such as the links that carried traffic. The field `what` decides which `detail` an event
 // has.
 import type { EffectsAwaited, EffectsPromise, ServiceCall } from "./effects.js";
+import type { ClosedCall } from "./jobs.js";
 import type { FlushCounts, NotReset, PowerCutRecord } from "./evidence.js";
 import type { OutsideCause, ProcessStatus } from "./node-event.js";
 import type { JsonValue, TimeNs } from "./operation.js";
@@ -238,6 +239,7 @@ export interface RunnerDetails {
   readonly "effects-awaited": EffectsAwaited;
   /** A caller has closed its connection while the outside service held its call. */
   readonly "abandoned-call": Pick<ServiceCall, "caller" | "ids">;
+  readonly "call-closed": ClosedCall;
 
   readonly stalled: Stall;
   readonly checkpoint: Checkpoint;

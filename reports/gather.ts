@@ -90,6 +90,7 @@ export function gatherMarks(events: readonly HistoryEvent[]): readonly MarkRecor
     if (event.type !== "node" && event.type !== "runner") continue;
     if (event.what === "assertion" && event.expected) continue;
     if (event.what === "broken-connection" || event.what === "resumed-session") continue;
+    if (event.what === "call-closed") continue;
     if (event.what === "service-call" && event.detail.trouble === undefined) continue;
     if (event.what === "request-kind") continue;
     // Trials are drawn among the phases.

@@ -12,6 +12,7 @@ import { formOf } from "./native/form.js";
 import { queue } from "./queue.js";
 import { casContention, deletes, failover, mixed, readWrite, register, registerSmall } from "./register.js";
 import { scenario1, scenario2, scenario3 } from "./scenarios.js";
+import { schedule } from "./schedule.js";
 import { set } from "./set.js";
 import { sharedSignatures } from "./signatures.js";
 import { effects } from "./submissions/effects.js";
@@ -41,6 +42,7 @@ export const builtInWorkloads = {
   rwRegister,
   bank,
   effects,
+  schedule,
   readWrite,
   deletes,
   scenario1,

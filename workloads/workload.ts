@@ -105,6 +105,8 @@ export interface Workload {
   readonly asksRule?: true;
   /** Set if the run must wait for the effects of the ids that the load submits (docs/applications.md). */
   readonly awaitsEffects?: true;
+  /** Set if the run must wait for the ticks of a schedule (docs/jobs.md). */
+  readonly awaitsTicks?: true;
   /** The workload creates keys while it runs, so they are known only at the end. */
   readonly createsKeys?: boolean;
   /** The requests that read these keys at the end. Default: a `get` of each. */

@@ -36,6 +36,7 @@ import {
   type UnknownReason,
   type Violation,
 } from "../common/verdict.js";
+import { judgeOverlaps, overlapsSoFar } from "../jobs/overlaps.js";
 import { maxShown } from "../objects/common.js";
 import {
   describeOutage,
@@ -324,6 +325,10 @@ function check(run: Recorded): CheckerResult {
     unknown.push(...(losses.unknown ?? []));
   }
 
+  const overlaps = promise.exclusive === true ? judgeOverlaps(effects.submissions, othersOf(run)) : null;
+  violations.push(...(overlaps?.violations ?? []));
+  unknown.push(...(overlaps?.unknown ?? []));
+
   const { missing } = missingAfter(awaited, run, effects);
   const outageMs = effects.calls.length > 0 ? longestOutageMs(othersOf(run)) : null;
   const counts = {
@@ -333,9 +338,9 @@ function check(run: Recorded): CheckerResult {
     reordered: findings.count("reordered effect"),
     ...(outageMs !== null && { longest_outage_ms: outageMs }),
   };
-  const promised = `${promise.delivery.replaceAll("-", " ")}${promise.ordered ? " and in order" : ""}`;
+  const promised = `${promise.delivery.replaceAll("-", " ")}${promise.ordered ? " and in order" : ""}${overlaps === null ? "" : ", with one job of a key at a time"}`;
   const message = `The promise was ${promised}. Of ${plural(accepted, "accepted id")}, ${accepted - missing.length} had an effect.${outageMs === null ? "" : ` ${describeOutage(outageMs)}`}`;
-  const warnings = [...warningsOfCalls(effects), ...warningsOfWaits(run)];
+  const warnings = [...warningsOfCalls(effects), ...warningsOfWaits(run), ...(overlaps?.warnings ?? [])];
   return withWarnings({ ...resultOf(modelName, violations, counts, unknown), message }, warnings);
 }
 
@@ -345,7 +350,8 @@ function checkPrefix(run: Recorded): CheckerResult {
   const mayBeRestless = firstSeriesOf(effects).some((series) => series.length > 1);
   const isUndecided =
     effects.firstFaultNs === Infinity ? mayBeRestless : whyRestless(effects, effects.firstFaultNs) !== null;
-  return resultOf(modelName, isUndecided ? [] : findings.violations);
+  const overlaps = effects.promise.exclusive === true ? overlapsSoFar(effects.submissions, othersOf(run)) : [];
+  return resultOf(modelName, isUndecided ? [] : [...findings.violations, ...overlaps]);
 }
 
 export const effectsModel = shapedModel(

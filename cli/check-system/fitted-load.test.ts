@@ -1,7 +1,8 @@
 import { expect, test } from "vitest";
 import { fittedRatePerS } from "./fitted-load.js";
 
-const effectsEvery = (gapS: number, fromS = 0): number[] => Array.from({ length: 50 }, (_, index) => (fromS + index * gapS) * 1e9);
+const effectsEvery = (gapS: number, fromS = 0): number[] =>
+  Array.from({ length: 50 }, (_, index) => (fromS + index * gapS) * 1e9);
 
 test.each([
   ["a slow worker gets less than it can do", effectsEvery(0.1), 7],

@@ -30,14 +30,17 @@ export const measuringRunOf = ({ flags, file }: PlanRequest): PlanRequest => ({
 export function effectTimesIn(events: readonly HistoryEvent[]): readonly TimeNs[] {
   const timesNs = new Map<string, TimeNs>();
   for (const { occurrences, listing } of effectsIn(operationsOf(events), events).sequences) {
-    for (const { id, call } of occurrences) if (!timesNs.has(id)) timesNs.set(id, call?.timeNs ?? listing?.returnNs ?? 0);
+    for (const { id, call } of occurrences)
+      if (!timesNs.has(id)) timesNs.set(id, call?.timeNs ?? listing?.returnNs ?? 0);
   }
   return [...timesNs.values()];
 }
 
 /** The rate for an application whose effects came at these times. It is `fullRatePerS` if they show no limit. */
 export function fittedRatePerS(effectTimesNs: readonly TimeNs[], fullRatePerS: number): number {
-  const timesNs = effectTimesNs.toSorted((first, second) => first - second).slice(Math.floor(warmUpShare * effectTimesNs.length));
+  const timesNs = effectTimesNs
+    .toSorted((first, second) => first - second)
+    .slice(Math.floor(warmUpShare * effectTimesNs.length));
   const spanS = ((timesNs.at(-1) ?? 0) - (timesNs[0] ?? 0)) / 1e9;
   if (spanS === 0) return fullRatePerS;
 

@@ -10,6 +10,7 @@
 import { isRefusal, type ServiceCall, type ServiceTrouble } from "../../history/index.js";
 import { errorAnswer } from "./answers.js";
 import { Ledger, type Decision, type ReadCall } from "./ledger.js";
+import { OpenCalls } from "./open-calls.js";
 import { mailMethod, type ServiceAnswer, type ServiceRequest } from "./request.js";
 
 /** A fault of the outside service that has begun. */
@@ -33,6 +34,7 @@ interface ActiveFault {
 
 export class Desk {
   readonly ledger = new Ledger();
+  readonly openCalls = new OpenCalls();
   /** Gets each call when its result is decided. */
   onCall: (call: ServiceCall) => void = () => undefined;
   /** Gets each held call whose caller has given up. */
@@ -60,8 +62,13 @@ export class Desk {
   }
 
   /** Resolves to the answer of a call, or to null if its connection must be closed without one. */
-  async take(request: ServiceRequest): Promise<ServiceAnswer | null> {
+  take(request: ServiceRequest): Promise<ServiceAnswer | null> {
     const read = this.ledger.read(request);
+    return this.openCalls.measure(read, this.#answer(read));
+  }
+
+  async #answer(read: ReadCall): Promise<ServiceAnswer | null> {
+    const { request } = read;
     const [fault] = this.#faults;
     if (fault === undefined || !this.#hits(fault, read)) return this.#record(await this.ledger.accept(read));
 
@@ -87,8 +94,9 @@ export class Desk {
     return this.#record({ call: { ...this.ledger.read(request).record, result: "misaddressed" }, answer });
   }
 
-  /** Notes that the connection of a call has closed. That matters only while the call is held. */
+  /** Notes that the connection of a call has closed. That matters only while the call waits for its answer. */
   noteClosed(request: ServiceRequest): void {
+    this.openCalls.close(request, { isAbandoned: true });
     const record = this.#held.get(request)?.record;
     if (record !== undefined) this.onAbandoned({ caller: record.caller, ids: record.ids });
   }

@@ -2,7 +2,7 @@
 //
 // A call has its effect if the user's mock accepts it, or at once if there is no mock. Few mocks know idempotency keys, so
 // the ledger honours them itself: a repeat gets the first call's answer, and never reaches the mock.
-import type { ServiceCall } from "../../history/index.js";
+import { dueMsIn, type ServiceCall } from "../../history/index.js";
 import { jsonAnswer, ownAnswer, statesAnswer } from "./answers.js";
 import { idempotencyKeyOf } from "./idempotency-keys.js";
 import { digestOf, fieldsOf, idsOf, type ServiceAnswer, type ServiceRequest } from "./request.js";
@@ -57,6 +57,7 @@ export class Ledger {
     const fields = fieldsOf(request);
     const route = routeOf(request, fields, this.settings.routes);
     const key = idempotencyKeyOf(request, this.settings.keyNames);
+    const dueMs = dueMsIn(`${request.target} ${request.body ?? ""}`);
 
     const record = {
       caller: request.caller,
@@ -66,6 +67,7 @@ export class Ledger {
       route: route.name.slice(0, maxRecordedLength),
       ids: idsOf(request, fields),
       ...(request.body === null ? { unread_body: true } : { digest: digestOf(fields) }),
+      ...(dueMs !== null && { due_ms: dueMs }),
       ...(key !== undefined && { idempotency_key: key.slice(0, maxRecordedLength) }),
     };
     return { request, route, key, record };

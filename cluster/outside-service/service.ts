@@ -21,9 +21,10 @@ import { httpServerOf } from "./http.js";
 /** The environment variable in which a node finds its address of the outside service. */
 export const serviceUrlVariable = "MINOS_SERVICE_URL";
 
-/** Whether a system's effects can arrive only at the outside service, because its client submits ids and lists none. */
+/** Whether a system's effects or ticks can arrive only at the outside service, because its client lists none. */
 export const needsOutsideService = ({ functions }: Pick<System, "functions">): boolean =>
-  functions.includes("submit") && !functions.includes("effects");
+  (functions.includes("submit") && !functions.includes("effects")) ||
+  (functions.includes("scheduler") && !functions.includes("ticks"));
 
 export class OutsideService {
   readonly desk = new Desk();

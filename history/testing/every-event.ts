@@ -103,6 +103,7 @@ const runnerDetails: RunnerDetails = {
     trouble: "lose-answer",
   },
   "effects-awaited": { outcome: "arrived", bound_ms: 30_000 },
+  "call-closed": { caller: "n1", ids: [1_100_000_001], open_ms: 20, is_abandoned: false },
   "abandoned-call": { caller: "n1", ids: [1_100_000_001] },
   stalled: { of: "work", began_ns: 1, bound_ms: 30_000 },
   checkpoint: { began_ns: 1, first_read: 0 },

@@ -16,9 +16,10 @@ const outage = { shareOfRun: 0.2, maxMs: 300_000 };
 
 function faultOf(how: ServiceTrouble | undefined, lengthMs: number, { limits }: TrialContext): readonly Sequence[] {
   // A rule of the user may have a function `submit` too, whose application never calls the service.
-  const submitsIds =
-    limits.workload !== undefined && partsOf(limits.workload).some(({ awaitsEffects }) => awaitsEffects);
-  if (how === undefined || !submitsIds) return [];
+  const expectsCalls =
+    limits.workload !== undefined &&
+    partsOf(limits.workload).some(({ awaitsEffects, awaitsTicks }) => awaitsEffects ?? awaitsTicks);
+  if (how === undefined || !expectsCalls) return [];
 
   const forMs = Math.ceil(Math.min(limits.timeLimitMs, lengthMs));
   return [single({ kind: "outside-service", for_ms: forMs, target: { by: "all" }, how })];

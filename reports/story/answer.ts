@@ -104,7 +104,9 @@ export function describeFailedWrites({ run, violation, culprit, keyIndex, toNs }
   const shown = error.length > maxErrorLength ? `${error.slice(0, maxErrorLength)}…"` : error;
   const subject = rows.length === 1 ? "One request" : `${count(rows.length)} requests`;
   const functions = listed(rows.map((row) => operationOf(run, row).function));
-  return [`${subject} on ${keyTextOf(violation)} (${functions}) had just failed${rows.length === 1 ? "" : ", the last one"} with ${shown}.`];
+  return [
+    `${subject} on ${keyTextOf(violation)} (${functions}) had just failed${rows.length === 1 ? "" : ", the last one"} with ${shown}.`,
+  ];
 }
 
 /** Matches the names that clients give to their keys, such as `minos-9b36-k3` or `/minos/9b36/k3`. */

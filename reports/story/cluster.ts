@@ -107,7 +107,14 @@ const maxSceneToLagRatio = 100;
 
 /** The classes of violations that a late answer, a time-out or an expired lease can cause. */
 const classesOfDelays: ReadonlySet<string> = new Set([
-  "unavailable", "crash", "stuck work", "lost effect", "overdue effect", "duplicate effect", "two leaders", "lock held twice",
+  "unavailable",
+  "crash",
+  "stuck work",
+  "lost effect",
+  "overdue effect",
+  "duplicate effect",
+  "two leaders",
+  "lock held twice",
 ]);
 
 /** A slow machine can make something late, or depose a leader. It does not make a sum wrong. */

@@ -238,7 +238,8 @@ test("an overloaded machine is told only if that was at the time of the violatio
     runnerEvent(time * second, "node-starved", { node: "n2", waited_ms: 900, ran_ms: 9 });
 
   const status = members.map((node) => sample(1, node, "n1"));
-  const remarksWith = (...others: Other[]) => storyOfStaleRead({ others: [...pause(0, 45, 48), ...others], status }).remarks;
+  const remarksWith = (...others: Other[]) =>
+    storyOfStaleRead({ others: [...pause(0, 45, 48), ...others], status }).remarks;
 
   expect(remarksWith(starvedAt(46), election(47))).toEqual([
     "The machine was overloaded at that time: n2 had to wait for a processor.",
@@ -254,7 +255,9 @@ test("a write that has just failed is told with its error, unless a fault explai
     { ...write, type: "fail", time: 49.5 * second, error: "Deadlock found" },
   ] as unknown as Other[];
 
-  expect(storyOfStaleRead({ others: failed }).remarks).toEqual(['One request on k (put) had just failed with "Deadlock found".']);
+  expect(storyOfStaleRead({ others: failed }).remarks).toEqual([
+    'One request on k (put) had just failed with "Deadlock found".',
+  ]);
   expect(storyOfStaleRead({ others: [...failed, ...pause(0, 49, 50)] }).remarks).toEqual([]);
 });
 

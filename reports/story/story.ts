@@ -13,7 +13,13 @@ import { outageOf } from "../viewer/src/facts.js";
 import type { Span } from "../viewer/src/faults.js";
 import type { Run } from "../viewer/src/run.js";
 import type { Ways } from "../way/way.js";
-import { describeFailedWrites, describeIndeterminate, describeWrongAnswer, indeterminateWritesOf, nameInLogs } from "./answer.js";
+import {
+  describeFailedWrites,
+  describeIndeterminate,
+  describeWrongAnswer,
+  indeterminateWritesOf,
+  nameInLogs,
+} from "./answer.js";
 import { describeMachine, describeReaction, describeRoles, groupOf } from "./cluster.js";
 import { describeFaults } from "./fault-phrases.js";
 import { leadsOf, type Lead } from "./leads.js";

@@ -381,6 +381,7 @@ export class Execution {
       system: { ...system, onlyLeaderServes },
       nodes: answering,
       servers: nodes,
+      awaitsTicks: this.input.workload.awaitsTicks,
       questionsOnWork: effects && questionsOnWork(system.functions, effects),
       groups: this.#watch.groups,
       statusOf: this.#watch.statusOf,

@@ -12,6 +12,7 @@ import type { HealReport, Executor } from "../../nemesis/index.js";
 import { finalReads, readsOfLoad, type WorkloadRun } from "../../workloads/index.js";
 import { boundOf, type Plan } from "../prepare/plan.js";
 import { awaitLateEffects, hasWaitedInVain } from "./late-effects.js";
+import { awaitLateTicks } from "./late-ticks.js";
 import type { Recording } from "./recording.js";
 import type { RunLoop } from "./run-loop.js";
 import { Settling } from "./settling.js";
@@ -46,6 +47,8 @@ export interface PhasesOptions {
   readonly run: WorkloadRun;
   /** The requests that ask an application whether it has work left. */
   readonly questionsOnWork?: readonly ClientRequest[] | undefined;
+  /** Set if the run ends with a wait for the ticks of a schedule. */
+  readonly awaitsTicks?: true | undefined;
   /** What counts as an effect of a function of the workload. */
   readonly effectOf?: (name: string) => Effect | undefined;
   /** Runs additional clients until the signal aborts. */
@@ -171,7 +174,8 @@ async function readFinally(options: PhasesOptions, refused: Quiet["refused"], co
   if (hasStalled) return silent;
 
   const { history } = recorder;
-  await awaitLateEffects({
+  const awaitLateWork = options.awaitsTicks === true ? awaitLateTicks : awaitLateEffects;
+  await awaitLateWork({
     history,
     recording,
     bound: boundOf(plan),
@@ -183,7 +187,7 @@ async function readFinally(options: PhasesOptions, refused: Quiet["refused"], co
         finalReads(options.questionsOnWork ?? [], options.servers ?? options.nodes, boundMs, without()),
         interrupted,
       );
-      if (history.hasFunction("effects")) await readAgain();
+      if (history.hasFunction("effects") || options.awaitsTicks === true) await readAgain();
     },
     interrupted,
   });

@@ -96,6 +96,7 @@ const workloadSchemas = {
     "keepsToKeys",
     "asksRule",
     "awaitsEffects",
+    "awaitsTicks",
   ),
   ...optional(text, "needsIsolation"),
   ...optional(list, "reads", "overwrites", "ownOptions", "parts"),

@@ -48,7 +48,10 @@ import {
   withDefaultOptions,
   type Workload,
   type WorkloadOptions,
-adviceOnApplications, fittingWorkload, noWorkloadFits, workloads,
+  adviceOnApplications,
+  fittingWorkload,
+  noWorkloadFits,
+  workloads,
 } from "../../workloads/index.js";
 import { consistencyOf, convergenceOf } from "./consistency.js";
 import type { Plan } from "./plan.js";
@@ -230,7 +233,10 @@ function runNameOf({ name }: Workload): string {
  */
 function isBoundAssumed({ system, workload, load }: CompleteTest): boolean {
   const hasApplication =
-    system.clientCommand !== undefined || workload.functions.includes("submit") || workload.leaseMsOf !== undefined;
+    system.clientCommand !== undefined ||
+    workload.functions.includes("submit") ||
+    workload.awaitsTicks === true ||
+    workload.leaseMsOf !== undefined;
   if (!hasApplication || load?.recoveryBoundMs !== undefined) return false;
 
   const isThirdParty = system.buildHash === null && system.version !== "";

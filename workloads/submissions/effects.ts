@@ -34,6 +34,9 @@ const routesOption: OptionDeclaration = {
   problem: problemOfRoutes,
 };
 
+/** The options that say how the outside service behaves. */
+export const providerOptions = [keysOption, routesOption];
+
 const table = [
   oneOf(
     "promise",
@@ -41,9 +44,9 @@ const table = [
     "how often each accepted id has its effect: `exactly-once`, `at-least-once` or `at-most-once`",
   ),
   flag("ordered", false, "whether the effects of one key come in the order of their submits"),
+  flag("exclusive", false, "whether only [one job of a key](jobs.md#one-job-of-a-key-at-a-time) runs at a time"),
   flag("resubmit", false, "whether Minos may submit an id again after an indeterminate answer"),
-  keysOption,
-  routesOption,
+  ...providerOptions,
   ...shapeOptions,
   burstOption,
 ];
@@ -67,6 +70,7 @@ export function effectsSettingsOf(options: Pick<WorkloadOptions, "own" | "functi
   const promise: EffectsPromise = {
     delivery: valueOf(table, options.own, "promise") as Delivery,
     ordered: valueOf(table, options.own, "ordered") === true,
+    ...(valueOf(table, options.own, "exclusive") === true && { exclusive: true }),
     source: isListing(options) ? "client" : "service",
     ...(owedRoutes.length > 0 && !isListing(options) && { routes: owedRoutes }),
   };

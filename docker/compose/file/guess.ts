@@ -134,7 +134,8 @@ function isConsole(facts: ServiceFacts, all: readonly ServiceFacts[]): boolean {
  */
 function mayBeConsole(facts: ServiceFacts, all: readonly ServiceFacts[]): boolean {
   const { isInFront, peers, service, isNamedLike } = facts;
-  const isPlacedLikeConsole = isInFront && facts.hasOwnImage && peers.length === 1 && !service.build && !usesDatastore(facts, all);
+  const isPlacedLikeConsole =
+    isInFront && facts.hasOwnImage && peers.length === 1 && !service.build && !usesDatastore(facts, all);
   return isPlacedLikeConsole && isNamedLike("console", "viewer") && !isNamedLike("balancer", "gateway");
 }
 

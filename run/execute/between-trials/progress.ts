@@ -14,12 +14,16 @@ import { boundOf } from "../../prepare/plan.js";
 import type { RunningWorkload } from "../../prepare/sharing.js";
 import { backlogOf, calmSinceNs, isFirstIdAtRest, isSettledSince, seemsNotToRetry, type Backlog } from "../backlog.js";
 import { awaitLateEffects, hasWaitedInVain } from "../late-effects.js";
+import { awaitLateTicks } from "../late-ticks.js";
 import { signalOfWait, type CheckContext, type TrialCheck } from "./check.js";
 import { CheckpointRule } from "./checkpoint-rule.js";
 
 /** Whether the system under this workload goes on working after its answers. */
 export const worksInBackground = ({ workload }: RunningWorkload): boolean =>
-  workload.awaitsEffects === true || workload.asksRule === true || workload.leaseMsOf !== undefined;
+  workload.awaitsEffects === true ||
+  workload.awaitsTicks === true ||
+  workload.asksRule === true ||
+  workload.leaseMsOf !== undefined;
 
 export const progressCheck: TrialCheck = {
   name: "progress",
@@ -75,6 +79,7 @@ class ProgressWaits {
 
     if (leaseMs !== undefined) await this.#untilElected(leaseMs, signal);
     else if (workload.asksRule === true) await this.#atRest(() => this.#checkRule(signal), signal);
+    else if (workload.awaitsTicks === true) await this.#untilTicks(signal);
     else await this.#untilEffects(signal);
 
     if (!signal.aborted) this.#wellNs = this.context.recording.nowNs();
@@ -239,6 +244,20 @@ class ProgressWaits {
     const delay = (ms: number): Promise<void> => runtime.delay(ms, signal);
     const options = { history, recording, bound: boundOf(plan), leaseMs: system.timing.leaseMs, isLast: false };
     return awaitLateEffects({ ...options, delay, look, interrupted: signal });
+  }
+
+  #untilTicks(signal: AbortSignal): Promise<void> {
+    const { history, recording, runtime, plan, system } = this.context;
+    return awaitLateTicks({
+      history,
+      recording,
+      bound: boundOf(plan),
+      leaseMs: system.timing.leaseMs,
+      isLast: false,
+      delay: (ms) => runtime.delay(ms, signal),
+      look: () => this.#readAll(signal),
+      interrupted: signal,
+    });
   }
 
   /** Lets the load rest during `wait`, which may return the index of its first read of the state at rest. */

@@ -6,11 +6,11 @@ import type { Collector, CollectorContext } from "./collector.js";
 export function collectServiceCalls({ test, cluster, recording }: CollectorContext): Collector | null {
   const { workload, plan, system } = test;
   const desk = cluster.outsideService?.desk;
-  const submitting = partsOf(workload).find(({ awaitsEffects }) => awaitsEffects);
-  if (desk === undefined && submitting === undefined) return null;
+  const calling = partsOf(workload).find(({ awaitsEffects, awaitsTicks }) => awaitsEffects ?? awaitsTicks);
+  if (desk === undefined && calling === undefined) return null;
 
   const { options } = plan.workload;
-  const own = submitting && (workload === submitting ? options : ownOptionsOf(submitting, options));
+  const own = calling && (workload === calling ? options : ownOptionsOf(calling, options));
   const settings = own && effectsSettingsOf({ own, functions: system.functions });
   // An application may need a stated answer while it boots, for example to log in.
   if (desk !== undefined && settings !== undefined) desk.ledger.settings = settings.provider;
@@ -20,8 +20,10 @@ export function collectServiceCalls({ test, cluster, recording }: CollectorConte
       if (desk !== undefined) {
         desk.onCall = (detail) => recording.record({ type: "runner", what: "service-call", detail });
         desk.onAbandoned = (detail) => recording.record({ type: "runner", what: "abandoned-call", detail });
+        if (settings?.promise.exclusive === true)
+          desk.openCalls.onClosed = (detail) => recording.record({ type: "runner", what: "call-closed", detail });
       }
-      if (settings !== undefined)
+      if (settings !== undefined && calling?.awaitsEffects === true)
         recording.record({ type: "runner", what: "effects-promise", detail: settings.promise });
     },
   };

@@ -1,0 +1,65 @@
+// Waits until a schedule goes on after the faults, and has made up for the periods that it owes (docs/jobs.md). A run
+// does so after each trial, because the next kill could free a scheduler that is stuck, and at its end.
+//
+// Each new tick that is needed, and each period that is made up for, starts the bound anew. At the end of a run, the wait
+// also leaves time for the work that may come a second time: that of a killed worker, and that of a disturbed call.
+import { missingPeriodsIn, progressOf, scheduleIn, ticksOfRecovery } from "../../checker/index.js";
+import { nodeEvents, runnerEvents, type TimeNs } from "../../history/index.js";
+import type { LateEffectsOptions } from "./late-effects.js";
+
+/** The lock of a dead scheduler should have run out after this many leases. */
+const leasesToRecover = 2;
+const pauseMs = 250;
+
+/** Waits, and records how the wait has ended. Records nothing if the run is interrupted. */
+export async function awaitLateTicks(options: LateEffectsOptions): Promise<void> {
+  const { history, recording, interrupted, bound, leaseMs = 0 } = options;
+  await options.look();
+  const beganNs = recording.nowNs();
+
+  let latest = { state: "", sinceNs: beganNs };
+  for (;;) {
+    const lookedNs = recording.nowNs();
+    await options.look();
+    const schedule = scheduleIn(
+      history.where(() => true),
+      history.others,
+    );
+    if (schedule === null || interrupted.aborted) return;
+
+    // The ticks of a job that shows up only now must not prolong the wait, because there may be a new path each time.
+    const jobs = schedule.jobs.filter(([first], index) => index === 0 || (first?.seenNs ?? 0) <= beganNs);
+    const debts = jobs.flatMap((ticks) => {
+      const { newTickCount, gaps } = progressOf(ticks, schedule, beganNs);
+      return [Math.max(0, ticksOfRecovery - newTickCount), missingPeriodsIn(gaps)];
+    });
+    if (debts.join() !== latest.state) latest = { state: debts.join(), sinceNs: recording.nowNs() };
+
+    const boundMs = Math.max(bound.bound_ms, leasesToRecover * leaseMs) + schedule.periodMs;
+    const hasArrived = debts.length > 0 && debts.every((count) => count === 0);
+    const mayRepeat = options.isLast && schedule.promise !== "at-least-once" && lookedNs < repeatsDueByNs(options);
+    if (hasArrived ? !mayRepeat : lookedNs - latest.sinceNs >= boundMs * 1e6) {
+      const detail = {
+        ...bound,
+        bound_ms: boundMs,
+        began_ns: beganNs,
+        outcome: hasArrived ? "arrived" : "stopped",
+      } as const;
+      return recording.record({ type: "runner", what: "effects-awaited", detail });
+    }
+    await options.delay(pauseMs);
+  }
+}
+
+/** The time by which any work that a fault has interrupted should have been tried again. */
+function repeatsDueByNs({ history: { others }, bound, leaseMs }: LateEffectsOptions): TimeNs {
+  const calls = runnerEvents(others, "service-call").filter(({ detail }) => detail.due_ms !== undefined);
+  const lastCalls = new Map(calls.map((call) => [`${call.detail.path} ${call.detail.due_ms}`, call]));
+  const disturbed = [...lastCalls.values()].filter(
+    ({ detail }) => detail.trouble !== undefined && detail.result !== "refused",
+  );
+
+  const exitNs = nodeEvents(others, "exited").at(-1)?.time ?? -Infinity;
+  const returnMs = leaseMs === undefined ? bound.bound_ms : leasesToRecover * leaseMs;
+  return Math.max(exitNs + returnMs * 1e6, ...disturbed.map(({ time }) => time + bound.bound_ms * 1e6));
+}
