@@ -47,7 +47,7 @@ test.for([
     export const settings = { isolation: "repeatable-read" };
     export default () => system;`;
   writeFileSync(system, module);
-  const { plan, provenance } = await prepareRun({ flags: { system, ...given }, file: null }, settings);
+  const { plan, provenance } = await prepareRun({ flags: { system, nodes: 3, ...given }, file: null }, settings);
 
   expect(await controlLine({ ...plan, client: "./client" }, provenance)).toContain(`--set isolation=${level}`);
 });

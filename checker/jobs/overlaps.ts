@@ -82,7 +82,8 @@ function* overlapsAmong(calls: readonly OpenCall[]): Generator<Overlap> {
 /** The faults that can take a lock from a living worker. `workers` are the nodes that have made calls. */
 function excusingFaults(events: readonly HistoryEvent[], workers: ReadonlySet<string>): readonly Span[] {
   return faultSpans(events).flatMap(({ fault, kind, targets, requested, confirmedOff, trouble }) => {
-    const endsOnlyWorkers = ["kill", "terminate"].includes(kind) && targets.every((node) => workers.has(node));
+    const endsOnlyWorkers =
+      ["kill", "kill-caller", "terminate"].includes(kind) && targets.every((node) => workers.has(node));
     if (requested === null || kind === "outside-service" || endsOnlyWorkers) return [];
 
     // A fault that was skipped or not confirmed has no recorded end, and must not excuse the rest of the run.

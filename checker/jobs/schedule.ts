@@ -31,6 +31,7 @@ import {
   neighboursOf,
   progressOf,
   scheduleIn,
+  schedulerFunction,
   ticksFunction,
   type Neighbours,
   type Schedule,
@@ -161,6 +162,7 @@ function check(run: Recorded): CheckerResult {
 export const oncePerPeriod: Checker = {
   name,
   question: "whether scheduled work was done once in each period",
+  functions: [schedulerFunction, ticksFunction],
   check,
   checkPrefix: (run) => resultOf(name, repeatsOf(scheduleIn(listsOf(run).operations, listsOf(run).others))),
 };

@@ -15,15 +15,16 @@ export class OpenCalls {
   readonly #open = new Map<ServiceRequest, { readonly read: ReadCall; readonly arrivedMs: number }>();
 
   /** Passes the answer of a call on. A lookup is not measured, because a job may make it before it takes its lock. */
-  measure<Answer>(read: ReadCall, answer: Promise<Answer>): Promise<Answer> {
+  async measure<Answer>(read: ReadCall, answer: Promise<Answer>): Promise<Answer> {
     if (this.onClosed === null || !read.route.hasEffects) return answer;
 
     this.#open.set(read.request, { read, arrivedMs: performance.now() });
-    return answer.finally(async () => {
-      await elapse(answerDelayMs);
-      // The end is reported before the answer leaves, so no call that follows the answer seems to overlap this one.
-      this.close(read.request, { isAbandoned: false });
-    });
+    await answer;
+    await elapse(answerDelayMs);
+
+    // The end is reported before the answer leaves, so no call that follows the answer seems to overlap this one.
+    this.close(read.request, { isAbandoned: false });
+    return answer;
   }
 
   /** Reports the end of a call, unless it has already ended. */

@@ -178,7 +178,7 @@ test("a silence that the end of the fault lifts in time is no break", () => {
   expect(clients.counts(n1).broken).toBe(0);
 });
 
-/** The breaks that are planned for 400 puts of two requests, whose library retries with three further ones. */
+/** The breaks that are planned for 4,000 puts of two requests, whose library retries with three further ones. */
 function plannedBreaks(ifHit: Outcome) {
   const { put } = under("lost-answers");
   const operations: RelayedOperation[] = [];
@@ -187,7 +187,7 @@ function plannedBreaks(ifHit: Outcome) {
     relayed.requests.push(...Array.from({ length: count }, () => Buffer.from("put")));
     operations.push(relayed);
   };
-  for (let count = 0; count < 400; count += 1) put(0, ifHit, play);
+  for (let count = 0; count < 4_000; count += 1) put(0, ifHit, play);
 
   return {
     single: operations.filter(({ planned, plannedAgain }) => planned !== null && plannedAgain === null),
@@ -202,7 +202,7 @@ test("each request of a retry is broken after each first break, before any such 
 });
 
 test("three of four writes still get a single break, whose retry gets through", () => {
-  expect(plannedBreaks("ok").single.length / 400).toBeCloseTo(0.75, 1);
+  expect(plannedBreaks("ok").single.length / 4_000).toBeCloseTo(0.75, 1);
 });
 
 test("a library that gives up at a break never gets a second one", () => {

@@ -153,9 +153,10 @@ export function suspectOf(violation: Violation, suspects: readonly Suspect[], hi
   return scored.toSorted((a, b) => a.score - b.score).at(-1)?.suspect;
 }
 
-/** The part of a score that says how harmful a hidden break usually is. A repeated write is the worst. */
+/** The part of a score that says how harmful a hidden break usually is. A repeated write is bad, and a broken retry worse. */
 function harmOf(suspect: Suspect): number {
   if (onlyReads(suspect.hit) || suspect.how === "closed-while-idle") return -1;
+  if (suspect.again_at_request !== undefined) return 3.5;
   return isRepeated(suspect) ? 3 : 2;
 }
 

@@ -109,6 +109,10 @@ test("a load is exempt only from the requirements that it names", () => {
     "effects: reads_after_fault",
     "effects: exposing_read_share",
     "effects: exposing_reads_near_faults",
+    "schedule: mean_concurrency",
+    "schedule: reads_after_fault",
+    "schedule: exposing_read_share",
+    "schedule: exposing_reads_near_faults",
     "deletes: exposing_read_share",
     "deletes: exposing_reads_near_faults",
   ]);

@@ -1,4 +1,4 @@
-"""Four workers run jobs, and hold a lease of 1 s on the key of each. It is correct, because a worker gives its call up
+"""Six workers run the jobs of four keys, and hold a lease of 1 s on the key of each. It is correct, because a worker gives its call up
 before the lease ends. VARIANT changes that:
 no-lock      A worker takes a job although another one works on its key.
 patient      A worker waits for its call for longer than its lease.
@@ -22,7 +22,7 @@ def work():
                 sql("delete from jobs where id = ?", job)
 
 
-for _ in range(1 if VARIANT == "one-worker" else 4):
+for _ in range(1 if VARIANT == "one-worker" else 6):
     background(work)
 serve(
     submit=lambda key, job: sql("insert into jobs values (?, ?, 0)", job, key) or None,
