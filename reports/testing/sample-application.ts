@@ -21,7 +21,14 @@ export function request(atMs: number, kind: string, more: Partial<TracedRequest>
 }
 
 export function call(atMs: number, id: number, more: Partial<ServiceCall> = {}): HistoryEvent {
-  const detail = { caller: "worker", method: "POST", path: "/charges", ids: [id], result: "carried-out" } as const;
+  const detail = {
+    caller: "worker",
+    method: "POST",
+    path: "/charges",
+    route: "POST /charges",
+    ids: [id],
+    result: "carried-out",
+  } as const;
   return { type: "runner", time: atMs * 1e6, what: "service-call", detail: { ...detail, ...more } };
 }
 

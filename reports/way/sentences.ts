@@ -76,6 +76,12 @@ export function decisiveStepOf(allSteps: readonly Step[]): Step | undefined {
   // A held call may be carried out only after its own retry, and is then the second effect.
   if (first !== -1) return decisiveOfDuplicate(steps, first) ?? (second?.interference && second);
 
+  // If only some routes lack their effects, the faults on the others were harmless.
+  const calls = steps.filter(({ type }) => type === "call");
+  const doneRoutes = new Set(calls.flatMap(({ effect, kind }) => (effect === undefined ? [] : kind)));
+  const inVain = calls.findLast((call) => isDisturbed(call) && !doneRoutes.has(call.kind));
+  if (doneRoutes.size > 0 && inVain !== undefined) return inVain;
+
   // What has hit the node that had the id last comes first, and then the latest of the other faults.
   const last = steps.findLast((step) => isCertain(step) && isSubstantial(step));
   const sinceLast = last === undefined ? [] : steps.slice(steps.indexOf(last));

@@ -34,11 +34,11 @@ const breakages: Readonly<Record<RequestBreakage, Interference>> = {
   "answer-withheld": { caption: "Minos held the answer back", clause: "whose answer Minos held back", hits: "answer" },
   "closed-after-answer": {
     caption: "Minos closed the connection after the answer",
-    clause: "after whose answer Minos closed the connection",
+    clause: "and Minos closed the connection after the answer",
   },
   "caller-killed": {
     caption: "Minos killed the caller just after the answer",
-    clause: "just after whose answer Minos killed it",
+    clause: "and Minos killed it just after the answer",
   },
 };
 
@@ -59,7 +59,7 @@ const breakagesOfPushes: Readonly<Partial<Record<RequestBreakage, Interference>>
 const troubles: Readonly<Record<ServiceTrouble, Interference>> = {
   "lose-answer": { ...droppedAnswer, caption: "Minos dropped the answer" },
   refuse: { caption: "Minos refused the call", clause: "which Minos refused", hits: "request" },
-  hold: { caption: "Minos held the call without an answer", clause: "which Minos held", hits: "answer" },
+  hold: { caption: "Minos held the call", clause: "which Minos held", hits: "answer" },
   throttle: {
     caption: "Minos refused the call with a rate limit",
     clause: "which Minos refused with a rate limit",

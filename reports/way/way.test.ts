@@ -188,3 +188,12 @@ test("overlapping jobs are told with the calls of both ids", () => {
   expect(sentences[1]).toBe("At 7.000 s, slow called `POST /charges`, which Minos held.");
   expect(sentences[2]).toContain("worker called `POST /charges` for the id 1100000003, which has the same key");
 });
+
+test("a later fault on a route that has had its effect does not hide the refusal on another", () => {
+  const heldMail = call(3000, failedId, { route: "MAIL", trouble: "hold" });
+  const calls = [call(2105, failedId, refused), heldMail];
+
+  const { sentences } = told(sampleApplication(calls, { routes: ["POST /charges"] }));
+
+  expect(sentences[1]).toBe("At 2.105 s, worker called `POST /charges`, which Minos refused.");
+});
