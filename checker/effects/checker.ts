@@ -273,7 +273,8 @@ function judgeLosses(run: Recorded, effects: Effects, awaited: Awaited): Losses 
   if (doubt !== null) return { unknown: [unknownReason("not-settled", `${finding}, but ${doubt}`)] };
 
   // No application can cause an effect that the mock does not accept, and the ids behind that one may wait for it.
-  const lastCalls = new Map(effects.calls.flatMap((call) => call.ids.map((id) => [String(id), call] as const)));
+  const attempts = effects.calls.filter(({ result }) => result !== "lookup");
+  const lastCalls = new Map(attempts.flatMap((call) => call.ids.map((id) => [String(id), call] as const)));
   const lastCallOf = ({ submission }: MissingEffect) => lastCalls.get(submission.id) ?? [];
   const turnedAway = whyTurnedAway(lost.flatMap(lastCallOf));
   if (turnedAway !== null) return { unknown: [{ ...turnedAway, message: `${finding}, but ${turnedAway.message}` }] };

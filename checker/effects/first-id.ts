@@ -80,7 +80,7 @@ export function whyRestless(effects: Effects, endNs: TimeNs): UnknownReason | nu
   const isRetried = (calls: readonly TimedCall[]): boolean =>
     calls.length >= minRestlessCalls && calls.length > countOf(calls.map(({ caller }) => caller));
   const hasSteps = (calls: readonly TimedCall[]): boolean =>
-    looksDuplicated(calls) && countOf(calls.map(({ digest }) => digest)) === calls.length;
+    looksDuplicated(calls) && countOf(calls.map(({ path, digest }) => `${path} ${digest}`)) === calls.length;
 
   const seen = `before any fault, ${plural(series.length, "call")} of ${routeOf(first)} named the id ${first.ids[0]}`;
   if (
@@ -88,8 +88,8 @@ export function whyRestless(effects: Effects, endNs: TimeNs): UnknownReason | nu
     allSeries.every((calls) => hasSteps(calls) && !(isRetried(calls) && goesOn(calls)))
   )
     return reason(
-      `${seen}, each with another body, and the next ids fared alike, so Minos cannot tell steps from duplicates`,
-      `if they are steps, give each a route with a word that only its calls contain, as in the workload's option routes: {"${first.method} * shipped": {"effect": true}}; otherwise the application repeats its work even without a fault`,
+      `${seen}, each with another path or body, and the next ids fared alike, so Minos cannot tell steps from duplicates`,
+      `if they are steps, give each a route with its path, or with a word that only its calls contain, as in the workload's option routes: {"${first.method} * shipped": {"effect": true}}; otherwise the application repeats its work even without a fault`,
     );
   if (allSeries.every((calls) => isRetried(calls) && (goesOn(calls) || looksDuplicated(calls))))
     return reason(

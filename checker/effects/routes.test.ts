@@ -12,8 +12,11 @@ const refusedCharge = { ...charge, result: "refused", trouble: "throttle" } as c
 const fallBack = { route: "POST /invoices" };
 
 /** Judges a run that submits one id each second. Twelve ids make the `usual` calls, and then one makes the `last`. */
-function judge(usual: Calls, last: Calls, promise: Partial<EffectsPromise> = {}) {
-  const callsOfIds = [...Array.from({ length: 12 }, () => usual), last];
+function judge(usual: Calls | ((index: number) => Calls), last: Calls, promise: Partial<EffectsPromise> = {}) {
+  const callsOfIds = [
+    ...Array.from({ length: 12 }, (_, index) => (typeof usual === "function" ? usual(index) : usual)),
+    last,
+  ];
   const idOf = (index: number): number => 1_100_000_001 + index;
   const operations = callsOfIds.map((_, index) =>
     operation(index, "submit", idOf(index), null, index * 1e9, index * 1e9 + 1),
@@ -52,6 +55,12 @@ test.each<[string, Calls, string]>([
   ["a charge that is given up after a refusal is lost", [authorise, refusedCharge], "lost effect"],
   ["a charge that is tried again after a refusal is valid", [authorise, refusedCharge, charge], "valid"],
   ["another route may replace a refused charge", [authorise, refusedCharge, fallBack], "valid"],
+  ["an earlier step does not replace a refused charge", [authorise, fallBack, refusedCharge], "lost effect"],
+  [
+    "a charge that the mock rejects is no loss, even if a lookup follows",
+    [authorise, refusedCharge, { ...charge, result: "rejected" }, { route: "GET /charges", result: "lookup" }],
+    "no-observation",
+  ],
   ["a charge that was never tried is only suspected", [authorise], "overdue"],
   ["an id that the mock rejects is no loss", [{ ...authorise, result: "rejected" }], "no-observation"],
   [
@@ -61,6 +70,14 @@ test.each<[string, Calls, string]>([
   ],
 ])("if ids are authorised and charged, %s", (_, last, verdict) => {
   expect(judge([authorise, charge], last)).toBe(verdict);
+});
+
+test("a step that only some healthy ids take does not hide a missing charge", () => {
+  const receipt = { route: "MAIL *@example.com" };
+  const usual = (index: number): Calls => (index % 2 === 0 ? [charge] : [charge, receipt]);
+
+  expect(judge(usual, [refusedCharge, receipt])).toBe("lost effect");
+  expect(judge(usual, [receipt])).toBe("overdue");
 });
 
 test("each id owes the stated routes, and no others", () => {
@@ -80,6 +97,7 @@ test.each<[string, Calls, string]>([
     [authorise, { ...charge, result: "rejected" }],
     "no-observation",
   ],
+  ["goes to two receivers on one route, they may be steps", [{ path: "/to/a123" }, { path: "/to/b456" }], "first-id"],
   ["is sent twice, that is a duplicate", [charge, charge], "duplicate effect"],
   [
     "is sent by each of three workers, that is a duplicate",

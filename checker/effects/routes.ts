@@ -39,6 +39,7 @@ export function owedRoutes(effects: Effects): (submission: Submission) => OwedRo
     .map(({ id }) => carriedOutRoutesOf(callsById.get(id) ?? []))
     .filter((routes) => routes.length > 0);
   const usual = (healthy[0] ?? []).filter((route) => healthy.every((routes) => routes.includes(route)));
+  const healthyRoutes = new Set(healthy.flat());
 
   return ({ id }) => {
     const calls = callsById.get(id) ?? [];
@@ -49,14 +50,18 @@ export function owedRoutes(effects: Effects): (submission: Submission) => OwedRo
     };
     if (promise.routes !== undefined) return firstLacking(promise.routes, "stated");
 
-    // Two usual routes are two steps, so neither replaces the other.
+    // A route that healthy ids take beside a usual one is another step, and so is one that was done before the failure.
+    const firstTryNsOf = (failed: TimedCall): number =>
+      (calls.find((call) => routeOf(call) === routeOf(failed)) ?? failed).timeNs;
     const replaces = (other: TimedCall, failed: TimedCall): boolean =>
       hasSucceeded(other) &&
-      (usual.includes(routeOf(failed)) ? !usual.includes(routeOf(other)) : other.timeNs > failed.timeNs);
+      (usual.includes(routeOf(failed))
+        ? !healthyRoutes.has(routeOf(other)) && other.timeNs > firstTryNsOf(failed)
+        : other.timeNs > failed.timeNs);
     const failedCalls = calls.filter((call) => call.result === "refused" && !done.includes(routeOf(call)));
     const attempted = failedCalls.filter((failed) => !calls.some((other) => replaces(other, failed))).map(routeOf);
 
-    const isOnUsualWay = healthy.length >= minHealthyIds && done.every((route) => usual.includes(route));
+    const isOnUsualWay = healthy.length >= minHealthyIds && done.every((route) => healthyRoutes.has(route));
     return firstLacking(attempted, "attempted") ?? firstLacking(isOnUsualWay ? usual : [], "usual");
   };
 }

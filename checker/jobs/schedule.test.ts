@@ -8,6 +8,8 @@ import { oncePerPeriod } from "./schedule.js";
 interface Case {
   /** These calls all arrive within a moment, before the last wait. */
   readonly calls?: readonly number[];
+  /** The calls take turns at these routes, which all have one path. */
+  readonly routes?: readonly string[];
   readonly listings?: readonly (readonly number[])[];
   readonly promise?: Delivery;
   readonly wait?: Partial<EffectsAwaited> | null;
@@ -15,7 +17,7 @@ interface Case {
 
 const dueMsAt = (second: number): number => 1_800_000_000_000 + Math.round(1000 * second);
 
-function outcomeOf({ calls = [], listings = [], promise = "exactly-once", wait = {} }: Case): string {
+function outcomeOf({ calls = [], routes = [], listings = [], promise = "exactly-once", wait = {} }: Case): string {
   const input = { period_ms: 1000, promise };
   const operations = [
     operation(0, "scheduler", input, null, 0, 1),
@@ -23,7 +25,13 @@ function outcomeOf({ calls = [], listings = [], promise = "exactly-once", wait =
   ];
   const call = { caller: "n1", method: "POST", path: "/reports", ids: [], result: "carried-out" } as const;
   const events: HistoryEvent[] = [
-    ...calls.map((second, index) => runnerEvent(index, "service-call", { ...call, due_ms: dueMsAt(second) })),
+    ...calls.map((second, index) =>
+      runnerEvent(index, "service-call", {
+        ...call,
+        route: routes[index % routes.length] ?? "POST /reports",
+        due_ms: dueMsAt(second),
+      }),
+    ),
     { type: "phase", time: 1e9, phase: "final-read" },
   ];
   if (wait !== null)
@@ -45,6 +53,11 @@ test.each<[claim: string, Case, outcome: string]>([
   ["ticks may arrive all at once, and in any order", { calls: [1, 4, 3, 2] }, "valid"],
   ["ticks may jitter around the start of a second", { calls: [1.001, 1.999, 3.001, 3.999] }, "valid"],
   ["a period must not come twice", { calls: [1, 2, 3, 2.02] }, "repeated period"],
+  [
+    "two jobs may share a path",
+    { calls: [1, 1, 2, 2, 3, 3], routes: ["POST / Publish a", "POST / Publish b"] },
+    "valid",
+  ],
   ["at least once allows that", { calls: [1, 2, 3, 2], promise: "at-least-once" }, "valid"],
   ["a gap that outlasts a stated bound is a violation", { calls: [1, 2, 3, 6], wait: inVain }, "missed period"],
   [

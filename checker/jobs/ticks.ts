@@ -41,7 +41,7 @@ export interface Neighbours {
 export interface Schedule {
   readonly periodMs: number;
   readonly promise: Delivery;
-  /** The ticks of each job, in the order in which they were seen. Each path of the outside service is one job. */
+  /** The ticks of each job, in the order in which they were seen. The calls of one job share a route and a path. */
   readonly jobs: readonly (readonly Tick[])[];
 }
 
@@ -65,7 +65,7 @@ export function scheduleIn(
   const listings = all.filter((operation) => operation.function === ticksFunction);
   const ticks = listings.length > 0 ? listedTicks(listings) : calledTicks(events);
   const known = ticks.filter(({ seenNs }) => seenNs <= untilNs);
-  return { ...promise, jobs: [...groupBy(known, ({ call }) => `${call?.method} ${call?.path}`).values()] };
+  return { ...promise, jobs: [...groupBy(known, ({ call }) => `${call?.route} ${call?.path}`).values()] };
 }
 
 const calledTicks = (events: readonly HistoryEvent[]): readonly Tick[] =>

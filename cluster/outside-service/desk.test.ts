@@ -235,3 +235,36 @@ test("of simultaneous calls with one key, the mock gets one at a time until it h
   expect(answers.map((answer) => answer?.status)).toEqual([404, 201, 201]);
   expect(results().toSorted()).toEqual(["carried-out", "rejected", "repeat"]);
 });
+
+test("a lookup of a charge does not find the authorisation of its id", async () => {
+  const { desk, call } = openDesk();
+  const lookUp = async (target: string) => (await call({ method: "GET", target }))?.status;
+  await call({ target: "/v1/authorizations", body: `${id}` });
+
+  desk.disturb("refuse");
+  await call({ target: "/v1/charges", body: `${id}` });
+  desk.endAllFaults();
+  expect(await lookUp(`/v1/charges/${id}`)).toBe(404);
+  expect(await lookUp(`/v1/charges?order=${id}`)).toBe(404);
+  expect(await lookUp(`/v1/status/${id}`)).toBe(200);
+
+  await call({ target: "/v1/charges/batch", body: `${id}` });
+  expect(await lookUp(`/v1/charges/${id}`)).toBe(200);
+});
+
+test("a mail has an idempotency key only under a name that the user has stated", async () => {
+  const { call, results } = openDesk({ keyNames: ["Message-ID"] });
+  const withLink = { ...withKey("a"), body: "Pay at http://shop.example/pay?idempotency_key=a" };
+  const withMessageId = { headers: { "message-id": "b" } };
+
+  for (const mail of [withLink, withLink, withMessageId, withMessageId]) await call({ method: "MAIL", ...mail });
+
+  expect(results()).toEqual(["carried-out", "carried-out", "carried-out", "repeat"]);
+});
+
+test("an answer that is stated for all calls keeps no mail from its mock", async () => {
+  const { call } = openDesk({ routes: { "*": { answer: { ok: true } } } });
+  const answerOfMock = { status: 250, body: "stored" };
+
+  expect(await call({ method: "MAIL", forward: async () => answerOfMock })).toBe(answerOfMock);
+});

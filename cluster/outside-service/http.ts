@@ -69,7 +69,11 @@ function endToEndHeadersOf({ rawHeaders, headers }: IncomingMessage) {
 async function forward(incoming: IncomingMessage, bytes: Buffer | null, mock: Address): Promise<ServiceAnswer> {
   if (bytes === null) throw new Error("the body is too large");
 
-  const options = { ...mock, method: incoming.method, path: incoming.url, headers: endToEndHeadersOf(incoming) };
+  // A body that came in chunks goes on in one piece. Node would state no length for that of a DELETE or a GET.
+  const length = "transfer-encoding" in incoming.headers && { "Content-Length": bytes.length };
+  const headers = { ...endToEndHeadersOf(incoming), ...length };
+
+  const options = { ...mock, method: incoming.method, path: incoming.url, headers };
   const signal = AbortSignal.timeout(mockTimeoutMs);
   const answer = await new Promise<IncomingMessage>((resolve, reject) => {
     send({ ...options, agent: false, signal }, resolve)

@@ -2,7 +2,7 @@
 //
 // A name is known here only if receivers really drop a repeat by it. `X-Request-Id` and the `Message-ID` of a mail also
 // stay the same across tries, but most receivers only log them. Honouring them would hide real duplicates.
-import type { ServiceRequest } from "./request.js";
+import { mailMethod, type ServiceRequest } from "./request.js";
 
 /** Patterns for whole names, in which a hyphen stands for any separator or none. A setting such as `Idempotency-TTL` is no key. */
 const usualNames = ["idempoten(?:cy|ce|t)-(?:key|token|id)", "dedup(?:e|lication)?-(?:key|id)"].map(
@@ -39,10 +39,10 @@ export const isOfAws = ({ headers }: ServiceRequest): boolean => "x-amz-date" in
 
 /** The names that the user has stated come first. They consist of letters, digits, hyphens and underscores. */
 export function idempotencyKeyOf(request: ServiceRequest, statedNames: readonly string[]): string | undefined {
-  const keys = [
-    ...statedNames.flatMap((name) => [inHeaders(request, [`^${name}`]), inFields(request, [name])]),
-    inHeaders(request, usualHeaders),
-    inFields(request, isOfAws(request) ? awsFields : usualFields),
-  ];
+  const stated = statedNames.flatMap((name) => [inHeaders(request, [`^${name}`]), inFields(request, [name])]);
+  const usual = [inHeaders(request, usualHeaders), inFields(request, isOfAws(request) ? awsFields : usualFields)];
+
+  // A mail server delivers each copy, whatever its headers or the links in its text say.
+  const keys = request.method === mailMethod ? stated : [...stated, ...usual];
   return keys.find((key) => key !== "");
 }

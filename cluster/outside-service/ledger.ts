@@ -5,8 +5,8 @@
 import { dueMsIn, type ServiceCall } from "../../history/index.js";
 import { jsonAnswer, ownAnswer, statesAnswer } from "./answers.js";
 import { idempotencyKeyOf } from "./idempotency-keys.js";
-import { digestOf, fieldsOf, idsOf, type ServiceAnswer, type ServiceRequest } from "./request.js";
-import { pathOf, routeOf, type Route, type RouteRules } from "./routes.js";
+import { digestOf, fieldsOf, idsOf, mailMethod, type ServiceAnswer, type ServiceRequest } from "./request.js";
+import { pathOf, resourceOf, routeOf, type Route, type RouteRules } from "./routes.js";
 
 /** How the user's real provider behaves. */
 export interface ProviderSettings {
@@ -49,8 +49,10 @@ export class Ledger {
   readonly #firstByKey = new Map<string, Promise<Decision>>();
   /** For each service and key, the digest of the first call that was carried out, on whichever route. */
   readonly #digestsByKey = new Map<string, string | undefined>();
-  /** The answer of the first call that was carried out for each id. */
-  readonly #answersById = new Map<number, ServiceAnswer>();
+  /** For each id and resource, the answer of the first call that was carried out. */
+  readonly #answersById = new Map<number, Map<string, ServiceAnswer>>();
+  /** The resources at which some id has had an effect, or has tried to. */
+  readonly #resources = new Set<string>();
   #ownAnswerCount = 0;
 
   read(request: ServiceRequest): ReadCall {
@@ -70,6 +72,8 @@ export class Ledger {
       ...(dueMs !== null && { due_ms: dueMs }),
       ...(key !== undefined && { idempotency_key: key.slice(0, maxRecordedLength) }),
     };
+
+    if (route.hasEffects && record.ids.length > 0) this.#resources.add(resourceOf(request));
     return { request, route, key, record };
   }
 
@@ -112,12 +116,18 @@ export class Ledger {
     const answer = await this.#answerOf(read);
     if (!isSuccess(answer)) return { call: { ...record, result: "rejected" }, answer };
 
-    for (const id of record.ids) if (!this.#answersById.has(id)) this.#answersById.set(id, answer);
+    const resource = resourceOf(read.request);
+    for (const id of record.ids) {
+      const answers = this.#answersById.get(id) ?? new Map<string, ServiceAnswer>();
+      if (!answers.has(resource)) answers.set(resource, answer);
+      this.#answersById.set(id, answers);
+    }
     return { call: { ...record, result: "carried-out" }, answer };
   }
 
   async #answerOf({ request, route: { rule }, record }: ReadCall): Promise<ServiceAnswer> {
-    if (request.forward !== undefined && !statesAnswer(rule)) return request.forward();
+    const isStated = statesAnswer(rule) && request.method !== mailMethod;
+    if (request.forward !== undefined && !isStated) return request.forward();
 
     this.#ownAnswerCount += 1;
     return ownAnswer(request, rule, { id: record.ids[0], call: this.#ownAnswerCount });
@@ -129,8 +139,17 @@ export class Ledger {
     if (request.forward !== undefined || route.rule.effect === false) return this.#answerOf(read);
 
     const [id] = record.ids;
-    const found = id === undefined ? jsonAnswer(200, { status: "ok" }) : this.#answersById.get(id);
+    const found = id === undefined ? jsonAnswer(200, { status: "ok" }) : this.#find(id, resourceOf(request));
     if (found === undefined) return jsonAnswer(404, { status: "not-found" });
     return statesAnswer(route.rule) ? this.#answerOf(read) : found;
+  }
+
+  /** If ids are sent to `/charges`, a lookup at or below that path asks for a charge, and must not find an authorisation. */
+  #find(id: number, asked: string): ServiceAnswer | undefined {
+    const above = [...this.#resources].filter((resource) => asked.startsWith(resource));
+    const [nearest = ""] = above.toSorted((one, other) => other.length - one.length);
+
+    const answers = [...(this.#answersById.get(id) ?? [])];
+    return answers.find(([resource]) => resource.startsWith(nearest))?.[1];
   }
 }

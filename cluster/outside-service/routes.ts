@@ -86,6 +86,9 @@ const sourceOfGlob = (glob: string): string => glob.replaceAll(/[^\w*]/g, "\\$&"
 
 export const pathOf = ({ target }: ServiceRequest): string => target.replace(/\?.*/, "");
 
+/** The path without its ids and tokens. It ends with a slash, so that it can be compared with the paths below it. */
+export const resourceOf = (request: ServiceRequest): string => withoutVariables(pathOf(request)).replace(/\/?$/, "/");
+
 /** `ownName` is the name that Minos would give to the route, so that a user can copy a pattern from a message. */
 function matches(pattern: string, request: ServiceRequest, fields: readonly Field[], ownName: string): boolean {
   const [method = "*", path = "*", ...words] = pattern.split(" ");

@@ -127,3 +127,12 @@ test("a connection in another protocol is passed on, and recorded as unread", as
   expect(await once(socket, "data")).toEqual([startOfTls]);
   expect(calls).toMatchObject([{ method: "TCP", unread_body: true }]);
 });
+
+test("a mock gets the body of a DELETE that came in chunks", async () => {
+  const { port } = await inFrontOf(createServer((request, response) => void request.pipe(response)));
+  const body = new Blob(["[1100000001]"]).stream();
+
+  const answer = await fetch(`http://${host}:${port}/orders`, { method: "DELETE", body, duplex: "half" });
+
+  expect(await answer.text()).toBe("[1100000001]");
+});

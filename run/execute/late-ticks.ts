@@ -54,7 +54,9 @@ export async function awaitLateTicks(options: LateEffectsOptions): Promise<void>
 /** The time by which any work that a fault has interrupted should have been tried again. */
 function repeatsDueByNs({ history: { others }, bound, leaseMs }: LateEffectsOptions): TimeNs {
   const calls = runnerEvents(others, "service-call").filter(({ detail }) => detail.due_ms !== undefined);
-  const lastCalls = new Map(calls.map((call) => [`${call.detail.path} ${call.detail.due_ms}`, call]));
+  const lastCalls = new Map(
+    calls.map((call) => [`${call.detail.route} ${call.detail.path} ${call.detail.due_ms}`, call]),
+  );
   const disturbed = [...lastCalls.values()].filter(
     ({ detail }) => detail.trouble !== undefined && detail.result !== "refused",
   );
