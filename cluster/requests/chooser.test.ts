@@ -79,6 +79,10 @@ test("a kind that the plan names comes first", () => {
   expect(kindsOf(firstHits(1, { wanted: ["ack"] }))).toEqual(["ACK"]);
 });
 
+test.each(["ACK", "PING"])("if the named kind has been reworded, the similar %s takes its place", (kind) => {
+  expect(kindsOf(firstHits(1, { wanted: [`${kind} jobs`] }))).toEqual([kind]);
+});
+
 test("a named kind that never comes does not keep the others from their hits", () => {
   expect(firstHits(3, { wanted: ["NACK"] })).toHaveLength(3);
 });

@@ -54,6 +54,13 @@ export interface ChooserOptions {
   readonly random: Random;
 }
 
+interface Wanted {
+  /** The beginning of a kind, in lower case. */
+  readonly start: string;
+  readonly how: RequestBreakage;
+  readonly isSubstitute?: boolean;
+}
+
 interface AwaitedRetry {
   readonly broken: Sighting;
   /** The connections with greater numbers were opened after the break. */
@@ -65,7 +72,7 @@ interface AwaitedRetry {
 export class RequestChooser {
   readonly #kinds: LinkKinds;
   /** The kinds that the plan names, each with the ways in which this fault has not hit it yet. */
-  #wanted: readonly { readonly start: string; readonly how: RequestBreakage }[];
+  #wanted: readonly Wanted[];
   #retries: readonly AwaitedRetry[] = [];
   /** What the link has carried since the last break, or since the start of the fault, which resets its connections. */
   #sinceBreak: { firstMs: number; sightings: number; resumedMs: number | null } | null = null;
@@ -129,7 +136,7 @@ export class RequestChooser {
     if (hasWorkedFor(waitsMs.least)) this.#passCounts.set(`${how} ${kind}`, passCount + 1);
 
     const showsWork = this.#kinds.carriesIds(kind) || !this.#kinds.expectsIds;
-    if (showsWork && hasGivenWayFor(waitsMs.forWantedKind)) this.#wanted = [];
+    if (this.#wanted.length > 0 && showsWork && hasGivenWayFor(waitsMs.forWantedKind)) this.#giveUpWanted();
     if (this.#wanted.length > 0) return false;
 
     // Some kinds come only while the caller connects or recovers, so a kind's first hit need not wait for the work.
@@ -146,6 +153,15 @@ export class RequestChooser {
     const minPasses = givesWayMs === 0 ? 1 : 2;
     if (passCount >= minPasses && hasWorkedFor(givesWayMs + waitsMs.forNextRound)) this.#beginRound();
     return false;
+  }
+
+  /** A statement may have been reworded and still have its bug. So the most similar kind gets one chance in its place. */
+  #giveUpWanted(): void {
+    this.#passCounts.clear();
+    this.#wanted = this.#wanted.flatMap(({ start, how, isSubstitute }) => {
+      const similar = isSubstitute ? undefined : mostSimilar(start, this.#kinds.recent(momentOfBreakage[how]));
+      return similar === undefined ? [] : { start: similar.toLowerCase(), how, isSubstitute: true };
+    });
   }
 
   /** The lower its rank, the more a kind is worth a hit. Kinds that were never hit come first, and then those with ids. */
@@ -215,14 +231,23 @@ export class RequestChooser {
   }
 }
 
-const isWanted = (
-  wanted: { readonly start: string; readonly how: RequestBreakage },
-  kind: string,
-  how: RequestBreakage,
-): boolean => wanted.how === how && kind.toLowerCase().startsWith(wanted.start);
+const isWanted = (wanted: Wanted, kind: string, how: RequestBreakage): boolean =>
+  wanted.how === how && kind.toLowerCase().startsWith(wanted.start);
 
 /** A retry names the id of the broken request. Where ids cannot tell, it has the same kind, or a new connection. */
 function belongsTo({ broken, lastConnection }: AwaitedRetry, { ids, kind, connection }: Sighting): boolean {
   if (ids.length > 0 && broken.ids.length > 0) return ids.some((id) => broken.ids.includes(id));
   return connection > lastConnection || kind === broken.kind;
+}
+
+/** The kind that has the greatest share of its words in common with a text (the Jaccard index), if any has one. */
+function mostSimilar(text: string, kinds: readonly string[]): string | undefined {
+  const wordsOf = (kind: string): ReadonlySet<string> => new Set(kind.toLowerCase().match(/\w+/g));
+  const similarityOf = (kind: string): number => {
+    const unionSize = wordsOf(`${text} ${kind}`).size;
+    return (wordsOf(text).size + wordsOf(kind).size - unionSize) / unionSize;
+  };
+
+  const similar = kinds.filter((kind) => similarityOf(kind) > 0);
+  return similar.toSorted((first, second) => similarityOf(second) - similarityOf(first))[0];
 }
