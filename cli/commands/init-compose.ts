@@ -112,6 +112,7 @@ export function composeSetup(flags: ComposeFlags, path: string) {
       profiles: flags.profile?.split(","),
       allow: flags.allow?.split(","),
       recoveryBound: flags.recoveryBound,
+      testsEffects: test === "effects",
     },
   };
 }

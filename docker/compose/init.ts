@@ -14,6 +14,7 @@ import { ComposeCluster } from "./cluster.js";
 import { isOnLoopback } from "./relays.js";
 import { minosFileOf } from "./file/files.js";
 import { extensionOf } from "./file/extension.js";
+import { mocksAmong } from "./file/guess.js";
 import type { ObservedServices } from "./file/service-facts.js";
 import { mapValues, without } from "./file/model.js";
 import { readProject, type Project, type ProgressOptions } from "./file/project.js";
@@ -24,12 +25,18 @@ import { describeProjectClient, type ComposeOptions } from "./composed.js";
 /** How long the services are watched after the boot. In this time, one-off tasks end and slower replicas come up. */
 const watchMs = 10_000;
 
+interface RolesOptions extends ComposeOptions {
+  readonly recoveryBound?: string | undefined;
+  /** In a test of effects, Minos stands in front of the project's mocks. */
+  readonly testsEffects?: boolean;
+}
+
 /**
  * Writes the roles, unless the user has stated them already, and returns the lines to show to the user.
  * Rejects as `compose` does.
  */
 export async function writeRoles(
-  { file, client, recoveryBound, ...choice }: ComposeOptions & { readonly recoveryBound?: string | undefined },
+  { file, client, recoveryBound, testsEffects, ...choice }: RolesOptions,
   progress: ProgressOptions & { signal: AbortSignal },
 ) {
   const project = await readProject(file, choice);
@@ -38,7 +45,7 @@ export async function writeRoles(
   for (const note of project.notes) progress.onProgress?.(note);
 
   const path = minosFileOf(project.file);
-  const { nodes, serve, exclude } = extensionOf(project.model, project.file);
+  const { nodes, serve, exclude, outside } = extensionOf(project.model, project.file);
   const hasStatedRoles = (nodes ?? serve ?? exclude) !== undefined;
   const leftToUser = recoveryBound === undefined ? [] : [`add      recovery_bound: ${recoveryBound} to your x-minos`];
   if (existsSync(path))
@@ -58,8 +65,12 @@ export async function writeRoles(
   });
 
   const roles = project.rolesAfter(observations);
-  writeFileSync(path, rolesFileText(roles, observations, recoveryBound), { flag: "wx" });
-  return [...describeRoles(roles), `wrote    ${path}`];
+  const needsMocks = testsEffects === true && outside === undefined;
+  const mocks = needsMocks ? mocksAmong(project.model, leftAloneBy(roles), observations) : [];
+  writeFileSync(path, rolesFileText(roles, observations, recoveryBound, mocks), { flag: "wx" });
+
+  const mockLines = mocks.map((name) => `outside  Minos will record and disturb the calls to ${name}`);
+  return [...describeRoles(roles), ...mockLines, `wrote    ${path}`];
 }
 
 /**
@@ -173,12 +184,19 @@ function observationsOf(states: Record<string, Docker.ContainerInspectInfo>, ans
   }));
 }
 
+function leftAloneBy({ nodes, servers, client, reasons }: Roles): readonly string[] {
+  const withRole = new Set<string | null>([...nodes, ...servers, client]);
+  return [...reasons.keys()].filter((name) => !withRole.has(name));
+}
+
 /** Returns the content of compose.minos.yml for these roles. */
 export function rolesFileText(
-  { nodes, servers, client, reasons }: Roles,
+  roles: Roles,
   observations: ObservedServices,
   recoveryBound?: string,
+  mocks: readonly string[] = [],
 ): string {
+  const { nodes, servers, reasons } = roles;
   const entry = (name: string): string => {
     const { ports = [], dials = [], volumes = [] } = observations[name] ?? {};
     const facts = Object.entries({ "listens on": ports, "talks to": dials, "has a volume at": volumes });
@@ -187,12 +205,13 @@ export function rolesFileText(
     return `    - ${JSON.stringify(name)} # ${comment}\n`;
   };
 
-  const withRole = new Set<string | null>([...nodes, ...servers, client]);
-  const leftAlone = [...reasons.keys()].filter((name) => !withRole.has(name));
+  const leftAlone = leftAloneBy(roles).filter((name) => !mocks.includes(name));
   const listOf = (names: readonly string[]): string => names.map(entry).join("");
   // In YAML, a key without entries would be null, and not an empty list.
   const emptyList = leftAlone.length === 0 ? " []" : "";
   const bound = recoveryBound === undefined ? "# recovery_bound: 30s" : `recovery_bound: ${recoveryBound}`;
+  const outside =
+    mocks.length === 0 ? "" : `\n  outside: # The calls to these mocks are the effects.\n${listOf(mocks)}`;
 
   return `# \`minos init\` guessed these roles; correct what is wrong. Minos reads this file after your compose file.
 x-minos:
@@ -200,6 +219,6 @@ x-minos:
   # election_timeout: 10s # How long the system needs to replace a leader, if that is more than 2s. Faults last longer.
   ${bound} # How long work may take after a fault. Without it, a missing effect is only overdue, and not lost.
   serve: # These get clients.\n${listOf(servers)}
-  nodes: # These get faults.\n${listOf(nodes)}
+  nodes: # These get faults.\n${listOf(nodes)}${outside}
   exclude:${emptyList} # These are left alone, and may end.\n${listOf(leftAlone)}`;
 }

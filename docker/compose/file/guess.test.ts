@@ -1,6 +1,7 @@
 // The roles of common shapes of compose files. tools/compose-roles.ts measures the guess on public ones.
 import { expect, test } from "vitest";
 import { parse } from "yaml";
+import { mocksAmong } from "./guess.js";
 import { rolesFileText } from "../init.js";
 import type { ObservedService, ObservedServices } from "./service-facts.js";
 import type { Service } from "./model.js";
@@ -96,6 +97,7 @@ test.each<[string, Services, servers: string, nodes: string]>([
     { api: { ...api, ports: [] }, cron: { image: "shop/api", command: ["tick"], ...after("api") } }, "api", "api cron"],
   ["a receiver with only a UDP port gets no clients, although it waits for the API",
     { api, syslog: { ...api, ports: [{ target: 514, protocol: "udp" }], environment: { ROLE: "syslog" }, ...after("api", "db") } }, "api", "api syslog"],
+  ["a job that seeds the data is left alone", { api, seed: { image: "curl" } }, "api", "api"],
   ["a mail catcher is left alone", { api, mail: { image: "axllent/mailpit", ...published } }, "api", "api"],
   ["a front end is left alone, and its API gets the clients",
     { api, frontend: { build: {}, ...published, ...after("api") } }, "api", "api"],
@@ -154,4 +156,13 @@ test("a boot overrules the names, and the written file gives the same roles with
   expect(text).toContain('- "zk" # answered the client; listens on 1; talks to db1; has a volume at /data\n');
   expect(text).toContain('- "late" # ended with code 0\n');
   expect(rolesIn(shop, {}, {}, (parse(text) as Record<string, unknown>)["x-minos"])).toMatchObject(expected);
+});
+
+test("the written file names a mock as the outside service, but not the job that fills it", () => {
+  const services = { api, hooks: { image: "wiremock/wiremock" }, "mock-setup": { image: "curl" } };
+  const mocks = mocksAmong({ name: "shop", services }, ["hooks", "mock-setup"], {});
+
+  const written = parse(rolesFileText(rolesIn(services), {}, undefined, mocks)) as Record<string, unknown>;
+
+  expect(rolesIn(services, {}, {}, written["x-minos"]).outside.mocks).toEqual(["hooks"]);
 });

@@ -102,7 +102,7 @@ function whyOutsideSystem(facts: ServiceFacts, all: readonly ServiceFacts[]): st
   if (isNamedLike("backup") && !facts.isUsed && !facts.isDatastore && peers.length === 1) return "named like a backup";
 
   const isBesideData = facts.hasOwnImage && !facts.isDatastore && !usesDatastore(facts, all);
-  if (isBesideData && isNamedLike("helper")) return "named like a helper or a stand-in";
+  if (isBesideData && isNamedLike("helper", "mock")) return "named like a helper or a stand-in";
   const hasBackEnd = all.some((other) => usesDatastore(other, all));
   if (isBesideData && isNamedLike("frontEnd") && hasBackEnd) return "named like a front end";
 
@@ -274,4 +274,14 @@ function transitiveClosure(
     for (const to of all) if (leadsTo(from, to)) found.add(to);
   }
   return found;
+}
+
+/** Those of the services without a role that seem to be mocks of providers. */
+export function mocksAmong(
+  model: Model,
+  leftAlone: readonly string[],
+  observations: ObservedServices,
+): readonly string[] {
+  const running = factsOf(model, leftAlone, observations).filter(({ observed }) => observed?.hasEnded !== true);
+  return namesOf(running.filter(({ isNamedLike }) => isNamedLike("mock") && !isNamedLike("job", "monitor")));
 }

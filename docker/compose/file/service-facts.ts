@@ -68,7 +68,7 @@ function anyOf(list: string): RegExp {
 
 /** The words that are typical of the name of each kind of service. */
 const typicalWords = {
-  job: anyOf(`*init initiali[sz]er? setup bootstrap seeder migrat* creat* configur* provision* gen tests?$
+  job: anyOf(`*init initiali[sz]er? setup bootstrap seed(?:er)? migrat* creat* configur* provision* gen tests?$
     client cli mc shell tools? toolbox bench* workload loadgen`),
   monitor: anyOf(`dashboards? (?:web|g)?ui console *admin adminer *explorer *navigator *insight browser viewer studio
     monitor* metrics *exporter alert* pushgateway tracing prometheus grafana kibana jaeger zipkin loki promtail tempo otel
@@ -77,9 +77,10 @@ const typicalWords = {
   console: anyOf("manager management commander express board center web"),
   // A system under test may itself be a monitor. These words tell the pages in front of it from that system.
   viewer: anyOf("dashboards? (?:web|g)?ui console *explorer browser viewer grafana kibana karma"),
-  // These help to develop or to operate a system. Some stand in for an outside service, such as a mail server.
-  helper: anyOf(`mailhog mailpit maildev mailcatcher mailcrab inbucket smtp *mock* stub fake watchtower
-    autoheal certbot letsencrypt playwright cypress selenium ngrok cloudflared docs`),
+  // These stand in for an outside service, such as a mail server.
+  mock: anyOf("mailhog mailpit maildev mailcatcher mailcrab inbucket smtp *mock* moto stub fake"),
+  // These help to develop or to operate a system.
+  helper: anyOf("watchtower autoheal certbot letsencrypt playwright cypress selenium ngrok cloudflared docs"),
   backup: anyOf("*backups?"),
   frontEnd: anyOf("front frontend spa"),
   // A service with one of these names may be a front end, or the whole application.
