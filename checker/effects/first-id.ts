@@ -6,7 +6,7 @@
 //   at rest     submit ── call ─────────────────────────────┤ first fault
 //   restless    submit ── call ── call ── call ── call ── ca┤
 import { formatDuration, plural } from "../../common/index.js";
-import { runnerEvents, type HistoryEvent, type TimeNs } from "../../history/index.js";
+import { nodeEvents, runnerEvents, type HistoryEvent, type TimeNs } from "../../history/index.js";
 import { unknownReason } from "../common/causes.js";
 import { groupBy } from "../common/values.js";
 import type { UnknownReason } from "../common/verdict.js";
@@ -19,6 +19,8 @@ const comparedCount = 3;
 const minRestlessCalls = 3;
 /** A series of calls has ended after this many times its longest pause, because a back-off may double that pause. */
 const pausesUntilRest = 2.5;
+/** A node with fewer exits may only have started before its database. */
+const minExitsOfLoop = 3;
 
 /** For each of the first ids, its longest series of successful calls on one route before any fault. */
 export function firstSeriesOf({ calls, submissions, firstFaultNs }: Effects): readonly (readonly TimedCall[])[] {
@@ -105,6 +107,16 @@ export function whyNoFaultBegan(others: readonly HistoryEvent[], noEffect: Unkno
   if (stall === undefined) return null;
 
   const seen = `no id went all the way and came to rest within ${formatDuration(stall.detail.bound_ms)}, so no fault began`;
+
+  // A worker that may exit is started again each time, so nothing else would tell that it has never worked.
+  const exits = nodeEvents(others, "exited").filter(({ time }) => time <= stall.time);
+  const looping = [...groupBy(exits, ({ node }) => node)].find(([, ofNode]) => ofNode.length >= minExitsOfLoop);
+  if (looping !== undefined) {
+    const [node, { length: exitCount }] = looping;
+    const message = `${seen}: ${node} has exited ${exitCount} times`;
+    return { ...unknownReason("first-id", message), advice: `read why in nodes/${node}/log.txt of the run's folder` };
+  }
+
   if (noEffect === null) return unknownReason("first-id", seen);
   return { ...noEffect, ...unknownReason("first-id", `${seen}: ${noEffect.message}`) };
 }
