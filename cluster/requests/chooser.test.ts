@@ -10,9 +10,11 @@ interface Scenario {
   readonly shared?: SharedStates;
   /** After a break, the worker takes the same job again. */
   readonly retries?: boolean;
+  /** The requests without an id that follow each job. */
+  readonly afterJob?: readonly string[];
 }
 
-function firstHits(count: number, { wanted, shared, retries = false }: Scenario = {}) {
+function firstHits(count: number, { wanted, shared, retries = false, afterJob = [] }: Scenario = {}) {
   let nowMs = 0;
   let job = 1;
   const { trace } = recordingTrace(() => nowMs);
@@ -35,7 +37,12 @@ function firstHits(count: number, { wanted, shared, retries = false }: Scenario 
   }
   const hasTime = () => nowMs < 600_000;
   const doesJob = () =>
-    passes("PING") && passes("PING") && passes("FETCH") && passes("FETCH", job) && passes("ACK", job);
+    passes("PING") &&
+    passes("PING") &&
+    passes("FETCH") &&
+    passes("FETCH", job) &&
+    passes("ACK", job) &&
+    afterJob.every((kind) => passes(kind));
 
   while (hits.length < count && hasTime()) {
     connection = trace.nextNumber();
@@ -54,6 +61,12 @@ test("each kind is hit before any is repeated, and those with work come first", 
 
   expect(kinds.slice(0, 2)).toEqual(["FETCH", "ACK"]);
   expect(kinds.slice(2).toSorted()).toEqual(["PING", "login"]);
+});
+
+test("a statement that writes comes before the reads, although it names no id", () => {
+  const afterJob = ["SELECT * FROM users", "UPDATE jobs SET done = ?"];
+
+  expect(kindsOf(firstHits(3, { afterJob }))).toEqual(["FETCH", "ACK", "UPDATE jobs SET done = ?"]);
 });
 
 test("a fetch is never hit when it has found nothing", () => {

@@ -14,6 +14,7 @@ import type { Random } from "../../common/index.js";
 import { momentOfBreakage, type RequestBreakage } from "../../history/index.js";
 import type { DirectedLink } from "../names.js";
 import type { LinkKinds, Sighting } from "./kinds.js";
+import { isWrite } from "./protocols/sql.js";
 import type { RequestTrace } from "./trace.js";
 
 /** For how long a link must have worked again before a request is hit. */
@@ -167,7 +168,8 @@ export class RequestChooser {
   /** The lower its rank, the more a kind is worth a hit. Kinds that were never hit come first, and then those with ids. */
   #rankOf(kind: string, how: RequestBreakage): number {
     const carriesIds = this.#kinds.carriesIds(kind);
-    if (!this.#kinds.wasEverHit(kind, how)) return carriesIds ? 0 : 1;
+    // An ORM sends dozens of reads for each write, and its writes often name a job only by the number of its row.
+    if (!this.#kinds.wasEverHit(kind, how)) return carriesIds || isWrite(kind) ? 0 : 1;
     return carriesIds && !this.#kinds.wasHitInRound(kind, how) ? 2 : 3;
   }
 

@@ -71,6 +71,9 @@ function withoutRepeats(statement: string): string {
 
 const write = /\b(?:(?:insert|replace|merge)(?: ignore)? into|(?<!for |key |do )update|delete from|call) [\w.?]+/i;
 
+/** Whether a kind is a statement that writes, or the commit of one. */
+export const isWrite = (kind: string): boolean => write.test(kind);
+
 /** Names the requests of one connection. */
 export class SqlSession {
   #firstWrite: string | undefined;
