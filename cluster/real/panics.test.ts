@@ -284,3 +284,15 @@ test.for([
   expect(lastWords?.line).toBe(line);
   expect(lastWords?.lines.join("\n")).not.toContain("survived");
 });
+
+test("a traceback is read whole if a logger has prefixed only its first line", () => {
+  const linesOf = (exception: string) => [
+    "Jan 01 18:51:58 (96) Traceback (most recent call last):",
+    '  File "runner.py", line 9, in work',
+    "    language = member.preferred_language",
+    exception,
+  ];
+
+  expect(findPanics(linesOf("OperationalError: server closed the connection"))).toEqual([]);
+  expect(findPanics(linesOf("KeyError: 'en'"))).toMatchObject([{ line: "KeyError: 'en'", handling: "caught" }]);
+});

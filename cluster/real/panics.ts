@@ -136,6 +136,9 @@ export const suspiciousLine =
  */
 const supervisorPrefix = /^[^+\n]{1,80}(?=Traceback \(most|Exception in thread "|Node\.js v\d)/m;
 
+/** Matches the prefix that a logger puts before only the first line of a traceback. The other lines must stay whole. */
+const loggerPrefix = /^.+(?=Traceback \(most recent call last\):\n {2}File ")/gm;
+
 export interface LoggedPanic {
   readonly kind: PanicKind;
   /** What a verdict quotes. */
@@ -152,7 +155,7 @@ export interface LoggedPanic {
 
 /** Finds all panics in these lines of a log, in their order. */
 export function findPanics(lines: readonly string[]): readonly LoggedPanic[] {
-  const text = `${lines.join("\n")}\n`;
+  const text = `${lines.join("\n")}\n`.replaceAll(loggerPrefix, "");
   const prefixWidth = supervisorPrefix.exec(text)?.[0].length;
   const unprefixed = prefixWidth === undefined ? "" : `${lines.map((line) => line.slice(prefixWidth)).join("\n")}\n`;
 
