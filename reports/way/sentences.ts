@@ -131,6 +131,10 @@ function describeDecisive(step: Step, steps: readonly Step[]): string {
 
 /** What has followed the decisive step, up to the second effect, and which step of the healthy id never came. */
 function describeSequel(decisive: Step, { steps: allSteps, healthyRest }: Account): string {
+  // An application may keep its work in files, and ask its database only about other things.
+  if (decisive.isInferred === true && !allSteps.some(isCertain))
+    return "No request has named the id, so only its time ties this one to it, and another break may be the cause.";
+
   const second = allSteps.find(isRepeatedEffect);
   const steps = second === undefined ? allSteps : allSteps.slice(0, allSteps.indexOf(second) + 1);
   const later = steps.slice(steps.indexOf(decisive) + 1).filter(isSent);

@@ -197,3 +197,11 @@ test("a later fault on a route that has had its effect does not hide the refusal
 
   expect(sentences[1]).toBe("At 2.105 s, worker called `POST /charges`, which Minos refused.");
 });
+
+test("the story admits that a broken request is only a guess if no request has named the id", () => {
+  const requests = [request(2100, "SELECT * FROM members", { broken: "answer-lost" })];
+
+  const { sentences } = told({ ...sampleApplication(requests), readRequests: () => requests });
+
+  expect(sentences[2]).toContain("No request has named the id");
+});
