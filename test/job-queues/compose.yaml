@@ -11,6 +11,7 @@ x-app: &app
     PYTHONUNBUFFERED: "1"
     QUEUE: ${QUEUE:-huey}
     PROMISE: ${PROMISE:-at-least-once}
+    ACKS_LATE: ${ACKS_LATE:-no}
 
 x-worker: &worker
   <<: *app

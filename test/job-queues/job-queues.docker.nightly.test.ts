@@ -1,4 +1,4 @@
-// Checks what docs/client-libraries.md says about three job queues: each keeps one promise under faults, and two of them
+// Checks what docs/client-libraries.md says about four job queues: which promises they keep under faults, and that three
 // lose a job when an answer of their server is lost.
 import { execFile } from "node:child_process";
 import { cpSync, mkdtempSync, rmSync } from "node:fs";
@@ -32,7 +32,7 @@ await describeWithCompose("job queues", () => {
   async function runQueue(queue: string, promise: string, faults: readonly object[], more: object = {}) {
     const plan = lenientPlan({ faults, time_limit_ms: 14_000, rate_per_s: 30, ...more });
     const args = ["run", "--compose", "compose.yaml", "--client", "python3 client.py", ...plan];
-    const settings = ["--set", `QUEUE=${queue},PROMISE=${promise}`];
+    const settings = ["--set", `QUEUE=${queue},PROMISE=${promise},ACKS_LATE=yes`];
 
     const environment = { IMAGE_PREFIX: "minos.local/stand-in/" };
     const { code, out, err } = await minos([...args, ...settings], { cwd: folder, environment });
@@ -41,6 +41,11 @@ await describeWithCompose("job queues", () => {
 
   test.each([
     ["huey loses jobs when answers of Valkey are lost", "huey", [lostAnswers]],
+    [
+      "celery loses a task with the answer to its fetch, despite acks_late",
+      "celery",
+      [{ ...lostAnswers, requests: ["BRPOP celery"] }],
+    ],
     ["dramatiq forgets the jobs that wait for a retry when its connection breaks", "dramatiq", [refusals, lostAnswers]],
   ])("%s", async (_, queue, faults) => {
     const { code, said } = await runQueue(queue, "at-least-once", faults, { recovery_bound_ms: 10_000 });

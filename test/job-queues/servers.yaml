@@ -10,6 +10,8 @@ services:
       interval: 1s
       retries: 60
 
+  celery: *valkey
+
   dramatiq: *valkey
 
   procrastinate:

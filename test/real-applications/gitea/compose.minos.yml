@@ -1,0 +1,2 @@
+x-minos:
+  outside: [wiremock]

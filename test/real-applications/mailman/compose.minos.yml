@@ -1,0 +1,3 @@
+x-minos:
+  outside: [mailpit]
+  recovery_bound: 20s
