@@ -7,6 +7,7 @@ import { coverageLines } from "./coverage.js";
 import { findAtSpeedLines } from "./finds-at-speed.js";
 import { findLines, suspectLines } from "./finds.js";
 import { failedBootLines, reachLines, whyReachIsTooSmall } from "./reach.js";
+import { requestLines } from "./request-reach.js";
 import { isMostlyInconclusive, type Summary } from "./summary.js";
 import type { HuntFigures } from "./tally.js";
 
@@ -142,7 +143,7 @@ export function confidenceLines(summary: Summary, medium: "terminal" | "page" = 
       `${formatCount(hunt.operations)} operations`,
       `${formatCount(hunt.faults)} ${hunt.faults === 1 ? "fault" : "faults"}`,
     ];
-    const reach = isForPage ? [] : reachLines(reached);
+    const reach = isForPage ? requestLines(reached.requests ?? []) : reachLines(reached);
     return [totalsLine(totals.join(", ")), ...reach, ...covered, ...warnings];
   }
 

@@ -129,16 +129,22 @@ function describeDecisive(step: Step, steps: readonly Step[]): string {
   return `${opening} ${deed}${additions.join("")}.`;
 }
 
+const maxInferredDeeds = 2;
+
 /** What has followed the decisive step, up to the second effect, and which step of the healthy id never came. */
 function describeSequel(decisive: Step, { steps: allSteps, healthyRest }: Account): string {
   // An application may keep its work in files, and ask its database only about other things.
-  if (decisive.isInferred === true && !allSteps.some(isCertain))
-    return "No request has named the id, so only its time ties this one to it, and another break may be the cause.";
+  const ofSender = allSteps.filter(({ from, to }) => from === decisive.from || to === decisive.from);
+  if (decisive.isInferred === true && !ofSender.some(isCertain))
+    return `No request of ${decisive.from} has named the id, so only its time ties this one to it, and another break may be the cause.`;
 
   const second = allSteps.find(isRepeatedEffect);
   const steps = second === undefined ? allSteps : allSteps.slice(0, allSteps.indexOf(second) + 1);
   const later = steps.slice(steps.indexOf(decisive) + 1).filter(isSent);
-  const telling = later.some(isSubstantial) ? later.filter(isSubstantial) : later;
+  // A long series of requests without ids is more likely a reconnect than work on this id.
+  const isReconnect = later.filter((step) => isSubstantial(step) && !isCertain(step)).length > maxInferredDeeds;
+  const own = isReconnect ? later.filter(isCertain) : later;
+  const telling = own.some(isSubstantial) ? own.filter(isSubstantial) : own;
 
   const originalOf = (step: Step): Step => steps.find(({ kind }) => kind === step.kind) ?? step;
   if (decisive === second) {
@@ -159,7 +165,7 @@ function describeSequel(decisive: Step, { steps: allSteps, healthyRest }: Accoun
       step.effect === undefined;
     return `${subject}${actionOf(step)}${original === step ? "" : " again"}${isNews ? ` (${step.answer})` : ""}`;
   });
-  const sequel = deeds.length === 0 ? "Minos saw no further request for this id" : `Then ${listed(deeds)}`;
+  const sequel = deeds.length === 0 ? "Minos saw no further request that named the id" : `Then ${listed(deeds)}`;
   return `${sequel}${describeMissing(steps, healthyRest)}.`;
 }
 

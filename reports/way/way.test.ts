@@ -23,7 +23,7 @@ test("a commit that names no id is told with the statement that it commits, and 
   expect(sentences).toEqual([
     "The id 1100000002 was submitted to api at 2.000 s, and accepted.",
     "At 2.102 s, after `UPDATE jobs SET taken`, worker sent `COMMIT`, whose answer Minos dropped.",
-    "Minos saw no further request for this id, whereas a healthy id went on with `POST /charges`.",
+    "Minos saw no further request that named the id, whereas a healthy id went on with `POST /charges`.",
     "The id never had an effect.",
   ]);
   expect(apart.join()).toContain("--recovery-bound");
@@ -71,9 +71,12 @@ test("a request that has waited stands at the time of its answer", () => {
 });
 
 test("a break on an encrypted link is shown if nothing else has touched the id", () => {
-  const { rows, notes } = told(sampleApplication([request(2100, "encrypted request 3", { broken: "answer-lost" })]));
+  const { rows, notes, sentences } = told(
+    sampleApplication([request(2100, "encrypted request 3", { broken: "answer-lost" })]),
+  );
 
   expect(rows.at(-1)).toBe("encrypted request 3");
+  expect(sentences[2]).toContain("another break may be the cause");
   expect(notes.join()).toContain("may belong to other work");
 });
 
@@ -203,5 +206,5 @@ test("the story admits that a broken request is only a guess if no request has n
 
   const { sentences } = told({ ...sampleApplication(requests), readRequests: () => requests });
 
-  expect(sentences[2]).toContain("No request has named the id");
+  expect(sentences[2]).toContain("No request of worker has named the id");
 });
