@@ -93,5 +93,5 @@ export { effectsModel } from "./effects/checker.js";
 export { longestOutageMs } from "./effects/calls.js";
 export { firstSeriesOf, restNsOf, whyRestless } from "./effects/first-id.js";
 export { effectsIn, missingEffects, type Effects, type Submission } from "./effects/submissions.js";
-export { oncePerPeriod, ticksOfRecovery } from "./jobs/schedule.js";
+export { oncePerPeriod, problemOfScheduleOperation, ticksOfRecovery } from "./jobs/schedule.js";
 export { missingPeriodsIn, progressOf, scheduleIn, schedulerFunction, ticksFunction } from "./jobs/ticks.js";

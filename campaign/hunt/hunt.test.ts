@@ -54,7 +54,7 @@ test.each([
   }
   const summary = summarise(tally, null);
   expect(confidenceLines(summary).join("\n")).toContain(`${plot}\n  The last third of the time ${advice}`);
-  expect(summaryPage(summary, ".")).toMatch(new RegExp(`${growing} states</figcaption><svg.*${advice}`));
+  expect(summaryPage(summary, ".")).toMatch(new RegExp(`${growing}</strong> states</figcaption><svg.*${advice}`));
 });
 
 test("a hunt whose few runs mostly reached new states is not told that more time would add few", () => {

@@ -18,15 +18,20 @@ export function atBrokenRequest(
   events: readonly HistoryEvent[],
 ): CauseWindow {
   const breaks = effects.brokenRequests.filter(({ time, detail }) => time <= seenNs && detail.ids.includes(Number(id)));
-  const lastNs = breaks.at(-1)?.time;
-  if (lastNs === undefined) return window;
+
+  // After an effect, the first trouble has caused the retry. A later break has only hit that retry.
+  const calls = effects.calls.filter(({ ids }) => ids.includes(Number(id)));
+  const effect = calls.find(({ result, timeNs }) => result === "carried-out" && timeNs === window.likelyNs);
+  if (effect?.trouble !== undefined) return window;
+
+  const brokenNs = (breaks.find(({ time }) => time >= (effect?.timeNs ?? Infinity)) ?? breaks.at(-1))?.time;
+  if (brokenNs === undefined) return window;
 
   // An id that was seen alive after the break, and has then met a disturbed call or a kill, has survived the break.
-  const disturbedCalls = effects.calls.filter(({ ids, trouble }) => trouble !== undefined && ids.includes(Number(id)));
-  const hasLaterCall = disturbedCalls.some(({ timeNs }) => timeNs > lastNs && timeNs <= window.toNs);
-  const hasLaterExit = nodeEvents(events, "exited").some(({ time }) => time > lastNs + killNs && time <= window.toNs);
-  if (window.likelyNs > lastNs && (hasLaterCall || hasLaterExit)) return window;
+  const hasLaterCall = calls.some(({ trouble, timeNs }) => trouble !== undefined && timeNs > brokenNs && timeNs <= window.toNs);
+  const hasLaterExit = nodeEvents(events, "exited").some(({ time }) => time > brokenNs + killNs && time <= window.toNs);
+  if (window.likelyNs > brokenNs && (hasLaterCall || hasLaterExit)) return window;
 
   const requests = [...new Set(breaks.map(({ detail }) => detail.kind))];
-  return { ...window, likelyNs: lastNs, toNs: Math.max(window.toNs, lastNs), requests };
+  return { ...window, likelyNs: brokenNs, toNs: Math.max(window.toNs, brokenNs), requests };
 }

@@ -30,6 +30,7 @@ import {
   missingPeriodsIn,
   neighboursOf,
   progressOf,
+  promiseIn,
   scheduleIn,
   schedulerFunction,
   ticksFunction,
@@ -37,6 +38,7 @@ import {
   type Schedule,
   type Tick,
 } from "./ticks.js";
+import { answers, shapedModel, takes } from "../common/shapes.js";
 
 const name = "schedule";
 /** Each job must go from one period to the next this often. Otherwise its period may not be the stated one. */
@@ -154,15 +156,24 @@ function check(run: Recorded): CheckerResult {
     return resultOf(name, repeatsOf(schedule), counts, [reason]);
   }
 
-  const { violations = [], unknown = [] } = judgeWaits(run);
+  // Nobody has waited in a history from elsewhere. It can still show that each of its periods has kept the promise.
+  const owesNothing = schedule.promise === "at-most-once" || counts.skipped_periods === 0;
+  const isRunOfMinos = run.mode === "run" || listsOf(run).others.some(({ type }) => type === "phase");
+  const { violations = [], unknown = [] } = !isRunOfMinos && owesNothing ? {} : judgeWaits(run);
   const message = `The promise was ${schedule.promise.replaceAll("-", " ")} in each period of ${period}. Minos saw ${plural(counts.ticks, "tick")}, and ${plural(counts.skipped_periods, "period")} without one.`;
   return { ...resultOf(name, [...repeatsOf(schedule), ...violations], counts, [unknown].flat()), message };
 }
 
-export const oncePerPeriod: Checker = {
+const checker: Checker = {
   name,
   question: "whether scheduled work was done once in each period",
   functions: [schedulerFunction, ticksFunction],
+  traits: { provesWrite: (operation) => operation.function === schedulerFunction },
   check,
   checkPrefix: (run) => resultOf(name, repeatsOf(scheduleIn(listsOf(run).operations, listsOf(run).others))),
 };
+
+export const { checker: oncePerPeriod, validate: problemOfScheduleOperation } = shapedModel(checker, {
+  [schedulerFunction]: takes((input) => promiseIn(input) !== null, "an object with period_ms and promise"),
+  [ticksFunction]: answers((times) => times === null || Array.isArray(times), "a list of times"),
+});

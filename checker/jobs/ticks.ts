@@ -46,7 +46,7 @@ export interface Schedule {
 }
 
 /** Each operation has the promise as its input, so that a stored history can be judged again. */
-function promiseIn(input: JsonValue): Pick<Schedule, "periodMs" | "promise"> | null {
+export function promiseIn(input: JsonValue): Pick<Schedule, "periodMs" | "promise"> | null {
   const periodMs = fieldOf(input, "period_ms");
   const promise = deliveries.find((delivery) => delivery === fieldOf(input, "promise"));
   return typeof periodMs === "number" && periodMs > 0 && promise !== undefined ? { periodMs, promise } : null;

@@ -100,6 +100,8 @@ const functionsWithMaps: ReadonlySet<string> = new Set([
   "lease-acquire",
   "lease-renew",
   "leads",
+  "scheduler",
+  "ticks",
   "balances",
 ]);
 

@@ -13,7 +13,7 @@ import { momentOf, type RequestIndex } from "./requests.js";
 import { clientLifeline, serviceLifeline, type Interference, type Step } from "./way.js";
 
 const droppedAnswer: Interference = {
-  caption: "It was carried out, but Minos dropped the answer",
+  caption: "It arrived, but Minos dropped the answer and the connection",
   clause: "whose answer Minos dropped",
   hits: "answer",
 };

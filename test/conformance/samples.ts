@@ -75,6 +75,13 @@ const register = twoWrites("put", [1, 2], (value) => final("get", value, null), 
 const setOf = (add: string, get: string) => twoWrites(add, [1, 2], (list) => final(get, list, []), [[1, 2], [2]]);
 const counterOf = (add: string, get: string) => twoWrites(add, [1, 2], (sum) => final(get, sum, 0), [3, 2]);
 
+/** A job that has done the work of these seconds since the first listing. */
+function schedule(seconds: readonly number[]): readonly SampleOperation[] {
+  const promise = { period_ms: 1_000, promise: "exactly-once" };
+  const dueTimes = seconds.map((second) => 1_800_000_000 + second);
+  return [write("scheduler", promise), other("ticks", promise, []), other("ticks", promise, dueTimes)];
+}
+
 function queueOf(end: SampleOperation): Sample {
   const writes = [write("enqueue", 1), write("enqueue", 2), final("dequeue", 1, null)];
   return { valid: [...writes, final("dequeue", 2, null), end], faulty: [...writes, end] };
@@ -200,6 +207,7 @@ export const samples: Readonly<Record<string, Sample>> = {
   "set-full": { ...setOf("add", "get"), converges: true },
   "total-queue": queue,
   effects: { ...setOf("submit", "effects"), converges: true },
+  schedule: { valid: schedule([1, 2, 3]), faulty: schedule([1, 2, 2, 3]) },
   "unique-ids": { valid: ids(7, 8), faulty: ids(7, 7), answersData: true },
   echo: { valid: [write("echo", "a", "a")], faulty: [write("echo", "a", "b")], answersData: true },
   "eventual-set": { ...setOf("broadcast", "get"), converges: true },
