@@ -2,7 +2,13 @@
 //
 // Nothing is submitted. The load only asks whether the nodes are up, so that the run knows when they have recovered, and
 // lists the ticks if the client can. Otherwise the ticks arrive at the outside service. checker/jobs/ judges them.
-import { anyAnswer, oncePerPeriod, problemOfScheduleOperation, schedulerFunction, ticksFunction } from "../checker/index.js";
+import {
+  anyAnswer,
+  oncePerPeriod,
+  problemOfScheduleOperation,
+  schedulerFunction,
+  ticksFunction,
+} from "../checker/index.js";
 import type { ClientRequest } from "../cluster/index.js";
 import { dueMsOf, type JsonValue } from "../history/index.js";
 import { generatedWorkload, withoutStaleReads } from "./generated-workload.js";
@@ -59,7 +65,7 @@ export const schedule = generatedWorkload(
       "An application starts some work by itself in each period. [That work](jobs.md#once-in-each-period) must not be " +
       "done twice, and must go on after each fault.",
     checker: oncePerPeriod,
-problemOfOperation: problemOfScheduleOperation,
+    problemOfOperation: problemOfScheduleOperation,
     ...declared,
     functions: [schedulerFunction],
     overwrites: [],

@@ -28,7 +28,9 @@ export function atBrokenRequest(
   if (brokenNs === undefined) return window;
 
   // An id that was seen alive after the break, and has then met a disturbed call or a kill, has survived the break.
-  const hasLaterCall = calls.some(({ trouble, timeNs }) => trouble !== undefined && timeNs > brokenNs && timeNs <= window.toNs);
+  const hasLaterCall = calls.some(
+    ({ trouble, timeNs }) => trouble !== undefined && timeNs > brokenNs && timeNs <= window.toNs,
+  );
   const hasLaterExit = nodeEvents(events, "exited").some(({ time }) => time > brokenNs + killNs && time <= window.toNs);
   if (window.likelyNs > brokenNs && (hasLaterCall || hasLaterExit)) return window;
 

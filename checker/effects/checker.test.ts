@@ -52,19 +52,24 @@ test("a repeat after a lost answer is told with both calls, and with the advice 
   ]);
 });
 
-  const brokenAt = (seconds: number, kind: string, id: number): HistoryEvent => ({
-    type: "runner",
-    time: seconds * secondNs,
-    what: "broken-request",
-    detail: { link: "relay>db", caller: "relay", server: "db", kind, how: "answer-lost", ids: [id] },
-  });
+const brokenAt = (seconds: number, kind: string, id: number): HistoryEvent => ({
+  type: "runner",
+  time: seconds * secondNs,
+  what: "broken-request",
+  detail: { link: "relay>db", caller: "relay", server: "db", kind, how: "answer-lost", ids: [id] },
+});
 
 test.each([
   ["the first break after its effect", {}, 2.1],
   ["its lost answer, if it had one", { trouble: "lose-answer" }, 2],
 ] as const)("a duplicate is dated by %s, and not by a break of its retry", (_, firstCall, seconds) => {
   const run = runWith([firstCall, {}, { ids: [second] }]);
-  const events = [...(run.events ?? [])].toSpliced(3, 0, brokenAt(2.1, "COMMIT", first), brokenAt(2.9, "SELECT", first));
+  const events = [...(run.events ?? [])].toSpliced(
+    3,
+    0,
+    brokenAt(2.1, "COMMIT", first),
+    brokenAt(2.9, "SELECT", first),
+  );
 
   expect(checker.check({ ...run, events }).violations?.[0]).toHaveProperty("window.likelyNs", seconds * secondNs);
 });

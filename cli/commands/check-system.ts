@@ -79,7 +79,8 @@ async function performCheckSystem(file: string | undefined, options: RunFlags, t
 
     const ratePerS = fittedRatePerS(effectTimesIn(readStoredHistory(directory).events), fullRatePerS);
     terminal.err(`the clients will send ${ratePerS} requests a second`);
-    if (ratePerS < fullRatePerS / 2) terminal.err(`give your runs and hunts --rate ${ratePerS}, or they will mostly wait for a backlog`);
+    if (ratePerS < fullRatePerS / 2)
+      terminal.err(`give your runs and hunts --rate ${ratePerS}, or they will mostly wait for a backlog`);
     prepared = await prepareRun(smokeTestOf(system, flags, ratePerS), cluster);
   }
 

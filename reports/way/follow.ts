@@ -129,7 +129,8 @@ function notesOn(shown: readonly Step[], { requests }: Traffic, scene: Scene): r
   const notes = [
     shown.some(({ isInferred }) => isInferred === true) &&
       "A request with a dotted arrow does not name the id. It is shown for its connection or its time, and may belong to other work.",
-    requests.length === 0 && "Minos saw no requests to a database or a queue. What a service does with its own files is not shown.",
+    requests.length === 0 &&
+      "Minos saw no requests to a database or a queue. What a service does with its own files is not shown.",
     requests.length > 0 &&
       recordedNs < scene.toNs &&
       `The last request between services that Minos has recorded came at ${seconds(recordedNs)}.`,

@@ -107,7 +107,9 @@ test("a run without recorded requests shows the calls and the lines that name th
   const { rows, notes } = told({ ...sampleApplication([call(2105, failedId, refused)]), logs, readRequests: () => [] });
 
   expect(rows).toEqual(["submit", parting, "POST /charges", lines[0]]);
-  expect(notes).toEqual(["Minos saw no requests to a database or a queue. What a service does with its own files is not shown."]);
+  expect(notes).toEqual([
+    "Minos saw no requests to a database or a queue. What a service does with its own files is not shown.",
+  ]);
 });
 
 test("the query with which the client lists the effects is no step of an id", () => {
