@@ -260,6 +260,21 @@ test("a favourite with long trials begins the first run, and leaves the second t
   expect(runs.map((run) => run.families[0] === "c")).toEqual([true, false]);
 });
 
+test("two favourites with long trials have a run to themselves, and the run beside it takes the others", () => {
+  const favourites = ["a", "b"];
+  const choices = oneSet.map((choice) => ({ ...choice, favourites }));
+
+  const [first, second] = hunt({
+    runs: 2,
+    parallel: 2,
+    choices,
+    families: favourites.map((name) => ({ name, weight: 1, hasLongTrials: true })),
+  });
+
+  expect(first?.families.toSorted()).toEqual(favourites);
+  expect(second?.families.slice(0, 4).toSorted()).toEqual(["c", "d", "e", "f"]);
+});
+
 test("a favourite that keeps failing is left out like any other family", () => {
   const choices = oneSet.map((choice) => ({ ...choice, favourites: ["c"] }));
 

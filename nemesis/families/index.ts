@@ -130,7 +130,7 @@ export const families: readonly Family[] = [
     opensEachRun: true,
     draw: troubleOfOutsideService,
   },
-  { name: "outside-outages", weight: 8, needsSteadyLoad: true, draw: outageOfOutsideService },
+  { name: "outside-outages", weight: 20, needsSteadyLoad: true, draw: outageOfOutsideService },
   { name: "own-faults", weight: 3, needsSteadyLoad: true, draw: faultOfUser },
   { name: "lasting-damage", weight: 1, slowsRun: true, endsRun: true, draw: lastingDamage },
 ];

@@ -98,14 +98,19 @@ function hasUnansweredCall({ calls, promise, submissions }: Effects, history: Hi
   // An application that has looked an id up after its call knows the outcome, and need not try again.
   const lookups = recent.filter(({ result, trouble }) => result === "lookup" && trouble === undefined);
 
-  return [...lastCalls.values()].some(({ id, trouble, timeNs }) => {
+  return [...lastCalls.values()].some(({ id, route, trouble, timeNs }) => {
     if (trouble === undefined || submissions.find(String(id), null) === undefined) return false;
     if (lookups.some((lookup) => lookup.timeNs > timeNs && lookup.ids.includes(id))) return false;
     // The retry of a refused call is the first effect at the service, but may be the second one that the client lists.
     if (trouble !== "hold") return !isRefusal(trouble) || promise.source === "client";
 
     const heldCount = calls.filter((call) => call.trouble === "hold" && call.ids.includes(id)).length;
-    return abandoned.filter(({ detail }) => detail.ids.includes(id)).length >= heldCount;
+    const abandonedNs = abandoned.filter(({ detail }) => detail.ids.includes(id)).map(({ time }) => time);
+    if (abandonedNs.length < heldCount) return false;
+
+    // A held call that is carried out late enters the history only then, which may be after its own retry.
+    const later = calls.filter((call) => call.timeNs > Math.max(...abandonedNs) && call.ids.includes(id));
+    return !later.some((call) => call.route === route && call.trouble === undefined);
   });
 }
 

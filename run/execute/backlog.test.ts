@@ -1,0 +1,32 @@
+// A caller gives up a held call at 2 s, and the outside service carries that call out only at 4 s.
+import { expect, test } from "vitest";
+import { History, type HistoryEvent, type ServiceCall } from "../../history/index.js";
+import { backlogOf } from "./backlog.js";
+
+const id = 1_100_000_001;
+
+function callAt(seconds: number, fields: Partial<ServiceCall>): HistoryEvent {
+  const call = { caller: "worker", method: "POST", path: "/charges", route: "POST /charges", ids: [id] };
+  return {
+    type: "runner",
+    time: seconds * 1e9,
+    what: "service-call",
+    detail: { ...call, result: "carried-out", ...fields },
+  };
+}
+
+test.each([
+  ["its retry is awaited if none has come", [], true],
+  ["a retry that has overtaken it is not awaited again", [callAt(3, {})], false],
+  ["a retry without an answer does not end the wait", [callAt(3, { trouble: "lose-answer" })], true],
+  ["a call on another route is not its retry", [callAt(3, { route: "POST /receipts" })], true],
+])("after an abandoned call, %s", (_, between, awaitsRetry) => {
+  const history = History.of([
+    { type: "invoke", time: 0, process: 0, thread: 0, node: "api", function: "submit", key: "k", input: id },
+    { type: "runner", time: 2e9, what: "abandoned-call", detail: { caller: "worker", ids: [id] } },
+    ...between,
+    callAt(4, { trouble: "hold" }),
+  ]);
+
+  expect(backlogOf(history, 0)).toMatchObject({ awaitsRetry });
+});
