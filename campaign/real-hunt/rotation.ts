@@ -181,7 +181,7 @@ function inOrderOfTrials(
   const leads = (name: string): boolean =>
     choice.favourites?.includes(name) === true && !(isOddRun && familyNamed(name, rotation).hasLongTrials === true);
   const favourites = isForSlowFamilies ? [] : allowed.filter(leads);
-  // Two such trials fill a run. Further families would not get their turn in it, and other runs would leave them out.
+  // Two long trials fill a run. Further families would not get their turn in it, and other runs would leave them out.
   if (favourites.filter((name) => familyNamed(name, rotation).hasLongTrials).length > 1) return favourites;
 
   const others = isUsualSize || favourites.length === 0 ? families : families.slice(0, familiesBesideFavourites);

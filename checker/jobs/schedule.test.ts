@@ -6,7 +6,7 @@ import { runnerEvent } from "../testing/small-run.js";
 import { oncePerPeriod } from "./schedule.js";
 
 interface Case {
-  /** These calls all arrive within a moment, before the last wait. */
+  /** The calls to the outside service, which all arrive within a moment, before the last wait. */
   readonly calls?: readonly number[];
   /** The calls take turns at these routes, which all have one path. */
   readonly routes?: readonly string[];

@@ -48,7 +48,7 @@ const forbidden = jsonAnswer(403, { status: "forbidden: keep the whole address i
 const badGateway = (error: unknown): ServiceAnswer =>
   jsonAnswer(502, { status: `Minos could not pass the call on to the mock: ${messageOf(error)}` });
 
-/** These headers describe one connection, so a proxy must not pass them on. */
+/** A hop-by-hop header describes one connection, so a proxy must not pass it on. */
 const hopByHop = new Set([
   "connection",
   "keep-alive",

@@ -60,7 +60,7 @@ const withoutVariables = (text: string): string =>
   text.replaceAll(/[\w-]+/g, (word) => (isVariable(word) ? "*" : word));
 
 const operationHeader = /^(?:x-amz-target|soapaction|ce-type|x-(?:\w+-)?(?:event|event-type|topic))$/;
-/** These fields, at the top of a call, say what it does or where it goes. */
+/** Matches the names of the top-level fields that say what a call does or where it goes. */
 const operationField =
   /^(?:action|operation_?name|method|type|event|event_?type|topic(?:arn)?|queueurl|tablename|channel)$/i;
 const readingAction = /^(?:Batch)?(?:Get|List|Describe|Query|Scan|Receive)/;

@@ -23,7 +23,7 @@ const waitsMs = {
   least: 60,
   /** A kind gives way for this long to a more valuable one, which may never come. */
   forBetterKind: 400,
-  /** It gives way for longer to a kind that the plan names or that was never hit, and if the fault has only one hit. */
+  /** A kind gives way for longer to one that the plan names or that was never hit, and in a fault with a single hit. */
   forWantedKind: 1_500,
   /** If only kinds that were already hit have come for this long, the round is over. */
   forNextRound: 250,

@@ -76,7 +76,7 @@ class ValueReader {
   }
 }
 
-/** These commands set a connection up, and may hold a password. */
+/** The commands that set a connection up. They may hold a password, so their kind has none of their arguments. */
 const loginCommands: ReadonlySet<string> = new Set(["AUTH", "HELLO", "CLIENT", "SELECT"]);
 const maxNamedCommands = 8;
 

@@ -276,7 +276,7 @@ function transitiveClosure(
   return found;
 }
 
-/** Those of the services without a role that seem to be mocks of providers. */
+/** Returns the services without a role that seem to be mocks of providers. */
 export function mocksAmong(
   model: Model,
   leftAlone: readonly string[],
