@@ -47,6 +47,7 @@ const partFor = {
   "crash-points": "interceptors",
   /** The cluster can hold all syncs of a node until further notice. */
   "hold-syncs": "interceptors",
+  "hold-threads": "threads",
   "admin-actions": "adminActions",
   upgrade: "versions",
   "cpu-quota": "resources",

@@ -5,7 +5,7 @@ import type { JsonValue, ProcessStatus } from "../history/index.js";
 import type { CapabilityName } from "./capabilities.js";
 import type { Clients } from "./clients.js";
 import type { UnknownEnd } from "./crashes.js";
-import type { Interceptors } from "./real/interceptor/contract.js";
+import type { Interceptors, Threads } from "./real/interceptor/contract.js";
 import type { ExpectedExits } from "./expected-exits.js";
 import type { Address, NodeName } from "./names.js";
 import type { AdminActions } from "./admin-actions.js";
@@ -80,6 +80,7 @@ export interface Parts {
   readonly disks: parts.Disks;
   readonly power: parts.Power;
   readonly interceptors: Interceptors;
+  readonly threads: Threads;
   readonly adminActions: AdminActions;
   readonly versions: Versions;
   readonly resources: parts.Resources;

@@ -14,6 +14,7 @@ import {
   type NodeEvidence,
   type NoEffect,
   type PowerCutRecord,
+  type ThreadHold,
 } from "./evidence.js";
 import {
   assertionStates,
@@ -72,6 +73,8 @@ const nodeEvidenceShape = object<NodeEvidence>({
   not_ready: optional(isString),
   crash_point: optional(orNull(isString)),
   held_call: optional(isString),
+  holds: optional(listOf(object<ThreadHold>({ function: isString, ms_ago: isNumber }))),
+  why_no_holds: optional(isString),
   files: optional(listOf(fileChangeShape)),
   damage: optional(object<FileDamage>({ path: isString, change: isString, was_down: isBoolean })),
   refused_damage: optional(isBoolean),

@@ -55,6 +55,7 @@ export type BrokenRequests = {
  * - `no-crash-point`: the fault waits for a crash point, and the run has seen that nodes like the target never come to
  *   that point.
  * - `no-transition`: the fault aims at a node in an election, a catch-up or the like, and none came.
+ * - `no-functions`: the fault holds threads at functions, and no program of its targets allows that.
  * - `load-ended`: the load was over before the fault was due.
  * - `relay-bypassed`: the clients or services did not connect through the relay, a proxy that was to break their connections.
  */
@@ -63,6 +64,7 @@ export const noEffectCauses = [
   "no-leader",
   "no-crash-point",
   "no-transition",
+  "no-functions",
   "load-ended",
   "relay-bypassed",
 ] as const;
@@ -87,6 +89,9 @@ export type NodeEvidence = {
   readonly crash_point?: string | null;
   /** The file call that a fault of the kind `slow-call` has held up, named like a crash point. */
   readonly held_call?: string;
+  /** In the last event of a fault `hold-threads`: each hold of a thread, or else why none was possible. */
+  readonly holds?: readonly ThreadHold[];
+  readonly why_no_holds?: string;
   /** What a power cut or a failed file call has taken from the node's files. */
   readonly files?: readonly FileChange[];
   /** The file that Minos has damaged while the node was stopped. */
@@ -97,6 +102,9 @@ export type NodeEvidence = {
   readonly clock_is_tolerated?: boolean;
   readonly extra?: ExtraEvidence;
 };
+
+/** A thread was held at the entry of this function. The age of the hold's start counts back from its event. */
+export type ThreadHold = { readonly function: string; readonly ms_ago: number };
 
 /** What was seen on one direction of a link. */
 export type LinkEvidence = {

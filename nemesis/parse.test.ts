@@ -46,6 +46,7 @@ const good = [
   { kind: "disk-full", ...timed, target: { by: "minority", group: 0 } },
   { kind: "crash-point", ...timed, target: { by: "all" }, how: "EIO", point: "sync wal/#.wal", power_cut: true },
   { kind: "link-latency", ...timed, links: ["n1>n2"], latency_ms: 100 },
+  { kind: "hold-threads", ...timed, target: { by: "all" }, hold_ms: 20, seed: 1, functions: ["main.stop"] },
   { kind: "pause-program", ...timed, target: { by: "all" }, program: 1 },
   { kind: "slow-call", ...timed, target: { by: "all" }, paced: true, series: "a", start_ms: 0, when: "catch-up" },
   { kind: "kill-after", ...timed, target: { by: "all" }, operation: "compact" },

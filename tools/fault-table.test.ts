@@ -34,6 +34,7 @@ const parameters: Partial<Record<string, { readonly [name: string]: JsonValue }>
   "disk-slow": { rate_kb_per_s: 64 },
   "member-add": { target: { by: "name", nodes: ["n3"] } },
   "link-latency": { links: ["n1>n2"], latency_ms: 100 },
+  "hold-threads": { hold_ms: 20, seed: 1 },
   "slow-clients": { bytes_per_s: 1_000 },
   "large-values": { bytes: 1_024, target: { by: "all" } },
   "load-pause": { of: "writes", target: { by: "all" } },

@@ -98,6 +98,8 @@ export interface CauseWindow {
   readonly toNs: number;
   /** The kinds of the requests between services that faults have broken while they carried the violation's id. */
   readonly requests?: readonly string[];
+  /** The functions at which threads were held nearest to the violation, with the nearest first. */
+  readonly functions?: readonly string[];
   /** The trials whose faults fit the window, in their order. Only the verdict of a run with trials has them. */
   readonly trials?: readonly TrialMark[];
 }

@@ -70,6 +70,7 @@ export abstract class RealCluster<Node extends RealNode, Proxies extends LinkPro
   protected readonly machines = new Map<NodeName, Machine>();
   /** The helper processes that hold nodes at crash points and change their clocks (interceptor/contract.ts). */
   readonly interceptors = new RealInterceptors(this.exits, (event) => this.emit(event), this.loopDisks);
+  readonly threads = this.interceptors.threads;
   /** Pauses single programs of a node that consists of several. */
   readonly nodePrograms = programsOf((node) => this.member(node).pids("search"), this.interceptors);
   protected readonly realNodes = new Map<NodeName, Node>();

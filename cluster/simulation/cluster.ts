@@ -36,6 +36,7 @@ import type { World } from "./world.js";
 /** The faults that a simulation cannot inject, each with the reason and the advice that the user is shown. */
 const unsupportedFaults: UnsupportedReasons = {
   "pause-program": "a simulated node is one program; use pause",
+  "hold-threads": "a simulated node has no threads; use --on local",
   "shape-slicing": "a simulated connection carries whole messages, never pieces of them",
   "shape-limit-data": "a simulated connection counts no bytes; use partition, which can end it",
   "shape-reset": "a simulated connection ends in one way only; use partition, which can end it",

@@ -483,6 +483,7 @@ class ConfirmingExecutor implements Executor {
       services: this.#options.services,
       leaders: new Map(groups.map(({ group }) => [group, this.#options.leaderOf(group)])),
       processes: new Map(nodes.map((node) => [node, sample.processes.get(node)?.state ?? "never-started"])),
+      threads: this.#cluster.threads,
       busyLinks: new Set(links.map(linkName)),
       lost: new Set([...this.#control.corrupt, ...damaged.filter((node) => !sample.ready.get(node))]),
       changing: this.#control.members.changing,

@@ -10,6 +10,7 @@ import { damageFile } from "./damage-file.js";
 import { listTargets, type TargetedFault, type FaultDefinition } from "./definition.js";
 import { diskDamageFaults } from "./disk-damage.js";
 import { diskLimitFaults } from "./disk-limits.js";
+import { holdThreads } from "./hold-threads.js";
 import { lateAnswers } from "./late-answers.js";
 import { killCaller } from "./kill-caller.js";
 import { killAfter } from "./kill-after.js";
@@ -62,6 +63,7 @@ const definitions = [
   upgradeNode,
   linkLatency,
   ...partialPauseFaults,
+  holdThreads,
   unsyncedNames,
   ...loadFaults,
   outsideServiceFault,

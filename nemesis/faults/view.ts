@@ -9,6 +9,7 @@ import {
   type NodeStatus,
   type ProcessObservation,
   type System,
+  type Threads,
 } from "../../cluster/index.js";
 
 export interface ClusterView {
@@ -20,6 +21,8 @@ export interface ClusterView {
   /** The leader that a group's members agree on; absent or null where they do not. */
   readonly leaders: ReadonlyMap<number, NodeName | null>;
   readonly processes: ReadonlyMap<NodeName, ProcessObservation["state"]>;
+  /** Says on which nodes no thread can be held. */
+  readonly threads?: Pick<Threads, "whyImpossible"> | undefined;
   /** Links ("n1>n2") that an active fault cuts, delays or throttles. */
   readonly busyLinks: ReadonlySet<string>;
   /** Nodes with damaged files, and those that have lost a disk and are not ready now. They may never serve again. */

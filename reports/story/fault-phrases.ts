@@ -78,6 +78,8 @@ const phrases: { readonly [Kind in BuiltInKind]?: (parts: Parts, specs: readonly
   terminate: ({ nodes, lasting }) => `shut ${nodes} down ${lasting}`,
   restart: ({ nodes }) => `restarted ${nodes}`,
   pause: ({ nodes, lasting }) => `paused ${nodes} ${lasting}`,
+  "hold-threads": ({ lasting }, specs) =>
+    `held single threads ${lasting} (${either(specs.map((spec) => spec.hold_ms))} ms at a time)`,
   "pause-program": ({ nodes, lasting }) => `paused one program of ${nodes} ${lasting}`,
   "power-cut": ({ nodes }, specs) =>
     `cut the power of ${nodes}${specs.every((spec) => spec.flush === true) ? " after a flush" : ""}`,

@@ -9,6 +9,7 @@ import { withClientCauses, withLibraryFlaws } from "./client-causes.js";
 import { withDocumentation } from "./documented.js";
 import { isBeyondClockTolerance } from "./exemptions.js";
 import { withFileCauses } from "./file-changes.js";
+import { withHeldThreads } from "./held-threads.js";
 import { withKnownBugs } from "./known-bugs.js";
 import { withResumedSessions } from "./resumed-sessions.js";
 
@@ -48,6 +49,8 @@ const annotations: readonly Annotation[] = [
   },
   // A fault that has changed a file, unless a broken connection already explains the violation.
   { skipsCanary: true, apply: (verdict, { history }) => withFileCauses(verdict, history) },
+  // The functions at which threads were held.
+  { skipsCanary: true, apply: (verdict, { history }) => withHeldThreads(verdict, history) },
   // A clock that was more wrong than the system tolerates.
   { apply: (verdict, { faults }) => withClockWarning(verdict, faults) },
   // A known flaw of the system's client library. It does not apply if the client is a command that the user wrote.

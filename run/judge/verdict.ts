@@ -19,6 +19,7 @@ import { notTestedIfBypassed } from "./broken-connections.js";
 import { effectiveFaults } from "./documented.js";
 import { exemptionsOf } from "./exemptions.js";
 import { fileChangesChecker } from "./file-changes.js";
+import { notTestedUnlessHeld } from "./held-threads.js";
 import { withAdvice } from "./not-tested/advice.js";
 import { mergeLists, type ListsOfRun } from "./not-tested/by-workload.js";
 import { entriesOfStatuses, gapsOfWrittenOnce } from "./not-tested/entries.js";
@@ -144,6 +145,7 @@ function listTested(record: RunRecord, test: PreparedTest, history: History, fau
       ...notTestedFamilies(test.plan.nemesis, history.others),
       ...notTestedIfBypassed(history.others),
       ...notTestedUnlessMoved(history, test),
+      ...(isVirtual ? [] : notTestedUnlessHeld(history.others, record.capabilities["hold-threads"])),
     ],
     mayMissNodes: !isVirtual && !isOpaque && !showsWhomClientsReach(history, clientPaths, servingIn(test).answering),
     isVirtual,

@@ -43,6 +43,7 @@ function describeForLogs(entry: CatalogueEntry, release: Release, settings: Kafk
   return {
     ...defaultFields(entry, release),
     functions: ["send", "poll", transactFunction, committedOffsetFunction],
+    unsupportedFaults: { "hold-threads": "Kafka runs on the JVM, whose functions have no fixed addresses" },
     ports: { client: 9092, admin: 9092, controller: 9093, peer: 9094 },
     timing: {
       // This allows for the slow case, in which the leader was also the active controller. A new controller must then

@@ -23,6 +23,7 @@ export function describeRabbitMq(entry: CatalogueEntry, release: Release): Syste
   return {
     ...defaultFields(entry, release),
     unsupportedFaults: {
+      "hold-threads": "RabbitMQ runs on the BEAM, whose functions have no fixed addresses",
       "disk-full": "RabbitMQ takes no message with less than 50 MB free, and such a disk has 32 MB",
     },
     functions: ["enqueue", "dequeue", "is-empty"],

@@ -54,6 +54,7 @@ export async function storeSystem(
     buildHash: build.hash,
     functions: ["get", "put", "cas", "transaction"],
     peerAddressing: "per-observer",
+    unsupportedFaults: { "hold-threads": "the store runs on Node.js, whose functions have no fixed addresses" },
     ports: { client: 7000, peer: 7001, admin: 7002 },
     // One election time-out is enough for `loadAfterReturnMs`, because within that time a deposed leader that returns
     // learns from some peer that it has been replaced.

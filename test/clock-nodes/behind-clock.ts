@@ -21,7 +21,7 @@ export function withFastClock(speed: number) {
   return openInterceptor(null, { abilities: ["clock-rate"], sharedClock: { speed, originMs: Date.now() } });
 }
 
-async function openInterceptor(
+export async function openInterceptor(
   trouble: ClockTrouble | null,
   options: Pick<NodeInterceptorOptions, "abilities" | "sharedClock">,
 ) {
@@ -38,7 +38,7 @@ async function openInterceptor(
   onTestFinished(() => interceptor.close());
   await interceptor.open();
   const setClock = async (next: ClockTrouble | null) => (interceptor.clock ?? expect.unreachable()).set(next);
-  await setClock(trouble);
+  await interceptor.clock?.set(trouble);
 
   /** `before` goes before the interceptor. Each line of the output comes with the machine's time. */
   function start(command: readonly string[], before: readonly string[] = []) {

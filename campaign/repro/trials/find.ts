@@ -115,7 +115,7 @@ export async function readFind(repro: StoredRepro, { classes, cluster = {} }: Fi
     summary,
     signature,
     symptom: symptomOf(matching[0] ?? { class: "violation" }),
-    injected: injected.map((fault) => aimedAtRequests(fault, window)),
+    injected: injected.map((fault) => aimedAtFunctions(aimedAtRequests(fault, window), window)),
     seenMs,
     ...(trial && { suspectedTrials: { best: trial.trial, last: (window?.trials?.at(-1) ?? trial).trial } }),
     ...(window !== undefined && window.toNs / 1e6 < seenMs && { narrowWindow: window }),
@@ -134,6 +134,17 @@ function aimedAtRequests(injected: InjectedFault, window: Violation["window"]): 
 
   const requests = window.requests.slice(-maxNamedRequests);
   return "of" in fault && fault.of === "services" ? { ...injected, fault: { ...fault, requests } } : injected;
+}
+
+/** A seed draws hundreds of functions, so a repeat prefers those at which threads were held nearest to the violation. */
+function aimedAtFunctions(injected: InjectedFault, window: Violation["window"]): InjectedFault {
+  const { fault } = injected;
+  if (window?.functions === undefined || fault.kind !== "hold-threads" || "functions" in fault) return injected;
+
+  const fitsWindow = window.trials?.some(({ trial }) => trial === fault.trial) ?? true;
+  return fitsWindow && "hold_ms" in fault
+    ? { ...injected, fault: { ...fault, functions: window.functions } }
+    : injected;
 }
 
 export const symptomOf = (violation: Pick<Violation, "class" | "workload">): Symptom => ({

@@ -95,3 +95,24 @@ export interface Interceptors {
   /** Ends the order, and lets all waiting calls go on. No `reached` of that order comes afterwards. */
   release(node: NodeName): Promise<void>;
 }
+
+/** Says at which functions the threads of a node are held (docs/faults.md#held-threads). */
+export interface HoldOrder {
+  /** The length of each hold, on the machine's clock. */
+  readonly holdMs: number;
+  /** Draws some of the program's functions. Default: none is drawn. */
+  readonly seed?: number | undefined;
+  /** The names of further functions, which are held more often than the drawn ones. */
+  readonly functions?: readonly string[] | undefined;
+  /** Is called when a hold has begun. */
+  readonly onHold: (functionName: string) => void;
+}
+
+export interface Threads {
+  /** Puts an order in force, also for later starts of the node. Rejects if the node has another order. */
+  hold(node: NodeName, order: HoldOrder): Promise<void>;
+  /** Ends the order, if the node has it. */
+  release(node: NodeName, order: HoldOrder): Promise<void>;
+  /** Why no thread of the node's present processes can be held, or null if no reason is known. */
+  whyImpossible(node: NodeName): string | null;
+}

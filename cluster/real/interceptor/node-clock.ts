@@ -59,7 +59,7 @@ const obstacles: Readonly<Record<string, ClockObstacle>> = {
     why: "% has ended without io_uring, whose time-outs cannot be translated",
     advice: "configure the program to use epoll instead of io_uring",
   },
-  killed: { why: "the tracer of the clock was killed", advice: "check whether the machine ran out of memory" },
+  killed: { why: "the tracer was killed", advice: "check whether the machine ran out of memory" },
 };
 
 /** Why a node cannot have a clock of its own. */

@@ -23,6 +23,7 @@ import type { LoopDisk } from "../loop-disk.js";
 import type { CallError, FailedBytes, InterceptorEvent, InterceptorOrder, Point } from "./contract.js";
 import { Interruptions } from "./interruptions.js";
 import { NodeClock, obstacleOf, type ClockObstacle, type SharedClock } from "./node-clock.js";
+import { NodeThreads } from "./node-threads.js";
 import { complaintIn, interceptorFailureCode, interceptorProgram, placeProgram } from "./program.js";
 
 /** An interceptor that takes longer to answer a request has failed. */
@@ -50,7 +51,7 @@ export interface NodeInterceptorOptions {
   readonly node: NodeName;
   /** A folder for the interceptor's files. `NodeInterceptor` creates it, and `close` removes it. */
   readonly directory: string;
-  /** Some of `crash-points`, `clock` and `clock-rate`. Only the calls that these abilities need are intercepted. */
+  /** Some of `crash-points`, `clock`, `clock-rate` and `hold-threads`. Only the calls that these need are intercepted. */
   readonly abilities: readonly CapabilityName[];
   /** The faster clock of all nodes. It needs the ability `clock-rate`. Default: the machine's clock. */
   readonly sharedClock?: SharedClock | undefined;
@@ -88,6 +89,8 @@ export class NodeInterceptor {
    * start the run. If that shows only afterwards, the run ends with an error.
    */
   hasBooted = false;
+  /** Undefined unless the run may hold threads. */
+  readonly threads: NodeThreads | undefined;
   readonly #clock: NodeClock | undefined;
   /** The first reason that was reported why the node's clock cannot work. */
   #obstacle: ClockObstacle | null = null;
@@ -126,8 +129,12 @@ export class NodeInterceptor {
     this.#folderDescriptor = openSync(this.folder, "r");
 
     const ask = async (request: string) => this.#session !== null && this.#ask(this.#session, request);
-    if (options.abilities.some((name) => name !== "crash-points"))
+    if (options.abilities.some((name) => name === "clock" || name === "clock-rate"))
       this.#clock = new NodeClock(options.abilities.includes("clock-rate"), ask, options.sharedClock);
+    if (options.abilities.includes("hold-threads"))
+      this.threads = new NodeThreads(
+        async (request) => this.#session && this.#awaitAnswer(this.#session, ask(request)),
+      );
 
     options.exits.addEvidence((node) =>
       node === options.node ? { interruptedCall: this.#interruptions.evidence } : {},
@@ -224,10 +231,11 @@ export class NodeInterceptor {
     this.#clock?.reboot();
   }
 
-  /** Ends the order in force and any fault of the clock. */
+  /** Ends the order in force and any fault of the clock or of threads. */
   async restore(): Promise<void> {
     await this.release();
     await this.clock?.set(null);
+    await this.threads?.release();
   }
 
   /**
@@ -280,6 +288,7 @@ export class NodeInterceptor {
     this.#endSession();
     this.#mayEnd = false;
     this.#refusedIoUring.later.clear();
+    this.threads?.forgetProcesses();
     this.#interruptions = new Interruptions();
     this.#isEndExpected = false;
   }
@@ -358,8 +367,10 @@ export class NodeInterceptor {
     void this.#sendOrder(session, this.#orderForNextStart);
     this.#orderForNextStart = null;
     this.#clock?.handOver();
+    if (this.threads) void this.#ask(session, "follow-threads");
     const watchesFiles = this.options.abilities.includes("crash-points");
     void this.#ask(session, `start ${Number(watchesFiles)} ${Number(this.isPtraceLent)}`);
+    if (this.threads) void this.#ask(session, this.threads.request);
   }
 
   /** Handles one event or answer from the interceptor. program/orders.h lists them. */
@@ -390,6 +401,15 @@ export class NodeInterceptor {
       case "unable":
         if (text.startsWith("io_uring ")) this.#recordRefusedIoUring(text);
         else if (!this.#isEndExpected) this.#recordObstacle(text);
+        break;
+      case "program":
+        this.threads?.noteProcess(number, text);
+        break;
+      case "held":
+        this.threads?.noteHold(text);
+        break;
+      case "stuck":
+        this.#reportFailure("cannot remove a breakpoint, because Linux hides the memory of a process");
         break;
       case "ended":
         session.hasEnded = true;
@@ -427,6 +447,9 @@ export class NodeInterceptor {
    * if only some of its waits follow its clock.
    */
   #recordObstacle(report: string): void {
+    if (this.#clock === undefined)
+      return void this.#reportFailure(`cannot follow the node's threads: ${obstacleOf(this.options.node, report).why}`);
+
     this.#obstacle ??= obstacleOf(this.options.node, report);
     const { why, advice } = this.#obstacle;
     if (this.hasBooted) this.#reportFailure(`cannot keep the node's clock: ${why}; ${advice}`);

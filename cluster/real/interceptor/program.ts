@@ -49,9 +49,19 @@ export const whyNoClocks = (platform = process.platform, architecture = process.
     ? whyNoInterceptors(platform, architecture, kernel)
     : `a node gets its own clock only on Linux on x86-64, and not on ${platform} ${architecture}; use --on simulation`;
 
+const whyNoHolds = (): string | null =>
+  process.platform === "linux" && process.arch === "x64"
+    ? whyNoInterceptors()
+    : `threads can be held only on Linux on x86-64, and not on ${process.platform} ${process.arch}`;
+
 /** For each capability that needs an interceptor: why this machine lacks it, or null if it has it. */
 export const unsupportedByInterceptors = () =>
-  ({ "crash-points": whyNoInterceptors(), clock: whyNoClocks(), "clock-rate": whyNoClocks() }) as const;
+  ({
+    "crash-points": whyNoInterceptors(),
+    clock: whyNoClocks(),
+    "clock-rate": whyNoClocks(),
+    "hold-threads": whyNoHolds(),
+  }) as const;
 
 /** The last error message in a node's log from its interceptor, or from a shell that could not start it; or null. */
 export function complaintIn(logTail: readonly string[]): string | null {

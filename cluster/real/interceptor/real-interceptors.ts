@@ -8,7 +8,15 @@ import { requireBooted, type ClusterEvent } from "../../cluster.js";
 import type { ExpectedExits } from "../../expected-exits.js";
 import type { NodeName } from "../../names.js";
 import type { LoopDisk } from "../loop-disk.js";
-import type { CallError, FailedBytes, InterceptorEvent, InterceptorOrder, Interceptors, Point } from "./contract.js";
+import type {
+  CallError,
+  FailedBytes,
+  InterceptorEvent,
+  InterceptorOrder,
+  Interceptors,
+  Point,
+  Threads,
+} from "./contract.js";
 import type { SharedClock } from "./node-clock.js";
 import { NodeInterceptor } from "./node-interceptor.js";
 import { unsupportedByInterceptors } from "./program.js";
@@ -51,7 +59,13 @@ export class RealInterceptors implements Interceptors {
     await this.of(node)?.release();
   }
 
-  /** The node's interceptor. Undefined unless the run uses crash points, faults of clocks or a faster clock. */
+  readonly threads: Threads = {
+    hold: async (node, order) => requireBooted(this.of(node)?.threads, "threads that can be held").hold(order),
+    release: async (node, order) => this.of(node)?.threads?.release(order),
+    whyImpossible: (node) => this.of(node)?.threads?.whyImpossible ?? null,
+  };
+
+  /** The node's interceptor. Undefined unless the run uses crash points, held threads, faults of clocks or a faster clock. */
   of(node: NodeName): NodeInterceptor | undefined {
     return this.#interceptors.get(node);
   }

@@ -60,8 +60,9 @@ export function readProcess(pid: number): ProcessFacts | null {
   const { threads, ...facts } = parseStat(text);
 
   // If the main thread has ended, the process looks dead, although its other threads still hold its ports and files.
-  // So the state of those threads counts then.
-  return facts.state === "exited" && threads > 1 ? { ...facts, state: stateOfThreads(pid) } : facts;
+  // So the state of those threads counts then. It also does if a tracer has stopped the main thread, perhaps alone.
+  const isOfOneThread = facts.state === "exited" || (facts.state === "paused" && statFields(text)(3) === "t");
+  return isOfOneThread && threads > 1 ? { ...facts, state: stateOfThreads(pid) } : facts;
 }
 
 /** Splits the text of /proc/<pid>/stat. The result takes the number of a field from 3 on, as in proc_pid_stat(5). */

@@ -101,6 +101,7 @@ const remedies: Readonly<Record<string, (facts: Facts) => Remedy | null>> = {
   "damaged-disks": ({ noticesLoss, replicas, can }) =>
     nemesisIf(noticesLoss && replicas >= 3 && can("damage-file"), "damage"),
   "full-disks": ({ noticesLoss, can }) => nemesisIf(noticesLoss && can("disk-full"), "disk-full"),
+  "thread-races": ownAdvice,
 };
 
 const idsByValue = Object.keys(remedies);

@@ -152,6 +152,13 @@ enum { AF_UNIX = 1, SOCK_STREAM = 1, SOL_SOCKET = 1, SCM_RIGHTS = 1, MSG_DONTWAI
 // The connection to Minos, over which requests arrive and events leave. It is -1 once Minos is gone.
 static int minos_socket;
 
+// The jobs that Minos has given to the tracer (tracer.h). Without any, the node is not traced.
+static bool has_clock, holds_threads;
+
+static bool needs_tracer(void) {
+  return has_clock || holds_threads;
+}
+
 // Sends the line "WORD NUMBER REST" to Minos. `flags` are those of send(2).
 static void send_event(const char *word, long number, const char *rest, int flags) {
   Text line;

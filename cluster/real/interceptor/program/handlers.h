@@ -3,15 +3,23 @@
 // A signal can interrupt a file call while that waits for the interceptor. The call then fails with EINTR if the
 // handler lacks SA_RESTART. Minos needs to know whether any such handler exists; ../interruptions.ts says why.
 
+// Sets `path` to the thread's executable, and returns the last part of that. Both are empty if it cannot be read.
+static const char *executable_name(Text *path, int thread) {
+  Text link;
+  set_proc_path(&link, thread, "/exe");
+  long length = sys(readlinkat, proc_folder, link.bytes, path->bytes, PATH_MAX - 1);
+  truncate_text(path, length < 0 ? 0 : length);
+
+  const char *name = path->bytes;
+  while (skip_past(name, "/")) name = skip_past(name, "/");
+  return name;
+}
+
 // Whether the thread runs a shell. The handlers of a shell do not matter, because a shell repeats its own interrupted
 // calls, and its handlers are removed when it executes another program.
 static bool is_shell(int thread) {
-  Text link, program;
-  set_proc_path(&link, thread, "/exe");
-  long length = sys(readlinkat, proc_folder, link.bytes, program.bytes, PATH_MAX - 1);
-  truncate_text(&program, length < 0 ? 0 : length);
-  const char *name = program.bytes;
-  while (skip_past(name, "/")) name = skip_past(name, "/");
+  Text path;
+  const char *name = executable_name(&path, thread);
   return strings_equal(name, "sh") || strings_equal(name, "dash") || strings_equal(name, "bash") ||
          strings_equal(name, "busybox");
 }

@@ -7,7 +7,7 @@
 // (points.h), and then lets it go on, holds it, or makes it fail (serve.h). It is the node's parent, because many
 // kernels let only an ancestor read the memory of a process.
 //
-// In a run with faults of clocks, the interceptor also gives the node a clock of its own (clock/clock.h).
+// The interceptor can also give the node a clock of its own, and hold single threads of it (tracer.h).
 //
 // Minos (../node-interceptor.ts) controls it with lines of text on the socket FOLDER/orders; orders.h lists them. This
 // file has the start: it connects to Minos, and starts the child and its helpers.
@@ -19,7 +19,7 @@
 #include "handlers.h"
 #include "errors.h"
 #ifdef __x86_64__
-#include "clock/clock.h"
+#include "tracer.h"
 #endif
 #include "orders.h"
 #include "serve.h"
@@ -116,7 +116,7 @@ static bool enter_filters(int keeper_socket) {
     shared->sentinel = start_sentinel();
   }
 #ifdef __x86_64__
-  if (has_clock) shared->clock = enter_clock(tracer, is_ptrace_lent);
+  if (needs_tracer()) shared->clock = enter_tracer(tracer, is_ptrace_lent);
 #endif
   return shared->clock == 0;
 }
@@ -127,7 +127,7 @@ static void start_child(char **arguments, char **environment, int keeper_socket)
   shared = (void *)check_or_exit(
       sys(mmap, NULL, sizeof *shared, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1), "get memory");
 #ifdef __x86_64__
-  if (has_clock) {
+  if (needs_tracer()) {
     int ends[2];
     check_or_exit(sys(pipe2, ends, O_CLOEXEC), "open a pipe");
     shared->listener = ends[0];

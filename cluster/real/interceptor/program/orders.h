@@ -13,6 +13,8 @@
 //   mark                         prepares the reached sync to lose its data
 //   rest, work                   come before and after Minos pauses the node (see `prepare_pause`)
 //   make-clock, set-clock, show-clock        see clock/clock.h
+//   follow-threads               comes before `start` if threads may be held
+//   hold-threads MS SEED NAMES   see holds/holds.h. With 0 for MS, no more threads are held
 //
 // The interceptor also sends these events:
 //
@@ -22,6 +24,9 @@
 //   handlers COUNT               so many signals have a handler without SA_RESTART
 //   interrupted 0 WHEN           a signal has interrupted a call that waited for the interceptor
 //   unable 0 OBSTACLE PROGRAM    the node's clock cannot work for this program
+//   program PID FITNESS NAME     whether threads of this process can be held. Only PID is sent when the process ends
+//   held 0 FUNCTION              a thread is being held at the entry of this function
+//   stuck 0                      a breakpoint cannot be removed
 //   ended 0                      the node has ended
 
 // The kernel's headers lack these, or have them only since Linux 6.6.
@@ -39,19 +44,19 @@ enum {
   CLOCK_TICK_MS = 11,
   // The longest wait for a short write to show in its file.
   WRITE_WITHIN_MS = 1100,
-  // The longest wait for the tracer of the clock (clock/clock.h) to end after the node.
+  // The longest wait for the tracer (tracer.h) to end after the node.
   TRACER_ENDS_WITHIN_MS = 50
 };
 
 // The interceptor's descriptors and children:
 //
-// - `listener` delivers the node's calls. If only clocks are intercepted, it is instead a pipe that the tracer holds
+// - `listener` delivers the node's calls. If no file calls are intercepted, it is instead a pipe that the tracer holds
 //   open. In both cases it hangs up when the node's last process has ended.
 // - `signals` is a signalfd.
-// - `child` and `tracer` are the pids of the node's program and of the tracer of its clock, or 0.
+// - `child` and `tracer` are the pids of the node's program and of its tracer, or 0.
 static int listener, signals, child, tracer;
-// What the requests `start` and `make-clock` have set.
-static bool is_started, watches_files, has_clock, is_ptrace_lent;
+// What the request `start` has set.
+static bool is_started, watches_files, is_ptrace_lent;
 // The wait status of the child, once it has ended.
 static int child_status = -1;
 // The pid of a helper under the same filter, which makes one call after the child's end. See `start_sentinel`.
@@ -294,6 +299,8 @@ static void handle_request(const char *line) {
     make_clock(details);
   } else if ((details = skip_prefix(line, "set-clock "))) set_clock(&result, details);
   else if (strings_equal(line, "show-clock")) show_clock(&result);
+  else if (strings_equal(line, "follow-threads")) holds_threads = true;
+  else if ((details = skip_prefix(line, "hold-threads "))) pass_hold_order(tracer, details);
 #endif
 
   send_event("done", number, result.bytes, 0);
@@ -312,4 +319,7 @@ static void receive_request(void) {
   minos_socket = -1;
   is_resting = false;
   release_held_calls();
+#ifdef __x86_64__
+  if (holds_threads) pass_hold_order(tracer, "0");
+#endif
 }

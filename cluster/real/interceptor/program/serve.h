@@ -84,7 +84,7 @@ static void exit_like_child(int status) {
   // The listener hangs up when no process of the node is left.
   struct pollfd users = {listener, 0, 0};
   // The tracer ends a moment after the last process. If it was killed, it has taken the node with it.
-  sys(ppoll, &users, 1, &(struct timespec){.tv_nsec = has_clock ? TRACER_ENDS_WITHIN_MS * 1000000 : 0});
+  sys(ppoll, &users, 1, &(struct timespec){.tv_nsec = needs_tracer() ? TRACER_ENDS_WITHIN_MS * 1000000 : 0});
   int tracer_status = 0;
   if (tracer && users.revents & POLLHUP) sys(wait4, tracer, &tracer_status, 0);
   if (tracer_status) send_event("unable", 0, "killed ", 0);

@@ -2,7 +2,7 @@
 //
 // The interceptor writes a `Setting` here. Two readers apply it to the machine's time, which is what the kernel's
 // clocks show, and get the node's time: our vDSO, which replaces the kernel's in each program of the node (vdso.c), and
-// the tracer, which translates the node's time-outs with ptrace (clock.h).
+// the tracer, which translates the node's time-outs with ptrace (../tracer.h).
 //
 // All times are in nanoseconds. With the machine's monotonic time t:
 //

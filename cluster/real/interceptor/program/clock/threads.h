@@ -33,6 +33,8 @@ typedef struct Thread {
   bool is_parked;
   // The id of its process. 0 until `process_id` has looked it up.
   int process;
+  // Whether the tracer has looked if this thread begins a new process (../holds/processes.h).
+  bool is_known;
 } Thread;
 
 static Thread threads[MAX_THREADS];

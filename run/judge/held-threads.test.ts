@@ -1,0 +1,48 @@
+import { expect, test } from "vitest";
+import { systemViolation, type Verdict } from "../../checker/index.js";
+import { History, type FaultEvidence, type HistoryEvent } from "../../history/index.js";
+import { notTestedUnlessHeld, withHeldThreads } from "./held-threads.js";
+
+/** The end of a fault at 10 s. */
+const endWith = (evidence: FaultEvidence): HistoryEvent => ({
+  type: "fault",
+  time: 10e9,
+  fault: 0,
+  stage: "confirmed-off",
+  kind: "hold-threads",
+  spec: { kind: "hold-threads" },
+  targets: [],
+  evidence,
+});
+const holdAt = (atS: number, name: string) => ({ function: name, ms_ago: (10 - atS) * 1_000 });
+const messagesOf = (...events: readonly HistoryEvent[]) =>
+  notTestedUnlessHeld(events, { able: true }).map(({ message }) => message);
+
+test("a violation first names the hold during its operation, and none that came after it", () => {
+  const get = { process: 0, function: "get", key: "k0" };
+  const history = History.of([
+    { ...get, type: "invoke", time: 2e9, thread: 0, node: "n1", input: null, phase: "load" },
+    { ...get, type: "ok", time: 4e9, output: 1 },
+    endWith({ nodes: { n1: { holds: [holdAt(1, "early"), holdAt(3, "during"), holdAt(6, "late")] } } }),
+  ]);
+  const window = { fromNs: 2e9, likelyNs: 2e9, toNs: 5e9 };
+  const violations = [{ ...systemViolation("lost write", "any", "get", 5e9, "Lost."), window, operations: [0] }];
+
+  const [explained] = withHeldThreads({ violations } as unknown as Verdict, history).violations;
+
+  expect(explained?.window?.functions).toEqual(["during", "early"]);
+  expect(explained?.message).toContain("nearest: during (n1, 3.000 s), early (n1, 1.000 s).");
+});
+
+test("a fault that has held no thread leaves races on the list of what is not tested", () => {
+  expect(messagesOf(endWith({ nodes: { n1: { holds: [] } } }))).toHaveLength(1);
+  expect(messagesOf(endWith({ nodes: { n1: { holds: [holdAt(1, "main.get")] } } }))).toEqual([]);
+});
+
+test("holds on one node do not hide that another cannot have any", () => {
+  const nodes = { db: { holds: [holdAt(1, "main.get")] }, api: { why_no_holds: "java is a virtual machine" } };
+
+  expect(messagesOf(endWith({ nodes }))).toEqual([
+    "Narrow races between threads were not tested on all nodes. Minos cannot hold the threads, because java is a virtual machine.",
+  ]);
+});

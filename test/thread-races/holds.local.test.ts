@@ -1,0 +1,17 @@
+// A program whose threads cannot be held is left alone. holds.local.nightly.test.ts has the cases that need compilers.
+import { expect, test } from "vitest";
+import { withHolds } from "./programs.js";
+
+test("a virtual machine runs on without a tracer, and the reason names it", async () => {
+  const script = `
+    const isTraced = /TracerPid:\\s[1-9]/.test(fs.readFileSync("/proc/self/status", "utf8"));
+    process.on("SIGTERM", () => process.exit(Number(isTraced)));
+    setInterval(console.log, 10);`;
+  const { threads, errors, run } = await withHolds({ holdMs: 2, seed: 1 });
+  const { stop } = await run(process.execPath, "-e", script);
+
+  await expect.poll(() => threads.whyImpossible).toMatch(/^node is an interpreter or a virtual machine/);
+
+  expect(await stop()).toBe(0);
+  expect(errors).toEqual([]);
+});
