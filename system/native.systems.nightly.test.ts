@@ -6,7 +6,8 @@ import { builtInWorkloads, workloads } from "../workloads/index.js";
 import { catalogue } from "./catalogue.js";
 import { describeInstalled } from "./testing/installed.js";
 
-const natives = [builtInWorkloads.bank, ...[...workloads.values()].flatMap(({ native }) => native ?? [])];
+const { bank, lifecycle, queue } = builtInWorkloads;
+const natives = [bank, lifecycle, queue, ...[...workloads.values()].flatMap(({ native }) => native ?? [])];
 
 /** With its default settings, Galera loses updates. */
 const ownFields: Readonly<Record<string, object>> = { galera: { settings: "innodb_snapshot_isolation=on" } };

@@ -70,3 +70,12 @@ test("the drain asks for each queue through each node that serves", () => {
   const { questions } = play({}, new Set(["n2", "n3", "n4", "n5"]));
   expect(questions.map(({ node }) => node)).toEqual(["n1", "n6", "n1", "n6"]);
 });
+
+test("a queue that has grown runs empty before the load ends", () => {
+  const { load } = queue.create({ ...testOptions, keys: 1, timeLimitMs: 10_000 }, 1);
+
+  const { operations } = simulate({ nodes: 6, concurrency: 18, seed: 1, latencyMs: 8, perform: brokerOf({}) }, [load]);
+
+  const inVain = operations.filter(({ function: name, output }) => name === "dequeue" && output === null);
+  expect(inVain.find(({ callNs }) => callNs > 3e9)?.callNs).toBeGreaterThan(8e9);
+});

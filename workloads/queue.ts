@@ -1,5 +1,8 @@
 // The workload `queue`. Clients enqueue unique numbers and dequeue them. At the end of the run they drain the queue, so
 // that an acknowledged message which never came out is known to be lost.
+//
+// A queue that holds messages has something to lose, but a system deletes files and resets its state when a queue runs
+// empty. So the queue grows for most of the time, and the consumers catch up at the end of each cycle.
 import { anyAnswer, atLeastOnceQueue, validateDeliveryOperation } from "../checker/index.js";
 import type { Random } from "../common/index.js";
 import type { JsonValue } from "../history/index.js";
@@ -8,7 +11,7 @@ import { generatedWorkload, withoutStaleReads } from "./generated-workload.js";
 import { pickerOf, shapeOptions } from "./load-shape.js";
 import { share } from "./options.js";
 import { answersValue, declareFunctions, plainWrite } from "./signatures.js";
-import { once, TaskLoad, type TaskSource } from "./task-load.js";
+import { once, TaskLoad, type Task, type TaskSource } from "./task-load.js";
 import type { Workload } from "./workload.js";
 import {
   sizedValue,
@@ -30,11 +33,21 @@ const { functions, signatures } = declareFunctions({
   },
 });
 
+const cycleMs = 10_000;
+const catchUpMs = 2_000;
+
+/** Dequeues until the queue has nothing, or the task has used up its steps. */
+const catchUp = (key: JsonValue): Task => ({
+  ...once("dequeue", null, key),
+  after: ({ outcome, output }, dequeue) => (outcome === "ok" && output !== null ? dequeue : null),
+});
+
 export const queue: Workload = generatedWorkload(
   {
     name: "queue",
     description:
-      "Each key is a queue. Clients enqueue unique numbers, and dequeue them. At the end they drain the queue, " +
+      "Each key is a queue. Clients enqueue unique numbers, and dequeue them. Every ten seconds they catch up, " +
+      "so that the queue runs empty. At the end they drain the queue, " +
       "until every node reports it empty. An acknowledged message that never arrives is a violation. A message " +
       "that arrives twice is only counted. [The model](models.md#queues-that-deliver-at-least-once) says what a " +
       "client must answer.",
@@ -61,11 +74,24 @@ export const queue: Workload = generatedWorkload(
     const { keys, options, numberOption } = loadContext;
     const pick = pickerOf(options);
     let lastMessage = 0;
+    // Each queue needs a message, which chance alone may not give it under a load of bursts.
+    const unused = new Set(keys);
     const source = (random: Random): TaskSource => ({
-      read: (key) => once("dequeue", null, key ?? pick(random, keys)),
+      read(writtenKey, _thread, context) {
+        const key = writtenKey ?? pick(random, keys);
+        const catchesUp = (context?.nowMs ?? 0) % cycleMs >= cycleMs - catchUpMs;
+        return catchesUp ? catchUp(key) : once("dequeue", null, key);
+      },
       write(context) {
         lastMessage += 1;
-        return once("enqueue", sizedValue(lastMessage, context), pick(random, keys));
+        const key = pick(random, unused.size > 0 && lastMessage % 2 === 0 ? [...unused] : keys);
+        return {
+          ...once("enqueue", sizedValue(lastMessage, context), key),
+          after({ outcome }) {
+            if (outcome === "ok") unused.delete(key);
+            return null;
+          },
+        };
       },
     });
     return {

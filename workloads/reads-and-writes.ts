@@ -47,8 +47,8 @@ export const hasWrites = ({ functions, reads = ["get"] }: Functions): boolean =>
  * reads. The guess is good enough to time a fault, and no verdict depends on it.
  */
 export function onlyReads({ function: name, input }: ClientRequest): boolean {
-  // A delete has no input either.
-  if (name === "delete") return false;
+  // These deletions have no input either.
+  if (["delete", "bucket-clear", "bucket-drop"].includes(name)) return false;
   if (name !== transactionFunction || !Array.isArray(input))
     return input === null || builtInSignatures.get(name)?.reads !== undefined;
   return input.every((step) => Array.isArray(step) && step[0] === "r");

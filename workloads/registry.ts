@@ -3,6 +3,7 @@ import type { Signatures, System } from "../cluster/index.js";
 import { UsageError } from "../common/index.js";
 import { counter } from "./counter.js";
 import { election } from "./election.js";
+import { lifecycle } from "./lifecycle/workload.js";
 import { logTransactions } from "./log/transaction-workload.js";
 import { log } from "./log/workload.js";
 import { monotonic } from "./monotonic.js";
@@ -45,6 +46,7 @@ export const builtInWorkloads = {
   schedule,
   readWrite,
   deletes,
+  lifecycle,
   scenario1,
   scenario2,
   scenario3,

@@ -3,6 +3,7 @@
 import { bank, bankWithOverdraft } from "./bank.js";
 import { nativeCounter, nativeSet } from "./collections.js";
 import { lease } from "./lease.js";
+import { lifecycle } from "./lifecycle.js";
 import { setFull } from "./set-full.js";
 import { totalQueue } from "./total-queue.js";
 import { uniqueIds } from "./unique-ids.js";
@@ -11,6 +12,7 @@ export const objectModels = {
   bank,
   bankWithOverdraft,
   lease,
+  lifecycle,
   nativeCounter,
   nativeSet,
   setFull,

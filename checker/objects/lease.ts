@@ -27,15 +27,9 @@ import { groupBy, numberIn } from "../common/values.js";
 import { resultOf, violationAt, type CheckerResult, type Violation } from "../common/verdict.js";
 import type { Clock } from "../explain/moments.js";
 import { needsNormalSpeed } from "../speed.js";
-import { endNs, maxShown, unknownUnless, clientOf, describeWith } from "./common.js";
+import { certainShareOfTtl, endNs, maxShown, unknownUnless, clientOf, describeWith } from "./common.js";
 
 const name = "lease";
-
-/**
- * The checker relies on a lease only for this share of its time to live. The share is below 1 because a server's clock
- * may run faster than that of Minos.
- */
-const certainShareOfTtl = 0.9;
 
 /** A grant, a renewal or a fenced write, with its token. */
 interface TokenUse {

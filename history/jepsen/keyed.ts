@@ -56,7 +56,7 @@ const judgedByKey =
  * Matches the functions of sets, counters and the like, whose own input is never a pair. If such a function has a pair as
  * its input, the pair must be `[key value]`.
  */
-const neverTakePairs = /^(?:(?:set|counter)-(?:add|get)|generate|lease-acquire|balances)$/;
+const neverTakePairs = /^(?:(?:set|counter)-(?:add|get)|generate|lease-acquire|balances|bucket-[a-z-]+)$/;
 
 /** Returns a test for the shape of a call whose function matches `names`. */
 const callsOf = (names: RegExp) => (shape: Shape) => shape.type === "invoke" && names.test(shape.function);

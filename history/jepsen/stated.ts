@@ -103,6 +103,9 @@ const functionsWithMaps: ReadonlySet<string> = new Set([
   "scheduler",
   "ticks",
   "balances",
+  "bucket-create",
+  "bucket-put-expiring",
+  "bucket-resize",
 ]);
 
 function valueIn(form: Edn, name: string): JsonValue {

@@ -47,7 +47,7 @@ export const writingFunctions: ReadonlySet<string> = new Set(
  * pass most of their answers on unchecked, because the checkers of these models refuse an unclear answer themselves.
  */
 export const otherWritingFunctions: ReadonlySet<string> = new Set(
-  "broadcast transfer set-add counter-add lease-release commit submit".split(" "),
+  "broadcast transfer set-add counter-add lease-release commit submit bucket-put bucket-remove".split(" "),
 );
 
 /** The reads that a file of Jepsen may mark as final. */

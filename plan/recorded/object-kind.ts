@@ -167,13 +167,14 @@ function detectBank({ samples }: HistoryFacts): ObjectKind | null {
 }
 
 /**
- * Detects Minos' own workloads for systems that have sets, counters or leases built in. No other workload uses these
+ * Detects Minos' own workloads for systems that have sets, counters, leases or buckets built in. No other workload uses these
  * names of functions, so the result is certain.
  */
 function detectNativeObject({ functions }: HistoryFacts): ObjectKind | null {
   if (functions.has("set-add")) return certainly("the operations are those of a set", "native-set");
   if (functions.has("counter-add")) return certainly("the operations are those of a counter", "native-counter");
   if (functions.has("lease-acquire")) return certainly("the operations are those of leases", "lease");
+  if (functions.has("bucket-put")) return certainly("the operations are those of buckets", "lifecycle");
   return null;
 }
 

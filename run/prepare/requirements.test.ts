@@ -115,6 +115,9 @@ test("a load is exempt only from the requirements that it names", () => {
     "schedule: exposing_reads_near_faults",
     "deletes: exposing_read_share",
     "deletes: exposing_reads_near_faults",
+    "lifecycle: mean_concurrency",
+    "lifecycle: exposing_read_share",
+    "lifecycle: exposing_reads_near_faults",
   ]);
 });
 

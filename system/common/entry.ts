@@ -107,6 +107,8 @@ export const lossClasses: readonly string[] = [
   "duplicate id",
   "lock held twice",
   "lease ended early",
+  "deleted entry returned",
+  "entry expired early",
   "token not rising",
   "stale token accepted",
   "revision conflict",

@@ -10,26 +10,28 @@ import {
   type ClientInvocation,
   type JsonValue,
 } from "../../cluster/index.js";
+import { harmlessFunctions } from "../common/lifecycle.js";
 import { errors } from "./errors.js";
 import type { Channel } from "./grpc/channel.js";
 import { compare, pair, put, range, step, transaction } from "./grpc/fields.js";
 import { leaseChannel } from "./grpc/leases.js";
 import type { Fields, Message } from "./grpc/protobuf.js";
 import type { EtcdSettings } from "./index.js";
+import { lifecycleFunctions } from "./lifecycle.js";
 import { nativeFunctions, performNative } from "./native.js";
 import { leanDirectories } from "./watch.js";
 
 export function leanClient(address: Address, { reads }: EtcdSettings): Client {
   return libraryClient({
     errors,
-    reads: ["get", ...watchReads],
+    reads: ["get", ...watchReads, ...harmlessFunctions],
     async open(signal) {
       // This "lease" is the client's hold on a gRPC channel, which it may share with others. It is not a lease of etcd.
       const lease = await leaseChannel(address, signal);
       return withWatches(
         {
           ...lease,
-          perform: (invocation) => perform(lease.channel, invocation, reads === "serializable"),
+          perform: (invocation, limit) => perform(lease.channel, invocation, reads === "serializable", limit),
           sessionToken: () => sessionTokenOf(reads === "serializable"),
         },
         leanDirectories(lease.channel, address),
@@ -47,8 +49,16 @@ export const sessionTokenOf = (serializable: boolean): JsonValue => (serializabl
 /** The value of `Compare.target` for comparing values. The comparison is for equality unless it says otherwise. */
 const targetIsValue = 3;
 
-async function perform(channel: Channel, invocation: ClientInvocation, serializable: boolean): Promise<JsonValue> {
+async function perform(
+  channel: Channel,
+  invocation: ClientInvocation,
+  serializable: boolean,
+  signal: AbortSignal,
+): Promise<JsonValue> {
   const key = JSON.stringify(invocation.key);
+  const ofLifecycle = lifecycleFunctions[invocation.function];
+  if (ofLifecycle !== undefined) return ofLifecycle({ channel, key, signal }, invocation.input);
+
   const putOf = (value: JsonValue): Fields => [
     [put.key, key],
     [put.value, JSON.stringify(value)],

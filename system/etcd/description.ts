@@ -10,6 +10,7 @@ import { etcdLogTooLarge, lossClasses, defaultFields, type CatalogueEntry, type 
 import { programOf } from "../common/releases.js";
 import { leanClient } from "./client.js";
 import type { EtcdSettings } from "./index.js";
+import { lifecycleFunctions } from "./lifecycle.js";
 import { memberArgs } from "./member.js";
 import { nativeFunctions } from "./native.js";
 import { membership } from "./membership.js";
@@ -45,7 +46,7 @@ export async function describeEtcd(
       "cas",
       "delete",
       ...watchFunctions,
-      ...(settings.client === "lean" ? nativeFunctions : []),
+      ...(settings.client === "lean" ? [...nativeFunctions, ...Object.keys(lifecycleFunctions)] : []),
     ],
     ports: { client: 2379, peer: 2380, admin: 2381 },
     timing: {

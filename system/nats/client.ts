@@ -1,5 +1,6 @@
 // A client of one server, with the official library. Registers (register.ts) and watches (watch.ts) use the buckets of
-// the key-value store (groups.ts). Logs (stream.ts) use the streams behind them.
+// the key-value store (groups.ts). Logs (stream.ts) use the streams behind them. The workloads `lifecycle` and `queue`
+// have streams of their own.
 import { jetstream, JetStreamApiCodes, JetStreamApiError, type StreamAPI } from "@nats-io/jetstream";
 import { Kvm, type KV } from "@nats-io/kv";
 import { connect, type NatsConnection } from "@nats-io/transport-node";
@@ -14,10 +15,13 @@ import {
   type Directories,
   type JsonValue,
 } from "../../cluster/index.js";
+import { harmlessFunctions } from "../common/lifecycle.js";
 import { password } from "../common/password.js";
 import { errors } from "./errors.js";
 import { bucketNameOf, groupOfKey, streamNameOf } from "./groups.js";
 import type { StreamSite } from "./housekeeping.js";
+import { bucketFunctions } from "./lifecycle.js";
+import { queueFunctions } from "./queue.js";
 import { perform, type Key } from "./register.js";
 import type { Reads } from "./settings.js";
 import { logFunctions, performOnLog, tokenOf } from "./stream.js";
@@ -55,20 +59,24 @@ interface ClientOptions {
 export function natsClient(address: Address, { reads, paddedBytes, groups, onSuccess }: ClientOptions): Client {
   return libraryClient({
     errors,
-    reads: ["get", "poll", ...watchReads],
+    reads: ["get", "poll", ...watchReads, ...harmlessFunctions],
     async open() {
       const connection = await dial(address);
       const client = jetstream(connection, { timeout: libraryTimeoutMs });
-      const { streams } = await client.jetstreamManager(false);
+      const manager = await client.jetstreamManager(false);
 
       const performInGroup: Connection["perform"] = async (request, signal) => {
+        const onOwnStream = bucketFunctions[request.function] ?? queueFunctions[request.function];
+        if (onOwnStream !== undefined)
+          return onOwnStream({ connection, client, manager, token: tokenOf(request.key), signal }, request.input);
+
         const group = groupOfKey(request.key, groups);
         if (logFunctions.includes(request.function))
           return performOnLog({ group, connection, client, timeoutMs: libraryTimeoutMs, paddedBytes }, request);
 
         // Opening a bucket sends no request.
         const bucket = await new Kvm(client).open(bucketNameOf(group), { allow_direct: reads === "replica" });
-        return perform(keyOf(group, bucket, streams, request.key), request, reads, signal);
+        return perform(keyOf(group, bucket, manager.streams, request.key), request, reads, signal);
       };
 
       const directoriesOf = (key: JsonValue): Directories =>

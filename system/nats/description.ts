@@ -16,6 +16,8 @@ import { natsClient, operator, user } from "./client.js";
 import { digest, localPrefix } from "./digest.js";
 import { createHousekeeper, snapshotThreshold } from "./housekeeping.js";
 import { groupOfKey, groupsOf, streamNameOf } from "./groups.js";
+import { bucketFunctionsOf } from "./lifecycle.js";
+import { queueFunctions } from "./queue.js";
 import { membership } from "./membership.js";
 import { isHealthy, jetStreamAt, nodeOfServer, runningVersion, serverNameOf, streamsInCatchUp } from "./monitoring.js";
 import { adminActions } from "./admin-actions.js";
@@ -32,7 +34,18 @@ export function describeNats(entry: CatalogueEntry, release: Release, settings: 
   const keepHouse = createHousekeeper();
   return {
     ...defaultFields(entry, release),
-    functions: ["get", "put", "cas", "delete", "generate", "send", "poll", ...watchFunctions],
+    functions: [
+      "get",
+      "put",
+      "cas",
+      "delete",
+      "generate",
+      "send",
+      "poll",
+      ...watchFunctions,
+      ...bucketFunctionsOf(version),
+      ...Object.keys(queueFunctions),
+    ],
     unsupportedFaults: { "lone-member": isBefore("2.15") ? whyNoLoneMember : null },
     peerAddressing: "per-observer",
     ports: { client: 4222, peer: 6222, admin: 8222 },

@@ -12,12 +12,21 @@ import {
   type DigestSite,
   type JsonValue,
 } from "../../cluster/index.js";
+import { harmlessFunctions } from "../common/lifecycle.js";
 import { password } from "../common/password.js";
 import { errors } from "./errors.js";
+import { lifecycleFunctions } from "./lifecycle.js";
 import { nativeWrites } from "./native.js";
 
 const reads = ["get", "set-get", "counter-get"];
-export const functions = [...reads, "put", "cas", "delete", ...Object.keys(nativeWrites)];
+export const functions = [
+  ...reads,
+  "put",
+  "cas",
+  "delete",
+  ...Object.keys(nativeWrites),
+  ...Object.keys(lifecycleFunctions),
+];
 
 /** Opens a connection that never repeats or queues a command. By default, ioredis does both. */
 export async function openRedis(address: Address, signal: AbortSignal): Promise<Redis> {
@@ -53,11 +62,11 @@ export async function openRedis(address: Address, signal: AbortSignal): Promise<
 export function redisClient(address: Address, replicasToWaitFor: number): Client {
   return libraryClient({
     errors,
-    reads,
+    reads: [...reads, ...harmlessFunctions],
     async open(signal) {
       const redis = await openRedis(address, signal);
       return {
-        perform: (request) => perform(redis, request, replicasToWaitFor),
+        perform: (request, limit) => perform(redis, request, replicasToWaitFor, limit),
         isOpen: () => redis.status === "ready" && redis.stream.writable,
         close: () => redis.disconnect(),
       };
@@ -78,11 +87,23 @@ const put = (redis: Redis, key: string, value: JsonValue) => redis.set(key, JSON
 const remove = (redis: Redis, key: string) => redis.del(key).then(() => null);
 const plainWrites: typeof nativeWrites = { put, delete: remove };
 
-async function perform(redis: Redis, request: ClientRequest, replicasToWaitFor: number): Promise<JsonValue> {
+async function perform(
+  redis: Redis,
+  request: ClientRequest,
+  replicasToWaitFor: number,
+  signal: AbortSignal,
+): Promise<JsonValue> {
   const key = JSON.stringify(request.key);
   if (request.function === "set-get")
     return ((await readAtPrimary(redis.multi().smembers(key))) as readonly string[]).map(valueOf);
   if (reads.includes(request.function)) return valueOf(await readAtPrimary(redis.multi().get(key)));
+
+  const ofLifecycle = lifecycleFunctions[request.function];
+  if (ofLifecycle !== undefined) {
+    const output = await ofLifecycle({ redis, key, signal }, request.input);
+    if (!harmlessFunctions.includes(request.function)) await waitForReplicas(redis, replicasToWaitFor);
+    return output;
+  }
 
   const write = plainWrites[request.function] ?? nativeWrites[request.function];
   if (write !== undefined) {
@@ -122,7 +143,7 @@ const readLastingKeys = `#!lua flags=no-writes
 local data = {}
 for _, key in ipairs(redis.call("KEYS", "*")) do
   if redis.call("PTTL", key) == -1 then
-    data[key] = redis.call("TYPE", key).ok == "set" and redis.call("SORT_RO", key, "ALPHA") or redis.call("GET", key)
+    data[key] = redis.call("TYPE", key).ok ~= "string" and redis.call("SORT_RO", key, "ALPHA") or redis.call("GET", key)
   end
 end
 return cjson.encode(data)`;

@@ -56,6 +56,7 @@ class LaggingServer implements Session {
     this.deletions += 1;
   }
 
+  createExpiring = async () => false;
   createSequential = async () => null;
   getChildren = async () => null;
   sync = async () => undefined;

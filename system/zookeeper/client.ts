@@ -10,8 +10,10 @@ import {
   type Digest,
   type JsonValue,
 } from "../../cluster/index.js";
+import { harmlessFunctions } from "../common/lifecycle.js";
 import { errors } from "./errors.js";
 import type { ZooKeeperSettings } from "./index.js";
+import { lifecycleFunctions } from "./lifecycle.js";
 import type { Session, MultiStep, Znode } from "./session.js";
 
 type Reads = ZooKeeperSettings["reads"];
@@ -42,7 +44,7 @@ export function zooKeeperClient(
 ): Client {
   return libraryClient({
     errors,
-    reads: ["get", "set-get"],
+    reads: ["get", "set-get", ...harmlessFunctions],
     async open(opening, token) {
       const session = await open(opening, typeof token === "string" ? token : undefined);
       return {
@@ -64,7 +66,15 @@ async function perform(
   reads: Reads,
   signal: AbortSignal,
 ): Promise<JsonValue> {
-  const path = `/${keyPrefix}${encodeURIComponent(JSON.stringify(request.key))}`;
+  const name = encodeURIComponent(JSON.stringify(request.key));
+  const ofLifecycle = lifecycleFunctions[request.function];
+  if (ofLifecycle !== undefined) {
+    // `digestOf` leaves these znodes out, because their children vanish while it reads. The servers' own digests cover them.
+    const site = { session, parent: `/parent-${name}`, signal, catchUp: () => catchUp(session, "after-write") };
+    return ofLifecycle(site, request.input);
+  }
+
+  const path = `/${keyPrefix}${name}`;
   switch (request.function) {
     case "get":
       return valueOf(await read(session, path, reads));

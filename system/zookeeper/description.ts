@@ -9,6 +9,7 @@ import { digestOf, zooKeeperClient } from "./client.js";
 import { createHousekeeping } from "./housekeeping.js";
 import type { ZooKeeperSettings } from "./index.js";
 import { launch, syncLimitMs } from "./launch.js";
+import { lifecycleFunctions } from "./lifecycle.js";
 import { membership } from "./membership.js";
 import { redialMs } from "./named-peers.js";
 import { openSession } from "./session.js";
@@ -22,7 +23,7 @@ export function describeZooKeeper(entry: Entry, release: Release, settings: ZooK
   const housekeeping = createHousekeeping();
   return {
     ...defaultFields(entry, release),
-    functions: ["get", "put", "cas", "delete", "set-add", "set-get", "generate"],
+    functions: ["get", "put", "cas", "delete", "set-add", "set-get", "generate", ...Object.keys(lifecycleFunctions)],
     peerAddressing: "per-observer",
     // Peers vote at the port `election`. If a relay listens there (election-relay.ts), the server uses `behindRelay`.
     unsupportedFaults: { "hold-threads": "ZooKeeper runs on the JVM, whose functions have no fixed addresses" },

@@ -23,6 +23,9 @@ const initLimitMs = 3_000;
 const javaOptions = [
   ...leanJavaOptions,
   "-Dzookeeper.jmx.log4j.disable=true",
+  // The workload `lifecycle` needs TTL nodes. By default, the leader looks for expired ones only once a minute.
+  "-Dzookeeper.extendedTypesEnabled=true",
+  "-Dznode.container.checkIntervalMs=500",
   // This class is silenced, because it logs each status request, and a stack trace for each refused client.
   "-Dorg.slf4j.simpleLogger.log.org.apache.zookeeper.server.NIOServerCnxn=error",
 ];

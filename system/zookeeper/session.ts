@@ -26,9 +26,11 @@ export interface Session {
   setData(path: string, data: Buffer, version?: number): Promise<boolean>;
   /** False if the znode exists. */
   create(path: string, data: Buffer): Promise<boolean>;
+  /** Creates a TTL node. False if the znode exists, or its parent is absent. */
+  createExpiring(path: string, ttlMs: number): Promise<boolean>;
   /** Creates a child with the parent's next number, and returns its path. Null if the parent is absent. */
   createSequential(prefix: string): Promise<string | null>;
-  /** Performs all steps or none. False if a znode is absent, exists already, or has another version. */
+  /** Performs all steps or none. False if a znode is absent, exists already, has another version, or still has children. */
   multi(steps: readonly MultiStep[]): Promise<boolean>;
   /** Null if the znode is absent. */
   getChildren(path: string): Promise<readonly string[] | null>;
@@ -47,7 +49,7 @@ export const sessionTimeoutMs = 40_000;
 
 type Done<T> = (error: Error | Exception | null, result: T) => void;
 
-/** The private parts of the library (version 1.1.3). They send a sync, set the zxid, and prevent reconnects. */
+/** The private parts of the library (version 1.1.3). They send raw requests, set the zxid, and prevent reconnects. */
 interface ConnectionManager {
   readonly socket?: Socket;
   /** The zxid of the last answer, which the library sends when it connects. */
@@ -116,12 +118,17 @@ export async function openSession({ host, port }: Address, signal: AbortSignal, 
     setData: async (path, data, version = -1) =>
       (await send(["NO_NODE", "BAD_VERSION"], (done) => client.setData(path, data, version, done))) !== null,
     create: async (path, data) => (await send(["NODE_EXISTS"], (done) => client.create(path, data, done))) !== null,
+    createExpiring: async (path, ttlMs) =>
+      (await send(["NO_NODE", "NODE_EXISTS"], (done) => manager.queue(createTtlRequest(path, ttlMs), done))) !== null,
     createSequential: (prefix) =>
       send<string>(["NO_NODE"], (done) => client.create(prefix, zookeeper.CreateMode.PERSISTENT_SEQUENTIAL, done)),
     async multi(steps) {
       const transaction = client.transaction();
       for (const step of steps) addStep(transaction, step);
-      return (await send(["NO_NODE", "NODE_EXISTS", "BAD_VERSION"], (done) => transaction.commit(done))) !== null;
+      return (
+        (await send(["NO_NODE", "NODE_EXISTS", "BAD_VERSION", "NOT_EMPTY"], (done) => transaction.commit(done))) !==
+        null
+      );
     },
     getChildren: (path) => send<string[]>(["NO_NODE"], (done) => client.getChildren(path, done)),
     sync: () => send([], (done) => manager.queue(syncRequest(), done)),
@@ -150,22 +157,30 @@ function addStep(transaction: Transaction, step: MultiStep): void {
   if (added !== undefined && "version" in step) added.version = step.version;
 }
 
-const opCodes = { create: 1, sync: 9 } as const;
+const opCodes = { create: 1, sync: 9, createTtl: 21 } as const;
+const allPermissions = 31;
+const persistentWithTtl = 5;
 
-/**
- * Builds a sync request, which the library lacks. Its path is "/", but the server syncs all znodes whatever the path.
- */
-function syncRequest(): RawRequest {
-  // The library fills in the request's id, `xid`, and parses the answer according to `type`. It cannot parse the answer
-  // to a sync, but that to a create has the same form. So the header claims a create, while the bytes send a sync.
-  const header = { xid: 0, type: opCodes.create };
-  const toBuffer = (): Buffer => {
-    const path = Buffer.from("/");
-    const body = Buffer.concat([int32(header.xid), int32(opCodes.sync), int32(path.length), path]);
-    return Buffer.concat([int32(body.length), body]);
-  };
-  return { header, toBuffer };
+/** The path is "/", but the server syncs all znodes whatever the path. */
+const syncRequest = (): RawRequest => rawRequest(opCodes.sync, [withLength("/")]);
+
+function createTtlRequest(path: string, ttlMs: number): RawRequest {
+  const openToAll = [int32(1), int32(allPermissions), withLength("world"), withLength("anyone")];
+  const ttlIn64Bits = [int32(0), int32(ttlMs)];
+  const fields = [withLength(path), withLength("null"), ...openToAll, int32(persistentWithTtl), ...ttlIn64Bits];
+  return rawRequest(opCodes.createTtl, fields);
 }
+
+/** Builds a request that the library lacks, and whose answer begins with a path. */
+function rawRequest(opCode: number, fields: readonly Buffer[]): RawRequest {
+  // The library fills in the request's id, `xid`, and parses the answer according to `type`. The answer to a create is
+  // a path too. So the header claims a create, while the bytes send the other request.
+  const header = { xid: 0, type: opCodes.create };
+  return { header, toBuffer: () => withLength(Buffer.concat([int32(header.xid), int32(opCode), ...fields])) };
+}
+
+const withLength = (content: string | Buffer): Buffer =>
+  Buffer.concat([int32(Buffer.byteLength(content)), Buffer.from(content)]);
 
 export function int32(value: number): Buffer {
   const bytes = Buffer.alloc(4);

@@ -104,6 +104,11 @@ function bank(): Sample {
   };
 }
 
+function lifecycle(): Sample {
+  const writes = [write("bucket-put", 1), write("bucket-put", 2), write("bucket-remove", 1)];
+  return { valid: [...writes, final("bucket-list", [2], [])], faulty: [...writes, final("bucket-list", [], [])] };
+}
+
 function log(): Sample {
   const sends = [write("send", 11, 0), write("send", 12, 1), write("send", 13, 2)];
   const poll = (...offsets: readonly number[]) =>
@@ -197,6 +202,7 @@ export const samples: Readonly<Record<string, Sample>> = {
   bank: bank(),
   "bank-with-overdraft": bank(),
   lease: { valid: lease(false), faulty: lease(true) },
+  lifecycle: lifecycle(),
   election: { valid: election(false), faulty: election(true) },
   "native-counter": {
     ...counterOf("counter-add", "counter-get"),
