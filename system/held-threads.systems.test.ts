@@ -10,7 +10,8 @@ import { describeInstalled } from "./testing/installed.js";
 
 const node = nodeName("n1");
 const create: CreateCluster = (options) => createLocalCluster({ ...options, prepare: ["hold-threads"] });
-const onlyInStop = "go.etcd.io/etcd/server/v3/embed.(*Etcd).Close";
+/** The function has moved in release 3.5. */
+const onlyInStop = ["go.etcd.io/etcd/embed.(*Etcd).Close", "go.etcd.io/etcd/server/v3/embed.(*Etcd).Close"];
 
 await describeInstalled(etcd, "held threads", () => {
   test("a node is held in drawn functions, can be paused meanwhile, and is held in a named one when it stops", async () => {
@@ -21,12 +22,13 @@ await describeInstalled(etcd, "held threads", () => {
       await bench.removeDirectory();
     });
     await cluster.boot(AbortSignal.timeout(60_000));
+    await bench.operateUntilOk(node, "put", "k0", 0);
     const held: string[] = [];
     const onHold = (name: string): void => void held.push(name);
 
-    await partOf(cluster, "threads").hold(node, { holdMs: 5, seed: 1, functions: [onlyInStop], onHold });
+    await partOf(cluster, "threads").hold(node, { holdMs: 5, seed: 1, functions: onlyInStop, onHold });
     await until("a drawn function is held", async () => {
-      await cluster.status(node, AbortSignal.timeout(10_000));
+      await bench.operateUntilOk(node, "put", "k0", 1);
       return held.length > 0;
     });
 
@@ -35,7 +37,7 @@ await describeInstalled(etcd, "held threads", () => {
     await cluster.processes.resume(node);
 
     await cluster.processes.terminate(node);
-    await until("the named function is held", () => held.includes(onlyInStop));
+    await until("the named function is held", () => held.some((name) => onlyInStop.includes(name)));
     await until("the node has ended", () => bench.events.some(({ type }) => type === "exited"));
     expect(bench.events).toMatchObject([{ type: "started" }, { type: "exited", expected: true }]);
   });

@@ -54,6 +54,8 @@ export interface TrialHooks {
   requestBurst?(of?: BurstOf): void;
   /** Called when a node is in a state that only many operations within this time can expose. */
   requestHeavyLoad?(forMs: number): void;
+  /** Called when a thread of a node has begun to be held. */
+  requestBurstDuringHold?(): void;
   /** Checks the system after a trial. Returns false if no further fault shall begin. */
   endTrial?(trial: TrialMark, time: TimeForChecks): Promise<boolean>;
 }

@@ -8,7 +8,7 @@ import { stepsOf, type FaultsOfTrial, type Step } from "../trial.js";
 import type { TrialContext } from "./common/family.js";
 
 /** One held thread needs a tracer throughout its run. The other runs show the nodes without one. */
-const shareOfRuns = 0.8;
+const shareOfRuns = 0.9;
 /** In this time, the tracer learns which functions the load calls, and so which ones only a fault reaches. */
 const leadMs = 130;
 
@@ -16,7 +16,7 @@ function chanceDuring(step: Step, kinds: FaultKinds): number {
   if (needsOf(step, kinds).includes("terminate")) return 0.85;
 
   const awaitsLeader = step.when === "new-leader" || step.until === "new-leader" || step.until === "first-write";
-  return awaitsLeader || step.kind === "operation" || unseatsLeader(step, kinds) ? 0.5 : 0.25;
+  return awaitsLeader || step.kind === "operation" || unseatsLeader(step, kinds) ? 0.5 : 0.3;
 }
 
 export function heldThreads(trial: FaultsOfTrial, { limits, random, randomOfRun }: TrialContext): readonly Step[] {

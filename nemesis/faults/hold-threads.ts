@@ -15,6 +15,7 @@ import type { Action } from "./actions.js";
 import { confirmGathered, notYet, type Observation } from "./confirmation.js";
 import { defineKind, singleNodeRoles } from "./definition.js";
 import { listOf, optional, whole } from "./fields.js";
+import type { NodeControl } from "./node-control.js";
 
 /** A longer hold would be a pause of the node, because its other threads soon wait for the held one. */
 const maxHoldMs = 200;
@@ -70,8 +71,12 @@ interface Hold {
 
 function holdOn(nodes: readonly NodeName[], settings: Omit<HoldOrder, "onHold">): Action {
   const holds: Hold[] = [];
+  let control: NodeControl | undefined;
   const orders = nodes.map((node) => {
-    const onHold = (name: string): void => void holds.push({ node, name, atMs: performance.now() });
+    function onHold(name: string): void {
+      holds.push({ node, name, atMs: performance.now() });
+      control?.requestBurstDuringHold();
+    }
     return { node, order: { ...settings, onHold } };
   });
   let threads: Threads | undefined;
@@ -98,7 +103,8 @@ function holdOn(nodes: readonly NodeName[], settings: Omit<HoldOrder, "onHold">)
   }
 
   return {
-    async begin(cluster) {
+    async begin(cluster, givenControl) {
+      control = givenControl;
       threads = partOf(cluster, "threads");
       await allOrFirstError(orders.map(({ node, order }) => partOf(cluster, "threads").hold(node, order)));
     },

@@ -38,7 +38,9 @@ export interface NodeControlOptions
   /** The clients of the load. With null, no fault that needs them can be carried out. */
   readonly clients: ClientControl | null;
   /** Lets the run choose the writes that follow an error of a disk, and wakes a resting load. */
-  readonly hooks?: Pick<TrialHooks, "aroundDiskError" | "requestBurst" | "requestHeavyLoad"> | undefined;
+  readonly hooks?:
+    | Pick<TrialHooks, "aroundDiskError" | "requestBurst" | "requestHeavyLoad" | "requestBurstDuringHold">
+    | undefined;
   /**
    * Called when work on a membership change begins. Returns the function that tells whether its time is up. By
    * default, a change may take most of the time limit of an action's `begin` or `end`.
@@ -102,6 +104,10 @@ export class NodeControl {
   /** Asks for one burst after the other for this long, if the load rests. */
   requestHeavyLoad(forMs: number): void {
     this.options.hooks?.requestHeavyLoad?.(forMs);
+  }
+
+  requestBurstDuringHold(): void {
+    this.options.hooks?.requestBurstDuringHold?.();
   }
 
   /** Sends SIGKILL, or the system's own stop signal. */

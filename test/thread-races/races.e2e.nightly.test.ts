@@ -11,7 +11,7 @@ function run(source: string, variant: string, nemesis: string, timeLimit: string
 }
 
 test.for([
-  ["stale-cache", "server.go", "hold-threads"],
+  ["split-cas", "server.go", "hold-threads"],
   ["write-during-stop", "server.go", "orderly-stops"],
   ["shared-buffer", "server.c", "hold-threads"],
 ] as const)("the race %s of %s is found under %s", async ([variant, source, nemesis]) => {

@@ -1,6 +1,5 @@
 // A server of registers with one thread for each connection. It has the arguments, the requests and the log of
-// server.go. In the variant `shared-buffer`, all threads put their answers into one buffer, and send it after they have
-// given up the mutex.
+// server.go. In the variant `shared-buffer`, all threads pass the answers of reads through one buffer.
 #define _GNU_SOURCE
 #include <arpa/inet.h>
 #include <err.h>
@@ -42,11 +41,12 @@ static void handle(int connection, const char *line) {
   const char *answer;
 
   pthread_mutex_lock(&mutex);
-  if (word_count == 1) answer = strcpy(shares_buffer ? shared_buffer : own_buffer, value_of(key));
+  if (word_count == 1) answer = strcpy(own_buffer, value_of(key));
   else if (word_count == 2 || strcmp(value_of(key), expected) == 0) answer = store(key, value);
   else answer = strcpy(own_buffer, value_of(key));
   pthread_mutex_unlock(&mutex);
 
+  if (shares_buffer && word_count == 1) answer = strcpy(shared_buffer, answer);
   send_answer(connection, answer);
 }
 

@@ -153,6 +153,7 @@ export function betweenTrials(test: PreparedTest, run: WorkloadRun, context: Run
     beforeChange: () => bursts.untilFirstAnswer(),
     requestBurst: (of) => bursts.request(of),
     requestHeavyLoad: (forMs) => bursts.requestHeavy(forMs),
+    requestBurstDuringHold: () => bursts.requestDuringHold(),
     async endTrial(detail, time) {
       if (bursts.hasShedMuch) recording.record({ type: "runner", what: "shed-load", detail });
 

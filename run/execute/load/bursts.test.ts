@@ -138,3 +138,10 @@ test("a burst sends one operation to each node that has a free thread, and then 
     "wait",
   ]);
 });
+
+test("the first five holds of threads after a fault get a burst at once, and later ones get none", () => {
+  const stop = eventAt(100, { type: "fault", fault: 0, stage: "requested", kind: "terminate", spec: {} });
+  const holds = [110, 120, 130, 140, 150, 160].map((atMs): Action => [atMs, (bursts) => bursts.requestDuringHold()]);
+
+  expect(burstTimesMs("bursts", 1_000, [stop, ...holds])).toEqual([0, 110, 120, 130, 140, 150]);
+});

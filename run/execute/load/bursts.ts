@@ -33,6 +33,8 @@ const heavyEveryMs = 20;
 const heavyForMs = 400;
 /** One burst has only one or two writes, and they may go to the old leader. This time allows for about five bursts. */
 const heavyAfterElectionMs = 80;
+/** After the request of each fault, this many holds of threads get a burst. A burst for each would be a steady load. */
+const burstsForHolds = 5;
 /** A step waits at most this long for the first answer to the burst before it. */
 const firstAnswerWithinMs = 15;
 /** A trial that has shed its load for at most this share of its time still counts as having had it. */
@@ -52,6 +54,7 @@ export class Bursts {
   #lastBurstNs = -Infinity;
   /** Until this time, one burst follows the other. */
   #heavyUntilNs = -Infinity;
+  #burstsLeftForHolds = 0;
   /** The faults that need operations until they are confirmed. */
   readonly #unconfirmed = new Set<number>();
   /** The faults that are on, without those of the background. */
@@ -116,6 +119,13 @@ export class Bursts {
     this.request();
   }
 
+  /** Asks for a burst at once, because a thread is being held, and other threads need work to overtake it. */
+  requestDuringHold(): void {
+    if (this.#load === "steady" || this.#burstsLeftForHolds === 0) return;
+    this.#burstsLeftForHolds -= 1;
+    this.#fireAt(this.clock.now());
+  }
+
   /** Sends a burst and resolves at its first answer, so that the caller's next step meets operations that are half done. */
   async untilFirstAnswer(): Promise<void> {
     const isOfSameMoment = this.#openFaults.size > 0 && this.clock.now() < this.#lastBurstNs + recentMs * 1e6;
@@ -153,6 +163,7 @@ export class Bursts {
 
   #seeFault({ fault, stage, kind, spec }: FaultEvent): void {
     if (stage === "requested" && spec.background !== true) this.#openFaults.add(fault);
+    if (stage === "requested") this.#burstsLeftForHolds = burstsForHolds;
     if (stage === "heal-requested") this.#openFaults.delete(fault);
     if (this.#load === "heavy" && (stage === "requested" || stage === "heal-requested")) this.requestHeavy(heavyForMs);
 

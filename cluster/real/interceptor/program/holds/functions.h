@@ -134,7 +134,9 @@ static bool read_go_module(Program *program, const GoModule *module) {
     if (!record || record->text_offset != entry->text_offset || record->name_offset >= module->name_bytes) continue;
 
     const char *name = names + record->name_offset;
-    if (!is_of_go_library(name)) add_function(program, module->text + entry->text_offset, name);
+    // The compiler wraps each deferred call. Most of those release a lock, so a hold there would stop all threads.
+    if (!is_of_go_library(name) && !skip_past(name, ".deferwrap"))
+      add_function(program, module->text + entry->text_offset, name);
   }
   return true;
 }

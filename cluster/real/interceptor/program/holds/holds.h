@@ -30,7 +30,7 @@ enum {
   REFILL_FACTOR = 5,
   // During its start, a native program may check or move its code, install handlers, and change to another user. So
   // its process gets no breakpoints for this long.
-  NATIVE_START_MS = 1000
+  NATIVE_START_MS = 300
 };
 
 typedef struct {
