@@ -275,6 +275,16 @@ test("two favourites with long trials have a run to themselves, and the run besi
   expect(second?.families.slice(0, 4).toSorted()).toEqual(["c", "d", "e", "f"]);
 });
 
+test("a favourite with short trials begins the runs that those with long trials leave free", () => {
+  const choices = oneSet.map((choice) => ({ ...choice, favourites: ["a", "b", "f"] }));
+  const families = ["a", "b"].map((name) => ({ name, weight: 1, hasLongTrials: true as const }));
+
+  const [first, second] = hunt({ runs: 2, parallel: 2, choices, families });
+
+  expect(first?.families).not.toContain("f");
+  expect(second?.families[0]).toBe("f");
+});
+
 test("a favourite that keeps failing is left out like any other family", () => {
   const choices = oneSet.map((choice) => ({ ...choice, favourites: ["c"] }));
 

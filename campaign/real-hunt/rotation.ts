@@ -182,7 +182,8 @@ function inOrderOfTrials(
     choice.favourites?.includes(name) === true && !(isOddRun && familyNamed(name, rotation).hasLongTrials === true);
   const favourites = isForSlowFamilies ? [] : allowed.filter(leads);
   // Two long trials fill a run. Further families would not get their turn in it, and other runs would leave them out.
-  if (favourites.filter((name) => familyNamed(name, rotation).hasLongTrials).length > 1) return favourites;
+  const withLongTrials = favourites.filter((name) => familyNamed(name, rotation).hasLongTrials);
+  if (withLongTrials.length > 1) return withLongTrials;
 
   const others = isUsualSize || favourites.length === 0 ? families : families.slice(0, familiesBesideFavourites);
   const failingLast = others.toSorted((first, second) => failuresOf(first, rotation) - failuresOf(second, rotation));

@@ -51,7 +51,7 @@ export const families: readonly Family[] = [
   {
     name: "crash-points",
     weight: 10,
-    favouriteOf: ["single-node"],
+    favouriteOf: ["single-node", "application"],
     interceptsFiles: true,
     drawsPerTrial: 4,
     draw: crashWhileServing,

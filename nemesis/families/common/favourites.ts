@@ -23,7 +23,7 @@ const clusterTraits = {
     system.electsLeaders === true && groups.some(({ members }) => members.length >= minLargeGroup),
   /** Safety rests on a leader that notices the end of its lease. */
   "leader-lease": ({ system }) => system.electsLeaders === true && system.timing.leaseMs !== undefined,
-  /** The services keep their state elsewhere, so their mistakes lie between one request and the next. */
+  /** The services keep their state elsewhere, so they lose work between two requests, or when their database crashes. */
   application: ({ callingLinks = [], system }) => callingLinks.length > 0 && system.electsLeaders !== true,
   "client-library": testsClientLibrary,
 } as const satisfies Record<string, (limits: ScheduleLimits) => boolean>;
