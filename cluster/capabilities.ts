@@ -26,6 +26,8 @@ const partFor = {
   "shape-limit-data": "links",
   "shape-reset": "links",
   "shape-slow-close": "links",
+  /** The cluster can hold the bytes of old connections while new ones pass. */
+  "late-messages": "links",
   /** The cluster can count the bytes that a link has lost apart from those that are only late. */
   "count-lost-bytes": "links",
   "wipe-disk": "disks",

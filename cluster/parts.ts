@@ -67,6 +67,11 @@ export interface Links {
   shape(links: readonly DirectedLink[], shape: LinkShape): Promise<void>;
   /** Undoes `cut` and `shape` on these links. */
   heal(links: readonly DirectedLink[]): Promise<void>;
+  /**
+   * Holds back what the links carry within `collectMs` of their next byte, and then resets those connections for their
+   * senders alone. Null delivers the held bytes. Neither `cut` nor `heal` affects them.
+   */
+  holdNext?(links: readonly DirectedLink[], collectMs: number | null): Promise<void>;
   /** Reads the counters of all n(n-1) links. */
   observe(): Promise<readonly LinkObservation[]>;
   /** Tries a new connection on the path from `link.from` to `link.to`. Rejects if nothing answers. */
@@ -264,6 +269,8 @@ export interface LinkObservation {
   readonly deliveredBytes: number;
   /** Offered bytes that were discarded or lost with their connection. Absent if unknown. */
   readonly lostBytes?: number;
+  /** The bytes that `Links.holdNext` holds now, and those that it has delivered. Both are among `lostBytes`. */
+  readonly late?: { readonly heldBytes: number; readonly deliveredBytes: number };
   /** Offered bytes that open connections have not delivered yet. Reported by a proxy that cannot give `lostBytes`. */
   readonly waitingBytes?: number;
   /**

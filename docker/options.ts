@@ -22,12 +22,18 @@ export interface DockerClusterOptions extends RealClusterOptions, DockerOptions 
 }
 
 /**
- * Whether the links use Minos' built-in proxy in place of Toxiproxy. By default they do if the system needs one of the
- * two things that only the built-in proxy can do: to keep dialling a node that refuses connections (`redialMs`), and
- * to count the bytes of a link whose port also serves clients (`mixesTraffic`).
+ * Whether the links use Minos' built-in proxy in place of Toxiproxy. By default they do if the run needs one of the
+ * three things that only the built-in proxy can do: to keep dialling a node that refuses connections (`redialMs`),
+ * to count the bytes of a link whose port also serves clients (`mixesTraffic`), and to deliver messages late.
  */
-export function usesBuiltinProxy({ system, toxiproxy = null, builtinProxy }: DockerClusterOptions): boolean {
-  const isNeeded = mixesTraffic(system.ports) || system.timing.redialMs !== undefined;
+export function usesBuiltinProxy({
+  system,
+  toxiproxy = null,
+  builtinProxy,
+  prepare = [],
+}: DockerClusterOptions): boolean {
+  const isNeeded =
+    mixesTraffic(system.ports) || system.timing.redialMs !== undefined || prepare.includes("late-messages");
   return builtinProxy ?? (toxiproxy === null && isNeeded);
 }
 

@@ -85,6 +85,8 @@ const nodeEvidenceShape = object<NodeEvidence>({
 const linkEvidenceShape = object<LinkEvidence>({
   offered_bytes: optional(isNumber),
   delivered_bytes: optional(isNumber),
+  late_bytes: optional(isNumber),
+  overtaking_bytes: optional(isNumber),
   refused: optional(isBoolean),
   unused: optional(isTrue),
   extra,

@@ -112,6 +112,10 @@ export type LinkEvidence = {
   readonly offered_bytes?: number;
   /** The bytes that reached the receiver in the same time. */
   readonly delivered_bytes?: number;
+  /** At the end of `late-messages`: the held bytes that went to a receiver whose old connection was still open. */
+  readonly late_bytes?: number;
+  /** At least so many bytes reached the receiver on other connections while those were held. */
+  readonly overtaking_bytes?: number;
   /** Whether the link refused a connection that Minos tried to make. */
   readonly refused?: boolean;
   /** The nodes sent too little over this link for the fault to show, as between two Raft followers. */

@@ -25,6 +25,7 @@ const good = [
   { kind: "reset", ...timed, target: { by: "all" }, after_ms: 0 },
   { kind: "slow-close", ...timed, target: { by: "leader", group: 0 }, delay_ms: 1_000 },
   { kind: "late-answers", ...timed, target: { by: "leader", group: 0 } },
+  { kind: "late-messages", ...timed, links: ["n1>n2"], collect_ms: 100 },
   { kind: "lost-answers", ...timed, target: { by: "all" } },
   { kind: "client-death", ...timed, target: { by: "leader", group: 0 } },
   { kind: "client-death", ...timed, target: { by: "all" }, within_ms: 20 },

@@ -33,6 +33,7 @@ const parameters: Partial<Record<string, { readonly [name: string]: JsonValue }>
   "duplicate-requests": { copies: 2, every_ms: 10 },
   "disk-slow": { rate_kb_per_s: 64 },
   "member-add": { target: { by: "name", nodes: ["n3"] } },
+  "late-messages": { links: ["n1>n2"], collect_ms: 100 },
   "link-latency": { links: ["n1>n2"], latency_ms: 100 },
   "hold-threads": { hold_ms: 20, seed: 1 },
   "slow-clients": { bytes_per_s: 1_000 },
@@ -46,7 +47,9 @@ const clusters = capabilitiesByCluster();
 describe.each(faultTable())("$kind", ({ kind, cells }) => {
   test.each(["simulation", "local", "docker"] as const)("on %s is accepted or refused as the table says", (cluster) => {
     const entry = [...builtInKinds.values()].find((one) => one.kind === kind) ?? expect.fail(kind);
-    const target = kind === "partition" || kind === "link-latency" ? {} : { target: { by: "leader", group: 0 } };
+    const target = ["partition", "link-latency", "late-messages"].includes(kind)
+      ? {}
+      : { target: { by: "leader", group: 0 } };
     const fault = { kind, at_ms: 0, for_ms: 1_500, ...target, ...parameters[entry.kind] };
     const problems = problemsOf(parseFaults([fault], builtInKinds), {
       system: systemWith({}),

@@ -277,6 +277,10 @@ export abstract class RealCluster<Node extends RealNode, Proxies extends LinkPro
       await this.mesh().shape(links, shape);
     },
     heal: async (links) => this.#reportRecreated(await this.mesh().heal(links)),
+    holdNext: async (links, collectMs) => {
+      this.assertCapable("late-messages");
+      await this.mesh().holdNext?.(links, collectMs);
+    },
     observe: async () => this.mesh().observeLinks(),
     attempt: async (link) => this.mesh().attempt(link),
   };

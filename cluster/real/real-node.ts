@@ -50,6 +50,7 @@ export interface LinkProxies {
   cut(links: readonly DirectedLink[], mode: CutMode): Promise<Recreated>;
   heal(links: readonly DirectedLink[]): Promise<Recreated>;
   shape(links: readonly DirectedLink[], shape: LinkShape): Promise<Recreated>;
+  holdNext?(links: readonly DirectedLink[], collectMs: number | null): Promise<Recreated>;
   observeLinks(): Promise<readonly LinkObservation[]>;
   attempt(link: DirectedLink): Promise<"accepted" | "refused">;
   healEverything(): Promise<Recreated>;

@@ -15,7 +15,11 @@ export const kernelCountsOnly =
  * For each capability: why real nodes of this system lack it, or null if they have it. `isBuiltin` says whether Minos'
  * built-in proxy carries the traffic between the nodes, and not a real Toxiproxy.
  */
-export function unsupportedOnRealNodes({ system }: RealClusterOptions, isBuiltin: boolean): UnsupportedReasons {
+export function unsupportedOnRealNodes(
+  options: RealClusterOptions & { readonly toxiproxy?: string | null | undefined },
+  isBuiltin: boolean,
+): UnsupportedReasons {
+  const { system, toxiproxy = null } = options;
   const name = nameInMessages(system);
   const reasonUnless = (isSupported: boolean | undefined, reason: string) => (isSupported === true ? null : reason);
   const whyNoLinkFaults = reasonUnless(
@@ -27,6 +31,10 @@ export function unsupportedOnRealNodes({ system }: RealClusterOptions, isBuiltin
 
   return {
     ...Object.fromEntries(capabilityNames.filter(needsLinks).map((capability) => [capability, whyNoLinkFaults])),
+    "late-messages": reasonUnless(
+      toxiproxy === null,
+      "only the built-in proxy can hold single connections, so leave --toxiproxy out",
+    ),
     "wipe-disk": reasonUnless(
       system.wipedNodeMayRejoin || system.rejectsWipedNodes,
       `${name} says neither that a node may rejoin with an empty disk, nor that the others reject such a node`,

@@ -41,6 +41,7 @@ const unsupportedFaults: UnsupportedReasons = {
   "shape-limit-data": "a simulated connection counts no bytes; use partition, which can end it",
   "shape-reset": "a simulated connection ends in one way only; use partition, which can end it",
   "shape-slow-close": "a simulated connection ends on both sides at once, so its close cannot be delayed",
+  "late-messages": "a simulated connection ends on both sides at once, so no other can overtake it; use --on local",
   "break-connections": "a simulated client has no socket to relay; use client-death",
   "large-values": "a simulated message takes the same time at any size; use --on local",
   "packet-loss": "a simulated connection has no packets; use latency or partition",

@@ -59,6 +59,7 @@ function countersOf<Node extends string>(
     offeredBytes: bytes("offeredBytes"),
     deliveredBytes: bytes("deliveredBytes"),
     lostBytes: bytes("lostBytes"),
+    late: { heldBytes: bytes("lateHeldBytes"), deliveredBytes: bytes("lateDeliveredBytes") },
     openConnections,
     acceptedConnections: total(forward, (counters) => counters.acceptedConnections),
     // `heldConnections` also counts connections that are closed on one side only. The server counts those as open

@@ -13,14 +13,16 @@ export interface LinkState {
   readonly cut: CutMode | null;
   /** The link's delay, bandwidth and the like, or null for none. */
   readonly shape: LinkShape | null;
+  /** For how long the link collects the bytes that are to be late, or null if it holds none. */
+  readonly collectLateMs: number | null;
 }
 
 /** The state of a link without any fault. */
-export const untouched: LinkState = { cut: null, shape: null };
+export const untouched: LinkState = { cut: null, shape: null, collectLateMs: null };
 
 export interface DesiredToxic {
   readonly name: string;
-  readonly type: "timeout" | "bandwidth" | "latency" | "slicer" | "limit_data" | "reset_peer" | "slow_close";
+  readonly type: "timeout" | "bandwidth" | "latency" | "slicer" | "limit_data" | "reset_peer" | "slow_close" | "late";
   readonly stream: Stream;
   readonly attributes: Readonly<Record<string, number>>;
 }
@@ -68,6 +70,11 @@ function cutToxics(cut: CutMode | null, stream: Stream): readonly DesiredToxic[]
   return [];
 }
 
+const lateToxics = ({ collectLateMs }: LinkState, stream: Stream): readonly DesiredToxic[] =>
+  collectLateMs === null
+    ? []
+    : [{ name: `late-${stream}`, type: "late", stream, attributes: { collect: collectLateMs } }];
+
 /** Returns the state of the proxy that a dials to reach b, given the links a>b (`forward`) and b>a (`backward`). */
 export function desiredProxy(forward: LinkState, backward: LinkState): DesiredProxy {
   return {
@@ -77,6 +84,8 @@ export function desiredProxy(forward: LinkState, backward: LinkState): DesiredPr
       ...(backward.shape === null ? [] : shapeToxics(backward.shape, "downstream")),
       ...cutToxics(forward.cut, "upstream"),
       ...cutToxics(backward.cut, "downstream"),
+      ...lateToxics(forward, "upstream"),
+      ...lateToxics(backward, "downstream"),
     ],
   };
 }

@@ -161,12 +161,17 @@ export class LinkMesh<Node extends string = string> {
 
   /** Undoes `cut` and `shape`. Links that are neither are left alone. */
   async heal(links: readonly Link<Node>[]): Promise<Recreated> {
-    return this.change(links, () => untouched);
+    return this.change(links, (state) => ({ ...state, cut: null, shape: null }));
   }
 
   /** Sets the delay, the bandwidth and the like of the links, in place of their earlier shape. */
   async shape(links: readonly Link<Node>[], shape: LinkShape): Promise<Recreated> {
     return this.change(links, (state) => ({ ...state, shape }));
+  }
+
+  /** Holds the next bytes of the links on their connections, or with null delivers them. Toxiproxy cannot do this. */
+  async holdNext(links: readonly Link<Node>[], collectMs: number | null): Promise<Recreated> {
+    return this.change(links, (state) => ({ ...state, collectLateMs: collectMs }));
   }
 
   /** Reads the byte counts of all directed links. */
@@ -277,8 +282,8 @@ export class LinkMesh<Node extends string = string> {
     if (this.stateOf(role).cut === "reset") return false;
 
     const carriedLink = stream === "upstream" ? role : { from: role.to, to: role.from };
-    const { cut, shape } = this.stateOf(carriedLink);
-    return cut === null && shape === null && !this.changing.has(proxyName);
+    const { cut, shape, collectLateMs } = this.stateOf(carriedLink);
+    return cut === null && shape === null && collectLateMs === null && !this.changing.has(proxyName);
   }
 
   private async sampleIfDue(): Promise<void> {

@@ -170,7 +170,9 @@ export class RemoteProxy {
 
     for (const { name, type, stream, attributes } of desired.toxics) {
       if (this.toxics.has(name)) continue;
-      const add = () => this.proxy.addToxic({ name, type, stream, toxicity: 1, attributes });
+      // The client's types lack the toxic that only the built-in server has.
+      const body = { name, type: type as Toxic<unknown>["type"], stream, toxicity: 1, attributes };
+      const add = () => this.proxy.addToxic(body);
       this.toxics.set(name, await this.server.call(`set toxic ${name} of ${this.name}`, add));
     }
 

@@ -61,7 +61,7 @@ export function unsupportedReasonsOf(
   return {
     ...sameReasonFor([...capabilityNames.filter(needsLinks), "packet-loss"], whyNoLinkFaults),
     ...sameReasonFor(
-      ["shape-bandwidth", "shape-slicing", "shape-limit-data", "shape-reset", "shape-slow-close"],
+      ["shape-bandwidth", "shape-slicing", "shape-limit-data", "shape-reset", "shape-slow-close", "late-messages"],
       "it needs a proxy, and the services of a compose file talk directly",
     ),
     ...sameReasonFor(

@@ -154,7 +154,17 @@ const fault: FaultEvent = {
         extra: {},
       },
     },
-    links: { "n1>n2": { offered_bytes: 8, delivered_bytes: 0, refused: true, unused: true, extra: {} } },
+    links: {
+      "n1>n2": {
+        offered_bytes: 8,
+        delivered_bytes: 0,
+        late_bytes: 8,
+        overtaking_bytes: 9,
+        refused: true,
+        unused: true,
+        extra: {},
+      },
+    },
     no_effect: { cause: "no-target", message: "n1 is down" },
     missing: "n1 still runs",
     call_error: "timed out",

@@ -18,10 +18,12 @@ import { flappingNodes } from "./flapping.js";
 import { lastingChange } from "./lasting-changes.js";
 import { leaderChanges } from "./leader-changes.js";
 import { backgroundOfSlowReaders, quietElections, slowReaders } from "./load.js";
+import { backlogOfFollower, longStallOfLeader } from "./long-outages.js";
 import { lostMessages } from "./lost-messages.js";
 import { changeOfMembers } from "./members.js";
 import { churn, isolatedLeader, staleLeader, stalledLeader, withMinority } from "./outages.js";
 import { outageOfOutsideService, troubleOfOutsideService } from "./outside-service.js";
+import { overtakenMessages } from "./overtaken-messages.js";
 import { restartOfAll, writesAfterDiskError } from "./restarts.js";
 import {
   faultOfClients,
@@ -83,6 +85,9 @@ export const families: readonly Family[] = [
   { name: "successive-leaders", weight: 3, favouriteOf: ["leader-lease"], draw: successiveLeaders },
   { name: "leader-changes", weight: 1, draw: leaderChanges },
   { name: "lost-messages", weight: 0.5, draw: lostMessages },
+  { name: "overtaken-messages", weight: 4, drawsPerTrial: 2, draw: overtakenMessages },
+  { name: "backlogs", weight: 1, needsSteadyLoad: true, draw: backlogOfFollower },
+  { name: "long-stalls", weight: 1, interceptsFiles: true, draw: longStallOfLeader },
   { name: "flapping", weight: 0.5, draw: flappingNodes },
   { name: "orderly-stops", weight: 2.5, drawsPerTrial: 2, draw: orderlyStop },
   { name: "processes", weight: 1, drawsPerTrial: 2, draw: faultOfProcesses },

@@ -31,10 +31,10 @@ export function drawAllowed(sequence: SequenceBuilder, steps: WeightedSteps): Un
 }
 
 /** The links from a node to all other members. A link that turns out to lead to the node itself is left out later. */
-const linksFrom = ({ roles }: SequenceBuilder, node: string): string[] =>
+export const linksFrom = ({ roles }: SequenceBuilder, node: string): string[] =>
   roles.filter((role) => role !== node).map((role) => `${node}>${role}`);
 
-const linksTo = ({ roles }: SequenceBuilder, node: string): string[] =>
+export const linksTo = ({ roles }: SequenceBuilder, node: string): string[] =>
   roles.filter((role) => role !== node).map((role) => `${role}>${node}`);
 
 export const linksAround = (sequence: SequenceBuilder, node: string): string[] => [

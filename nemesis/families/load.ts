@@ -55,7 +55,7 @@ export const loadBackgrounds: readonly Background[] = [
     name: "pause of the load",
     chance: 0.07,
     draw(trial, { random }) {
-      if (stepsOf(trial).some(({ kind }) => needsLoad(kind))) return [];
+      if (stepsOf(trial).some(({ kind, until }) => needsLoad(kind) || until === "writes")) return [];
       if (trial.sequences.length > maxSequencesInPause) return [];
       // The load rests across such a restart anyway, and for longer than a background lasts (restarts.ts).
       if (trial.sequences.some((sequence) => sequence.idle_ms !== undefined && nodesRestartedBy(sequence).length > 0))

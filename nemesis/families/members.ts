@@ -8,7 +8,7 @@ import type { Target } from "../faults/index.js";
 import { cutInGroup } from "../faults/partitions.js";
 import type { Sequence, Step } from "../trial.js";
 import { hasMinority, inTurn, single, type TrialContext } from "./common/family.js";
-import type { SequenceBuilder } from "./common/sequence-builder.js";
+import type { SequenceBuilder, WeightedOutages } from "./common/sequence-builder.js";
 import { allOutages, withMinority } from "./outages.js";
 import { drawLengthMs } from "./single-faults.js";
 
@@ -17,6 +17,15 @@ import { drawLengthMs } from "./single-faults.js";
  * members have been connected for a while. The kill or partition would then be over before the change begins.
  */
 const maxQuietMs = 5_000;
+
+/** The outages that may last through a whole change. Each request for that change would wait for a paused node. */
+const longOutages: WeightedOutages = [
+  ["one-way", 3],
+  ["reset", 1],
+  ["kill", 1],
+];
+/** Such an outage ends after so many elections at the latest, because a system may refuse a change while a member is out. */
+const maxAbsence = 6;
 
 /** Mostly a member leaves while another one is out. Now and then the group shrinks to one member, or gets a spare. */
 export function changeOfMembers(context: TrialContext): readonly Sequence[] {
@@ -55,7 +64,14 @@ function memberChangeDuringOutage(sequence: SequenceBuilder): readonly Sequence[
   const changeLength = sequence.between(0.3, 1);
   sequence.add(changeAt, changeLength, { kind: changeKind, target: { by: "name", nodes: [leavingRole] } });
 
-  if (sequence.limits.system.needsSurvivor !== true) {
+  if (sequence.limits.system.needsSurvivor === true) return sequence.finish();
+
+  // A group of five has a majority without both nodes. So one can miss the removal and the return of the other, and
+  // then takes the new member for the old one.
+  if (sequence.roles.length >= 5 && random.chance(0.6)) {
+    const absence = sequence.outageStep(sequence.drawOutageKind(longOutages), outageRole);
+    sequence.add(0, maxAbsence, { ...absence, until: "last-step", linger_ms: sequence.toMs(1) });
+  } else {
     const outageAt = changeAt * sequence.between(0, 2);
     const outageLength = sequence.between(0.5, 2);
     sequence.add(outageAt, outageLength, sequence.outageStep(outageKind, outageRole));

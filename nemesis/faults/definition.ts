@@ -34,6 +34,7 @@ export type TestedByFault =
   | "unsynced-names"
   | "paused-leaders"
   | "partitions"
+  | "late-messages"
   | "clock-skew"
   | "full-disks"
   | "damaged-disks"

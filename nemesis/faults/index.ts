@@ -12,6 +12,7 @@ import { diskDamageFaults } from "./disk-damage.js";
 import { diskLimitFaults } from "./disk-limits.js";
 import { holdThreads } from "./hold-threads.js";
 import { lateAnswers } from "./late-answers.js";
+import { lateMessages } from "./late-messages.js";
 import { killCaller } from "./kill-caller.js";
 import { killAfter } from "./kill-after.js";
 import { leftBehind } from "./left-behind.js";
@@ -43,6 +44,7 @@ const definitions = [
   ...shortConnectionFaults,
   slowClose,
   lateAnswers,
+  lateMessages,
   ...clockFaults,
   ...clientFaults,
   ...faultsOfConnections,

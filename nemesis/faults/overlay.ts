@@ -14,6 +14,8 @@ import type { Fault } from "./index.js";
 const haltsOfNodes = ["kill", "power-cut", "pause"];
 
 export function mayOverlay(later: Fault, earlier: Fault): boolean {
+  // No other fault touches the held messages, and it takes other faults on their links to overtake them.
+  if (earlier.kind === "late-messages") return later.kind !== "late-messages";
   if (earlier.kind === "link-latency" || earlier.kind === "latency") return later.kind === "partition";
   if (earlier.kind === "terminate") return haltsOfNodes.includes(later.kind);
 

@@ -22,6 +22,8 @@ interface Parts {
   readonly lasting: string;
   /** The file call at which it came, such as `sync wal/#.wal`, if it has one. */
   readonly point: string;
+  /** The held bytes that reached their receivers at its end. */
+  readonly lateBytes: number;
 }
 
 /** Joins the values of one field in faults that are told as one, as in `20 or 40`. Empty if none has the field. */
@@ -96,6 +98,8 @@ const phrases: { readonly [Kind in BuiltInKind]?: (parts: Parts, specs: readonly
     `${specs.every((spec) => spec.mode === "stall") ? "held back" : "blocked"} ${messages} ${lasting}`,
   latency: latencyPhrase,
   "link-latency": latencyPhrase,
+  "late-messages": ({ messages, lasting, lateBytes }) =>
+    `held ${messages} on their old connections ${lasting} while new connections could pass (${plural(lateBytes, "byte")} arrived late)`,
   "left-behind": ({ nodes, lasting }) =>
     `cut ${nodes} off ${lasting} while the others went on writing and were restarted`,
 
@@ -184,6 +188,12 @@ function pointOf(fault: FaultSpan): string {
   return points.find((point) => point !== undefined) ?? "";
 }
 
+function lateBytesOf(faults: readonly FaultSpan[]): number {
+  const ends = faults.flatMap(({ record }) => record.evidence.filter(({ stage }) => stage === "confirmed-off"));
+  const links = ends.flatMap(({ evidence }) => Object.values(evidence.links ?? {}));
+  return links.reduce((sum, link) => sum + (link.late_bytes ?? 0), 0);
+}
+
 /** With `behind_ms`, a fault also has the peers of its victim as targets, which it only kills. Only a victim has `files`. */
 function killedPeersOf(fault: FaultSpan): readonly string[] {
   const { targets } = fault.record;
@@ -207,6 +217,7 @@ export function phraseOf(faults: readonly FaultSpan[]): string {
     messages: messagesOn(targets),
     lasting: hasEnded ? `for ${duration(endOf(faults) - startOf(faults))}` : "for the rest of the run",
     point: pointOf(first),
+    lateBytes: lateBytesOf(faults),
   };
 
   const at = targets.length === 0 ? "" : ` at ${parts.nodes}`;

@@ -90,6 +90,7 @@ export const defaultFields = ({ name }: Pick<CatalogueEntry, "name">, { version 
 export const failoverFaults: readonly string[] = [
   "partition",
   "link-latency",
+  "late-messages",
   "kill",
   "terminate",
   "pause",

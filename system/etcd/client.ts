@@ -21,21 +21,37 @@ import { lifecycleFunctions } from "./lifecycle.js";
 import { nativeFunctions, performNative } from "./native.js";
 import { leanDirectories } from "./watch.js";
 
-export function leanClient(address: Address, { reads }: EtcdSettings): Client {
+const readFunctions = ["get", ...watchReads, ...harmlessFunctions];
+
+/**
+ * `afterWrite` is given in a run with housekeeping. Reads do not count, so that the tasks rest whenever the
+ * writes of the load do.
+ */
+export function leanClient(address: Address, { reads }: EtcdSettings, afterWrite?: (channel: Channel) => void): Client {
   return libraryClient({
     errors,
-    reads: ["get", ...watchReads, ...harmlessFunctions],
+    reads: readFunctions,
     async open(signal) {
       // This "lease" is the client's hold on a gRPC channel, which it may share with others. It is not a lease of etcd.
       const lease = await leaseChannel(address, signal);
-      return withWatches(
+      const connection = withWatches(
         {
           ...lease,
           perform: (invocation, limit) => perform(lease.channel, invocation, reads === "serializable", limit),
           sessionToken: () => sessionTokenOf(reads === "serializable"),
         },
-        leanDirectories(lease.channel, address),
+        leanDirectories(lease.channel, address, afterWrite !== undefined),
       );
+      if (afterWrite === undefined) return connection;
+
+      return {
+        ...connection,
+        async perform(invocation, aborted) {
+          const output = await connection.perform(invocation, aborted);
+          if (!readFunctions.includes(invocation.function)) afterWrite(lease.channel);
+          return output;
+        },
+      };
     },
   });
 }

@@ -7,8 +7,10 @@ import {
   type SystemDescription,
 } from "../../cluster/index.js";
 import { etcdLogTooLarge, lossClasses, defaultFields, type CatalogueEntry, type Release } from "../common/entry.js";
+import { Housekeeping, housekeepingThreshold } from "../common/housekeeping.js";
 import { programOf } from "../common/releases.js";
 import { leanClient } from "./client.js";
+import { tasks } from "./housekeeping.js";
 import type { EtcdSettings } from "./index.js";
 import { lifecycleFunctions } from "./lifecycle.js";
 import { memberArgs } from "./member.js";
@@ -22,7 +24,7 @@ import {
   progressVariables,
   snapshotLines,
   thresholdArgs,
-  thresholds,
+  thresholdsOf,
   watchThresholds,
 } from "./thresholds.js";
 import { upgrades } from "./upgrades.js";
@@ -35,7 +37,9 @@ export async function describeEtcd(
   release: Release,
   settings: EtcdSettings,
 ): Promise<SystemDescription> {
-  const clientOf = settings.client === "etcd3" ? (await import("./etcd3-client.js")).etcd3Client : leanClient;
+  const clientOf: typeof leanClient =
+    settings.client === "etcd3" ? (await import("./etcd3-client.js")).etcd3Client : leanClient;
+  const housekeeping = new Housekeeping(tasks);
   const program = programOf(entry, release, { command: ["/usr/local/bin/etcd"] });
   return {
     ...defaultFields(entry, release),
@@ -88,7 +92,7 @@ export async function describeEtcd(
     claimsDurability: settings.fsync === "on",
     adminActions,
     membership,
-    thresholds,
+    thresholds: thresholdsOf(release.version),
     watchThresholds,
     snapshotLines,
     ...upgrades,
@@ -103,7 +107,11 @@ export async function describeEtcd(
     }),
     status: statusReader(),
     digest,
-    connect: async (address) => clientOf(address, settings),
+    async connect(address, _signal, _servers, thresholds = {}) {
+      const interval = thresholds[housekeepingThreshold] ?? 0;
+      if (interval === 0) return clientOf(address, settings);
+      return clientOf(address, settings, (channel) => housekeeping.countOperation(channel, interval));
+    },
   };
 }
 

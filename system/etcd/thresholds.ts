@@ -1,13 +1,15 @@
 // The "thresholds" of etcd: small values for its flags, with which it takes snapshots, commits and compacts often
 // enough for a short test to reach that code. Each flag lists the values that a run may draw.
 import type { NodeContext, System } from "../../cluster/index.js";
+import { housekeepingThreshold } from "../common/housekeeping.js";
+import { settingsOf, thresholdsOfSwitches, type Switches } from "../common/switches.js";
 
 /**
  * Whether this is etcd 3.4 or 3.5. Some of their flags have the prefix `experimental`.
  */
 const isBefore36 = (version: string): boolean => /^3\.[45]\./.test(version);
 
-export const thresholds: NonNullable<System["thresholds"]> = {
+const ofAllVersions: NonNullable<System["thresholds"]> = {
   "snapshot-count": [50, 200, 1_000],
   "snapshot-catchup-entries": [5, 10, 50],
   // etcd commits writes to its database in batches, whose size and age these two flags limit. Smaller values are left
@@ -20,6 +22,22 @@ export const thresholds: NonNullable<System["thresholds"]> = {
   assertions: [0, 0, 0, 1],
 };
 
+const switches: Switches = {
+  "no-pre-vote": ["--pre-vote=false"],
+  "array-freelist": ["--backend-bbolt-freelist-type=array"],
+  "defragment-at-start": ["--bootstrap-defrag-threshold-megabytes=1"],
+  "copied-read-buffer": ["--feature-gates=TxnModeWriteWithSharedBuffer=false"],
+};
+
+/**
+ * Many releases before 3.6 have published bugs that housekeeping shows at once, and that would hide all others. So they
+ * get it only on request. The switches are written for the flags and the defaults of 3.6.
+ */
+export const thresholdsOf = (version: string): NonNullable<System["thresholds"]> =>
+  isBefore36(version)
+    ? { ...ofAllVersions, [housekeepingThreshold]: [0] }
+    : { ...ofAllVersions, [housekeepingThreshold]: [0, 10, 20, 40], ...thresholdsOfSwitches(switches) };
+
 /**
  * The thresholds for workloads with watchers. A compaction removes old revisions in batches. With tiny batches, the
  * last one is often exactly full, which is otherwise a rare case in etcd's code. Tiny batches make compactions slow, so
@@ -29,8 +47,8 @@ export const watchThresholds = { "snapshot-count": [20, 50], "compaction-batch-l
 
 /** The command-line flags for the run's thresholds. */
 export const thresholdArgs = (version: string, context: NodeContext): readonly string[] =>
-  Object.entries(context.thresholds).flatMap(([name, value]) => {
-    if (name === "progress-notify-ms" || name === "assertions") return [];
+  settingsOf(context.thresholds, switches, (name, value) => {
+    if (name === "progress-notify-ms" || name === "assertions" || name === housekeepingThreshold) return [];
     if (name === "snapshot-catchup-entries" && isBefore36(version)) return [];
     if (name === "backend-batch-interval-ms") return `--backend-batch-interval=${value}ms`;
     if (name !== "compaction-batch-limit") return `--${name}=${value}`;

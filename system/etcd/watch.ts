@@ -16,7 +16,8 @@ import { Message, type Fields } from "./grpc/protobuf.js";
 
 export const prefixOf = (key: JsonValue): string => `${JSON.stringify(key)}/`;
 
-export const leanDirectories = (channel: Channel, address: Address): Directories => ({
+/** With `asksForProgress`, each new watcher asks how far it has got, as the cache of Kubernetes does. */
+export const leanDirectories = (channel: Channel, address: Address, asksForProgress: boolean): Directories => ({
   async change(key, { name, value }) {
     const path: Fields = [[put.key, prefixOf(key) + name]];
     const answer = await (value === undefined
@@ -25,7 +26,7 @@ export const leanDirectories = (channel: Channel, address: Address): Directories
     if (value === undefined && answer.integer(deletion.count) === 0) return null;
     return headerOf(answer).integer(header.revision);
   },
-  watch: (key, from, sink) => watch(address, prefixOf(key), from, sink),
+  watch: (key, from, sink) => watch(address, prefixOf(key), from, sink, asksForProgress),
 });
 
 /**
@@ -35,7 +36,13 @@ export const leanDirectories = (channel: Channel, address: Address): Directories
 const afterGoAwayMs = 300;
 
 /** A watcher has a connection of its own, and ends by closing it. */
-async function watch(address: Address, prefix: string, from: number, sink: EventSink): Promise<void> {
+async function watch(
+  address: Address,
+  prefix: string,
+  from: number,
+  sink: EventSink,
+  asksForProgress: boolean,
+): Promise<void> {
   const channel = await Channel.open(address, sink.closed);
   const close = (): void => void channel.socket.destroy();
   sink.closed.addEventListener("abort", close);
@@ -71,8 +78,9 @@ async function watch(address: Address, prefix: string, from: number, sink: Event
         sink.progress(message.message(header.field)?.integer(header.revision) ?? 0);
     });
 
+    const followUp: Fields | undefined = asksForProgress ? [[watchRequest.askForProgress, []]] : undefined;
     channel
-      .call("/etcdserverpb.Watch/Watch", [[watchRequest.create, range]], receive)
+      .call("/etcdserverpb.Watch/Watch", [[watchRequest.create, range]], receive, followUp)
       .then(() => fail(new Error("etcd has ended the watch")), fail);
   });
 }

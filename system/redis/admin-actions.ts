@@ -1,4 +1,4 @@
-// The background saves of a server, and a failover that a Sentinel forces.
+// What an operator asks of a server, such as its background saves, and a failover that a Sentinel forces.
 import { setTimeout as elapse } from "node:timers/promises";
 import { pooledRequester, type Address, type System, type AdminAction } from "../../cluster/index.js";
 import { retry } from "../common/retry.js";
@@ -55,6 +55,23 @@ export const adminActions = {
     "aof_rewrite_scheduled:0",
     "aof_last_bgrewrite_status:ok",
   ]),
+  "rewrite-config": {
+    on: "any",
+    perform: async ({ client, admin, signal }) => ({
+      server: await ask(client, ["CONFIG", "REWRITE"], signal),
+      sentinel: await ask(admin, ["SENTINEL", "FLUSHCONFIG"], signal),
+    }),
+  },
+  // The replicas connect again at once, and continue from the primary's backlog if that reaches back far enough.
+  "drop-replicas": {
+    on: "leader",
+    perform: ({ client, signal }) =>
+      retry("no replica was dropped", signal, async () => {
+        const dropped = Number(await ask(client, ["CLIENT", "KILL", "TYPE", "replica"], signal));
+        if (dropped === 0) throw new Error("the server has no replica");
+        return { dropped };
+      }),
+  },
   failover: {
     on: "leader",
     needsPeers: true,

@@ -10,19 +10,41 @@ import {
   type SystemDescription,
 } from "../../cluster/index.js";
 import { failoverFaults, lossClasses, defaultFields, type CatalogueEntry, type Release } from "../common/entry.js";
+import { Housekeeping, housekeepingThreshold } from "../common/housekeeping.js";
 import { password } from "../common/password.js";
 import { programOf } from "../common/releases.js";
 import { retry } from "../common/retry.js";
+import { settingsOf, thresholdsOfSwitches, type Switches } from "../common/switches.js";
 import { digest, functions, openRedis, redisClient } from "./client.js";
+import { tasks } from "./housekeeping.js";
 import type { RedisSettings } from "./index.js";
 import { adminActions } from "./admin-actions.js";
 import { Sentinels, service } from "./sentinels.js";
 
 const bootTimeoutMs = 30_000;
 
+const switches: Switches = {
+  "sync-through-disk": ["repl-diskless-sync no"],
+  "log-of-commands": ["aof-use-rdb-preamble no", "aof-timestamp-enabled yes"],
+  "lazy-freeing": [
+    "lazyfree-lazy-expire yes",
+    "lazyfree-lazy-server-del yes",
+    "lazyfree-lazy-user-del yes",
+    "replica-lazy-flush yes",
+  ],
+  "small-encodings": [
+    "set-max-intset-entries 4",
+    "hash-max-listpack-entries 4",
+    "zset-max-listpack-entries 4",
+    "list-max-listpack-size 4",
+    "stream-node-max-entries 4",
+  ],
+};
+
 export function describeRedis(entry: CatalogueEntry, release: Release, settings: RedisSettings): SystemDescription {
   const program = programOf(entry, release, { command: ["redis-server"] });
   const sentinels = new Sentinels();
+  const housekeeping = new Housekeeping(tasks);
   return {
     ...defaultFields(entry, release),
     functions,
@@ -64,8 +86,13 @@ export function describeRedis(entry: CatalogueEntry, release: Release, settings:
     claimsDurability: false,
     onlyLeaderServes: true,
     adminActions,
-    // Both are in bytes.
-    thresholds: { "auto-aof-rewrite-min-size": [16_384, 65_536], "repl-backlog-size": [16_384, 65_536] },
+    thresholds: {
+      // These two are in bytes.
+      "auto-aof-rewrite-min-size": [16_384, 65_536],
+      "repl-backlog-size": [16_384, 65_536],
+      [housekeepingThreshold]: [20, 60],
+      ...thresholdsOfSwitches(switches),
+    },
     snapshotLines: {
       taken: /Background (?:AOF rewrite|saving) terminated with success/,
       receiving: /REPLICA sync: receiving /,
@@ -93,7 +120,10 @@ export function describeRedis(entry: CatalogueEntry, release: Release, settings:
     setUp: (clients, signal) => withLimit(signal, bootTimeoutMs, (limited) => untilReplicating(clients, limited)),
     status: sentinels.status,
     digest,
-    connect: async (address) => redisClient(address, Number(settings.wait)),
+    connect: async (address, _signal, _servers, thresholds = {}) =>
+      redisClient(address, Number(settings.wait), (redis) =>
+        housekeeping.countOperation(redis, thresholds[housekeepingThreshold]),
+      ),
   };
 }
 
@@ -108,6 +138,7 @@ function configuration({ listenOn, dataDirectory }: NodeContext, portName: strin
 function serverConfiguration(context: NodeContext, settings: RedisSettings): string {
   const { node, nodes, addressOf } = context;
   const [primary = node] = nodes;
+  const { [housekeepingThreshold]: _ofClients, ...thresholds } = context.thresholds;
   return configuration(context, "peer", [
     `replica-announce-ip ${addressOf(node).host}`,
     `replica-announce-port ${addressOf(node).port}`,
@@ -118,7 +149,7 @@ function serverConfiguration(context: NodeContext, settings: RedisSettings): str
     `appendfsync ${settings.appendfsync}`,
     `min-replicas-to-write ${settings["min-replicas-to-write"]}`,
     "min-replicas-max-lag 1",
-    ...Object.entries(context.thresholds).map((pair) => pair.join(" ")),
+    ...settingsOf(thresholds, switches, (name, value) => `${name} ${value}`),
   ]);
 }
 

@@ -2,14 +2,15 @@
 import { withLimit } from "../../common/index.js";
 import { type Address, type DocumentedWeakness, type SystemDescription } from "../../cluster/index.js";
 import { lossClasses, defaultFields, type CatalogueEntry, type Release } from "../common/entry.js";
-import { housekeepingThreshold } from "../common/housekeeping.js";
+import { Housekeeping, housekeepingThreshold } from "../common/housekeeping.js";
 import { javaCrash } from "../common/java.js";
 import { retry } from "../common/retry.js";
+import { thresholdsOfSwitches } from "../common/switches.js";
 import { digestOf, zooKeeperClient } from "./client.js";
-import { createHousekeeping } from "./housekeeping.js";
+import { tasks } from "./housekeeping.js";
 import type { ZooKeeperSettings } from "./index.js";
-import { launch, syncLimitMs } from "./launch.js";
 import { lifecycleFunctions } from "./lifecycle.js";
+import { launch, switches, syncLimitMs } from "./launch.js";
 import { membership } from "./membership.js";
 import { redialMs } from "./named-peers.js";
 import { openSession } from "./session.js";
@@ -20,7 +21,7 @@ type Entry = Pick<CatalogueEntry, "name" | "claim" | "server">;
 const bootTimeoutMs = 60_000;
 
 export function describeZooKeeper(entry: Entry, release: Release, settings: ZooKeeperSettings): SystemDescription {
-  const housekeeping = createHousekeeping();
+  const housekeeping = new Housekeeping(tasks);
   return {
     ...defaultFields(entry, release),
     functions: ["get", "put", "cas", "delete", "set-add", "set-get", "generate", ...Object.keys(lifecycleFunctions)],
@@ -65,7 +66,12 @@ export function describeZooKeeper(entry: Entry, release: Release, settings: ZooK
     electsLeaders: true,
     claimsDurability: settings.forceSync === "yes",
     // A follower gets a snapshot if it missed more than `commitLogCount` writes. ZooKeeper takes no less than 500.
-    thresholds: { snapCount: [300, 600, 1_200], commitLogCount: [500, 750, 1_000], [housekeepingThreshold]: [20, 60] },
+    thresholds: {
+      snapCount: [300, 600, 1_200],
+      commitLogCount: [500, 750, 1_000],
+      [housekeepingThreshold]: [20, 60],
+      ...thresholdsOfSwitches(switches),
+    },
     snapshotLines: {
       taken: /Snapshot taken in /,
       receiving: /Getting a snapshot from leader/,
@@ -89,7 +95,7 @@ export function describeZooKeeper(entry: Entry, release: Release, settings: ZooK
       zooKeeperClient(
         (signal, zxid) => openSession(address, signal, zxid),
         settings.reads,
-        (session) => housekeeping.countOperation(session, thresholds[housekeepingThreshold]),
+        (session) => housekeeping.countOperation({ session, address }, thresholds[housekeepingThreshold]),
       ),
   };
 }

@@ -7,6 +7,7 @@ import type { CatalogueEntry, Release } from "../common/entry.js";
 import { housekeepingThreshold } from "../common/housekeeping.js";
 import { findJava, leanJavaOptions } from "../common/java.js";
 import { programOf } from "../common/releases.js";
+import { settingsOf, type Switches } from "../common/switches.js";
 import { electionRelay } from "./election-relay.js";
 import type { ZooKeeperSettings } from "./index.js";
 import { jarsBeside } from "./jars.js";
@@ -19,6 +20,18 @@ const tickMs = 250;
 export const syncLimitMs = 1_500;
 /** A follower has this long to join a new leader. */
 const initLimitMs = 3_000;
+
+/** A release that does not know one of these settings ignores it. */
+export const switches: Switches = {
+  "compressed-snapshots": ["snapshot.compression.method=gz"],
+  "batched-commits": [
+    "flushDelay=5",
+    "maxBatchSize=8",
+    "commitProcessor.maxCommitBatchSize=4",
+    "commitProcessor.maxReadBatchSize=2",
+  ],
+  "background-sending": ["learner.asyncSending=true", "learner.closeSocketAsync=true", "leader.closeSocketAsync=true"],
+};
 
 const javaOptions = [
   ...leanJavaOptions,
@@ -131,7 +144,7 @@ function configurationOf(context: NodeContext, { forceSync }: ZooKeeperSettings)
     `maxSessionTimeout=${sessionTimeoutMs}`,
     `dataDir=${dataDirectory}`,
     `forceSync=${forceSync}`,
-    ...Object.entries(thresholds).map(([name, value]) => `${name}=${value}`),
+    ...settingsOf(thresholds, switches, (name, value) => `${name}=${value}`),
     // In KiB. By default, each start reserves a log of 64 MiB.
     "preAllocSize=1024",
     `tickTime=${shortTickMs}`,

@@ -1,6 +1,6 @@
 // The HTTP API of the built-in proxy server, with which Minos needs no Toxiproxy installed. It is the part of
 // Toxiproxy's API that Minos calls, with the status codes and bodies of version 2.12. In addition,
-// `GET /minos/counters` returns the exact byte counts of all proxies.
+// `GET /minos/counters` returns the exact byte counts of all proxies, and there is the toxic `late`.
 import { once } from "node:events";
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from "node:http";
 import type { Socket } from "node:net";

@@ -70,7 +70,7 @@ export class ProxyCollection {
     return this.exclusively(async () => {
       const proxy = this.get(name);
       this.proxies.delete(name);
-      await proxy.stop();
+      await proxy.close();
     });
   }
 
@@ -78,7 +78,7 @@ export class ProxyCollection {
     return this.exclusively(async () => {
       const all = [...this.proxies.values()];
       this.proxies.clear();
-      await Promise.all(all.map((proxy) => proxy.stop()));
+      await Promise.all(all.map((proxy) => proxy.close()));
     });
   }
 }

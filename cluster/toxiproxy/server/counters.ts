@@ -6,8 +6,12 @@ export interface StreamCounters {
   offeredBytes: number;
   /** The bytes that were handed to the kernel for the destination socket. */
   deliveredBytes: number;
-  /** The bytes that were offered and will never be delivered, because their connection has ended. */
+  /** The bytes that were offered and have left the traffic, because their connection has ended or they are to be late. */
   lostBytes: number;
+  /** The bytes that the toxic `late` holds now (late-bytes.ts). */
+  lateHeldBytes: number;
+  /** The bytes that it has handed to the kernel for a socket that was still open. */
+  lateDeliveredBytes: number;
 }
 
 export interface ProxyCounters {
@@ -19,7 +23,13 @@ export interface ProxyCounters {
   acceptedConnections: number;
 }
 
-const noBytes = (): StreamCounters => ({ offeredBytes: 0, deliveredBytes: 0, lostBytes: 0 });
+const noBytes = (): StreamCounters => ({
+  offeredBytes: 0,
+  deliveredBytes: 0,
+  lostBytes: 0,
+  lateHeldBytes: 0,
+  lateDeliveredBytes: 0,
+});
 
 /** Returns new counters that are all zero. */
 export const noCounts = (): ProxyCounters => ({

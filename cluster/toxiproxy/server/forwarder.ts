@@ -69,7 +69,7 @@ function forward(from: Socket, to: Socket, mayPass: () => boolean): void {
 }
 
 /** Resets a socket if possible. Node.js cannot reset one while it connects or shuts down. */
-function reset(socket: Socket): void {
+export function reset(socket: Socket): void {
   if (socket.readyState === "open") socket.resetAndDestroy();
   else socket.destroy();
 }

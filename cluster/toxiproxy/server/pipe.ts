@@ -7,6 +7,7 @@
 import type { Socket } from "node:net";
 import type { Stream } from "../types.js";
 import type { StreamCounters } from "./counters.js";
+import { LateBytes, type LateCollector } from "./late-bytes.js";
 import type { HeldBytes } from "./limits.js";
 import { toxicTypes } from "./stages.js";
 import type { Sink, Stage, StageHost } from "./stage.js";
@@ -43,10 +44,13 @@ export class Pipe implements StageHost {
   private sourcePaused = false;
   /** Whether nothing more is written to the destination. */
   private ended = false;
+  /** The bytes that a toxic `late` has taken last from this pipe. */
+  private late: LateBytes | null = null;
 
   /**
    * `closeDestination` is called once, when the end of the stream leaves the last stage. It closes both directions of
-   * the socket, because this server, like Toxiproxy, does not keep a connection half open.
+   * the socket, because this server, like Toxiproxy, does not keep a connection half open. `collectorOf` returns the
+   * toxic `late` that wants the next bytes, if there is one.
    */
   constructor(
     private readonly from: Wire,
@@ -54,6 +58,7 @@ export class Pipe implements StageHost {
     private readonly counters: StreamCounters,
     private readonly budget: HeldBytes,
     private readonly closeDestination: () => void,
+    private readonly collectorOf: () => LateCollector | undefined,
   ) {
     this.source = from.socket;
     this.destination = to.socket;
@@ -87,6 +92,15 @@ export class Pipe implements StageHost {
 
   private write(bytes: Buffer): void {
     if (this.ended || this.destination.destroyed) return;
+
+    const late = this.late?.isHolding === true ? this.late : this.beginToHold();
+    if (late !== null) {
+      // Other faults are confirmed by the bytes that wait on their links, and these must not count among them.
+      this.missingBytes -= bytes.length;
+      this.counters.lostBytes += bytes.length;
+      return late.add(bytes);
+    }
+
     const writtenBytes = this.to.writeNow(bytes);
     this.delivered(writtenBytes);
     if (writtenBytes === bytes.length) return;
@@ -97,6 +111,15 @@ export class Pipe implements StageHost {
     });
   }
 
+  private beginToHold(): LateBytes | null {
+    const collector = this.collectorOf();
+    if (collector === undefined) return null;
+
+    this.late = new LateBytes(this.source, this.destination, this.counters, this);
+    collector.add(this.late);
+    return this.late;
+  }
+
   private delivered(bytes: number): void {
     this.counters.deliveredBytes += bytes;
     this.missingBytes -= bytes;
@@ -105,7 +128,8 @@ export class Pipe implements StageHost {
   private finish(): void {
     if (this.ended) return;
     this.ended = true;
-    this.closeDestination();
+    if (this.late?.isHolding === true) this.late.afterDelivery = this.closeDestination;
+    else this.closeDestination();
     this.resume();
   }
 

@@ -6,6 +6,7 @@ import { createServer, type Server, type Socket } from "node:net";
 import type { Stream } from "../types.js";
 import { formatAddress, parseAddress } from "./address.js";
 import type { ProxyCounters } from "./counters.js";
+import { LateCollector } from "./late-bytes.js";
 import type { HeldBytes } from "./limits.js";
 import { Pipe, type Toxic } from "./pipe.js";
 import { Wire } from "./wire.js";
@@ -35,6 +36,7 @@ export class Proxy {
   readonly toxics: Toxic[] = [];
   private server: Server | null = null;
   private readonly connections = new Set<Connection>();
+  private readonly lateCollectors = new Map<Toxic, LateCollector>();
 
   constructor(
     readonly name: string,
@@ -62,7 +64,7 @@ export class Proxy {
     this.enabled = true;
   }
 
-  /** Closes the listener and every connection. */
+  /** Closes the listener and every socket, except those for which late bytes are held. */
   async stop(): Promise<void> {
     const { server } = this;
     if (server === null) return;
@@ -71,10 +73,27 @@ export class Proxy {
 
     const closed = new Promise((resolve) => server.close(resolve));
     for (const { client, upstream } of this.connections) {
-      client.socket.destroy();
-      upstream.socket.destroy();
+      for (const { socket } of [client, upstream]) if (!this.holdsLateBytesFor(socket)) socket.destroy();
     }
     await closed;
+  }
+
+  /** Stops the proxy for good, and so also ends the connections with late bytes. */
+  async close(): Promise<void> {
+    await this.stop();
+    for (const toxic of this.lateCollectors.keys()) this.removeToxic(toxic);
+  }
+
+  private holdsLateBytesFor(socket: Socket): boolean {
+    return [...this.lateCollectors.values()].some((collector) => collector.holdsFor(socket));
+  }
+
+  /** A sender is reset and a receiver stays open, so only one direction of a connection can have late bytes. */
+  private collectorOf(stream: Stream, sender: Wire): LateCollector | undefined {
+    for (const [toxic, collector] of this.lateCollectors) {
+      if (toxic.stream === stream && collector.isCollecting && !this.holdsLateBytesFor(sender.socket)) return collector;
+    }
+    return undefined;
   }
 
   /** Takes over an accepted socket, which must be paused and must have read nothing, and dials the upstream for it. */
@@ -89,18 +108,24 @@ export class Proxy {
     counters.acceptedConnections++;
     counters.openConnections++;
 
-    // The connection counts as open until its last socket has closed.
-    let socketsOpen = 0;
+    // The connection counts as open until its last socket has closed. A socket that only waits for late bytes does not
+    // count, because a cut is confirmed by the end of all connections.
+    const openSockets = new Set<Socket>();
+    let isCounted = true;
     const trackSocket = (socket: Socket): void => {
-      socketsOpen++;
+      openSockets.add(socket);
       // An error is always followed by "close", and only that event matters here.
       socket.on("error", () => undefined);
       socket.on("close", () => {
-        socketsOpen--;
-        if (socketsOpen > 0) return;
+        openSockets.delete(socket);
+        if (isCounted && [...openSockets].every((open) => this.holdsLateBytesFor(open))) {
+          isCounted = false;
+          counters.openConnections--;
+        }
+
+        if (openSockets.size > 0) return;
         this.connections.delete(connection);
         shared.connections--;
-        counters.openConnections--;
       });
     };
 
@@ -137,12 +162,22 @@ export class Proxy {
     // As with Toxiproxy, only connections that were opened under a reset_peer toxic end with an RST.
     const endsWithReset = this.toxics.some(({ type }) => type === "reset_peer");
     const close = ({ socket }: Wire): void => {
+      if (socket.destroyed) return;
       if (endsWithReset) socket.resetAndDestroy();
       else socket.end(() => socket.destroy());
     };
+    const pipeOf = (stream: Stream, from: Wire, to: Wire): Pipe =>
+      new Pipe(
+        from,
+        to,
+        counters[stream],
+        shared.budget,
+        () => close(to),
+        () => this.collectorOf(stream, from),
+      );
     const pipes = {
-      upstream: new Pipe(client, upstream, counters.upstream, shared.budget, () => close(upstream)),
-      downstream: new Pipe(upstream, client, counters.downstream, shared.budget, () => close(client)),
+      upstream: pipeOf("upstream", client, upstream),
+      downstream: pipeOf("downstream", upstream, client),
     };
     connection.pipes = pipes;
 
@@ -157,11 +192,14 @@ export class Proxy {
 
   addToxic(toxic: Toxic): void {
     this.toxics.push(toxic);
+    if (toxic.type === "late") this.lateCollectors.set(toxic, new LateCollector(toxic.attributes["collect"] ?? 0));
     for (const { pipes } of this.connections) pipes?.[toxic.stream].addToxic(toxic);
   }
 
   removeToxic(toxic: Toxic): void {
     this.toxics.splice(this.toxics.indexOf(toxic), 1);
+    this.lateCollectors.get(toxic)?.deliver();
+    this.lateCollectors.delete(toxic);
     for (const { pipes } of this.connections) pipes?.[toxic.stream].removeToxic(toxic);
   }
 }

@@ -190,4 +190,6 @@ export const toxicTypes: ReadonlyMap<string, ToxicType> = new Map<string, ToxicT
   ["reset_peer", { attributes: ["timeout"], stage: ResetPeerStage }],
   ["slicer", { attributes: ["average_size", "size_variation", "delay"], stage: SlicerStage }],
   ["limit_data", { attributes: ["bytes"], stage: LimitDataStage }],
+  // Toxiproxy lacks this toxic. Its stage passes everything, because it acts behind all stages (late-bytes.ts).
+  ["late", { attributes: ["collect"], stage: Stage }],
 ]);

@@ -19,6 +19,7 @@ import {
   whyDamageNotRead,
   whyFullDiskNotMet,
   whyMostReplicasNotHit,
+  whyNoLateMessage,
   whyNotLeader,
 } from "./fault-rules.js";
 import {
@@ -87,6 +88,11 @@ export const entriesOfFaults: Readonly<Record<TestedByFault, FaultEntry>> = {
   partitions: {
     topic: "partitions",
     message: "Partitions and resets were not tested. That takes a cut of a link that the system uses.",
+  },
+  "late-messages": {
+    message:
+      "Messages between nodes that arrive out of order were not tested. That takes bytes on an old connection that a newer one has overtaken.",
+    whyNoEffect: whyNoLateMessage,
   },
   "clock-skew": {
     topic: "clock skew",

@@ -2,7 +2,7 @@
 // (witness.ts). Each rule asks whether a node has met the fault in the way that one entry of entries.ts needs. The
 // longer rules are in power-cuts.ts and call-errors.ts.
 import { testedNothing, type Candidate, type Rejection } from "./rule.js";
-import { serviceOf, type WitnessInput } from "./run-facts.js";
+import { nodesOfTarget, serviceOf, type WitnessInput } from "./run-facts.js";
 
 /**
  * A node that has lost data gets it back from its replicas, and no client ever notices. So a loss can show only if
@@ -52,6 +52,14 @@ export function whyNotLeader({ fault, node, facts }: Candidate): Rejection | nul
 
 function leadersIn({ status }: WitnessInput["samples"][number]): readonly string[] {
   return status?.groups.flatMap(({ leader }) => leader ?? []) ?? [];
+}
+
+/** The node must have got held bytes from a peer, and newer ones from the same peer before them. */
+export function whyNoLateMessage({ fault, node, facts }: Candidate): Rejection | null {
+  const links = Object.entries(facts.evidenceAt(fault, "confirmed-off").links ?? {});
+  const inbound = links.filter(([link]) => nodesOfTarget(link)[1] === node);
+  const wasOvertaken = inbound.some(([, seen]) => (seen.late_bytes ?? 0) > 0 && (seen.overtaking_bytes ?? 0) > 0);
+  return wasOvertaken ? null : { why: `${node} got no held bytes after newer ones` };
 }
 
 /** The only sign that a node has read damaged bytes is that it refused to serve: at its restart, or any time later. */

@@ -40,6 +40,11 @@ test("a run without faults lists every entry, and is not unknown", () => {
 describe("a fault tests only what it has shown", () => {
   const damage = (isRefused: boolean) =>
     fault("damage-file", { off: { nodes: { n1: { refused_damage: isRefused } } } });
+  const late = (lateBytes: number, overtakingBytes: number) =>
+    fault("late-messages", {
+      targets: ["n2>n1"],
+      off: { links: { "n2>n1": { late_bytes: lateBytes, overtaking_bytes: overtakingBytes } } },
+    });
   const failedPut = operation("put", { outcome: "fail" });
 
   test.each<[claim: string, step: EventMaker, ids: readonly string[]]>([
@@ -47,6 +52,9 @@ describe("a fault tests only what it has shown", () => {
     ["a pause tests paused leaders", fault("pause"), ["paused-leaders"]],
     ["a jump of a clock tests clock skew", fault("clock-jump"), ["clock-skew"]],
     ["a partition tests partitions", fault("partition", { targets: ["n1>n2"] }), ["partitions"]],
+    ["bytes that arrive after newer ones test late messages", late(8, 100), ["late-messages"]],
+    ["held bytes whose receiver has hung up test nothing", late(0, 100), []],
+    ["held bytes that nothing has overtaken test nothing", late(8, 0), []],
     ["a new member tests membership changes", fault("member-add"), ["membership-changes"]],
     ["a user's own fault tests no entry", fault("flood"), []],
     ["a power cut without a record of its disk is only a kill", fault("power-cut"), ["recovery-from-disk"]],

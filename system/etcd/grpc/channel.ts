@@ -47,6 +47,8 @@ interface Call {
   readonly stream: number;
   /** The part of the request that the server has no room for yet. */
   unsent: Buffer;
+  /** A second request, which waits for the first piece of the answer. */
+  followUp: Fields | undefined;
   /** How much of its window the stream has used: the bytes that it has sent, minus the server's increments. */
   used: number;
   /** The bytes of the answer so far. */
@@ -125,18 +127,23 @@ export class Channel {
    * Sends a request. `method` is a path such as `/etcdserverpb.KV/Put`.
    * Rejects with the server's status, such as `UNAVAILABLE: etcdserver: no leader`, or when the connection ends.
    * For a method that streams, `onStream` gets each piece and must copy what it keeps. The answer is then empty.
+   * `followUp` is sent on the same stream when the first piece has come.
    */
-  call(method: string, request: Fields, onStream?: Call["onStream"]): Promise<Message> {
+  call(method: string, request: Fields, onStream?: Call["onStream"], followUp?: Fields): Promise<Message> {
     if (!this.isOpen) return Promise.reject(new Error("Connection dropped"));
-    const bytes = encode(request);
-    const unsent = Buffer.allocUnsafe(messagePrefixBytes + bytes.length);
-    // The message is not compressed.
-    unsent.writeUInt8(0, 0);
-    unsent.writeUInt32BE(bytes.length, 1);
-    unsent.set(bytes, messagePrefixBytes);
+    const unsent = withPrefix(request);
 
     return new Promise((resolve, reject) => {
-      const call: Call = { stream: this.#nextStream, unsent, used: 0, answer: null, onStream, resolve, reject };
+      const call: Call = {
+        stream: this.#nextStream,
+        unsent,
+        followUp,
+        used: 0,
+        answer: null,
+        onStream,
+        resolve,
+        reject,
+      };
       // The streams that a client opens have odd numbers.
       this.#nextStream += 2;
       this.#calls.set(call.stream, call);
@@ -193,7 +200,7 @@ export class Channel {
       const isLast = room === call.unsent.length;
       this.#queue(
         frame.data,
-        isLast ? flag.endStream : 0,
+        isLast && call.followUp === undefined ? flag.endStream : 0,
         call.stream,
         isLast ? call.unsent : call.unsent.subarray(0, room),
       );
@@ -201,6 +208,13 @@ export class Channel {
       call.used += room;
       this.#connectionWindow -= room;
     }
+  }
+
+  #queueFollowUp(call: Call): void {
+    if (call.followUp === undefined) return;
+    call.unsent = Buffer.concat([call.unsent, withPrefix(call.followUp)]);
+    call.followUp = undefined;
+    this.#queueData(call);
   }
 
   /** Lets the server send this many more bytes on the connection. */
@@ -302,6 +316,7 @@ export class Channel {
     if (call === undefined) return;
     const content = contentOf(flags & flag.padded, payload);
     call.onStream?.(content);
+    this.#queueFollowUp(call);
     // A stream's pieces are not collected. Its answer is an empty message, so that the call ends as any other does.
     call.answer = call.onStream === undefined ? Buffer.concat([call.answer ?? noBytes, content]) : emptyMessage;
     if (call.answer.length > maxAnswerBytes) throw new Error(`an answer has more than ${maxAnswerBytes} bytes`);
@@ -355,6 +370,16 @@ export class Channel {
 
 const noBytes = Buffer.alloc(0);
 const emptyMessage = Buffer.alloc(messagePrefixBytes);
+
+function withPrefix(request: Fields): Buffer {
+  const bytes = encode(request);
+  const message = Buffer.allocUnsafe(messagePrefixBytes + bytes.length);
+  // The message is not compressed.
+  message.writeUInt8(0, 0);
+  message.writeUInt32BE(bytes.length, 1);
+  message.set(bytes, messagePrefixBytes);
+  return message;
+}
 
 /** Whether the bytes are exactly one gRPC message, without compression. */
 const isOneMessage = (bytes: Buffer): boolean =>

@@ -24,8 +24,16 @@ export const revoke = { id: 1 } as const;
 export const keepAlive = { id: 1, ttlS: 3 } as const;
 /** DeleteRangeResponse. */
 export const deletion = { count: 2 } as const;
-/** `create` of WatchRequest, and the fields of the WatchCreateRequest in it. */
-export const watchRequest = { create: 1, key: 1, end: 2, from: 3, progress: 4, previous: 6 } as const;
+/** `create` and `askForProgress` of WatchRequest, and the fields of the WatchCreateRequest in it. */
+export const watchRequest = {
+  create: 1,
+  askForProgress: 3,
+  key: 1,
+  end: 2,
+  from: 3,
+  progress: 4,
+  previous: 6,
+} as const;
 /** WatchResponse. `oldest` is its `compact_revision`. */
 export const watchResponse = { created: 3, canceled: 4, oldest: 5, reason: 6, events: 11 } as const;
 /** Event, one change that a watcher gets. */

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { encode, Message, type Fields } from "./protobuf.js";
+import { encode, idOf, Message, type Fields } from "./protobuf.js";
 
 const hexOf = (fields: Fields): string => Buffer.from(encode(fields)).toString("hex");
 const messageOf = (hex: string): Message => new Message(Buffer.from(hex, "hex"));
@@ -51,4 +51,8 @@ test.each([
   ["0b", "unknown wire type 3"],
 ])("the malformed message %s is refused, and does not pass for one without the field", (hex, problem) => {
   expect(() => messageOf(hex).message(2)).toThrow(problem);
+});
+
+test("an id keeps all of its 64 bits", () => {
+  expect([300n, 2n ** 64n - 1n].map(idOf)).toEqual([{ id: "ac02" }, { id: "ffffffffffffffffff01" }]);
 });

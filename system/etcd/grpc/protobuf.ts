@@ -34,6 +34,14 @@ function pushVarint(bytes: number[], value: number): void {
   bytes.push(rest);
 }
 
+/** The value of a field for an integer of 64 bits. */
+export function idOf(value: bigint): { readonly id: string } {
+  const bytes: number[] = [];
+  let rest = value;
+  for (; rest >= 0x80n; rest >>= 7n) bytes.push(Number(rest & 0x7fn) | 0x80);
+  return { id: Buffer.from([...bytes, Number(rest)]).toString("hex") };
+}
+
 /** A received message. Each method searches the bytes for its field, and throws if they are malformed. */
 export class Message {
   #offset = 0;
