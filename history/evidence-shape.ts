@@ -72,6 +72,7 @@ const nodeEvidenceShape = object<NodeEvidence>({
   state: optional(oneOf(processStates)),
   not_ready: optional(isString),
   crash_point: optional(orNull(isString)),
+  writes_after_error: optional(isInteger),
   held_call: optional(isString),
   holds: optional(listOf(object<ThreadHold>({ function: isString, ms_ago: isNumber }))),
   why_no_holds: optional(isString),

@@ -87,6 +87,8 @@ export type NodeEvidence = {
    * crash point has this field. It is null if the node came to none in time.
    */
   readonly crash_point?: string | null;
+  /** How many writes were sent and acknowledged after an error of the node's disk, while the node lived on. */
+  readonly writes_after_error?: number;
   /** The file call that a fault of the kind `slow-call` has held up, named like a crash point. */
   readonly held_call?: string;
   /** In the last event of a fault `hold-threads`: each hold of a thread, or else why none was possible. */
@@ -129,6 +131,7 @@ export type LinkEvidence = {
  * - A power cut loses a directory entry that was not synced: `name-lost` if the file system lost the entry, and
  *   `name-undone` if Minos itself undid it.
  * - A file call gets an error, or writes only a part of its bytes: `sync-failed`, `write-failed` and `short`.
+ * - A call gets an error that takes no bytes from its file, such as a read or a rename: `call-failed`.
  */
 export const fileChangeKinds = [
   "dropped",
@@ -139,6 +142,7 @@ export const fileChangeKinds = [
   "sync-failed",
   "write-failed",
   "short",
+  "call-failed",
 ] as const;
 
 /** A part of a file that does not hold what the node wrote there. */

@@ -11,6 +11,7 @@ import { canTake } from "./draw/trial-drawer.js";
 import { askedClockKinds, wrongClocksOf } from "./families/clocks.js";
 import { allConnectionsBrokenBy, lengthsMs } from "./families/connections.js";
 import * as crashes from "./families/crashes.js";
+import { failedReadOfStart } from "./families/disk-errors.js";
 import { assertCanDamage, repeatedDamage } from "./families/damage.js";
 import * as flapping from "./families/flapping.js";
 import { families } from "./families/index.js";
@@ -187,6 +188,7 @@ function deep({ system }: ScheduleLimits): Order {
     row("crash-points", { weight: 5, drawsPerTrial: 5, requires: "first" }),
     row("recovery", { weight: 2.5, drawsPerTrial: 2, draw: crashes.crashDuringRecovery }),
     row("admin-actions", { weight: 4, drawsPerTrial: 1, draw: crashes.crashesDuringAdminAction }),
+    row("failed-reads", { weight: 1, draw: failedReadOfStart }),
   ];
   const connections = row("broken-connections", { weight: 0.4 });
   if (system.timing.leaseMs === undefined) return [...ofCrashes, row("failovers", { weight: 2 }), connections];

@@ -146,6 +146,7 @@ const fault: FaultEvent = {
         state: "exited",
         not_ready: "connection refused",
         crash_point: "sync wal",
+        writes_after_error: 8,
         held_call: "sync wal",
         files: [{ file: "wal", what: "dropped", offset: 512, bytes: 40 }],
         damage: { path: "wal", change: "1 bit flipped", was_down: false },

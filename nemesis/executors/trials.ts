@@ -40,8 +40,11 @@ export interface TrialHooks {
   holdLoad?(forMs: number): void;
   /** Called when the clients have rested before a sequence (`idle_ms`). The run may look at the idle system. */
   beforeIdleSequence?(sequence: Sequence, signal: AbortSignal): Promise<void>;
-  /** Calls `inject`, which begins or ends an error of a disk. The run may choose the writes that follow. */
-  aroundDiskError?<T>(inject: () => Promise<T>): Promise<T>;
+  /**
+   * Calls `inject`, which prepares, begins or ends a disk error, and says whether the node can take writes then. If so, waits
+   * briefly until several are acknowledged. Returns their number.
+   */
+  aroundDiskError?(inject: () => Promise<boolean>): Promise<number>;
   /** Called before each trial that has no fixed time. A run that shares its machine may let the others go first. */
   untilMachineHasTime?(signal: AbortSignal): Promise<void>;
   /** Checks that the system works at all, when the first trial is due. Returns false if no fault shall begin. */

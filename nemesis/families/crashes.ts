@@ -9,14 +9,13 @@
 import { needsLeader } from "../../cluster/index.js";
 import { hasWatchers } from "../../workloads/index.js";
 import type { ScheduleLimits } from "../check-schedule.js";
-import type { BuiltInFault, Target } from "../faults/index.js";
+import type { Target } from "../faults/index.js";
 import { maxUpMs } from "../faults/kill-again.js";
 import { tiersOf } from "../faults/view.js";
 import type { Sequence, Step } from "../trial.js";
 import { hasMinority, inTurn, single, type TrialContext } from "./common/family.js";
 import { cannotLoseMember } from "./common/fit.js";
-
-type CrashPointFault = Extract<BuiltInFault, { readonly kind: "crash-point" }>;
+import { errorDuringAdminAction, type CrashPointFault } from "./disk-errors.js";
 
 /** The timing of a fault that ends as soon as it has taken effect. A killed node starts again at once. */
 const instant = { for_ms: 1 } as const;
@@ -110,11 +109,15 @@ export function crashesDuringAdminAction(context: TrialContext): readonly Sequen
   return [whenLeaderCanChange({ kind: "operation", ...instant, target, name }, context), ...crashes];
 }
 
-/** A short form of `crashesDuringAdminAction`: the undisturbed action, its first crash, and one of the others. */
+/**
+ * A short form of `crashesDuringAdminAction`: the undisturbed action, its first crash, and one of the others. An error
+ * of the disk sometimes follows.
+ */
 export function crashDuringAdminAction(context: TrialContext): readonly Sequence[] {
   const sequences = crashesDuringAdminAction(context);
   const furtherCrashes = context.random.shuffle(sequences.slice(2));
-  return [...sequences.slice(0, 2), ...furtherCrashes.slice(0, 1)];
+  const errors = context.random.chance(0.4) ? errorDuringAdminAction(context) : [];
+  return [...sequences.slice(0, 2), ...furtherCrashes.slice(0, 1), ...errors];
 }
 
 /** Among the faults against watchers, one in this many is a catch-up from a snapshot. */

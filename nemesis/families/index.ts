@@ -14,6 +14,7 @@ import {
   snapshotUnderWatchers,
 } from "./crashes.js";
 import { lastingDamage } from "./damage.js";
+import { failedChange, failedRead } from "./disk-errors.js";
 import { flappingNodes } from "./flapping.js";
 import { lastingChange } from "./lasting-changes.js";
 import { leaderChanges } from "./leader-changes.js";
@@ -24,7 +25,7 @@ import { changeOfMembers } from "./members.js";
 import { churn, isolatedLeader, staleLeader, stalledLeader, withMinority } from "./outages.js";
 import { outageOfOutsideService, troubleOfOutsideService } from "./outside-service.js";
 import { overtakenMessages } from "./overtaken-messages.js";
-import { restartOfAll, writesAfterDiskError } from "./restarts.js";
+import { restartOfAll } from "./restarts.js";
 import {
   faultOfClients,
   faultOfLinks,
@@ -61,7 +62,8 @@ export const families: readonly Family[] = [
   { name: "recovery", weight: 8, interceptsFiles: true, drawsPerTrial: 2, draw: crashAtPointOfRecovery },
   { name: "crash-loops", weight: 4, draw: crashLoop },
   { name: "restarts", weight: 3, draw: restartOfAll },
-  { name: "disk-errors", weight: 1, interceptsFiles: true, draw: writesAfterDiskError },
+  { name: "disk-errors", weight: 3, favouriteOf: ["single-node"], interceptsFiles: true, draw: failedChange },
+  { name: "failed-reads", weight: 3, favouriteOf: ["single-node"], interceptsFiles: true, draw: failedRead },
   { name: "admin-actions", weight: 12, interceptsFiles: true, drawsPerTrial: 2, draw: crashDuringAdminAction },
   { name: "compactions", weight: 10, draw: compactionsUnderWatchers },
   { name: "forced-snapshots", weight: 5, draw: snapshotUnderWatchers },

@@ -46,8 +46,8 @@ export const linksAround = (sequence: SequenceBuilder, node: string): string[] =
 export function stopsOf(sequence: SequenceBuilder, node: string): WeightedSteps {
   const { random } = sequence;
   const target = named(node);
-  const point = random.pick(["write *", "sync *"]);
-  const error = random.pick(["EIO", "ENOSPC"] as const);
+  const point = random.pick(["write *", "write *", "sync *", "sync *", "create *", "open *"]);
+  const error = random.pick(point === "open *" ? (["EIO"] as const) : (["EIO", "ENOSPC"] as const));
 
   return [
     [{ kind: "kill", target }, 3],

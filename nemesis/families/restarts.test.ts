@@ -1,4 +1,4 @@
-// Which restarts of all nodes a system gets, by what it promises, and what follows a disk error.
+// Which restarts of all nodes a system gets, by what it promises.
 import { expect, test } from "vitest";
 import type { System } from "../../cluster/index.js";
 import { drawn, drawnTrials, limitsOf, systemWith } from "../testing/schedule-limits.js";
@@ -40,12 +40,3 @@ test.for([{ needsSurvivor: true }, { guaranteesRecovery: false }])(
     expect(exploredFamilies(limitsFor(system)).map(({ name }) => name)).not.toContain("restarts");
   },
 );
-
-test("after each disk error, the group either relies on that node alone or gets another leader", () => {
-  const faults = faultsOf("disk-errors", {});
-  const sequels = faults.flatMap((fault, index) => {
-    if (fault.kind !== "crash-point") return [];
-    return "behind_ms" in fault ? "relies on it" : faults[index + 1]?.until;
-  });
-  expect(new Set(sequels)).toEqual(new Set(["relies on it", "new-leader"]));
-});

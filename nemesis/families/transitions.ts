@@ -26,7 +26,7 @@ import {
 } from "./interruptions.js";
 
 /** The provoking step begins this long after the stretch, which can so be confirmed first. */
-const stretchFirstMs = 250;
+export const stretchFirstMs = 250;
 
 /** Whether a sequence may take out one leader after the other, although the last one may not have caught up yet. */
 export const canLoseEachLeader = (context: TrialContext): boolean => {

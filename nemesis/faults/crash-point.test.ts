@@ -205,7 +205,7 @@ test("the verdict names a kind of injection that never reached its point", async
 const memoryOf = (...entries: readonly string[]) => new PointMemory(new Map(entries.map((entry) => [entry, 1])));
 
 test("a point that no earlier run has tried comes before the busy ones", async () => {
-  const pointMemory = memoryOf("fault: write wal", "fault: write db");
+  const pointMemory = memoryOf("error: write wal", "error: write db");
   const played = await play([{ how: "EIO", skip: 2 }, { how: "hang" }], { pointMemory });
   expect(specsOf(played)).toMatchObject([{ point: "sync wal", skip: 0 }, { point: "write wal" }]);
   expect([...pointMemory.states]).toEqual(expect.arrayContaining(["serving: write db", "fault: sync wal"]));
@@ -213,7 +213,7 @@ test("a point that no earlier run has tried comes before the busy ones", async (
 
 test("a fault repeats the occasion of an untried point, and its record repeats it without the memory", async () => {
   const world = { points: ["write wal"], atStart: { "create lock": 0, "rename snapshot": 1_000 } };
-  const earlier = ["fault: write wal", "start: create lock", "start: rename snapshot", "serving: rename snapshot"];
+  const earlier = ["crash: write wal", "start: create lock", "start: rename snapshot", "serving: rename snapshot"];
   const first = memoryOf(...earlier);
   const [atLock, missed] = specsOf(await play([{ how: "hang" }, { how: "hold" }], { ...world, pointMemory: first }));
   expect(atLock).toMatchObject({ starting: true, point: "create lock" });
@@ -226,7 +226,7 @@ test("a fault repeats the occasion of an untried point, and its record repeats i
 });
 
 test("a run waits only once for a point that does not come, and that fault still meets another", async () => {
-  const pointMemory = memoryOf("fault: write wal", "serving: rename gone");
+  const pointMemory = memoryOf("crash: write wal", "serving: rename gone");
   const played = await play([{ how: "hang" }, { how: "hang" }, { how: "hang" }], {
     points: ["write wal"],
     pointMemory,
@@ -235,6 +235,58 @@ test("a run waits only once for a point that does not come, and that fault still
     1,
     "3 faults were injected at 1 of 1 observed crash points.",
   ]);
+});
+
+test("a run without a memory lets a node work until it shows a rare point, and then waits for that", async () => {
+  const points = ["write wal"];
+  // The node compacts only under a heavy load that is longer than those around a held call.
+  const requestHeavyLoad = (forMs: number) => void (forMs > 1_000 && points.push("rename snapshot"));
+
+  const played = await play(
+    Array.from({ length: 5 }, () => ({ how: "hang" })),
+    { points, requestHeavyLoad },
+  );
+
+  expect(specsOf(played).at(-1)).toMatchObject({ point: "rename snapshot" });
+});
+
+test("a failed read of a start is one that an earlier start has made, and its record repeats it", async () => {
+  const world = { atStart: { "read wal": 0 } };
+
+  const played = await play([{ how: "EIO", point: "read *", starting: true, skip: 7 }], world);
+
+  expect(played.calls.join(", ")).toBe(
+    "kill n2, hold read *, start n2, kill n2, hold read wal, start n2, fail EIO, kill n2, release, start n2",
+  );
+  expect(specsOf(played)).toMatchObject([{ point: "read wal", skip: 0 }]);
+});
+
+test.for([
+  ["a read of a serving node needs a restart first", "read wal", "kill n2, hold read *, start n2, hold read wal"],
+  ["an open needs no restart", "open wal", "hold open wal, fail EIO, kill n2, release"],
+] as const)("%s", async ([, point, steps]) => {
+  const { calls } = await play([{ how: "EIO", point }], { points: [point] });
+
+  expect(calls.slice(0, 4).join(", ")).toBe(steps);
+});
+
+test("with an orderly stop, the node gets its own signal both before and after a failed read", async () => {
+  const world = {
+    atStart: { "read wal": 0 },
+    aroundDiskError: (inject: () => Promise<boolean>) => inject().then(() => 8),
+  };
+
+  const { calls } = await play([{ how: "EIO", point: "read wal", starting: true, stop: "terminate" }], world);
+
+  expect(calls.join(", ")).toMatch(/^terminate n2, .*start n2, fail EIO, terminate n2/);
+});
+
+test("the evidence of an error says how many writes have followed it", async () => {
+  const aroundDiskError = (inject: () => Promise<boolean>) => inject().then(() => 5);
+
+  const { confirmed } = await play([{ how: "EIO" }], { aroundDiskError });
+
+  expect(confirmed).toMatchObject([{ evidence: { nodes: { n2: { writes_after_error: 5 } } } }]);
 });
 
 test("kill-again kills each new process", async () => {

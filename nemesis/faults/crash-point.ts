@@ -2,7 +2,8 @@
 //
 // A kill at a random time hardly ever falls between two particular calls, such as the write of a snapshot and its
 // rename. This fault aims there, and so finds recovery code that cannot handle a half-finished change of the disk. It
-// can also make the call fail, which finds code that ignores an error of the disk.
+// can also make the call fail, which finds code that ignores an error of the disk. Reads, opens and listings
+// can fail too, which finds a recovery that takes an unreadable file for an empty one.
 //
 // A crash point is a kind of system call and a file, such as "sync wal/#.log", where `#` stands for any number. Each
 // node runs behind an *interceptor*, which sees the node's calls. It reports the points that the node reaches. Once it
@@ -17,7 +18,7 @@
 // the plan names an exact point, the interceptor has reported that point.
 import * as v from "valibot";
 import { allOrFirstError } from "../../common/index.js";
-import { callErrors, partOf, pointCalls, type CapabilityName } from "../../cluster/index.js";
+import { callErrors, isReadPoint, partOf, pointCalls, readCalls, type CapabilityName } from "../../cluster/index.js";
 import type { Cluster, CutResult, NodeName, Point } from "../../cluster/index.js";
 import type { PointCoverage } from "./points/coverage.js";
 import type { Action } from "./actions.js";
@@ -42,18 +43,25 @@ import { seedOfCut, unsynced } from "./power-cut.js";
 /** A resting load writes heavily for at most this much of `behind_ms`. */
 const maxHeavyLoadMs = 600;
 
-const notAPoint = `expected one of ${pointCalls.join(", ")} or *, a space, and a name, such as "write wal/#.wal"`;
-/** Matches the name of a crash point or a pattern: a call or `*`, a space, and the name of a file or a log line. */
-const callAndName = new RegExp(`^(?:${pointCalls.join("|")}|\\*) .{1,250}$`);
-/** The schema of a field that names a crash point, or a pattern of them. */
-export const point = v.pipe(v.string(notAPoint), v.regex(callAndName, notAPoint));
+/** The schema of a crash point or a pattern: one of the calls or `*`, a space, and the name of a file or a log line. */
+function pointAt(calls: readonly string[]) {
+  const notAPoint = `expected one of ${calls.join(", ")} or *, a space, and a name, such as "write wal/#.wal"`;
+  const callAndName = new RegExp(`^(?:${calls.join("|")}|\\*) .{1,250}$`);
+  return v.pipe(v.string(notAPoint), v.regex(callAndName, notAPoint));
+}
+
+/** The schema of a field that names changes of files or log lines. */
+export const point = pointAt(pointCalls);
 
 const fields = {
   how: v.pipe(
     oneOf(["hang", "hold", "release", ...callErrors, "any"]),
     v.description(`What happens to the call, ${heldMs} ms before the kill or power cut. \`any\`: the least tried way.`),
   ),
-  point: optional(point, "Default: the least tried point of a file. With `*`: the least tried one that matches."),
+  point: optional(
+    pointAt([...pointCalls, ...readCalls]),
+    "Default: the least tried change of a file. With `*`: the least tried one that matches.",
+  ),
   skip: optional(whole(0, 10_000), "So many calls at the point pass first."),
   starting: optional(flag, "Kills the target first, and injects the fault while it starts and catches up."),
   operation: optional(name, "Asks the target for this admin action of the system, and injects the fault during it."),
@@ -63,7 +71,11 @@ const fields = {
   ),
   live_ms: optional(
     whole(1, 5_000),
-    "After an error, the node runs on for this long, and then until it comes to the same point again.",
+    "After an error, the node runs on for at least this long, and then until it comes to the same point again.",
+  ),
+  stop: optional(
+    oneOf(["kill", "terminate"]),
+    "How the target stops before and after a failed read. A start reads other things after an orderly stop. Default: `kill`.",
   ),
   power_cut: optional(flag, "Injects a power cut instead of a kill."),
   unsynced,
@@ -78,21 +90,23 @@ export const crashPoint = defineKind("crash-point", {
   fields,
   ...endsWithRestart,
   description:
-    "Crashes the target at the moment when it changes a file or writes a log line. Minos holds that system call or makes it fail, and then kills the node or cuts its power. When the fault ends, the node starts again. See [crash points](deep.md#crash-points).",
+    "Crashes the target at the moment when it changes a file or writes a log line. Minos holds that system call or makes it fail, and then kills the node or cuts its power. It can also [fail a read](durability.md#failed-reads). When the fault ends, the node starts again. See [crash points](deep.md#crash-points).",
   confirmedOn:
     "the old process has exited. If the fault names one point, Minos must also have caught that call before it had an effect",
   title: (spec) => `crash-point: ${describeMoment(spec)}`,
   begins(spec, [node, ...others]) {
-    const fate = spec.power_cut === true ? "loses power" : "is killed";
+    const stop = spec.stop === "terminate" ? "is stopped" : "is killed";
+    const fate = spec.power_cut === true ? "loses power" : stop;
     const company = others.length === 0 ? "" : `, with ${listTargets(others)}`;
     return `${node} ${fate} (${describeMoment(spec)})${company}`;
   },
-  tests: ["crash-points", "failed-writes", "failed-syncs"],
+  tests: ["crash-points", "failed-writes", "failed-syncs", "failed-reads"],
   countsAs: ({ power_cut: cutsPower }) => ["crash-point", cutsPower === true ? "power-cut" : "kill"],
   needs: ["crash-points", "kill"],
-  needsOf({ power_cut: cutsPower, operation }) {
+  needsOf({ power_cut: cutsPower, operation, stop }) {
     const needs: CapabilityName[] = ["crash-points", cutsPower === true ? "power-cut" : "kill"];
     if (operation !== undefined) needs.push("admin-actions");
+    if (stop === "terminate") needs.push(stop);
     return needs;
   },
   problems(spec, limits) {
@@ -101,6 +115,10 @@ export const crashPoint = defineKind("crash-point", {
       return [`live_ms works only if the call fails with an error; set the field how to ${callErrors.join(", ")}`];
     if (isShortWrite(how) && !pattern.startsWith("write "))
       return ['only a write can be short; name a point such as "write *"'];
+    if (isReadPoint(pattern) && how !== "EIO")
+      return ["a read, an open or a listing can only fail; set the field how to EIO"];
+    if ("stop" in spec && (!isReadPoint(pattern) || cutsPower === true))
+      return ["the field stop works only with a failed read, and without a power cut; remove it"];
 
     if (spec.unsynced !== undefined) {
       if (how === "any")
@@ -175,19 +193,24 @@ function injectAtPoint(targeted: readonly NodeName[], peers: Peers, planned: Pla
     // If a point that Minos chose has not come, the fault still counts, as a plain kill or power cut.
     const isAtPoint = point !== null || !isExactPoint(spec.point);
     const hasLostPower = spec.power_cut !== true || marker === "lost";
-    return seenAtNode(isAtPoint && hasLostPower, { crash_point: point, files, extra: { marker } });
+    const writes = waits.get(node)?.writesAfterError;
+    const afterError = writes === undefined ? {} : { writes_after_error: writes };
+    return seenAtNode(isAtPoint && hasLostPower, { crash_point: point, files, ...afterError, extra: { marker } });
   });
 
   return {
     async begin(cluster, control) {
       const completed = completeSpec(planned, targeted[0], cluster, control.points);
       spec = completed;
+      for (const node of targeted) waits.set(node, new PointWait(cluster, control, node, completed));
 
       // Some nodes are down for a while, and so miss writes. With `starting` these are the targets, and otherwise the
       // minority `behind`. With `starting`, that minority is killed only afterwards, just before the targets start.
       const absent = spec.starting === true ? targeted : behind;
       const killedAfterAbsence = spec.starting === true ? behind : [];
-      await allOrFirstError(absent.map((node) => control.stopAndWait(node, "kill")));
+      await allOrFirstError(
+        absent.map((node) => waits.get(node)?.stopBeforeStart() ?? control.stopAndWait(node, "kill")),
+      );
       // The nodes that are down fall behind only if the others write meanwhile.
       control.requestHeavyLoad(Math.min(spec.behind_ms ?? 0, maxHeavyLoadMs));
       await control.wait((spec.behind_ms ?? 0) + (spec.absent_ms ?? 0));
@@ -198,7 +221,6 @@ function injectAtPoint(targeted: readonly NodeName[], peers: Peers, planned: Pla
         spec.power_cut === true
           ? powerCuts.set(node, await partOf(cluster, "power").cut(node, cut))
           : cluster.processes.kill(node);
-      for (const node of targeted) waits.set(node, new PointWait(cluster, control, node, completed));
       await allOrFirstError(
         [...waits].map(async ([node, wait]) => reached.set(node, await wait.injectAtPoint(() => crash(node)))),
       );
@@ -209,7 +231,10 @@ function injectAtPoint(targeted: readonly NodeName[], peers: Peers, planned: Pla
     chosen() {
       // The history names the point only if all targets came to the same one.
       const [first = null, ...others] = new Set(reached.values());
-      return first === null || others.length > 0 ? { ...spec } : { ...spec, point: first };
+      if (first === null || others.length > 0) return { ...spec };
+
+      const [wait] = waits.values();
+      return { ...spec, point: first, ...(spec.skip !== undefined && { skip: wait?.skip }) };
     },
     startsNodes: true,
     hasSteps: true,

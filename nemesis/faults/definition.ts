@@ -42,6 +42,7 @@ export type TestedByFault =
   | "crash-points"
   | "failed-writes"
   | "failed-syncs"
+  | "failed-reads"
   | "broken-connections";
 
 /** The fields of a fault other than its kind. */

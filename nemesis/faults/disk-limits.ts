@@ -8,7 +8,7 @@ import { partOf, type NodeName } from "../../cluster/index.js";
 import type { Action } from "./actions.js";
 import type { Sample } from "./observe.js";
 import { planOnNodes } from "./planning.js";
-import { confirmNodes, seenAtNode, type Confirmation } from "./confirmation.js";
+import { confirmAll, confirmNodes, seenAtNode, type Confirmation } from "./confirmation.js";
 import { defineKind, singleNodeRoles } from "./definition.js";
 import { whole } from "./fields.js";
 import { onAnyDisk } from "./simulated-disks.js";
@@ -44,20 +44,28 @@ export const diskLimitFaults = [
   }),
 ] as const;
 
-const fillDisk = (nodes: readonly NodeName[]): Action => ({
-  begin: (cluster, control) =>
-    control.aroundDiskError(() => Promise.all(nodes.map((node) => partOf(cluster, "resources").fillDisk(node, true)))),
-  end: (cluster, control) =>
-    Promise.all(
-      nodes.map(async (node) => {
-        await control.aroundDiskError(() => partOf(cluster, "resources").fillDisk(node, false));
-        await control.startIfDown(node);
+function fillDisk(nodes: readonly NodeName[]): Action {
+  let writesAfterError = 0;
+  const withWrites = confirmNodes(nodes, {}, () => seenAtNode(true, { writes_after_error: writesAfterError }));
+
+  return {
+    begin: (cluster, control) =>
+      control.aroundDiskError(async () => {
+        await Promise.all(nodes.map((node) => partOf(cluster, "resources").fillDisk(node, true)));
+        return true;
       }),
-    ),
-  startsNodes: true,
-  confirmOn: () => confirmDiskFull(nodes),
-  confirmOff: () => confirmDiskRoom(nodes),
-});
+    async end(cluster, control) {
+      writesAfterError = await control.aroundDiskError(async () => {
+        await Promise.all(nodes.map((node) => partOf(cluster, "resources").fillDisk(node, false)));
+        await Promise.all(nodes.map((node) => control.startIfDown(node)));
+        return true;
+      });
+    },
+    startsNodes: true,
+    confirmOn: () => confirmDiskFull(nodes),
+    confirmOff: () => confirmAll(confirmDiskRoom(nodes), withWrites),
+  };
+}
 
 /** The allocation unit of a file system. */
 const pageBytes = 4096;

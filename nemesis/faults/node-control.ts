@@ -91,9 +91,9 @@ export class NodeControl {
     return clients;
   }
 
-  /** Calls `inject`, which begins or ends an error of a disk. The run may then choose the writes that follow. */
-  aroundDiskError<T>(inject: () => Promise<T>): Promise<T> {
-    return this.options.hooks?.aroundDiskError?.(inject) ?? inject();
+  /** See `TrialHooks.aroundDiskError`. */
+  aroundDiskError(inject: () => Promise<boolean>): Promise<number> {
+    return this.options.hooks?.aroundDiskError?.(inject) ?? inject().then(() => 0);
   }
 
   /** Makes a load that rests between bursts send some operations now. Call it while a fault waits for operations. */
@@ -173,6 +173,10 @@ export class NodeControl {
   async startIfDown(node: NodeName): Promise<void> {
     const { state } = await this.cluster.processes.observe(node);
     if (state === "exited" || state === "never-started") await this.cluster.processes.start(node);
+  }
+
+  nowMs(): number {
+    return this.options.nowMs();
   }
 
   wait(ms: number): Promise<void> {

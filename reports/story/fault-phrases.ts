@@ -56,7 +56,8 @@ function crashPointPhrase({ nodes, point }: Parts, specs: readonly SpecOf<"crash
   const adminAction = either(specs.map((spec) => spec.operation));
   const during = adminAction === "" ? "" : ` during the admin action ${adminAction}`;
   const atStart = specs.every((spec) => spec.starting === true) ? " while it restarted" : "";
-  return `${failure}${during}${atStart}, and then ${cutsPower ? "cut its power" : "killed it"}`;
+  const stop = specs.some((spec) => spec.stop === "terminate") ? "stopped it" : "killed it";
+  return `${failure}${during}${atStart}, and then ${cutsPower ? "cut its power" : stop}`;
 }
 
 function slowCallPhrase({ nodes, lasting, point }: Parts, specs: readonly SpecOf<"slow-call">[]): string {

@@ -7,13 +7,14 @@ import { timeOfStop, type FaultEvent, type FileChange, type History, type Histor
 import { withHint } from "./client-causes.js";
 
 /** For each kind of change, the words that follow the node's name. `place` names the bytes and their file. */
-const descriptions: Readonly<Record<FileChange["what"], (place: string) => string>> = {
+const descriptions: Readonly<Record<FileChange["what"], (place: string, call: string) => string>> = {
   dropped: (place) => `had not synced its write of ${place}, and the cut dropped it`,
   torn: (place) => `had not synced a write, and the cut tore it: ${place} never reached the disk`,
   zeroed: (place) => `had not synced its write of ${place}, and the cut left zeroes in its place`,
   "sync-failed": (place) => `got an error from its sync of ${place}, and no later sync saved that`,
   "write-failed": (place) => `got an error from its write of ${place}`,
   short: (place) => `made a write that was cut short, at ${place}`,
+  "call-failed": (place, call) => `got an error when it tried to ${call} ${place}`,
   "name-lost": (place) => `had not synced the folder of ${place}, and ext4 had not saved that name yet`,
   "name-undone": (place) => `had not synced the folder of ${place}, and the cut took that name back`,
 };
@@ -34,14 +35,15 @@ interface DescribedChange extends FileChange {
 function changesOf({ evidence, targets }: FaultEvent): readonly DescribedChange[] {
   return targets.flatMap((node) => {
     const changes = evidence.nodes?.[node]?.files ?? [];
-    return changes.map((change) => ({ ...change, text: `${node} ${describeChange(change)}` }));
+    const [call = "use"] = evidence.nodes?.[node]?.crash_point?.split(" ") ?? [];
+    return changes.map((change) => ({ ...change, text: `${node} ${describeChange(change, call)}` }));
   });
 }
 
-function describeChange({ file, what, offset, bytes }: FileChange): string {
+function describeChange({ file, what, offset, bytes }: FileChange, call: string): string {
   const isWholeFile = what === "name-undone" || bytes === 0;
   const place = isWholeFile ? file : `${plural(bytes, "byte")} at byte ${offset} of ${file}`;
-  return descriptions[what](place);
+  return descriptions[what](file === "." ? "its data directory" : place, call);
 }
 
 /**

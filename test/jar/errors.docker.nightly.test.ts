@@ -10,6 +10,9 @@ const errors = {
   full: { how: "short-ENOSPC", point: "write log.#", live_ms: 20 },
   sync: { how: "EIO", point: "sync log.#", live_ms: 20, power_cut: true },
   snapshot: { how: "ENOSPC", point: "write snapshot.tmp", live_ms: 20 },
+  open: { how: "EIO", point: "open log.#", starting: true },
+  read: { how: "EIO", point: "read log.#", starting: true },
+  list: { how: "EIO", point: "list .", starting: true },
 };
 
 /** A failed write may be of a key that the load soon writes again, so each error comes several times. */
@@ -26,6 +29,8 @@ const wrong = [
   ["ignores-sync-error", "sync"],
   ["retries-sync", "sync"],
   ["ignores-snapshot-error", "snapshot"],
+  ["ignores-read-error", "read"],
+  ["ignores-listing-error", "list"],
 ] as const;
 const right = ["plain", "read-only", "dsync", "ends-at-short-write", "truncates-after-error", "rewrites-after-error"];
 

@@ -13,6 +13,8 @@ const entryOfMistake: Readonly<Record<string, string>> = {
   "answer-before-sync": "late-fsyncs",
   "answer-before-write": "late-fsyncs",
   "appends-after-error": "failed-writes",
+  "ignores-listing-error": "failed-reads",
+  "ignores-read-error": "failed-reads",
   "ignores-short-write": "failed-writes",
   "ignores-snapshot-error": "failed-writes",
   "ignores-sync-error": "failed-syncs",

@@ -24,6 +24,21 @@ export const pointCalls = [
 ] as const;
 
 /**
+ * The calls that only read: the open of an existing file or folder, a read, and the listing of a folder. A crash there
+ * shows nothing new, so they only get errors, and match only a pattern that names the call.
+ */
+export const readCalls = ["open", "read", "list"] as const;
+
+/** Whether a point or a pattern names one of `readCalls`. */
+export const isReadPoint = (point = ""): boolean => readCalls.some((call) => point.startsWith(`${call} `));
+
+/**
+ * Whether the interceptor sees such a point only if the node was started with an order for one. To see the reads of
+ * files, it must stop those of sockets too, for the rest of the node's life. So other lives are spared that cost.
+ */
+export const needsOrderAtStart = (point = ""): boolean => point.startsWith("read ") || point.startsWith("list ");
+
+/**
  * The name of a crash point: a call, a space, and a path below the data directory or the first words of a log line, as
  * in `write member/wal/#-#.wal`. `#` stands for a number or a random name, so a point keeps its name
  * on all nodes and in all runs.
@@ -56,17 +71,18 @@ export interface InterceptorOrder {
   readonly act: "hold" | "hang" | "hang-write";
 }
 
-/** The bytes that are missing from a file because a call failed. */
+/** The file of a failed call, and the bytes that it lacks for that. With `call-failed`, it lacks none. */
 export type FailedBytes = {
   /** The path, relative to the node's data directory. */
   readonly file: string;
-  readonly what: "write-failed" | "short" | "sync-failed";
+  readonly what: "write-failed" | "short" | "sync-failed" | "call-failed";
   readonly offset: number;
   readonly bytes: number;
 };
 
 /**
- * - `seen`: the node has made a call at this point. It is reported at most every 20 ms for each point.
+ * - `seen`: the node has made a call at this point. It is reported at most every 20 ms for each point, except that
+ *   the first 128 calls at a point that reads are all reported.
  * - `reached`: the call that an order waited for is being held, and has had no effect yet.
  */
 export interface InterceptorEvent {

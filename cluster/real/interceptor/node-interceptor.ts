@@ -204,7 +204,8 @@ export class NodeInterceptor {
     const [, offset, bytes, file] = failedBytesAnswer.exec(String(answer)) ?? [];
 
     if (file === undefined) return [];
-    if (isSync) return lost === undefined ? [] : [{ file, what: "sync-failed", ...lost }];
+    if (lost !== undefined) return [{ file, what: "sync-failed", ...lost }];
+    if (Number(bytes) === 0) return [{ file, what: "call-failed", offset: 0, bytes: 0 }];
     return [{ file, what, offset: Number(offset), bytes: Number(bytes) }];
   }
 

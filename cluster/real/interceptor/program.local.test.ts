@@ -41,7 +41,7 @@ async function pointsOf(script: string): Promise<readonly string[]> {
   const { ended, seen } = await behindInterceptor(`${script}; echo last`);
   await ended;
   await until("the last line is seen", () => seen.delete("log last"));
-  return [...seen];
+  return [...seen].filter((point) => !point.startsWith("open "));
 }
 
 describe.skipIf(whyNoInterceptors() !== null)("the interceptor", () => {
@@ -96,9 +96,26 @@ describe.skipIf(whyNoInterceptors() !== null)("the interceptor", () => {
     const order = { point: "mkdir x#", skip: 1, act: "hang" } as const;
     const { interceptor, ended, reached, has } = await behindInterceptor("mkdir x1 x2 x3", order);
     await until("the point is reached", () => reached.size > 0);
-    expect(await interceptor.fail("EIO")).toEqual([]);
+    expect(await interceptor.fail("EIO")).toMatchObject([{ file: "x2", what: "call-failed" }]);
     await expect(ended).rejects.toMatchObject({ code: 1 });
     expect(["x1", "x2", "x3"].map(has)).toEqual([true, false, true]);
+  });
+
+  test.each([
+    ["open d/x#", "d/x1", "cat d/x1"],
+    ["read d/x#", "d/x1", "head d/x1"],
+    ["list d", "d", "ls d"],
+  ])("fails one call at %s, and names its file", async (point, file, command) => {
+    const script = `mkdir d; echo x1 >d/x1; ${command} || echo failed; ${command}`;
+    const { interceptor, ended, reached } = await behindInterceptor(script, { point, skip: 0, act: "hold" });
+    await until("the point is reached", () => reached.size > 0);
+
+    expect(await interceptor.fail("EIO")).toMatchObject([{ file, what: "call-failed" }]);
+    expect((await ended).stdout).toBe("failed\nx1\n");
+  });
+
+  test("stops no read and no listing in a life that began without an order for one", async () => {
+    expect(await pointsOf("echo >x; head x >/dev/null; ls >/dev/null")).toEqual(["create x", "write x"]);
   });
 
   /** Fails the first call of a Perl program at a point of its file F. `say` prints what a call has returned. */
@@ -146,7 +163,7 @@ describe.skipIf(whyNoInterceptors() !== null)("the interceptor", () => {
   test("drops no page of a file that the program may change through its memory", async () => {
     const perl = `syswrite F, "x"; syscall ${process.arch === "x64" ? 9 : 222}, 0, 4096, 3, 1, fileno F, 0; say(F->sync)`;
     const { said, files } = await failing(perl, "sync file", "EIO", { loseUnsynced: () => expect.unreachable() });
-    expect([said, files]).toEqual(["errno5", []]);
+    expect([said, files]).toMatchObject(["errno5", [{ what: "call-failed" }]]);
   });
 
   // Perl's handlers lack SA_RESTART. The interceptor receives nothing while it rests, so the signal meets a waiting

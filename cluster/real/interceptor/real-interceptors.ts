@@ -17,20 +17,26 @@ import type {
   Point,
   Threads,
 } from "./contract.js";
+import { isReadPoint } from "./contract.js";
 import type { SharedClock } from "./node-clock.js";
 import { NodeInterceptor } from "./node-interceptor.js";
 import { unsupportedByInterceptors } from "./program.js";
 
 /**
- * Listeners are told about at most this many distinct crash points of files, and as many of log lines. The limit guards
- * against a node whose file names or log lines never repeat.
+ * Listeners are told about at most this many distinct crash points of files, and as many of reads and of log lines.
+ * The limit guards against a node whose file names or log lines never repeat.
  */
 const maxPoints = 512;
+
+function kindOf(point: Point): "files" | "reads" | "lines" {
+  if (point.startsWith("log ")) return "lines";
+  return isReadPoint(point) ? "reads" : "files";
+}
 
 export class RealInterceptors implements Interceptors {
   readonly #interceptors = new Map<NodeName, NodeInterceptor>();
   readonly #listeners = new Set<(event: InterceptorEvent) => void>();
-  readonly #knownPoints = { files: new Set<Point>(), lines: new Set<Point>() };
+  readonly #knownPoints = { files: new Set<Point>(), reads: new Set<Point>(), lines: new Set<Point>() };
   #hasReportedLimit = false;
   /** Undefined unless the run has a faster clock. */
   #sharedClock: SharedClock | undefined;
@@ -136,7 +142,7 @@ export class RealInterceptors implements Interceptors {
   }
 
   #report(event: InterceptorEvent): void {
-    const kind = event.point.startsWith("log ") ? "lines" : "files";
+    const kind = kindOf(event.point);
     const known = this.#knownPoints[kind];
     if (known.size < maxPoints) known.add(event.point);
 

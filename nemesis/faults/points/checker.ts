@@ -4,8 +4,9 @@
 // A `crash-point` fault whose point does not come is still confirmed, as a plain kill. So a run could pass without ever
 // having tested a crash point. This checker makes the verdict of such a run unknown.
 import type { Checker, Result } from "../../../checker/index.js";
+import { isReadPoint } from "../../../cluster/index.js";
 import { plural } from "../../../common/index.js";
-import { isLogPoint, type KnownPoint, type PointCoverage } from "./coverage.js";
+import { isChangePoint, isLogPoint, type KnownPoint, type PointCoverage } from "./coverage.js";
 import type { FaultEvidence } from "../../../history/index.js";
 
 const injectionsAt = (points: readonly KnownPoint[]): number =>
@@ -20,7 +21,7 @@ function describePoints(points: readonly KnownPoint[], noun: string): string {
 }
 
 export interface PointsChecker extends Checker {
-  /** The points of files that a node was seen to reach, and at which no fault was injected. */
+  /** The changes of files that a node was seen to reach, and at which no fault was injected. */
   untriedPoints(): readonly string[];
   /** All points that a node was seen to reach, also those of log lines. */
   observedPoints(): readonly string[];
@@ -32,7 +33,9 @@ type Coverage = Pick<PointCoverage, "points" | "selections">;
 export const pointsChecker = (coverage: Coverage, mustMeetPoint = true): PointsChecker => ({
   name: "crash-points",
   untriedPoints: () =>
-    coverage.points.filter(({ point, injections }) => injections === 0 && !isLogPoint(point)).map(({ point }) => point),
+    coverage.points
+      .filter(({ point, injections }) => injections === 0 && isChangePoint(point))
+      .map(({ point }) => point),
   observedPoints: () => coverage.points.map(({ point }) => point),
   check: () => checkCoverage(coverage, mustMeetPoint),
 });
@@ -40,15 +43,17 @@ export const pointsChecker = (coverage: Coverage, mustMeetPoint = true): PointsC
 /** `selections` has the outcome for each combination of `how` and point pattern that the run's faults have had. */
 function checkCoverage({ points, selections }: Coverage, mustMeetPoint: boolean): Result {
   const mostTriedFirst = points.toSorted((one, other) => other.injections - one.injections);
-  const filePoints = mostTriedFirst.filter(({ point }) => !isLogPoint(point));
+  const filePoints = mostTriedFirst.filter(({ point }) => isChangePoint(point));
+  const readPoints = mostTriedFirst.filter(({ point }) => isReadPoint(point));
   const logPoints = mostTriedFirst.filter(({ point }) => isLogPoint(point));
 
+  const aboutReads = injectionsAt(readPoints) === 0 ? "" : `, and ${describePoints(readPoints, "reads")}`;
   const aboutLogs = injectionsAt(logPoints) === 0 ? "" : `, and ${describePoints(logPoints, "log lines")}`;
-  const message = `${describePoints(filePoints, "crash points")}${aboutLogs}.`;
+  const message = `${describePoints(filePoints, "crash points")}${aboutReads}${aboutLogs}.`;
   const table = {
     title: `Crash points: ${message}`,
     columns: ["point", "seen during", "faults"],
-    rows: [...filePoints, ...logPoints].map(({ point, visits, injections }) => [
+    rows: [...filePoints, ...readPoints, ...logPoints].map(({ point, visits, injections }) => [
       point,
       [...visits.keys()].join(", "),
       injections,
@@ -56,9 +61,10 @@ function checkCoverage({ points, selections }: Coverage, mustMeetPoint: boolean)
   };
 
   // The run needs a fault that met its point. If any fault aimed at a file, that must be a point of a file, and a fault
-  // at a log line is not enough.
+  // at a log line is not enough. Nor is a failed read, if the node's changes are invisible.
   const hasAimedAtFiles = [...selections.values()].some(({ isAtFile }) => isAtFile);
-  if (!mustMeetPoint || injectionsAt(hasAimedAtFiles ? filePoints : logPoints) > 0)
+  const hasMetRead = injectionsAt(readPoints) > 0 && (!hasAimedAtFiles || filePoints.length > 0);
+  if (!mustMeetPoint || hasMetRead || injectionsAt(hasAimedAtFiles ? filePoints : logPoints) > 0)
     return { valid: true, message, warnings: warningsOfMisses(selections), table };
 
   const reason = {

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import type { InterceptorEvent, Interceptors } from "../../../cluster/index.js";
+import type { Cluster, InterceptorEvent, Interceptors } from "../../../cluster/index.js";
 import { n1 } from "../../testing/fake-executor.js";
 import { PointCoverage, type Occasion } from "./coverage.js";
 import { PointMemory } from "./memory.js";
@@ -10,14 +10,18 @@ function coverageOf(
   seen: Partial<Record<Occasion, readonly string[]>>,
   tiers: Record<string, string> = {},
   earlier: readonly string[] = [],
+  isFirstLife = false,
 ) {
   let tell: (event: InterceptorEvent) => void = () => undefined;
   const listen: Interceptors["listen"] = (listener) => {
     tell = listener;
     return () => undefined;
   };
+  const onEvent: Cluster["onEvent"] = (listener) => {
+    if (!isFirstLife) listener({ type: "started", node: n1, pid: 2, incarnation: "2" });
+  };
   const coverage = new PointCoverage(
-    { interceptors: { listen } as Interceptors, onEvent: () => undefined },
+    { interceptors: { listen } as Interceptors, onEvent },
     new PointMemory(new Map(earlier.map((entry) => [entry, 1]))),
     tiers,
   );
@@ -123,4 +127,8 @@ test("any way keeps to the fault's point, and cuts no power unless the fault all
 test("a node that never syncs, or that shows no point at all, still loses its power", () => {
   expect(injectAny(coverageOf({ serving: ["write wal"] }).coverage, 1)).toEqual(["hang drop: write wal"]);
   expect(injectAny(coverageOf({}).coverage, 1)).toEqual(["hang drop: null"]);
+});
+
+test("a node that has never been restarted meets a disk that fills up", () => {
+  expect(injectAny(coverageOf({ serving }, {}, [], true).coverage, 1)).toEqual(["short-ENOSPC 20: write wal"]);
 });

@@ -11,12 +11,12 @@
 // - A tier is the set of nodes that run the same service. Points are learned for each tier, since its files differ.
 //
 // This file knows the current run. `memory.ts` adds what earlier runs have tried.
-import type { Cluster, NodeName, Point, System } from "../../../cluster/index.js";
+import { isReadPoint, type Cluster, type NodeName, type Point, type System } from "../../../cluster/index.js";
 import type { Fault } from "../index.js";
 import { getOrCreate } from "../../../checker/index.js";
 import type { PointMemory } from "./memory.js";
-import { isCallError, occasionOf, type PointSpec } from "./wait-at-point.js";
-import { failureModeName, failureModes } from "./failure-modes.js";
+import { isCallError, occasionOf, waitsForRareWork, type PointSpec } from "./wait-at-point.js";
+import { diskFillsUp, failureModeName, failureModes } from "./failure-modes.js";
 
 /** What a node did when it came to a point. A point of one occasion may never come in another. */
 export type Occasion = "serving" | "start" | `operation ${string}`;
@@ -40,9 +40,13 @@ const minVisits = 3;
 const triesPerMiss = 3;
 /** A point is no longer due once its misses exceed its injections by this many. */
 const maxMisses = 2;
+/** The busy points get this many faults before a run spends time on looking for rare ones. */
+const injectionsBeforeLongLife = 4;
 
 /** Whether the point is the writing of a log line, and not the change of a file. */
 export const isLogPoint = (point: Point): boolean => point.startsWith("log ");
+/** Whether the point changes a file. */
+export const isChangePoint = (point: Point): boolean => !isLogPoint(point) && !isReadPoint(point);
 const isFrequent = ({ visits }: KnownPoint): boolean => (visits.get("serving") ?? 0) >= minVisits;
 const isOnlyOfAdminActions = ({ visits }: KnownPoint): boolean => !visits.has("serving") && !visits.has("start");
 /** The name of a point without its call: "wal/#.log" for "sync wal/#.log". */
@@ -56,9 +60,11 @@ const specialCharacters = /[\\^$.+?()[\]{}|]/g;
 export const regexSourceOfGlob = (pattern: string): string =>
   pattern.replaceAll(specialCharacters, String.raw`\$&`).replaceAll("*", ".*");
 
-/** Whether a point matches a pattern. Without a pattern, all points of files match, and no log line does. */
-export const matchesPoint = (point: Point, pattern: string | undefined): boolean =>
-  pattern === undefined ? !isLogPoint(point) : new RegExp(`^${regexSourceOfGlob(pattern)}$`).test(point);
+/** Whether a point matches a pattern. Without a pattern, all changes of files match. A read needs its call to be named. */
+export function matchesPoint(point: Point, pattern: string | undefined): boolean {
+  if (pattern === undefined) return isChangePoint(point);
+  return isReadPoint(point) === isReadPoint(pattern) && new RegExp(`^${regexSourceOfGlob(pattern)}$`).test(point);
+}
 
 function increment<Key>(counts: Map<Key, number>, key: Key): void {
   counts.set(key, (counts.get(key) ?? 0) + 1);
@@ -66,7 +72,7 @@ function increment<Key>(counts: Map<Key, number>, key: Key): void {
 
 /** The outcome of the faults that select their points in the same way: with the same `how` and the same pattern. */
 interface Selection {
-  /** Whether these faults aimed at a file, and not at a log line. */
+  /** Whether these faults aimed at the change of a file, and not at a read or a log line. */
   readonly isAtFile: boolean;
   /** Whether any of them has met its point. */
   readonly hasHit: boolean;
@@ -88,6 +94,12 @@ export class PointCoverage {
    * never met their point.
    */
   readonly selections = new Map<string, Selection>();
+  /** The tiers of which a node has shown all reads of a start. */
+  readonly tiersWithKnownReads = new Set<string | undefined>();
+  /** For each node, its calls at each point in its current start. */
+  readonly #callsOfStart = new Map<NodeName, Map<Point, number>>();
+  /** The most calls that one start has made at each point. */
+  readonly #callsPerStart = new Map<Point, number>();
   readonly #points = new Map<Point, KnownPoint>();
   /** The current occasion of each node. A node without an entry serves. */
   readonly #occasions = new Map<NodeName, Occasion>();
@@ -112,6 +124,7 @@ export class PointCoverage {
     if (cluster.interceptors === undefined) return;
 
     cluster.onEvent((event) => {
+      if (event.type === "exited") this.#callsOfStart.delete(event.node);
       if (event.type !== "started") return;
       this.enter(event.node, "start");
       this.#restartedTiers.add(tiers[event.node]);
@@ -127,9 +140,35 @@ export class PointCoverage {
     increment(known.visits, occasion);
     known.tiers.add(this.tiers[node]);
     this.#pointsByOccasion.get(occasion)?.add(known);
+    if (occasion === "start") this.#countCallOfStart(node, point);
 
     this.memory.note(point, occasion);
     if (node in this.tiers) this.memory.note(point, `tier ${this.tiers[node]}`);
+  }
+
+  #countCallOfStart(node: NodeName, point: Point): void {
+    const calls = getOrCreate(this.#callsOfStart, node, () => new Map<Point, number>());
+    increment(calls, point);
+    this.#callsPerStart.set(point, Math.max(this.callsPerStartAt(point), calls.get(point) ?? 1));
+  }
+
+  /** How many calls a start makes at a point that reads, as far as that is known. */
+  callsPerStartAt(point: Point): number {
+    return this.#callsPerStart.get(point) ?? 1;
+  }
+
+  /** The matching points that have come on the fault's occasion, and have had no fault in this run. */
+  withoutFault(spec: PointSpec, tier?: string): readonly Point[] {
+    const matching = this.#matchingOn(occasionOf(spec), spec.point, tier);
+    return matching.filter(({ injections }) => injections === 0).map(({ point }) => point);
+  }
+
+  /** Whether the fault should first let its node work undisturbed. A run does that once, when it knows no new point. */
+  needsLongLife(spec: PointSpec, tier?: string): boolean {
+    if (this.memory.hasWatchedLongLife || !waitsForRareWork(spec)) return false;
+
+    const injections = this.points.reduce((sum, known) => sum + known.injections, 0);
+    return injections >= injectionsBeforeLongLife && this.memory.awaited(spec, tier).untried.length === 0;
   }
 
   /** All points so far, in the order in which they first came. */
@@ -184,6 +223,9 @@ export class PointCoverage {
    * among those of equal rank the one that was used least.
    */
   chooseFailureMode(fault: Omit<PointSpec, "how">, tier?: string): PointSpec {
+    const urgent = this.#urgentMode(fault, tier);
+    if (urgent !== null) return urgent;
+
     const options = failureModes
       .filter((mode) => allowsMode(fault, mode))
       .map((mode) => {
@@ -200,6 +242,22 @@ export class PointCoverage {
     });
     increment(this.#tries, failureModeName(spec));
     return spec;
+  }
+
+  /** The fault with a mode that should not wait for its turn, or null. */
+  #urgentMode(fault: Omit<PointSpec, "how">, tier: string | undefined): PointSpec | null {
+    const plainCrash = { ...fault, power_cut: false, how: "hang" } as const;
+    if (!waitsForRareWork(plainCrash)) return null;
+
+    // A process that has created its files is in another state than one that has recovered them, and gets only one fault.
+    const isFirstLife = this.selections.size === 0 && !this.#restartedTiers.has(tier);
+    if (isFirstLife && this.#candidates("serving", diskFillsUp.point, tier).length > 0)
+      return { ...plainCrash, ...diskFillsUp, skip: 0 };
+
+    // Few modes fit a rename or a removal, so a rare point would wait long for its first crash. The faults that
+    // skip calls or cut the power keep to the turns.
+    const hasUntriedPoint = this.memory.awaited(plainCrash, tier).untried.length > 0;
+    return hasUntriedPoint && fault.skip === 0 && fault.power_cut !== true ? plainCrash : null;
   }
 
   /**
@@ -280,6 +338,7 @@ export class PointCoverage {
   #servingVisitsByFile(): ReadonlyMap<string, number> {
     const visitsByFile = new Map<string, number>();
     for (const { point, visits } of this.#points.values()) {
+      if (isReadPoint(point)) continue;
       const file = fileOf(point);
       visitsByFile.set(file, (visitsByFile.get(file) ?? 0) + (visits.get("serving") ?? 0));
     }
@@ -292,10 +351,13 @@ export class PointCoverage {
    */
   hasNoCrashPoint(fault: Fault): boolean {
     if (fault.kind !== "crash-point" || fault.target.by !== "name") return false;
-    if ("power_cut" in fault || "operation" in fault || "point" in fault) return false;
+    if ("power_cut" in fault || "operation" in fault) return false;
+    if ("point" in fault && !isReadPoint(fault.point)) return false;
 
     const tier = this.tiers[fault.target.nodes[0] ?? ""];
     if (tier === undefined) return false;
+
+    if ("point" in fault) return !this.points.some(({ point, tiers }) => tiers.has(tier) && !isLogPoint(point));
 
     // The points of a start are unknown until one has been watched.
     const isAtStart = "starting" in fault;
@@ -308,10 +370,7 @@ export class PointCoverage {
    * it has none, the points that are frequent while nodes serve.
    */
   #candidates(occasion: Occasion, pattern: string | undefined, tier: string | undefined): readonly Point[] {
-    const matchingOn = (when: Occasion): readonly KnownPoint[] => {
-      const points = [...(this.#pointsByOccasion.get(when) ?? [])];
-      return points.filter(({ point, tiers }) => tiers.has(tier) && matchesPoint(point, pattern));
-    };
+    const matchingOn = (when: Occasion): readonly KnownPoint[] => this.#matchingOn(when, pattern, tier);
 
     // The clients go on during an admin action, so a point that came then may be one of normal service. Only points
     // that come at no other time surely belong to the action. For the occasion "serving", this filter leaves nothing.
@@ -321,6 +380,11 @@ export class PointCoverage {
     const isStartOfTier = tier !== undefined && occasion === "start";
     const candidates = ofOccasion.length > 0 || isStartOfTier ? ofOccasion : matchingOn("serving").filter(isFrequent);
     return candidates.map(({ point }) => point);
+  }
+
+  #matchingOn(occasion: Occasion, pattern: string | undefined, tier: string | undefined): readonly KnownPoint[] {
+    const points = [...(this.#pointsByOccasion.get(occasion) ?? [])];
+    return points.filter(({ point, tiers }) => tiers.has(tier) && matchesPoint(point, pattern));
   }
 
   /** Counts that a fault has waited for the point in vain. */
@@ -334,7 +398,7 @@ export class PointCoverage {
     const wanted = typeof pattern === "string" ? `a point that matches "${pattern}"` : "a change of a file";
     const label = `"${how}" at ${wanted}`;
     const hasHit = point !== null || this.selections.get(label)?.hasHit === true;
-    this.selections.set(label, { isAtFile: !isLogPoint(pattern ?? ""), hasHit });
+    this.selections.set(label, { isAtFile: isChangePoint(pattern ?? ""), hasHit });
     if (point === null) return;
 
     this.#known(point).injections += 1;

@@ -7,10 +7,13 @@ import type { PointSpec } from "./wait-at-point.js";
 // The next four constants are parts from which the modes below are built.
 const atWrite = { point: "write *" } as const;
 const cutAtSync = { point: "sync *", power_cut: true } as const;
-/** The node dies soon after the error, before a later write can repair the loss. */
+/** The node dies as soon as it has acknowledged a few writes, before a snapshot can repair the loss. */
 const dieSoon = { live_ms: 20 } as const;
 /** The node dies long after the error, when it has written more that relies on the lost data, such as a snapshot. */
 const dieLate = { live_ms: 1_000 } as const;
+
+/** Half a record stays in the file, and the node gets an error too. No other mode asks as much of its error handling. */
+export const diskFillsUp: PointSpec = { how: "short-ENOSPC", ...atWrite, ...dieSoon };
 
 /**
  * All failure modes. Modes that are equally promising are tried in this order. A short run gets only to the first few,
@@ -30,7 +33,7 @@ export const failureModes: readonly [PointSpec, ...PointSpec[]] = [
   { how: "hold", ...cutAtSync, unsynced: "tear" },
   { how: "ENOSPC", ...dieSoon },
   { how: "EIO", ...cutAtSync },
-  { how: "short-ENOSPC", ...atWrite, ...dieSoon },
+  diskFillsUp,
   { how: "EIO", ...cutAtSync, ...dieLate },
   { how: "EIO", ...dieLate },
 ];

@@ -7,14 +7,16 @@
 //   "start: rename snap/#.tmp"           a node reached this point on this occasion
 //   "tier storage: rename snap/#.tmp"    a node of this tier reached it
 //   "fault: rename snap/#.tmp"           a fault was injected there
+//   "crash: rename snap/#.tmp"           that fault was a crash before the call
+//   "error: rename snap/#.tmp"           that fault made the call fail
 //   "EIO 20"                             a fault had this failure mode
 //   "EIO 20, start: rename snap/#.tmp"   a fault had this mode, on this occasion, at this point
 //   "missed start: rename snap/#.tmp"    a fault waited for the point in vain (these are kept in `misses`)
 //
 // A later run gets these strings, each with the number of runs that had it.
 import { needsLeader, type Cluster, type Point } from "../../../cluster/index.js";
-import { isLogPoint, matchesPoint, type Occasion } from "./coverage.js";
-import { isCallError, isExactPoint, occasionOf, type PointSpec } from "./wait-at-point.js";
+import { isChangePoint, matchesPoint, type Occasion } from "./coverage.js";
+import { isCallError, isExactPoint, occasionOf, waitsForRareWork, type PointSpec } from "./wait-at-point.js";
 import { failureModeName } from "./failure-modes.js";
 
 /**
@@ -46,29 +48,42 @@ export const isFaultAtPoint = (state: string): boolean => state.startsWith("faul
 const triedStateOf = (spec: PointSpec, point: Point): string =>
   `${failureModeName(spec)}, ${occasionOf(spec)}: ${point}`;
 
+/**
+ * The state after which the point is no longer new to such a fault. A crash before a call and an error of that call
+ * reach different code, so neither stands in for the other.
+ */
+function hitStateOf({ how }: PointSpec, point: Point): string {
+  if (how === "release") return `fault: ${point}`;
+  return `${isCallError(how) ? "error" : "crash"}: ${point}`;
+}
+
 export class PointMemory {
   /** The states of this run. */
   readonly states = new Set<string>();
   /** An entry for each untried point and occasion that this run has awaited in vain. */
   readonly misses: string[] = [];
+  /** Whether a fault of this run has let a node work for long enough to show its rare points. */
+  hasWatchedLongLife = false;
   /** Whether this run has crashed a node that was starting after it had fallen behind. */
   #hasCrashedCatchUp = false;
 
   /**
    * `earlier` gives, for each state and each miss, the number of earlier runs that had it. Without `earlier`, this
-   * object records the states of the run, but steers no fault.
+   * object records the states of the run, and steers faults only to the rare points of a long life.
    */
   constructor(private readonly earlier?: ReadonlyMap<string, number>) {}
 
   /** Notes that a node has reached a point, on an occasion or in a tier. */
   note(point: Point, context: Occasion | `tier ${string}`): void {
     // The points of log lines are left out. A search over many runs reads the nodes' logs anyway, and so knows them.
-    if (!isLogPoint(point)) this.states.add(`${context}: ${point}`);
+    // Reads are left out too, because only a fault that asks for a read may strike there.
+    if (isChangePoint(point)) this.states.add(`${context}: ${point}`);
   }
 
   /** Notes that a fault with this failure mode was injected at the point. */
   noteFault(spec: PointSpec, point: Point): void {
     this.states.add(`fault: ${point}`).add(failureModeName(spec)).add(triedStateOf(spec, point));
+    this.states.add(hitStateOf(spec, point));
     this.#hasCrashedCatchUp ||= spec.behind_ms !== undefined && spec.starting === true;
   }
 
@@ -90,8 +105,9 @@ export class PointMemory {
     // A fault that also kills the rest of the group (`behind_ms`) should hit the busy files, which hold the data. So it
     // is not steered to rare points, unless it strikes during a start, and this run has already had such a fault.
     const keepsToDataFiles = spec.behind_ms !== undefined && (spec.starting !== true || !this.#hasCrashedCatchUp);
-    const maySteer = earlier !== undefined && !isExactPoint(spec.point) && !keepsToDataFiles;
-    const states = new Set(maySteer ? [...this.states, ...earlier.keys()] : []);
+    const knowsRarePoints = earlier !== undefined || (this.hasWatchedLongLife && waitsForRareWork(spec));
+    const maySteer = knowsRarePoints && !isExactPoint(spec.point) && !keepsToDataFiles;
+    const states = new Set(maySteer ? [...this.states, ...(earlier?.keys() ?? [])] : []);
 
     const missEntryOf = (point: Point): string => `missed ${prefix}${point}`;
     const earlierMissesOf = (point: Point): number => earlier?.get(missEntryOf(point)) ?? 0;
@@ -110,7 +126,7 @@ export class PointMemory {
     const untried = [...states]
       .filter((state) => state.startsWith(prefix))
       .map((state) => state.slice(prefix.length))
-      .filter((point) => matchesPoint(point, spec.point) && !states.has(`fault: ${point}`))
+      .filter((point) => matchesPoint(point, spec.point) && !states.has(hitStateOf(spec, point)))
       .filter((point) => tier === undefined || states.has(`tier ${tier}: ${point}`))
       .filter((point) => !belongsToOtherOccasion(point) && !isGivenUp(point));
     const extraSteps = Math.min(maxExtraSteps, ...untried.map(earlierMissesOf));
@@ -120,20 +136,22 @@ export class PointMemory {
   /**
    * Returns the fault with the fields that lead it to an untried point, or unchanged if there is no such point. A fault
    * that only kills its target may be moved to the most promising occasion: serving, a start, or an admin action that
-   * needs no leader. A fault that names an admin action stays there, because the points of an action that no fault has
-   * met are not known yet.
+   * needs no leader. A crash during an admin action stays there, because the points of an action that no fault has met
+   * are not known yet. An error may move to another action, since many actions change no file.
    */
   steer(spec: PointSpec, { adminActions }: Cluster, node = "", tier?: string): PointSpec {
+    if (this.earlier === undefined) return spec;
+
+    const whileServing = { ...spec, starting: undefined, operation: undefined };
+    const duringActions = (adminActions?.offered ?? [])
+      .filter(({ on, nodes }) => !needsLeader[on] && (nodes?.includes(node) ?? true))
+      .map(({ name }) => ({ ...whileServing, operation: name }));
+
     const variants = [spec];
     const isPlainKill = !isCallError(spec.how) && spec.power_cut !== true && spec.behind_ms === undefined;
-    if (isPlainKill && spec.operation === undefined) {
-      const whileServing = { ...spec, starting: undefined, operation: undefined };
-      variants.push(whileServing, { ...whileServing, starting: true });
-      for (const { name, on, nodes } of adminActions?.offered ?? []) {
-        const isAccepted = !needsLeader[on] && (nodes?.includes(node) ?? true);
-        if (isAccepted) variants.push({ ...whileServing, operation: name });
-      }
-    }
+    if (isPlainKill && spec.operation === undefined)
+      variants.push(whileServing, { ...whileServing, starting: true }, ...duringActions);
+    if (isCallError(spec.how) && spec.operation !== undefined) variants.push(...duringActions);
 
     const [best] = variants
       .map((variant) => ({ variant, ...this.awaited(variant, tier) }))

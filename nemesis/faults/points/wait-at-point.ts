@@ -7,11 +7,21 @@
 //   hang      this call and all later changes of files wait for `heldMs`                       -> crash
 //   hold      only the calls at this point wait for `heldMs`, so other files run ahead         -> crash
 //   release   as with hold; then the call goes on, for at most `release_ms`                    -> crash
-//   an error  the call fails; with `live_ms`, the node lives on until it is at the point again -> crash
+//   an error  the call fails, and the node may acknowledge several writes; with `live_ms`,
+//             it then lives on until it is at the point again                                  -> crash
 //
-// If the point does not come in time, the node crashes wherever it is.
-import { callErrors, partOf, type FailedBytes } from "../../../cluster/index.js";
-import type { CallError, Cluster, InterceptorOrder, NodeName, Point, PowerCut } from "../../../cluster/index.js";
+// If the point does not come in time, the node crashes wherever it is. Rare work such as a compaction begins only after
+// many writes, and a node that is killed every second never gets there. So any long wait comes with a heavy load.
+import { callErrors, isReadPoint, needsOrderAtStart, partOf, type FailedBytes } from "../../../cluster/index.js";
+import type {
+  CallError,
+  Cluster,
+  InterceptorOrder,
+  NodeName,
+  NodeStatus,
+  Point,
+  PowerCut,
+} from "../../../cluster/index.js";
 import type { NodeControl } from "../node-control.js";
 import type { Occasion } from "./coverage.js";
 
@@ -26,6 +36,7 @@ export interface PointSpec {
   readonly live_ms?: number;
   readonly behind_ms?: number;
   readonly absent_ms?: number;
+  readonly stop?: "kill" | "terminate";
   readonly power_cut?: boolean;
   readonly unsynced?: PowerCut["unsynced"];
 }
@@ -38,6 +49,12 @@ export const defaultReleaseMs = 40;
 const namedPointTimeoutMs = 5_000;
 /** How long to wait for a point that Minos has chosen. */
 const chosenPointTimeoutMs = 700;
+/** A serving node gets this much more time to reach a rare point. */
+const rareWorkMs = 3_000;
+/** A node that is not back this long after an error in its start is taken to refuse. */
+const startAfterErrorMs = 8_000;
+/** A node that starts with this order shows its reads, and none of them is held. */
+const watchReads: InterceptorOrder = { point: "read *", skip: Number.MAX_SAFE_INTEGER, act: "hold" };
 /**
  * With `how: "release"` and an admin action, the action is requested this many more times while the call is held, so
  * that these requests queue up behind it.
@@ -61,18 +78,29 @@ export function occasionOf({ starting, operation }: PointSpec): Occasion {
   return operation === undefined ? "serving" : `operation ${operation}`;
 }
 
+/** Whether the fault may strike at any change of a serving node, and so has the time to wait for a rare one. */
+export const waitsForRareWork = (spec: PointSpec): boolean =>
+  occasionOf(spec) === "serving" && spec.point === undefined && spec.behind_ms === undefined && spec.how !== "release";
+
 /** What the interceptor is to do at the point. */
-function orderOf({ how, skip = 0 }: PointSpec): Pick<InterceptorOrder, "act" | "skip"> {
-  if (how === "hold" || how === "release") return { act: "hold", skip };
-  // A call that is to fail is first held, together with all other changes of files. The interceptor can then tell
+function actOf({ how, point }: PointSpec): InterceptorOrder["act"] {
+  if (how === "hold" || how === "release" || isReadPoint(point)) return "hold";
+  // A change that is to fail is first held, together with all other changes of files. The interceptor can then tell
   // exactly which bytes are missing because of the error.
-  return { act: isShortWrite(how) ? "hang-write" : "hang", skip };
+  return isShortWrite(how) ? "hang-write" : "hang";
 }
+
+const hasJoined = ({ ready, groups }: NodeStatus): boolean => ready && groups.every(({ leader }) => leader !== null);
+const never = (): Promise<never> => new Promise(() => undefined);
 
 /** One fault's wait for one node. */
 export class PointWait {
   /** The bytes that are missing from the node's files because the call was made to fail. */
   files: readonly FailedBytes[] = [];
+  /** How many writes were acknowledged after the error. Undefined if no call has failed. */
+  writesAfterError: number | undefined;
+  /** How many calls at the point pass first. A repeat needs this number, which may be less than the plan's. */
+  skip: number;
   /** Aborts after the crash, and so gives up on the admin actions under way. */
   readonly #finished = new AbortController();
   /** Whether the node is still down. With `starting`, it is started only once the interceptor has its first order. */
@@ -85,6 +113,7 @@ export class PointWait {
     private readonly spec: PointSpec,
   ) {
     this.#needsStart = spec.starting === true;
+    this.skip = spec.skip ?? 0;
   }
 
   /**
@@ -94,6 +123,8 @@ export class PointWait {
   async injectAtPoint(inject: () => Promise<unknown>): Promise<Point | null> {
     try {
       const point = await (this.spec.how === "release" ? this.#holdAndRelease() : this.#holdOrFail());
+      // A node that takes no writes may be stuck in its start, where it would not heed a signal.
+      if ((this.writesAfterError ?? 0) > 0) await this.#tryOrderlyStop();
       await inject();
       this.control.points.injected(this.spec, point);
       return point;
@@ -102,6 +133,25 @@ export class PointWait {
       // If this method has thrown, the node may still be alive, and its held call must not wait for ever.
       await partOf(this.cluster, "interceptors").release(this.node);
     }
+  }
+
+  /** Stops the node, so that the fault can start it with an order. */
+  async stopBeforeStart(): Promise<void> {
+    const { control, node } = this;
+    // A failed read often costs only the last commit, which must therefore be one that nothing overwrites.
+    if (isReadPoint(this.spec.point)) await control.aroundDiskError(async () => true);
+    await this.#tryOrderlyStop();
+    await control.stopAndWait(node, "kill");
+  }
+
+  /** With `stop: terminate`, gives the node some seconds to end by itself before it is killed. */
+  async #tryOrderlyStop(): Promise<void> {
+    const { control, node } = this;
+    if (this.spec.stop !== "terminate") return;
+
+    // The signal fails if the node has ended at its error. The kill that follows reports any other problem.
+    await control.stop(node, "terminate").catch(() => undefined);
+    await control.waitForState(node, "exited");
   }
 
   /**
@@ -113,20 +163,35 @@ export class PointWait {
     const { points } = this.control;
     const occasion = occasionOf(this.spec);
     const isNewOccasion = !points.hasWatched(occasion);
+    if (needsOrderAtStart(pattern) && !isStart) {
+      await this.stopBeforeStart();
+      await this.#startWatchingReads();
+    }
+
     points.enter(this.node, occasion);
-    if (isExactPoint(pattern)) return this.#waitAt(pattern, namedPointTimeoutMs);
+    if (isExactPoint(pattern))
+      return this.#waitAt(pattern, namedPointTimeoutMs + (occasion === "serving" ? rareWorkMs : 0));
+    if (pattern !== undefined && isReadPoint(pattern))
+      return isStart ? this.#reachReadOfStart(pattern) : this.#reachLaterRead(pattern);
 
     // The points of an admin action are unknown until it has run once, so the first fault lets it run undisturbed.
     if (isNewOccasion) await this.control.withTimeout(namedPointTimeoutMs, () => this.#performAdminAction());
     const anyPoint = pattern ?? "write *";
     const tier = points.tiers[this.node];
 
+    if (points.needsLongLife(this.spec, tier)) {
+      points.memory.hasWatchedLongLife = true;
+      this.control.requestHeavyLoad(rareWorkMs);
+      await this.control.wait(rareWorkMs);
+    }
+
     // First come the points that no run has tried. The fault takes whichever of them the node reaches first.
     const { untried, misses, extraMs } = points.memory.awaited(this.spec, tier);
     const [firstUntried, ...otherUntried] = untried;
     if (firstUntried !== undefined) {
       // With `starting`, `extraMs` has been spent already, as the time for which the node stayed down.
-      const waitMs = chosenPointTimeoutMs + (isStart ? 0 : extraMs);
+      const waitMs = chosenPointTimeoutMs + (isStart ? 0 : extraMs) + (waitsForRareWork(this.spec) ? rareWorkMs : 0);
+      this.skip = 0;
       const reachedUntried = await this.#waitAt(firstUntried, waitMs, otherUntried);
       if (reachedUntried !== null) return reachedUntried;
 
@@ -144,6 +209,45 @@ export class PointWait {
     return isStart ? null : this.#waitAt(anyPoint, chosenPointTimeoutMs);
   }
 
+  async #startWatchingReads(): Promise<void> {
+    const { cluster, control, node } = this;
+    control.points.enter(node, "start");
+    await partOf(cluster, "interceptors").arm(node, watchReads);
+    await cluster.processes.start(node);
+    await control.waitUntilJoined(node, never());
+  }
+
+  /**
+   * Starts the node, and waits at one of its reads. A recovery reads the header of a file with other code than its last
+   * record, so the call matters as much as the point. The first such fault counts the calls in an undisturbed start.
+   */
+  async #reachReadOfStart(pattern: string): Promise<Point | null> {
+    const { control, node } = this;
+    const { points } = control;
+    const tier = points.tiers[node];
+    if (!points.tiersWithKnownReads.has(tier)) {
+      await this.#startWatchingReads();
+      await this.stopBeforeStart();
+      points.tiersWithKnownReads.add(tier);
+    }
+
+    const chosen = points.choose(this.spec, tier);
+    this.skip = chosen === null ? 0 : this.skip % points.callsPerStartAt(chosen);
+    const reached = await this.#waitAt(chosen ?? pattern, chosenPointTimeoutMs);
+    if (reached === null && chosen !== null) points.missed(chosen, "start");
+    return reached;
+  }
+
+  /** Waits until a running node reads, at first only at the points that have had no fault. */
+  async #reachLaterRead(pattern: string): Promise<Point | null> {
+    const { points } = this.control;
+    const [first = pattern, ...others] = points.withoutFault(this.spec, points.tiers[this.node]);
+    this.skip = 0;
+
+    const reached = await this.#waitAt(first, 2 * chosenPointTimeoutMs, others);
+    return reached ?? (first === pattern ? null : this.#waitAt(pattern, chosenPointTimeoutMs));
+  }
+
   /**
    * Arms the interceptor for `point` and `others`. Returns the point at which it holds a call within `forMs`, or null.
    */
@@ -151,7 +255,7 @@ export class PointWait {
     point: Point,
     forMs: number,
     others: readonly Point[] = [],
-    order = orderOf(this.spec),
+    order = { act: actOf(this.spec), skip: this.skip },
   ): Promise<Point | null> {
     const { cluster, control, node } = this;
     const interceptors = partOf(cluster, "interceptors");
@@ -172,6 +276,7 @@ export class PointWait {
 
       return await control.withTimeout(forMs, (done) => {
         void this.#repeatAdminAction(done);
+        if (forMs > rareWorkMs) void this.#loadHeavily(done);
         return reached;
       });
     } finally {
@@ -188,7 +293,7 @@ export class PointWait {
     // What the node acknowledges or shows while the call is held may be just what the crash then loses.
     if (!isCallError(how)) this.control.requestHeavyLoad(heldMs / 2);
     const isAlive = !isCallError(how) || (await this.#failCall(how, point));
-    if (isAlive) await this.control.wait(heldMs);
+    if (isAlive && !isReadPoint(point)) await this.control.wait(heldMs);
     return point;
   }
 
@@ -201,21 +306,37 @@ export class PointWait {
     const { live_ms: liveMs, power_cut: cutsPower = false } = this.spec;
     const interceptors = partOf(this.cluster, "interceptors");
 
-    // A failed sync drops the unsynced data only if a power cut follows. A plain kill must not lose any data.
-    this.files = await control.aroundDiskError(() => interceptors.fail(node, error, cutsPower));
-    if (liveMs === undefined) {
-      // A later sync would save the data that the power cut is to drop, so all further syncs are held.
-      if (cutsPower) await interceptors.arm(node, { point: "sync *", skip: 0, act: "hold" });
-      return true;
-    }
+    const failedAtMs = control.nowMs();
+    this.writesAfterError = await control.aroundDiskError(async () => {
+      // A failed sync drops the unsynced data only if a power cut follows. A plain kill must not lose any data.
+      this.files = await interceptors.fail(node, error, cutsPower);
+      if (cutsPower && liveMs === undefined) {
+        // A later sync would save the data that the power cut is to drop, so all further syncs are held.
+        await interceptors.arm(node, { point: "sync *", skip: 0, act: "hold" });
+        return false;
+      }
+      return this.#canTakeWrites();
+    });
+    if (liveMs === undefined) return true;
 
-    const hasExited = await control.pollUntil(() => control.hasExited(node), liveMs, Math.min(liveMs, exitPollMs));
+    const restMs = failedAtMs + liveMs - control.nowMs();
+    const hasExited = await control.pollUntil(() => control.hasExited(node), restMs, Math.min(liveMs, exitPollMs));
     if (hasExited) return false;
+    if (isReadPoint(point)) return true;
 
     // The node is held when it next comes to the same point. If it went on, a new snapshot could replace the broken
     // one, or further records could hide the lost one.
     await this.#waitAt(point, chosenPointTimeoutMs, [], { act: "hang", skip: 0 });
     return true;
+  }
+
+  /** Waits until a node that got its error in a start is back. Returns false if it refuses to start. */
+  async #canTakeWrites(): Promise<boolean> {
+    const { control, node } = this;
+    if (this.spec.starting !== true) return true;
+
+    const status = await control.withTimeout(startAfterErrorMs, (done) => control.waitForStatus(node, hasJoined, done));
+    return status !== null;
   }
 
   /**
@@ -235,7 +356,7 @@ export class PointWait {
     // its full time.
     const allAnswered =
       operation === undefined
-        ? new Promise<never>(() => undefined)
+        ? never()
         : Promise.all(Array.from({ length: queuedRequests }, () => this.#performAdminAction()));
     const hasQueued = (await control.withTimeout(heldMs, () => allAnswered)) === null;
     await partOf(this.cluster, "interceptors").release(this.node);
@@ -247,6 +368,15 @@ export class PointWait {
     // The crash must come soon, because later work may repair what the unusual order has left on the disk.
     await control.withTimeout(releaseMs, () => allAnswered);
     return point;
+  }
+
+  async #loadHeavily(done: AbortSignal): Promise<void> {
+    // A busy point comes by itself in this time.
+    await this.control.wait(heldMs);
+    while (!done.aborted) {
+      this.control.requestHeavyLoad(heldMs);
+      await this.control.wait(heldMs);
+    }
   }
 
   async #repeatAdminAction(done: AbortSignal): Promise<void> {

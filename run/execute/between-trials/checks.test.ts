@@ -1,5 +1,4 @@
 // Drives the checks against three replicas in memory, on a clock that moves only while a check waits.
-import { setImmediate } from "node:timers/promises";
 import { describe, expect, test } from "vitest";
 import type { Violation } from "../../../checker/index.js";
 import { nodeNames, type DigestSite, type NodeName } from "../../../cluster/index.js";
@@ -10,7 +9,6 @@ import type { Written } from "./written-once-checker.js";
 import type { CheckContext, CheckHooks, TrialCheck } from "./check.js";
 import { catchUpCheck } from "./catch-up.js";
 import { digestCheck } from "./digests.js";
-import { aroundDiskError } from "./hooks.js";
 import { rereadCheck } from "./rereads.js";
 import { nextFaultWasDue, TrialChecks } from "./index.js";
 
@@ -411,22 +409,5 @@ describe("the keys that were written once", () => {
       await world.checks.afterSequence(signal);
       expect(Object.values(world.reread)).toEqual(nodes.map(() => (hasNewLeader ? ["b"] : [])));
     }
-  });
-
-  test("the load rests from before a disk error until the new keys are written", async () => {
-    const steps: string[] = [];
-    const pause = () => {
-      steps.push("rest");
-      return { end: () => steps.push("go on") } as never;
-    };
-    const writeAfterDiskError = async () => {
-      await Promise.resolve();
-      steps.push("write");
-    };
-
-    await aroundDiskError(async () => steps.push("error"), { writeAfterDiskError }, { pause });
-    await setImmediate();
-
-    expect(steps).toEqual(["rest", "error", "write", "go on"]);
   });
 });

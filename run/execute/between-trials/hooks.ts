@@ -2,9 +2,9 @@
 // load reads all keys and shows that the system serves (swept-load.ts). After each trial, the checks follow (index.ts).
 import { allowsStaleReads, isCrash } from "../../../checker/index.js";
 import type { ClientRequest, Cluster, Driver, NodeName, Runtime } from "../../../cluster/index.js";
-import type { Recorder } from "../../../history/index.js";
+import type { InvokeEvent, JsonValue, Recorder } from "../../../history/index.js";
 import { hasBursts, isBackToBack, trialsIn, type TrialHooks } from "../../../nemesis/index.js";
-import { getsOf, readsOfLoad, type WorkloadRun } from "../../../workloads/index.js";
+import { getsOf, keysChanged, readsOfLoad, type WorkloadRun } from "../../../workloads/index.js";
 import { waitsForWrite } from "../first-write.js";
 import { listOption, withLoad } from "../listed-load.js";
 import type { LoadChanges } from "../load/load-changes.js";
@@ -19,6 +19,7 @@ import { SweptLoad, type SweptWorkload } from "./swept-load.js";
 import type { Bursts } from "../load/bursts.js";
 import { notServing } from "../phases.js";
 import { worksInBackground } from "./progress.js";
+import { aroundDiskError } from "./disk-errors.js";
 import { Questions } from "./questions.js";
 
 interface RunContext extends Omit<WrittenOnceOptions, "writesRest"> {
@@ -124,6 +125,8 @@ export function betweenTrials(test: PreparedTest, run: WorkloadRun, context: Run
     return !checks.hasStalled;
   }
 
+  const isWrite = (call: InvokeEvent, output: JsonValue): boolean =>
+    keysChanged({ ...call, output }, test.workload).length > 0;
   const hooks: TrialHooks = {
     ...(waitsForWrite(test) && { beforeFirstTrial }),
     async untilServed(signal) {
@@ -144,7 +147,7 @@ export function betweenTrials(test: PreparedTest, run: WorkloadRun, context: Run
     },
     holdLoad: (forMs) => void driver.at(driver.now() + forMs * 1e6, changes.pause("workload").end),
     beforeIdleSequence: (sequence, signal) => checks.beforeIdleSequence(sequence, signal),
-    aroundDiskError: (inject) => (writtenOnce === undefined ? inject() : aroundDiskError(inject, writtenOnce, changes)),
+    aroundDiskError: (inject) => aroundDiskError(inject, { ...context, writtenOnce, isWrite }),
     ...(hasBursts(plan.nemesis) && { untilMachineHasTime: (signal) => untilMachineHasTime(context, signal) }),
     beginTrial(detail, trialLoad) {
       recording.record({ type: "runner", what: "trial-begin", detail });
@@ -230,23 +233,6 @@ function sweptLoadOf(test: PreparedTest, run: WorkloadRun, checks: TrialChecks, 
       queueMicrotask(() => recording.decide(`${event.node} has ended`));
   });
   return load;
-}
-
-/**
- * Calls `inject`, which begins or ends an error of a disk. The load rests until the next few writes have gone to new
- * keys, because it would soon overwrite a write that the error has cost.
- */
-export async function aroundDiskError<T>(
-  inject: () => Promise<T>,
-  writtenOnce: Pick<WrittenOnce, "writeAfterDiskError">,
-  changes: Pick<LoadChanges, "pause">,
-): Promise<T> {
-  const resumeLoad = changes.pause("workload").end;
-  try {
-    return await inject();
-  } finally {
-    void writtenOnce.writeAfterDiskError().finally(resumeLoad);
-  }
 }
 
 export type Leaders = Pick<StatusWatch, "groups" | "leaderOf" | "statusOf">;

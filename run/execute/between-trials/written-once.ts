@@ -87,8 +87,8 @@ const staleMs = 1_000;
 export const sweepAfterFault: SweepSize = { newest: 2, older: 4, waitMs: 500 };
 export const sweepAfterGroupRestart: SweepSize = { newest: 8, older: 48, waitMs: 1_000, prolongsWithinMs: 4_000 };
 const sweepAtEnd: SweepSize = { newest: 32, older: 224, waitMs: 5_000 };
-/** After a disk error, the load rests until so many new keys are acknowledged, a node has ended, or the time is up. */
-const afterDiskError = { keys: 8, maxMs: 1_000 };
+/** After a disk error, a fault waits until so many writes are acknowledged, a node has ended, or the time is up. */
+export const afterDiskError = { writes: 8, maxMs: 1_000 };
 /** Damage to a node's files may have hit any key, so that node gets a read of each older key, up to this many. */
 const maxAfterDamage = 2_000;
 /** A node that alternates between answers and errors gets at most this many recovery bounds for its final reads. */
@@ -199,17 +199,19 @@ export class WrittenOnce {
     return this.#keys;
   }
 
-  /** Call this just after an error of a disk. Writes several new keys, and resolves when the load may go on. */
-  async writeAfterDiskError(): Promise<void> {
+  /** Call this just after an error of a disk. Writes several new keys, and returns how many were acknowledged. */
+  async writeAfterDiskError(): Promise<number> {
     const { driver, runtime } = this.options;
     const { signal } = this.over;
     const giveUpNs = driver.now() + afterDiskError.maxMs * 1e6;
 
-    this.#keysDueAfterError = afterDiskError.keys;
+    const earlierCount = this.#keys.length;
+    this.#keysDueAfterError = afterDiskError.writes;
     this.#wakeClients();
     while (this.#keysDueAfterError > 0 && driver.now() < giveUpNs && !signal.aborted)
       await runtime.delay(pollMs, signal);
     this.#keysDueAfterError = 0;
+    return this.#keys.slice(earlierCount).filter(({ followsDiskError }) => followsDiskError).length;
   }
 
   /**

@@ -91,6 +91,8 @@ const remedies: Readonly<Record<string, (facts: Facts) => Remedy | null>> = {
       facts.noticesLoss && hasCrashPoints(facts) && mayCutPower(facts) && facts.system.claimsDurability === true,
       "deep",
     ),
+  // The family fails the reads of one node, and replicas would hide what that node loses.
+  "failed-reads": (facts) => nemesisIf(facts.noticesLoss && hasCrashPoints(facts) && facts.replicas === 1, "deep"),
   "broken-connections": ({ can }) => nemesisIf(can("break-connections"), "connections"),
   "membership-changes": ({ replicas, can }) => nemesisIf(replicas >= 3 && can("change-members"), "members"),
   "clock-skew"({ system, can }) {

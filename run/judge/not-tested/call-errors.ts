@@ -1,14 +1,17 @@
 // When a failed file call counts as a test of the system's error handling.
 //
 // A `crash-point` fault can make a write, a rename or a sync fail. A system with a bug ignores the error and
-// acknowledges the write anyway. To show that, the error must have kept bytes from a file, the node must live on for
-// a while (the fault's `live_ms`) before it is killed, and the other replicas must not hide the loss.
+// acknowledges the write anyway. To show that, the error must have kept bytes from a file, the node must acknowledge
+// several writes before it is killed, and the other replicas must not hide the loss.
 //
 // Many correct systems end at such an error, before they acknowledge anything. No read can then show a loss, and none
 // has to: a node that ends by itself has not ignored the error.
+//
+// A failed read endangers the old data instead, which a node may discard even just before it ends.
 import type { FaultSpan } from "../../../checker/index.js";
+import { isReadPoint } from "../../../cluster/index.js";
 import { nodeEvents, type FileChange } from "../../../history/index.js";
-import { whyMostReplicasNotHit } from "./fault-rules.js";
+import { whyMostReplicasNotHit, whyReplicasHideLoss, whyTooFewWritesAfterError } from "./fault-rules.js";
 import type { Candidate, LossRule, Rejection } from "./rule.js";
 import { isDuring, type RunFacts } from "./run-facts.js";
 
@@ -21,6 +24,10 @@ export const lossByError: LossRule = {
 
 /** Whether the node ended during the fault, and not by the SIGKILL with which the fault would have ended it. */
 function hasEndedByItself({ fault, node, facts }: Candidate): boolean {
+  // Such a fault sends the stop signal to a node that has taken writes, so its exit proves nothing.
+  const hasTakenWrites = (facts.evidenceAt(fault, "confirmed-on").nodes?.[node]?.writes_after_error ?? 0) > 0;
+  if (hasTakenWrites && facts.specOf(fault, "crash-point")?.stop === "terminate") return false;
+
   const exits = nodeEvents(facts.input.history.others, "exited");
   const lastExit = exits.findLast((exit) => exit.node === node && isDuring(fault, exit.time));
   if (lastExit === undefined) return false;
@@ -45,8 +52,25 @@ function whyErrorNotTested(candidate: Candidate, errors: readonly FileChange["wh
   const hadError = fileChangesOf(facts, fault, node).some((change) => errors.includes(change));
   if (!hadError) return { why: `no such error kept bytes from a file of ${node}` };
   if (hasEndedByItself(candidate)) return null;
-  if (!letsNodeLiveOn(facts, fault)) return { why: "it has no live_ms" };
-  return whyMostReplicasNotHit(candidate);
+  return whyOutcomeUnseen(candidate) ?? whyMostReplicasNotHit(candidate);
+}
+
+/** After its error, a node must either end by itself or acknowledge several writes. */
+function whyOutcomeUnseen(candidate: Candidate): Rejection | null {
+  return hasEndedByItself(candidate) ? null : whyTooFewWritesAfterError(candidate, "confirmed-on");
+}
+
+export function whyFailedReadNotTested(candidate: Candidate): Rejection | null {
+  const { fault, node, facts } = candidate;
+  const readers = fault.targets.filter((target) => isReadPoint(failedPointOf(facts, fault, target)));
+  if (!readers.includes(node)) return { why: `no read, open or listing of ${node} failed` };
+  return whyOutcomeUnseen(candidate) ?? whyReplicasHideLoss(candidate, readers);
+}
+
+/** The observed reads, opens and listings that still lack a test. */
+export function pointsWithoutFailedRead(facts: RunFacts): readonly string[] {
+  const { observedPoints = [] } = facts.input;
+  return observedPoints.filter((point) => isReadPoint(point) && errorFaultsAt(facts, point).length === 0);
 }
 
 /**
@@ -77,20 +101,25 @@ export function pointsWithoutFailedWrite(facts: RunFacts): readonly string[] {
   };
 
   const { observedPoints = [] } = facts.input;
-  return observedPoints.filter((point) => !isAtCall(point, "log") && !isAtCall(point, "sync") && !isTried(point));
+  const changes = observedPoints.filter((point) => !isAtCall(point, "log") && !isReadPoint(point));
+  return changes.filter((point) => !isAtCall(point, "sync") && !isTried(point));
 }
 
 /** The name of a crash point begins with its call, as in "sync wal/#.log". A point at a log line begins with "log". */
 const isAtCall = (point: string, call: "write" | "sync" | "log"): boolean => point.startsWith(`${call} `);
 
-function letsNodeLiveOn(facts: RunFacts, fault: FaultSpan): boolean {
-  return (facts.specOf(fault, "crash-point")?.live_ms ?? 0) > 0;
+/** The point at which the fault has made a call of the node fail, if it has. */
+function failedPointOf(facts: RunFacts, fault: FaultSpan, node: string): string | undefined {
+  const evidence = facts.evidenceAt(fault, "confirmed-on").nodes?.[node];
+  return evidence?.writes_after_error === undefined ? undefined : (evidence.crash_point ?? undefined);
 }
 
-/** The faults at this crash point that let their node live on. */
+/** The faults that made a call at this crash point fail, and saw what the node made of that. */
 function errorFaultsAt(facts: RunFacts, point: string): readonly FaultSpan[] {
+  const isTestAt = (fault: FaultSpan, node: string): boolean =>
+    failedPointOf(facts, fault, node) === point && whyOutcomeUnseen({ fault, node, facts }) === null;
   return facts.input.faults.filter(
-    (fault) => letsNodeLiveOn(facts, fault) && facts.specOf(fault, "crash-point")?.point === point,
+    (fault) => fault.kind === "crash-point" && fault.targets.some((node) => isTestAt(fault, node)),
   );
 }
 

@@ -9,8 +9,10 @@ import type { TestedByFault } from "../../../nemesis/index.js";
 import type { WrittenOnceCoverage } from "../../run-record.js";
 import {
   lossByError,
+  pointsWithoutFailedRead,
   pointsWithoutFailedSync,
   pointsWithoutFailedWrite,
+  whyFailedReadNotTested,
   whyFailedSyncNotTested,
   whyFailedWriteNotTested,
 } from "./call-errors.js";
@@ -122,7 +124,7 @@ export const entriesOfFaults: Readonly<Record<TestedByFault, FaultEntry>> = {
   "failed-writes": {
     topic: "disk errors",
     message:
-      "A short write, or a write, rename or other change that fails, was not tested. That takes such an error at a crash point, and a node that may live on (`live_ms`).",
+      "A short write, or a write, rename or other change that fails, was not tested. That takes such an error at a crash point, and a node that then ends or acknowledges several writes.",
     whyNoEffect: whyFailedWriteNotTested,
     loss: lossByError,
     untriedPoints: pointsWithoutFailedWrite,
@@ -134,6 +136,14 @@ export const entriesOfFaults: Readonly<Record<TestedByFault, FaultEntry>> = {
     whyNoEffect: whyFailedSyncNotTested,
     loss: lossByError,
     untriedPoints: pointsWithoutFailedSync,
+  },
+  "failed-reads": {
+    topic: "failed reads",
+    message:
+      "A read, an open or a listing that fails was not tested. That takes such an error on most replicas, and a restart after it.",
+    whyNoEffect: whyFailedReadNotTested,
+    loss: lossOfAnyWrite,
+    untriedPoints: pointsWithoutFailedRead,
   },
   "broken-connections": {
     message:

@@ -1,6 +1,7 @@
 // The short rules that decide whether a fault is a witness: whether it would have exposed some kind of bug
 // (witness.ts). Each rule asks whether a node has met the fault in the way that one entry of entries.ts needs. The
 // longer rules are in power-cuts.ts and call-errors.ts.
+import { isReadPoint } from "../../../cluster/index.js";
 import { testedNothing, type Candidate, type Rejection } from "./rule.js";
 import { nodesOfTarget, serviceOf, type WitnessInput } from "./run-facts.js";
 
@@ -36,7 +37,8 @@ export function whyMostReplicasNotHit(candidate: Candidate): Rejection | null {
  */
 export function whyCrashPointNotReached({ fault, node, facts }: Candidate): Rejection | null {
   const crashPoint = facts.evidenceAt(fault, "confirmed-on").nodes?.[node]?.crash_point ?? null;
-  return crashPoint === null ? { why: `${node} did not reach its crash point` } : null;
+  if (crashPoint === null) return { why: `${node} did not reach its crash point` };
+  return isReadPoint(crashPoint) ? { why: `${node} was about to read, and not to change a file` } : null;
 }
 
 /** The node must have called itself leader before the fault. If no status ever names a leader, any node counts. */
@@ -70,14 +72,29 @@ export function whyDamageNotRead({ fault, node, facts }: Candidate): Rejection |
   return refusedAtRestart || refusedLater ? null : { why: `nothing shows that ${node} read the damaged bytes` };
 }
 
+/** An error of a disk counts as tested once this many writes were acknowledged after it. */
+const minWritesAfterError = 3;
+
+/** A node that goes on after an error may lose just the writes that follow, so there must have been some. */
+export function whyTooFewWritesAfterError(
+  { fault, node, facts }: Candidate,
+  stage: "confirmed-on" | "confirmed-off",
+): Rejection | null {
+  const writes = facts.evidenceAt(fault, stage).nodes?.[node]?.writes_after_error ?? 0;
+  if (writes >= minWritesAfterError) return null;
+  return { why: `fewer than ${minWritesAfterError} writes were acknowledged after the error` };
+}
+
 /** A node has noticed its full disk if it exited, or if an operation that it may have got did not succeed. */
-export function whyFullDiskNotMet({ fault, node, facts }: Candidate): Rejection | null {
+export function whyFullDiskNotMet(candidate: Candidate): Rejection | null {
+  const { fault, node, facts } = candidate;
   const { hitNs, healNs } = facts.timesOf(fault);
   // The history names no node for a client that routes its requests itself.
   const mayHaveReachedNode = (index: number): boolean => (facts.input.history.node(index) ?? node) === node;
 
   const hasFailedOperation = facts.operations.hasUnsuccessful(hitNs, healNs, mayHaveReachedNode);
   const hasExited = facts.hasNodeEvent(node, "exited", fault);
-  if (hasFailedOperation || hasExited) return null;
+  if (hasExited) return null;
+  if (hasFailedOperation) return whyTooFewWritesAfterError(candidate, "confirmed-off");
   return testedNothing(`nothing shows that a write of ${node} found its disk full`);
 }

@@ -66,7 +66,12 @@ describe("a fault tests only what it has shown", () => {
     ["a crash point that no call met is only a kill", faultAtPoint(null), ["recovery-from-disk"]],
     ["damage that the node refused tests damaged disks", damage(true), ["recovery-from-disk", "damaged-disks"]],
     ["damage that the node may never have read is only a kill", damage(false), ["recovery-from-disk"]],
-    ["a full disk that failed a write tests full disks", fault("disk-full", { during: failedPut }), ["full-disks"]],
+    [
+      "a full disk that failed a write tests full disks",
+      fault("disk-full", { during: failedPut, off: { nodes: { n1: { writes_after_error: 3 } } } }),
+      ["full-disks"],
+    ],
+    ["a full disk without writes after it is no witness", fault("disk-full", { during: failedPut }), []],
   ])("%s", (_, step, ids) => {
     expect(judgeRecord([put, step, get])).toMatchObject({ tested: ids, whyUnknown: null });
   });
@@ -176,21 +181,24 @@ describe("a run is unknown if its faults have tested nothing", () => {
 });
 
 describe("an error of a file call", () => {
+  type ErrorFields = FaultFields & { readonly writes?: number; readonly point?: string };
+
   /** An error at the crash point "write log" of n1. By default a put is acknowledged during it, and n1 lives on. */
   function callError(
     what: FileChange["what"],
-    { spec = { live_ms: 20 }, beforeHit = put }: FaultFields = {},
+    { writes = 3, point = "write log", beforeHit = put }: ErrorFields = {},
   ): EventMaker {
-    const on = { nodes: { n1: { crash_point: "write log", files: [{ file: "log", what, offset: 0, bytes: 9 }] } } };
-    return fault("crash-point", { on, beforeHit, spec: { ...spec, point: "write log" } });
+    const files = [{ file: "log", what, offset: 0, bytes: 9 }];
+    const on = { nodes: { n1: { crash_point: point, files, writes_after_error: writes } } };
+    return fault("crash-point", { on, beforeHit, spec: { point } });
   }
   const testedErrors = (error: EventMaker, nodes: readonly string[]) =>
     judgeRecord([put, error, get], { nodes }).tested.filter((id) => id.startsWith("failed-"));
 
-  describe.each<[claim: string, FileChange["what"], FaultFields, nodes: readonly string[], ids: readonly string[]]>([
+  describe.each<[claim: string, FileChange["what"], ErrorFields, nodes: readonly string[], ids: readonly string[]]>([
     ["a short write tests failed writes", "short", {}, ["n1"], ["failed-writes"]],
     ["a failed sync tests failed syncs", "sync-failed", {}, ["n1"], ["failed-syncs"]],
-    ["a failed write tests nothing if the node is killed at once", "write-failed", { spec: {} }, ["n1"], []],
+    ["a failed write tests nothing if only two writes follow it", "write-failed", { writes: 2 }, ["n1"], []],
     [
       "a failed write on one of three replicas tests nothing, because the others hide the loss",
       "write-failed",
@@ -208,8 +216,19 @@ describe("an error of a file call", () => {
     });
   });
 
+  test("a failed read is a witness only with writes after it, and without replicas that hide its loss", () => {
+    const failedRead = (writes: number) => callError("call-failed", { point: "read log", writes });
+
+    expect(judgeRecord([put, failedRead(3), get], { nodes: ["n1"] }).tested).toEqual([
+      "recovery-from-disk",
+      "failed-reads",
+    ]);
+    expect(testedErrors(failedRead(2), ["n1"])).toEqual([]);
+    expect(testedErrors(failedRead(3), threeNodes)).toEqual([]);
+  });
+
   test("a replica that ends by itself at the error is a witness, although it has acknowledged nothing", () => {
-    const failedWrite = callError("write-failed", { beforeHit: idle });
+    const failedWrite = callError("write-failed", { beforeHit: idle, writes: 0 });
     const endingWith =
       (code: number): EventMaker =>
       (timeNs, index) =>
@@ -228,7 +247,7 @@ describe("an error of a file call", () => {
   ])("%s", (_, errors, untriedPoints) => {
     const steps = [put, ...errors.map((what) => callError(what)), get];
 
-    const { listed } = judgeRecord(steps, { observedPoints: ["write log", "rename x", "sync x", "log x"] });
+    const { listed } = judgeRecord(steps, { observedPoints: ["write log", "rename x", "sync x", "log x", "read x"] });
 
     expect(listed("failed-writes")?.message).toContain(`This holds for ${untriedPoints}.`);
   });

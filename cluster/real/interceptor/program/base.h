@@ -18,6 +18,7 @@
 #include <linux/seccomp.h>
 #include <linux/signal.h>
 #include <linux/signalfd.h>
+#include <linux/stat.h>
 #include <linux/time.h>
 #include <linux/uio.h>
 #include <linux/un.h>

@@ -2,12 +2,21 @@
 //
 // The filter sees only the number and the arguments of a call, so it reports every write, even one to a socket.
 // points.h then decides whether a reported call is a crash point.
+//
+// A program reads its sockets all the time, and a filter can never be removed. So reads and listings are reported only
+// in a life of the node that begins with an order for one of them. Opens are rare, and are always reported.
 
 // What a call does. `kind_names` has the word with which the name of such a crash point begins.
-typedef enum { NO_POINT, WRITE, SYNC, TRUNCATE, ALLOCATE, CREATE, RENAME, UNLINK, MKDIR, LOG } PointKind;
+typedef enum {
+  NO_POINT, WRITE, SYNC, TRUNCATE, ALLOCATE, CREATE, RENAME, UNLINK, MKDIR, LOG, OPEN, READ, LIST
+} PointKind;
 
-static const char *const kind_names[] = {"",        "write ",  "sync ",   "truncate ", "allocate ",
-                                         "create ", "rename ", "unlink ", "mkdir ",    "log "};
+static const char *const kind_names[] = {"",        "write ", "sync ", "truncate ", "allocate ", "create ", "rename ",
+                                         "unlink ", "mkdir ", "log ",  "open ",     "read ",     "list "};
+
+static bool is_reading(PointKind kind) {
+  return kind == OPEN || kind == READ || kind == LIST;
+}
 
 enum { MAX_POINT_BYTES = 200, MAX_LINE_BYTES = 512 };
 
@@ -18,7 +27,7 @@ typedef struct {
   // The descriptor of the file. If the call also has a path, this is the folder to which the path is relative.
   char file;
   char path;
-  // The flags of an open. Such a call is reported only if it may create or truncate the file.
+  // The flags of an open. They decide whether the call creates its file, truncates it, or only opens it.
   char flags;
   // The same as `file` and `path`, for the source of a rename.
   char old_file, old_path;
@@ -47,6 +56,12 @@ static const FileCall file_calls[] = {
     {__NR_renameat2, RENAME, .old_file = 1, .old_path = 2, .file = 3, .path = 4},
     {__NR_unlinkat, UNLINK, .file = 1, .path = 2},
     {__NR_mkdirat, MKDIR, .file = 1, .path = 2},
+    {__NR_read, READ, .file = 1},
+    {__NR_readv, READ, .file = 1},
+    {__NR_pread64, READ, .file = 1},
+    {__NR_preadv, READ, .file = 1},
+    {__NR_preadv2, READ, .file = 1},
+    {__NR_getdents64, LIST, .file = 1},
     // This call is no crash point. It is reported only so that handlers.h sees which signal handlers are installed.
     {__NR_rt_sigaction, .kind = NO_POINT},
 #ifdef __x86_64__
@@ -58,6 +73,7 @@ static const FileCall file_calls[] = {
     {__NR_unlink, UNLINK, .path = 1},
     {__NR_rmdir, UNLINK, .path = 1},
     {__NR_mkdir, MKDIR, .path = 1},
+    {__NR_getdents, LIST, .file = 1},
 #endif
 };
 
@@ -69,8 +85,8 @@ static const FileCall file_calls[] = {
 
 // Installs the filter for this process and its descendants. Returns the listener, the descriptor from which the
 // reported calls are received, or the negative errno.
-static long install_file_filter(void) {
-  struct sock_filter steps[5 + 5 * COUNT(file_calls)];
+static long install_file_filter(bool watches_reads) {
+  struct sock_filter steps[5 + 2 * COUNT(file_calls)];
   struct sock_filter *next = steps;
 
   // Calls of another architecture, such as those of a 32-bit program, have other numbers and are not reported.
@@ -80,13 +96,8 @@ static long install_file_filter(void) {
 
   LOAD(offsetof(struct seccomp_data, nr));
   for (const FileCall *call = file_calls; call < file_calls + COUNT(file_calls); call++) {
-    // For any other call, skip this call's instructions: one, or four if its flags are tested too.
-    SKIP_IF(BPF_JEQ, call->number, 0, call->flags ? 4 : 1);
-    if (call->flags) {
-      LOAD(offsetof(struct seccomp_data, args[call->flags - 1]));
-      SKIP_IF(BPF_JSET, O_CREAT | O_TRUNC, 1, 0);
-      RETURN(SECCOMP_RET_ALLOW);
-    }
+    if (is_reading(call->kind) && !watches_reads) continue;
+    SKIP_IF(BPF_JEQ, call->number, 0, 1);
     RETURN(SECCOMP_RET_USER_NOTIF);
   }
   RETURN(SECCOMP_RET_ALLOW);

@@ -105,7 +105,7 @@ static long start_sentinel(void) {
 // The child calls this to install the filters. Returns false after an error, which it leaves in `shared`.
 static bool enter_filters(int keeper_socket) {
   if (watches_files) {
-    long file_listener = install_file_filter();
+    long file_listener = install_file_filter(awaits_read());
     shared->listener = file_listener;
     if (file_listener < 0) return false;
 

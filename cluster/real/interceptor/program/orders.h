@@ -37,6 +37,9 @@ enum { ERESTARTNOINTR = 513, WAKE_ON_SAME_CORE = 1 };
 // The table of crash points that were seen has MAX_SEEN entries, and one point is reported at most every SEEN_EVERY_MS.
 enum { SEEN_EVERY_MS = 20, MAX_SEEN = 1024, MAX_HELD = 4096 };
 
+// So many first calls at a point that reads are all reported, because Minos counts them to choose one.
+enum { COUNTED_READS = 128 };
+
 enum {
   // The longest wait for other threads to return from their file calls.
   SETTLE_WITHIN_MS = 300,
@@ -81,9 +84,16 @@ static struct {
   bool hangs, needs_short_write;
   // The patterns of the order. Once it is reached, this is the name of the point itself.
   Text pattern;
-  // The call that has reached the point.
+  // The call that has reached the point, and the real name of its file.
   Request call;
+  Text file;
 } order;
+
+// Whether the order waits for a call that the filter reports only on demand (calls.h).
+static bool awaits_read(void) {
+  const char *pattern = order.pattern.bytes;
+  return order.stage == ARMED && (skip_prefix(pattern, kind_names[READ]) || skip_prefix(pattern, kind_names[LIST]));
+}
 
 // The next call at this point gets this error, if that is not 0.
 static struct {
@@ -94,6 +104,7 @@ static struct {
 // The calls that are being held, in the order of their arrival. During a hang, not all of them are at the point.
 static struct Held {
   Request call;
+  PointKind kind;
   bool is_at_point;
 } held[MAX_HELD];
 
@@ -101,8 +112,9 @@ static int held_count;
 
 // Tells Minos that the node has passed a point, unless it was told so a moment ago.
 static void report_seen(PointKind kind, const char *point) {
-  // Hash tables with linear probing. Log lines have a table of their own, so that they cannot crowd out files.
-  static struct Seen { unsigned long hash, at_ms; } tables[2][MAX_SEEN];
+  // Hash tables with linear probing. Log lines and reads have their own tables, so they cannot crowd out changes.
+  static struct Seen { unsigned long hash, at_ms, reports; } tables[3][MAX_SEEN];
+  struct Seen *table = tables[is_reading(kind) ? 2 : kind == LOG];
 
   unsigned long hash = 0;
   for (const char *cursor = point; *cursor; cursor++) hash = hash * 1000003 + *cursor;
@@ -112,14 +124,15 @@ static void report_seen(PointKind kind, const char *point) {
   unsigned long now_ms = now.tv_sec * 1000 + now.tv_nsec / 1000000;
 
   for (int step = 0; step < MAX_SEEN; step++) {
-    struct Seen *seen = &tables[kind == LOG][(hash + step) % MAX_SEEN];
+    struct Seen *seen = &table[(hash + step) % MAX_SEEN];
     if (seen->hash && seen->hash != hash) continue;
-    if (now_ms - seen->at_ms < SEEN_EVERY_MS) return;
+    bool is_counted = is_reading(kind) && seen->reports < COUNTED_READS;
+    if (!is_counted && now_ms - seen->at_ms < SEEN_EVERY_MS) return;
 
     // A repeated point is dropped if the socket is full, so that a busy Minos does not slow the node down. A new point
     // is always sent.
     send_event("seen", 0, point, seen->hash ? MSG_DONTWAIT : 0);
-    *seen = (struct Seen){hash, now_ms};
+    *seen = (struct Seen){hash, now_ms, seen->reports + 1};
     return;
   }
 }
@@ -137,20 +150,20 @@ static bool still_waits(__u64 id) {
 
 // Answers a call at a crash point with `error`, or lets it go on with 0. `is_due` says that the call is at the point of
 // `pending_error`, whose error is then used instead, once.
-static void finish_call(const Request *call, bool is_due, int error) {
+static void finish_call(const Request *call, PointKind kind, bool is_due, int error) {
   if (is_due && pending_error.error) {
     error = pending_error.error;
     pending_error.error = 0;
   }
 
-  if (!error) note_busy(call);
+  if (!error && !is_reading(kind)) note_busy(call);
   answer_call(call->id, error);
 }
 
 // Ends the order, and answers all held calls.
 static void release_held_calls(void) {
   for (struct Held *entry = held; entry < held + held_count; entry++)
-    finish_call(&entry->call, entry->is_at_point, error_of_sync(&entry->call, true));
+    finish_call(&entry->call, entry->kind, entry->is_at_point, error_of_sync(&entry->call, true));
   held_count = 0;
   order.stage = NONE;
 }
@@ -195,16 +208,12 @@ static bool wait_for_busy_threads(void) {
 
 // Describes the bytes that the reached call will not write, as "OFFSET BYTES PATH".
 static void describe_call(Text *result, long from, long to) {
-  Text path;
-  if (!resolve_descriptor(&path, order.call.pid, argument(&order.call, 1))) return;
-  const char *name = skip_prefix(path.bytes, data_directory.bytes);
-  if (!name || !*name) return;
-
   append_number(result, from);
   append_text(result, " ");
   append_number(result, to - from);
   append_text(result, " ");
-  while (*++name && result->length < MAX_POINT_BYTES) append_byte(result, *name < ' ' || *name > '~' ? '?' : *name);
+  for (const char *name = order.file.bytes; *name && result->length < MAX_POINT_BYTES; name++)
+    append_byte(result, *name < ' ' || *name > '~' ? '?' : *name);
 }
 
 // Ends the order, and makes the next call at its point fail with this error. That call is the reached one, unless the
@@ -240,7 +249,7 @@ static void shorten_reached_write(Text *result, int next_error) {
     return release_held_calls();
   }
 
-  finish_call(call, false, 0);
+  finish_call(call, WRITE, false, 0);
   // Wait until the size or the time of the file changes. By then the kernel has read the limit, so it can be restored.
   for (int waited_ms = 0; waited_ms < WRITE_WITHIN_MS; waited_ms++, sleep_ms(1))
     if (!find_file(&now, call) || now.stats.st_size != before.stats.st_size ||
@@ -279,7 +288,7 @@ static void handle_request(const char *line) {
     set_text(&order.pattern, details);
   } else if ((details = skip_prefix(line, "fail ")) && order.stage == REACHED) {
     Write write = measure_write(&order.call);
-    if (write.end || failed_sync.error) describe_call(&result, write.start, write.end);
+    if (!skip_prefix(order.pattern.bytes, kind_names[LOG])) describe_call(&result, write.start, write.end);
     fail_reached_call(parse_number(&details));
   } else if ((details = skip_prefix(line, "shorten "))) shorten_reached_write(&result, parse_number(&details));
   else if (strings_equal(line, "mark")) mark_reached_sync(&result);

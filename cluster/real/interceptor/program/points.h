@@ -1,8 +1,24 @@
 // Decides whether a reported call is a crash point, and gives the point its name, such as "write wal/#.log".
 //
-// A call is a crash point if it changes a file below the node's data directory, or writes a line to the node's log.
+// A call is a crash point if it changes or reads a file below the node's data directory, or writes a line to its log.
 // Each function here writes the name to `point`, and returns the kind of the point or NO_POINT. names.h has the rules
 // that keep a name the same in all runs.
+
+// The real name of the file of the latest point, relative to the data directory.
+static Text file_of_point;
+
+static __u64 mount_of(const char *path) {
+  struct statx stats = {0};
+  sys(statx, AT_FDCWD, path, AT_SYMLINK_NOFOLLOW, STATX_MNT_ID, &stats);
+  return stats.stx_mnt_id;
+}
+
+// Whether a file of a container is on a writable volume. The engine itself mounts some files into /etc.
+static bool is_on_volume(const char *path) {
+  enum { W_OK = 2 };
+  if (skip_prefix(path, "/etc/") || mount_of(path) == mount_of("/")) return false;
+  return sys(faccessat, AT_FDCWD, path, W_OK) != -EROFS;
+}
 
 // Names a call on the file at `path`, unless that is outside the data directory or has been removed.
 static PointKind name_file_point(Text *point, PointKind kind, const Text *path) {
@@ -12,8 +28,12 @@ static PointKind name_file_point(Text *point, PointKind kind, const Text *path) 
   if (data_directory.length == 0 &&
       (skip_prefix(rest, "/dev/") || skip_prefix(rest, "/proc/") || skip_prefix(rest, "/sys/")))
     return NO_POINT;
+  // The program and its libraries are then below it too, and reading them is no access to data.
+  if (data_directory.length == 0 && is_reading(kind) && !is_on_volume(path->bytes)) return NO_POINT;
+
+  set_text(&file_of_point, rest[0] && rest[1] ? rest + 1 : ".");
   set_text(point, kind_names[kind]);
-  append_path_pattern(point, rest[0] && rest[1] ? rest + 1 : ".");
+  append_path_pattern(point, file_of_point.bytes);
   return kind;
 }
 
@@ -42,17 +62,17 @@ static PointKind name_log_point(Text *point, const Request *request) {
   return append_log_words(point, line.bytes) ? LOG : NO_POINT;
 }
 
-// The flags of open(2) that describe a call of the kind CREATE. A call that makes a link counts as O_CREAT.
+// The flags of open(2) that describe a call of the kind CREATE. A call that makes a link counts as O_CREAT | O_EXCL.
 static long open_flags(const Request *request, const FileCall *call) {
-  long flags = call->flags ? argument(request, call->flags) : O_CREAT;
+  long flags = call->flags ? argument(request, call->flags) : O_CREAT | O_EXCL;
   if (call->number == __NR_openat2) read_memory(request->pid, argument(request, 3), &flags, sizeof flags);
 #ifdef __NR_creat
-  if (call->number == __NR_creat) flags |= O_TRUNC;
+  if (call->number == __NR_creat) flags = O_CREAT | O_TRUNC;
 #endif
   return flags;
 }
 
-// Names any reported call. A call that can change nothing, such as the removal of a missing file, is no crash point.
+// Names any reported call. A call that can have no effect, such as the removal of a missing file, is no crash point.
 static PointKind classify_call(Text *point, const Request *request) {
   const FileCall *call = file_calls;
   while (call->number != request->data.nr) call++;
@@ -61,7 +81,7 @@ static PointKind classify_call(Text *point, const Request *request) {
   if (!call->path) {
     if (!resolve_descriptor(&path, request->pid, argument(request, call->file))) return NO_POINT;
     if (strings_equal(path.bytes, log_files[0].bytes) || strings_equal(path.bytes, log_files[1].bytes))
-      return name_log_point(point, request);
+      return is_reading(call->kind) ? NO_POINT : name_log_point(point, request);
     return name_file_point(point, call->kind, &path);
   }
 
@@ -79,8 +99,10 @@ static PointKind classify_call(Text *point, const Request *request) {
   }
 
   long flags = open_flags(request, call);
+  if (flags & O_PATH) return NO_POINT;
   if (!exists(&path)) return flags & O_CREAT ? name_file_point(point, CREATE, &path) : NO_POINT;
-  return flags & O_TRUNC && !(flags & O_EXCL) ? name_file_point(point, TRUNCATE, &path) : NO_POINT;
+  if (flags & O_EXCL) return NO_POINT;
+  return name_file_point(point, flags & O_TRUNC ? TRUNCATE : OPEN, &path);
 }
 
 // Like `classify_call`, but tries again as the thread's user if the kernel refuses, and limits the name's length.

@@ -6,14 +6,18 @@
 // Decides whether to hold a call at this point. When the order in force (orders.h) holds its first call, the order
 // counts as reached, and Minos is told.
 static bool should_hold(PointKind kind, const char *point, const Request *request) {
-  if (order.stage == REACHED) return (order.hangs && kind != LOG) || strings_equal(order.pattern.bytes, point);
+  bool is_change = kind != LOG && !is_reading(kind);
+  if (order.stage == REACHED) return (order.hangs && is_change) || strings_equal(order.pattern.bytes, point);
   if (order.stage == NONE || !matches(order.pattern.bytes, point)) return false;
+  // A read matches only a pattern that names its call.
+  if (is_reading(kind) && order.pattern.bytes[0] == '*') return false;
   if (order.needs_short_write && !measure_write(request).cut) return false;
   if (order.skip-- > 0) return false;
   if (!still_waits(request->id)) return false;
 
   order.stage = REACHED;
   order.call = *request;
+  set_text(&order.file, file_of_point.bytes);
   set_text(&order.pattern, point);
   send_event("reached", order.number, point, 0);
   return true;
@@ -69,8 +73,9 @@ static void receive_call(void) {
 
   report_seen(kind, point.bytes);
   if (should_hold(kind, point.bytes, &request))
-    held[held_count++] = (struct Held){request, strings_equal(order.pattern.bytes, point.bytes)};
-  else finish_call(&request, strings_equal(pending_error.point.bytes, point.bytes), error_of_sync(&request, false));
+    held[held_count++] = (struct Held){request, kind, strings_equal(order.pattern.bytes, point.bytes)};
+  else
+    finish_call(&request, kind, strings_equal(pending_error.point.bytes, point.bytes), error_of_sync(&request, false));
 }
 
 static void block_signals(unsigned long mask) {
