@@ -18,9 +18,10 @@ export interface GeneratorContext {
   readonly rests?: boolean;
   /**
    * Asks for one operation now, in addition to those of the load's rate. The run does that for each operation of a
-   * burst. With `write`, a load should choose an operation that changes something.
+   * burst. With `write`, a load should choose an operation that changes something, and with `read` one that
+   * shows the state.
    */
-  readonly extra?: "write" | "any";
+  readonly extra?: "write" | "read" | "any";
   /** True while a fault pauses the writes. A load should choose reads then, because the run holds each write back. */
   readonly writesRest?: boolean;
   /**

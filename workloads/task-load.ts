@@ -125,7 +125,8 @@ export class TaskLoad implements Generator {
     const random = this.#random;
     const writers = threads.filter((thread) => !isReadOnlyThread(thread, this.#options));
     const hasDrawnRead = random.chance(this.readShare) && context.extra !== "write";
-    const wantsRead = hasDrawnRead || (context.writesRest === true && this.readShare > 0);
+    const isAskedToRead = context.writesRest === true || context.extra === "read";
+    const wantsRead = hasDrawnRead || (isAskedToRead && this.readShare > 0);
 
     // If only read-only threads are free, the task becomes a read even if a write was drawn. The other threads probably
     // hang in writes then, which is just when a stale read is most likely.

@@ -87,7 +87,7 @@ export function describeNats(entry: CatalogueEntry, release: Release, settings: 
     adminActions,
     thresholds: { groups: [8], [snapshotThreshold]: [10, 25, 60], [housekeepingThreshold]: [20, 60] },
     // NATS logs no line when it takes a snapshot. The leader logs this one when it has brought a replica up to one.
-    snapshotLines: { sent: /Catchup for stream '.*?(?:-(?<group>\d+))?' complete\b/ },
+    snapshotLines: { sent: /Catchup for stream '.*?KV_minos(?:-(?<group>\d+))?' complete\b/ },
     groupOfKey,
     membership,
     refuses(nodes, replication) {

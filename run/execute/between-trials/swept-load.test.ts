@@ -20,6 +20,7 @@ interface Circumstances {
   readonly eventsBefore?: readonly HistoryEvent[];
   readonly workload?: Generator;
   readonly keys?: readonly string[];
+  readonly loadRests?: boolean;
 }
 
 const boundMs = 1_000;
@@ -27,7 +28,14 @@ const boundMs = 1_000;
 /** n2 has just restarted. `answers` gets operations such as "n2 get a". */
 async function afterRestart(
   answers: (what: string, nowMs: number) => boolean,
-  { onlyLeaderServes = false, paused, eventsBefore = [], workload = puts, keys = ["a", "b", "c"] }: Circumstances = {},
+  {
+    onlyLeaderServes = false,
+    paused,
+    eventsBefore = [],
+    workload = puts,
+    keys = ["a", "b", "c"],
+    loadRests = false,
+  }: Circumstances = {},
 ) {
   const sent = [] as string[];
   const stalls = [] as (readonly NodeName[])[];
@@ -51,6 +59,7 @@ async function afterRestart(
     serving: servingOf({ onlyLeaderServes }, nodeNames(2)),
     runtime: { nowMs: () => nowMs, delay },
     boundMs,
+    bursts: { loadRests, request: () => undefined },
     paused: () => paused ?? null,
     onStall: (pendingServers) => stalls.push(pendingServers),
   });
@@ -64,6 +73,20 @@ test("after a restart, no put leaves before each key was read", async () => {
   const { service, sent } = await afterRestart((_, nowMs) => nowMs > 300);
   const before = sent.join().split("put")[0];
   for (const key of "abc") expect(before).toContain(`get ${key} ok`);
+  expect(service).toBe("served");
+});
+
+test("a resting workload that has no sweep is asked for a read, so the next trial need not wait for chance", async () => {
+  const workload: Generator = {
+    ...puts,
+    next({ freeThreads: [thread = 0], nowMs, extra }) {
+      const request = { function: extra === "read" ? "dequeue" : "enqueue", key: "a", input: null };
+      return { type: "operation", operation: { ...request, thread, intendedMs: nowMs, phase: "load" } };
+    },
+  };
+
+  const { service } = await afterRestart(() => true, { workload, keys: [], loadRests: true });
+
   expect(service).toBe("served");
 });
 

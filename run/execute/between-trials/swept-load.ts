@@ -103,6 +103,9 @@ export class SweptLoad implements Generator {
   #sweptMs = -Infinity;
   /** Set once the workload has no further operations. No read of a sweep can be sent then. */
   #isDone = false;
+  /** The workloads without a sweep that have yet to add their read to the latest burst. */
+  #owingRead: SweptWorkload[] = [];
+  #askedReads = 0;
 
   constructor(private readonly options: SweptLoadOptions) {}
 
@@ -193,6 +196,9 @@ export class SweptLoad implements Generator {
     while (!signal.aborted) {
       if (this.#isDone) return "unasked";
       if (runtime.nowMs() >= burstDueMs) {
+        // A workload that declares reads and has no sweep, as `watch` does, makes them by itself around each burst.
+        const withoutReads = [...since.unread].filter(({ readFunctions }) => readFunctions === undefined);
+        this.#owingRead = bursts?.loadRests === true ? withoutReads : [];
         bursts?.request("workload");
         burstDueMs = runtime.nowMs() + burstEveryMs + (runtime.nowMs() - beganMs) / 4;
       }
@@ -243,7 +249,7 @@ export class SweptLoad implements Generator {
     const soonMs = context.nowMs + this.#pollMs;
     if (this.#isHeld) return { type: "wait", untilMs: soonMs };
 
-    const step = this.options.load.next(context);
+    const step = this.#askForRead(context) ?? this.options.load.next(context);
     if (step.type === "operation") this.#noteCall(step.operation);
     this.#isDone = step.type === "done";
 
@@ -251,6 +257,21 @@ export class SweptLoad implements Generator {
     const maySleep = this.options.bursts?.loadRests === true && this.#sinceFault === null;
     if (step.type !== "wait" || maySleep) return step;
     return { type: "wait", untilMs: Math.min(step.untilMs ?? Infinity, soonMs) };
+  }
+
+  /** A burst has so few operations that a workload beside others might not draw a read, such as a dequeue, for seconds. */
+  #askForRead(context: GeneratorContext): GeneratorStep | null {
+    const workload = this.#owingRead.pop();
+    if (workload === undefined) return null;
+
+    // The threads take turns, because some nodes may not serve.
+    this.#askedReads += 1;
+    const threads = context.freeThreads.filter(workload.ownsThread).slice(-this.options.serving.servers.length);
+    const thread = threads[this.#askedReads % threads.length];
+    if (thread === undefined) return null;
+
+    const step = this.options.load.next({ ...context, freeThreads: [thread], extra: "read" });
+    return step.type === "operation" ? step : null;
   }
 
   #noteCall(operation: PlannedOperation): void {
