@@ -33,6 +33,7 @@ const good = [
   { kind: "silent-connections", ...timed, target: { by: "all" }, candidate: "follower" },
   { kind: "slow-clients", ...timed, target: { by: "all" }, bytes_per_s: 2_000 },
   { kind: "large-values", ...timed, target: { by: "all" }, bytes: 4_096 },
+  { kind: "bulk-load", ...timed, target: { by: "all" }, writes: 100, keys: 10, bytes: 1_024 },
   { kind: "load-pause", ...timed, target: { by: "all" }, of: "writes" },
   { kind: "outside-service", ...timed, target: { by: "all" }, how: "lose-answer" },
   { kind: "duplicate-requests", ...timed, target: { by: "all" }, copies: 2, every_ms: 10 },

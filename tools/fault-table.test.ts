@@ -38,6 +38,7 @@ const parameters: Partial<Record<string, { readonly [name: string]: JsonValue }>
   "hold-threads": { hold_ms: 20, seed: 1 },
   "slow-clients": { bytes_per_s: 1_000 },
   "large-values": { bytes: 1_024, target: { by: "all" } },
+  "bulk-load": { writes: 100, keys: 10, bytes: 1_024 },
   "load-pause": { of: "writes", target: { by: "all" } },
   "slow-close": { delay_ms: 1_000 },
   "outside-service": { how: "refuse", target: { by: "all" } },

@@ -130,6 +130,8 @@ export class TrialDrawer {
     if (family.isRandomised !== true) return background;
 
     for (const row of backgrounds) {
+      if (row.isForFirstTrial === true && this.#trialCount > 1) continue;
+
       const ownRandom = random.fork(row.name);
       if (!ownRandom.chance(row.chance)) continue;
 

@@ -6,7 +6,6 @@ import type { ScheduleLimits } from "../check-schedule.js";
 import { connectionFaults, type ConnectionFault } from "../faults/client-control.js";
 import type { Sequence, Step } from "../trial.js";
 import { inTurn, single, type DrawSequences, type TrialContext } from "./common/family.js";
-import { partsOf } from "../../workloads/index.js";
 import { testsClientLibrary } from "./common/favourites.js";
 
 /**
@@ -74,14 +73,6 @@ export function killedCallers({ limits: { callingLinks = [] }, group, random }: 
   const callers = group.members.filter((node) => callingLinks.some(({ from }) => from === node));
   const victims = random.shuffle(callers).slice(0, maxKillsPerDraw);
   return victims.map((victim) => single({ kind: "kill-caller", for_ms: 1, target: { by: "name", nodes: [victim] } }));
-}
-
-/** Some statements, such as a rollback, come only after a failed call. So half of the trials have such calls too. */
-export function failingCalls({ limits, random }: TrialContext): readonly Step[] {
-  const submitsIds =
-    limits.workload !== undefined && partsOf(limits.workload).some(({ awaitsEffects }) => awaitsEffects);
-  if (!submitsIds || random.chance(0.5)) return [];
-  return [{ kind: "outside-service", how: "lose-answer", for_ms: 300, target: { by: "all" } }];
 }
 
 /** Draws a long fault of this kind for the clients of all groups, and then one for the connections between services. */

@@ -144,9 +144,19 @@ export function crashUnderWatchers(context: TrialContext, missedWrites = 300): r
 /** Watchers that share a run with other workloads need about this long to read what a fault has left. */
 const timeToRereadMs = 400;
 
-/** The catch-up from a snapshot of `crashUnderWatchers`. */
-export const snapshotUnderWatchers = (context: TrialContext): readonly Sequence[] =>
-  crashUnderWatchers({ ...context, turn: 0 }, context.random.pick([70, 70, 250]));
+/**
+ * Leaves a follower behind while the others restart. Some systems forget their old log at any restart, and others drop it
+ * only at an orderly stop. Watchers mostly get the former, which is quicker.
+ */
+export function forcedSnapshot(context: TrialContext): readonly Sequence[] {
+  const { random, limits } = context;
+  const writes = random.pick([70, 70, 250]);
+  const underWatchers = crashUnderWatchers({ ...context, turn: 0 }, writes);
+  const takesSnapshots = limits.system.snapshotLines !== undefined;
+  if (!takesSnapshots || (underWatchers.length > 0 && random.chance(0.7))) return underWatchers;
+
+  return [single({ kind: "left-behind", ...instant, target: followerOf(context), writes, stop: "terminate" })];
+}
 
 /** A trial of `compactionsUnderWatchers` has this many kills after a compaction. */
 const compactionsPerTrial = 6;

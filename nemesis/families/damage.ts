@@ -55,32 +55,37 @@ export function repeatedDamage({ limits, random, randomOfRun, turn }: TrialConte
   const nodes = [...group.minority, ...group.minority];
   const damages = nodes.map((node, index) => {
     const variant = itemAt(variants, (turn * nodes.length + index) % variants.length);
-    return drawFileDamage(node, variant, limits, random);
+    return afterQuiet(drawFileDamage(node, variant, limits, random));
   });
   return [...damages, ...restartsThatForceElections(group, roundIndex, limits)];
 }
 
-/** A trial of damage has this many faults of files, because most damage hits nothing that a node reads again. */
-const damagesPerTrial = 3;
+/** Most damage hits nothing that a node reads again, and costs only a restart. So a trial has each mode this often. */
+const damagesPerMode = 3;
 
-/**
- * Damages the files of one node or takes its whole disk, and then stops the leader, which gives that node a chance to
- * lead. A correct node repairs its data or refuses to serve.
- */
+/** Damages one file of a node after the other. A correct node repairs its data or refuses to serve. */
+export function damagedFiles(context: TrialContext): readonly Sequence[] {
+  const { limits, group, random } = context;
+  const [node] = hasMinority(context) ? drawMinority(group, limits, random) : [];
+  if (node === undefined || limits.system.toleratesDamage !== true || !limits.capabilities["damage-file"].able) return [];
+
+  const modes = Array.from({ length: damagesPerMode }).flatMap(() => random.shuffle(damageModes));
+  const damages = modes.map((how) => single(drawFileDamage(node, { how }, limits, random)));
+  return withChanceToLead(damages, context);
+}
+
+/** Takes the whole disk of a node, or makes one of its sectors unreadable. */
 export function lastingDamage(context: TrialContext): readonly Sequence[] {
   const { limits, group, random } = context;
   const [node] = hasMinority(context) ? drawMinority(group, limits, random) : [];
-  const kind = inTurn(["damage-file", "wipe-disk", "latent-error"] as const, context);
-  if (node === undefined || kind === undefined) return [];
+  const kind = inTurn(["wipe-disk", "latent-error"] as const, context);
+  if (node === undefined || kind === undefined || !limits.capabilities[kind].able) return [];
 
-  const canDamage = kind !== "damage-file" || limits.system.toleratesDamage === true;
-  if (!canDamage || !limits.capabilities[kind].able) return [];
+  return withChanceToLead([single({ kind, for_ms: 1, target: { by: "name", nodes: [node] } })], context);
+}
 
-  const modes = random.shuffle(damageModes).slice(0, damagesPerTrial);
-  const damages: readonly Sequence[] =
-    kind === "damage-file"
-      ? modes.map((how) => drawFileDamage(node, { how }, limits, random))
-      : [single({ kind, for_ms: 1, target: { by: "name", nodes: [node] } })];
+/** Adds a stop of the leader, which gives the damaged node a chance to lead. */
+function withChanceToLead(damages: readonly Sequence[], { limits, group }: TrialContext): readonly Sequence[] {
   if (limits.system.needsSurvivor === true || limits.system.electsLeaders === false) return damages;
 
   const forMs = Math.min(2 * limits.electionTimeoutMs, limits.timeLimitMs);
@@ -98,11 +103,11 @@ function drawMinority({ members }: GroupLayout, { system }: ScheduleLimits, rand
 }
 
 /** Draws the fault that stops a node, damages one of its files, and starts it again. */
-function drawFileDamage(node: NodeName, variant: DamageVariant, limits: ScheduleLimits, random: Random): Sequence {
+function drawFileDamage(node: NodeName, variant: DamageVariant, limits: ScheduleLimits, random: Random): Step {
   // If the system does not say which files hold its data, the files that it was seen to change are taken. The pattern
   // "* *" below selects those: any call on any file.
   const usesObservedFiles = limits.system.dataFiles === undefined && limits.capabilities["crash-points"].able;
-  return afterQuiet({
+  return ({
     kind: "damage-file",
     for_ms: 1,
     target: { by: "name", nodes: [node] },

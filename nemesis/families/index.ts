@@ -3,17 +3,17 @@
 import { faultsOfCandidates } from "./candidates.js";
 import { wrongClocks } from "./clocks.js";
 import type { Family } from "./common/family.js";
-import { brokenConnections, brokenServiceConnections, failingCalls, killedCallers } from "./connections.js";
+import { brokenConnections, brokenServiceConnections, killedCallers } from "./connections.js";
 import {
   compactionsUnderWatchers,
   crashAtPointOfRecovery,
   crashDuringAdminAction,
   crashLoop,
   crashWhileServing,
+  forcedSnapshot,
   leaderOutage,
-  snapshotUnderWatchers,
 } from "./crashes.js";
-import { lastingDamage } from "./damage.js";
+import { damagedFiles, lastingDamage } from "./damage.js";
 import { failedChange, failedRead } from "./disk-errors.js";
 import { flappingNodes } from "./flapping.js";
 import { lastingChange } from "./lasting-changes.js";
@@ -23,7 +23,7 @@ import { backlogOfFollower, longStallOfLeader } from "./long-outages.js";
 import { lostMessages } from "./lost-messages.js";
 import { changeOfMembers } from "./members.js";
 import { churn, isolatedLeader, staleLeader, stalledLeader, withMinority } from "./outages.js";
-import { outageOfOutsideService, troubleOfOutsideService } from "./outside-service.js";
+import { failingCalls, outageOfOutsideService, troubleOfOutsideService } from "./outside-service.js";
 import { overtakenMessages } from "./overtaken-messages.js";
 import { restartOfAll } from "./restarts.js";
 import {
@@ -66,7 +66,7 @@ export const families: readonly Family[] = [
   { name: "failed-reads", weight: 3, favouriteOf: ["single-node"], interceptsFiles: true, draw: failedRead },
   { name: "admin-actions", weight: 12, interceptsFiles: true, drawsPerTrial: 2, draw: crashDuringAdminAction },
   { name: "compactions", weight: 10, draw: compactionsUnderWatchers },
-  { name: "forced-snapshots", weight: 5, draw: snapshotUnderWatchers },
+  { name: "forced-snapshots", weight: 5, draw: forcedSnapshot },
   { name: "failovers", weight: 1, favouriteOf: ["leader-lease"], draw: leaderOutage },
   {
     name: "slow-readers",
@@ -139,6 +139,7 @@ export const families: readonly Family[] = [
   },
   { name: "outside-outages", weight: 20, needsSteadyLoad: true, draw: outageOfOutsideService },
   { name: "own-faults", weight: 3, needsSteadyLoad: true, draw: faultOfUser },
+  { name: "damaged-files", weight: 8, endsRun: true, draw: damagedFiles },
   { name: "lasting-damage", weight: 1, slowsRun: true, endsRun: true, draw: lastingDamage },
 ];
 

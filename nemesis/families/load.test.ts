@@ -24,6 +24,15 @@ test("no pause accompanies a fault that needs the load, and no slow client a bro
   expect(kindsOf(trialsOf("broken-connections").flat())).not.toContain("slow-clients");
 });
 
+test("some runs begin with much data, and no run gets it twice", () => {
+  const trialsWithData = Array.from({ length: 30 }, (_, seed) => {
+    const faults = drawn({ ...limits, timeLimitMs: 20_000, seed, nemesis: "failovers" });
+    return faults.filter(({ kind }) => kind === "bulk-load").map(({ trial }) => trial);
+  });
+
+  expect(new Set(trialsWithData.map(String))).toEqual(new Set(["", "1"]));
+});
+
 test("values are never larger than the system takes", () => {
   const faults = trialsOf("failovers,slow-readers").flat();
   const sizes = faults.flatMap((fault) => (fault.kind === "large-values" && "bytes" in fault ? [fault.bytes] : []));

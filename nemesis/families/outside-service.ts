@@ -1,7 +1,7 @@
 // The families that disturb the outside service, which Minos plays for an application (docs/outside-service.md).
 import { longOutageMs, serviceTroubles, type ServiceTrouble } from "../../history/index.js";
 import { partsOf } from "../../workloads/index.js";
-import type { Sequence } from "../trial.js";
+import type { Sequence, Step } from "../trial.js";
 import { logUniform } from "./common/distributions.js";
 import { inTurn, single, type TrialContext } from "./common/family.js";
 
@@ -40,4 +40,10 @@ export function troubleOfOutsideService(context: TrialContext): readonly Sequenc
 export function outageOfOutsideService(context: TrialContext): readonly Sequence[] {
   const shareMs = Math.min(outage.maxMs, outage.shareOfRun * context.limits.timeLimitMs);
   return faultOf(inTurn(["refuse", "throttle"], context), Math.max(longOutageMs, shareMs), context);
+}
+
+/** Some statements, such as a rollback, come only after a failed call. So half of the trials that break them have such calls. */
+export function failingCalls(context: TrialContext): readonly Step[] {
+  if (context.random.chance(0.5)) return [];
+  return faultOf("lose-answer", lengthsMs.min, context).flatMap(({ steps }) => steps);
 }

@@ -24,6 +24,7 @@ import {
   stretchByDisk,
   stretchByLinks,
 } from "./interruptions.js";
+import { bulkLoadOf } from "./load.js";
 
 /** The provoking step begins this long after the stretch, which can so be confirmed first. */
 export const stretchFirstMs = 250;
@@ -104,7 +105,15 @@ function afterAbsence(
     [{ kind: "terminate", target: named(role) }, 1],
   ]);
   if (absence === null) return [];
-  sequence.add(startAt, absentFor, { ...absence, until: "writes", write_count: missedWrites, linger_ms: minStepMs });
+
+  // Some systems take a snapshot after so many writes, and others after so many bytes.
+  const bulkLoad = during === "snapshot-transfer" && random.chance(0.3) ? bulkLoadOf(limits, named(leader), "one-key") : null;
+  if (bulkLoad !== null && drawAllowed(sequence, [[bulkLoad, 1]]) !== null) {
+    sequence.add(startAt, absentFor, absence);
+    sequence.add(startAt, absentFor, bulkLoad);
+  } else {
+    sequence.add(startAt, absentFor, { ...absence, until: "writes", write_count: missedWrites, linger_ms: minStepMs });
+  }
 
   // An admin action such as a compaction may drop the log that the node needs.
   const adminAction = drawAllowed(sequence, adminActionsOf(sequence, leader, 1));

@@ -75,11 +75,11 @@ export type Paused = "writes" | "workload" | "all";
 
 /** What has come of a change of the load so far. */
 export interface LoadChangeCounts {
-  /** The values that were made large, or the operations of slow clients that succeeded through their relays. */
+  /** The large values, the acknowledged bulk writes, or the operations that slow clients got through their relays. */
   readonly affected: number;
   /** The operations of slow clients that succeeded without their relays, or could not use them. */
   readonly unaffected: number;
-  /** The operations of slow clients that began during the fault, and have not ended. */
+  /** The bulk writes or the operations of slow clients that began during the fault, and have not ended. */
   readonly open: number;
   /** How often a relay has kept bytes of a server waiting. */
   readonly heldBack: number;
@@ -91,12 +91,21 @@ export interface LoadChange {
   readonly end: () => void;
 }
 
+/** The puts of the fault `bulk-load`: how many there are, over how many keys they go in turn, and the size of each. */
+export interface BulkWrites {
+  readonly writes: number;
+  readonly keys: number;
+  readonly bytes: number;
+}
+
 /** Changes what the clients send, and how they read. `load.ts` has the faults that do this. */
 export interface LoadControl {
   /** Starts no more of these operations. Pauses may overlap. */
   pause(of: Paused): LoadChange;
   /** Lets the workload write values of up to this size. */
   enlargeValues(maxBytes: number): LoadChange;
+  /** Lets further clients of this node write as fast as they can, outside of the history. */
+  writeInBulk(node: NodeName, writes: BulkWrites): LoadChange;
   /** Lets every second client of these nodes read at this speed. */
   slowDown(nodes: readonly NodeName[], bytesPerS: number): LoadChange;
 }

@@ -15,7 +15,7 @@ import { linksAround, planLinkFault } from "./planning.js";
 import { problemsUnlessThreeMembers } from "./view.js";
 import { confirmFlowing, confirmGathered, evidenceOfCut, mergeEvidence } from "./confirmation.js";
 import { defineKind } from "./definition.js";
-import { whole } from "./fields.js";
+import { oneOf, optional, whole } from "./fields.js";
 import { bytesOn } from "./observe.js";
 
 /** The longest wait for the writes that the target is to miss. */
@@ -27,32 +27,34 @@ export const leftBehind = defineKind("left-behind", {
       whole(1, 100_000),
       v.description(`The target misses so many writes, or those of ${maxWaitMs / 1000} s.`),
     ),
+    stop: optional(oneOf(["kill", "terminate"]), "How the other members stop. Many systems take a snapshot during an orderly stop. Default: `kill`."),
   },
   description:
-    "Cuts the target off while the rest of its group goes on writing. Minos then kills and restarts the other members, so that they may have to send the target a snapshot. The target keeps running, and keeps its clients. The field `writes` says how many writes it misses.",
+    "Cuts the target off while the rest of its group goes on writing. Minos then restarts the other members, so that they may have to send the target a snapshot. The target keeps running, and keeps its clients. The field `writes` says how many writes it misses.",
   confirmedOn:
     "the other members have acknowledged a write while no byte could reach the target, and have then been restarted",
   confirmedOff: "each link delivers bytes again",
   begins: (_, [link = ""]) => `${link.split(">")[0]} is cut off, and the others write and restart`,
   ends: () => "The node that was left behind is reachable again",
-  countsAs: () => ["left-behind", "partition", "kill"],
+  countsAs: ({ stop = "kill" }) => ["left-behind", "partition", stop],
   layer: "links",
   needs: ["cut-reset", "kill", "lose-majority"],
+  needsOf: ({ stop = "kill" }) => ["cut-reset", stop, "lose-majority"],
   onlyByName: true,
   problems: (_, limits) =>
     problemsUnlessThreeMembers(limits, "the other nodes must be able to write without the target"),
-  plan({ writes }, [node, ...more], view) {
+  plan({ writes, stop = "kill" }, [node, ...more], view) {
     const group = view.groups.find(({ members }) => node !== undefined && members.includes(node));
     const members = group?.members ?? [];
     if (node === undefined || more.length > 0 || members.length < 3)
       return { type: "void", reason: "the target must be a single node in a group of three or more", transient: false };
-    return planLinkFault(linksAround(node, members), view, leaveBehind(node, members, writes));
+    return planLinkFault(linksAround(node, members), view, leaveBehind(node, members, writes, stop));
   },
   draw: ({ target }) => ({ target: target(["follower"]), writes: 300 }),
 });
 
 /** The action that cuts the node off until it has missed `writes` writes, and then restarts the other members. */
-function leaveBehind(node: NodeName, members: readonly NodeName[], writes: number): Action {
+function leaveBehind(node: NodeName, members: readonly NodeName[], writes: number, stopMode: "kill" | "terminate"): Action {
   const links = linksAround(node, members);
   const others = members.filter((member) => member !== node);
   /** What `begin` has seen. The history keeps it as evidence. */
@@ -83,7 +85,7 @@ function leaveBehind(node: NodeName, members: readonly NodeName[], writes: numbe
       // does not report. The others must then hold an election before they can write, so the first write gets longer.
       await control.pollUntil(() => countMissedWrites() > 0, control.recoveryMs);
 
-      await allOrFirstError(others.map((other) => control.restart(other, "kill")));
+      await allOrFirstError(others.map((other) => control.restart(other, stopMode)));
       await control.waitForLeaderAmong(others);
       findings.delivered_bytes = (await deliveredBytes()) - before.bytes;
     },

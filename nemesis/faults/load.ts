@@ -5,11 +5,14 @@
 //
 // - `slow-clients` reaches the code for readers that fall behind, and keeps streams and transactions open.
 // - `large-values` fills buffers, splits batches, and stretches catch-ups.
+// - `bulk-load` writes megabytes at once, so that data spans several files, and limits of size are reached.
 // - `load-pause` leaves the entries of earlier terms as the newest ones, and lets idle timers fire.
 //
 // The run carries them out (`LoadControl` in `client-control.ts`), and its counts confirm them. Because they are faults
 // of the plan, a repeat has them too, the report shows them, and shrinking can remove them.
 import { maxLargeValueBytes, minLargeValueBytes, type NodeName } from "../../cluster/index.js";
+import { itemAt } from "../../history/index.js";
+import { partsOf } from "../../workloads/index.js";
 import type { ScheduleLimits } from "../check-schedule.js";
 import type { Action } from "./actions.js";
 import { minBypassing, type LoadChange, type LoadChangeCounts, type LoadControl } from "./client-control.js";
@@ -144,6 +147,12 @@ const slowClients = defineKind("slow-clients", {
 export const largestValueBytes = ({ system }: Pick<ScheduleLimits, "system">): number =>
   Math.min(system.maxValueBytes ?? 0, maxLargeValueBytes);
 
+function problemsOfSize(bytes: number, { system: { maxValueBytes = Infinity } }: ScheduleLimits): readonly string[] {
+  return bytes > maxValueBytes ? [`the system takes values of at most ${maxValueBytes} bytes`] : [];
+}
+
+const excludesSmallDisks = { "disk-full": "its disks are so small that large values could fill them for good" };
+
 const largeValues = defineKind("large-values", {
   fields: { bytes: whole(minLargeValueBytes, maxLargeValueBytes) },
   description:
@@ -155,13 +164,9 @@ const largeValues = defineKind("large-values", {
   layer: "clients",
   needs: ["large-values"],
   needsOfSystem: "`maxValueBytes`",
-  excludes: { "disk-full": "its disks are so small that large values could fill them for good" },
+  excludes: excludesSmallDisks,
   onlyByName: true,
-  problems(fault, limits) {
-    const maxBytes = limits.system.maxValueBytes ?? Infinity;
-    const tooLarge = fault.bytes > maxBytes ? [`the system takes values of at most ${maxBytes} bytes`] : [];
-    return [...problemsOfTarget(fault), ...problemsOfWorkload(limits), ...tooLarge];
-  },
+  problems: (fault, limits) => [...problemsOfTarget(fault), ...problemsOfWorkload(limits), ...problemsOfSize(fault.bytes, limits)],
   plan: ({ bytes }, nodes) =>
     planLoadFault(nodes, {
       begin: (load) => load.enlargeValues(bytes),
@@ -174,6 +179,40 @@ const largeValues = defineKind("large-values", {
     }),
   // This function does not know the system's limit, so these sizes are modest. A hunt draws larger ones.
   draw: ({ between }) => ({ target: { by: "all" as const }, bytes: between(256, 1_024) }),
+});
+
+/** A workload that reads beyond its own keys would take the bulk writes for values that nobody has written. */
+function problemsOfBulkWrites({ system, workload }: ScheduleLimits): readonly string[] {
+  if (!system.functions.includes("put")) return ["it needs a client with the function put"];
+
+  const keepsToKeys = workload === undefined || partsOf(workload).every((part) => part.keepsToKeys === true);
+  return keepsToKeys ? [] : ["it writes further keys, so it needs a workload that keeps to its own"];
+}
+
+const bulkLoad = defineKind("bulk-load", {
+  fields: { writes: whole(1, 100_000), keys: whole(1, 100_000), bytes: whole(minLargeValueBytes, maxLargeValueBytes) },
+  description:
+    "Writes much data through the target, as fast as the system takes it. Up to `writes` puts of `bytes` each go in turn to `keys` keys, which no workload uses. See [bulk loads](faults.md#bulk-loads).",
+  confirmedOn: "the system has acknowledged such a put",
+  confirmedOff: "no such put is open",
+  begins: ({ writes, bytes }) => `Further clients write up to ${writes} values of ${bytes} bytes`,
+  ends: () => "The bulk load has ended",
+  layer: "clients",
+  needs: ["large-values"],
+  needsOfSystem: "`maxValueBytes`, and the function `put`",
+  excludes: excludesSmallDisks,
+  onlyByName: true,
+  problems: ({ bytes }, limits) => [...problemsOfBulkWrites(limits), ...problemsOfSize(bytes, limits)],
+  plan: ({ writes, keys, bytes }, nodes) =>
+    planLoadFault(nodes, {
+      begin: (load) => load.writeInBulk(itemAt(nodes, 0), { writes, keys, bytes }),
+      isOn: ({ counts: { affected } }) =>
+        affected > 0
+          ? { confirmed: true, evidence: { extra: { acknowledged: affected } } }
+          : notYet({ missing: "the system acknowledged none of the puts" }),
+      isOff: ({ counts: { affected, open } }) => ({ confirmed: open === 0, evidence: { extra: { acknowledged: affected } } }),
+    }),
+  draw: ({ target, between }) => ({ target: target(["leader"]), writes: between(200, 2_000), keys: 200, bytes: 1_024 }),
 });
 
 const loadPause = defineKind("load-pause", {
@@ -202,4 +241,4 @@ const loadPause = defineKind("load-pause", {
   draw: ({ random }) => ({ target: { by: "all" as const }, of: random.pick(["writes", "all"] as const) }),
 });
 
-export const loadFaults = [slowClients, largeValues, loadPause] as const;
+export const loadFaults = [slowClients, largeValues, bulkLoad, loadPause] as const;

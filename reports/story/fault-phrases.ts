@@ -115,6 +115,7 @@ const phrases: { readonly [Kind in BuiltInKind]?: (parts: Parts, specs: readonly
   "slow-clients": ({ lasting }) => `let half of the clients read slowly ${lasting}`,
   "large-values": ({ lasting }, specs) =>
     `wrote values of up to ${either(specs.map((spec) => spec.bytes))} bytes ${lasting}`,
+  "bulk-load": ({ lasting }) => `wrote much data to further keys ${lasting}`,
   "load-pause": ({ lasting }, specs) =>
     `sent no ${specs.every((spec) => spec.of === "writes") ? "writes" : "requests"} ${lasting}`,
   "outside-service": ({ lasting }, specs) => `${either(specs.map((spec) => serviceActions[spec.how]))} ${lasting}`,

@@ -25,7 +25,8 @@ async function election() {
 
   const time = { nowMs: 0 };
   const clock = { now: () => 0, at: () => () => undefined };
-  const load = new LoadChanges({ clock, seed: 0, operationTimeoutMs: 1, serversOf: () => [node] });
+  const driver = { ...clock, invoke: () => undefined, retire: () => undefined };
+  const load = new LoadChanges({ driver, seed: 0, operationTimeoutMs: 1, serversOf: () => [node] });
   const context = { leaseMs, hasRelays: true, nowMs: () => time.nowMs, record: () => undefined };
   const faults = new ClientFaults(load, vi.fn<() => void>(), undefined, context);
 

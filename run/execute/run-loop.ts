@@ -92,7 +92,7 @@ export class RunLoop {
       else if (driver.soon === undefined) driver.at(driver.now() + deathAfterNs, die);
       else driver.soon(die);
     };
-    this.changes = new LoadChanges({ clock: driver, seed, operationTimeoutMs, serversOf });
+    this.changes = new LoadChanges({ driver, seed, operationTimeoutMs, serversOf });
     const election = options.election && {
       ...options.election,
       nowMs: () => driver.now() / 1e6,

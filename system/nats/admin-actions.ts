@@ -12,6 +12,8 @@ import { jetStreamAt, nodeOfServer } from "./monitoring.js";
 const answerWithinMs = 5_000;
 /** The stream of the first group, at whose leader faults aim. */
 const firstStream = streamNameOf(0);
+/** The stream that the action `purge` empties. No workload uses it, and its only subject is its name. */
+const purgedStream = "PURGED";
 
 /** Connects to the node as this user, runs `work`, and closes the connection. */
 export async function withConnection<T>(
@@ -81,6 +83,18 @@ export const adminActions = {
       return { meta_leader: await untilMetaLeader(site, oldLeader) };
     },
   },
+  purge: {
+    on: "any",
+    perform: (site) =>
+      withConnection(site, user, async (connection) => {
+        // Creating a stream that exists with the same options changes nothing.
+        const options = { name: purgedStream, num_replicas: 1 + site.others.length };
+        await request(connection, `STREAM.CREATE.${purgedStream}`, JSON.stringify(options));
+        await connection.request(purgedStream, "", { timeout: answerWithinMs });
+        await request(connection, `STREAM.PURGE.${purgedStream}`);
+        return { purged: purgedStream };
+      }),
+  },
   snapshot: {
     on: "leader",
     perform: (site) =>
@@ -88,8 +102,8 @@ export const adminActions = {
         const inbox = createInbox();
         const pieces = connection.subscribe(inbox);
         // The backup leaves out the stream's consumers. Each watcher of the workload is a short-lived consumer, and a
-        // backup would fail if one of them did not answer.
-        const body = JSON.stringify({ deliver_subject: inbox, no_consumers: true });
+        // backup would fail if one of them did not answer. With `jsck`, the server first checks all messages.
+        const body = JSON.stringify({ deliver_subject: inbox, no_consumers: true, jsck: true });
         await request(connection, `STREAM.SNAPSHOT.${firstStream}`, body);
 
         let bytes = 0;

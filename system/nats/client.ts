@@ -19,7 +19,7 @@ import { harmlessFunctions } from "../common/lifecycle.js";
 import { password } from "../common/password.js";
 import { errors } from "./errors.js";
 import { bucketNameOf, groupOfKey, streamNameOf } from "./groups.js";
-import type { StreamSite } from "./housekeeping.js";
+import type { StreamSite } from "./housekeeping/index.js";
 import { bucketFunctions } from "./lifecycle.js";
 import { queueFunctions } from "./queue.js";
 import { perform, type Key } from "./register.js";

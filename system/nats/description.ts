@@ -9,12 +9,11 @@ import {
   type SystemDescription,
 } from "../../cluster/index.js";
 import { defaultFields, type CatalogueEntry, type Release } from "../common/entry.js";
-import { housekeepingThreshold } from "../common/housekeeping.js";
 import { password } from "../common/password.js";
 import { programOf } from "../common/releases.js";
 import { natsClient, operator, user } from "./client.js";
 import { digest, localPrefix } from "./digest.js";
-import { createHousekeeper, snapshotThreshold } from "./housekeeping.js";
+import { createHousekeeper } from "./housekeeping/index.js";
 import { groupOfKey, groupsOf, streamNameOf } from "./groups.js";
 import { bucketFunctionsOf } from "./lifecycle.js";
 import { queueFunctions } from "./queue.js";
@@ -23,6 +22,7 @@ import { isHealthy, jetStreamAt, nodeOfServer, runningVersion, serverNameOf, str
 import { adminActions } from "./admin-actions.js";
 import { setUp } from "./set-up.js";
 import { weaknessesOf, type NatsSettings } from "./settings.js";
+import { jetStreamOptionsOf, thresholdChoicesOf } from "./thresholds.js";
 
 const bootTimeoutMs = 45_000;
 const whyNoLoneMember = "before 2.15, a stream that is left with one server may stay without a quorum";
@@ -31,7 +31,8 @@ const configurationFile = "server.conf";
 export function describeNats(entry: CatalogueEntry, release: Release, settings: NatsSettings): SystemDescription {
   const { version } = release;
   const isBefore = (laterVersion: string): boolean => isOlder(version, laterVersion);
-  const keepHouse = createHousekeeper();
+  /** Each cluster gets a new housekeeper at its set-up. */
+  let keepHouse = createHousekeeper({}, 0);
   return {
     ...defaultFields(entry, release),
     functions: [
@@ -85,7 +86,7 @@ export function describeNats(entry: CatalogueEntry, release: Release, settings: 
     maxSpeed: 4,
     claimsDurability: settings.sync_interval === "always",
     adminActions,
-    thresholds: { groups: [8], [snapshotThreshold]: [10, 25, 60], [housekeepingThreshold]: [20, 60] },
+    thresholds: thresholdChoicesOf(version, settings),
     // NATS logs no line when it takes a snapshot. The leader logs this one when it has brought a replica up to one.
     snapshotLines: { sent: /Catchup for stream '.*?KV_minos(?:-(?<group>\d+))?' complete\b/ },
     groupOfKey,
@@ -100,10 +101,10 @@ export function describeNats(entry: CatalogueEntry, release: Release, settings: 
       args: ["--config", `${context.dataDirectory}/${configurationFile}`],
       files: [{ path: configurationFile, content: configuration(context, settings) }],
     }),
-    setUp: (clients, signal, { thresholds }, functions) =>
-      withLimit(signal, bootTimeoutMs, (limited) =>
-        setUp([...clients.values()], groupsOf(thresholds), limited, functions),
-      ),
+    setUp(clients, signal, { thresholds }, functions) {
+      keepHouse = createHousekeeper(thresholds, clients.size);
+      return withLimit(signal, bootTimeoutMs, (limited) => setUp([...clients.values()], thresholds, limited, functions));
+    },
     // In 2.9.20, the page of the queues answers with an error and a stack trace in the log, so the 2.9 line is not asked.
     status: statusWith(settings, { showsQueues: !isBefore("2.10") }),
     digest,
@@ -112,7 +113,7 @@ export function describeNats(entry: CatalogueEntry, release: Release, settings: 
         reads: settings.reads,
         paddedBytes: Number(settings.padding),
         groups: groupsOf(thresholds),
-        onSuccess: (site) => keepHouse(site, thresholds),
+        onSuccess: (site) => keepHouse(site),
       }),
   };
 }
@@ -131,7 +132,7 @@ function configuration(context: NodeContext, { sync_interval }: NatsSettings): s
     },
     system_account: operator,
     http: textOf(listen.admin),
-    jetstream: { store_dir: dataDirectory, ...(sync_interval === "always" && { sync_interval }) },
+    jetstream: { store_dir: dataDirectory, ...jetStreamOptionsOf(context.thresholds), ...(sync_interval === "always" && { sync_interval }) },
     cluster:
       peers.size === 0
         ? undefined

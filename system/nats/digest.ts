@@ -12,8 +12,7 @@ import { createInbox, type Msg, type NatsConnection } from "@nats-io/transport-n
 import type { Digest, DigestSite, JsonValue } from "../../cluster/index.js";
 import { withConnection } from "./admin-actions.js";
 import { user } from "./client.js";
-import { streamNameOf } from "./groups.js";
-import { hasRemovals, scratchPrefixOf } from "./housekeeping.js";
+import { hasRemovals, scratchPrefixOf, streamNameOf } from "./groups.js";
 import { jetStreamAt } from "./monitoring.js";
 
 /** The first token of the subjects that the routes must not carry. */

@@ -6,7 +6,7 @@
 import { createHash } from "node:crypto";
 import { setTimeout as elapse } from "node:timers/promises";
 import type { Membership, MemberSite, NodeContext, NodeName } from "../../cluster/index.js";
-import { operator } from "./client.js";
+import { operator, user } from "./client.js";
 import { isHealthy, jetStreamAt, serverNameOf } from "./monitoring.js";
 import { withConnection, request } from "./admin-actions.js";
 
@@ -61,7 +61,10 @@ async function currentServers({ nodes, adminOf, signal }: MemberSite): Promise<r
     const hasAll = expected.every(({ name, state }) =>
       streams.some((stream) => stream.name === name && stream.state.last_seq >= state.last_seq),
     );
-    return streams.length > 0 && hasAll && (await isHealthy(adminOf(node), signal)) ? [node] : [];
+    if (streams.length === 0 || !hasAll) return [];
+
+    const healthChecks = streams.map(({ name }) => isHealthy(adminOf(node), signal, { account: user, stream: name }));
+    return (await Promise.all(healthChecks)).every(Boolean) ? [node] : [];
   });
   return (await Promise.all(checks)).flat();
 }
@@ -88,7 +91,8 @@ export const membership: Membership = {
       throw new Error(`only ${current.length} of the other servers have caught up, which is too few for this change`);
 
     // A server should be down before it is removed. But with two servers the removal needs its vote, so it stops later.
-    if (members.length > 2) await site.stop();
+    const isRemovedWhileRunning = site.contextOf(node).thresholds["remove-running"] === 1;
+    if (members.length > 2 && !isRemovedWhileRunning) await site.stop();
     const body = JSON.stringify({ peer: "", peer_id: peerIdOf(site.contextOf(node)) });
     await withConnection({ client: site.clientOf(site.node), signal: site.signal }, operator, (connection) =>
       request(connection, "SERVER.REMOVE", body),

@@ -2,6 +2,7 @@
 import { Agent, get, type IncomingMessage } from "node:http";
 import { text } from "node:stream/consumers";
 import type { Address, NodeContext, NodeName } from "../../cluster/index.js";
+import { isStreamOfGroup } from "./groups.js";
 
 /**
  * The server's name, such as `n2`, or `n2_1` after it has rejoined once. A removed server must not return under its old
@@ -47,13 +48,11 @@ async function getPage({ host, port }: Address, path: string, signal: AbortSigna
   return { ok: response.statusCode === 200, body: await text(response) };
 }
 
-/** The meta group and the streams, as one server sees them. */
+/** The meta group and the streams of the groups, as one server sees them. */
 export async function jetStreamAt(admin: Address, signal: AbortSignal) {
   const page = JSON.parse((await getPage(admin, "/jsz?streams=true", signal)).body) as JetStreamPage;
-  return {
-    meta: page.meta_cluster,
-    streams: page.account_details?.flatMap((account) => account.stream_detail ?? []) ?? [],
-  };
+  const streams = page.account_details?.flatMap((account) => account.stream_detail ?? []) ?? [];
+  return { meta: page.meta_cluster, streams: streams.filter(({ name }) => isStreamOfGroup(name)) };
 }
 
 /**
@@ -66,8 +65,12 @@ export async function streamsInCatchUp(admin: Address, signal: AbortSignal): Pro
   return queues.flatMap((queue) => /stream '(.+)' snapshot$/.exec(queue)?.[1] ?? []);
 }
 
-export const isHealthy = async (admin: Address, signal: AbortSignal): Promise<boolean> =>
-  (await getPage(admin, "/healthz", signal)).ok;
+/** With `scope`, the check covers only that stream. Servers before 2.10 always check all streams. */
+export const isHealthy = async (
+  admin: Address,
+  signal: AbortSignal,
+  scope?: { readonly account: string; readonly stream: string },
+): Promise<boolean> => (await getPage(admin, `/healthz?${new URLSearchParams(scope).toString()}`, signal)).ok;
 
 export async function runningVersion(admin: Address, signal: AbortSignal): Promise<string> {
   const page = await getPage(admin, "/varz", signal);

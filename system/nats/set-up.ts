@@ -1,12 +1,11 @@
 // Creates the stream of each group (groups.ts) when the servers have started.
-import { DiscardPolicy, jetstream } from "@nats-io/jetstream";
+import { DiscardPolicy, jetstream, StoreCompression } from "@nats-io/jetstream";
 import { nanos } from "@nats-io/transport-node";
 import { allOrFirstError } from "../../common/index.js";
-import { isOlder, type Address } from "../../cluster/index.js";
+import type { Address, Thresholds } from "../../cluster/index.js";
 import { retry } from "../common/retry.js";
 import { dial, hangUp } from "./client.js";
-import { bucketNameOf, streamNameOf } from "./groups.js";
-import { hasRemovals, scratchPrefixOf } from "./housekeeping.js";
+import { bucketNameOf, featuresOf, groupsOf, hasRemovals, scratchPrefixOf, streamNameOf } from "./groups.js";
 import { logFunctions } from "./stream.js";
 
 /** What the library's `Kvm.create` adds to a plain stream. */
@@ -29,7 +28,7 @@ const duplicateWindowMs = 24 * 60 * 60 * 1_000;
  */
 export async function setUp(
   servers: readonly Address[],
-  groups: readonly number[],
+  thresholds: Thresholds,
   signal: AbortSignal,
   functions: readonly string[] = [],
 ): Promise<void> {
@@ -38,8 +37,6 @@ export async function setUp(
   for (const server of servers) {
     const connection = await dial(server);
     const client = jetstream(connection, { timeout: 1_000 });
-    const knowsExpiry = !isOlder(connection.info?.version ?? "", "2.11");
-    const optionsForRemovals = { allow_rollup_hdrs: true, ...(knowsExpiry && { allow_msg_ttl: true }) };
 
     const createAndWrite = async (group: number): Promise<void> => {
       const { streams } = await client.jetstreamManager(false);
@@ -51,12 +48,13 @@ export async function setUp(
         allow_direct: true,
         duplicate_window: nanos(duplicateWindowMs),
         ...(hasOnlyLogs ? {} : bucketOptions),
-        ...(hasRemovals(group) ? optionsForRemovals : {}),
+        ...(hasRemovals(group) ? featuresOf(connection) : {}),
+        ...(thresholds["compression"] === 1 && { compression: StoreCompression.S2 }),
       });
       await client.publish(`$KV.${bucketNameOf(group)}.set-up`);
     };
 
-    const created = groups.map((group) => retry("NATS did not create the stream", signal, () => createAndWrite(group)));
+    const created = groupsOf(thresholds).map((group) => retry("NATS did not create the stream", signal, () => createAndWrite(group)));
     await allOrFirstError(created).finally(() => hangUp(connection));
   }
 }

@@ -109,6 +109,8 @@ export interface Background {
   readonly name: string;
   /** The share of the trials that get it, from 0 to 1. */
   readonly chance: number;
+  /** Only the first trial of a run may get it, because its effect lasts. */
+  readonly isForFirstTrial?: true;
   /** Draws the faults to add to the trial's background, or none if they would not suit its other faults. */
   draw(trial: FaultsOfTrial, context: TrialContext): readonly Step[];
 }

@@ -158,7 +158,8 @@ export function damagePiece(file: Buffer, options: DamageOptions, random: Random
   };
 
   if (how === "truncate") {
-    const length = drawOffset();
+    // A file that has lost all of its content is common after a crash, and has no broken record that gives it away.
+    const length = random.chance(0.3) ? 0 : drawOffset();
     return { after: file.subarray(0, length), description: `cut from ${file.length} to ${length} bytes` };
   }
   if (how === "flip") {

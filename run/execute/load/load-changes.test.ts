@@ -16,7 +16,8 @@ function setUp(workload: Workload = builtInWorkloads.readWrite) {
     return () => undefined;
   };
   const clock = { now: () => time.nowMs * 1e6, at };
-  const changes = new LoadChanges({ clock, seed: 1, operationTimeoutMs: 500, serversOf: (node) => [node] });
+  const driver = { ...clock, invoke: () => undefined, retire: () => undefined };
+  const changes = new LoadChanges({ driver, seed: 1, operationTimeoutMs: 500, serversOf: (node) => [node] });
 
   const sizes = { concurrency: threads.length, keys: 2, ratePerS: 200, timeLimitMs: 1e6, operationTimeoutMs: 500 };
   const run = workload.create(

@@ -7,11 +7,12 @@
 import { largeValue, minLargeValueBytes, type Driver, type NodeName } from "../../../cluster/index.js";
 import { createRandom, type Random } from "../../../common/index.js";
 import type { JsonValue } from "../../../history/index.js";
-import type { LoadChange, LoadControl, Paused } from "../../../nemesis/index.js";
+import type { BulkWrites, LoadChange, LoadControl, Paused } from "../../../nemesis/index.js";
 import { SlowClients, type SlowOperation } from "./slow-clients.js";
+import { BulkLoad } from "./bulk-load.js";
 
 export interface LoadChangesOptions {
-  readonly clock: Pick<Driver, "now" | "at">;
+  readonly driver: Pick<Driver, "now" | "at" | "invoke" | "retire">;
   readonly seed: number;
   readonly operationTimeoutMs: number;
   /** The servers whose clients a fault of this node hits. */
@@ -73,7 +74,7 @@ export class LoadChanges implements LoadControl {
     if (this.#largeValues === null) return value;
     const { maxBytes, counts } = this.#largeValues;
 
-    const atNs = this.options.clock.now();
+    const atNs = this.options.driver.now();
     const earnedBytes = ((atNs - this.#budget.atNs) / 1e9) * valueBudget.bytesPerS;
     const budgetBytes = Math.min(valueBudget.burstBytes, this.#budget.bytes + earnedBytes);
     const drawnBytes = Math.max(minLargeValueBytes, maxBytes / spreadOfSizes ** this.#random.unit());
@@ -85,8 +86,14 @@ export class LoadChanges implements LoadControl {
     return largeValue(value, bytes);
   };
 
+  writeInBulk(node: NodeName, writes: BulkWrites): LoadChange {
+    const { driver, operationTimeoutMs, serversOf } = this.options;
+    const [server = node] = serversOf(node);
+    return new BulkLoad({ ...writes, driver, server, timeoutMs: operationTimeoutMs });
+  }
+
   slowDown(nodes: readonly NodeName[], bytesPerS: number): LoadChange {
-    const { clock, operationTimeoutMs, serversOf } = this.options;
+    const { driver: clock, operationTimeoutMs, serversOf } = this.options;
     this.#slowClients?.end();
     this.#slowClients = new SlowClients({ servers: nodes.flatMap(serversOf), bytesPerS, clock, operationTimeoutMs });
     return this.#slowClients;

@@ -1,0 +1,54 @@
+import { expect, test } from "vitest";
+import type { NodeName } from "../../../cluster/index.js";
+import type { JsonValue, Outcome } from "../../../history/index.js";
+import { BulkLoad, type BulkLoadOptions } from "./bulk-load.js";
+
+/** Begins five writes to three keys of a system that answers each with this outcome. */
+function begin(outcome: Outcome) {
+  const writtenKeys: JsonValue[] = [];
+  const timers: (() => void)[] = [];
+  const driver: BulkLoadOptions["driver"] = {
+    now: () => 0,
+    at(_, callback) {
+      timers.push(callback);
+      return () => undefined;
+    },
+    invoke({ key }, events) {
+      writtenKeys.push(key);
+      events.done({ outcome, output: null, error: null, attempts: 1, systemIndex: null });
+    },
+    retire: () => undefined,
+  };
+
+  const load = new BulkLoad({ driver, server: "n1" as NodeName, timeoutMs: 1, writes: 5, keys: 3, bytes: 64 });
+  const finish = (): void => {
+    for (const timer of timers) timer();
+  };
+  return { load, writtenKeys, finish };
+}
+
+test("the writes go to their own keys in turn, and stop at their number", () => {
+  const { load, writtenKeys, finish } = begin("ok");
+
+  finish();
+
+  expect(writtenKeys).toEqual(["bulk-0", "bulk-1", "bulk-2", "bulk-0", "bulk-1"]);
+  expect(load.counts).toMatchObject({ affected: 5, open: 0 });
+});
+
+test("no write begins after the end of the fault", () => {
+  const { load, writtenKeys, finish } = begin("ok");
+
+  load.end();
+  finish();
+
+  expect(writtenKeys).toEqual(["bulk-0", "bulk-1"]);
+});
+
+test("a write without an answer confirms nothing", () => {
+  const { load, finish } = begin("info");
+
+  finish();
+
+  expect(load.counts.affected).toBe(0);
+});
