@@ -179,12 +179,17 @@ async function choicesOfSize(context: ChoiceContext, size: Size, weight: number)
     const weights = weightsOf(partsOf(workload));
     const workloadWeights = new Map(partsOf(workload).map(({ name }, index) => [name, weights[index] ?? 1]));
     const favourites = ofSet.filter((family) => family.isFavourite === true).map(({ name }) => name);
+    const bestPairs = ofSet.flatMap(({ name: family, bestSeenBy = "" }) => {
+      const best = partsOf(workload).find(({ functions }) => functions.includes(bestSeenBy));
+      return best === undefined ? [] : { workload: best.name, family };
+    });
     return {
       size,
       nodes,
       weight,
       workloadWeights,
       favourites,
+      bestPairs,
       pairs: partsOf(workload).flatMap(pairsOf),
       families: ofSet,
     };

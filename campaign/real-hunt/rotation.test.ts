@@ -285,6 +285,15 @@ test("a favourite with short trials begins the runs that those with long trials 
   expect(second?.families[0]).toBe("f");
 });
 
+test("each run of a family has the workload that shows its bugs best, although there is no room for all", () => {
+  const pairs = pairsOf([...keyValue, "log", "queue", "mutex"], ["a"]);
+  const choices = [{ nodes: 3, weight: 1, pairs, bestPairs: pairsOf(["mutex"], ["a"]) }];
+
+  const runs = hunt({ runs: 4, choices });
+
+  expect(runs.filter(({ workloads }) => !workloads.includes("mutex"))).toEqual([]);
+});
+
 test("a favourite that keeps failing is left out like any other family", () => {
   const choices = oneSet.map((choice) => ({ ...choice, favourites: ["c"] }));
 

@@ -30,6 +30,8 @@ export interface Choice {
   readonly pairs: readonly Pair[];
   /** How valuable each workload is, relative to the others. Default: 1. */
   readonly workloadWeights?: ReadonlyMap<string, number>;
+  /** The pairs whose workload shows the bugs of their family best. Default: none. */
+  readonly bestPairs?: readonly Pair[];
   /** The families under which such a cluster is at its weakest. Each of its runs begins with them. Default: none. */
   readonly favourites?: readonly string[];
 }
@@ -54,7 +56,10 @@ export interface EndedTurn extends Turn {
   readonly blamed: { readonly workload: string | null; readonly family: string | null } | null;
 }
 
-export type Family = Pick<FaultFamily, "name" | "weight" | "slowsRun" | "interceptsFiles" | "hasLongTrials">;
+export type Family = Pick<
+  FaultFamily,
+  "name" | "weight" | "slowsRun" | "interceptsFiles" | "hasLongTrials" | "bestSeenBy"
+>;
 
 export interface Rotation<C extends Choice> {
   readonly choices: readonly C[];
@@ -139,7 +144,7 @@ export function nextTurn<C extends Choice>(rotation: Rotation<C>, seed: number):
 
 /**
  * Chooses the workloads of a run among those that could share it. The first one always comes, and so does one without
- * which a family would have no pair. The other places go to those that have met these families least, for their weights.
+ * which a family would have no pair, or that shows its bugs best. The other places go to those that have met these families least, for their weights.
  */
 function fewOf(
   workloads: readonly string[],
@@ -159,7 +164,9 @@ function fewOf(
     (family) => workloads.find((workload) => includesPair(choice.pairs, { workload, family })) ?? [],
   );
   const byRank = workloads.toSorted((first, second) => rankOf(first) - rankOf(second));
-  const chosen = distinct([...needed, ...workloads.slice(0, 1), ...byRank]).slice(0, workloadsPerRun);
+  const bestPairs = choice.bestPairs?.filter(({ family }) => families.includes(family)) ?? [];
+  const best = workloadsIn(bestPairs).filter((workload) => workloads.includes(workload));
+  const chosen = distinct([...needed, ...workloads.slice(0, 1), ...best, ...byRank]).slice(0, workloadsPerRun);
   return workloads.filter((workload) => chosen.includes(workload));
 }
 

@@ -67,7 +67,8 @@ const damagesPerMode = 3;
 export function damagedFiles(context: TrialContext): readonly Sequence[] {
   const { limits, group, random } = context;
   const [node] = hasMinority(context) ? drawMinority(group, limits, random) : [];
-  if (node === undefined || limits.system.toleratesDamage !== true || !limits.capabilities["damage-file"].able) return [];
+  if (node === undefined || limits.system.toleratesDamage !== true || !limits.capabilities["damage-file"].able)
+    return [];
 
   const modes = Array.from({ length: damagesPerMode }).flatMap(() => random.shuffle(damageModes));
   const damages = modes.map((how) => single(drawFileDamage(node, { how }, limits, random)));
@@ -107,7 +108,7 @@ function drawFileDamage(node: NodeName, variant: DamageVariant, limits: Schedule
   // If the system does not say which files hold its data, the files that it was seen to change are taken. The pattern
   // "* *" below selects those: any call on any file.
   const usesObservedFiles = limits.system.dataFiles === undefined && limits.capabilities["crash-points"].able;
-  return ({
+  return {
     kind: "damage-file",
     for_ms: 1,
     target: { by: "name", nodes: [node] },
@@ -117,7 +118,7 @@ function drawFileDamage(node: NodeName, variant: DamageVariant, limits: Schedule
     stop: random.pick(["kill", "terminate"] as const),
     undo: true,
     ...(usesObservedFiles ? { point: "* *" } : {}),
-  });
+  };
 }
 
 /**

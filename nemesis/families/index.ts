@@ -50,7 +50,14 @@ export const families: readonly Family[] = [
   { name: "stale-leaders", weight: 16, drawsPerTrial: 3, draw: withMinority(staleLeader) },
   { name: "churn", weight: 8, favouriteOf: ["large-group"], draw: withMinority(churn) },
   { name: "isolated-leaders", weight: 10, drawsPerTrial: 2, draw: withMinority(isolatedLeader) },
-  { name: "stalled-leaders", weight: 6, interceptsFiles: true, drawsPerTrial: 2, draw: withMinority(stalledLeader) },
+  {
+    name: "stalled-leaders",
+    weight: 6,
+    interceptsFiles: true,
+    bestSeenBy: "lease-acquire",
+    drawsPerTrial: 2,
+    draw: stalledLeader,
+  },
   {
     name: "crash-points",
     weight: 10,

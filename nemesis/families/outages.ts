@@ -17,7 +17,7 @@ import { needsLeader } from "../../cluster/index.js";
 import { cutModes } from "../faults/partitions.js";
 import type { Sequence } from "../trial.js";
 import { logUniform } from "./common/distributions.js";
-import { hasMinority, newSequence, type DrawSequences } from "./common/family.js";
+import { hasMinority, newSequence, type DrawSequences, type TrialContext } from "./common/family.js";
 import {
   currentLeader,
   cutStep,
@@ -114,12 +114,20 @@ export function isolatedLeader(sequence: SequenceBuilder): readonly Sequence[] {
 /**
  * Lets only the leader's disk, or one of its programs, hang until the leader has been replaced. The rest of it goes on
  * talking, and its timers go on too. So it may expire leases that were renewed elsewhere, or keep a lock that it has
- * lost.
+ * lost. A sync that hangs is the usual cause, so every other draw has that.
  */
-export function stalledLeader(sequence: SequenceBuilder): readonly Sequence[] {
+export function stalledLeader(context: TrialContext): readonly Sequence[] {
+  if (!hasMinority(context)) return [];
+
+  const sequence = newSequence(context);
   const [leader = ""] = sequence.roles;
   const length = sequence.between(2, 4);
-  sequence.add(0, length, sequence.outageStep(sequence.drawOutageKind(partialPauses), leader));
+  const hangsInSync = context.turn % 2 === 0 && sequence.supported([["slow-call", 1]]).length > 0;
+  const stall: UntimedStep = hangsInSync
+    ? { kind: "slow-call", target: { by: "name", nodes: [leader] }, point: "sync *" }
+    : sequence.outageStep(sequence.drawOutageKind(partialPauses), leader);
+
+  sequence.add(0, length, stall);
   return sequence.finish();
 }
 

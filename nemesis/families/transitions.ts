@@ -107,7 +107,8 @@ function afterAbsence(
   if (absence === null) return [];
 
   // Some systems take a snapshot after so many writes, and others after so many bytes.
-  const bulkLoad = during === "snapshot-transfer" && random.chance(0.3) ? bulkLoadOf(limits, named(leader), "one-key") : null;
+  const bulkLoad =
+    during === "snapshot-transfer" && random.chance(0.3) ? bulkLoadOf(limits, named(leader), "one-key") : null;
   if (bulkLoad !== null && drawAllowed(sequence, [[bulkLoad, 1]]) !== null) {
     sequence.add(startAt, absentFor, absence);
     sequence.add(startAt, absentFor, bulkLoad);

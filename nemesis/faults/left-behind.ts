@@ -27,7 +27,10 @@ export const leftBehind = defineKind("left-behind", {
       whole(1, 100_000),
       v.description(`The target misses so many writes, or those of ${maxWaitMs / 1000} s.`),
     ),
-    stop: optional(oneOf(["kill", "terminate"]), "How the other members stop. Many systems take a snapshot during an orderly stop. Default: `kill`."),
+    stop: optional(
+      oneOf(["kill", "terminate"]),
+      "How the other members stop. Many systems take a snapshot during an orderly stop. Default: `kill`.",
+    ),
   },
   description:
     "Cuts the target off while the rest of its group goes on writing. Minos then restarts the other members, so that they may have to send the target a snapshot. The target keeps running, and keeps its clients. The field `writes` says how many writes it misses.",
@@ -54,7 +57,12 @@ export const leftBehind = defineKind("left-behind", {
 });
 
 /** The action that cuts the node off until it has missed `writes` writes, and then restarts the other members. */
-function leaveBehind(node: NodeName, members: readonly NodeName[], writes: number, stopMode: "kill" | "terminate"): Action {
+function leaveBehind(
+  node: NodeName,
+  members: readonly NodeName[],
+  writes: number,
+  stopMode: "kill" | "terminate",
+): Action {
   const links = linksAround(node, members);
   const others = members.filter((member) => member !== node);
   /** What `begin` has seen. The history keeps it as evidence. */

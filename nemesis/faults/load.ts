@@ -166,7 +166,11 @@ const largeValues = defineKind("large-values", {
   needsOfSystem: "`maxValueBytes`",
   excludes: excludesSmallDisks,
   onlyByName: true,
-  problems: (fault, limits) => [...problemsOfTarget(fault), ...problemsOfWorkload(limits), ...problemsOfSize(fault.bytes, limits)],
+  problems: (fault, limits) => [
+    ...problemsOfTarget(fault),
+    ...problemsOfWorkload(limits),
+    ...problemsOfSize(fault.bytes, limits),
+  ],
   plan: ({ bytes }, nodes) =>
     planLoadFault(nodes, {
       begin: (load) => load.enlargeValues(bytes),
@@ -210,7 +214,10 @@ const bulkLoad = defineKind("bulk-load", {
         affected > 0
           ? { confirmed: true, evidence: { extra: { acknowledged: affected } } }
           : notYet({ missing: "the system acknowledged none of the puts" }),
-      isOff: ({ counts: { affected, open } }) => ({ confirmed: open === 0, evidence: { extra: { acknowledged: affected } } }),
+      isOff: ({ counts: { affected, open } }) => ({
+        confirmed: open === 0,
+        evidence: { extra: { acknowledged: affected } },
+      }),
     }),
   draw: ({ target, between }) => ({ target: target(["leader"]), writes: between(200, 2_000), keys: 200, bytes: 1_024 }),
 });

@@ -103,7 +103,9 @@ export function describeNats(entry: CatalogueEntry, release: Release, settings: 
     }),
     setUp(clients, signal, { thresholds }, functions) {
       keepHouse = createHousekeeper(thresholds, clients.size);
-      return withLimit(signal, bootTimeoutMs, (limited) => setUp([...clients.values()], thresholds, limited, functions));
+      return withLimit(signal, bootTimeoutMs, (limited) =>
+        setUp([...clients.values()], thresholds, limited, functions),
+      );
     },
     // In 2.9.20, the page of the queues answers with an error and a stack trace in the log, so the 2.9 line is not asked.
     status: statusWith(settings, { showsQueues: !isBefore("2.10") }),
@@ -132,7 +134,11 @@ function configuration(context: NodeContext, { sync_interval }: NatsSettings): s
     },
     system_account: operator,
     http: textOf(listen.admin),
-    jetstream: { store_dir: dataDirectory, ...jetStreamOptionsOf(context.thresholds), ...(sync_interval === "always" && { sync_interval }) },
+    jetstream: {
+      store_dir: dataDirectory,
+      ...jetStreamOptionsOf(context.thresholds),
+      ...(sync_interval === "always" && { sync_interval }),
+    },
     cluster:
       peers.size === 0
         ? undefined

@@ -54,7 +54,9 @@ export async function setUp(
       await client.publish(`$KV.${bucketNameOf(group)}.set-up`);
     };
 
-    const created = groupsOf(thresholds).map((group) => retry("NATS did not create the stream", signal, () => createAndWrite(group)));
+    const created = groupsOf(thresholds).map((group) =>
+      retry("NATS did not create the stream", signal, () => createAndWrite(group)),
+    );
     await allOrFirstError(created).finally(() => hangUp(connection));
   }
 }

@@ -103,7 +103,9 @@ And the symptom of zookeeper-4925 had overlooked a gap of a whole epoch, so we w
 A second series repeated some rows. It missed etcd-17529 twice, because a watcher that shared the rate with three other workloads hardly fell behind.
 We then changed the family \`slow-readers\`, and the next hunt found it.
 A third series repeated each published bug that had been found. Its first twelve hunts shared the machine with compilers and unit tests at a low priority.
-Two of them missed, etcd-19179 and patroni-2689, and a second hunt on the idle machine found each. Most other rows, and the two misses in Ratis, are from earlier builds.
+Two of them missed, etcd-19179 and patroni-2689, and a second hunt on the idle machine found each.
+A fourth series repeated the other ten on an idle machine. It missed etcd-15247 twice, because a leader's hanging sync and a workload with leases had met only once.
+We then changed the family \`stalled-leaders\`. Most other rows, and the two misses in Ratis, are from earlier builds.
 An earlier search gave each run one workload. On two faster cores, it found etcd-20418 in 4 of 4 hunts (83 to 239 s), zookeeper-4925 in 3 of 4,
 etcd-19179 and etcd-15247 in 1 of 2 each, etcd-20221 in 2 of 2, and the bug of Ratis in 3 of 3. It tried fewer kinds of faults, and each of them far more often. This page in commit \`1d479ee6\` has its other results.`,
     ...ofBugs("hunted", results),

@@ -45,6 +45,8 @@ export interface FaultFamily {
   readonly interceptsFiles?: true;
   /** The sorts of clusters that are at their weakest under this family (`favourites.ts`). */
   readonly favouriteOf?: readonly ClusterTrait[];
+  /** The function of a client that shows this family's bugs best. A hunt adds a workload with it to the family's runs. */
+  readonly bestSeenBy?: string;
   /** One trial takes much of a run. As a favourite, the family therefore leaves every other run to the rest. */
   readonly hasLongTrials?: true;
   /**

@@ -64,4 +64,11 @@ const resize: StreamTask = async (site) => {
   await consumers.update(site.stream, durableName, { num_replicas: config.num_replicas === 1 ? 0 : 1 });
 };
 
-export const consumerTasks: readonly StreamTask[] = [consume, consume, readNewestValues, deposeLeader, recreate, resize];
+export const consumerTasks: readonly StreamTask[] = [
+  consume,
+  consume,
+  readNewestValues,
+  deposeLeader,
+  recreate,
+  resize,
+];
