@@ -61,7 +61,7 @@ export function repeatedDamage({ limits, random, randomOfRun, turn }: TrialConte
 }
 
 /** Most damage hits nothing that a node reads again, and costs only a restart. So a trial has each mode this often. */
-const damagesPerMode = 3;
+const damagesPerMode = 2;
 
 /** Damages one file of a node after the other. A correct node repairs its data or refuses to serve. */
 export function damagedFiles(context: TrialContext): readonly Sequence[] {

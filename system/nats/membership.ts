@@ -6,7 +6,7 @@
 import { createHash } from "node:crypto";
 import { setTimeout as elapse } from "node:timers/promises";
 import type { Membership, MemberSite, NodeContext, NodeName } from "../../cluster/index.js";
-import { operator, user } from "./client.js";
+import { operator } from "./client.js";
 import { isHealthy, jetStreamAt, serverNameOf } from "./monitoring.js";
 import { withConnection, request } from "./admin-actions.js";
 
@@ -61,10 +61,7 @@ async function currentServers({ nodes, adminOf, signal }: MemberSite): Promise<r
     const hasAll = expected.every(({ name, state }) =>
       streams.some((stream) => stream.name === name && stream.state.last_seq >= state.last_seq),
     );
-    if (streams.length === 0 || !hasAll) return [];
-
-    const healthChecks = streams.map(({ name }) => isHealthy(adminOf(node), signal, { account: user, stream: name }));
-    return (await Promise.all(healthChecks)).every(Boolean) ? [node] : [];
+    return streams.length > 0 && hasAll && (await isHealthy(adminOf(node), signal)) ? [node] : [];
   });
   return (await Promise.all(checks)).flat();
 }

@@ -2,7 +2,7 @@
 import { Agent, get, type IncomingMessage } from "node:http";
 import { text } from "node:stream/consumers";
 import type { Address, NodeContext, NodeName } from "../../cluster/index.js";
-import { isStreamOfGroup } from "./groups.js";
+import { isStreamOfGroup, scratchStream } from "./groups.js";
 
 /**
  * The server's name, such as `n2`, or `n2_1` after it has rejoined once. A removed server must not return under its old
@@ -65,12 +65,22 @@ export async function streamsInCatchUp(admin: Address, signal: AbortSignal): Pro
   return queues.flatMap((queue) => /stream '(.+)' snapshot$/.exec(queue)?.[1] ?? []);
 }
 
-/** With `scope`, the check covers only that stream. Servers before 2.10 always check all streams. */
-export const isHealthy = async (
-  admin: Address,
-  signal: AbortSignal,
-  scope?: { readonly account: string; readonly stream: string },
-): Promise<boolean> => (await getPage(admin, `/healthz?${new URLSearchParams(scope).toString()}`, signal)).ok;
+/** What Minos reads of the page /healthz. Servers before 2.10 list no errors. */
+interface HealthPage {
+  readonly status: string;
+  readonly errors?: readonly { readonly stream?: string; readonly consumer?: string }[];
+}
+
+/**
+ * Whether all that holds a workload's data is healthy. The scratch stream does not, and neither do the consumers of the
+ * groups. Asking for single streams would not work (findings/nats-stream-health-foreign-consumer.sh).
+ */
+export async function isHealthy(admin: Address, signal: AbortSignal): Promise<boolean> {
+  const { status, errors = [] } = JSON.parse((await getPage(admin, "/healthz?details=true", signal)).body) as HealthPage;
+  if (errors.length === 0) return status === "ok";
+
+  return errors.every(({ stream = "", consumer }) => stream === scratchStream || (consumer !== undefined && isStreamOfGroup(stream)));
+}
 
 export async function runningVersion(admin: Address, signal: AbortSignal): Promise<string> {
   const page = await getPage(admin, "/varz", signal);
