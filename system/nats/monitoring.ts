@@ -76,10 +76,14 @@ interface HealthPage {
  * groups. Asking for single streams would not work (findings/nats-stream-health-foreign-consumer.sh).
  */
 export async function isHealthy(admin: Address, signal: AbortSignal): Promise<boolean> {
-  const { status, errors = [] } = JSON.parse((await getPage(admin, "/healthz?details=true", signal)).body) as HealthPage;
+  const { status, errors = [] } = JSON.parse(
+    (await getPage(admin, "/healthz?details=true", signal)).body,
+  ) as HealthPage;
   if (errors.length === 0) return status === "ok";
 
-  return errors.every(({ stream = "", consumer }) => stream === scratchStream || (consumer !== undefined && isStreamOfGroup(stream)));
+  return errors.every(
+    ({ stream = "", consumer }) => stream === scratchStream || (consumer !== undefined && isStreamOfGroup(stream)),
+  );
 }
 
 export async function runningVersion(admin: Address, signal: AbortSignal): Promise<string> {
