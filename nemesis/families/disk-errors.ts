@@ -7,6 +7,7 @@
 import { needsLeader } from "../../cluster/index.js";
 import { itemAt } from "../../history/index.js";
 import type { BuiltInFault, Target } from "../faults/index.js";
+import { diskFillsUp } from "../faults/points/failure-modes.js";
 import { minStepMs, type Sequence } from "../trial.js";
 import { logUniform } from "./common/distributions.js";
 import { hasMinority, inTurn, newSequence, single, type TrialContext } from "./common/family.js";
@@ -52,11 +53,15 @@ export function failedChange(context: TrialContext): readonly Sequence[] {
     // Without a point, the error goes to a change that has had none, such as one of a compaction.
     () => exposed(context, { how: "ENOSPC" }),
     () => atDeposedLeader(context, { point: "truncate *" }),
-    () => exposed(context, { how: "short-ENOSPC", point: "write *" }),
     () => exposed(context, {}),
     () => exposed(context, { how: "ENOSPC", point: "write *" }),
   ];
-  return inTurn(variants, context)?.() ?? [];
+  const sequences = inTurn(variants, context)?.() ?? [];
+
+  // What half a record does depends on where it ends, and on a single node another try is cheap. It comes first, so
+  // that it also meets the process that has created the files.
+  if (context.group.members.length > 1 || sequences.length === 0) return sequences;
+  return [...exposed(context, diskFillsUp), ...sequences];
 }
 
 /** Fails a read, an open or a listing. Each second turn is during a start, where every store reads. */

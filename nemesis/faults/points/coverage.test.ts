@@ -129,6 +129,10 @@ test("a node that never syncs, or that shows no point at all, still loses its po
   expect(injectAny(coverageOf({}).coverage, 1)).toEqual(["hang drop: null"]);
 });
 
+test("a crash waits for an untried rename before the calls that lead up to it", () => {
+  expect(coverageOf({ serving }).coverage.memory.awaited({ how: "hang" }).untried).toEqual(["rename db"]);
+});
+
 test("a node that has never been restarted meets a disk that fills up", () => {
   expect(injectAny(coverageOf({ serving }, {}, [], true).coverage, 1)).toEqual(["short-ENOSPC 20: write wal"]);
 });

@@ -14,7 +14,7 @@
 import { isReadPoint, type Cluster, type NodeName, type Point, type System } from "../../../cluster/index.js";
 import type { Fault } from "../index.js";
 import { getOrCreate } from "../../../checker/index.js";
-import type { PointMemory } from "./memory.js";
+import { isRename, type PointMemory } from "./memory.js";
 import { isCallError, occasionOf, waitsForRareWork, type PointSpec } from "./wait-at-point.js";
 import { diskFillsUp, failureModeName, failureModes } from "./failure-modes.js";
 
@@ -254,10 +254,10 @@ export class PointCoverage {
     if (isFirstLife && this.#candidates("serving", diskFillsUp.point, tier).length > 0)
       return { ...plainCrash, ...diskFillsUp, skip: 0 };
 
-    // Few modes fit a rename or a removal, so a rare point would wait long for its first crash. The faults that
-    // skip calls or cut the power keep to the turns.
-    const hasUntriedPoint = this.memory.awaited(plainCrash, tier).untried.length > 0;
-    return hasUntriedPoint && fault.skip === 0 && fault.power_cut !== true ? plainCrash : null;
+    // Few modes fit a rename or a removal, so a rare point would wait long for its first crash.
+    const { untried } = this.memory.awaited(plainCrash, tier);
+    const isUrgent = untried.some(isRename) || (untried.length > 0 && fault.skip === 0);
+    return isUrgent && fault.power_cut !== true ? plainCrash : null;
   }
 
   /**

@@ -13,7 +13,7 @@ const dieSoon = { live_ms: 20 } as const;
 const dieLate = { live_ms: 1_000 } as const;
 
 /** Half a record stays in the file, and the node gets an error too. No other mode asks as much of its error handling. */
-export const diskFillsUp: PointSpec = { how: "short-ENOSPC", ...atWrite, ...dieSoon };
+export const diskFillsUp = { how: "short-ENOSPC", ...atWrite, ...dieSoon } as const;
 
 /**
  * All failure modes. Modes that are equally promising are tried in this order. A short run gets only to the first few,

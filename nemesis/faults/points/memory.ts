@@ -38,8 +38,14 @@ export interface AwaitedPoints {
   readonly extraMs: number;
 }
 
+/** Rare work mostly ends with renames that exchange its files. A crash among those is the likeliest to lose data. */
+export const isRename = (point: Point): boolean => point.startsWith("rename ");
+/** An untried rename counts as this many untried points. */
+const weightOfRename = 8;
+
 /** How promising an occasion is. The score is highest for many untried points that have seldom been missed. */
-const scoreOf = ({ untried, extraMs }: AwaitedPoints): number => untried.length / (extraMs + extraStepMs);
+const scoreOf = ({ untried, extraMs }: AwaitedPoints): number =>
+  (untried.length * (untried.some(isRename) ? weightOfRename : 1)) / (extraMs + extraStepMs);
 
 /** Whether a state of a run says that it has injected a fault at a point. */
 export const isFaultAtPoint = (state: string): boolean => state.startsWith("fault: ");
@@ -123,12 +129,16 @@ export class PointMemory {
       return comesAtStart && spec.starting !== true && !this.states.has(prefix + point);
     };
 
-    const untried = [...states]
+    const allUntried = [...states]
       .filter((state) => state.startsWith(prefix))
       .map((state) => state.slice(prefix.length))
       .filter((point) => matchesPoint(point, spec.point) && !states.has(hitStateOf(spec, point)))
       .filter((point) => tier === undefined || states.has(`tier ${tier}: ${point}`))
       .filter((point) => !belongsToOtherOccasion(point) && !isGivenUp(point));
+
+    // A fault strikes at the first point that comes, so the renames would otherwise have their turn last.
+    const prefersRenames = waitsForRareWork(spec) && !isCallError(spec.how) && allUntried.some(isRename);
+    const untried = prefersRenames ? allUntried.filter(isRename) : allUntried;
     const extraSteps = Math.min(maxExtraSteps, ...untried.map(earlierMissesOf));
     return { untried, misses: untried.map(missEntryOf), extraMs: extraSteps * extraStepMs };
   }
