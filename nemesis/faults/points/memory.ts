@@ -7,7 +7,8 @@
 //   "start: rename snap/#.tmp"           a node reached this point on this occasion
 //   "tier storage: rename snap/#.tmp"    a node of this tier reached it
 //   "fault: rename snap/#.tmp"           a fault was injected there
-//   "crash: rename snap/#.tmp"           that fault was a crash before the call
+//   "crash: rename snap/#.tmp"           that fault was a kill before the call
+//   "cut: rename snap/#.tmp"             that fault was a power cut before the call
 //   "error: rename snap/#.tmp"           that fault made the call fail
 //   "EIO 20"                             a fault had this failure mode
 //   "EIO 20, start: rename snap/#.tmp"   a fault had this mode, on this occasion, at this point
@@ -56,11 +57,13 @@ const triedStateOf = (spec: PointSpec, point: Point): string =>
 
 /**
  * The state after which the point is no longer new to such a fault. A crash before a call and an error of that call
- * reach different code, so neither stands in for the other.
+ * reach different code, so neither stands in for the other. Nor does a power cut for a kill, because it may undo the
+ * calls that have led to the point.
  */
-function hitStateOf({ how }: PointSpec, point: Point): string {
+function hitStateOf({ how, power_cut: cutsPower }: PointSpec, point: Point): string {
   if (how === "release") return `fault: ${point}`;
-  return `${isCallError(how) ? "error" : "crash"}: ${point}`;
+  if (isCallError(how)) return `error: ${point}`;
+  return `${cutsPower === true ? "cut" : "crash"}: ${point}`;
 }
 
 export class PointMemory {
