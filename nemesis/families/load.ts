@@ -17,9 +17,7 @@ import { canInject } from "./common/fit.js";
 import { currentLeader } from "./common/sequence-builder.js";
 import { leaderOutage } from "./crashes.js";
 import { nodesRestartedBy } from "./restarts.js";
-import { minLargeValueBytes } from "../../cluster/index.js";
-import type { ScheduleLimits } from "../check-schedule.js";
-import type { Target } from "../faults/index.js";
+import { bulkLoadOf } from "./common/bulk-load.js";
 
 const allNodes = { by: "all" } as const;
 
@@ -39,23 +37,8 @@ function largeValuesOf({ limits, random }: TrialContext, minBytes: number, maxBy
   ];
 }
 
-/** A bulk load has about this size, which exceeds the files and the logs between two snapshots of many systems. */
-const bulkBytes = 10 * 2 ** 20;
-const maxBulkWrites = 2_000;
 /** Most systems take a bulk load within this time. A slower one gets less data. */
 const bulkLoadMs = 2_500;
-
-/**
- * A bulk load with the largest values that the system takes, or null if it takes none. Many keys make the data grow. A
- * single key makes only the logs grow, and leaves much garbage to collect.
- */
-export function bulkLoadOf(limits: ScheduleLimits, target: Target, spread: "many-keys" | "one-key") {
-  const bytes = largestValueBytes(limits);
-  if (bytes < minLargeValueBytes) return null;
-
-  const writes = Math.min(maxBulkWrites, Math.ceil(bulkBytes / bytes));
-  return { kind: "bulk-load", target, writes, keys: spread === "one-key" ? 1 : Math.ceil(writes / 2), bytes } as const;
-}
 
 const slowClientsOf = (bytesPerS: number): Step => ({
   kind: "slow-clients",

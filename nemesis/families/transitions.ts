@@ -24,7 +24,7 @@ import {
   stretchByDisk,
   stretchByLinks,
 } from "./interruptions.js";
-import { bulkLoadOf } from "./load.js";
+import { bulkLoadOf } from "./common/bulk-load.js";
 
 /** The provoking step begins this long after the stretch, which can so be confirmed first. */
 export const stretchFirstMs = 250;

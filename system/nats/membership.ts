@@ -88,8 +88,7 @@ export const membership: Membership = {
       throw new Error(`only ${current.length} of the other servers have caught up, which is too few for this change`);
 
     // A server should be down before it is removed. But with two servers the removal needs its vote, so it stops later.
-    const isRemovedWhileRunning = site.contextOf(node).thresholds["remove-running"] === 1;
-    if (members.length > 2 && !isRemovedWhileRunning) await site.stop();
+    if (members.length > 2) await site.stop();
     const body = JSON.stringify({ peer: "", peer_id: peerIdOf(site.contextOf(node)) });
     await withConnection({ client: site.clientOf(site.node), signal: site.signal }, operator, (connection) =>
       request(connection, "SERVER.REMOVE", body),

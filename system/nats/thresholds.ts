@@ -14,7 +14,7 @@ export function thresholdChoicesOf(version: string, settings: NatsSettings): Non
     [housekeepingThreshold]: [8, 15, 40],
     "catch-up-window-kb": [128, 32_768],
     encryption: [0, 0, 1],
-    ...(isAtLeast("2.10") && { compression: [0, 0, 1], "remove-running": [0, 1] }),
+    ...(isAtLeast("2.10") && { compression: [0, 0, 1] }),
     // The timer that syncs the files also compacts them.
     ...(isAtLeast("2.10") && settings.sync_interval !== "always" && { "sync-every-s": [5, 120] }),
   };
