@@ -48,6 +48,11 @@ class DoltLite:
         self.run("select dolt_gc()")
 
 
+class DoltLiteWithoutGc(DoltLite):
+    def compact(self):
+        """A compaction changes how DoltLite handles later errors, so this variant makes none."""
+
+
 class Lmdb:
     def __init__(self):
         import lmdb
@@ -90,5 +95,5 @@ class Node:
         reported(self.store.put, key, value)
 
 
-stores = {"zodb": Zodb, "doltlite": DoltLite, "lmdb": Lmdb}
+stores = {"zodb": Zodb, "doltlite": DoltLite, "doltlite-no-gc": DoltLiteWithoutGc, "lmdb": Lmdb}
 serve(Node(stores[os.environ["STORE"]]()))

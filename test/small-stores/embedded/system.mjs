@@ -1,5 +1,5 @@
-// Describes a node with an embedded store to Minos: `--set variant=h2`, `zodb`, `doltlite` or `lmdb`. The variable
-// STORES names the folder into which install.sh has put them.
+// Describes a node with an embedded store to Minos: `--set variant=h2`, `zodb`, `doltlite`, `doltlite-no-gc` or `lmdb`.
+// The variable STORES names the folder into which install.sh has put them.
 import { fileURLToPath } from "node:url";
 import smallStore from "../system.mjs";
 
