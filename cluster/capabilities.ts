@@ -59,12 +59,14 @@ const partFor = {
   "service-connections": "serviceConnections",
   /** Minos plays a service that the nodes call, such as a payment provider. */
   "outside-service": "outsideService",
-  // The run injects the next five faults into its own clients, so they need no part of the cluster.
+  // The run injects the next six faults into its own clients, so they need no part of the cluster.
   "client-death": null,
   "pause-clients": null,
   "break-connections": null,
   "repeat-requests": null,
   "large-values": null,
+  /** Minos can write to keys of its own choice, beside the workload. */
+  "put-keys": null,
   /** The system elects a new leader when the old one is cut off from the other nodes. */
   "replace-leader": null,
   /** A group recovers without an operator after a time in which no member could reach a majority. */
@@ -130,6 +132,7 @@ export function unsupportedBySystem(system: System): UnsupportedReasons {
       system.maxValueBytes !== undefined,
       "it can store large values (docs/faults.md#large-values)",
     ),
+    "put-keys": system.functions.includes("put") ? null : `the client of ${name} has no function put`,
     "lose-majority":
       system.needsSurvivor === true
         ? `${name} may not recover without an operator after a majority of its nodes was down`

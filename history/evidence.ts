@@ -91,7 +91,7 @@ export type NodeEvidence = {
   readonly writes_after_error?: number;
   /** The file call that a fault of the kind `slow-call` has held up, named like a crash point. */
   readonly held_call?: string;
-  /** In the last event of a fault `hold-threads`: each hold of a thread, or else why none was possible. */
+  /** In the last event of a fault `hold-threads`: each hold of a thread, and why some process could have none. */
   readonly holds?: readonly ThreadHold[];
   readonly why_no_holds?: string;
   /** What a power cut or a failed file call has taken from the node's files. */

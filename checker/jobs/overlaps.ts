@@ -84,7 +84,8 @@ function excusingFaults(events: readonly HistoryEvent[], workers: ReadonlySet<st
   return faultSpans(events).flatMap(({ fault, kind, targets, requested, confirmedOff, trouble }) => {
     const endsOnlyWorkers =
       ["kill", "kill-caller", "terminate"].includes(kind) && targets.every((node) => workers.has(node));
-    if (requested === null || kind === "outside-service" || endsOnlyWorkers) return [];
+    // A thread is held for less than `minStandstillMs`.
+    if (requested === null || ["outside-service", "hold-threads"].includes(kind) || endsOnlyWorkers) return [];
 
     // A fault that was skipped or not confirmed has no recorded end, and must not excuse the rest of the run.
     const lastEvent = events.filter((event) => event.type === "fault").findLast((event) => event.fault === fault);

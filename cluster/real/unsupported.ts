@@ -40,6 +40,8 @@ export function unsupportedOnRealNodes(
       `${name} says neither that a node may rejoin with an empty disk, nor that the others reject such a node`,
     ),
     ...unsupportedByInterceptors(),
+    // A system that cannot run behind the interceptor for crash points cannot do so for held threads either.
+    "hold-threads": system.unsupportedFaults?.["crash-points"] ?? unsupportedByInterceptors()["hold-threads"] ?? null,
     "latent-error": "only the simulation has sectors that cannot be read",
     "simulated-disk": `only a simulated disk has this fault${adviceOnFailedSyncs}`,
     upgrade: reasonUnless(

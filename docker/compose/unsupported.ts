@@ -80,6 +80,7 @@ export function unsupportedReasonsOf(
       services[node]?.["cpu_quota"] === undefined ? null : `${node} has its own cpu_quota`,
     ),
     ...unsupportedByInterceptors(),
+    "hold-threads": "the services of a compose file often change their user, and the tracer then loses access to them",
     "power-cut": whyNoDiskHolder() ?? (hasAnyData ? null : firstReason(whyNoData)),
     ...system.unsupportedFaults,
   };

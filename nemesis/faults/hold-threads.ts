@@ -87,7 +87,11 @@ function holdOn(nodes: readonly NodeName[], settings: Omit<HoldOrder, "onHold">)
     const own = holds.filter((hold) => hold.node === node);
     const why = own.length === 0 ? (threads?.whyImpossible(node) ?? null) : null;
     if (why !== null) return { why_no_holds: why };
-    return { holds: own.map(({ name, atMs }) => ({ function: name, ms_ago: Math.round(nowMs - atMs) })) };
+    const whyIncomplete = threads?.whyIncomplete(node) ?? null;
+    return {
+      holds: own.map(({ name, atMs }) => ({ function: name, ms_ago: Math.round(nowMs - atMs) })),
+      ...(whyIncomplete !== null && { why_no_holds: whyIncomplete }),
+    };
   }
 
   function observeStart(): Observation {

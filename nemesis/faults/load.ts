@@ -186,9 +186,7 @@ const largeValues = defineKind("large-values", {
 });
 
 /** A workload that reads beyond its own keys would take the bulk writes for values that nobody has written. */
-function problemsOfBulkWrites({ system, workload }: ScheduleLimits): readonly string[] {
-  if (!system.functions.includes("put")) return ["it needs a client with the function put"];
-
+function problemsOfBulkWrites({ workload }: ScheduleLimits): readonly string[] {
   const keepsToKeys = workload === undefined || partsOf(workload).every((part) => part.keepsToKeys === true);
   return keepsToKeys ? [] : ["it writes further keys, so it needs a workload that keeps to its own"];
 }
@@ -202,7 +200,7 @@ const bulkLoad = defineKind("bulk-load", {
   begins: ({ writes, bytes }) => `Further clients write up to ${writes} values of ${bytes} bytes`,
   ends: () => "The bulk load has ended",
   layer: "clients",
-  needs: ["large-values"],
+  needs: ["large-values", "put-keys"],
   needsOfSystem: "`maxValueBytes`, and the function `put`",
   excludes: excludesSmallDisks,
   onlyByName: true,

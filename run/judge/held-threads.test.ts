@@ -39,6 +39,12 @@ test("a fault that has held no thread leaves races on the list of what is not te
   expect(messagesOf(endWith({ nodes: { n1: { holds: [holdAt(1, "main.get")] } } }))).toEqual([]);
 });
 
+test("a hold in a helper process does not hide that the server beside it cannot have any", () => {
+  const nodes = { db: { holds: [holdAt(1, "main.supervise")], why_no_holds: "java is a virtual machine" } };
+
+  expect(messagesOf(endWith({ nodes })).join()).toContain("because java is a virtual machine");
+});
+
 test("holds on one node do not hide that another cannot have any", () => {
   const nodes = { db: { holds: [holdAt(1, "main.get")] }, api: { why_no_holds: "java is a virtual machine" } };
 

@@ -80,8 +80,8 @@ export function notTestedUnlessHeld(events: readonly HistoryEvent[], capability:
   const reasons = new Set(capability.able ? [] : [capability.reason]);
   for (const { evidence } of eventsOfHolds(events)) {
     if (evidence.no_effect?.cause === "no-functions") reasons.add(evidence.no_effect.message);
-    for (const [node, { why_no_holds: why }] of Object.entries(evidence.nodes ?? {}))
-      if (why !== undefined && !heldNodes.has(node)) reasons.add(why);
+    for (const [node, { holds, why_no_holds: why }] of Object.entries(evidence.nodes ?? {}))
+      if (why !== undefined && (holds !== undefined || !heldNodes.has(node))) reasons.add(why);
   }
   if (heldNodes.size > 0 && reasons.size === 0) return [];
 

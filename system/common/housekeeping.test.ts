@@ -21,3 +21,7 @@ test("the tasks take turns, also after one has failed", () => {
 test("a run without the threshold has no tasks", () => {
   expect(tasksAfter(10, undefined)).toEqual([]);
 });
+
+test("the interval 0 turns the tasks off", () => {
+  expect(tasksAfter(10, 0)).toEqual([]);
+});

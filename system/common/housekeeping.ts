@@ -2,8 +2,8 @@
 //
 // A workload calls only the few functions whose results a checker can judge, so much of a system's code never runs. Yet
 // a bug in that code can destroy the workload's data too. So in a run with the threshold `housekeeping-every`, the
-// clients also perform a *task* after every so many operations. Tasks touch only scratch data, which no workload reads
-// and no digest includes. They are not in the history, and their errors are ignored, because faults make them fail.
+// clients also perform a *task* after every so many operations. Tasks touch only scratch data, which no workload reads.
+// They are not in the history, and their errors are ignored, because faults make them fail.
 
 /** The name of the threshold, which counts the successful operations of all clients between two tasks. */
 export const housekeepingThreshold = "housekeeping-every";
@@ -20,10 +20,10 @@ export class Housekeeping<Connection> {
 
   /**
    * Call this after each successful operation. After every `interval` calls, it begins the next task in the background.
-   * Without an interval, it does nothing.
+   * Without an interval, or with 0, it does nothing.
    */
   countOperation(connection: Connection, interval: number | undefined): void {
-    if (interval === undefined) return;
+    if (interval === undefined || interval === 0) return;
     this.#operationCount += 1;
     if (this.#operationCount < interval) return;
 

@@ -9,7 +9,7 @@ import { idOf, type Fields } from "./grpc/protobuf.js";
 import { abandonLearner } from "./membership.js";
 import { hashResponse } from "./self-checks.js";
 
-/** These keys come after all others, so the status keeps hashing those of the workload. */
+/** The scratch keys come after all others, so the status keeps hashing those of the workload. */
 const prefix = "~scratch/";
 const leases = "/etcdserverpb.Lease";
 /** The fields of LeaseTimeToLiveRequest and of HashKVRequest, and the further kinds of a RequestOp. */

@@ -29,13 +29,17 @@ const switches: Switches = {
   "copied-read-buffer": ["--feature-gates=TxnModeWriteWithSharedBuffer=false"],
 };
 
+const forEachSwitch = <Value>(value: Value): Readonly<Record<string, Value>> =>
+  Object.fromEntries(Object.keys(switches).map((name) => [name, value]));
+
 /**
  * Many releases before 3.6 have published bugs that housekeeping shows at once, and that would hide all others. So they
- * get it only on request. The switches are written for the flags and the defaults of 3.6.
+ * get it only on request. The switches are written for the flags and the defaults of 3.6. Older releases ignore them,
+ * so that a find can be repeated there.
  */
 export const thresholdsOf = (version: string): NonNullable<System["thresholds"]> =>
   isBefore36(version)
-    ? { ...ofAllVersions, [housekeepingThreshold]: [0] }
+    ? { ...ofAllVersions, [housekeepingThreshold]: [0], ...forEachSwitch([0] as const) }
     : { ...ofAllVersions, [housekeepingThreshold]: [0, 10, 20, 40], ...thresholdsOfSwitches(switches) };
 
 /**
@@ -47,7 +51,7 @@ export const watchThresholds = { "snapshot-count": [20, 50], "compaction-batch-l
 
 /** The command-line flags for the run's thresholds. */
 export const thresholdArgs = (version: string, context: NodeContext): readonly string[] =>
-  settingsOf(context.thresholds, switches, (name, value) => {
+  settingsOf(context.thresholds, isBefore36(version) ? forEachSwitch([]) : switches, (name, value) => {
     if (name === "progress-notify-ms" || name === "assertions" || name === housekeepingThreshold) return [];
     if (name === "snapshot-catchup-entries" && isBefore36(version)) return [];
     if (name === "backend-batch-interval-ms") return `--backend-batch-interval=${value}ms`;

@@ -26,8 +26,8 @@ export function describeZooKeeper(entry: Entry, release: Release, settings: ZooK
     ...defaultFields(entry, release),
     functions: ["get", "put", "cas", "delete", "set-add", "set-get", "generate", ...Object.keys(lifecycleFunctions)],
     peerAddressing: "per-observer",
-    // Peers vote at the port `election`. If a relay listens there (election-relay.ts), the server uses `behindRelay`.
     unsupportedFaults: { "hold-threads": "ZooKeeper runs on the JVM, whose functions have no fixed addresses" },
+    // Peers vote at the port `election`. If a relay listens there (election-relay.ts), the server uses `behindRelay`.
     ports: { client: 2181, admin: 2181, peer: 2888, election: 3888, behindRelay: 3889 },
     timing: {
       // The followers first wait `syncLimitMs` for the old leader. The rest is for voting and joining the new one.

@@ -36,7 +36,7 @@ const renamedFamilies: Readonly<Record<string, string>> = {
   absence: "stale-leaders",
   clocks: "wrong-clocks",
   connections: "broken-connections",
-  damage: "lasting-damage",
+  damage: "damaged-files",
   elections: "interrupted-elections",
   links: "link-faults",
   partitions: "partition-shapes",

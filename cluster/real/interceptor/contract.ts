@@ -131,4 +131,6 @@ export interface Threads {
   release(node: NodeName, order: HoldOrder): Promise<void>;
   /** Why no thread of the node's present processes can be held, or null if no reason is known. */
   whyImpossible(node: NodeName): string | null;
+  /** Why a process that may be the server cannot be held, although a helper beside it may be. Null if there is none. */
+  whyIncomplete(node: NodeName): string | null;
 }

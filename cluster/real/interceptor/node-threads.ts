@@ -24,6 +24,14 @@ interface TracedProcess {
   readonly program: string;
 }
 
+function firstObstacleOf(processes: readonly TracedProcess[]): string | null {
+  for (const [obstacle, why] of Object.entries(obstacles)) {
+    const process = processes.findLast(({ fitness }) => fitness === obstacle);
+    if (process !== undefined) return why.replace("%", () => process.program || "its program");
+  }
+  return null;
+}
+
 export class NodeThreads {
   #order: HoldOrder | null = null;
   /** The living processes by their ids, with the youngest last. */
@@ -59,13 +67,12 @@ export class NodeThreads {
   /** See `Threads.whyImpossible`. */
   get whyImpossible(): string | null {
     const processes = [...this.#processes.values()];
-    if (processes.some(({ fitness }) => fitness === "holdable")) return null;
+    return processes.some(({ fitness }) => fitness === "holdable") ? null : firstObstacleOf(processes);
+  }
 
-    for (const [obstacle, why] of Object.entries(obstacles)) {
-      const process = processes.findLast(({ fitness }) => fitness === obstacle);
-      if (process !== undefined) return why.replace("%", () => process.program || "its program");
-    }
-    return null;
+  /** See `Threads.whyIncomplete`. A process without symbols is mostly a launcher, such as a shell. */
+  get whyIncomplete(): string | null {
+    return firstObstacleOf([...this.#processes.values()].filter(({ fitness }) => fitness !== "no-symbols"));
   }
 
   /** Takes the tracer's report on a process, such as `runtime java`. The report is empty if the process has ended. */

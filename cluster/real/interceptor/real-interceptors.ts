@@ -69,6 +69,7 @@ export class RealInterceptors implements Interceptors {
     hold: async (node, order) => requireBooted(this.of(node)?.threads, "threads that can be held").hold(order),
     release: async (node, order) => this.of(node)?.threads?.release(order),
     whyImpossible: (node) => this.of(node)?.threads?.whyImpossible ?? null,
+    whyIncomplete: (node) => this.of(node)?.threads?.whyIncomplete ?? null,
   };
 
   /** The node's interceptor. Undefined unless the run uses crash points, held threads, faults of clocks or a faster clock. */

@@ -14,7 +14,7 @@
 import { isReadPoint, type Cluster, type NodeName, type Point, type System } from "../../../cluster/index.js";
 import type { Fault } from "../index.js";
 import { getOrCreate } from "../../../checker/index.js";
-import { isRename, type PointMemory } from "./memory.js";
+import type { PointMemory } from "./memory.js";
 import { isCallError, occasionOf, waitsForRareWork, type PointSpec } from "./wait-at-point.js";
 import { diskFillsUp, failureModeName, failureModes } from "./failure-modes.js";
 
@@ -45,6 +45,8 @@ const injectionsBeforeLongLife = 4;
 
 /** Whether the point is the writing of a log line, and not the change of a file. */
 export const isLogPoint = (point: Point): boolean => point.startsWith("log ");
+/** Rare work mostly ends with renames that exchange its files. A crash among those is the likeliest to lose data. */
+export const isRename = (point: Point): boolean => point.startsWith("rename ");
 /** Whether the point changes a file. */
 export const isChangePoint = (point: Point): boolean => !isLogPoint(point) && !isReadPoint(point);
 const isFrequent = ({ visits }: KnownPoint): boolean => (visits.get("serving") ?? 0) >= minVisits;

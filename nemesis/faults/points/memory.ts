@@ -16,7 +16,7 @@
 //
 // A later run gets these strings, each with the number of runs that had it.
 import { needsLeader, type Cluster, type Point } from "../../../cluster/index.js";
-import { isChangePoint, matchesPoint, type Occasion } from "./coverage.js";
+import { isChangePoint, isRename, matchesPoint, type Occasion } from "./coverage.js";
 import { isCallError, isExactPoint, occasionOf, waitsForRareWork, type PointSpec } from "./wait-at-point.js";
 import { failureModeName } from "./failure-modes.js";
 
@@ -39,8 +39,6 @@ export interface AwaitedPoints {
   readonly extraMs: number;
 }
 
-/** Rare work mostly ends with renames that exchange its files. A crash among those is the likeliest to lose data. */
-export const isRename = (point: Point): boolean => point.startsWith("rename ");
 /** An untried rename counts as this many untried points. */
 const weightOfRename = 8;
 
