@@ -16,6 +16,7 @@ test("a cluster with only processes refuses the faults of all other parts, and n
     "pause",
     "client-death",
     "break-connections",
+    "put-keys",
     "replace-leader",
     "lose-majority",
   ]);

@@ -100,7 +100,13 @@ describe("the built-in server", () => {
     expect(upstream.deliveredBytes).toBe(0);
     await send("DELETE", "/proxies/p/toxics/t");
     await until("all arrives", () => far.receivedBytes === bytes);
-    expect((await counters()).upstream).toEqual({ offeredBytes: bytes, deliveredBytes: bytes, lostBytes: 0 });
+    expect((await counters()).upstream).toEqual({
+      offeredBytes: bytes,
+      deliveredBytes: bytes,
+      lostBytes: 0,
+      lateHeldBytes: 0,
+      lateDeliveredBytes: 0,
+    });
   });
 
   test("buffered bytes count as lost when the receiver resets the connection", async () => {
@@ -114,7 +120,13 @@ describe("the built-in server", () => {
     expect((await counters()).upstream.lostBytes).toBe(0);
     far.socket.resetAndDestroy();
     await until("it is lost", async () => (await counters()).upstream.lostBytes === 300);
-    expect((await counters()).upstream).toEqual({ offeredBytes: 1_300, deliveredBytes: 1_000, lostBytes: 300 });
+    expect((await counters()).upstream).toEqual({
+      offeredBytes: 1_300,
+      deliveredBytes: 1_000,
+      lostBytes: 300,
+      lateHeldBytes: 0,
+      lateDeliveredBytes: 0,
+    });
   });
 
   test("a receiver that does not read stops the sender instead of filling memory", async () => {
