@@ -17,6 +17,7 @@ export * from "./cluster.js";
 export * from "./deterministic.js";
 export * from "./real/dead-traces.js";
 export * from "./real/disk-holder.js";
+export { offsetBetween } from "./real/flush-trace.js";
 export * from "./driver.js";
 export * from "./real/interceptor/contract.js";
 export { interceptorInside, NodeInterceptor } from "./real/interceptor/node-interceptor.js";

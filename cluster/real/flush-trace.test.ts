@@ -1,7 +1,7 @@
 // Turns made-up events of the kernel into writes and their flushes. test/small-stores/ways-to-disk.local.test.ts shows
 // which events real system calls cause.
 import { expect, test } from "vitest";
-import { measureClockOffset, spanOf, type TraceEvent } from "./flush-trace.js";
+import { measureClockOffset, offsetBetween, spanOf, type TraceEvent } from "./flush-trace.js";
 
 const log = 12;
 const otherFile = 13;
@@ -57,4 +57,15 @@ test("the span of several file systems is the time that all their traces cover, 
 
 test("a disk without a trace has no clock", async () => {
   expect(await measureClockOffset(() => Promise.resolve(null))).toBeNull();
+});
+
+test("a stop of the process between the readings of two clocks does not change their offset", () => {
+  let nowMs = 0;
+  const stopsMs = [3];
+  const readAfterStop = (): number => {
+    nowMs += stopsMs.pop() ?? 0;
+    return nowMs;
+  };
+
+  expect(offsetBetween(() => nowMs + 100, readAfterStop)).toBe(100);
 });

@@ -47,15 +47,17 @@ export interface ClockOffset {
   readonly errorMs: number;
 }
 
+/** How often a clock is read in order to find its offset. */
+const clockReadings = 5;
+
 /**
  * Finds the offset with Cristian's algorithm: the other clock was read at some time between the question and the
  * answer, so the quickest of a few tries gives the best estimate. Returns null if `readClockS` does.
  */
 export async function measureClockOffset(readClockS: () => Promise<number | null>): Promise<ClockOffset | null> {
-  const tries = 5;
   let best: ClockOffset | null = null;
 
-  for (let count = 0; count < tries; count++) {
+  for (let count = 0; count < clockReadings; count++) {
     const askedMs = performance.now();
     const clockS = await readClockS();
     if (clockS === null) return null;
@@ -64,6 +66,15 @@ export async function measureClockOffset(readClockS: () => Promise<number | null
     if (best === null || errorMs < best.errorMs) best = { offsetMs: askedMs + errorMs - clockS * 1000, errorMs };
   }
   return best;
+}
+
+/**
+ * By how many milliseconds one clock of this process is ahead of another. The scheduler or the garbage collector may stop
+ * the process between two readings for longer than a write takes. That can only make the difference smaller, so the
+ * largest of a few differences is the best.
+ */
+export function offsetBetween(readAheadMs: () => number, readBehindMs: () => number): number {
+  return Math.max(...Array.from({ length: clockReadings }, () => readAheadMs() - readBehindMs()));
 }
 
 /** What one file system of a node has reported. */

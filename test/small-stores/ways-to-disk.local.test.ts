@@ -5,7 +5,7 @@ import { mkdirSync, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { nodeName } from "../../cluster/index.js";
+import { nodeName, offsetBetween } from "../../cluster/index.js";
 import { PrivateDisk } from "../../cluster/local/private-disk.js";
 import { describeWithPowerCuts } from "../../cluster/local/testing/require-power-cuts.js";
 import { countFlushes } from "../../run/execute/collectors/flushes.js";
@@ -23,7 +23,7 @@ describeWithPowerCuts("the trace of a disk", () => {
     const args = ["-B", smallStoreFile("ways_to_disk.py"), disk.dataDirectory, way];
     const times = JSON.parse(execFileSync("/usr/bin/python3", args, { encoding: "utf8" })) as [number, number][];
 
-    const originMs = Number(process.hrtime.bigint()) / 1e6 - performance.now();
+    const originMs = offsetBetween(() => Number(process.hrtime.bigint()) / 1e6, () => performance.now());
     return times.map(([began, ended]) => ({ calledMs: began - originMs, acknowledgedMs: ended - originMs }));
   }
 

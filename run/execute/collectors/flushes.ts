@@ -13,7 +13,7 @@
 // An untouched disk proves nothing: the write may have changed nothing, or belong to another node. If it is only in
 // the page cache, a power cut loses it. A group commit flushes each of its writes, because its one sync falls into the
 // time of them all.
-import type { DiskWrite, TracedSpan } from "../../../cluster/index.js";
+import { offsetBetween, type DiskWrite, type TracedSpan } from "../../../cluster/index.js";
 import { countWhile, messageOf } from "../../../common/index.js";
 import type { FlushCounts, History, TimeNs } from "../../../history/index.js";
 import { keysChanged, type Functions } from "../../../workloads/index.js";
@@ -39,7 +39,7 @@ export function collectFlushes({ test, cluster, runtime, recording }: CollectorC
       }
       if (spansByNode.size === 0) return;
 
-      const originMs = runtime.nowMs() - recording.nowNs() / 1e6;
+      const originMs = offsetBetween(() => runtime.nowMs(), () => recording.nowNs() / 1e6);
       const writes = acknowledgedWrites(history, test.workload, (timeNs) => originMs + timeNs / 1e6);
       for (const detail of countFlushes(writes, spansByNode))
         recording.record({ type: "runner", what: "flushes", detail });
