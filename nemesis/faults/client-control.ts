@@ -79,7 +79,10 @@ export interface LoadChangeCounts {
   readonly affected: number;
   /** The operations of slow clients that succeeded without their relays, or could not use them. */
   readonly unaffected: number;
-  /** The bulk writes or the operations of slow clients that began during the fault, and have not ended. */
+  /**
+   * The bulk writes or the operations of slow clients that began during the fault, and have not ended. For a pause, these
+   * are all writes of the workload that still wait for their answers.
+   */
   readonly open: number;
   /** How often a relay has kept bytes of a server waiting. */
   readonly heldBack: number;

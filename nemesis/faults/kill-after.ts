@@ -10,6 +10,7 @@
 import { allOrFirstError } from "../../common/index.js";
 import { partOf, type NodeName } from "../../cluster/index.js";
 import type { Action } from "./actions.js";
+import type { LoadChange } from "./client-control.js";
 import type { NodeControl } from "./node-control.js";
 import { planProcessFault } from "./planning.js";
 import { defineKind, listTargets } from "./definition.js";
@@ -18,10 +19,10 @@ import { problemsOfAdminAction } from "./admin-action.js";
 import { endsWithRestart, confirmRecovered, confirmStopped } from "./processes.js";
 import { killAll } from "./peers.js";
 
-/** The writes count as paused if none was acknowledged for this long. */
-const quietMs = 80;
+/** The writes count as paused if none is open at two polls in a row, which are this far apart. */
+const quietMs = 20;
 /** The longest wait for the writes to pause. Writes that were sent before the pause may be answered late. */
-const maxWaitMs = 1_000;
+const maxWaitMs = 1_500;
 
 export const killAfter = defineKind("kill-after", {
   fields: { operation: name },
@@ -48,15 +49,14 @@ export const killAfter = defineKind("kill-after", {
   }),
 });
 
-function waitUntilWritesStop(control: NodeControl, nodes: readonly NodeName[]): Promise<boolean> {
-  /** The number of acknowledged writes at the last poll. It begins as -1, so that the first poll sees a change. */
-  let writes = -1;
-  const isUnchanged = (): boolean => {
-    const before = writes;
-    writes = control.clients().writesThrough(nodes);
-    return writes === before;
+/** One poll does not suffice, because a workload may send a few last writes when it learns of the pause. */
+function waitUntilWritesStop(control: NodeControl, { counts }: LoadChange): Promise<boolean> {
+  let quietPolls = 0;
+  const hasStopped = (): boolean => {
+    quietPolls = counts.open === 0 ? quietPolls + 1 : 0;
+    return quietPolls === 2;
   };
-  return control.pollUntil(isUnchanged, maxWaitMs, quietMs);
+  return control.pollUntil(hasStopped, maxWaitMs, quietMs);
 }
 
 /** The action that asks `performer` for the admin action `operation`, and kills the nodes as soon as it has ended. */
@@ -66,7 +66,7 @@ function performAndKill(operation: string, performer: NodeName, nodes: readonly 
     async begin(cluster, control) {
       const pause = control.clients().load.pause("writes");
       try {
-        await waitUntilWritesStop(control, cluster.nodes);
+        await waitUntilWritesStop(control, pause);
         await partOf(cluster, "adminActions").perform(operation, performer, faultEnded.signal);
         await killAll(cluster, nodes);
       } finally {

@@ -63,6 +63,8 @@ export class WatchLoad implements Generator {
   readonly #hurriedThreads = new Set<number>();
   /** How many writes wait for their answer. */
   #openWrites = 0;
+  /** The thread of the last acknowledged write. Other threads may belong to a node that is down, or is no member. */
+  #provenWriter: number | null = null;
   /**
    * Null unless a fault asks for a pause of all writes (`writesRest`). Then this has the writes that are still to be
    * sent before the pause, one at a time: a put and a delete. During the pause, the newest revision is thus that of a
@@ -132,8 +134,10 @@ export class WatchLoad implements Generator {
 
     // The fault that asks for a pause goes on once the writes have stopped, so the last ones cannot wait for their turn.
     const writer = freeThreads.findLast((thread) => !this.#isWatchingThread(thread));
-    if (writer !== undefined && this.#lastWrites !== null)
-      return { ...this.#nextWrite(context), thread: writer, ...timing };
+    if (writer !== undefined && this.#lastWrites !== null) {
+      const thread = freeThreads.find((free) => free === this.#provenWriter) ?? writer;
+      return { ...this.#nextWrite(context), thread, ...timing };
+    }
 
     const watcher = freeThreads.find((thread) => nowMs >= this.#latestRequestMs(thread, context));
     if (watcher !== undefined) return { ...this.#nextWatchRequest(watcher, nowMs), thread: watcher, ...timing };
@@ -216,6 +220,7 @@ export class WatchLoad implements Generator {
     this.#arrivals.completed(thread, nowMs);
     if (!this.#isWatchingThread(thread)) {
       this.#openWrites -= 1;
+      if (reply.outcome === "ok") this.#provenWriter = thread;
       this.directories.find(({ key }) => key === operation.key)?.noteWrite(operation, reply);
       return;
     }

@@ -37,11 +37,17 @@ export class ChangedLoad implements Generator {
 
   constructor(
     private readonly load: Generator,
-    private readonly changes: Pick<LoadChanges, "paused" | "hasLargeValues" | "sized" | "slowClients">,
+    private readonly changes: Pick<LoadChanges, "paused" | "hasLargeValues" | "sized" | "slowClients" | "writingThreads">,
     private readonly isWrite: (request: ClientRequest) => boolean,
   ) {}
 
   next(context: GeneratorContext): GeneratorStep {
+    const step = this.#nextStep(context);
+    if (step.type === "operation" && this.isWrite(step.operation)) this.changes.writingThreads.add(step.operation.thread);
+    return step;
+  }
+
+  #nextStep(context: GeneratorContext): GeneratorStep {
     const { paused } = this.changes;
     if (paused === null) return this.#releaseHeld(context) ?? this.#askWorkload(context);
 
@@ -82,6 +88,7 @@ export class ChangedLoad implements Generator {
   }
 
   update(update: GeneratorUpdate): void {
+    this.changes.writingThreads.delete(update.operation.thread);
     this.load.update(update);
   }
 

@@ -82,6 +82,19 @@ test("a pause of writes lets the watch workload end with a put and a delete", ()
   expect(writesOf(watch, play(1_000)).map((write) => write.function)).toEqual(["put-entry", "delete-entry"]);
 });
 
+test("a pause counts a write from before it as open until its answer", () => {
+  const { changes, load } = setUp(queue);
+  const step = load.next({ nowMs: 100, freeThreads: threads });
+  if (step.type !== "operation") throw new Error("the load has sent nothing");
+
+  const { counts } = changes.pause("writes");
+  expect(counts.open).toBe(1);
+
+  const reply = { outcome: "fail", output: null, error: null, attempts: 1, systemIndex: null } as const;
+  load.update({ nowMs: 101, operation: step.operation, reply });
+  expect(counts.open).toBe(0);
+});
+
 test("an idle load sends nothing until the last of several pauses ends, and what was due meanwhile is not dropped load", () => {
   const { changes, play, load } = setUp();
   const longPause = changes.pause("all");

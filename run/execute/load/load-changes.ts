@@ -33,6 +33,8 @@ const pausesByStrength: readonly Paused[] = ["all", "workload", "writes"];
 const newCounts = () => ({ affected: 0, unaffected: 0, open: 0, heldBack: 0 });
 
 export class LoadChanges implements LoadControl {
+  /** The threads whose writes wait for their answers. `ChangedLoad` keeps this up to date. */
+  readonly writingThreads = new Set<number>();
   readonly #random: Random;
   readonly #pauses = new Set<{ readonly of: Paused }>();
   #largeValues: { readonly maxBytes: number; readonly counts: { affected: number } } | null = null;
@@ -47,7 +49,15 @@ export class LoadChanges implements LoadControl {
   pause(of: Paused): LoadChange {
     const pause = { of };
     this.#pauses.add(pause);
-    return { counts: newCounts(), end: () => void this.#pauses.delete(pause) };
+
+    const { writingThreads } = this;
+    const counts = {
+      ...newCounts(),
+      get open() {
+        return writingThreads.size;
+      },
+    };
+    return { counts, end: () => void this.#pauses.delete(pause) };
   }
 
   /** What is paused now, or null if nothing is. Each pause stops the writes. */
