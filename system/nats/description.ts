@@ -9,11 +9,13 @@ import {
   type SystemDescription,
 } from "../../cluster/index.js";
 import { defaultFields, type CatalogueEntry, type Release } from "../common/entry.js";
+import { housekeepingThreshold } from "../common/housekeeping.js";
 import { password } from "../common/password.js";
 import { programOf } from "../common/releases.js";
 import { natsClient, operator, user } from "./client.js";
 import { digest, localPrefix } from "./digest.js";
 import { createHousekeeper } from "./housekeeping/index.js";
+import { memoryQuotaBytes } from "./housekeeping/streams.js";
 import { groupOfKey, groupsOf, streamNameOf } from "./groups.js";
 import { bucketFunctionsOf } from "./lifecycle.js";
 import { queueFunctions } from "./queue.js";
@@ -124,12 +126,13 @@ function configuration(context: NodeContext, { sync_interval }: NatsSettings): s
   const { listen, peers, dataDirectory, clusterId } = context;
   // The time-out is in seconds. The default of 2 would close connections that a fault only delays.
   const authorization = { user, password, timeout: 600 };
+  const keepsHouse = (context.thresholds[housekeepingThreshold] ?? 0) > 0;
   const options = {
     server_name: serverNameOf(context),
     listen: textOf(listen.client),
     authorization: { timeout: authorization.timeout },
     accounts: {
-      [user]: { jetstream: "enabled", users: [{ user, password }] },
+      [user]: { jetstream: keepsHouse ? { max_mem: memoryQuotaBytes } : "enabled", users: [{ user, password }] },
       [operator]: { users: [{ user: operator, password }] },
     },
     system_account: operator,

@@ -1,7 +1,7 @@
 // The tasks that would destroy a workload's data or weaken its promise, and that therefore get a stream of their own.
 // This *scratch stream* is filled, thinned out, purged, resized, deleted, and made again under the same name. It shares
 // the servers, their disks and the meta group with the streams of the workload.
-import { RetentionPolicy } from "@nats-io/jetstream";
+import { RetentionPolicy, StorageType } from "@nats-io/jetstream";
 import { featuresOf, scratchStream } from "../groups.js";
 import { managerOf, publish, publishMany, type StreamTask, type TaskSite } from "./site.js";
 
@@ -10,15 +10,20 @@ const maxBytes = 125_000;
 const messageBytes = 4_000;
 const messagesPerFill = 12;
 
+/** The quota of the account for streams in memory. One fill exceeds it. No workload has such a stream. */
+export const memoryQuotaBytes = 32_768;
+
 const create: StreamTask = async (site) => {
   const { streams } = await managerOf(site);
   const { Limits, Interest, Workqueue } = RetentionPolicy;
+  const onDisk = { num_replicas: site.serverCount, max_bytes: maxBytes };
+  const inMemory = { num_replicas: site.random.pick([1, site.serverCount]), storage: StorageType.Memory };
+
   await streams.add({
     name: scratchStream,
     subjects: [`${site.scratchPrefix}.>`],
-    num_replicas: site.serverCount,
     retention: site.random.pick([Limits, Limits, Interest, Workqueue]),
-    max_bytes: maxBytes,
+    ...(site.random.chance(0.15) ? inMemory : onDisk),
     ...featuresOf(site.connection),
   });
 };
