@@ -12,6 +12,7 @@ import type { Sequence } from "../trial.js";
 import { logUniform } from "./common/distributions.js";
 import { hasMinority, inTurn, single, type DrawSequences, type TrialContext } from "./common/family.js";
 import { drawFault, type Features } from "./kinds.js";
+import { stopsDuringStart } from "./transitions.js";
 import { isVaried } from "./varied.js";
 
 /** The kinds that need disks of a special sort, and so have a family of their own. */
@@ -104,7 +105,8 @@ export function orderlyStop(context: TrialContext): readonly Sequence[] {
   const target = itemAt(targetsOf(context), context.turn % 2);
   // Half of the nodes start again at once, while the others still take over from them.
   const forMs = context.random.chance(0.5) ? 1 : drawLengthMs(context);
-  return [single({ kind: "terminate", for_ms: forMs, target })];
+  const stop = single({ kind: "terminate", for_ms: forMs, target });
+  return context.turn % 2 === 0 ? [stop] : [stop, ...stopsDuringStart(context)];
 }
 
 /**

@@ -12,6 +12,7 @@ import {
   duringShutdown,
   duringSnapshotTransfer,
   duringStart,
+  stopsDuringStart,
   successiveLeaders,
 } from "./transitions.js";
 import { stepsOf, type Step } from "../trial.js";
@@ -68,4 +69,11 @@ test("the same program may stand still on a leader and on its successor, and fou
 
   expect(sequences.some(([, second]) => second?.kind === "pause-program" && second.when === "new-leader")).toBe(true);
   expect(sequences.some((steps) => steps.filter(({ until }) => until === "new-leader").length >= 4)).toBe(true);
+});
+
+test("a node that was stopped is told to stop again during each of its next three starts", () => {
+  const [steps = []] = sequencesOf(stopsDuringStart);
+
+  expect(steps.map(({ when }) => when)).toEqual([undefined, "start", "start", "start"]);
+  expect(new Set(steps.map(({ kind }) => kind))).toEqual(new Set(["terminate"]));
 });

@@ -166,6 +166,27 @@ export function duringStart(context: TrialContext): readonly Sequence[] {
   return sequence.finish();
 }
 
+/** Each further stop costs only a part of a start, so a sequence has several. */
+const stopsPerStart = 3;
+
+/**
+ * Tells a follower to stop while it is still starting, several times in a row, as happens when a deployment is rolled
+ * back. Its shutdown then meets parts of the server that are only half set up.
+ */
+export function stopsDuringStart(context: TrialContext): readonly Sequence[] {
+  const sequence = newSequence(context);
+  const stop = drawAllowed(sequence, [[{ kind: "terminate", target: named(sequence.roles.at(-1) ?? "") }, 1]]);
+  if (stop === null) return [];
+
+  const length = fromMs(sequence, minStepMs);
+  sequence.add(0, length, stop);
+  for (let count = 1; count <= stopsPerStart; count += 1) {
+    const waitMs = Math.ceil(logUniform(sequence.random, 60, 600));
+    sequence.add(count * length, length, { ...stop, when: "start", wait_ms: waitMs });
+  }
+  return sequence.finish();
+}
+
 /** A system has this long for an orderly stop, unless it states another time. */
 const defaultStopTimeoutMs = 10_000;
 
