@@ -16,6 +16,7 @@ import { widenTimerSlack } from "./execute/real/timer-slack.js";
 import { explainBootFailure } from "./failure.js";
 import type { FrozenReport } from "./frozen-report.js";
 import { untilInterrupted } from "./interrupt.js";
+import { sightingsInLogs } from "./judge/behaviours.js";
 import type { Coverage } from "./judge/coverage.js";
 import { judgeRun, type AroundJudging } from "./judge/judge-run.js";
 import { withLoggedTimes } from "./judge/known-bugs.js";
@@ -154,7 +155,10 @@ async function executeAndJudge(input: RunInput, aroundJudging: AroundJudging): P
     storeSimulatedFiles(inside, cluster.nodes, directory, record);
   }
 
-  const bugs = await withLoggedTimes(input.bugs ?? [], directory, folder.environment.clock_zero_unix_ms ?? null);
+  const zeroMs = folder.environment.clock_zero_unix_ms ?? null;
+  const bugs = await withLoggedTimes(input.bugs ?? [], directory, zeroMs);
+  // Only runs that share a memory are compared with each other.
+  const inLogs = memory === null || zeroMs === null ? null : await sightingsInLogs(directory, cluster.nodes, zeroMs);
   removeOriginalLogs(directory.path);
   const { verdict, coverage, story, notes } = await judgeRun({ ...input, bugs }, folder, record, aroundJudging);
   const machine = machineLoadSoFar();
@@ -182,7 +186,7 @@ async function executeAndJudge(input: RunInput, aroundJudging: AroundJudging): P
     leftBehind,
     coverage,
     states,
-    reached: reachedBy(verdict, record.history, plan.workload.name),
+    reached: reachedBy(verdict, record.history, plan.workload.name, inLogs),
     sizes: sizesOf(verdict, record),
     machine,
     frozen,

@@ -42,7 +42,15 @@ const staleness = v.object({ bins: v.array(v.object({ falsified: number, caught:
 
 /** What a run has reached (see `run/judge/reached.ts`). */
 const reached = v.object({
-  trials: v.array(v.object({ trial: number, family: text, begin_ns: number, confirmed: v.boolean() })),
+  trials: v.array(
+    v.object({
+      trial: number,
+      family: text,
+      begin_ns: number,
+      confirmed: v.boolean(),
+      behaviours: v.optional(v.array(number)),
+    }),
+  ),
   workloads: v.array(v.object({ name: text, judged: v.boolean() })),
   transitions: v.object(v.entriesFromList(transitionKinds, v.object({ seen: number, interrupted: number }))),
 });

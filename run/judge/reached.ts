@@ -13,6 +13,7 @@ import {
   type TimeNs,
 } from "../../history/index.js";
 import { countTransitions, type TransitionCounts } from "../../nemesis/index.js";
+import { behavioursByTrial, type Sighting } from "./behaviours.js";
 import { bitesIn } from "./bites.js";
 import { itemAt, momentOfBreakage, redacted, requestBreakages } from "../../history/index.js";
 
@@ -26,6 +27,8 @@ export interface Reached {
     readonly confirmed: boolean;
     /** What the trial has done: the kinds of its confirmed faults, its transitions and its bites (bites.ts). */
     readonly effects?: readonly string[];
+    /** The hashes of what the system first did in this trial (behaviours.ts). Only the runs of a hunt have them. */
+    readonly behaviours?: readonly number[];
     /** Set if an overloaded machine has cost the trial much of its load. It then does not show that a bug is gone. */
     readonly shed_load?: true;
   }[];
@@ -50,8 +53,13 @@ export interface ReachedRequest extends Omit<SeenRequestKind, "moment"> {
 /** The transitions that count as effects of a trial. Others are so short that whether Minos sees them is chance. */
 const effectTransitions: ReadonlySet<string> = new Set(["election", "snapshot-transfer"]);
 
-/** `workloadName` is that of the plan. */
-export function reachedBy(verdict: Verdict, history: History, workloadName: string): Reached {
+/** `workloadName` is that of the plan. Without the sightings in the logs, no behaviours are listed. */
+export function reachedBy(
+  verdict: Verdict,
+  history: History,
+  workloadName: string,
+  inLogs: readonly Sighting[] | null,
+): Reached {
   const events = history.others;
   const begun = trialsOf(events);
   const transitions = runnerEvents(events, "transition").filter(({ detail }) => effectTransitions.has(detail.kind));
@@ -62,6 +70,7 @@ export function reachedBy(verdict: Verdict, history: History, workloadName: stri
   const consequencesIn = (trial: number): readonly string[] =>
     consequences.flatMap(({ name, timeNs }) => (trialAt(begun, timeNs)?.trial === trial ? [name] : []));
 
+  const behaviours = inLogs === null ? null : behavioursByTrial(events, inLogs);
   const shedTrials = runnerEvents(events, "shed-load").map(({ detail }) => detail.trial);
   const trials = begun.map(({ trial, family, beginNs, confirmedKinds }) => ({
     trial,
@@ -69,6 +78,7 @@ export function reachedBy(verdict: Verdict, history: History, workloadName: stri
     begin_ns: beginNs,
     confirmed: confirmedKinds.length > 0,
     effects: [...new Set([...confirmedKinds, ...consequencesIn(trial)])],
+    ...(behaviours !== null && { behaviours: behaviours.get(trial) ?? [] }),
     ...(shedTrials.includes(trial) && { shed_load: true as const }),
   }));
 

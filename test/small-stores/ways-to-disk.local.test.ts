@@ -23,7 +23,10 @@ describeWithPowerCuts("the trace of a disk", () => {
     const args = ["-B", smallStoreFile("ways_to_disk.py"), disk.dataDirectory, way];
     const times = JSON.parse(execFileSync("/usr/bin/python3", args, { encoding: "utf8" })) as [number, number][];
 
-    const originMs = offsetBetween(() => Number(process.hrtime.bigint()) / 1e6, () => performance.now());
+    const originMs = offsetBetween(
+      () => Number(process.hrtime.bigint()) / 1e6,
+      () => performance.now(),
+    );
     return times.map(([began, ended]) => ({ calledMs: began - originMs, acknowledgedMs: ended - originMs }));
   }
 

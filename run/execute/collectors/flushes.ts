@@ -39,7 +39,10 @@ export function collectFlushes({ test, cluster, runtime, recording }: CollectorC
       }
       if (spansByNode.size === 0) return;
 
-      const originMs = offsetBetween(() => runtime.nowMs(), () => recording.nowNs() / 1e6);
+      const originMs = offsetBetween(
+        () => runtime.nowMs(),
+        () => recording.nowNs() / 1e6,
+      );
       const writes = acknowledgedWrites(history, test.workload, (timeNs) => originMs + timeNs / 1e6);
       for (const detail of countFlushes(writes, spansByNode))
         recording.record({ type: "runner", what: "flushes", detail });

@@ -37,13 +37,17 @@ export class ChangedLoad implements Generator {
 
   constructor(
     private readonly load: Generator,
-    private readonly changes: Pick<LoadChanges, "paused" | "hasLargeValues" | "sized" | "slowClients" | "writingThreads">,
+    private readonly changes: Pick<
+      LoadChanges,
+      "paused" | "hasLargeValues" | "sized" | "slowClients" | "writingThreads"
+    >,
     private readonly isWrite: (request: ClientRequest) => boolean,
   ) {}
 
   next(context: GeneratorContext): GeneratorStep {
     const step = this.#nextStep(context);
-    if (step.type === "operation" && this.isWrite(step.operation)) this.changes.writingThreads.add(step.operation.thread);
+    if (step.type === "operation" && this.isWrite(step.operation))
+      this.changes.writingThreads.add(step.operation.thread);
     return step;
   }
 
