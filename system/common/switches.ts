@@ -3,19 +3,21 @@
 // the setting. As with any threshold, the system must promise the same either way.
 import type { NodeContext, System } from "../../cluster/index.js";
 
-/** For the name of each switch, the flags or the lines of a configuration file that turn it on. */
-export type Switches = Readonly<Record<string, readonly string[]>>;
+/** For the name of each switch, the settings that turn it on, such as flags or the lines of a configuration file. */
+export type Switches<Setting = string> = Readonly<Record<string, readonly Setting[]>>;
 
-/** The thresholds of these switches. Each is on in one of four runs. */
-export const thresholdsOfSwitches = (switches: Switches): NonNullable<System["thresholds"]> =>
-  Object.fromEntries(Object.keys(switches).map((name) => [name, [0, 0, 0, 1]] as const));
+type Choices = NonNullable<System["thresholds"]>;
+
+/** The thresholds of these switches. By default, each is on in one of four runs. */
+export const thresholdsOfSwitches = (switches: Switches<unknown>, values: Choices[string] = [0, 0, 0, 1]): Choices =>
+  Object.fromEntries(Object.keys(switches).map((name) => [name, values]));
 
 /** The settings for the thresholds of a run. `ofNumber` gives those of a threshold that is no switch. */
-export function settingsOf(
+export function settingsOf<Setting>(
   thresholds: NodeContext["thresholds"],
-  switches: Switches,
-  ofNumber: (name: string, value: number) => string | readonly string[],
-): readonly string[] {
+  switches: Switches<Setting>,
+  ofNumber: (name: string, value: number) => NoInfer<Setting> | readonly NoInfer<Setting>[],
+): readonly Setting[] {
   return Object.entries(thresholds).flatMap(([name, value]) => {
     const settings = switches[name];
     if (settings === undefined) return ofNumber(name, value);

@@ -29,8 +29,7 @@ const switches: Switches = {
   "copied-read-buffer": ["--feature-gates=TxnModeWriteWithSharedBuffer=false"],
 };
 
-const forEachSwitch = <Value>(value: Value): Readonly<Record<string, Value>> =>
-  Object.fromEntries(Object.keys(switches).map((name) => [name, value]));
+const ignoredSwitches: Switches = Object.fromEntries(Object.keys(switches).map((name) => [name, []]));
 
 /**
  * Many releases before 3.6 have published bugs that housekeeping shows at once, and that would hide all others. So they
@@ -39,7 +38,7 @@ const forEachSwitch = <Value>(value: Value): Readonly<Record<string, Value>> =>
  */
 export const thresholdsOf = (version: string): NonNullable<System["thresholds"]> =>
   isBefore36(version)
-    ? { ...ofAllVersions, [housekeepingThreshold]: [0], ...forEachSwitch([0] as const) }
+    ? { ...ofAllVersions, [housekeepingThreshold]: [0], ...thresholdsOfSwitches(switches, [0]) }
     : { ...ofAllVersions, [housekeepingThreshold]: [0, 10, 20, 40], ...thresholdsOfSwitches(switches) };
 
 /**
@@ -51,7 +50,7 @@ export const watchThresholds = { "snapshot-count": [20, 50], "compaction-batch-l
 
 /** The command-line flags for the run's thresholds. */
 export const thresholdArgs = (version: string, context: NodeContext): readonly string[] =>
-  settingsOf(context.thresholds, isBefore36(version) ? forEachSwitch([]) : switches, (name, value) => {
+  settingsOf(context.thresholds, isBefore36(version) ? ignoredSwitches : switches, (name, value) => {
     if (name === "progress-notify-ms" || name === "assertions" || name === housekeepingThreshold) return [];
     if (name === "snapshot-catchup-entries" && isBefore36(version)) return [];
     if (name === "backend-batch-interval-ms") return `--backend-batch-interval=${value}ms`;

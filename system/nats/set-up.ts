@@ -1,5 +1,5 @@
 // Creates the stream of each group (groups.ts) when the servers have started.
-import { DiscardPolicy, jetstream, StoreCompression } from "@nats-io/jetstream";
+import { DiscardPolicy, jetstream } from "@nats-io/jetstream";
 import { nanos } from "@nats-io/transport-node";
 import { allOrFirstError } from "../../common/index.js";
 import type { Address, Thresholds } from "../../cluster/index.js";
@@ -7,6 +7,7 @@ import { retry } from "../common/retry.js";
 import { dial, hangUp } from "./client.js";
 import { bucketNameOf, featuresOf, groupsOf, hasRemovals, scratchPrefixOf, streamNameOf } from "./groups.js";
 import { logFunctions } from "./stream.js";
+import { streamOptionsOf } from "./thresholds.js";
 
 /** What the library's `Kvm.create` adds to a plain stream. */
 const bucketOptions = {
@@ -49,7 +50,7 @@ export async function setUp(
         duplicate_window: nanos(duplicateWindowMs),
         ...(hasOnlyLogs ? {} : bucketOptions),
         ...(hasRemovals(group) ? featuresOf(connection) : {}),
-        ...(thresholds["compression"] === 1 && { compression: StoreCompression.S2 }),
+        ...streamOptionsOf(thresholds),
       });
       await client.publish(`$KV.${bucketNameOf(group)}.set-up`);
     };

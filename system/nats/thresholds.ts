@@ -1,10 +1,18 @@
 // The thresholds of NATS: how often the clients keep house, and the options that choose other code of the server without
-// changing what it promises. Each lists the values from which a run draws one. For a switch, 1 means on.
+// changing what it promises. Each lists the values from which a run draws one.
+import { StoreCompression } from "@nats-io/jetstream";
 import { isOlder, type System, type Thresholds } from "../../cluster/index.js";
 import { housekeepingThreshold } from "../common/housekeeping.js";
 import { password } from "../common/password.js";
+import { settingsOf, thresholdsOfSwitches, type Switches } from "../common/switches.js";
 import { snapshotThreshold } from "./housekeeping/index.js";
 import type { NatsSettings } from "./settings.js";
+
+type Option = readonly [name: string, value: string | number];
+
+const switchesOfServers: Switches<Option> = { encryption: [["key", password]] };
+const switchesOfStreams: Switches<Option> = { compression: [["compression", StoreCompression.S2]] };
+const oneRunInThree = [0, 0, 1] as const;
 
 export function thresholdChoicesOf(version: string, settings: NatsSettings): NonNullable<System["thresholds"]> {
   const isAtLeast = (earlier: string): boolean => !isOlder(version, earlier);
@@ -13,19 +21,22 @@ export function thresholdChoicesOf(version: string, settings: NatsSettings): Non
     [snapshotThreshold]: [10, 25, 60],
     [housekeepingThreshold]: [8, 15, 40],
     "catch-up-window-kb": [128, 32_768],
-    encryption: [0, 0, 1],
-    ...(isAtLeast("2.10") && { compression: [0, 0, 1] }),
+    ...thresholdsOfSwitches(switchesOfServers, oneRunInThree),
+    ...(isAtLeast("2.10") && thresholdsOfSwitches(switchesOfStreams, oneRunInThree)),
     // The timer that syncs the files also compacts them.
     ...(isAtLeast("2.10") && settings.sync_interval !== "always" && { "sync-every-s": [5, 120] }),
   };
 }
 
-/** The options for the block `jetstream` of a server's configuration. */
-export function jetStreamOptionsOf(thresholds: Thresholds) {
-  const { encryption, "catch-up-window-kb": windowKb, "sync-every-s": syncEveryS } = thresholds;
-  return {
-    ...(encryption === 1 && { key: password }),
-    ...(windowKb !== undefined && { max_outstanding_catchup: 1_024 * windowKb }),
-    ...(syncEveryS !== undefined && { sync_interval: `${syncEveryS}s` }),
-  };
+function optionsOfNumber(name: string, value: number): readonly Option[] {
+  if (name === "catch-up-window-kb") return [["max_outstanding_catchup", 1_024 * value]];
+  return name === "sync-every-s" ? [["sync_interval", `${value}s`]] : [];
 }
+
+/** The options for the block `jetstream` of a server's configuration. */
+export const jetStreamOptionsOf = (thresholds: Thresholds) =>
+  Object.fromEntries(settingsOf(thresholds, switchesOfServers, optionsOfNumber));
+
+/** The options for the stream of each group. */
+export const streamOptionsOf = (thresholds: Thresholds) =>
+  Object.fromEntries(settingsOf(thresholds, switchesOfStreams, () => []));
