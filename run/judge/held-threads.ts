@@ -1,20 +1,28 @@
 // Tells a verdict what the fault `hold-threads` has done: which holds fit a violation, and where no thread was held.
 //
 // A trial has many holds, and nothing outside the program shows which of them mattered. So the functions are suspects.
-// A repeat holds them most often, and also the other functions of the same seed (campaign/repro/trials/find.ts).
-import { seconds, type NotTested, type Verdict, type Violation } from "../../checker/index.js";
+// A repeat holds them most often, and also the other functions of the same seed (campaign/repro/trials/suspects.ts).
+import type { NotTested, Verdict, Violation } from "../../checker/index.js";
 import type { Capability } from "../../cluster/index.js";
 import type { FaultEvent, History, HistoryEvent, TimeNs } from "../../history/index.js";
 import { withHint } from "./client-causes.js";
 
-/** A violation names at most this many functions. */
+/** A violation's window has at most this many functions. */
 const maxSuspects = 4;
+/** The message names at most this many of them. */
+const maxNamed = 2;
+/** The message leaves out a hold that began further from the violation's operations than the longest hold lasts. */
+const nearNs = 200e6;
 
 interface Hold {
   readonly node: string;
   readonly name: string;
   readonly timeNs: TimeNs;
   readonly trial: number | undefined;
+}
+
+interface Suspect extends Hold {
+  readonly distanceNs: number;
 }
 
 const eventsOfHolds = (events: readonly HistoryEvent[]): readonly FaultEvent[] =>
@@ -32,7 +40,7 @@ function holdsIn(events: readonly HistoryEvent[]): readonly Hold[] {
  * The holds that are nearest in time to the violation's operations, each function once. A held thread either serves one
  * of those operations, or lets one slip in. Among equally near holds, the latest comes first.
  */
-function suspectsOf(violation: Violation, holds: readonly Hold[], history: History): readonly Hold[] {
+function suspectsOf(violation: Violation, holds: readonly Hold[], history: History): readonly Suspect[] {
   const { window, trial, operations, writes = [] } = violation;
   if (window === undefined) return [];
 
@@ -54,6 +62,14 @@ function suspectsOf(violation: Violation, holds: readonly Hold[], history: Histo
   return names.flatMap((name) => ranked.find((hold) => hold.name === name) ?? []);
 }
 
+/** A name of Go without its type arguments, which the tracer may have cut off, and without the path of its package. */
+function shortNameOf(name: string): string {
+  const isCutOff = name.split("[").length > name.split("]").length;
+  const withoutTypes = isCutOff ? name.replace(/\[.*/, "…") : name.replace(/\[.*\]/, "");
+  // A path may end with a version, as `go.etcd.io/raft/v3` does.
+  return withoutTypes.replace(/\/v\d+\./, ".").replace(/.*\//, "");
+}
+
 /** Names in each violation the functions at which threads were held around its time. */
 export function withHeldThreads(verdict: Verdict, history: History): Verdict {
   const holds = holdsIn(history.others);
@@ -62,10 +78,13 @@ export function withHeldThreads(verdict: Verdict, history: History): Verdict {
     const suspects = suspectsOf(violation, holds, history);
     if (violation.window === undefined || suspects.length === 0) return violation;
 
-    const message = violation.message.endsWith(".") ? violation.message : `${violation.message}.`;
     const window = { ...violation.window, functions: suspects.map(({ name }) => name) };
-    const places = suspects.map(({ name, node, timeNs }) => `${name} (${node}, ${seconds(timeNs)})`);
-    const hint = `Minos held threads at the entries of functions, and these holds were nearest: ${places.join(", ")}.`;
+    const named = suspects.filter(({ distanceNs }) => distanceNs <= nearNs).slice(0, maxNamed);
+    if (named.length === 0) return { ...violation, window };
+
+    const message = violation.message.endsWith(".") ? violation.message : `${violation.message}.`;
+    const places = named.map(({ name, node }) => `${shortNameOf(name)} on ${node}`);
+    const hint = `Around then, Minos held a thread in ${places.join(" and in ")}.`;
     return withHint({ ...violation, message, window }, hint);
   });
   return { ...verdict, violations };

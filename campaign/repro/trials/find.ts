@@ -6,7 +6,6 @@ import type { Violation } from "../../../checker/index.js";
 import { kindOfCrash, messageOf, UsageError } from "../../../common/index.js";
 import type { FaultEvent } from "../../../history/index.js";
 import {
-  maxNamedRequests,
   numbered,
   numberedStepsOf,
   splitIntoTrials,
@@ -28,6 +27,7 @@ import {
 import { sharesOf } from "../../../workloads/index.js";
 import { codeUnderTest, type CodeUnderTest } from "../code-under-test.js";
 import { injectedFaults, type InjectedFault } from "../injected-faults.js";
+import { aimedAtSuspects } from "./suspects.js";
 import { commandOfRegression } from "../regressions/regressions.js";
 import { assertViolation, type StoredRepro } from "../repro.js";
 import { certainByMs, matches, signatureOf, type Signature } from "../signature.js";
@@ -115,7 +115,7 @@ export async function readFind(repro: StoredRepro, { classes, cluster = {} }: Fi
     summary,
     signature,
     symptom: symptomOf(matching[0] ?? { class: "violation" }),
-    injected: injected.map((fault) => aimedAtFunctions(aimedAtRequests(fault, window), window)),
+    injected: injected.map((fault) => aimedAtSuspects(fault, window)),
     seenMs,
     ...(trial && { suspectedTrials: { best: trial.trial, last: (window?.trials?.at(-1) ?? trial).trial } }),
     ...(window !== undefined && window.toNs / 1e6 < seenMs && { narrowWindow: window }),
@@ -125,26 +125,6 @@ export async function readFind(repro: StoredRepro, { classes, cluster = {} }: Fi
     code,
     build: [code.id, version, settings].join(" "),
   };
-}
-
-/** An application may have hundreds of kinds of requests, so a repeat begins with those that have led to the violation. */
-function aimedAtRequests(injected: InjectedFault, window: Violation["window"]): InjectedFault {
-  const { fault, startNs, endNs } = injected;
-  if (window?.requests === undefined || window.likelyNs < startNs || window.likelyNs > endNs) return injected;
-
-  const requests = window.requests.slice(-maxNamedRequests);
-  return "of" in fault && fault.of === "services" ? { ...injected, fault: { ...fault, requests } } : injected;
-}
-
-/** A seed draws hundreds of functions, so a repeat prefers those at which threads were held nearest to the violation. */
-function aimedAtFunctions(injected: InjectedFault, window: Violation["window"]): InjectedFault {
-  const { fault } = injected;
-  if (window?.functions === undefined || fault.kind !== "hold-threads" || "functions" in fault) return injected;
-
-  const fitsWindow = window.trials?.some(({ trial }) => trial === fault.trial) ?? true;
-  return fitsWindow && "hold_ms" in fault
-    ? { ...injected, fault: { ...fault, functions: window.functions } }
-    : injected;
 }
 
 export const symptomOf = (violation: Pick<Violation, "class" | "workload">): Symptom => ({
