@@ -4,7 +4,7 @@ import type { HistoryEvent } from "../../history/index.js";
 import { Submissions } from "../effects/submissions.js";
 import { operation } from "../testing/builders.js";
 import { runnerEvent } from "../testing/small-run.js";
-import { judgeOverlaps } from "./overlaps.js";
+import { judgeOverlaps, overlapsSoFar } from "./overlaps.js";
 
 const call = (caller: string, id: number, from: number, to: number, isAbandoned = false): HistoryEvent =>
   runnerEvent(to * 1e9, "call-closed", { caller, ids: [id], open_ms: (to - from) * 1000, is_abandoned: isAbandoned });
@@ -16,14 +16,17 @@ const fault = (kind: string, node: string, from: number, to: number): HistoryEve
   });
 
 /** The ids up to 19 have one key, and 20 has another. By default, all were accepted at 5 s. */
-function judge(events: readonly HistoryEvent[], acceptedAt = (_id: number) => 5) {
+function submissionsOf(acceptedAt = (_id: number) => 5): Submissions {
   const submissions = new Submissions();
   for (let id = 0; id <= 20; id += 1) {
     const timeNs = acceptedAt(id) * 1e9;
     submissions.add(operation(id, "submit", id, null, timeNs - 1e9, timeNs, { key: id < 20 ? "k0" : "k1" }));
   }
-  return judgeOverlaps(submissions, events);
+  return submissions;
 }
+
+const judge = (events: readonly HistoryEvent[], acceptedAt?: (id: number) => number) =>
+  judgeOverlaps(submissionsOf(acceptedAt), events);
 
 const overlap = [call("a", 1, 10, 13), call("b", 2, 12, 12.1)];
 const death = { type: "node", time: 11e9, node: "a", what: "exited", expected: true, detail: {} } as HistoryEvent;
@@ -49,6 +52,27 @@ test.each([
   ["closed-connections", "db"],
 ])("an overlap after the fault %s of %s is a warning", (kind, node) => {
   expect(judge([...overlap, ...fault(kind, node, 6, 9)])).toMatchObject({ violations: [], warnings: { length: 1 } });
+});
+
+test.each([
+  ["holds of a worker in a row are a pause, and so an excuse", 31, 0],
+  ["holds with time between them are no excuse", 150, 1],
+])("%s", (_, everyMs, count) => {
+  const holds = Array.from({ length: 16 }, (_hold, index) => ({ function: "renew", ms_ago: 3_000 - index * everyMs }));
+  const details = { spec: { kind: "hold-threads", hold_ms: 30 }, evidence: { nodes: { a: { holds } } } };
+  const events = fault("hold-threads", "a", 9, 14).map((event, index) =>
+    index === 0 ? event : { ...event, ...details },
+  );
+
+  expect(judge([...overlap, ...events]).violations).toHaveLength(count);
+});
+
+test("an overlap is not certain while the holds before it are unknown", () => {
+  const calls = [...overlap, call("a", 3, 30, 31)];
+  const holds = fault("hold-threads", "a", 9, 32);
+
+  expect(overlapsSoFar(submissionsOf(), [...calls, ...holds.slice(0, 1)])).toEqual([]);
+  expect(overlapsSoFar(submissionsOf(), [...calls, ...holds])).toHaveLength(1);
 });
 
 test("an overlap on a machine that stood still is neither a violation nor valid", () => {

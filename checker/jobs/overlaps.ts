@@ -10,10 +10,10 @@
 // an overlap is only a warning if such a fault came after one of the ids was submitted. A slow outside service is no
 // excuse, because a worker can renew its lease or give its call up. Neither is the death of another worker.
 import { plural } from "../../common/index.js";
-import { nodeEvents, runnerEvents, type HistoryEvent, type TimeNs } from "../../history/index.js";
+import { nodeEvents, runnerEvents, type FaultEvent, type HistoryEvent, type TimeNs } from "../../history/index.js";
 import { unknownReason } from "../common/causes.js";
 import { faultSpans } from "../common/faults.js";
-import { groupBy } from "../common/values.js";
+import { groupBy, numberIn } from "../common/values.js";
 import { violationAt, type UnknownReason, type Violation } from "../common/verdict.js";
 import type { Submission, Submissions } from "../effects/submissions.js";
 import { seconds } from "../explain/moments.js";
@@ -84,7 +84,7 @@ function excusingFaults(events: readonly HistoryEvent[], workers: ReadonlySet<st
   return faultSpans(events).flatMap(({ fault, kind, targets, requested, confirmedOff, trouble }) => {
     const endsOnlyWorkers =
       ["kill", "kill-caller", "terminate"].includes(kind) && targets.every((node) => workers.has(node));
-    // A thread is held for less than `minStandstillMs`.
+    // One hold of a thread is shorter than `minStandstillMs`. `longHoldsIn` finds those that come in a row.
     if (requested === null || ["outside-service", "hold-threads"].includes(kind) || endsOnlyWorkers) return [];
 
     // A fault that was skipped or not confirmed has no recorded end, and must not excuse the rest of the run.
@@ -92,6 +92,28 @@ function excusingFaults(events: readonly HistoryEvent[], workers: ReadonlySet<st
     const endNs = trouble === null ? confirmedOff : lastEvent?.time;
     return { fromNs: requested, toNs: (endNs ?? Infinity) + noticeNs };
   });
+}
+
+/** The times in which one hold of a worker's threads has followed the other, for so long that this was a pause. */
+function longHoldsIn(events: readonly HistoryEvent[], workers: ReadonlySet<string>): readonly Span[] {
+  const series = events
+    .filter((event) => event.type === "fault")
+    .flatMap((event) => [...workers].flatMap((worker) => seriesOfHolds(event, worker)));
+  return series.filter(({ fromNs, toNs }) => toNs - fromNs >= minStandstillMs * 1e6);
+}
+
+/** Joins the holds in the evidence of a fault if the gap between them is shorter than a hold. */
+function seriesOfHolds({ time, spec, evidence }: FaultEvent, node: string): readonly Span[] {
+  const holdNs = (numberIn(spec, "hold_ms") ?? 0) * 1e6;
+  const series: { fromNs: TimeNs; toNs: TimeNs }[] = [];
+
+  for (const hold of evidence.nodes?.[node]?.holds ?? []) {
+    const fromNs = time - hold.ms_ago * 1e6;
+    const last = series.at(-1);
+    if (last !== undefined && fromNs - last.toNs < holdNs) last.toNs = Math.max(last.toNs, fromNs) + holdNs;
+    else series.push({ fromNs, toNs: fromNs + holdNs });
+  }
+  return series;
 }
 
 function standstillsIn(events: readonly HistoryEvent[]): readonly Span[] {
@@ -159,7 +181,7 @@ export function judgeOverlaps(submissions: Submissions, events: readonly History
   const calls = openCallsIn(events, submissions);
   const callsByKey = [...groupBy(calls, ({ submission }) => submission.key).values()];
   const workers = new Set(calls.map(({ caller }) => caller));
-  const faults = excusingFaults(events, workers);
+  const faults = [...excusingFaults(events, workers), ...longHoldsIn(events, workers)];
   const standstills = standstillsIn(events);
 
   // Either job may have taken its lock at any time since its submit.
@@ -196,5 +218,11 @@ const excusesArriveNs = 5e9;
 /** The violations in a growing history that no later event will excuse. */
 export function overlapsSoFar(submissions: Submissions, events: readonly HistoryEvent[]): readonly Violation[] {
   const nowNs = runnerEvents(events, "call-closed").at(-1)?.time ?? 0;
-  return judgeOverlaps(submissions, events).violations.filter(({ timeNs }) => (timeNs ?? 0) < nowNs - excusesArriveNs);
+  // The holds of threads are recorded only at the end of their fault.
+  const openHolds = faultSpans(events).find(
+    ({ kind, confirmedOff, trouble }) => kind === "hold-threads" && confirmedOff === null && trouble === null,
+  );
+
+  const settledNs = Math.min(nowNs - excusesArriveNs, openHolds?.requested ?? Infinity);
+  return judgeOverlaps(submissions, events).violations.filter(({ timeNs }) => (timeNs ?? 0) < settledNs);
 }

@@ -66,6 +66,12 @@ test.each<[string, readonly SmallOperation[], string]>([
     returned,
   ],
   ["a drop may spread slowly", [put, call("drop", null, 20), list([1], 30)], "valid"],
+  ["nodes may disagree while a drop spreads", [put, call("drop", null, 20), list([], 30), list([1], 40)], "valid"],
+  [
+    "an unanswered drop that has shown must last into the final reads",
+    [put, call("drop", null, 20, unanswered), list([], 30), list([1], 40, final)],
+    returned,
+  ],
   ["a drop must show in the final reads", [put, call("drop", null, 20), list([1], 30, final)], returned],
   ["a node may not know a bucket during the load", [put, list(null, 20)], "valid"],
   ["a node must know a bucket in the end", [put, list(null, 20, final)], "lost write"],

@@ -19,7 +19,15 @@ import { resultOf, violationAt, type CheckerResult, type Violation } from "../co
 import type { Clock } from "../explain/moments.js";
 import { clientOf, describeWith, endNs, maxShown, unknownUnless } from "./common.js";
 import { needsNormalSpeed } from "../speed.js";
-import { bucketOf, calledAfter, firstWithout, isPut, type Bucket, type Entry } from "./lifecycle-entries.js";
+import {
+  bucketOf,
+  calledAfter,
+  firstWithout,
+  isPut,
+  type Bucket,
+  type Deletion,
+  type Entry,
+} from "./lifecycle-entries.js";
 import { earliestExpiryNs, isExpiring, underReplicatedFromNs, type NodeClocks } from "./lifecycle-excuses.js";
 
 const name = "lifecycle";
@@ -49,7 +57,8 @@ function judgeEntry(entry: Entry, context: Context): Violation | Fate {
   const proof = [...puts, ...shownBy].reduce((first, other) => (endNs(other) < endNs(first) ? other : first));
   const missing = firstWithout(entry, endNs(proof), bucket);
   const deletions = [...removes, ...bucket.clearsAndDrops].filter(({ doneNs }) => doneNs >= firstPut.callNs);
-  const mayBeDeleted = missing !== undefined && deletions.some(({ operation }) => operation.callNs <= endNs(missing));
+  const causes = deletions.filter(({ operation }) => missing !== undefined && operation.callNs <= endNs(missing));
+  const mayBeDeleted = causes.length > 0;
   if (missing !== undefined && !mayBeDeleted && endNs(missing) < earliestExpiryNs(puts, clocks))
     return lostEntry(entry, proof, missing, context);
 
@@ -61,23 +70,31 @@ function judgeEntry(entry: Entry, context: Context): Violation | Fate {
   }
   if (missing === undefined) return shownBy.length > 0 ? "kept" : "unobserved";
 
-  const returned = missing.callNs > writtenNs ? showingAgain(entry, missing, context) : undefined;
+  const returned = missing.callNs > writtenNs ? showingAgain(entry, missing, causes, context) : undefined;
   if (returned !== undefined) return returnedEntry(entry, [proof, missing, returned], context);
   return mayBeDeleted ? "deleted" : "expired";
 }
 
 /**
- * Finds a listing that must not show the entry, because `missing` has shown it to be gone. Replicas may let an entry
- * expire by their own clocks. So such an entry must stay away only from much later final reads, if all clocks were right.
+ * Finds a listing that must not show the entry, because `missing` has shown it to be gone. `causes` are the deletions
+ * that may have taken it. Nodes may disagree while a drop spreads. They may also let an entry expire by their own
+ * clocks, so such an entry must stay away only from much later final reads, and only if all clocks were right.
  */
 function showingAgain(
   { puts, shownBy }: Entry,
   missing: Operation,
+  causes: readonly Deletion[],
   { clocks, isFinal }: Context,
 ): Operation | undefined {
-  if (!puts.some(isExpiring)) return shownBy.find(({ callNs }) => callNs > endNs(missing));
-  if (clocks.faults.length > 0 || clocks.rate === Infinity) return undefined;
-  return [...calledAfter(endNs(missing) + recoveryNs, shownBy)].find(isFinal);
+  if (puts.some(isExpiring)) {
+    if (clocks.faults.length > 0 || clocks.rate === Infinity) return undefined;
+    return [...calledAfter(endNs(missing) + recoveryNs, shownBy)].find(isFinal);
+  }
+
+  const drops = causes.filter(({ operation }) => operation.function === "bucket-drop");
+  const haveDropsSpread = (listing: Operation): boolean =>
+    isFinal(listing) || drops.every(({ visibleNs }) => listing.callNs > visibleNs);
+  return [...calledAfter(endNs(missing), shownBy)].find(haveDropsSpread);
 }
 
 function entryFromNowhere({ id }: Entry, listing: Operation, { clock }: Context): Violation {

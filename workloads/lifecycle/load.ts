@@ -180,7 +180,11 @@ export class BucketLives implements TaskSource {
       content.renewals.push({ entry, dueMs: nowMs + ttlMs / 7 });
   }
 
-  #noteWritten({ key, wasShrunk }: Bucket): void {
+  #noteWritten(bucket: Bucket): void {
+    // The reply may be so late that the name belongs to another bucket by now, which may have been shrunk.
+    if (!this.#buckets.includes(bucket)) return;
+
+    const { key, wasShrunk } = bucket;
     this.readKeys.delete(key);
     if (!wasShrunk) this.readKeys.add(key);
   }
