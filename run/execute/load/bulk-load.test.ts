@@ -2,6 +2,7 @@ import { expect, test } from "vitest";
 import type { NodeName } from "../../../cluster/index.js";
 import type { JsonValue, Outcome } from "../../../history/index.js";
 import { BulkLoad, type BulkLoadOptions } from "./bulk-load.js";
+import { LoadChanges } from "./load-changes.js";
 
 /** Begins five writes to three keys of a system that answers each with this outcome. */
 function begin(outcome: Outcome) {
@@ -20,7 +21,15 @@ function begin(outcome: Outcome) {
     retire: () => undefined,
   };
 
-  const load = new BulkLoad({ driver, server: "n1" as NodeName, timeoutMs: 1, writes: 5, keys: 3, bytes: 64 });
+  const load = new BulkLoad({
+    driver,
+    serial: 0,
+    server: "n1" as NodeName,
+    timeoutMs: 1,
+    writes: 5,
+    keys: 3,
+    bytes: 64,
+  });
   const finish = (): void => {
     for (const timer of timers) timer();
   };
@@ -51,4 +60,19 @@ test("a write without an answer confirms nothing", () => {
   finish();
 
   expect(load.counts.affected).toBe(0);
+});
+
+test("two loads at once share no thread, because a client takes one operation at a time", () => {
+  const threads = new Set<number>();
+  const driver: BulkLoadOptions["driver"] = {
+    now: () => 0,
+    at: () => () => undefined,
+    invoke: ({ thread }) => void threads.add(thread),
+    retire: () => undefined,
+  };
+  const changes = new LoadChanges({ driver, seed: 1, operationTimeoutMs: 1, serversOf: (node) => [node] });
+
+  for (const node of ["n1", "n2"]) changes.writeInBulk(node as NodeName, { writes: 5, keys: 3, bytes: 64 });
+
+  expect(threads.size).toBe(4);
 });

@@ -7,12 +7,15 @@ import { largeValue, type Driver, type NodeName } from "../../../cluster/index.j
 import type { BulkWrites, LoadChange } from "../../../nemesis/index.js";
 
 /** The numbers of the writing threads lie far above those of any workload. */
-const threads = [100_000, 100_001];
+const firstThread = 100_000;
+const threadsPerLoad = 2;
 /** A node that refuses at once, for example during an election, must not be asked in a tight loop. */
 const pauseAfterErrorNs = 50e6;
 
 export interface BulkLoadOptions extends BulkWrites {
   readonly driver: Pick<Driver, "now" | "at" | "invoke" | "retire">;
+  /** How many bulk loads the run has begun before. Loads may overlap, so each has threads of its own. */
+  readonly serial: number;
   readonly server: NodeName;
   readonly timeoutMs: number;
 }
@@ -23,7 +26,8 @@ export class BulkLoad implements LoadChange {
   #hasEnded = false;
 
   constructor(private readonly options: BulkLoadOptions) {
-    for (const thread of threads) this.#writeNext(thread);
+    const ownFirstThread = firstThread + options.serial * threadsPerLoad;
+    for (let index = 0; index < threadsPerLoad; index += 1) this.#writeNext(ownFirstThread + index);
   }
 
   readonly end = (): void => {

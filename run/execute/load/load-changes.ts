@@ -40,6 +40,7 @@ export class LoadChanges implements LoadControl {
   #largeValues: { readonly maxBytes: number; readonly counts: { affected: number } } | null = null;
   /** What is left of `valueBudget`, and when that was computed. */
   #budget = { bytes: valueBudget.burstBytes, atNs: 0 };
+  #bulkLoadCount = 0;
   #slowClients: SlowClients | null = null;
 
   constructor(private readonly options: LoadChangesOptions) {
@@ -99,7 +100,9 @@ export class LoadChanges implements LoadControl {
   writeInBulk(node: NodeName, writes: BulkWrites): LoadChange {
     const { driver, operationTimeoutMs, serversOf } = this.options;
     const [server = node] = serversOf(node);
-    return new BulkLoad({ ...writes, driver, server, timeoutMs: operationTimeoutMs });
+    const serial = this.#bulkLoadCount;
+    this.#bulkLoadCount += 1;
+    return new BulkLoad({ ...writes, serial, driver, server, timeoutMs: operationTimeoutMs });
   }
 
   slowDown(nodes: readonly NodeName[], bytesPerS: number): LoadChange {
