@@ -8,10 +8,10 @@ import { lenientPlan, minos, temporaryFolder } from "../testing/minos.js";
 const links = ["n2>n1", "n3>n1"];
 const late = { kind: "late-messages", links, collect_ms: 150 };
 
-async function run(ignores: "older" | "last", untimed: readonly object[]) {
+async function run(ignores: "older" | "last", untimed: readonly object[], fields: object = {}) {
   const faults = untimed.map((fault) => ({ ...fault, at_ms: 0, for_ms: 600, paced: true, glitch: true }));
   const system = ["--system", resolve("test/late-messages/system.mjs"), "--set", `ignores=${ignores}`];
-  const plan = lenientPlan({ faults, checker: { time_ms: 2_000 } });
+  const plan = lenientPlan({ faults, checker: { time_ms: 2_000 }, ...fields });
   const cwd = temporaryFolder();
 
   const { code, out, err } = await minos(["run", ...system, "--on", "local", "--time-limit", "1s", ...plan], { cwd });
@@ -19,7 +19,8 @@ async function run(ignores: "older" | "last", untimed: readonly object[]) {
 }
 
 test("a node that trusts an old connection adds twice, and the story tells of the late bytes", async () => {
-  const { code, said } = await run("last", [late, late, late]);
+  // On a busy machine, additions would time out, and each of them could explain the surplus.
+  const { code, said } = await run("last", [late, late, late], { operation_timeout_ms: 5_000 });
 
   expect(code, said).toBe(1);
   expect(said).toMatch(
