@@ -165,9 +165,10 @@ async function executeAndJudge(input: RunInput, aroundJudging: AroundJudging): P
   if (verdict.valid === true) await trimData(directory.path, system.filesToCollect);
 
   const states = [...pointMemory.states];
+  const hasFindAtSpeed = verdict.unknown.some(({ withheld }) => withheld !== undefined);
   try {
     writeJson(directory.machineFile, machine, { durable: false });
-    memory?.add([...states, ...pointMemory.misses]);
+    memory?.add(pointMemory.forLaterRuns({ hasFindAtSpeed }));
   } catch (error) {
     // These files are not essential, so an error such as a full disk must not keep the caller from getting the verdict.
     observer.note(`the machine's load or the run's states were not stored: ${messageOf(error)}`);

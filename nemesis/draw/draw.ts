@@ -25,7 +25,8 @@ import { drawGapMs, spacedTrialCount } from "../families/common/spacing.js";
 import { requiredFaults, TrialDrawer, type Drawn } from "./trial-drawer.js";
 import { drawTrialLoad } from "./trial-load.js";
 import { sparingInterceptor } from "./interceptor.js";
-import { favouriteFactor, isFavoured } from "../families/common/favourites.js";
+import { favouriteFactor, isFavoured, isSingleNode } from "../families/common/favourites.js";
+import { logUniform } from "../families/common/distributions.js";
 
 /** A plan keeps this much room for the faults of its last trials. */
 const reservedFaults = 200;
@@ -33,6 +34,7 @@ const reservedFaults = 200;
 const minTrialsForClosing = 5;
 /** The faults of a further group begin up to this much later, so that the groups do not all fail at the same moment. */
 const maxStaggerMs = 400;
+const shortWarmUp = { minMs: 300, maxMs: 3_000 } as const;
 
 /** The faults of one trial. A spaced trial has a part for each group, and any other has one part. */
 type Parts = readonly Drawn[];
@@ -222,6 +224,7 @@ function trialOf(parts: Parts, isFirst: boolean, limits: ScheduleLimits, random:
     const load = drawTrialLoad(itemAt(parts, 0), limits, random);
     return {
       family: family.name,
+      ...(isFirst && mayMeetNewStore(family, limits) && { gap_ms: drawShortWarmUpMs(random) }),
       ...(load !== "steady" && { load }),
       ...(background.length > 0 && { background }),
       sequences,
@@ -235,6 +238,16 @@ function trialOf(parts: Parts, isFirst: boolean, limits: ScheduleLimits, random:
     sequences: [sideBySide(parts, random)],
   };
 }
+
+/**
+ * Whether a first trial comes before the usual warm-up is over. A store that has never compacted or recovered its files
+ * runs other code than an older one, and may leave that state within seconds. Peers would hide what it loses there.
+ */
+const mayMeetNewStore = (family: ChosenFamily, limits: ScheduleLimits): boolean =>
+  isSingleNode(limits) && isFavoured(family, limits) && family.interceptsFiles === true;
+
+const drawShortWarmUpMs = (random: Random): number =>
+  Math.round(logUniform(random, shortWarmUp.minMs, shortWarmUp.maxMs));
 
 /** Joins the faults of several groups into one sequence. Steps in different groups do not wait for each other. */
 function sideBySide(parts: Parts, random: Random): Sequence {

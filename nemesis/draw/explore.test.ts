@@ -97,6 +97,16 @@ function loadsOf(family: string, other: ScheduleLimits): readonly string[] {
   return trialsIn(mixOf([family]).draw(1, other)).map(({ load = "steady" }) => load);
 }
 
+test("only a single node gets its first error of the disk before the usual warm-up is over", () => {
+  const gapsMsOn = (nodes: number) =>
+    trialsIn(mixOf(["disk-errors"]).draw(1, limitsOf(nodes, nodes))).map(({ gap_ms: gapMs }) => gapMs);
+
+  const [firstMs, ...laterMs] = gapsMsOn(1);
+
+  expect(firstMs).toBeLessThan(3_000);
+  expect(new Set([...laterMs, ...gapsMsOn(3)])).toEqual(new Set([undefined]));
+});
+
 test("most trials get bursts, and some a steady or a heavy load", () => {
   const loads = loadsOf("restarts", takingAll);
 

@@ -167,7 +167,7 @@ function completeSpec(planned: PlannedSpec, node: NodeName | undefined, cluster:
   const tier = points.tiers[node ?? ""];
   const defaults = isShortWrite(how) ? { point: "write *" } : {};
   const spec = how === "any" ? points.chooseFailureMode(planned, tier) : { ...defaults, ...planned, how };
-  return points.memory.steer(spec, cluster, node, tier);
+  return points.putsRenamesFirst(spec, tier) ? spec : points.memory.steer(spec, cluster, node, tier);
 }
 
 /** The action of the fault. `seed` decides what a power cut leaves of the unsynced data. */

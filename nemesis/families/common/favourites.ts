@@ -15,9 +15,12 @@ export const favouriteFactor = 4;
 export const testsClientLibrary = ({ system, leaseMs }: ScheduleLimits): boolean =>
   system.clientCommand !== undefined && system.buildHash === null && system.version !== "" && leaseMs === undefined;
 
+export const isSingleNode = ({ groups }: ScheduleLimits): boolean =>
+  groups.length === 1 && groups.every(({ members }) => members.length === 1);
+
 const clusterTraits = {
   /** No peer repairs what the only node has lost in a crash. */
-  "single-node": ({ groups }) => groups.length === 1 && groups.every(({ members }) => members.length === 1),
+  "single-node": isSingleNode,
   /** Two members can fall behind at once, and one of them can then lead the other. */
   "large-group": ({ groups, system }) =>
     system.electsLeaders === true && groups.some(({ members }) => members.length >= minLargeGroup),

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import type { Cluster, InterceptorEvent, Interceptors } from "../../../cluster/index.js";
+import { nodeNames, type Cluster, type InterceptorEvent, type Interceptors } from "../../../cluster/index.js";
 import { n1 } from "../../testing/fake-executor.js";
 import { PointCoverage, type Occasion } from "./coverage.js";
 import { PointMemory } from "./memory.js";
@@ -10,7 +10,7 @@ function coverageOf(
   seen: Partial<Record<Occasion, readonly string[]>>,
   tiers: Record<string, string> = {},
   earlier: readonly string[] = [],
-  isFirstLife = false,
+  { isFirstLife = false, nodeCount = 3 } = {},
 ) {
   let tell: (event: InterceptorEvent) => void = () => undefined;
   const listen: Interceptors["listen"] = (listener) => {
@@ -21,7 +21,7 @@ function coverageOf(
     if (!isFirstLife) listener({ type: "started", node: n1, pid: 2, incarnation: "2" });
   };
   const coverage = new PointCoverage(
-    { interceptors: { listen } as Interceptors, onEvent },
+    { interceptors: { listen } as Interceptors, nodes: nodeNames(nodeCount), onEvent },
     new PointMemory(new Map(earlier.map((entry) => [entry, 1]))),
     tiers,
   );
@@ -134,5 +134,26 @@ test("a crash waits for an untried rename before the calls that lead up to it", 
 });
 
 test("a node that has never been restarted meets a disk that fills up", () => {
-  expect(injectAny(coverageOf({ serving }, {}, [], true).coverage, 1)).toEqual(["short-ENOSPC 20: write wal"]);
+  expect(injectAny(coverageOf({ serving }, {}, [], { isFirstLife: true }).coverage, 1)).toEqual([
+    "short-ENOSPC 20: write wal",
+  ]);
+});
+
+test("after a find at a higher speed, the next run waits for the same point again", () => {
+  const { coverage } = coverageOf({ serving: ["rename db"] });
+  coverage.injected({ how: "hang" }, "rename db");
+
+  const awaitedAfter = (hasFindAtSpeed: boolean) => {
+    const next = coverageOf({}, {}, coverage.memory.forLaterRuns({ hasFindAtSpeed }));
+    return next.coverage.memory.awaited({ how: "hang" }).untried;
+  };
+
+  expect([false, true].map(awaitedAfter)).toEqual([[], ["rename db"]]);
+});
+
+test("a single node is killed at its untried renames before it loses power", () => {
+  const modeOn = (nodeCount: number) =>
+    failureModeName(coverageOf({ serving }, {}, [], { nodeCount }).coverage.chooseFailureMode({ power_cut: true }));
+
+  expect([1, 3].map(modeOn)).toEqual(["hang", "hold drop"]);
 });

@@ -116,13 +116,15 @@ export class PointCoverage {
   readonly #tries = new Map<string, number>();
   /** How often each point was awaited in vain, by `missKey`. */
   readonly #misses = new Map<string, number>();
+  readonly #isSingleNode: boolean;
 
   constructor(
-    cluster: Pick<Cluster, "interceptors" | "onEvent">,
+    cluster: Pick<Cluster, "interceptors" | "nodes" | "onEvent">,
     readonly memory: PointMemory,
     /** The tier of each node. It is empty for a system without tiers. */
     readonly tiers: NonNullable<System["services"]> = {},
   ) {
+    this.#isSingleNode = cluster.nodes.length === 1;
     if (cluster.interceptors === undefined) return;
 
     cluster.onEvent((event) => {
@@ -246,6 +248,14 @@ export class PointCoverage {
     return spec;
   }
 
+  /**
+   * Whether the fault awaits an untried rename of a single node that serves. Such a node has its only copy in the files
+   * that it exchanges, so these renames come before power cuts, and before the many points of a start.
+   */
+  putsRenamesFirst(spec: PointSpec, tier?: string): boolean {
+    return this.#isSingleNode && waitsForRareWork(spec) && this.memory.awaited(spec, tier).untried.some(isRename);
+  }
+
   /** The fault with a mode that should not wait for its turn, or null. */
   #urgentMode(fault: Omit<PointSpec, "how">, tier: string | undefined): PointSpec | null {
     const plainCrash = { ...fault, power_cut: false, how: "hang" } as const;
@@ -255,6 +265,8 @@ export class PointCoverage {
     const isFirstLife = this.selections.size === 0 && !this.#restartedTiers.has(tier);
     if (isFirstLife && this.#candidates("serving", diskFillsUp.point, tier).length > 0)
       return { ...plainCrash, ...diskFillsUp, skip: 0 };
+
+    if (this.putsRenamesFirst(plainCrash, tier)) return plainCrash;
 
     // Few modes fit a rename or a removal, so a rare point would wait long for its first crash.
     const { untried } = this.memory.awaited(plainCrash, tier);

@@ -67,6 +67,8 @@ function hitStateOf({ how, power_cut: cutsPower }: PointSpec, point: Point): str
 export class PointMemory {
   /** The states of this run. */
   readonly states = new Set<string>();
+  /** The states which say only that a node has reached a point. */
+  readonly #sightings = new Set<string>();
   /** An entry for each untried point and occasion that this run has awaited in vain. */
   readonly misses: string[] = [];
   /** Whether a fault of this run has let a node work for long enough to show its rare points. */
@@ -84,7 +86,19 @@ export class PointMemory {
   note(point: Point, context: Occasion | `tier ${string}`): void {
     // The points of log lines are left out. A search over many runs reads the nodes' logs anyway, and so knows them.
     // Reads are left out too, because only a fault that asks for a read may strike there.
-    if (isChangePoint(point)) this.states.add(`${context}: ${point}`);
+    if (!isChangePoint(point)) return;
+
+    const state = `${context}: ${point}`;
+    this.states.add(state);
+    this.#sightings.add(state);
+  }
+
+  /**
+   * What later runs shall know. A find at a higher speed counts only if it comes again at the normal one. The faults of
+   * such a run therefore stay untried, or the next runs would avoid the very point that has led to the find.
+   */
+  forLaterRuns({ hasFindAtSpeed }: { readonly hasFindAtSpeed: boolean }): readonly string[] {
+    return [...(hasFindAtSpeed ? this.#sightings : this.states), ...this.misses];
   }
 
   /** Notes that a fault with this failure mode was injected at the point. */

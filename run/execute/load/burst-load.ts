@@ -3,10 +3,15 @@
 // In a burst, each node gets one operation of the load. Half of these are writes of the first workload, whose keys the
 // background readers watch, and the other workloads share the rest. A node whose threads all hang in earlier
 // operations gets nothing, because it has enough in flight.
+//
+// A single node has no peers whose operations could compete with its own. It gets two, or four on one key if they all
+// belong to one workload. With fewer, the operations of a fast store would hardly ever overlap.
 import type { Generator, GeneratorContext, GeneratorStep, GeneratorUpdate } from "../../../workloads/index.js";
 import type { RunningWorkload } from "../../prepare/sharing.js";
 import type { Bursts } from "./bursts.js";
 import type { Random } from "../../../common/index.js";
+
+const operationsOnOneKey = 4;
 
 type Lane = Pick<RunningWorkload, "ownsThread" | "rateShare">;
 
@@ -22,6 +27,8 @@ export class BurstLoad implements Generator {
   #burstCount = 0;
   #demands: Demand[] = [];
   #demandCount = 0;
+  /** When the current burst began. */
+  #burstAtMs = 0;
 
   constructor(
     private readonly load: Generator,
@@ -39,8 +46,13 @@ export class BurstLoad implements Generator {
     const step = this.load.next(ofLoad);
     if (step.type !== "wait") return step;
 
-    if (count !== this.#burstCount) this.#demands = this.#demandsOf(count);
-    this.#burstCount = count;
+    if (count !== this.#burstCount) {
+      this.#demands = this.#demandsOf(count);
+      this.#burstCount = count;
+      this.#burstAtMs = context.nowMs;
+    }
+    // A workload gives one key to the operations that are due at the same time.
+    const nowMs = this.#sharesKey ? this.#burstAtMs : context.nowMs;
 
     for (let demand = this.#demands.shift(); demand !== undefined; demand = this.#demands.shift()) {
       const { nodeIndex, workload, extra } = demand;
@@ -48,18 +60,22 @@ export class BurstLoad implements Generator {
       const thread = context.freeThreads.findLast(
         (free) => free % this.nodeCount === nodeIndex && workload?.ownsThread(free) === true,
       );
-      const ofBurst = thread === undefined ? null : this.load.next({ ...ofLoad, freeThreads: [thread], extra });
+      const ofBurst = thread === undefined ? null : this.load.next({ ...ofLoad, nowMs, freeThreads: [thread], extra });
       if (ofBurst?.type === "operation") return ofBurst;
     }
     return step;
+  }
+
+  get #sharesKey(): boolean {
+    return this.nodeCount === 1 && this.workloads.length === 1;
   }
 
   #demandsOf(burstCount: number): Demand[] {
     const [first, ...others] = this.workloads;
     const weighted = (others.length > 0 ? others : this.workloads).map((lane) => [lane, lane.rateShare] as const);
 
-    // A single node gets two operations, so that they can compete.
-    return Array.from({ length: Math.max(2, this.nodeCount) }, (_, position): Demand => {
+    const length = this.#sharesKey ? operationsOnOneKey : Math.max(2, this.nodeCount);
+    return Array.from({ length }, (_, position): Demand => {
       // Each burst begins at another node, so that no node always wins the races.
       const nodeIndex = (burstCount + position) % this.nodeCount;
       this.#demandCount += 1;

@@ -145,3 +145,21 @@ test("the first five holds of threads after a fault get a burst at once, and lat
 
   expect(burstTimesMs("bursts", 1_000, [stop, ...holds])).toEqual([0, 110, 120, 130, 140, 150]);
 });
+
+test("a single node gets four operations of its only workload, which are all due at the same time", () => {
+  const workload: Generator = {
+    next({ nowMs, extra, freeThreads: [thread = 0] }) {
+      if (extra === undefined) return { type: "wait", untilMs: null };
+      const request = { function: "put", key: "a", input: 1 };
+      return { type: "operation", operation: { ...request, thread, intendedMs: nowMs, phase: "load" } };
+    },
+    update: () => undefined,
+  };
+  const lanes = [{ ownsThread: () => true, rateShare: 1 }];
+  const load = new BurstLoad(workload, { count: 1, loadRests: true }, lanes, 1, createRandom(1, "bursts"));
+
+  const steps = [5, 6, 7, 8, 9].map((nowMs) => load.next({ nowMs, freeThreads: [0] }));
+
+  const dueTimesMs = steps.flatMap((step) => (step.type === "operation" ? step.operation.intendedMs : []));
+  expect(dueTimesMs).toEqual([5, 5, 5, 5]);
+});

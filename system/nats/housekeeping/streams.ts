@@ -69,7 +69,9 @@ const purge: StreamTask = async (site) => {
 const resize: StreamTask = async (site) => {
   const { config } = await infoOf(site);
   const { streams } = await managerOf(site);
-  const replicas = config.num_replicas < site.serverCount ? site.serverCount : site.random.pick([1, 1, 2]);
+  // A single server may accept two replicas, and then refuses the stream at its next start.
+  const fewer = Math.min(site.serverCount, site.random.pick([1, 1, 2]));
+  const replicas = config.num_replicas < site.serverCount ? site.serverCount : fewer;
   await streams.update(scratchStream, { num_replicas: replicas });
 };
 

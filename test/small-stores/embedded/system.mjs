@@ -17,7 +17,7 @@ export default ({ variant }) => {
     ...system,
     name: variant,
     timing: { ...system.timing, bootTimeoutMs: 15_000 },
-    defaults: { ...system.defaults, concurrency: 12, recovery_bound_ms: 8_000 },
+    defaults: { ...system.defaults, recovery_bound_ms: 8_000 },
     launch: ({ listen, dataDirectory }) => ({
       program: { kind: "executable", path },
       args: [
