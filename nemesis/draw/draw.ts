@@ -23,7 +23,7 @@ import { estimatedMsOf, shortestMsOf } from "./estimates.js";
 import type { ChosenFamily } from "../families/common/family.js";
 import { drawGapMs, spacedTrialCount } from "../families/common/spacing.js";
 import { requiredFaults, TrialDrawer, type Drawn } from "./trial-drawer.js";
-import { drawTrialLoad } from "./trial-load.js";
+import { drawTrialLoad, suitsBursts } from "./trial-load.js";
 import { sparingInterceptor } from "./interceptor.js";
 import { favouriteFactor, isFavoured, isSingleNode } from "../families/common/favourites.js";
 import { logUniform } from "../families/common/distributions.js";
@@ -242,9 +242,10 @@ function trialOf(parts: Parts, isFirst: boolean, limits: ScheduleLimits, random:
 /**
  * Whether a first trial comes before the usual warm-up is over. A store that has never compacted or recovered its files
  * runs other code than an older one, and may leave that state within seconds. Peers would hide what it loses there.
+ * An application, which bursts do not suit, keeps its whole warm-up, because its work goes on after its answers.
  */
 const mayMeetNewStore = (family: ChosenFamily, limits: ScheduleLimits): boolean =>
-  isSingleNode(limits) && isFavoured(family, limits) && family.interceptsFiles === true;
+  isSingleNode(limits) && isFavoured(family, limits) && family.interceptsFiles === true && suitsBursts(limits);
 
 const drawShortWarmUpMs = (random: Random): number =>
   Math.round(logUniform(random, shortWarmUp.minMs, shortWarmUp.maxMs));

@@ -98,8 +98,10 @@ function loadsOf(family: string, other: ScheduleLimits): readonly string[] {
 }
 
 test("only a single node gets its first error of the disk before the usual warm-up is over", () => {
-  const gapsMsOn = (nodes: number) =>
-    trialsIn(mixOf(["disk-errors"]).draw(1, limitsOf(nodes, nodes))).map(({ gap_ms: gapMs }) => gapMs);
+  const gapsMsOn = (nodes: number) => {
+    const store = { ...limitsOf(nodes, nodes), workload: workloads.get("register") };
+    return trialsIn(mixOf(["disk-errors"]).draw(1, store)).map(({ gap_ms: gapMs }) => gapMs);
+  };
 
   const [firstMs, ...laterMs] = gapsMsOn(1);
 

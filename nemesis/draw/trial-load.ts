@@ -23,7 +23,7 @@ export function drawTrialLoad(drawn: Drawn, limits: ScheduleLimits, random: Rand
  * Bursts save nothing in a simulation, which does not wait. And they suit only a workload whose operations are all that
  * the system does. An application or an election goes on working after its answers, and needs work all the time.
  */
-function suitsBursts({ isVirtual, workload }: ScheduleLimits): boolean {
+export function suitsBursts({ isVirtual, workload }: ScheduleLimits): boolean {
   if (isVirtual === true || workload === undefined) return false;
   return partsOf(workload).every(({ keepsToKeys, functions }) => keepsToKeys === true && !functions.includes("submit"));
 }
