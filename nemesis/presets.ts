@@ -184,6 +184,8 @@ function deep({ system }: ScheduleLimits): Order {
 
   const ofCrashes = [
     row("compactions", { weight: 8, drawsPerTrial: 6, draw: crashes.crashUnderWatchers }),
+    // The set-up of a fresh group is the last entry of its log, and any election would write further ones behind it.
+    row("crash-loops", { weight: 0.1, suits: (context) => hasMinority(context) && system.electsLeaders === true }),
     // A run with a required fault at a crash point is unknown unless some fault meets its point.
     row("crash-points", { weight: 5, drawsPerTrial: 5, requires: "first" }),
     row("recovery", { weight: 2.5, drawsPerTrial: 2, draw: crashes.crashDuringRecovery }),

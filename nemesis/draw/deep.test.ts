@@ -66,3 +66,9 @@ test("where safety rests on a lease, the first trial deposes the leader in each 
   const firstTrial = faults.filter(({ trial }) => trial === 1);
   expect(firstTrial.map(({ kind }) => kind)).toEqual(["pause", "partition", "late-answers"]);
 });
+
+test("a fresh group with a leader is killed again and again before any other fault", () => {
+  const [first] = deep({ system: systemWith({ electsLeaders: true }) });
+
+  expect(first?.kind).toBe("kill-again");
+});

@@ -34,14 +34,14 @@ export async function setUp(
   functions: readonly string[] = [],
 ): Promise<void> {
   const hasOnlyLogs = functions.length > 0 && functions.every((name) => logFunctions.includes(name));
+  const createdGroups = new Set<number>();
 
   for (const server of servers) {
     const connection = await dial(server);
     const client = jetstream(connection, { timeout: 1_000 });
 
-    const createAndWrite = async (group: number): Promise<void> => {
+    const create = async (group: number): Promise<void> => {
       const { streams } = await client.jetstreamManager(false);
-      // Adding a stream that exists with the same options changes nothing.
       await streams.add({
         name: streamNameOf(group),
         subjects: [`$KV.${bucketNameOf(group)}.>`, `${scratchPrefixOf(group)}.>`],
@@ -52,6 +52,12 @@ export async function setUp(
         ...(hasRemovals(group) ? featuresOf(connection) : {}),
         ...streamOptionsOf(thresholds),
       });
+    };
+    const createAndWrite = async (group: number): Promise<void> => {
+      // Adding a stream again succeeds, but also logs it again. That second entry would hide the loss of the first.
+      if (!createdGroups.has(group)) await create(group);
+      createdGroups.add(group);
+
       await client.publish(`$KV.${bucketNameOf(group)}.set-up`);
     };
 

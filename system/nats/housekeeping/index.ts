@@ -15,6 +15,12 @@ import { streamTasks, withScratchStream } from "./streams.js";
 /** The threshold that counts the operations in the first group between two snapshots of its stream. */
 export const snapshotThreshold = "snapshot-every";
 
+/**
+ * No task comes for this long after the first operation. Tasks write to the log of the meta group, and a run's first
+ * fault is to meet that log as the set-up has left it.
+ */
+const untouchedMs = 8_000;
+
 /** The stream of a group, as one client reaches it. */
 export interface StreamSite extends Pick<TaskSite, "connection" | "client"> {
   readonly group: number;
@@ -33,6 +39,8 @@ export function createHousekeeper(thresholds: Thresholds, serverCount: number): 
     removals: new Housekeeping(random.shuffle(harmlessTasks)),
   }));
 
+  let firstOperationMs: number | undefined;
+
   return ({ group, connection, client }) => {
     const shared = { connection, client, serverCount, random };
     const site = { ...shared, stream: streamNameOf(group), scratchPrefix: scratchPrefixOf(group) };
@@ -40,6 +48,10 @@ export function createHousekeeper(thresholds: Thresholds, serverCount: number): 
     // Later groups take fewer snapshots. A server that returns then catches up with some groups from a snapshot, and
     // with others from their logs.
     if (snapshotEvery !== undefined) ofGroups[group]?.snapshots.countOperation(site, snapshotEvery * (group + 1));
+
+    firstOperationMs ??= performance.now();
+    if (performance.now() < firstOperationMs + untouchedMs) return;
+
     if (hasRemovals(group)) ofGroups[group]?.removals.countOperation(site, taskEvery);
     ofScratchStream.countOperation({ ...shared, stream: scratchStream, scratchPrefix: scratchStream }, taskEvery);
   };
