@@ -25,6 +25,11 @@ import type { Signatures } from "./clients/signature.js";
  * So creating a cluster must start nothing; only `boot` does.
  */
 export interface Cluster extends Partial<Parts> {
+  /**
+   * False for the services of an application, and for a single server in a compose file. A hunt then draws no held
+   * threads and no late messages.
+   */
+  readonly hasReplicatedPeers?: boolean;
   readonly nodes: readonly NodeName[];
   readonly processes: parts.Processes;
   /** The thresholds with which the nodes were launched. Default: none. */

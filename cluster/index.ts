@@ -21,7 +21,13 @@ export { offsetBetween } from "./real/flush-trace.js";
 export * from "./driver.js";
 export * from "./real/interceptor/contract.js";
 export { interceptorInside, NodeInterceptor } from "./real/interceptor/node-interceptor.js";
-export { placeProgram, unsupportedByInterceptors, whyNoClocks, whyNoInterceptors } from "./real/interceptor/program.js";
+export {
+  interceptorFailureCode,
+  placeProgram,
+  unsupportedByInterceptors,
+  whyNoClocks,
+  whyNoInterceptors,
+} from "./real/interceptor/program.js";
 export * from "./clients/invoke-client.js";
 export * from "./damage.js";
 export type { Evidence, NodeEnd } from "./crashes.js";

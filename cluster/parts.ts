@@ -269,8 +269,12 @@ export interface LinkObservation {
   readonly deliveredBytes: number;
   /** Offered bytes that were discarded or lost with their connection. Absent if unknown. */
   readonly lostBytes?: number;
-  /** The bytes that `Links.holdNext` holds now, and those that it has delivered. Both are among `lostBytes`. */
-  readonly late?: { readonly heldBytes: number; readonly deliveredBytes: number };
+  /**
+   * The bytes that `Links.holdNext` holds now, and those that it has delivered. A proxy counts both among `lostBytes`. A
+   * packet filter counts them among `deliveredBytes`, as it does datagrams. So it also reports `passedBytes`, the bytes
+   * of connections that were not held.
+   */
+  readonly late?: { readonly heldBytes: number; readonly deliveredBytes: number; readonly passedBytes?: number };
   /** Offered bytes that open connections have not delivered yet. Reported by a proxy that cannot give `lostBytes`. */
   readonly waitingBytes?: number;
   /**

@@ -37,6 +37,7 @@ export type Role =
   | "disks"
   | "packets"
   | "filter"
+  | "probe"
   | "service"
   | "volume"
   | "network"

@@ -42,6 +42,8 @@ export interface ScheduleLimits {
   readonly adminActions?: AdminActions["offered"];
   /** The links on which a node calls another as its client, as an application does its database. Default: none. */
   readonly callingLinks?: readonly DirectedLink[] | undefined;
+  /** See `Cluster.hasReplicatedPeers`. */
+  readonly hasReplicatedPeers?: boolean | undefined;
   /** The versions of `--upgrade-to`. Default: none. */
   readonly upgradeTo?: readonly string[] | undefined;
 }

@@ -27,3 +27,4 @@ build cluster/real/boot/program/boot
 build cluster/real/exits/program/exits
 build cluster/real/os/program/sockets
 build cluster/requests/program/capture
+build docker/compose/links/program/late

@@ -35,5 +35,5 @@ jobs:
       - run: apt-get update && apt-get install -y gcc gcc-aarch64-linux-gnu linux-libc-dev-arm64-cross
       - run: sha256sum interceptor-* >/tmp/committed && sh build.sh && sha256sum --check /tmp/committed
         working-directory: cluster/real/interceptor/program
-      - run: find cluster -name '*-x64' -o -name '*-arm64' | xargs sha256sum >/tmp/committed
+      - run: find cluster docker -name '*-x64' -o -name '*-arm64' | xargs sha256sum >/tmp/committed
       - run: sh tools/build-programs.sh && sha256sum --check /tmp/committed

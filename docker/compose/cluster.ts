@@ -23,6 +23,7 @@ import { dataMountsOf, disksOf } from "./file/data.js";
 import { deriveProject, filterContainerOf, servicesWithFilter, servicesWithLinks } from "./file/derive.js";
 import { firstPortOf, graceMsOf, restartPolicyOf, type Model } from "./file/model.js";
 import type { Project } from "./file/project.js";
+import { hasReplicatedPeers } from "./file/replicas.js";
 import { healthCommandOf } from "./health.js";
 import { behindInterceptors } from "./interceptors.js";
 import { Captures } from "./links/captures.js";
@@ -30,6 +31,7 @@ import { callingLinksOf, Diversions } from "./links/diversions.js";
 import { attachFilter, filterImage, type Filter } from "./links/filter.js";
 import { filterCommand } from "./links/filter-program.js";
 import { FilteredLinks, type Endpoint } from "./links/filtered-links.js";
+import { LateSegments } from "./links/late-segments.js";
 import { resetAfterExit, resetAfterPowerCut, type FilterOf } from "./network-reset.js";
 import { OutsideRedirects } from "./outside-redirects.js";
 import { namesOutsideService, withOutsideService } from "./outside-service.js";
@@ -37,6 +39,7 @@ import { relaysTo } from "./relays.js";
 import { unsupportedReasonsOf, rejectFileAccess } from "./unsupported.js";
 import { ServiceNode } from "./service-node.js";
 import { endedAtBoot, hostOf, serviceLog, type StartedProject } from "./start.js";
+import { tracingHint } from "./tracing.js";
 import { ServiceVersions } from "./upgrade.js";
 
 export interface ComposeClusterOptions extends ClusterOptions {
@@ -54,6 +57,7 @@ const megabyte = 1024 * 1024;
 export class ComposeCluster extends RealCluster<ServiceNode, FilteredLinks> {
   override readonly versions: ServiceVersions;
   readonly serviceConnections: Diversions;
+  readonly hasReplicatedPeers: boolean;
   readonly #captures: Captures;
   readonly #identity: RunIdentity;
   readonly #redirects: OutsideRedirects;
@@ -110,6 +114,7 @@ export class ComposeCluster extends RealCluster<ServiceNode, FilteredLinks> {
     });
 
     this.versions = new ServiceVersions(this, options, (event) => this.emit(event));
+    this.hasReplicatedPeers = !realOptions.namesOutsideService && hasReplicatedPeers(options.project);
 
     const links = callingLinksOf(options.project);
     const trace = new RequestTrace(new RequestKinds(options.system.services));
@@ -148,6 +153,8 @@ export class ComposeCluster extends RealCluster<ServiceNode, FilteredLinks> {
       return report;
     } catch (error) {
       await this.teardown();
+      if (this.options.prepare?.includes("hold-threads") && !signal.aborted)
+        this.emit({ type: "output", line: tracingHint });
       const { reason } = this.#bootAbort.signal as { readonly reason: unknown };
       throw reason instanceof ClusterError ? reason : error;
     } finally {
@@ -225,7 +232,7 @@ export class ComposeCluster extends RealCluster<ServiceNode, FilteredLinks> {
     this.running.resolve({ docker, started });
 
     await allOrFirstError([
-      this.#connectLinks(started),
+      this.#connectLinks(docker, started),
       ...[...started.services].map(([name, inspection]) => this.#watchService(run, name, inspection)),
     ]);
 
@@ -241,8 +248,8 @@ export class ComposeCluster extends RealCluster<ServiceNode, FilteredLinks> {
   }
 
   /** Connects to the packet filter of each service with links, and tells the filters each other's addresses. */
-  async #connectLinks({ filters }: StartedProject): Promise<void> {
-    const { project, probes = true } = this.options;
+  async #connectLinks(docker: Docker, { filters }: StartedProject): Promise<void> {
+    const { project, probes = true, prepare = [] } = this.options;
     const ends = await allOrFirstError(
       servicesWithLinks(project).map(async (name) => {
         const { NetworkSettings } = requireBooted(filters.get(name), `a filter for ${name}`);
@@ -262,7 +269,10 @@ export class ComposeCluster extends RealCluster<ServiceNode, FilteredLinks> {
       }),
     );
 
-    this.proxies = await FilteredLinks.connect({ ends, nodes: this.nodes, probes });
+    const startLate = (node: NodeName, senders: readonly (readonly string[])[]) =>
+      LateSegments.start(docker, node, requireBooted(filters.get(node), `a filter for ${node}`), senders);
+    const late = prepare.includes("late-messages") && { startLate };
+    this.proxies = await FilteredLinks.connect({ ends, nodes: this.nodes, probes, ...late });
   }
 
   /** Connects to a service's filter at the first call. The filter's container must run by then. */

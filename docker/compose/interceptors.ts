@@ -7,6 +7,7 @@ import { dataDirectoryOf, dataMountsOf } from "./file/data.js";
 import { escapeDollars, type Model } from "./file/model.js";
 import { maxQuotedLines } from "./file/project.js";
 import type { StartOptions } from "./start.js";
+import { mayBorrowPtrace, mayBorrowPtraceForHolds, probeImage, whyNotTraced, type ImageFacts } from "./tracing.js";
 
 type PullOptions = Pick<StartOptions, "docker" | "project" | "signal" | "onProgress">;
 
@@ -33,29 +34,39 @@ export async function commandOfService(derived: Model, name: string, options: Pu
 export async function behindInterceptors(
   derived: Model,
   interceptorOf: (node: NodeName) => NodeInterceptor | undefined,
-  options: PullOptions,
+  options: PullOptions & Pick<StartOptions, "identity">,
 ): Promise<Model> {
   const { project } = options;
   const services = { ...derived.services };
+  const probedImages = new Map<string, ImageFacts>();
   for (const node of project.roles.nodes) {
     const interceptor = interceptorOf(node);
     const service = services[node];
     if (interceptor === undefined || service === undefined) continue;
 
-    // To shift a node's clocks, the interceptor reads the time-outs of system calls from the node's memory. Many
-    // servers switch to another user, and reading their memory then takes the capability SYS_PTRACE. So Minos adds
-    // ("lends") that capability, with two exceptions. The service may have it already. Or the service may share the
-    // processes of another container or of this machine (`pid`), which it must not be enabled to trace.
-    const addedCapabilities = [service["cap_add"] ?? []].flat();
-    const addsPtrace = /"(?:(?:CAP_)?SYS_PTRACE|ALL)"/i.test(JSON.stringify(addedCapabilities));
-    const hasPtrace = service["privileged"] === true || addsPtrace;
-    interceptor.isPtraceLent = interceptor.clock !== undefined && !hasPtrace && service["pid"] === undefined;
+    // A tracer reads the node's memory. Many servers switch to another user, and that then takes the capability
+    // SYS_PTRACE. So Minos adds ("lends") it to the container, and the interceptor takes it from the node's command.
+    const command = await commandOfService(derived, node, options);
+    let borrowsPtrace = interceptor.clock !== undefined && mayBorrowPtrace(service);
 
+    if (interceptor.threads !== undefined && interceptor.clock === undefined) {
+      const { image = "" } = service;
+      const facts = probedImages.get(image) ?? (await probeImage(options, image, interceptor));
+      probedImages.set(image, facts);
+
+      const whyNot = whyNotTraced(service, command, facts);
+      if (whyNot !== null) interceptor.threads.whyNotTraced = `${node} ${whyNot}`;
+      if (whyNot !== null && !interceptor.watchesFiles) continue;
+      borrowsPtrace = whyNot === null && mayBorrowPtraceForHolds(service, facts);
+    }
+
+    // The images of an upgrade share one interceptor.
+    interceptor.isPtraceLent ||= borrowsPtrace;
     services[node] = {
       ...service,
-      ...(interceptor.isPtraceLent ? { cap_add: [...addedCapabilities, "SYS_PTRACE"] } : {}),
+      ...(borrowsPtrace ? { cap_add: [...(service.cap_add ?? []), "SYS_PTRACE"] } : {}),
       entrypoint: interceptor.args(dataDirectoryOf(dataMountsOf(project, node)), interceptorInside),
-      command: await commandOfService(derived, node, options),
+      command,
       volumes: [
         ...(service.volumes ?? []),
         { type: "bind", source: escapeDollars(interceptor.folder), target: interceptorInside, read_only: true },

@@ -11,8 +11,10 @@ import {
 } from "../../cluster/index.js";
 import type { UnsupportedReasons, System } from "../../cluster/index.js";
 import { dataMountsOf } from "./file/data.js";
+import { namespaceOwnerOf } from "./file/model.js";
 import type { Project } from "./file/project.js";
 import { callingLinksOf } from "./links/diversions.js";
+import { mayConfigureNetwork } from "./network-reset.js";
 
 const noFiles = "Minos cannot do this to the volumes of a compose file";
 
@@ -48,6 +50,14 @@ export function unsupportedReasonsOf(
     const mounts = dataMountsOf({ model, roles }, node);
     return typeof mounts === "string" ? mounts : null;
   };
+  const whyNoLateMessages = (node: string): string | null => {
+    const inNamespace = Object.entries(services).filter(
+      ([name, service]) => (namespaceOwnerOf(service) ?? name) === node,
+    );
+    return inNamespace.some(([, service]) => mayConfigureNetwork(service))
+      ? `${node} may have packet rules of its own (NET_ADMIN), which the rule that holds messages would disturb`
+      : null;
+  };
 
   // A power cut only kills a node that has no data volume. So one node with such a volume is enough.
   const hasAnyData = roles.nodes.some((node) => whyNoData(node) === null);
@@ -61,7 +71,7 @@ export function unsupportedReasonsOf(
   return {
     ...sameReasonFor([...capabilityNames.filter(needsLinks), "packet-loss"], whyNoLinkFaults),
     ...sameReasonFor(
-      ["shape-bandwidth", "shape-slicing", "shape-limit-data", "shape-reset", "shape-slow-close", "late-messages"],
+      ["shape-bandwidth", "shape-slicing", "shape-limit-data", "shape-reset", "shape-slow-close"],
       "it needs a proxy, and the services of a compose file talk directly",
     ),
     ...sameReasonFor(
@@ -73,6 +83,7 @@ export function unsupportedReasonsOf(
       (callingLinksOf({ model, roles }).length > 0
         ? null
         : "no node uses a database or a service of another image, in a network that is not internal"),
+    "late-messages": whyNoLinkFaults ?? firstReason(whyNoLateMessages),
     "pause-clients": roles.client === null ? null : "the engine cannot signal a client that runs in a container",
     "damage-file": firstReason(whyNoData),
     "change-members": unsupportedBySystem(system)["change-members"] ?? whyNoRejoin,
@@ -80,7 +91,8 @@ export function unsupportedReasonsOf(
       services[node]?.["cpu_quota"] === undefined ? null : `${node} has its own cpu_quota`,
     ),
     ...unsupportedByInterceptors(),
-    "hold-threads": "the services of a compose file often change their user, and the tracer then loses access to them",
+    // A system that cannot run behind the interceptor for crash points cannot do so for held threads either.
+    "hold-threads": system.unsupportedFaults?.["crash-points"] ?? unsupportedByInterceptors()["hold-threads"],
     "power-cut": whyNoDiskHolder() ?? (hasAnyData ? null : firstReason(whyNoData)),
     ...system.unsupportedFaults,
   };

@@ -20,6 +20,8 @@ function chanceDuring(step: Step, kinds: FaultKinds): number {
 }
 
 export function heldThreads(trial: FaultsOfTrial, { limits, random, randomOfRun }: TrialContext): readonly Step[] {
+  if (limits.hasReplicatedPeers === false) return [];
+
   const chance = Math.max(...stepsOf(trial).map((step) => chanceDuring(step, limits.kinds)));
   if (!randomOfRun.chance(shareOfRuns) || !random.chance(chance)) return [];
 

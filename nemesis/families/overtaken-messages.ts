@@ -17,7 +17,7 @@ export function overtakenMessages(context: TrialContext): readonly Sequence[] {
   const { limits, group } = context;
   // Each receiver may be cut off for a while, which is too much for a system that needs survivors.
   if (group.members.length < 2 || limits.system.needsSurvivor === true) return [];
-  if (!limits.capabilities["late-messages"].able) return [];
+  if (!limits.capabilities["late-messages"].able || limits.hasReplicatedPeers === false) return [];
 
   const withElections = canLoseEachLeader(context) ? [byElection, byLaterElection, byOperator] : [];
   const sequence = newSequence(context);

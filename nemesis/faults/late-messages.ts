@@ -33,7 +33,7 @@ export const lateMessages: FaultDefinition<Frozen<v.InferOutput<typeof schema>>>
   schema,
   description:
     "Holds back the next messages on the listed links, and resets their connections for the sender alone. New connections pass, and so overtake the held messages. At the end, the receiver gets those in their order on the old connections, unless it has closed them. The reset comes `collect_ms` after the first held byte. See [late messages](faults.md#late-messages).",
-  confirmedOn: "the proxy holds bytes of each link that carries any",
+  confirmedOn: "bytes are held on each link whose connections carry any",
   confirmedOff: "each held byte has gone to its receiver's socket, or that socket was closed",
   title: () => "late messages",
   ends: () => "The held messages are released",
@@ -53,15 +53,29 @@ export const lateMessages: FaultDefinition<Frozen<v.InferOutput<typeof schema>>>
 
 const heldOn = (sample: Sample, name: string): number | undefined => sample.links.get(name)?.late?.heldBytes;
 const arrivedOn = (sample: Sample, name: string): number | undefined => sample.links.get(name)?.late?.deliveredBytes;
+const passedOn = (sample: Sample, name: string): number | undefined => sample.links.get(name)?.late?.passedBytes;
+
+/** The bytes that the link's other connections have delivered between two samples. */
+function passedBetween(earlier: Sample, later: Sample, name: string) {
+  const passedBytes = passedOn(later, name);
+  if (passedBytes === undefined) return deliveredSince(earlier, later, name);
+  return passedBytes - (passedOn(earlier, name) ?? passedBytes);
+}
 
 function deliverLate(links: readonly DirectedLink[], collectMs: number): Action {
   /** For each link, the first sample in which it held bytes. Whatever the link delivers after that is newer. */
   const firstHeld = new Map<string, Sample>();
+  const lastPassedBytes = new Map<string, number | undefined>();
 
   const confirmHeld = confirmLinks(links, (name, sample) => {
     const heldBytes = heldOn(sample, name) ?? 0;
     if (heldBytes > 0 && !firstHeld.has(name)) firstHeld.set(name, sample);
-    return seenOnLink(heldBytes > 0, { extra: { held_bytes: heldBytes } });
+
+    // A link that carries only datagrams has nothing to hold.
+    const passedBytes = passedOn(sample, name);
+    const isTooLittle = passedBytes !== undefined && passedBytes === lastPassedBytes.get(name);
+    lastPassedBytes.set(name, passedBytes);
+    return seenOnLink(heldBytes > 0, { extra: { held_bytes: heldBytes } }, { isTooLittle });
   });
 
   const confirmReleased = (beforeHeal: Sample): Confirmation =>
@@ -69,7 +83,7 @@ function deliverLate(links: readonly DirectedLink[], collectMs: number): Action 
       const arrivedBytes = arrivedOn(sample, name) ?? 0;
       return seenOnLink(heldOn(sample, name) === 0, {
         late_bytes: Math.max(0, arrivedBytes - (arrivedOn(beforeHeal, name) ?? arrivedBytes)),
-        overtaking_bytes: deliveredSince(firstHeld.get(name) ?? beforeHeal, beforeHeal, name),
+        overtaking_bytes: passedBetween(firstHeld.get(name) ?? beforeHeal, beforeHeal, name),
       });
     });
 

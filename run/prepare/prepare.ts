@@ -512,6 +512,7 @@ export async function scheduleLimits(test: TestToSchedule): Promise<ScheduleLimi
     capabilities: capabilitiesOf(cluster, system),
     adminActions: cluster.adminActions?.offered ?? [],
     callingLinks: cluster.serviceConnections?.links,
+    hasReplicatedPeers: cluster.hasReplicatedPeers,
     upgradeTo: plan.upgrade_to?.split(","),
   };
 }

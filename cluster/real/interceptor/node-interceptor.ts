@@ -161,6 +161,11 @@ export class NodeInterceptor {
     chmodSync(this.options.directory, 0o710);
   }
 
+  /** Whether the run needs the node's file calls, for crash points. */
+  get watchesFiles(): boolean {
+    return this.options.abilities.includes("crash-points");
+  }
+
   /** The arguments to put before the node's command. Give both paths as the node sees them. */
   args(dataDirectory: string, folder = this.folder): readonly string[] {
     return [join(folder, "minos-interceptor"), folder, dataDirectory];
@@ -368,9 +373,8 @@ export class NodeInterceptor {
     void this.#sendOrder(session, this.#orderForNextStart);
     this.#orderForNextStart = null;
     this.#clock?.handOver();
-    if (this.threads) void this.#ask(session, "follow-threads");
-    const watchesFiles = this.options.abilities.includes("crash-points");
-    void this.#ask(session, `start ${Number(watchesFiles)} ${Number(this.isPtraceLent)}`);
+    if (this.threads?.whyNotTraced === null) void this.#ask(session, "follow-threads");
+    void this.#ask(session, `start ${Number(this.watchesFiles)} ${Number(this.isPtraceLent)}`);
     if (this.threads) void this.#ask(session, this.threads.request);
   }
 

@@ -33,6 +33,8 @@ function firstObstacleOf(processes: readonly TracedProcess[]): string | null {
 }
 
 export class NodeThreads {
+  /** A backend sets this before the start if a tracer could disturb the node, which then gets none for its threads. */
+  whyNotTraced: string | null = null;
   #order: HoldOrder | null = null;
   /** The living processes by their ids, with the youngest last. */
   readonly #processes = new Map<number, TracedProcess>();
@@ -66,6 +68,8 @@ export class NodeThreads {
 
   /** See `Threads.whyImpossible`. */
   get whyImpossible(): string | null {
+    if (this.whyNotTraced !== null) return this.whyNotTraced;
+
     const processes = [...this.#processes.values()];
     return processes.some(({ fitness }) => fitness === "holdable") ? null : firstObstacleOf(processes);
   }

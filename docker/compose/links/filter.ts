@@ -1,11 +1,11 @@
 // Talks to the packet filter of one service (docker/scripts/filter.pl), over the input and output of its container.
 // A request and its answer are single lines that begin with the same number. Any other line is an error message.
 import { createInterface } from "node:readline";
-import { PassThrough, type Duplex } from "node:stream";
+import { PassThrough, type Duplex, type Readable } from "node:stream";
 import type Docker from "dockerode";
 import { captureProgram, ClusterError, findProgram } from "../../../cluster/index.js";
 import { callEngine, packetToolFiles, type Images } from "../../index.js";
-import { isFilterable } from "./filter-program.js";
+import { isFilterable, lateProgram } from "./filter-program.js";
 
 const answerWithinMs = 10_000;
 const maxErrorCharacters = 400;
@@ -23,7 +23,7 @@ export async function filterImage(images: Images): Promise<string> {
   const missing = ["perl", "iptables-nft"].filter((name) => findProgram(name) === null);
   if (missing.length > 0)
     throw new ClusterError(`this machine lacks ${missing.join(" and ")}`, "on Debian, install perl-base and iptables");
-  return images.withOnly("filter", ["perl", captureProgram(), ...packetToolFiles()]);
+  return images.withOnly("filter", ["perl", captureProgram(), lateProgram(), ...packetToolFiles()]);
 }
 
 export async function attachFilter(docker: Docker, container: Docker.Container, service: string): Promise<Filter> {
@@ -33,7 +33,11 @@ export async function attachFilter(docker: Docker, container: Docker.Container, 
   )) as unknown as Duplex;
   const output = new PassThrough();
   docker.modem.demuxStream(stream, output, output);
+  return filterOver(stream, output, service);
+}
 
+/** Sends requests to `stream`, and reads their answers from `output`. */
+export function filterOver(stream: Duplex, output: Readable, service: string): Filter {
   // For each request that awaits its answer, by its number: the function that settles it.
   const pending = new Map<string, (answer: readonly string[] | Error) => void>();
   // The start of the filter's error messages, which are quoted if it ends.

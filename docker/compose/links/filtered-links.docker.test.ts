@@ -1,32 +1,15 @@
 // What the services themselves and their kernels see of a cut. The filters' own counts prove nothing here.
 import { readFileSync } from "node:fs";
-import { fileURLToPath } from "node:url";
 import { afterAll, afterEach, beforeAll, expect, test } from "vitest";
-import { nodeName, partOf, type NodeName, type System } from "../../../cluster/index.js";
+import { nodeName, partOf, type NodeName } from "../../../cluster/index.js";
 import { BenchCluster } from "../../../cluster/testing/bench-cluster.js";
 import { elapse, until } from "../../../cluster/testing/until.js";
 import { isNightly } from "../../../test/testing/cases.js";
-import { tinySystem } from "../../../test/tiny-system/description.js";
 import { ComposeCluster } from "../cluster.js";
 import { readProject } from "../file/project.js";
+import { chatter, type Heard } from "../testing/chatter-system.js";
 import { describeWithCompose, writeProject } from "../testing/tiny-project.js";
 
-type Heard = Readonly<Record<"datagrams" | "bytes" | "sendErrors", number>>;
-
-const chatter: System = {
-  ...tinySystem(),
-  ports: { client: 5002, peer: 5001, admin: 5002 },
-  launch: ({ peers }) => ({
-    program: { kind: "node", directory: fileURLToPath(new URL("../testing", import.meta.url)), entry: "chatter.js" },
-    args: [...peers.keys()],
-    environment: {},
-    files: [],
-  }),
-  status: async ({ host, port }, signal, { node }) => {
-    const answer = await fetch(`http://${host}:${port}`, { signal, headers: { connection: "close" } });
-    return { node, ready: true, groups: [], extra: (await answer.json()) as Heard };
-  },
-};
 const a = nodeName("n1");
 const b = nodeName("n2");
 const there = { from: a, to: b };

@@ -9,10 +9,11 @@
 //
 // A "reading" asks all filters for their counts (`#read`).
 import { allOrFirstError } from "../../../common/index.js";
-import { ClusterError, linkName } from "../../../cluster/index.js";
+import { ClusterError, linkName, requireBooted } from "../../../cluster/index.js";
 import type { CutMode, DirectedLink, LinkObservation, LinkProxies, LinkShape } from "../../../cluster/index.js";
 import type { NodeName, PacketCounts, Packets, Recreated } from "../../../cluster/index.js";
 import type { Filter } from "./filter.js";
+import type { LateSegments } from "./late-segments.js";
 
 /** A service with its filter, at which links begin and end. */
 export interface Endpoint {
@@ -70,6 +71,8 @@ export interface FilteredLinksOptions {
   readonly nodes: readonly NodeName[];
   /** Whether idle links get a datagram at each reading, so that a fault on them can be confirmed. */
   readonly probes: boolean;
+  /** Starts the second queue of a receiver. Only a run with late messages has this function. */
+  readonly startLate?: (receiver: NodeName, senders: readonly (readonly string[])[]) => Promise<LateSegments>;
 }
 
 export class FilteredLinks implements LinkProxies {
@@ -81,6 +84,7 @@ export class FilteredLinks implements LinkProxies {
   readonly #kindsInUse = new Set<LinkKind>();
   /** Whether a reading has found a fault on a link between two nodes. */
   #hasHadFault = false;
+  readonly #lateSegments = new Map<Endpoint, LateSegments>();
 
   private constructor(private readonly options: FilteredLinksOptions) {
     for (const from of options.ends)
@@ -96,7 +100,18 @@ export class FilteredLinks implements LinkProxies {
     // A filter's own service appears in its list as "-".
     const listFor = (to: Endpoint) => ends.map((from) => (from === to ? "-" : [...from.addresses.values()].join(",")));
     await allOrFirstError(ends.map((to) => to.filter.request("peers", ...listFor(to))));
-    return new FilteredLinks(options);
+
+    const links = new FilteredLinks(options);
+    await allOrFirstError(ends.map((to) => links.#startLate(to)));
+    return links;
+  }
+
+  async #startLate(to: Endpoint): Promise<void> {
+    const { ends, nodes, startLate } = this.options;
+    if (startLate === undefined || !nodes.includes(to.name)) return;
+
+    const senders = ends.map((from) => (from !== to && nodes.includes(from.name) ? [...from.addresses.values()] : []));
+    this.#lateSegments.set(to, await startLate(to.name, senders));
   }
 
   /** Whether faults have hit links between nodes that sent each other nothing. */
@@ -118,18 +133,34 @@ export class FilteredLinks implements LinkProxies {
     return this.#change(links, { cut: null, shape: null });
   }
 
-  healEverything(): Promise<Recreated> {
+  async holdNext(links: readonly DirectedLink[], collectMs: number | null): Promise<Recreated> {
+    const changes = links.map(async (link) => {
+      const { from, to } = this.#stateOf(link);
+      const sender = this.options.ends.indexOf(from);
+      const segments = this.#lateSegments.get(to);
+
+      if (collectMs === null) await segments?.release(sender);
+      else await requireBooted(segments, "a queue for late messages").collect(sender, collectMs);
+    });
+    await allOrFirstError(changes);
+    return nothingRecreated;
+  }
+
+  async healEverything(): Promise<Recreated> {
     const all = [...this.#links.values()].map(({ link }) => link);
+    await this.holdNext(all, null);
     return this.#change(all, { cut: null, shape: null, loss: null });
   }
 
   async observeLinks(): Promise<readonly LinkObservation[]> {
-    return (await this.#read()).map(({ state: { link }, counts, read }) => ({
+    return (await this.#read()).map(({ state: { link, cut }, counts, read, late, heldConnections = 0 }) => ({
       link,
       offeredBytes: counts.offered,
       deliveredBytes: counts.delivered,
       lostBytes: counts.lost,
-      openConnections: counts.open,
+      ...(late !== undefined && { late }),
+      // A cut cannot close a held connection, which is open only for its receiver.
+      openConnections: cut === null ? counts.open : Math.max(0, counts.open - heldConnections),
       acceptedConnections: counts.accepted,
       refusedConnections: null,
       read,
@@ -212,13 +243,17 @@ export class FilteredLinks implements LinkProxies {
     const readings = await allOrFirstError(
       ends.map(async (to) => {
         const startedMs = performance.now();
-        const answer = await to.filter.request("count");
+        const [answer, lateCounts] = await Promise.all([
+          to.filter.request("count"),
+          this.#lateSegments.get(to)?.count(),
+        ]);
         // When the filter was asked, and when it answered. The counts are from some moment in between.
         const read = { startedMs, endedMs: performance.now() };
         const senders = [...ends.entries()].filter(([, from]) => from !== to);
         return senders.map(([index, from]) => ({
           state: this.#stateOf({ from: from.name, to: to.name }),
           counts: countsOf(answer[index]),
+          ...lateCounts?.[index],
           read,
         }));
       }),

@@ -8,7 +8,7 @@ import { escapeDollars, type Service } from "../file/model.js";
 import { findCompose } from "../file/program.js";
 
 /** Like `describe`, where an engine and Compose are. Await it at the top of a test file. */
-export async function describeWithCompose(name: string, define: () => void): Promise<void> {
+export async function describeWithCompose(name: string, define: () => unknown): Promise<void> {
   const missing = await Promise.all([findCompose(), readEngine(connectEngine())]).then(
     () => null,
     (error: Error) => `${error.message}; run docker/prepare.sh`,

@@ -71,7 +71,7 @@ static long execute(char **arguments, char **inherited) {
   char *environment[count + 2];
   memcpy(environment, inherited, count * sizeof *inherited);
   // Some releases of Node.js would write through io_uring, which no filter sees. This variable turns that off.
-  environment[count] = "UV_USE_IO_URING=0";
+  environment[count] = watches_files || has_clock ? "UV_USE_IO_URING=0" : NULL;
   environment[count + 1] = NULL;
 
   if (skip_past(arguments[0], "/")) return sys(execve, arguments[0], arguments, environment);

@@ -221,11 +221,10 @@ static long enter_tracer(int tracer, bool is_ptrace_lent) {
   while (!handshake->attached) sleep_ms(1);
   sys(prctl, PR_SET_PTRACER, 0);
   // A run can do without held threads, and its verdict then says so.
-  if (!has_clock) return 0;
-  if (handshake->attached < 0) return handshake->attached;
+  if (has_clock && handshake->attached < 0) return handshake->attached;
 
   // If the container was given CAP_SYS_PTRACE only for the tracer's sake, the node must not keep it, so it is dropped
-  // here. With no_new_privs, no program can regain it.
+  // here. No program can regain it, because it leaves the bounding set, or because a clock sets no_new_privs.
   struct __user_cap_header_struct header = {_LINUX_CAPABILITY_VERSION_3, 0};
   struct __user_cap_data_struct sets[2];
   if (is_ptrace_lent && sys(capget, &header, sets) == 0) {
@@ -238,5 +237,5 @@ static long enter_tracer(int tracer, bool is_ptrace_lent) {
     if (result < 0) return result;
   }
 
-  return install_clock_filter();
+  return has_clock ? install_clock_filter() : 0;
 }
