@@ -105,10 +105,12 @@ export function describeRedis(entry: CatalogueEntry, release: Release, settings:
     launch(context) {
       const { node, dataDirectory } = context;
       sentinels.learn(node, context.addressOf(node));
+      // A program that cannot read its configuration starts with its defaults, and would then listen on all addresses.
+      const bind = ["--bind", context.listenOn("client").host];
       return {
         program,
-        args: [`${dataDirectory}/redis.conf`],
-        companions: [{ program, args: [`${dataDirectory}/sentinel.conf`, "--sentinel"] }],
+        args: [`${dataDirectory}/redis.conf`, ...bind],
+        companions: [{ program, args: [`${dataDirectory}/sentinel.conf`, "--sentinel", ...bind] }],
         // Both programs write the result of each failover into their configuration, so Minos writes each file only
         // once.
         files: [
