@@ -175,8 +175,16 @@ static Fitness read_symbols(Program *program, unsigned type, int min_count) {
       if (skip_any(name, "__asan_init __lsan_init ")) return SANITIZED;
       if (skip_prefix(name, "_ZN2v88internal")) return ON_RUNTIME;
 
+      // Before Go 1.18, the table has another format, so only this symbol shows that the rules for Go's names apply.
+      if (type == SHT_SYMTAB && !program->is_go && skip_prefix(name, "runtime.goexit")) {
+        program->is_go = true;
+        program->function_count = 0;
+        return read_symbols(program, type, min_count);
+      }
+
+      bool is_of_library = program->is_go ? is_of_go_library(name) : is_of_native_library(name);
       bool is_function = ELF64_ST_TYPE(symbol->st_info) == STT_FUNC && symbol->st_shndx && symbol->st_size;
-      if (is_function && *name && !is_of_native_library(name)) add_function(program, symbol->st_value, name);
+      if (is_function && *name && !is_of_library) add_function(program, symbol->st_value, name);
     }
   }
   return program->function_count >= min_count ? HOLDABLE : NO_SYMBOLS;
