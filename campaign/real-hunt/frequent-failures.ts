@@ -2,7 +2,7 @@
 //
 // A run ends at its first violation. If every second compaction makes a watcher miss an event, a bug that needs ten
 // compactions never shows, however many runs the family gets. So when a pair of a workload and a family has failed twice
-// in the same way, it gets one short run to itself that goes on after violations. The worst violation of that run is then
+// in the same way, it gets one run to itself that goes on after violations. The worst violation of that run is then
 // its find.
 import type { Cell } from "../record/header.js";
 import { originOf } from "../record/origin.js";

@@ -130,7 +130,7 @@ function fittedLengthMs({ timeLimits }: RealHunt, wantedMs: number, leftMs: numb
 function wantedLengthMs(
   { timeLimits, families, choices }: RealHunt,
   tally: Tally,
-  { nodes, nemesis }: Cell,
+  { nodes, nemesis, on_violation: onViolation }: Cell,
   overheadMs: number,
 ): number {
   const allWeights = totalWeightOf(
@@ -139,7 +139,9 @@ function wantedLengthMs(
   );
   const names = nemesis?.split(",") ?? [];
   const hasFavourite = choices.some((choice) => choice.nodes === nodes && choice.favourites?.includes(names[0] ?? ""));
-  const shareOfWeights = nemesis === null ? 1 : totalWeightOf(names, families) / allWeights;
+  // The run behind a frequent failure is the only one in which its family gets many trials, so it has the full length.
+  const hasFullLength = nemesis === null || onViolation === "continue";
+  const shareOfWeights = hasFullLength ? 1 : totalWeightOf(names, families) / allWeights;
   const minShare = hasFavourite ? minShareOfLength.withFavourite : minShareOfLength.usual;
   const shareOfLength = Math.min(1, Math.max(minShare, shareOfWeights / shareForFullLength));
   const ownMs = Math.max(timeLimits.minMs, wholeSecondsOf(shareOfLength * timeLimits.defaultMs));
