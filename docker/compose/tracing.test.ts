@@ -22,6 +22,7 @@ test.each<[string, Service, Partial<ImageFacts>, string]>([
   ["has its own seccomp profile", { security_opt: ["seccomp=strict.json"] }, {}, "profile"],
   ["has s6-overlay", {}, { hasS6Overlay: true }, "process 1"],
   ["runs systemd", { command: ["/sbin/init"] }, {}, "process 1"],
+  ["runs systemd through a shell", { command: ["sh", "-c", "prepare; exec /sbin/init"] }, {}, "process 1"],
   ["could not get its stop signal", { cap_drop: ["ALL"], cap_add: ["SETUID"] }, {}, "KILL"],
   ["may call sudo as another user", {}, { user: "app", hasSudo: true }, "gain rights"],
   ["may rely on the capabilities of a file", { user: "100:0", cap_add: ["IPC_LOCK"] }, {}, "gain rights"],

@@ -101,7 +101,9 @@ export function whyNotTraced(service: Service, command: readonly string[], image
   if (hasProfile || service["runtime"] !== undefined)
     return "has a runtime or a security profile of its own, which may forbid a tracer";
 
-  const startsInit = /(?:^|\/)(?:init|systemd|runit(?:-init)?|openrc-init)$/.test(command[0] ?? "");
+  const startsInit = /(?:^|\bexec )(?:\S*\/)?(?:init|systemd|runit(?:-init)?|openrc-init)(?:\s|$)/.test(
+    command.join(" "),
+  );
   const inspectsProcess1 = /\/proc\/1\/(?!fd\/)/.test(JSON.stringify([command, service.healthcheck]));
   if (image.hasS6Overlay || startsInit || inspectsProcess1) return "needs its command to be process 1";
 

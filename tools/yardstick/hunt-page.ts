@@ -107,7 +107,10 @@ Two of them missed, etcd-19179 and patroni-2689, and a second hunt on the idle m
 A fourth series repeated the other ten on an idle machine. It missed etcd-15247 twice, because a leader's hanging sync and a workload with leases had met only once.
 We then changed the family \`stalled-leaders\`.
 A fifth series repeated all fifteen on commit \`2650ccbf\` and an idle machine, after hunts had gained failed reads, held threads and late messages.
-Its first hunts missed zookeeper-4925 and zookeeper-4643, and found etcd-17780 only after the budget, so these three got a second one. That missed etcd-17780. Most other rows, and the two misses in Ratis, are from earlier builds.
+Its first hunts missed zookeeper-4925 and zookeeper-4643, and found etcd-17780 only after the budget, so these three got a second one. That missed etcd-17780.
+We changed the fault \`kill-after\`, missed it once more, broke a further hunt off, and made the run behind a frequent failure longer.
+A sixth series then repeated all fifteen on commit \`78972fbb\` and an idle machine, and found each. zookeeper-4925, patroni-2787 and etcd-19179 needed a second hunt.
+Most other rows, and the two misses in Ratis, are from earlier builds.
 An earlier search gave each run one workload. On two faster cores, it found etcd-20418 in 4 of 4 hunts (83 to 239 s), zookeeper-4925 in 3 of 4,
 etcd-19179 and etcd-15247 in 1 of 2 each, etcd-20221 in 2 of 2, and the bug of Ratis in 3 of 3. It tried fewer kinds of faults, and each of them far more often. This page in commit \`1d479ee6\` has its other results.`,
     ...ofBugs("hunted", results),

@@ -46,7 +46,7 @@ const missing: Readonly<Record<string, string>> = {
   "etcd-13766":
     "It needs many kills at crash points under a high rate of writes, and other bugs of that version ended 13 of 16 runs. The hunt was stopped after 253 s, because the yardstick mistook etcd-14685 for this bug.",
   "nats-6888":
-    "Other violations end most runs of that version within their first trials. We have not established why `deep` shows it and the families of a hunt do not.",
+    "Other violations end most runs of that version within their first trials. It also needs a crash loop while the creation of the stream is the last entry in the log of the meta group, and so as the first fault of a run.",
   "nats-6943":
     "It needs an old leader to answer a catch-up. Only some of the faults inside a catch-up depose its source.",
 };
