@@ -27,7 +27,7 @@ export interface Reached {
     readonly confirmed: boolean;
     /** What the trial has done: the kinds of its confirmed faults, its transitions and its bites (bites.ts). */
     readonly effects?: readonly string[];
-    /** The hashes of what the system first did in this trial (behaviours.ts). Only the runs of a hunt have them. */
+    /** The hashes of what the system first did in this trial (behaviours.ts). Only a run with a `memory` has them. */
     readonly behaviours?: readonly number[];
     /** Set if an overloaded machine has cost the trial much of its load. It then does not show that a bug is gone. */
     readonly shed_load?: true;

@@ -19,7 +19,7 @@ export const snapshotThreshold = "snapshot-every";
  * No task comes for this long after the first operation. Tasks write to the log of the meta group, and a run's first
  * fault is to meet that log as the set-up has left it.
  */
-const untouchedMs = 8_000;
+const firstTaskAfterMs = 8_000;
 
 /** The stream of a group, as one client reaches it. */
 export interface StreamSite extends Pick<TaskSite, "connection" | "client"> {
@@ -50,7 +50,7 @@ export function createHousekeeper(thresholds: Thresholds, serverCount: number): 
     if (snapshotEvery !== undefined) ofGroups[group]?.snapshots.countOperation(site, snapshotEvery * (group + 1));
 
     firstOperationMs ??= performance.now();
-    if (performance.now() < firstOperationMs + untouchedMs) return;
+    if (performance.now() < firstOperationMs + firstTaskAfterMs) return;
 
     if (hasRemovals(group)) ofGroups[group]?.removals.countOperation(site, taskEvery);
     ofScratchStream.countOperation({ ...shared, stream: scratchStream, scratchPrefix: scratchStream }, taskEvery);
