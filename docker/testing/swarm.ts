@@ -41,8 +41,9 @@ export interface Engine {
 const inside = `hostname "$1" && mount -t tmpfs tmpfs /run && ip link set lo up && echo {} >/run/daemon.json || exit
 dockerd --config-file /run/daemon.json --data-root /run/data --host "$2" --cgroup-parent "/$3" --bridge none --iptables=false &
 read -r _`;
+// The host's unmounts must propagate, or a copy of a mount would keep another test's disk busy after its power cut.
 const outside = `exec 3<&0 2>"$5"
-unshare --net --uts --mount --pid --fork --mount-proc sh -c "$1" sh "$2" "$3" "$4" <&3 >&2 &
+unshare --net --uts --mount --propagation slave --pid --fork --mount-proc sh -c "$1" sh "$2" "$3" "$4" <&3 >&2 &
 echo $!
 wait
 find /sys/fs/cgroup/"$4" /sys/fs/cgroup/*/"$4" -depth -type d -delete`;

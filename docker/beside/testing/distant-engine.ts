@@ -52,5 +52,7 @@ export function asOrdinaryUser(): readonly string[] {
   );
   const hide = [...new Set(programs)].map((path) => `mount --bind /dev/null '${path}'`);
   const user = [`--reuid=${ordinaryUser}`, `--regid=${ordinaryUser}`, `--groups=${dockerGroup}`];
-  return ["unshare", "--mount", "sh", "-ec", [...hide, 'exec "$@"'].join("\n"), "sh", "setpriv", ...user];
+  // The host's unmounts must propagate, or a copy of a mount would keep another test's disk busy after its power cut.
+  const ownMounts = ["unshare", "--mount", "--propagation", "slave"];
+  return [...ownMounts, "sh", "-ec", [...hide, 'exec "$@"'].join("\n"), "sh", "setpriv", ...user];
 }

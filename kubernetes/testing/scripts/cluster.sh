@@ -29,6 +29,7 @@ for hierarchy in $hierarchies; do
 done
 
 # With these namespaces, the host's own containerd, networks and packet filters notice nothing.
-unshare --net --uts --ipc --mount --pid --fork --kill-child --mount-proc \
+# The host's unmounts must propagate, or a copy of a mount would keep another test's disk busy after its power cut.
+unshare --net --uts --ipc --mount --propagation slave --pid --fork --kill-child --mount-proc \
   sh "${0%/*}/control-plane.sh" "$port" "$@" 3</proc/self/ns/net >logs/control-plane 2>&1 ||
   { cat logs/control-plane >&2; exit 1; }

@@ -39,7 +39,7 @@ for machine in "$@"; do
   ip netns add "$machine"
   ip link add "$machine" master switch up type veth peer eth0 netns "$machine"
   ip route add "10.244.$number.0/24" via "10.200.0.$number"
-  nsenter --net="/run/netns/$machine" unshare --uts --ipc --mount --pid --fork --mount-proc \
+  nsenter --net="/run/netns/$machine" unshare --uts --ipc --mount --propagation slave --pid --fork --mount-proc \
     sh "$scripts/machine.sh" "$machine" "$@" >"logs/$machine" 2>&1 3<&- &
 done
 
