@@ -56,7 +56,7 @@ test("both readers refuse each damaged list of events that JSON.parse refuses", 
     const text = whole.slice(0, offset) + random.pick(pieces) + whole.slice(offset + random.integer(0, 1));
     if (!isJson(text)) expect(refusalsOf(text, "json"), text).not.toContain(null);
   }
-}, 120_000);
+});
 
 function isJson(text: string): boolean {
   try {

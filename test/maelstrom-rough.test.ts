@@ -136,17 +136,13 @@ test("a hunt slows its faults for a program that answers late, unless the user h
 });
 
 if (isNightly) {
-  test.each(mistakes)(
-    "a hunt does not accuse the correct node of %s",
-    async (workload) => {
-      const verdicts = [];
-      for (let seed = 1; seed <= 10; seed += 1)
-        verdicts.push(await hunted(`${mistaken(workload)} fixed`, workload, seed));
-      expect(verdicts.flatMap(({ violations }) => violations)).toEqual([]);
-      expect(verdicts.map(({ valid }) => valid)).toContain(true);
-    },
-    120_000,
-  );
+  test.each(mistakes)("a hunt does not accuse the correct node of %s", async (workload) => {
+    const verdicts = [];
+    for (let seed = 1; seed <= 10; seed += 1)
+      verdicts.push(await hunted(`${mistaken(workload)} fixed`, workload, seed));
+    expect(verdicts.flatMap(({ violations }) => violations)).toEqual([]);
+    expect(verdicts.map(({ valid }) => valid)).toContain(true);
+  });
 
   // `minos hunt` finds a new seed if a change of the faults has moved the critical moment.
   test.each([

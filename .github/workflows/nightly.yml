@@ -4,14 +4,9 @@ on:
     - cron: "17 2 * * *"
   workflow_dispatch:
 jobs:
-  # One after another, the parts take longer than the time limit. So each gets a machine of its own.
   nightly:
     runs-on: ubuntu-24.04
     timeout-minutes: 180
-    strategy:
-      fail-fast: false
-      matrix:
-        part: [unit, local, e2e, browser, docker, systems, releases]
     steps:
       - uses: actions/checkout@v4
       - uses: actions/setup-node@v4
@@ -25,7 +20,7 @@ jobs:
       - run: npm ci
       - run: npx --no-install minos systems kafka --install
       - run: npx --no-install minos systems mongodb --install
-      - run: npm run nightly -- ${{ matrix.part }}
+      - run: npm run nightly
         env:
           MINOS_REQUIRE_DOCKER: "1"
   # The job above skips this comparison, because only the compilers of Debian 12 give the committed bytes.

@@ -20,5 +20,4 @@ test.each(Object.keys(formats) as (keyof typeof formats)[])(
     // A reader that refuses everything is never wrong.
     expect(Math.min(verdicts.true, verdicts.false)).toBeGreaterThan(count / 50);
   },
-  600_000,
 );

@@ -14,7 +14,6 @@ test.each(Object.keys(readers) as (keyof typeof readers)[])(
     // A reader that refuses everything is never wrong.
     expect(Math.min(verdicts.true, verdicts.false)).toBeGreaterThan(count / 50);
   },
-  900_000,
 );
 
 test.each([6_551, 19_606])('json: a cas that answers "false" has failed in case %d', async (number) => {

@@ -60,7 +60,6 @@ describe.each(formats)("a file in the format %s", (format) => {
     (model, { valid }) => {
       expect(accusedBeginnings(textOf(format, model, valid), { model })).toEqual([]);
     },
-    60_000,
   );
 });
 

@@ -1,8 +1,7 @@
 // Each test file runs in one command at least, and never in one that it does not belong to.
-import { readdirSync, readFileSync } from "node:fs";
+import { readdirSync } from "node:fs";
 import { expect, test } from "vitest";
-import { parse } from "yaml";
-import { nightlyParts, realKinds } from "./kinds.js";
+import { filesTakingTurns, realKinds } from "./kinds.js";
 
 const made = new Set(["node_modules", "dist", "store"]);
 const files = readdirSync(".", { withFileTypes: true })
@@ -16,8 +15,6 @@ test("each test file has a known kind, so a misspelt one cannot put a real test 
   expect(files.filter((file) => !wellNamed.test(file))).toEqual([]);
 });
 
-test("the nightly workflow has a job for each part of the night", () => {
-  const workflow: unknown = parse(readFileSync(".github/workflows/nightly.yml", "utf8"));
-
-  expect(workflow).toHaveProperty("jobs.nightly.strategy.matrix.part", nightlyParts);
+test("each file that takes turns at night exists, so a renamed one cannot meet the others", () => {
+  expect([...filesTakingTurns].filter((file) => !files.includes(file))).toEqual([]);
 });

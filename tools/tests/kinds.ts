@@ -1,6 +1,6 @@
 // The kinds of tests. A file is called NAME[.KIND][.nightly].test.ts; CONTRIBUTING.md explains each kind.
 
-/** These use the real clock. Their files run one at a time, with nothing beside them. */
+/** The kinds that use the real clock. By day, their files run one at a time, with nothing beside them. */
 export const realKinds = ["local", "e2e", "browser", "docker", "systems"] as const;
 
 /** `unit` holds every file that names no real kind, so also the property tests. */
@@ -8,8 +8,8 @@ export const kinds = ["unit", ...realKinds] as const;
 
 export type Kind = (typeof kinds)[number];
 
-/** The parts of `npm run nightly`. The last one repeats the day's unit tests on other releases of Node.js. */
-export const nightlyParts = [...kinds, "releases"] as const;
+/** The real files that would disturb each other. At night they run beside the other files, but one after another. */
+export const filesTakingTurns: ReadonlySet<string> = new Set([]);
 
 const filesOf = (kind: Kind): string[] => [`**/*.${kind}.test.ts`, `**/*.${kind}.nightly.test.ts`];
 

@@ -1,8 +1,9 @@
 // The three test commands. Each goes on after a failure, so that one run shows everything.
 import { existsSync } from "node:fs";
 import { Command } from "commander";
-import { kinds, nightlyParts, realKinds, type Kind } from "./kinds.js";
+import { kinds, realKinds, type Kind } from "./kinds.js";
 import { build, checkSources, testKind, testReleases } from "./parts.js";
+import { testRealKinds } from "./real-night.js";
 import { isGreen, summaryOf, sumOf, tallyOfPaths, type PartResult, type Tally } from "./tally.js";
 
 type Part = Kind | "checks" | "releases";
@@ -13,7 +14,7 @@ const suites = {
   nightly: {
     called: "npm run nightly",
     does: "All tests, with ten times the generated cases. Run them on an idle machine.",
-    parts: nightlyParts,
+    parts: [...kinds, "releases"],
   },
 } as const satisfies Record<string, { called: string; does: string; parts: readonly Part[] }>;
 
@@ -41,17 +42,33 @@ async function timed(part: string, perform: () => Promise<Tally>): Promise<PartR
   return { ...(await perform()), part, tookMs: performance.now() - beganMs };
 }
 
+async function testInTurn(parts: readonly Part[], hasLowPriority = false): Promise<readonly PartResult[]> {
+  const ended: PartResult[] = [];
+  for (const part of parts) {
+    if (isKind(part)) ended.push(await timed(part, () => testKind(part, { paths, hasLowPriority })));
+    else if (part === "releases") ended.push(await timed(part, testReleases));
+  }
+  return ended;
+}
+
+/** The real tests run side by side. The others have no clock, so they can use the processor time that is left. */
+async function testAtNight(parts: readonly Part[]): Promise<readonly PartResult[]> {
+  const real = realKinds.filter((kind) => parts.includes(kind));
+  const others = parts.filter((part) => !real.some((kind) => kind === part));
+
+  const othersEnded = testInTurn(others, true);
+  const realEnded = real.length === 0 ? [] : [await timed("real", () => testRealKinds(real, paths))];
+  return [...(await othersEnded), ...realEnded];
+}
+
 process.env["MINOS_NIGHTLY"] = name === "nightly" ? "1" : "0";
 const beganMs = performance.now();
 // The checks only compute, and so do the unit tests, so they share the machine.
 const checked = wanted.includes("checks") ? [timed("checks", checkSources)] : [];
 const needsWhole = name !== "test" || !existsSync("dist/cli/main.js");
 const built = process.env["MINOS_BUILT"] === "1" ? [] : [await timed("build", () => build(needsWhole))];
-const results: PartResult[] = [];
-for (const part of built.every(isGreen) ? wanted : []) {
-  if (isKind(part)) results.push(await timed(part, () => testKind(part, { paths })));
-  else if (part === "releases") results.push(await timed(part, testReleases));
-}
+const test = name === "nightly" ? testAtNight : testInTurn;
+const results = built.every(isGreen) ? await test(wanted) : [];
 // A good build is not counted, so that a filter which selects no test cannot pass.
 const builds = built.map((result) => ({ ...result, passed: 0 }));
 const idle = { ...tallyOfPaths(paths, results), part: "paths", tookMs: 0 };

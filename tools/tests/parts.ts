@@ -1,7 +1,7 @@
 // The parts that the test commands consist of. A part prints its failures and returns its tally.
-import { spawn } from "node:child_process";
+import { spawn, type ChildProcess, type SpawnOptions } from "node:child_process";
 import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
-import { delimiter, resolve } from "node:path";
+import { delimiter, dirname, resolve } from "node:path";
 import manifest from "../../package.json" with { type: "json" };
 import type { Kind } from "./kinds.js";
 import { sumOf, tallyOfCheck, type Tally } from "./tally.js";
@@ -41,31 +41,68 @@ export async function checkSources(): Promise<Tally> {
   ]);
 }
 
+/** Where the tallies go, with the time of each file. */
+export const tallyFolder = ".cache/tests";
+
 export interface TestOptions {
   /** Only files whose path holds one of these texts. Default: all files of the kind. */
   readonly paths?: readonly string[];
   readonly environment?: Environment;
-  /** Where the tally and the time of each file go. */
+  /** Default: `tallyFolder`. */
   readonly folder?: string;
+  /** Whether the tests get only the processor time that nothing else wants. */
+  readonly hasLowPriority?: boolean;
 }
 
-/** Runs the tests of one kind. A crash of vitest is a failure, never silence. */
-export async function testKind(kind: Kind, options: TestOptions = {}): Promise<Tally> {
-  const { paths = [], environment, folder = ".cache/tests" } = options;
-  const file = resolve(folder, `${kind}.json`);
-  mkdirSync(folder, { recursive: true });
+/**
+ * Starts a program at the lowest priority. Linux first divides the processors among sessions, and `nice` counts only
+ * within one (see "autogroup" in sched(7)). So the program gets a session of its own, which has that priority too.
+ */
+function spawnWithLowPriority(program: string, args: readonly string[], options: SpawnOptions): ChildProcess {
+  const script = '[ ! -w /proc/self/autogroup ] || echo 19 >/proc/self/autogroup; exec nice -n 19 "$@"';
+  const child = spawn("sh", ["-c", script, "sh", program, ...args], { ...options, detached: true });
+
+  // The terminal's signals do not reach another session.
+  const passOn = (signal: NodeJS.Signals): void => {
+    if (child.pid !== undefined) process.kill(-child.pid, signal);
+    process.kill(process.pid, signal);
+  };
+  for (const signal of ["SIGINT", "SIGTERM", "SIGHUP"] as const) {
+    process.once(signal, passOn);
+    child.once("exit", () => process.off(signal, passOn));
+  }
+  return child;
+}
+
+/** Runs vitest with `args`, and keeps its tally under `name`. A crash of vitest is a failure, never silence. */
+async function runVitest(name: string, args: readonly string[], options: TestOptions = {}): Promise<Tally> {
+  const file = resolve(options.folder ?? tallyFolder, `${name}.json`);
+  mkdirSync(dirname(file), { recursive: true });
   rmSync(file, { force: true });
-  const filter = paths.length > 0 ? ["--passWithNoTests", ...paths] : [];
-  const child = spawn("vitest", ["run", "--project", kind, "--reporter", "./tools/tests/reporter.ts", ...filter], {
+
+  const start: typeof spawnWithLowPriority = options.hasLowPriority ? spawnWithLowPriority : spawn;
+  const child = start("vitest", ["run", "--reporter", "./tools/tests/reporter.ts", ...args], {
     stdio: ["ignore", "inherit", "inherit"],
-    env: { ...process.env, ...environment, MINOS_BUILT: "1", MINOS_TALLY: file },
+    env: { ...process.env, ...options.environment, MINOS_BUILT: "1", MINOS_TALLY: file },
   });
   const code = await new Promise((done) => child.once("close", done));
-  if (!existsSync(file)) return tallyOfCheck(`${kind}: vitest ended without a result; see above`, false);
+
+  if (!existsSync(file)) return tallyOfCheck(`${name}: vitest ended without a result; see above`, false);
   const tally = JSON.parse(readFileSync(file, "utf8")) as Tally;
   if (code === 0 || tally.failed.length > 0) return tally;
-  return { ...tally, failed: [`${kind}: vitest failed outside of its tests; see above`] };
+  return { ...tally, failed: [`${name}: vitest failed outside of its tests; see above`] };
 }
+
+/** Runs the tests of one kind. */
+export function testKind(kind: Kind, options: TestOptions = {}): Promise<Tally> {
+  const { paths = [] } = options;
+  const filter = paths.length > 0 ? ["--passWithNoTests", ...paths] : [];
+  return runVitest(kind, ["--project", kind, ...filter], options);
+}
+
+/** Runs the tests of one file. The cache spares each further call the work of transforming the same sources. */
+export const testFile = (file: string): Promise<Tally> =>
+  runVitest(file, [resolve(file), "--experimental.fsModuleCache"]);
 
 /** Runs one local cluster and the day's unit tests with this release of npm's package `node`. */
 async function testRelease(release: string): Promise<Tally> {
@@ -80,7 +117,10 @@ async function testRelease(release: string): Promise<Tally> {
   const run = `node dist/cli/main.js run --plan tools/tests/release-run.yaml --results ${folder}/store`;
   const tallies = [await check("install", install)];
   if (tallies[0]?.passed === 1)
-    tallies.push(await check("a local run", run, environment), await testKind("unit", { environment, folder }));
+    tallies.push(
+      await check("a local run", run, environment),
+      await testKind("unit", { environment, folder, hasLowPriority: true }),
+    );
   const { passed, failed, skipped } = sumOf(tallies);
   const named = (name: string): string => `Node.js ${release}: ${name}`;
   return { passed, failed: failed.map(named), skipped: skipped.map(named) };

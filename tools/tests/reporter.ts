@@ -2,7 +2,7 @@
 import { writeFileSync } from "node:fs";
 import { MinimalReporter, type TestModule, type TestSpecification, type Vitest } from "vitest/node";
 import { isNightly } from "../../test/testing/cases.js";
-import type { Tally } from "./tally.js";
+import { slowestFirst, type Tally } from "./tally.js";
 
 type RunEnd = Parameters<MinimalReporter["onTestRunEnd"]>;
 
@@ -28,7 +28,7 @@ function tallyOf([modules, unhandled]: RunEnd): Tally {
     }
   }
   const times = modules.map((module) => [module.relativeModuleId, Math.round(module.diagnostic().duration)] as const);
-  return { passed, failed, skipped, tookMsByFile: Object.fromEntries(times.toSorted(([, a], [, b]) => b - a)) };
+  return { passed, failed, skipped, tookMsByFile: slowestFirst(times) };
 }
 
 export default class ShortReporter extends MinimalReporter {
@@ -45,7 +45,10 @@ export default class ShortReporter extends MinimalReporter {
   override onTestRunStart(files: readonly TestSpecification[]): void {
     super.onTestRunStart(files);
     this.#files = files.length;
-    // It names the files under way, so that one which hangs can be found.
+    // The night gives each real file a vitest of its own, and prints one line for all of them.
+    if (isNightly && files.length === 1) return;
+
+    // The line names the files under way, so that one which hangs can be found.
     const tell = (): void => this.log(`  ${this.#ended} of ${this.#files} files; now ${[...this.#running].join(", ")}`);
     this.#timer = setInterval(tell, progressEveryMs).unref();
   }

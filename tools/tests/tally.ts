@@ -29,6 +29,10 @@ export const sumOf = (tallies: readonly Tally[]): Tally => ({
   skipped: tallies.flatMap(({ skipped }) => skipped),
 });
 
+/** Turns pairs of a file and its milliseconds into `tookMsByFile`. */
+export const slowestFirst = (times: readonly (readonly [string, number])[]): Readonly<Record<string, number>> =>
+  Object.fromEntries(times.toSorted(([, ms], [, otherMs]) => otherMs - ms));
+
 /** A file or folder that was asked for and had no test to run is a failure. */
 export function tallyOfPaths(paths: readonly string[], tallies: readonly Tally[]): Tally {
   const files = tallies.flatMap(({ tookMsByFile = {} }) => Object.keys(tookMsByFile));

@@ -102,7 +102,7 @@ test("the checker finds a violation exactly if no sequence of changes explains t
   }
   // Eight classes, and none.
   expect(classes.size).toBe(9);
-}, 120_000);
+});
 
 /** A correct system with transactions. Some writes are indeterminate, and its watchers see only a part. */
 function correctSteps(random: Random): readonly OperationRow[] {
@@ -145,4 +145,4 @@ test("transactions, previous values and partial watchers of a correct system are
     const errors = unknown.filter(({ code }) => code === "malformed" || code === "checker-threw");
     expect([...violations, ...errors], `seed ${seed}`).toEqual([]);
   }
-}, 120_000);
+});

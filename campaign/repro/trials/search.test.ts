@@ -42,21 +42,17 @@ describe("in 40 minutes, of which shrinking gets about 30, the search ends with 
     { kind: "needs an earlier fault too", needs: withEarlierFault, oneIn: 12, minShare: 0.4 },
     { kind: "needs a fresh cluster", needs: inLastTrial, oneIn: 5, minShare: 0.7, needsFreshCluster: true },
     { kind: "needs a fresh cluster", needs: inLastTrial, oneIn: 12, minShare: 0.2, needsFreshCluster: true },
-  ])(
-    "for a share of $minShare of the bugs that fail in one trial of $oneIn and $kind",
-    async (row) => {
-      const { needs, oneIn, minShare, needsFreshCluster = false } = row;
+  ])("for a share of $minShare of the bugs that fail in one trial of $oneIn and $kind", async (row) => {
+    const { needs, oneIn, minShare, needsFreshCluster = false } = row;
 
-      const results: (readonly number[])[] = [];
-      for (const seed of seeds)
-        results.push(indexesOf(await shrunk({ needs, needsFreshCluster, rateIn: () => 1 / oneIn }, seed)));
+    const results: (readonly number[])[] = [];
+    for (const seed of seeds)
+      results.push(indexesOf(await shrunk({ needs, needsFreshCluster, rateIn: () => 1 / oneIn }, seed)));
 
-      const exact = results.filter((indexes) => indexes.join() === needs.join());
-      expect(exact.length / seeds.length).toBeGreaterThanOrEqual(minShare);
-      for (const indexes of results) expect(indexes).toEqual(expect.arrayContaining([...needs]));
-    },
-    120_000,
-  );
+    const exact = results.filter((indexes) => indexes.join() === needs.join());
+    expect(exact.length / seeds.length).toBeGreaterThanOrEqual(minShare);
+    for (const indexes of results) expect(indexes).toEqual(expect.arrayContaining([...needs]));
+  });
 });
 
 test("the first run has only the suspected trial, and only the workload that has seen the failure", async () => {

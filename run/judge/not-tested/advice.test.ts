@@ -35,7 +35,7 @@ describe("in the simulation", () => {
     return verdictOf(run, prepared, run.history, { corruptions: { count: 0 } }).notTested ?? [];
   }
 
-  test.for([1, 3])("each advice for %d nodes takes its entry off the list", { timeout: 120_000 }, async (nodes) => {
+  test.for([1, 3])("each advice for %d nodes takes its entry off the list", async (nodes) => {
     const advised = advisedIn(await notTestedBy({ nodes }));
     expect(advised.length).toBeGreaterThan(0);
 

@@ -75,7 +75,7 @@ test("runs do not see an unfinished installation, and Ctrl-C ends its programs a
   const hanging = toyInstalledBy(`${writeServer}; sleep 600 & echo waiting; wait`);
 
   const installation = installRelease(hanging, "1.2.3", { ...quiet, signal: controller.signal, onOutput });
-  await expect.poll(() => onOutput.mock.calls, { timeout: 30_000 }).toEqual([["waiting"]]);
+  await expect.poll(() => onOutput.mock.calls).toEqual([["waiting"]]);
   expect(await installedReleases(toy)).toEqual([]);
 
   controller.abort();

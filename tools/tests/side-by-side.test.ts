@@ -1,0 +1,47 @@
+// Gives the night's scheduler files that each take a minute and a known share of two imaginary cores.
+import { expect, test, vi } from "vitest";
+import { runSideBySide } from "./side-by-side.js";
+
+const files = ["a", "b", "c", "d", "e", "f", "g", "h"];
+
+/** Returns the files that were under way after each start. */
+async function startsWith(busySharePerFile: number, takingTurns: readonly string[] = []): Promise<string[][]> {
+  const running = new Set<string>();
+  const starts: string[][] = [];
+  const run = async (file: string): Promise<void> => {
+    running.add(file);
+    starts.push([...running]);
+    await new Promise((done) => setTimeout(done, 60_000));
+    running.delete(file);
+  };
+
+  let times = { busyMs: 0, totalMs: 0 };
+  const readTimes = () => {
+    times = { busyMs: times.busyMs + Math.min(1, running.size * busySharePerFile), totalMs: times.totalMs + 1 };
+    return times;
+  };
+
+  const leftAtEnd = runSideBySide(files, new Set(takingTurns), run, { cores: 2, readTimes }).then(() => [...running]);
+  await vi.advanceTimersByTimeAsync(600_000);
+
+  expect(await leftAtEnd).toEqual([]);
+  expect(starts).toHaveLength(files.length);
+  return starts;
+}
+
+test.for([
+  { busyShare: 1, atOnce: 2 },
+  { busyShare: 0.2, atOnce: 4 },
+  { busyShare: 0, atOnce: 6 },
+])("files that each keep $busyShare of two cores busy run $atOnce at a time", async ({ busyShare, atOnce }) => {
+  const starts = await startsWith(busyShare);
+
+  expect(Math.max(...starts.map((running) => running.length))).toBe(atOnce);
+});
+
+test("files that take turns never meet, and the others do not wait for them", async () => {
+  const starts = await startsWith(0, ["a", "b"]);
+
+  expect(starts[1]).toEqual(["a", "c"]);
+  expect(starts.filter((running) => running.includes("a") && running.includes("b"))).toEqual([]);
+});
