@@ -1,4 +1,5 @@
 // Tests cleanup after Minos is killed. Another process boots a cluster and then dies.
+// Other tests use the same engine, so a clean-up here either keeps all images or sees only one run.
 import { spawn, type ChildProcess } from "node:child_process";
 import { randomUUID } from "node:crypto";
 import { once } from "node:events";
@@ -27,7 +28,7 @@ async function bootElsewhere(): Promise<{ readonly runId: string; readonly owner
   });
   onTestFinished(async () => {
     await kill(owner);
-    await cleanDocker();
+    await cleanDocker({ keepImages: true });
     rmSync(directory, { recursive: true, force: true });
   });
   let said = "";
@@ -70,14 +71,14 @@ await describeWithDocker("cleaning up after dead runs", () => {
   test("after its owner was killed a run is removed whole, and a run whose owner lives is not touched", async () => {
     const { runId, owner } = await bootElsewhere();
     const living = await bootTiny();
-    const before = await cleanDocker();
+    const before = await cleanDocker({ keepImages: true });
     expect(before.kept).toContain(`run ${runId}: its owner, process ${owner.pid}, is still running`);
     // Two nodes and Toxiproxy; a network for each and one that leads to the host; the lease on images.
     expect(await leftoversOf(runId)).toHaveLength(7);
     await kill(owner);
     // The containers of a dead run keep running until a cleanup.
     expect(await leftoversOf(runId)).toHaveLength(7);
-    const report = await cleanDocker();
+    const report = await cleanDocker({ keepImages: true });
     expect(report.failed).toEqual([]);
     expect(report.removed).toContain(`run ${runId}: containers, networks and volumes`);
     expect(report.kept).toContain(`run ${living.runId}: its owner, process ${process.pid}, is still running`);
@@ -106,7 +107,7 @@ await describeWithDocker("cleaning up after dead runs", () => {
     const ownerless = await make("ownerless", { "minos.run": runId, "minos.cluster": `${runId}-2` });
     const strange = await make("strange", { "com.example": "x" });
     expect([...(await leftoversOf(runId))].sort()).toEqual([dead, ownerless].sort());
-    const report = await cleanDocker();
+    const report = await cleanDocker({ keepImages: true });
     expect(report.failed).toEqual([]);
     expect(report.kept).toContain(`run ${runId}: its labels name no owner`);
     expect(await leftoversOf(runId)).toEqual([ownerless]);
@@ -163,8 +164,8 @@ await describeWithDocker("cleaning up after dead runs", () => {
   });
 
   test("an image is removed with its run, unless a container uses it", async () => {
-    const docker = connectEngine();
     const cluster = `images-${randomUUID().slice(0, 8)}`;
+    const docker = engineShowing(cluster);
     const owner = { ...currentOwner(), bootId: "an earlier boot" };
     const labels = imageLabelsOf({ runId: cluster, cluster, owner });
     const reference = await importImage(cluster, labels);
@@ -173,13 +174,13 @@ await describeWithDocker("cleaning up after dead runs", () => {
     const exists = async () =>
       (await docker.listImages()).some(({ RepoTags }) => RepoTags?.includes(reference) === true);
     try {
-      const refused = await cleanDocker();
+      const refused = await cleanDocker({ docker });
       expect(refused.failed).toEqual([]);
       expect(await exists()).toBe(true);
     } finally {
       await user.remove();
     }
-    const report = await cleanDocker();
+    const report = await cleanDocker({ docker });
     expect(report.removed).toContain(`image ${reference}`);
     expect(await exists()).toBe(false);
   });

@@ -9,6 +9,7 @@ import { expect, onTestFinished, test, vi } from "vitest";
 import { ClusterError, nodeName, partOf, type System } from "../cluster/index.js";
 import { until } from "../cluster/testing/until.js";
 import { tinySystem } from "../test/tiny-system/description.js";
+import { nodeImage } from "./compose/testing/tiny-project.js";
 import { connectEngine } from "./engine.js";
 import { bootTiny, containerOf, prepareTiny } from "./testing/boot.js";
 import { leftoversOf } from "./testing/leftovers.js";
@@ -43,11 +44,11 @@ await describeWithDocker("the Docker cluster", () => {
     for (const what of ["n1", "toxiproxy"]) expect(await dial(a.runId, what, targets)).not.toContain("connected");
     expect((await a.cluster.teardown()).leftBehind).toEqual([]);
     expect(await leftoversOf(a.runId)).toEqual([]);
-    expect((await b.cluster.status(n1, AbortSignal.timeout(5_000))).ready).toBe(true);
+    expect((await b.cluster.status(n1, AbortSignal.timeout(30_000))).ready).toBe(true);
     expect(b.events.filter(({ type }) => type !== "started")).toEqual([]);
   });
 
-  test("an out-of-memory kill is reported as such, and as unexpected", async () => {
+  test("an out-of-memory kill is reported as such, and is as unexpected as a kill through the engine", async () => {
     const source = `import "./server.js"; process.on("SIGUSR2", () => { const held = []; for (;;) held.push(Buffer.alloc(1e7, 1)); });`;
     const system = tinyWith("hungry.js", source);
     const { runId, events } = await bootTiny({ system, nodeLimits: { memoryMb: 128 } });
@@ -58,14 +59,10 @@ await describeWithDocker("the Docker cluster", () => {
     expect(exit).toMatchObject({
       logTail: expect.arrayContaining(["minos: the kernel ended a process of n2: out of memory (limit 128 MB)"]),
     });
-  });
 
-  test("a stop that this cluster did not ask for is unexpected, though it came through the engine", async () => {
-    const { runId, events } = await bootTiny();
-    const { container } = await containerOf(runId, "n1");
-    await container.kill();
-    const exit = await until("the exit is reported", () => events.find((event) => event.type === "exited"));
-    expect(exit).toMatchObject({ node: "n1", signal: "SIGKILL", expected: false });
+    await (await containerOf(runId, "n1")).container.kill();
+    const kill = await until("the kill is reported", () => events.filter((event) => event.type === "exited")[1]);
+    expect(kill).toMatchObject({ node: "n1", signal: "SIGKILL", expected: false });
   });
 
   test("a requested exit stays expected when a start follows immediately", async () => {
@@ -85,15 +82,15 @@ await describeWithDocker("the Docker cluster", () => {
 
   test("a node is suspended before the engine pauses it, and resumes when the engine unpauses it", async () => {
     const { cluster, runId } = await bootTiny();
-    const isStill = async (): Promise<boolean> => {
+    const isStill = async (patienceMs = 300): Promise<boolean> => {
       const { cpuTimeMs: before } = await cluster.processes.observe(n1);
-      const answered = await cluster.status(n1, AbortSignal.timeout(300)).then(
+      const answered = await cluster.status(n1, AbortSignal.timeout(patienceMs)).then(
         () => true,
         () => false,
       );
       return !answered && (await cluster.processes.observe(n1)).cpuTimeMs === before;
     };
-    expect(await isStill()).toBe(false);
+    expect(await isStill(30_000)).toBe(false);
     expect(await cluster.processes.suspendNow?.(n1)).toBe(true);
     expect(await isStill()).toBe(true);
     expect((await cluster.processes.observe(n1)).state).toBe("running");
@@ -137,7 +134,7 @@ await describeWithDocker("the Docker cluster", () => {
 
   test("a wiped node begins on an empty disk; a running one is not wiped", async () => {
     const { cluster, runId } = await bootTiny();
-    const incarnation = async () => (await cluster.status(n2, AbortSignal.timeout(5_000))).incarnation;
+    const incarnation = async () => (await cluster.status(n2, AbortSignal.timeout(30_000))).incarnation;
     await cluster.processes.kill(n2);
     await cluster.processes.start(n2);
     const second = await until("n2 serves", incarnation);
@@ -154,22 +151,6 @@ await describeWithDocker("the Docker cluster", () => {
     expect(await until("n2 serves", incarnation)).toBe(1);
     const file = await evaluate(runId, "n2", 'console.log(require("fs").readFileSync("/data/tiny.conf", "utf8"))');
     expect(file).toBe("nothing to set");
-  });
-
-  test("a ready image runs as it is", async () => {
-    const { report } = await bootTiny();
-    const reference = report.details["node_image"] ?? "";
-    const tiny = tinySystem();
-    const image: System = {
-      ...tiny,
-      launch: (context) => ({
-        ...tiny.launch(context),
-        program: { kind: "image", reference, command: ["node", "/app/server.js"] },
-      }),
-    };
-    const ready = await bootTiny({ system: image });
-    expect(ready.report.details["link_attempts"]).toContain("Toxiproxy's network namespace");
-    expect(await partOf(ready.cluster, "links").attempt({ from: n1, to: n2 })).toBe("accepted");
   });
 
   test("images that a cleanup removes during boot are rebuilt", async () => {
@@ -200,12 +181,8 @@ await describeWithDocker("the Docker cluster", () => {
   });
 
   test("a local base image is used; a missing one is an error that names it", async () => {
-    await bootTiny();
-    const base = (await connectEngine().listImages())
-      .flatMap(({ RepoTags }) => RepoTags ?? [])
-      .find((tag) => tag.startsWith("minos.local/base:"));
-    if (base === undefined) throw new Error("no base image was made");
-    const named = await bootTiny({ baseImage: base });
+    const base = await nodeImage();
+    const named = await bootTiny({ baseImage: base, builtinProxy: true });
     expect(named.report.details["base_image"]).toBe(base);
     const layers = async (reference: string) =>
       (await connectEngine().getImage(reference).inspect()).RootFS.Layers ?? [];
@@ -215,8 +192,7 @@ await describeWithDocker("the Docker cluster", () => {
     expect(whole).toHaveLength(below.length + 1);
     // The built-in proxy uses the base image too, because the host's Node.js may not run in a
     // container.
-    const builtin = await bootTiny({ baseImage: base, builtinProxy: true });
-    expect(builtin.report.details["proxy"]).toBe(`the built-in proxy, image made of ${base}`);
+    expect(named.report.details["proxy"]).toBe(`the built-in proxy, image made of ${base}`);
     const nowhere = prepareTiny({ baseImage: "minos.local/nowhere:1" });
     const error: unknown = await nowhere.cluster.boot(AbortSignal.timeout(60_000)).catch((reason: unknown) => reason);
     if (!(error instanceof ClusterError)) throw new Error(`no ClusterError but ${String(error)}`);

@@ -62,6 +62,13 @@ await describeWithDocker("a Docker cluster at rest", () => {
     expect(report.details["proxy"]).toMatch(/^Toxiproxy, image /);
   });
 
+  test("a cluster without packet faults has no sidecar that could change rules", async () => {
+    const dropping = partOf(booted.cluster, "packets").drop([{ from: n1, to: n2 }], 10);
+
+    await expect(dropping).rejects.toThrow("Minos needs rules for packets here");
+    await expect(containerOf(booted.runId, "packets")).rejects.toThrow();
+  });
+
   test("only Toxiproxy publishes ports, and only on 127.0.0.1", async () => {
     const { runId, cluster } = booted;
     for (const [what, { inspection }] of await containersOf(runId)) {

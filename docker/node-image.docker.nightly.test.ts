@@ -4,7 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { expect, onTestFinished, test } from "vitest";
-import type { Program, System } from "../cluster/index.js";
+import { nodeName, partOf, type Program, type System } from "../cluster/index.js";
 import { tinySystem } from "../test/tiny-system/description.js";
 import { connectEngine } from "./engine.js";
 import { bootTiny, containerOf } from "./testing/boot.js";
@@ -58,5 +58,10 @@ await describeWithDocker("the image of a node", () => {
     const official = await bootTiny({ system });
     expect(official.report.details["nodes_run_in"]).toBe(`the image ${reference}`);
     expect(await evaluate(official.runId, "n1", "console.log(process.getuid())")).toBe("999");
+
+    // An official image may lack Node.js, so its links are tried from outside.
+    const link = { from: nodeName("n1"), to: nodeName("n2") };
+    expect(official.report.details["link_attempts"]).toContain("Toxiproxy's network namespace");
+    expect(await partOf(official.cluster, "links").attempt(link)).toBe("accepted");
   });
 });

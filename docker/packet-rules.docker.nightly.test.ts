@@ -40,10 +40,4 @@ await describeWithDocker("packets of links", () => {
     expect(await partOf(cluster, "packets").observe()).toEqual([]);
     await grows("n1>n2");
   });
-
-  test("a cluster without packet faults has no sidecar that could change rules", async () => {
-    const { cluster, runId } = await bootTiny({ count: 2 });
-    await expect(partOf(cluster, "packets").drop([cut], 10)).rejects.toThrow("Minos needs rules for packets here");
-    await expect(containerOf(runId, "packets")).rejects.toThrow();
-  });
 });

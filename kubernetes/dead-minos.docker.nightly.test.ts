@@ -92,7 +92,7 @@ async function runInto(observed: readonly ObservedFault[], ...options: readonly 
   const command = new Command(cluster, ["run", ...webOptions(webAsStatefulSet(), settings), ...plan]);
 
   await command.waitForFaults(faults.length);
-  await expect.poll(() => symptomsIn(command.namespace, observed)).toEqual(observed.map(() => true));
+  await expect.poll(() => symptomsIn(command.namespace, observed), { interval: 500 }).toEqual(observed.map(() => true));
   return command;
 }
 

@@ -3,7 +3,7 @@ import { execFile } from "node:child_process";
 import { join } from "node:path";
 import { promisify } from "node:util";
 import { expect, test } from "vitest";
-import { minos, temporaryFolder } from "../test/testing/minos.js";
+import { lenientPlan, minos, temporaryFolder } from "../test/testing/minos.js";
 import { Command } from "./testing/command.js";
 import { describeWithKubernetes, examples } from "./testing/with-kubernetes.js";
 
@@ -14,7 +14,7 @@ const long = { timeout: 1_800_000 };
 describeWithKubernetes("the examples for Kubernetes", (kubernetes) => {
   test("a hunt finds nothing in etcd, also when machines are lost", long, async () => {
     // Debian's etcd has published bugs in its leases and watches, which other workloads would find.
-    const options = ["--workload", "register,set", "--allow", "machines", "--runs", "1"];
+    const options = ["--workload", "register,set", "--allow", "machines", "--runs", "1", "--seed", "1"];
     const command = new Command(kubernetes(), ["hunt", ...etcd, ...options]);
 
     const { code, out } = await command.started.ended;
@@ -24,7 +24,11 @@ describeWithKubernetes("the examples for Kubernetes", (kubernetes) => {
   });
 
   test("etcd with serializable reads gives stale reads", async () => {
-    const options = ["--set", "reads=serializable", "--time-limit", "25s"];
+    const links = ["role-1-of-0", "role-2-of-0"].flatMap((peer) => [`${peer}>role-3-of-0`, `role-3-of-0>${peer}`]);
+    const cutFollower = { kind: "partition", shape: "custom", mode: "drop", links, for_ms: 10_000 };
+    const faults = [{ family: "listed", required: true, sequences: [{ exact: true, steps: [cutFollower] }] }];
+    const load = ["--time-limit", "15s", "--rate", "50", "--keys", "1"];
+    const options = ["--set", "reads=serializable", ...load, ...lenientPlan({ faults })];
     const command = new Command(kubernetes(), ["run", ...etcd, ...options]);
 
     const { code, out } = await command.started.ended;
@@ -44,9 +48,9 @@ describeWithKubernetes("the examples for Kubernetes", (kubernetes) => {
     await cluster.kubectl("apply", "--server-side", "--filename", operator);
 
     const cwd = join(examples, "cloudnative-pg");
-    const { code, out } = await minos(["ci", "--context", cluster.context, "--results", results], { cwd });
+    const { code, out, err } = await minos(["ci", "--context", cluster.context, "--results", results], { cwd });
 
-    expect(code, out).toBe(1);
+    expect(code, out + err).toBe(1);
     expect(await cluster.sh(`find ${results} -name verdict.json -exec grep -o '"splitBrain"' {} +`)).toContain(
       '"splitBrain"',
     );

@@ -5,7 +5,7 @@ import { resolve } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 import { isolateCleaning, lenientPlan, minos, startMinos, temporaryFolder } from "./testing/minos.js";
 
-const inNamespace = ["--pid", "--fork", "--kill-child", "--mount-proc"];
+const inNamespace = ["--pid", "--fork", "--kill-child", "--mount-proc", "--propagation", "slave"];
 const canUnshare = spawnSync("unshare", [...inNamespace, "true"]).status === 0;
 const program = [process.execPath, resolve("dist/cli/main.js")];
 const run = () => ["run", "--on", "local", "--nodes", "1", "--nemesis", "none", "--time-limit", "5m", ...lenientPlan()];

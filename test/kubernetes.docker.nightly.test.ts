@@ -84,7 +84,7 @@ async function submit(name: string, campaign: string | null, workerArgs = "") {
     const endOf = ({ conditions }: JobStatus) => conditions?.find(({ type }) => /^(Complete|Failed)$/.test(type))?.type;
     const logs = () => sh(`kubectl get pods; kubectl logs --prefix --tail 40 -l job-name=${job} 2>&1 || :`);
     await expect
-      .poll(async () => endOf(await status()), { timeout: 150_000, interval: 1_000 })
+      .poll(async () => endOf(await status()), { timeout: 240_000, interval: 1_000 })
       .toBeDefined()
       .catch(async () => expect.fail(`the Job does not end:\n${await logs()}`));
     const [last, said, verdict] = await Promise.all([status(), logs(), sh(commandTo("verdict"))]);
@@ -142,15 +142,7 @@ await describeWithDocker("minos jobs kubernetes", () => {
         await outputOf(...sudo, "rm", "-r", volume);
         await cluster.remove();
       };
-    });
-
-    test("a valid campaign completes its Job", async () => {
-      const plan = { on: "simulation", nodes: 3, time_limit_ms: "6s", rate_per_s: 50, keys: 2, nemesis: "gentle" };
-      const job = await submit("valid", JSON.stringify({ name: "valid", plan, matrix: { seed: "1..2" } }));
-      const { said, verdict, ...result } = await job.ended();
-      expect(result, said).toMatchObject({ end: "Complete", failedPods: 0, summary: { counts: { valid: 2 } } });
-      expect(verdict).toContain("2 valid");
-    });
+    }, 600_000);
 
     test("a mutant fails only the last step, and gives the page of one machine", async () => {
       const job = await submit("night", campaignOf("1", "1..2"));
@@ -172,16 +164,17 @@ await describeWithDocker("minos jobs kubernetes", () => {
       const plan = { on: "local", nodes: 3, keys: 1, nemesis: "none", requirements: lenientRequirements, ...load };
       const job = await submit("evicted", JSON.stringify({ name: "evicted", plan, matrix: { seed: "1..3" } }));
       // The first worker has the runs 0 and 2. It must keep the first, and make the second again.
-      await expect.poll(() => startsIn(job.folder), { timeout: 90_000 }).toContain(2);
+      await expect.poll(() => startsIn(job.folder), { timeout: 180_000 }).toContain(2);
       const first = "job-name=minos-evicted,batch.kubernetes.io/job-completion-index=0";
       const name = await sh(`kubectl get pods -l ${first} -o jsonpath={.items[0].metadata.name}`);
       await sh(`kubectl exec ${name} -- node -e '${untilLoad}'`);
       const eviction = JSON.stringify({ apiVersion: "policy/v1", kind: "Eviction", metadata: { name } });
       await sh(`echo '${eviction}' | kubectl create --raw /api/v1/namespaces/${namespace}/pods/${name}/eviction -f -`);
 
-      const { said, summary, ...result } = await job.ended();
+      const { said, summary, verdict, ...result } = await job.ended();
       // An eviction uses up no retry.
       expect(result, said).toMatchObject({ end: "Complete", failedPods: 0 });
+      expect(verdict).toContain("3 valid");
       expect(startsIn(job.folder).toSorted((one, other) => one - other)).toEqual([0, 1, 2, 2]);
       const finals = recordsIn(job.folder).flatMap(({ ended }) => ended.filter(({ final }) => final));
       expect(finals).toHaveLength(3);

@@ -42,7 +42,7 @@ describe("a program's child that has left its process group", () => {
   ] as const)("is hit by a %s of its node, and ends after Ctrl-C", async ([kind, state]) => {
     const { started, strays } = runWithStray({ time_limit_ms: "2m", faults: faultOf(kind) });
     await until("the child runs", () => strays().length > 0);
-    await until("the fault hits it", () => readProcess(strays()[0] ?? 0)?.state === state, { withinMs: 15_000 });
+    await until("the fault hits it", () => readProcess(strays()[0] ?? 0)?.state === state);
     started.child.kill("SIGINT");
     await started.ended;
     expect(strays()).toEqual([]);

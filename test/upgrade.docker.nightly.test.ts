@@ -12,7 +12,7 @@ async function verdictOf(parts: Pick<Test, "system" | "on" | "nodes" | "upgradeT
   const rest = {
     workload: workloads.register,
     seed: 1,
-    load: { timeLimitMs: 5_000, keys: 2 },
+    load: { timeLimitMs: 5_000, keys: 2, ratePerS: 50 },
     requirements: lenientRequirements,
   };
   return (await run({ ...parts, ...rest }, { results: temporaryFolder() })).verdict;

@@ -8,7 +8,7 @@ import { documentOf, minos, lenientPlan, temporaryFolder } from "./testing/minos
 const runIn = async (cwd: string, ...args: readonly string[]) =>
   documentOf(await minos(["run", ...args, "--json"], { cwd }));
 const planOf = (nodes: number) =>
-  lenientPlan({ nodes, seed: 1, keys: 2, time_limit_ms: "5s", operation_timeout_ms: 500 });
+  lenientPlan({ nodes, seed: 1, keys: 2, rate_per_s: 50, time_limit_ms: "5s", operation_timeout_ms: 500 });
 
 test("an upgrade to a compatible version is valid, and names the versions", async () => {
   const run = await runIn(temporaryFolder(), ...planOf(3), "--upgrade-to", "next");

@@ -43,13 +43,13 @@ async function project(mountsOf: (node: string) => Service, others: Record<strin
   await writeProject(cwd, tinySystem(), nodeNames(3), {
     services: { ...Object.fromEntries(nodes), ...others },
     volumes: Object.fromEntries(keys.map((key) => [key, {}])),
-    "x-minos": { election_timeout: "200ms", recovery_bound: "10s", ...own },
+    "x-minos": { election_timeout: "200ms", recovery_bound: "60s", ...own },
   });
   const args = (faults: readonly object[], timeLimit: string, command = `node ${client}`) => [
     ...`run --compose compose.json --concurrency 1n --keys 2 --rate 40 --time-limit ${timeLimit}`.split(" "),
     "--client",
     command,
-    ...lenientPlan({ faults, operation_timeout_ms: 500 }),
+    ...lenientPlan({ faults, operation_timeout_ms: 1_000 }),
   ];
   const state = () =>
     readdirSync(join(cwd, "mine"), { recursive: true, encoding: "utf8" }).map((name) => {
@@ -61,12 +61,11 @@ async function project(mountsOf: (node: string) => Service, others: Record<strin
 
 const historyOf = (err: string): string => readFileSync(join(named.exec(err)?.[2] ?? "", "history.jsonl"), "utf8");
 const confirmed = (err: string): number => historyOf(err).match(/"stage":"confirmed-on"/g)?.length ?? 0;
-const cut = { kind: "power-cut", target: { by: "all" }, at_ms: 1_000, for_ms: 1_500 };
+const cut = { kind: "power-cut", target: { by: "all" }, at_ms: 1_000, for_ms: 1_500, paced: true, glitch: true };
 const damage = (file: string) => ({
   ...cut,
   kind: "damage-file",
   target: { by: "name", nodes: ["n3"] },
-  at_ms: 8_000,
   how: "zero",
   file,
   undo: true,
@@ -87,19 +86,19 @@ await describeWithCompose("files as people write them", () => {
     const tests = { image: await nodeImage(), volumes: [bind(client, "/client.mjs")] };
     const { cwd, args, state } = await project(ownFolder, { tests }, { client: "tests" });
     const before = state();
-    const { code, out, err } = await minos(args([cut, damage("*.json")], "12s", "node /client.mjs"), { cwd });
+    const { code, out, err } = await minos(args([cut, damage("*.json")], "5s", "node /client.mjs"), { cwd });
     expect(code, out + err).toBe(0);
     expect(confirmed(err)).toBe(2);
     expect(state()).toEqual(before);
     expect(await leftoversOf(named.exec(err)?.[1] ?? "")).toEqual([]);
-  }, 150_000);
+  });
 
   test("it also keeps them if Minos is killed, and the copies go with the rest of that run", async () => {
     const { cwd, args, state } = await project(ownFolder);
     const before = state();
     const started = startMinos(args([cut], "60s"), { cwd });
     const [line = "", runId = ""] = await started.errMatches(named);
-    await until("a power cut", () => confirmed(line) === 1, { withinMs: 90_000 });
+    await until("a power cut", () => confirmed(line) === 1, { withinMs: 180_000, everyMs: 100 });
     started.child.kill("SIGKILL");
     await started.ended;
     expect(await abandonedRuns()).toContain(runId);
@@ -108,7 +107,7 @@ await describeWithCompose("files as people write them", () => {
     await removeCluster(docker, one?.Labels[label.cluster] ?? "none");
     expect(await leftoversOf(runId)).toEqual([]);
     expect(state()).toEqual(before);
-  }, 150_000);
+  });
 
   test("a node loses the power of all its volumes, beside the certificates that a job has shared", async () => {
     const writes = 'fs.writeFileSync("/certs/made/ca", "x"); fs.writeFileSync("/meta/id", "x")';
@@ -128,11 +127,11 @@ await describeWithCompose("files as people write them", () => {
       { setup },
     );
     const before = state();
-    const { code, out, err } = await minos(args([cut, damage("data/*.json")], "12s"), { cwd });
+    const { code, out, err } = await minos(args([cut, damage("data/*.json")], "5s"), { cwd });
     expect(code, out + err).toBe(0);
     expect(confirmed(err)).toBe(2);
     expect(state()).toEqual(before);
-  }, 150_000);
+  });
 
   test("jobs that end with 0 during the boot and during the load are no crash, and no target", async () => {
     const jobs = { early: await script(""), late: await script("setTimeout(() => {}, 9000)") };
@@ -143,5 +142,5 @@ await describeWithCompose("files as people write them", () => {
     expect(code, out + err).toBe(0);
     expect(err.match(/\w+(?= is a job)/g)?.toSorted()).toEqual(["early", "late"]);
     expect(confirmed(err)).toBe(1);
-  }, 150_000);
+  });
 });

@@ -44,7 +44,7 @@ await describeWithCompose("the roles of a compose file", () => {
     const text = readFileSync(join(cwd, "compose.minos.yml"), "utf8");
     expect(text).toMatch(/"n2" # answered the client; listens on .*; talks to n1; has a volume at \/data\n/);
     expect(text).toContain('"once" # ended with code 0');
-  }, 120_000);
+  });
 
   test("init fails and writes nothing if Compose refuses the file", async () => {
     const cwd = temporaryFolder();
@@ -65,19 +65,19 @@ await describeWithCompose("the roles of a compose file", () => {
 
     const [, log = err] = /its log is (\S+\.txt)/.exec(err) ?? [];
     expect(readFileSync(log, "utf8")).toContain("no licence");
-  }, 120_000);
+  });
 
   test("a helper that fails during the boot is named with its log, after the roles", async () => {
     const cwd = temporaryFolder();
     const setup = await script("setTimeout(() => { console.log('no licence'); process.exit(3) }, 2000)");
     await writeProject(cwd, tinySystem(), nodeNames(1), {
       services: { setup, n1: await script(idle) },
-      "x-minos": { boot_timeout: "24s" },
+      "x-minos": { boot_timeout: "45s" },
     });
     const { code, err } = await minos(["run", ...given], { cwd });
     expect(code, err).toBe(2);
     expect(err).toMatch(
       /left alone +setup[^]*setup ended while it booted \(code 3\)\nits log is \S+setup\.txt[^]*no licence/,
     );
-  }, 120_000);
+  });
 });

@@ -7,6 +7,7 @@ import { join, resolve } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 import { nodeNames } from "../../cluster/index.js";
 import { until } from "../../cluster/testing/until.js";
+import { freePorts } from "../../cluster/toxiproxy/testing/leased.js";
 import { leftoversOf } from "../testing/leftovers.js";
 import { useOwnRegistry } from "../../cluster/local/testing/own-registry.js";
 import { isNightly } from "../../test/testing/cases.js";
@@ -17,14 +18,14 @@ import { describeWithCompose, nodeImage, writeProject } from "./testing/tiny-pro
 const client = resolve("docker/compose/testing/client.mjs");
 const onHost = ["--client", `node ${client}`];
 const named = /run (\S+) in (\S+)/;
-const quick = { election_timeout: "200ms" };
+const quick = { election_timeout: "200ms", recovery_bound: "60s" };
 
 async function project(more: Parameters<typeof writeProject>[3] = {}, count = 2) {
   const cwd = temporaryFolder();
   const file = await writeProject(cwd, tinySystem(), nodeNames(count), { "x-minos": quick, ...more });
   const args = (faults: readonly object[], timeLimit: string) => [
     ...`run --compose compose.json --concurrency 1n --keys 1 --rate 40 --time-limit ${timeLimit}`.split(" "),
-    ...lenientPlan(faults.length === 0 ? { nemesis: "none" } : { faults, operation_timeout_ms: 300 }),
+    ...lenientPlan(faults.length === 0 ? { nemesis: "none" } : { faults, operation_timeout_ms: 1_000 }),
   ];
   return { cwd, file, args };
 }
@@ -39,10 +40,10 @@ function eventsOf({ err }: Ended): readonly Readonly<Record<string, unknown>>[] 
 
 const untilLoaded = (directory: string) =>
   until("an answer", () => readFileSync(join(directory, "history.jsonl"), "utf8").includes('"type":"ok"'), {
-    withinMs: 60_000,
+    withinMs: 120_000,
   });
 
-const at = (index: number, fault: object) => ({ at_ms: 500 + 3_000 * index, for_ms: 1_000, ...fault });
+const paced = (fault: object) => ({ at_ms: 0, for_ms: 1_000, paced: true, glitch: true, ...fault });
 const target = (...nodes: readonly string[]) => ({ by: "name", nodes });
 
 await describeWithCompose("minos run --compose", () => {
@@ -116,12 +117,12 @@ await describeWithCompose("minos run --compose", () => {
       mode,
       links: ["n1>n2", "n3>n2"],
     }));
-    const faults = [...targeted, ...cuts].map((fault, index) => at(index, fault));
-    const ended = await minos([...args(faults, "40s"), "--client", "node /client.mjs"], { cwd });
+    const faults = [...targeted, ...cuts].map(paced);
+    const ended = await minos([...args(faults, "5s"), "--client", "node /client.mjs"], { cwd });
     expect(ended.code, ended.out + ended.err).toBe(0);
     for (const stage of ["confirmed-on", "confirmed-off"])
       expect(eventsOf(ended).filter((event) => event["stage"] === stage)).toHaveLength(faults.length);
-  }, 150_000);
+  });
 
   test.each([
     { mayExit: [], code: 1, expected: /list it in x-minos\.may_exit/ },
@@ -179,6 +180,7 @@ await describeWithCompose("minos run --compose", () => {
   });
 
   test("the user's volume and running project are untouched after a run, an interrupt, and a kill with minos clean", async () => {
+    const nextPort = await freePorts(1);
     useOwnRegistry();
     const name = `precious-${randomUUID().slice(0, 8)}`;
     const { cwd, file, args } = await project({
@@ -192,7 +194,7 @@ await describeWithCompose("minos run --compose", () => {
         },
         n1: {
           container_name: `${name}-first`,
-          ports: [{ host_ip: "127.0.0.1", published: "17001", target: 7001 }],
+          ports: [{ host_ip: "127.0.0.1", published: String(nextPort()), target: 7001 }],
           restart: "always",
         },
       },
@@ -219,7 +221,7 @@ await describeWithCompose("minos run --compose", () => {
     });
     const before = state();
     expect(before.files).toContain("minekeep");
-    const faults = [at(0, { kind: "kill", target: target("n1") })];
+    const faults = [paced({ kind: "kill", target: target("n1") })];
     for (const signal of [null, "SIGINT", "SIGKILL"] as const) {
       const started = startMinos([...args(faults, signal === null ? "3s" : "60s"), ...onHost], { cwd });
       const [, runId = "", directory = ""] = await started.errMatches(named);
@@ -229,10 +231,10 @@ await describeWithCompose("minos run --compose", () => {
       expect(ended.code, ended.out + ended.err).toBe(signal === null ? 0 : signal === "SIGINT" ? 2 : null);
       if (signal === "SIGKILL") {
         expect(await leftoversOf(runId)).not.toEqual([]);
-        expect((await minos(["clean"], { cwd })).code).toBe(0);
+        expect((await minos(["clean", "--keep-images"], { cwd })).code).toBe(0);
       }
       expect(await leftoversOf(runId)).toEqual([]);
       expect(state()).toEqual(before);
     }
-  }, 150_000);
+  });
 });

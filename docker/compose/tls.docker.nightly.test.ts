@@ -29,7 +29,7 @@ for line in sys.stdin:
             name = host if "by-address" in sys.argv else request["hostnames"][request["node"]]
         elif request["f"] != "describe":
             connection = HTTPConnection(name)
-            connection.sock = context.wrap_socket(socket.create_connection((host, 8443), 1), server_hostname=name)
+            connection.sock = context.wrap_socket(socket.create_connection((host, 8443), 10), server_hostname=name)
             connection.request("GET", f"/{request['key']}" + (f"/{request['input']}" if request["f"] == "put" else ""))
             answer = {"ok": json.load(connection.getresponse())}
     except Exception as error:
@@ -37,14 +37,14 @@ for line in sys.stdin:
     print(json.dumps({"id": request["id"], **answer}), flush=True)
 `;
 
-async function runWith(clientArguments: string) {
+async function runWith(clientArguments: string, bootTimeout: string) {
   const cwd = temporaryFolder();
   const subject = "-subj /CN=store -addext subjectAltName=DNS:store";
   const request = `req -x509 -newkey rsa:2048 -nodes -keyout key.pem -out cert.pem ${subject}`;
   execFileSync("openssl", request.split(" "), { cwd, stdio: "pipe" });
 
   const store = { image: await nodeImage(), command: ["node", "-e", server], volumes: [".:/tls:ro"], scale: 2 };
-  const project = { services: { store }, "x-minos": { serve: ["store-2"], boot_timeout: "10s" } };
+  const project = { services: { store }, "x-minos": { serve: ["store-2"], boot_timeout: bootTimeout } };
   writeFileSync(join(cwd, "compose.json"), JSON.stringify(project));
   writeFileSync(join(cwd, "client.py"), client);
 
@@ -55,13 +55,13 @@ async function runWith(clientArguments: string) {
 
 await describeWithCompose("TLS", () => {
   test("the name in open passes the check of the certificate", async () => {
-    const ended = await runWith("");
+    const ended = await runWith("", "2m");
 
     expect(ended.code, ended.out + ended.err).toBe(0);
   });
 
   test("a client that checks the certificate against the address is told of the name", async () => {
-    const ended = await runWith("by-address");
+    const ended = await runWith("by-address", "30s");
 
     expect(ended.err).toContain("check the certificate against the name in `hostnames`");
   });

@@ -5,11 +5,11 @@ import { spawn } from "node:child_process";
 import { randomUUID } from "node:crypto";
 import { once } from "node:events";
 import { existsSync, mkdtempSync, readFileSync, realpathSync, rmSync } from "node:fs";
-import { createServer, type AddressInfo } from "node:net";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { setTimeout as elapse } from "node:timers/promises";
 import { findProgram, namesIn } from "../../cluster/index.js";
+import { leasePorts } from "../../cluster/local/ports.js";
 import { outputOf, sudo, whatNamespacesLack } from "../../docker/testing/swarm.js";
 import { configure, containerdSocket, context, machines, networkPlugins, pauseImageOf } from "./configuration.js";
 
@@ -77,7 +77,8 @@ export function sharedKubernetes(): Kubernetes | null {
 /** Starts a new cluster, which ends with this process at the latest. */
 export async function startOwnKubernetes(images: readonly string[]): Promise<Kubernetes> {
   const folder = mkdtempSync(join(tmpdir(), "minos-kubernetes-"));
-  const port = await freePort();
+  const lease = await leasePorts(1);
+  const [port = 0] = lease.ports;
   await configure(folder, port);
 
   const script = join(import.meta.dirname, "scripts", "cluster.sh");
@@ -92,6 +93,7 @@ export async function startOwnKubernetes(images: readonly string[]): Promise<Kub
   const cluster = clusterIn(folder, async () => {
     child.stdin.destroy();
     await ended;
+    lease.release();
   });
 
   try {
@@ -118,15 +120,6 @@ function clusterIn(folder: string, remove: Kubernetes["remove"]): Kubernetes {
     sh: (line) => outputOf("env", ...variables, "sh", "-ec", line),
     remove,
   };
-}
-
-async function freePort(): Promise<number> {
-  const server = createServer().listen(0, "127.0.0.1");
-  await once(server, "listening");
-  const { port } = server.address() as AddressInfo;
-
-  await once(server.close(), "close");
-  return port;
 }
 
 /** A new node has a taint until it is ready, and no pod is admitted before its service account exists. */

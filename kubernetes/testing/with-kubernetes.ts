@@ -16,13 +16,18 @@ const startWithinMs = 300_000;
 export function describeWithKubernetes(name: string, define: (kubernetes: () => Kubernetes) => void): void {
   describeUnless(whatKubernetesLacks(), name, () => {
     let kubernetes: Kubernetes | undefined;
+    const earlierKubeconfig = process.env["KUBECONFIG"];
 
     beforeAll(async () => {
       await Promise.all(["agent.sh", "etcd.sh"].map((script) => outputOf("bash", join(examples, "stand-ins", script))));
       kubernetes = await startKubernetes({ images: [agentImage, "minos.local/stand-in/etcd:debian"] });
       process.env["KUBECONFIG"] = kubernetes.kubeconfig;
     }, startWithinMs);
-    afterAll(() => kubernetes?.remove());
+    afterAll(async () => {
+      if (earlierKubeconfig === undefined) delete process.env["KUBECONFIG"];
+      else process.env["KUBECONFIG"] = earlierKubeconfig;
+      await kubernetes?.remove();
+    });
 
     define(() => requireBooted(kubernetes, "a Kubernetes"));
   });
