@@ -1,14 +1,15 @@
 // What every entry of the catalogue must satisfy before anything runs.
-import { readdirSync, readFileSync } from "node:fs";
+import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { describe, expect, test } from "vitest";
 import { catalogue } from "./catalogue.js";
 
 const entries = await catalogue();
 const manifest = JSON.parse(readFileSync("package.json", "utf8")) as Record<string, Record<string, unknown>>;
 
-test("each folder with a table of errors is in the catalogue", () => {
-  const files = readdirSync("system", { recursive: true, encoding: "utf8" });
-  const folders = files.flatMap((file) => /^([^/]+)\/errors\.systems\.nightly\.test\.ts$/.exec(file)?.[1] ?? []);
+test.each(["errors", "conformance"])("exactly the systems of the catalogue have a test of their %s", (subject) => {
+  const folders = readdirSync("system").filter((name) =>
+    existsSync(`system/${name}/${subject}.systems.nightly.test.ts`),
+  );
   expect(entries.map(({ name }) => name).toSorted()).toEqual(folders.toSorted());
 });
 

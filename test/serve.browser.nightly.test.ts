@@ -8,7 +8,20 @@ const chromium = findChromium();
 
 test.skipIf(chromium === null)("runs are filtered and opened", async () => {
   const cwd = temporaryFolder();
-  const run = ["run", "--on", "simulation", "--time-limit", "5s", "--seed"];
+  const run = [
+    "run",
+    "--on",
+    "simulation",
+    "--time-limit",
+    "5s",
+    "--nodes",
+    "3",
+    "--rate",
+    "50",
+    "--nemesis",
+    "none",
+    "--seed",
+  ];
   for (const args of [
     [...run, "1"],
     [...run, "2", "--workload", "set"],
@@ -20,6 +33,8 @@ test.skipIf(chromium === null)("runs are filtered and opened", async () => {
   const browser = await launchChromium(chromium ?? "");
   try {
     const page = await browser.newPage();
+    // Chromium aborts its own requests when the machine's networks change, as they do beside tests with Docker.
+    await page.route("**", async (route) => route.fulfill({ response: await route.fetch() }));
     const complaints: string[] = [];
     page.on("console", (message) => void (message.type() === "error" && complaints.push(message.text())));
     page.on("pageerror", (error) => void complaints.push(error.message));

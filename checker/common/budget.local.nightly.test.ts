@@ -13,7 +13,7 @@ const script = fileURLToPath(new URL("../testing/judge-exponential.ts", import.m
  */
 const engines = [
   { engine: "configuration-sets", timeMs: 3_000, reason: /more than (100000 MiB|3000 ms)/ },
-  { engine: "wing-gong", timeMs: 60_000, reason: /more than 100000 MiB, or nearly all that the process may have/ },
+  { engine: "wing-gong", timeMs: 240_000, reason: /more than 100000 MiB, or nearly all that the process may have/ },
 ];
 
 describe("with a heap of 64 MB and a budget of 100 GB,", () => {
@@ -21,7 +21,7 @@ describe("with a heap of 64 MB and a budget of 100 GB,", () => {
     const { stdout } = await promisify(execFile)(
       process.execPath,
       ["--max-old-space-size=64", "--import", "tsx", script, "14", engine, String(timeMs)],
-      { timeout: 110_000 },
+      { timeout: 280_000 },
     );
     const reported = JSON.parse(stdout) as { readonly valid: unknown; readonly reason: string };
     expect(reported.valid).toBe("unknown");

@@ -11,7 +11,8 @@ import { temporaryFolder } from "../../test/testing/minos.js";
 import { removeFolderOfRuns } from "../index.js";
 import { readFiles, wipe, writeConfiguration } from "./disk.js";
 
-const ownNamespace = ["--map-root-user", "--mount"];
+/** A private namespace would hold on to the disks that other tests have mounted, and so break their power cuts. */
+const ownNamespace = ["--map-root-user", "--mount", "--propagation", "slave"];
 const canMount = spawnSync("unshare", [...ownNamespace, "true"]).status === 0;
 const nobodyElse = new Set<never>();
 

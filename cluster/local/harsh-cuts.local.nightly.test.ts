@@ -9,7 +9,7 @@ import { PrivateDisk } from "./private-disk.js";
 import { describeWithPowerCuts } from "./testing/require-power-cuts.js";
 
 /** `fill N LETTER` prints so many letters. The holder lists a folder a moment after its sync, so `settle` waits. */
-const helpers = 'fill() { head -c "$1" /dev/zero | tr "\\0" "$2"; }; settle() { sync "$@"; sleep 0.3; }';
+const helpers = 'fill() { head -c "$1" /dev/zero | tr "\\0" "$2"; }; settle() { sync "$@"; sleep 1; }';
 
 async function newDisk() {
   const folder = mkdtempSync(join(tmpdir(), "minos-disk-"));
@@ -138,6 +138,10 @@ describeWithPowerCuts("a cut that undoes unsynced names", () => {
     expect(statSync(join(disk.dataDirectory, "a"))).toMatchObject({ uid: 7, gid: 8, mode: 0o100640 });
     expect(await disk.cuts()).toMatchObject([{ had_new_names: true }]);
     const instances = execFileSync("env", [...disk.enter, "ls", "/sys/kernel/tracing/instances"], { encoding: "utf8" });
-    expect(instances).not.toContain("minos-names");
+    // Other disks of the machine may be traced. An instance has the kernel's number of its device in its name.
+    const { dev } = statSync(disk.dataDirectory);
+    const major = (dev >> 8) & 0xfff;
+    const minor = (dev & 0xff) | ((dev >> 12) & 0xfff00);
+    expect(instances.split("\n")).not.toContain(`minos-names-${(major << 20) | minor}`);
   });
 });

@@ -39,6 +39,7 @@ async function stalledCommit(scene: ErrorScene, timeoutMs: number, interrupt?: (
 await describeErrors(
   entry,
   {
+    conflict: { keepsCluster: true, provoke: (scene) => contendUntil(scene, "conflict") },
     "doubted conflict": {
       async provoke({ bench, cluster, leader, followers: [other, killed], write }) {
         await cluster.processes.kill(killed);
@@ -48,19 +49,20 @@ await describeErrors(
         );
       },
     },
-    conflict: { provoke: (scene) => contendUntil(scene, "conflict") },
     "record changed": {
       settings: "innodb_snapshot_isolation=on",
       provoke: (scene) => contendUntil(scene, "record changed"),
     },
+    timeout: { keepsCluster: true, takesEffect: true, provoke: (scene) => stalledCommit(scene, 2_000) },
     "not ready": {
+      keepsCluster: true,
       // This also shows that the nodes find no way around the proxies.
       async provoke(scene) {
         await isolate(scene, "reset");
         await until("a refusal", async () => (await scene.write(scene.leader)).error === "not ready");
       },
     },
-    "commit failed": { provoke: (scene) => stalledCommit(scene, 60_000) },
+    "commit failed": { keepsCluster: true, provoke: (scene) => stalledCommit(scene, 60_000) },
     "connection lost": {
       provoke: (scene) =>
         stalledCommit(scene, 60_000, async () => {
@@ -68,7 +70,6 @@ await describeErrors(
           await scene.bench.untilState(scene.leader, "exited");
         }),
     },
-    timeout: { takesEffect: true, provoke: (scene) => stalledCommit(scene, 2_000) },
   },
   contendedWrites,
 );

@@ -28,9 +28,10 @@ async function writeWhileDeposed({ bench, cluster, leader, followers: [other], w
 await describeErrors(
   entry,
   {
-    follower: { provoke: ({ followers, write }) => write(followers[0]) },
+    follower: { keepsCluster: true, provoke: ({ followers, write }) => write(followers[0]) },
     "not enough replicas": { provoke: writeAfterFollowersStop },
     "request timed out": {
+      keepsCluster: true,
       takesEffect: true,
       async provoke({ bench, cluster, leader, followers: [slow], write }) {
         await cluster.processes.pause(slow);

@@ -11,7 +11,7 @@ const withoutSecondaries = (timeoutMs?: number): Provocation => ({
 });
 
 await describeErrors(entry, {
-  "not primary": { provoke: ({ followers, write }) => write(followers[0]) },
+  "not primary": { keepsCluster: true, provoke: ({ followers, write }) => write(followers[0]) },
   "write concern": withoutSecondaries(),
   timeout: withoutSecondaries(300),
 });

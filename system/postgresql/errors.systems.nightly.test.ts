@@ -34,13 +34,15 @@ async function whileWaiting(scene: ErrorScene, interrupt: () => Promise<unknown>
 await describeErrors(
   entry,
   {
-    "serialization failure": { provoke: (scene) => contendUntil(scene, "serialization failure") },
-    deadlock: { provoke: (scene) => contendUntil(scene, "deadlock") },
+    "serialization failure": { keepsCluster: true, provoke: (scene) => contendUntil(scene, "serialization failure") },
+    deadlock: { keepsCluster: true, provoke: (scene) => contendUntil(scene, "deadlock") },
     "standby wait cancelled": {
+      keepsCluster: true,
       takesEffect: true,
       provoke: (scene) => whileWaiting(scene, () => sql(scene, `SELECT pg_cancel_backend(pid) ${waiting}`)),
     },
     "connection lost": {
+      keepsCluster: true,
       takesEffect: true,
       provoke: (scene) =>
         whileWaiting(scene, async () => {

@@ -54,7 +54,11 @@ async function expectHeldMessageToCount(scene: ErrorScene): Promise<void> {
 await describeErrors(
   entry,
   {
-    timeout: { takesEffect: true, provoke: async (scene) => scene.write(await deafFollower(scene), 2_000) },
+    timeout: {
+      keepsCluster: true,
+      takesEffect: true,
+      provoke: async (scene) => scene.write(await deafFollower(scene), 2_000),
+    },
     "channel closed": {
       takesEffect: true,
       async provoke(scene) {
@@ -67,18 +71,19 @@ await describeErrors(
         await writing;
       },
     },
-    nacked: {
-      async provoke({ cluster, leader, followers: [node, other], write }) {
-        await Promise.all([cluster.processes.kill(leader), cluster.processes.kill(other)]);
-        await until("a new channel gets a nack", async () => (await write(node, 3_000)).error === "nacked", patiently);
-      },
-    },
     returned: {
+      keepsCluster: true,
       async provoke(scene) {
         await expectHeldMessageToCount(scene);
         await atLeader(scene, (channel) => channel.deleteQueue(queueName));
         await scene.write(scene.leader);
         await declareQueue(scene.cluster.clientAddress(scene.leader), 3, AbortSignal.timeout(patiently.withinMs));
+      },
+    },
+    nacked: {
+      async provoke({ cluster, leader, followers: [node, other], write }) {
+        await Promise.all([cluster.processes.kill(leader), cluster.processes.kill(other)]);
+        await until("a new channel gets a nack", async () => (await write(node, 3_000)).error === "nacked", patiently);
       },
     },
   },

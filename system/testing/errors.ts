@@ -1,13 +1,12 @@
 // Establishes a system's table of errors. Each test provokes one error on the real system, heals
 // the cluster, and checks whether the writes with this error took effect.
-import { expect, test } from "vitest";
+import { afterAll, expect, test } from "vitest";
 import { systemNamed } from "../../plan/index.js";
 import { invokeClient, type Client, type ClientReply, type ClientRequest, type NodeName } from "../../cluster/index.js";
-import { BenchCluster } from "../../cluster/testing/bench-cluster.js";
+import type { BenchCluster } from "../../cluster/testing/bench-cluster.js";
 import { until } from "../../cluster/testing/until.js";
-import { createLocalCluster } from "../../cluster/local/index.js";
 import type { CatalogueEntry } from "../common/entry.js";
-import { asRegisters } from "./as-registers.js";
+import { bootBench, removeBench } from "./booted.js";
 import { describeInstalled } from "./installed.js";
 
 /** A healthy cluster of the system's default size, with a connected client at each node. */
@@ -33,6 +32,8 @@ export interface Provocation {
   readonly takesEffect?: true;
   /** The client meets the error while it connects, before it sends the write. */
   readonly whileConnecting?: true;
+  /** The healed cluster is fit for the next provocation, which saves a boot. Both must have the same settings. */
+  readonly keepsCluster?: true;
 }
 
 /** How to write numbers to a system, and how to find them again. */
@@ -52,8 +53,8 @@ export const registerWrites: Writes = {
 };
 
 /**
- * Registers a test for each error of the entry. `provocations` has one for each error's name.
- * `settings` hold for those that name none.
+ * Registers a test for each error of the entry. `provocations` has one for each error's name, in the
+ * order of the tests. `settings` hold for those that name none.
  */
 export function describeErrors(
   entry: CatalogueEntry,
@@ -62,20 +63,30 @@ export function describeErrors(
   settings = "",
 ): Promise<void> {
   return describeInstalled(entry, `the errors of ${entry.name} ${settings}`.trim(), () => {
-    test.for(entry.errors)("$name has the outcome $outcome", async ({ name, outcome }, { onTestFinished }) => {
+    const order = Object.keys(provocations);
+    const errors = entry.errors.toSorted((first, second) => order.indexOf(first.name) - order.indexOf(second.name));
+
+    // The writer stays with its cluster, so that no number is written twice.
+    let kept: Writer | null = null;
+    afterAll(async () => {
+      if (kept !== null) await removeBench(kept.bench);
+    });
+
+    test.for(errors)("$name has the outcome $outcome", async ({ name, outcome }, { onTestFinished }) => {
       const provocation = provocations[name];
       if (provocation === undefined) throw new Error(`no test provokes "${name}"`);
+
       const system = await systemNamed(entry.name, { settings: provocation.settings ?? settings });
-      const nodes = system.defaults?.nodes ?? 3;
-      const bench = await BenchCluster.create(createLocalCluster, asRegisters(system), { nodes, replication: nodes });
+      const writer = kept ?? new Writer(await bootBench(system), writes);
+      kept = null;
+      const { bench } = writer;
       const { cluster } = bench;
-      const writer = new Writer(bench, writes);
-      onTestFinished(async () => {
-        writer.close();
-        await cluster.teardown();
-        await bench.removeDirectory();
+      onTestFinished(async ({ task }) => {
+        writer.closeClients();
+        if (provocation.keepsCluster && task.result?.state === "pass") kept = writer;
+        else await removeBench(bench);
       });
-      await cluster.boot(new AbortController().signal);
+
       const { leader } = await writer.untilAcknowledged();
       const followers = cluster.nodes.filter((node) => node !== leader) as [NodeName, NodeName];
       for (const node of followers) await writer.write(node);
@@ -108,7 +119,7 @@ class Writer {
   readonly #all = new Set<Client>();
 
   constructor(
-    private readonly bench: BenchCluster,
+    readonly bench: BenchCluster,
     private readonly writes: Writes,
   ) {}
 
@@ -139,7 +150,9 @@ class Writer {
     return until("one leader acknowledges a write", tryOnce, { withinMs: 90_000, everyMs: 200 });
   }
 
-  close(): void {
+  closeClients(): void {
     for (const client of this.#all) client.close();
+    this.#all.clear();
+    this.#idle.clear();
   }
 }

@@ -1,3 +1,4 @@
+import { randomUUID } from "node:crypto";
 import { expect } from "vitest";
 import { partOf } from "../../cluster/index.js";
 import { describeErrors, type ErrorScene, type Provocation } from "../testing/errors.js";
@@ -14,15 +15,17 @@ async function writeAtDeafFollower({ cluster, leader, followers: [deaf], write }
 const old = Buffer.from("old");
 const refused = Buffer.from("refused");
 
-/** The server refuses the request, "/present" keeps its value, and "/absent" stays absent. */
-const changesNothing = (request: (session: Session) => Promise<boolean>): Provocation => ({
+/** The server refuses the request, the node at `path` keeps its value, and "/absent" stays absent. */
+const changesNothing = (request: (session: Session, path: string) => Promise<boolean>): Provocation => ({
+  keepsCluster: true,
   async provoke({ cluster, followers: [node] }) {
+    const path = `/${randomUUID()}`;
     const session = await openSession(cluster.clientAddress(node), AbortSignal.timeout(15_000));
-    expect(await session.create("/present", old)).toBe(true);
-    expect(await session.setData("/present", old, 0)).toBe(true);
-    expect(await request(session)).toBe(false);
+    expect(await session.create(path, old)).toBe(true);
+    expect(await session.setData(path, old, 0)).toBe(true);
+    expect(await request(session, path)).toBe(false);
     await session.sync();
-    expect(await session.getData("/present")).toMatchObject({ data: old, version: 1 });
+    expect(await session.getData(path)).toMatchObject({ data: old, version: 1 });
     expect(await session.getData("/absent")).toBeNull();
     session.close();
   },
@@ -31,11 +34,11 @@ const changesNothing = (request: (session: Session) => Promise<boolean>): Provoc
 await describeErrors(
   entry,
   {
+    "bad version": changesNothing((session, path) => session.setData(path, refused, 0)),
+    "no node": changesNothing((session) => session.setData("/absent", refused)),
+    "node exists": changesNothing((session, path) => session.create(path, refused)),
     "connection loss": { takesEffect: true, provoke: (scene) => writeAtDeafFollower(scene) },
     timeout: { takesEffect: true, provoke: (scene) => writeAtDeafFollower(scene, syncLimitMs / 5) },
-    "bad version": changesNothing((session) => session.setData("/present", refused, 0)),
-    "no node": changesNothing((session) => session.setData("/absent", refused)),
-    "node exists": changesNothing((session) => session.create("/present", refused)),
   },
   {
     // The first put of a key takes two requests, and a deaf follower never gets to the second. The

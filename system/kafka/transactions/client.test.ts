@@ -1,5 +1,5 @@
-// The client's requests and outcomes, against brokers that answer as each test says. real-brokers.e2e.nightly.test.ts
-// shows that Kafka understands these requests.
+// The client's requests and outcomes, against brokers that answer as each test says.
+// real-brokers.systems.nightly.test.ts shows that Kafka understands these requests.
 import { expect, test } from "vitest";
 import type { JsonValue } from "../../../cluster/index.js";
 import type { TransactInput } from "../../../history/index.js";

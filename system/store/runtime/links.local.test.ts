@@ -2,7 +2,8 @@
 // one is redialled. Unknown peers, wiped disks and damaged frames are refused. A queue overflow
 // closes the connection.
 import * as net from "node:net";
-import { afterEach, describe, expect, it } from "vitest";
+import { afterEach, describe, expect, it, onTestFinished } from "vitest";
+import { leasePorts } from "../../../cluster/local/ports.js";
 
 import { eventually } from "../../../bench/eventually.js";
 import { nodeId } from "../core/interface.js";
@@ -107,12 +108,11 @@ class Dialler {
   }
 }
 
+/** A port that stays free while nobody listens. The kernel could give one of its own choice to another program. */
 async function freePort(): Promise<number> {
-  const server = net.createServer();
-  await new Promise<void>((resolve) => server.listen(0, "127.0.0.1", resolve));
-  const { port } = server.address() as net.AddressInfo;
-  await new Promise((resolve) => server.close(resolve));
-  return port;
+  const { ports, release } = await leasePorts(1);
+  onTestFinished(release);
+  return ports[0] ?? expect.fail("no port");
 }
 
 async function heard(node: Receiver, what: readonly string[]): Promise<void> {

@@ -9,13 +9,14 @@ import { connect as connectToRabbitMq } from "amqplib";
 import { createConnection } from "mariadb";
 import { Client } from "pg";
 import { expect, test } from "vitest";
-import { listPids, namesIn, readProcess, readText, textOf, type Address } from "../cluster/index.js";
-import { until } from "../cluster/testing/until.js";
-import { withDescendants } from "../cluster/local/index.js";
-import type { RunAddresses } from "../run/index.js";
-import { lenientPlan, runDirectoryOf, startMinos, temporaryFolder } from "../test/testing/minos.js";
-import { catalogue } from "./catalogue.js";
-import { describeInstalled } from "./testing/installed.js";
+import { listPids, namesIn, readProcess, readText, textOf, type Address } from "../../cluster/index.js";
+import { until } from "../../cluster/testing/until.js";
+import { withDescendants } from "../../cluster/local/index.js";
+import { useOwnRegistry } from "../../cluster/local/testing/own-registry.js";
+import type { RunAddresses } from "../../run/index.js";
+import { runDirectoryOf, startMinos, temporaryFolder, type Started } from "../../test/testing/minos.js";
+import type { CatalogueEntry } from "../common/entry.js";
+import { describeInstalled } from "./installed.js";
 
 interface Node {
   readonly client: Address;
@@ -85,54 +86,63 @@ function passwordOf(pids: readonly number[], data: string): string | undefined {
   return /(?:password|requirepass|identified by)\W+([\w-]{32,})/i.exec(texts)?.[1];
 }
 
-function start(name: string, environment = {}) {
-  const cwd = temporaryFolder();
-  const args = ["--nemesis", "none", "--time-limit", "5s", "--rate", "20", "--operation-timeout", "10s"];
-  return startMinos(["run", "--system", name, ...lenientPlan(), ...args], { cwd, environment });
+/**
+ * Follows a local run to its end. No process of a node may have a capability or be root, and the password must be
+ * needed and stay secret. The nodes are inspected right after their boot, so the run must not begin with a fault.
+ */
+export async function expectSafeRun(name: string, started: Started): Promise<void> {
+  const run = await runDirectoryOf(started);
+  await started.errMatches(/nodes? up in/);
+  await until("the run has addresses", () => existsSync(join(run, "addresses.json")));
+
+  const { client } = jsonAt(join(run, "addresses.json")) as RunAddresses;
+  const data = join(run, "nodes/n1/data");
+  const pids = processesOfNodes(run);
+  const read = (file: string): string => pids.map((pid) => readText(`/proc/${pid}/${file}`)).join("\n");
+  const status = read("status");
+  const commands = read("cmdline");
+  const password = passwordOf(pids, data);
+
+  expect.soft(new Set(status.match(/(?<=^Cap(?:Inh|Prm|Eff|Amb):\t)\w+/gm))).toEqual(new Set(["0".repeat(16)]));
+  expect.soft(status.match(/^[UG]id:.*\t0\b/gm)).toBeNull();
+  const node = { client: client["n1"] ?? expect.fail(), data };
+  for (const [answer, refusal] of strangers[name]?.(node) ?? []) expect.soft(await answer).toMatch(refusal);
+
+  const { out, err } = await started.ended;
+  const hasServed = readText(join(run, "history.jsonl"))?.includes('"type":"ok"');
+  expect(hasServed, err).toBe(true);
+
+  if (!(name in strangers)) return;
+  if (password === undefined) expect.fail("the nodes have no password");
+  const shared = filesBelow(run).filter((path) => !/\/nodes\/n\d\/data\//.test(path));
+  expect([commands, out, err, ...shared.map(readText)].filter((text) => text?.includes(password))).toEqual([]);
 }
 
-for (const entry of await catalogue()) {
-  const { name } = entry;
-  await describeInstalled(entry, name, () => {
-    test("no process has a capability or is root, and the password is needed and stays secret", async () => {
-      const started = start(name);
-      const run = await runDirectoryOf(started);
-      await started.errMatches(/nodes? up in/);
-      await until("the run has addresses", () => existsSync(join(run, "addresses.json")));
-      const { client } = jsonAt(join(run, "addresses.json")) as RunAddresses;
-      const data = join(run, "nodes/n1/data");
-      const pids = processesOfNodes(run);
-      const read = (file: string): string => pids.map((pid) => readText(`/proc/${pid}/${file}`)).join("\n");
-      const status = read("status");
-      const commands = read("cmdline");
-      const password = passwordOf(pids, data);
-      expect.soft(new Set(status.match(/(?<=^Cap(?:Inh|Prm|Eff|Amb):\t)\w+/gm))).toEqual(new Set(["0".repeat(16)]));
-      expect.soft(status.match(/^[UG]id:.*\t0\b/gm)).toBeNull();
-      const node = { client: client["n1"] ?? expect.fail(), data };
-      for (const [answer, refusal] of strangers[name]?.(node) ?? []) expect.soft(await answer).toMatch(refusal);
+/** The files in /dev/shm that PostgreSQL has mapped in this run. Other runs on the machine have such files too. */
+function sharedMemoryOf(run: string): readonly string[] {
+  const maps = processesOfNodes(run).map((pid) => readText(`/proc/${pid}/maps`));
+  return maps.join("\n").match(/\/dev\/shm\/PostgreSQL\S+/g) ?? [];
+}
 
-      const { out, err } = await started.ended;
-      expect(out + err).toMatch(/\([1-9]\d* ok, /);
-      if (!(name in strangers)) return;
-      if (password === undefined) expect.fail("the nodes have no password");
-      const shared = filesBelow(run).filter((path) => !/\/nodes\/n\d\/data\//.test(path));
-      expect([commands, out, err, ...shared.map(readText)].filter((text) => text?.includes(password))).toEqual([]);
-    });
-
-    if (name !== "postgresql" && name !== "patroni") return;
-    test("Ctrl-C during initdb leaves nothing in /dev/shm or in the temporary folder", async () => {
-      const before = namesIn("/dev/shm");
-      const TMPDIR = temporaryFolder();
-      const started = start(name, { TMPDIR });
+/** Registers a test for a system that begins with PostgreSQL's `initdb`. */
+export function describeInterruptedInitdb(entry: CatalogueEntry): Promise<void> {
+  return describeInstalled(entry, `the initdb of ${entry.name}`, () => {
+    test("leaves nothing in /dev/shm or in the temporary folder after Ctrl-C", async () => {
+      const TMPDIR = useOwnRegistry();
+      const started = startMinos(["run", "--system", entry.name, "--nemesis", "none"], { cwd: temporaryFolder() });
       const run = await runDirectoryOf(started);
-      const hasSharedMemory = (pid: number) => readText(`/proc/${pid}/maps`)?.includes("/dev/shm/PostgreSQL");
-      const patiently = { withinMs: 120_000, everyMs: 20 };
-      await until("initdb has shared memory", () => processesOfNodes(run).some(hasSharedMemory), patiently);
+      const findMapped = () => {
+        const files = sharedMemoryOf(run);
+        return files.length > 0 && files;
+      };
+      const mapped = await until("initdb has shared memory", findMapped, { withinMs: 120_000, everyMs: 20 });
+      // The nodes have a /dev/shm of their own, which vanishes with them, however they end.
+      expect(mapped.filter(existsSync)).toEqual([]);
+
       started.child.kill("SIGINT");
       await started.ended;
-      expect
-        .soft(namesIn("/dev/shm").filter((file) => file.startsWith("Postgre") && !before.includes(file)))
-        .toEqual([]);
+
+      expect(mapped.filter(existsSync)).toEqual([]);
       expect(namesIn(TMPDIR).filter((file) => !file.startsWith("minos-"))).toEqual([]);
     });
   });

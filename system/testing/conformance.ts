@@ -1,12 +1,10 @@
-// What every description of the catalogue must do on the real system.
+// What every description of the catalogue must do on the real system. Each system has a file that calls
+// `describeConformance`. A boot costs more than anything else here, so each cluster serves several claims.
 import { once } from "node:events";
-import { writeFileSync } from "node:fs";
 import { connect, createServer, type AddressInfo, type Socket } from "node:net";
-import { join } from "node:path";
-import { afterAll, beforeAll, describe, expect, onTestFinished, test } from "vitest";
-import { systemNamed } from "../plan/index.js";
+import { beforeAll, describe, expect, onTestFinished, test } from "vitest";
+import { systemNamed } from "../../plan/index.js";
 import {
-  ClusterError,
   invokeClient,
   nodeName,
   partOf,
@@ -15,20 +13,25 @@ import {
   type ClientReply,
   type NodeName,
   type System,
-} from "../cluster/index.js";
-import { BenchCluster } from "../cluster/testing/bench-cluster.js";
-import { elapse, until } from "../cluster/testing/until.js";
-import { describeAtNight } from "../docker/testing/require-docker.js";
-import { createLocalCluster } from "../cluster/local/index.js";
-import { agreedLeader } from "../nemesis/index.js";
-import { isNightly } from "../test/testing/cases.js";
-import { minos, lenientRequirements, temporaryFolder } from "../test/testing/minos.js";
-import { expectValid } from "../test/testing/verdicts.js";
-import { catalogue } from "./catalogue.js";
-import { entry as etcd } from "./etcd/index.js";
-import { faultSupportOf } from "./faults.js";
-import { asRegisters } from "./testing/as-registers.js";
-import { describeInstalled } from "./testing/installed.js";
+} from "../../cluster/index.js";
+import type { BenchCluster } from "../../cluster/testing/bench-cluster.js";
+import { elapse, until } from "../../cluster/testing/until.js";
+import { describeAtNight } from "../../docker/testing/require-docker.js";
+import { agreedLeader } from "../../nemesis/index.js";
+import {
+  documentOf,
+  lenientPlan,
+  lenientRequirements,
+  minos,
+  startMinos,
+  temporaryFolder,
+} from "../../test/testing/minos.js";
+import { expectValid } from "../../test/testing/verdicts.js";
+import { builtInWorkloads, workloads } from "../../workloads/index.js";
+import type { CatalogueEntry } from "../common/entry.js";
+import { bootBench, removeBench } from "./booted.js";
+import { describeInstalled } from "./installed.js";
+import { expectSafeRun } from "./safety.js";
 
 const patiently = { withinMs: 120_000, everyMs: 200 };
 
@@ -66,20 +69,13 @@ async function answerLosingRelay(target: Address, marker: string, end: string) {
   return { seen, address: { host: "127.0.0.1", port: (server.address() as AddressInfo).port } };
 }
 
-function describeCluster(system: System): void {
-  const { electsLeaders = false, defaults: { nodes = 3 } = {} } = system;
+/** Tests that the system's client is honest about lost answers, and stays with its node. */
+export function describeCluster(system: System): void {
+  const { electsLeaders = false } = system;
   let bench: BenchCluster;
   beforeAll(async () => {
-    bench = await BenchCluster.create(createLocalCluster, asRegisters(system), { nodes, replication: nodes });
-    await bench.cluster.boot(new AbortController().signal).catch((error: unknown) => {
-      // The log is removed with the folder, and only it says why a boot failed.
-      if (error instanceof ClusterError) error.message = [error.message, ...error.logTail].join("\n");
-      throw error;
-    });
-  });
-  afterAll(async () => {
-    await bench.cluster.teardown();
-    await bench.removeDirectory();
+    bench = await bootBench(system);
+    return () => removeBench(bench);
   });
 
   /** Waits until the nodes, except one, agree on a leader among them. */
@@ -122,69 +118,92 @@ function describeCluster(system: System): void {
   });
 }
 
-const killOf = (target: object, at_ms = 1_000) => [{ kind: "kill", target, at_ms, for_ms: 1_000, glitch: true }];
+const briefly = { at_ms: 1_000, for_ms: 1_000, glitch: true };
 
-const jump = { ...killOf({ by: "name", nodes: ["n1"] })[0], kind: "clock-jump", offset_ms: -86_400_000 };
+export const killOf = (target: object) => ({ ...briefly, kind: "kill", target });
 
-const ownFields: Readonly<Record<string, object>> = {
-  // Galera breaks the stronger levels without any fault.
-  galera: { settings: "isolation=read-committed", faults: killOf({ by: "name", nodes: ["n3"] }) },
-  // Requests to a dead node fail at once, and may all miss a short kill. In a pause they wait.
-  postgresql: {
-    time_limit_ms: "10s",
-    faults: [
-      { kind: "pause", target: { by: "all" }, at_ms: 1_000, for_ms: 2_000, glitch: true },
-      ...killOf({ by: "all" }, 7_000),
-    ],
-  },
-  // In Debian's NATS 2.9.10, two conditional writes can both win. So this run sends none.
-  nats: { settings: "reads=leader", workload: { name: "register", options: { cas_share: 0 } } },
-};
+export const clockJumpOf = (target: object) => ({ ...briefly, kind: "clock-jump", target, offset_ms: -86_400_000 });
 
-/** Kills a node, if possible a follower, and brings it back. No system may go wrong by that. */
-async function runsValid(name: string, on: string, more: object = {}): Promise<void> {
-  const cwd = temporaryFolder();
+/** Expects a short run to be valid. Unless `fields` of its plan say otherwise, a follower dies and returns. */
+export async function expectValidRun(name: string, on: string, fields: object = {}): Promise<void> {
   const plan = {
     time_limit_ms: "8s",
     operation_timeout_ms: "5s",
     recovery_bound_ms: "2m",
     rate_per_s: 30,
     keys: 1,
-    faults: killOf({ by: "follower", group: 0 }),
+    faults: [killOf({ by: "follower", group: 0 })],
     // A system may take seconds for its first write, and a kill before that tests nothing.
     nemesis: { name: "kill", options: { after_first_write: true } },
     // Some followers serve no client.
     requirements: { ...lenientRequirements, operations_per_node: 0 },
-    ...ownFields[name],
-    ...more,
+    ...fields,
   };
-  writeFileSync(join(cwd, "plan.json"), JSON.stringify(plan));
-  const ran = await minos(["run", "--system", name, "--on", on, "--plan", "plan.json", "--json"], { cwd });
+
+  const ran = await minos(["run", "--system", name, "--on", on, ...lenientPlan(plan), "--json"], {
+    cwd: temporaryFolder(),
+  });
+
   expectValid(ran, plan.faults.length);
   // One of these has a single node, and the other no local read.
-  expect(ran.out.includes('"differing-replicas"')).toBe(["postgresql", "rabbitmq"].includes(name));
+  expect(ran.out.includes('"differing-replicas"'), ran.out).toBe(["postgresql", "rabbitmq"].includes(name));
 }
 
-// By day only etcd is installed, and it runs once.
-for (const entry of isNightly ? await catalogue() : [etcd]) {
+/** The fields of a plan that uses all native objects of the system at once. Without any, its default workload runs. */
+function nativeLoadOf({ functions }: System): object {
+  const { bank, lifecycle, queue } = builtInWorkloads;
+  const natives = [bank, lifecycle, queue, ...[...workloads.values()].flatMap(({ native }) => native ?? [])];
+  const names = natives
+    .filter((native) => native.functions.some((name) => functions.includes(name)))
+    .map(({ name }) => name);
+  if (names.length === 0) return {};
+
+  return {
+    workload: names.join(","),
+    rate_per_s: 40 * names.length,
+    // Workloads cannot share a run that has only one key.
+    keys: Math.min(2, names.length),
+    // A lease must expire, and the first one may be kept alive for 6 s before its last 2 s begin.
+    ...(names.includes("mutex") && { time_limit_ms: "12s" }),
+  };
+}
+
+/** What a system needs in the plans of its two runs. */
+interface OwnFields {
+  readonly clockJump?: object;
+  readonly kill?: object;
+}
+
+/** Registers the tests of a system. Await it at the top of a test file. */
+export async function describeConformance(entry: CatalogueEntry, own: OwnFields = {}): Promise<void> {
   const { name } = entry;
+
   await describeInstalled(entry, name, () => {
-    test("`minos run` is valid when a node dies and returns", () => runsValid(name, "local"));
-    if (isNightly && faultSupportOf(name)["clock-jump"]?.local === null)
-      test("`minos run` is valid when a node's clock jumps", () => runsValid(name, "local", { faults: [jump] }));
-    if (isNightly && name === "nats")
-      test("a stream is valid when a node dies and returns", () =>
-        runsValid(name, "local", { workload: { name: "log" } }));
-    if (isNightly) describe("on a cluster", async () => describeCluster(await systemNamed(name)));
+    // A smoke test lasts 28 election time-outs or more, which is about three minutes for Galera and Patroni.
+    test("`minos check-system` finds nothing wrong, and its nodes are safe", { timeout: 600_000 }, async () => {
+      const started = startMinos(["check-system", name, "--json"], { cwd: temporaryFolder() });
+
+      await expectSafeRun(name, started);
+
+      const ended = await started.ended;
+      const findings = documentOf(ended)["findings"] as readonly { readonly kind: string }[] | undefined;
+      expect(
+        findings?.filter(({ kind }) => kind === "wrong"),
+        ended.err,
+      ).toEqual([]);
+    });
+
+    test("a run with all its native objects is valid when a node's clock jumps", async () => {
+      const load = nativeLoadOf(await systemNamed(name));
+      const faults = [clockJumpOf({ by: "name", nodes: ["n1"] })];
+
+      await expectValidRun(name, "local", { ...load, faults, ...own.clockJump });
+    });
+
+    describe("on a cluster", async () => describeCluster(await systemNamed(name)));
   });
+
   await describeAtNight(`${name} in containers`, () => {
-    test("`minos run` is valid when a node dies and returns", () => runsValid(name, "docker"));
+    test("a run is valid when a node dies and returns", () => expectValidRun(name, "docker", own.kill));
   });
 }
-
-if (isNightly)
-  await describeInstalled(etcd, "etcd with the client etcd3", () => {
-    const settings = "client=etcd3";
-    test("`minos run` is valid when a node dies and returns", () => runsValid("etcd", "local", { settings }));
-    describe("on a cluster", async () => describeCluster(await systemNamed("etcd", { settings })));
-  });

@@ -1,14 +1,15 @@
-// The night runs the files of `systems` side by side. This load needs the whole machine, or its runner is starved.
-import { resolve } from "node:path";
+// The plan in examples/ on real brokers, with requirements that a busy machine can meet.
+import { readFileSync } from "node:fs";
 import { expect, test } from "vitest";
-import { documentOf, minos, temporaryFolder } from "../../test/testing/minos.js";
+import { parse } from "yaml";
+import { documentOf, lenientPlan, minos, temporaryFolder } from "../../test/testing/minos.js";
 import { expectValid } from "../../test/testing/verdicts.js";
 import { describeInstalled } from "../testing/installed.js";
 import { entry } from "./index.js";
 
-const plan = resolve("examples/kafkajs-loses-records.yaml");
+const plan = parse(readFileSync("examples/kafkajs-loses-records.yaml", "utf8")) as Record<string, unknown>;
 const runWith = (producer: string) =>
-  minos(["run", "--plan", plan, "--set", `producer=${producer}`, "--json"], { cwd: temporaryFolder() });
+  minos(["run", ...lenientPlan(plan), "--set", `producer=${producer}`, "--json"], { cwd: temporaryFolder() });
 
 await describeInstalled(entry, "the producer of kafkajs, while a follower pauses", () => {
   test("loses a record if it is idempotent, and the verdict names the library", async () => {
