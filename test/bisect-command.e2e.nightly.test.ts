@@ -18,6 +18,7 @@ function patchOf(id: string): Patch {
 
 /** Followers answer reads. */
 const bug = "M15";
+const untilFind = ["--parallel", "1", "--budget", "5m", "--shrink-budget", "0s"];
 
 test("a user's module is loaded from each commit; a good commit that also fails is reported", async () => {
   const cwd = temporaryFolder();
@@ -29,7 +30,7 @@ test("a user's module is loaded from each commit; a good commit that also fails 
   git("init", "--quiet");
   git("add", "system.js");
   for (const name of ["one", "two"]) git("commit", "--quiet", "--allow-empty", "--message", name);
-  const hunted = await minos(["hunt", "--system", "./system.js", "--seed", "1", "--shrink-budget", "1s", "--json"], {
+  const hunted = await minos(["hunt", "--system", "./system.js", "--seed", "1", ...untilFind, "--json"], {
     cwd,
   });
   const { file } = (documentOf(hunted) as { readonly replay: { readonly file: string } }).replay;
@@ -51,7 +52,7 @@ test("bad arguments are refused before any build; Ctrl-C prints the remaining co
   const cwd = temporaryFolder();
   const { hashes } = makeHistory({ folder: cwd, commits: 3, patches: { 1: patchOf(bug) }, broken: [] });
   const [first = "", , last = ""] = hashes;
-  const hunted = await minos(["hunt", "--mutant", bug, "--seed", "7", "--shrink-budget", "2s", "--json"], { cwd });
+  const hunted = await minos(["hunt", "--mutant", bug, "--seed", "7", ...untilFind, "--json"], { cwd });
   const replay = (documentOf(hunted) as { readonly replay: { readonly file: string } }).replay.file;
   const refused = async (...args: readonly string[]): Promise<unknown> => {
     const { code, err } = await minos(["bisect", ...args], { cwd });

@@ -1,6 +1,6 @@
-// Tests `minos bisect` on generated histories of 20 commits. One commit adds a bug that shows in a
-// third of the runs, one adds another bug, and one does not build. Each case has its own order,
-// recorded run and seeds. The last test uses a user's system on real processes.
+// Tests `minos bisect` on a generated history of 20 commits. One commit adds a bug that shows in a
+// third of the runs, one adds another bug, and one does not build. The tests in campaign/repro/bisect/ try
+// other orders. The last test uses a user's system on real processes.
 import { execFileSync } from "node:child_process";
 import { cpSync, readFileSync, writeFileSync } from "node:fs";
 import { join, resolve } from "node:path";
@@ -8,7 +8,7 @@ import { expect, test } from "vitest";
 import type { Patch } from "../system/index.js";
 import { mutants } from "../system/store/mutants/index.js";
 import { makeHistory } from "./testing/made-history.js";
-import { documentOf, minos, temporaryFolder } from "./testing/minos.js";
+import { documentOf, lenientPlan, minos, temporaryFolder } from "./testing/minos.js";
 
 interface Document {
   readonly found: { readonly hash: string } | null;
@@ -34,34 +34,29 @@ const otherBug: Patch = {
 /** So short and small that the bug shows in a third of the runs. */
 const small = ["--nodes", "3", "--replication", "3", "--nemesis", "none", "--time-limit", "1s", "--rate", "20"];
 
-/**
- * Commit positions. The commit after a broken one fixes it, so neither may be the culprit.
- * `violating` is a seed whose run shows the bug.
- */
-const tries = [
-  { culprit: 13, other: 6, broken: 10, violating: 4, seed: 500_000 },
-  { culprit: 1, other: 11, broken: 7, violating: 103, seed: 540_000 },
-] as const;
+/** The positions of the commits. The commit after the broken one fixes it, so neither may be the culprit. */
+const positions = { culprit: 13, other: 6, broken: 10 };
+/** The run of this seed shows the bug. */
+const violatingSeed = "4";
 
-test.each(tries)(
-  "the commit that brought a bug which shows in a third of the runs is found at place $culprit, past another bug and a commit that does not build",
-  async ({ culprit, other, broken, violating, seed }) => {
-    const cwd = temporaryFolder();
-    const patches = { [culprit]: patchOf(bug), [other]: otherBug };
-    const { hashes } = makeHistory({ folder: cwd, commits: 21, patches, broken: [broken] });
-    const run = ["run", "--on", "simulation", "--mutant", bug, ...small, "--keys", "2", "--seed", String(violating)];
-    const recorded = await minos(run, { cwd });
-    expect(recorded.code, recorded.out).toBe(1);
-    const ended = await minos(["bisect", "store/latest", "--good", hashes[0] ?? "", "--seed", String(seed), "--json"], {
-      cwd,
-    });
-    const document = documentOf(ended) as unknown as Document;
-    expect([ended.code, document.found?.hash], ended.err).toEqual([0, hashes[culprit]]);
-    expect(document.confidence).toBeGreaterThanOrEqual(0.99);
-    expect(document.tried.some((one) => one.other > 0)).toBe(true);
-  },
-  600_000,
-);
+test("the commit that brought a bug which shows in a third of the runs is found, past another bug and a commit that does not build", async () => {
+  const { culprit, other, broken } = positions;
+  const cwd = temporaryFolder();
+  const patches = { [culprit]: patchOf(bug), [other]: otherBug };
+  const { hashes } = makeHistory({ folder: cwd, commits: 21, patches, broken: [broken] });
+  const run = ["run", "--on", "simulation", "--mutant", bug, ...small, "--keys", "2", "--seed", violatingSeed];
+  const recorded = await minos(run, { cwd });
+  expect(recorded.code, recorded.out).toBe(1);
+  const ended = await minos(["bisect", "store/latest", "--good", hashes[0] ?? "", "--seed", "500000", "--json"], {
+    cwd,
+  });
+  const document = documentOf(ended) as unknown as Document;
+  // The parent of the culprit has the other bug, which might be the same one with another symptom. So a doubt remains.
+  expect([ended.code, document.found?.hash], ended.err).toEqual([2, hashes[culprit]]);
+  expect(document).toHaveProperty("doubt", expect.any(String));
+  expect(document.confidence).toBeGreaterThanOrEqual(0.99);
+  expect(document.tried.some((one) => one.other > 0)).toBe(true);
+}, 600_000);
 
 test("a user's system is rebuilt at each commit and run on real processes", async () => {
   const cwd = temporaryFolder();
@@ -80,8 +75,20 @@ test("a user's system is rebuilt at each commit and run on real processes", asyn
   // The loaded file is a build output and is not committed.
   const prepare = "cp shelf.source.js shelf.js";
   execFileSync("sh", ["-c", prepare], { cwd });
-  const args = ["run", "--system", "./shelf.js", "--on", "local", "--nodes", "3", "--replication", "3"];
-  const load = ["--nemesis", "none", "--time-limit", "3s", "--rate", "40", "--keys", "1", "--seed", "1"];
+  const args = ["run", "--system", "./shelf.js", "--on", "local", "--nodes", "2", "--replication", "2"];
+  const load = [
+    "--nemesis",
+    "none",
+    "--time-limit",
+    "2s",
+    "--rate",
+    "40",
+    "--keys",
+    "1",
+    "--seed",
+    "1",
+    ...lenientPlan(),
+  ];
   const recorded = await minos([...args, ...load], { cwd });
   expect(recorded.code, recorded.out).toBe(1);
   const ended = await minos(

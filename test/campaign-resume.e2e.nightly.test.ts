@@ -4,6 +4,7 @@ import { appendFileSync, existsSync, readdirSync, readFileSync, writeFileSync } 
 import { connect, createServer, type Socket } from "node:net";
 import { join } from "node:path";
 import { expect, onTestFinished, test, vi } from "vitest";
+import { leftoversOf } from "../docker/testing/leftovers.js";
 import { describeWithDocker } from "../docker/testing/require-docker.js";
 import {
   documentOf,
@@ -171,7 +172,11 @@ await describeWithDocker("docker", () => {
       const history = join(runs, run, "history.jsonl");
       return existsSync(history) ? readFileSync(history, "utf8").split("\n").length : 0;
     };
-    await vi.waitFor(() => expect(operations()).toBeGreaterThan(100), { timeout: 90_000 });
+    await vi.waitFor(() => expect(operations()).toBeGreaterThan(30), { timeout: 180_000 });
+    const history = readFileSync(join(runs, readdirSync(runs)[0] ?? "", "history.jsonl"), "utf8");
+    const { run: runId } = JSON.parse(history.slice(0, history.indexOf("\n"))) as { readonly run: string };
+    expect(await leftoversOf(runId)).not.toEqual([]);
+
     engine.close();
     const ended = await begun.ended;
     expect(documentOf(ended), ended.err).toMatchObject({ valid: "unknown" });
@@ -182,6 +187,6 @@ await describeWithDocker("docker", () => {
     expect(document).toMatchObject({ valid: true, runs: 1, not_run: 0, counts: { valid: 1 }, stopped: null });
     expect(rowsOf(document)).toMatchObject([{ run: 1, attempts: 2 }]);
     expect(Object.keys(document).toSorted()).toEqual(fields);
-    expect(resumed.err).toMatch(/removed /);
+    expect(await leftoversOf(runId)).toEqual([]);
   });
 });

@@ -1,31 +1,23 @@
 // Tests `minos ci` on copies of this repository's regressions. It passes on the store, and fails on
 // a weakened regression or a mutant. A run on real processes can be a regression too.
-import { cpSync, existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
+// action.e2e.nightly.test.ts has the green result of the whole command.
+import { cpSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { expect, test } from "vitest";
+import { checksOf, readRegressions } from "../campaign/index.js";
 import { documentOf, minos, lenientRequirements, startMinos, temporaryFolder } from "./testing/minos.js";
 import { turnsRed } from "./testing/turns-red.js";
 
 const own = resolve("system/store/regressions");
 
-test("regressions that pass, canaries that are detected and seeds without a violation are green in every form of output", async () => {
-  const cwd = temporaryFolder();
-  for (const name of ["m13", "m47"]) cpSync(join(own, name), join(cwd, "regressions", name), { recursive: true });
-  const args = ["ci", "--junit", "j.xml", "--sarif", "s.json", "--json"];
-  const environment = { GITHUB_ACTIONS: "true", GITHUB_STEP_SUMMARY: join(cwd, "summary.md") };
-  const ended = await minos(args, { cwd, environment });
-  const document = documentOf(ended) as {
-    readonly passed: unknown;
-    readonly checks: readonly { readonly part: string }[];
-  };
-  expect([ended.code, document.passed], ended.err).toEqual([0, true]);
-  const count = (part: string): number => document.checks.filter((one) => one.part === part).length;
-  expect([count("regressions"), count("canary"), count("fixed seeds")]).toEqual([2, 7, 1]);
-  expect(readFileSync(join(cwd, "j.xml"), "utf8")).toMatch(/failures="0" errors="0" skipped="0"/);
-  expect(existsSync(join(cwd, "s.json"))).toBe(true);
-  expect(readFileSync(join(cwd, "summary.md"), "utf8")).toMatch(/PASSED/);
-  expect(ended.err).not.toMatch(/^::/m);
-}, 600_000);
+test("the seeds of a commit go on until their time is up, and pass on the store", async () => {
+  const regressions = readRegressions(own).filter(({ name }) => name === "m13");
+  const { signal } = new AbortController();
+  const context = { executable: resolve("dist/cli/main.js"), resultsFolder: temporaryFolder(), signal };
+  const [check] = await checksOf({ regressions, parts: ["seeds of this commit"], commit: "a commit" }, context);
+
+  expect(await check?.perform(4_000)).toMatchObject({ kind: "passed" });
+});
 
 test("an interrupted run is unknown, however many unknown results are allowed", async () => {
   const cwd = temporaryFolder();
@@ -65,12 +57,8 @@ test("a known-bad patch that breaks nothing is reported and fails, even if unkno
   expect(ended.code).toBe(2);
 });
 
-turnsRed([
-  ["M11", "replica divergence"],
-  ["M22", "crash"],
-  ["M30", "unavailable"],
-  ["M33", "resurrected write"],
-]);
+// ci.e2e.test.ts has a violation that operations show. A crash has none.
+turnsRed([["M22", "crash"]]);
 
 test("a regression can run on real processes: the store passes, and fails with the bug", async () => {
   const cwd = temporaryFolder();

@@ -2,6 +2,7 @@
 import { existsSync, mkdirSync, readdirSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { expect, test } from "vitest";
+import { useOwnRegistry } from "../cluster/local/testing/own-registry.js";
 import { draftOf } from "../common/index.js";
 import { isolateCleaning, minos, processesWith, startMinos, temporaryFolder } from "./testing/minos.js";
 
@@ -37,10 +38,10 @@ test("Ctrl-C during the boot is no crash", async () => {
 });
 
 test("a signal during the build of a mutant leaves no temporary files", async () => {
-  const cwd = temporaryFolder();
+  const cwd = useOwnRegistry();
   const builds = () => readdirSync(join(cwd, `minos-${process.getuid?.()}`, "tmp"));
   const args = ["run", ...long, "--mutant", "M15", "--on-violation", "continue"];
-  const { child, ended } = startMinos(args, { cwd, environment: { TMPDIR: cwd } });
+  const { child, ended } = startMinos(args, { cwd });
   await expect.poll(builds, { ...patient, interval: 5 }).toHaveLength(1);
   child.kill("SIGTERM");
   await ended;

@@ -38,10 +38,23 @@ test(
 );
 
 test("a simulated hunt goes on after a known crash, and ends at another", { timeout }, async () => {
-  const options = [...listed, "--nodes", "2", "--nemesis", "none", "--seed", "1", "--runs", "12", "--json"];
+  const options = [
+    ...listed,
+    "--nodes",
+    "2",
+    "--nemesis",
+    "none",
+    "--seed",
+    "1",
+    "--runs",
+    "12",
+    "--budget",
+    "4m",
+    "--json",
+  ];
   const known = documentOf(await projectWith(0.1)("hunt", ...options, "--parallel", "1"));
   expect(known).toMatchObject({ exit_code: 0, runs: 12, replay: null });
   expect(known["accepted"]).toBeGreaterThan(0);
-  const other = await projectWith(0.1, "the index has no entry")("hunt", ...options, "--shrink-budget", "1s");
+  const other = await projectWith(0.1, "the index has no entry")("hunt", ...options, "--shrink-budget", "0s");
   expect(documentOf(other)).toMatchObject({ exit_code: 1, accepted: 0 });
 });

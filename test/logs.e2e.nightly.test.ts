@@ -13,7 +13,7 @@ interface Entry {
   readonly event?: { readonly type: string; readonly stage?: string; readonly kind?: string; readonly what?: string };
 }
 
-const nodes = ["--nodes", "3", "--replication", "3", "--time-limit", "6s"];
+const nodes = ["--nodes", "3", "--replication", "3", "--time-limit", "6s", "--rate", "20"];
 
 async function logsOf(cwd: string, args: readonly string[]): Promise<readonly Entry[]> {
   const ended = await minos(["logs", ...args, "--json"], { cwd });

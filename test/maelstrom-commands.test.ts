@@ -70,6 +70,14 @@ test.each(["--nodes 3", "--nodes a,b,c", "–-node-count 3"])("%s asks for three
   expect((await planOf(`-w echo ${option}`)).nodes).toBe(3);
 });
 
+test("Maelstrom's options for the network become settings of the plan", async () => {
+  const network = "--latency 10 --latency-dist uniform --loss 0.02 --nemesis-interval 2 --availability total";
+
+  const { settings } = await planOf(`-w echo ${network}`);
+
+  expect(settings).toBe("latency-ms=10,latency-dist=uniform,loss=0.02,availability=1,fault-interval-ms=2000");
+});
+
 test("the arguments after -- go to the program", async () => {
   expect((await planOf("-w echo -- --node-count 2")).program).toBe("examples/maelstrom/node.js --node-count 2");
 });

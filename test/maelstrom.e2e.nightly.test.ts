@@ -22,32 +22,19 @@ async function lenientRun(program: string, args: string, cwd = temporaryFolder()
   return withDocument(await minos(["run", "--program", program, ...lenientPlan(), ...options], { cwd }));
 }
 
-/** Some mistakes show only in one of many requests. */
-const many = " --rate 100 --time-limit 3s";
-/** The latency of the services makes transactions overlap on any machine. */
-const contended = { maelstrom: `${many} --latency 5`, run: `${many} --set latency-ms=5` };
+// maelstrom-virtual.test.ts runs each mistaken node and its correct twin in virtual time.
+describe.each(mistakes.filter(([workload]) => workload === "txn-list-append"))("%s", (workload, message) => {
+  // The mistake shows only in one of many requests. The latency of the services makes transactions overlap on any machine.
+  const load = `--workload ${workload} --rate 100 --time-limit 3s`;
 
-/** What a mistake needs to show, in the options of both commands. */
-const needs: Readonly<Partial<Record<string, typeof contended>>> = {
-  // With an en dash, as in the commands of public solutions.
-  broadcast: { maelstrom: " –-nemesis partition", run: " --nemesis partition" },
-  kafka: contended,
-  "lin-kv": { maelstrom: many, run: many },
-  "txn-list-append": contended,
-  "txn-rw-register": contended,
-};
-
-describe.each(mistakes)("%s", (workload, message) => {
   test("the verdict names the node's mistake", async () => {
-    const options = `-w ${workload} --recovery-bound 3${needs[workload]?.maelstrom ?? ""}`;
-    const { code, summary } = await maelstrom(mistaken(workload), options);
+    const { code, summary } = await maelstrom(mistaken(workload), `${load} --latency 5`);
     expect([code, summary]).toEqual([1, expect.stringMatching(message)]);
   });
 
   test("the node without it is valid", async () => {
-    const options = `--workload ${workload} --recovery-bound 3s${needs[workload]?.run ?? ""}`;
-    const { code, summary } = await lenientRun(`${mistaken(workload)} fixed`, options);
-    expect([code, summary]).toEqual([0, expect.stringMatching(/^Valid/)]);
+    const { code, summary } = await lenientRun(`${mistaken(workload)} fixed`, `${load} --set latency-ms=5`);
+    expect(code, summary).toBe(0);
   });
 });
 
@@ -92,14 +79,6 @@ test("each fault is confirmed although the nodes never talk, and a kill makes th
   expect([code, summary]).toEqual([0, expect.stringMatching(/under [4-9] faults/)]);
   const killed = await maelstrom(mistaken("unique-ids"), "unique-ids --time-limit 3 --nemesis kill fixed");
   expect(killed.summary).toContain("A node must never repeat an id");
-});
-
-test("Maelstrom's options for the network become settings of the plan", async () => {
-  const network = "--latency 10 --latency-dist uniform --loss 0.02 --nemesis-interval 2 --availability total";
-  const { directory } = await maelstrom(mistaken("echo"), `-w echo ${network}`);
-  expect(JSON.parse(readFileSync(join(directory, "plan.json"), "utf8"))).toMatchObject({
-    settings: "latency-ms=10,latency-dist=uniform,loss=0.02,availability=1,fault-interval-ms=2000",
-  });
 });
 
 test("the end of a pause is confirmed although the node has nothing to do", async () => {

@@ -1,5 +1,4 @@
-// Runs a real program on standard input and output. maelstrom.e2e.nightly.test.ts has all workloads
-// and faults.
+// Runs a real program on standard input and output. maelstrom.e2e.nightly.test.ts has the faults.
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";

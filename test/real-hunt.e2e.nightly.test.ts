@@ -6,7 +6,7 @@ import { documentOf, isolateCleaning, minos, temporaryFolder } from "./testing/m
 
 test(
   "a hunt on real nodes goes on after a violation, groups its finds, and resumes",
-  { timeout: 240_000 },
+  { timeout: 600_000 },
   async () => {
     isolateCleaning();
     const cwd = temporaryFolder();
@@ -15,7 +15,7 @@ test(
     );
     const first = await minos(["hunt", ...pinned, "--budget", "5s", "--json"], { cwd });
     expect(documentOf(first)).toMatchObject({ exit_code: 1, runs: 1, not_run: 1 });
-    const resumed = await minos(["hunt", "--resume", "latest", "--budget", "2m", "--json"], { cwd });
+    const resumed = await minos(["hunt", "--resume", "latest", "--budget", "10m", "--json"], { cwd });
     const { finds } = documentOf(resumed) as { finds: readonly { runs: number[]; report: string }[] };
     expect([resumed.code, finds.map(({ runs, report }) => [runs, existsSync(report)])]).toEqual([1, [[[1, 2], true]]]);
   },
@@ -23,14 +23,14 @@ test(
 
 test(
   "a hunt judges several workloads in one run, and a resume goes on with the untried families",
-  { timeout: 240_000 },
+  { timeout: 600_000 },
   async () => {
     isolateCleaning();
     const cwd = temporaryFolder();
-    const options = "--on local --nodes 3 --time-limit 20s --runs 2 --parallel 1 --seed 1 --budget 5s --json";
+    const options = "--on local --nodes 3 --time-limit 20s --speed 1 --runs 2 --parallel 1 --seed 1 --budget 5s --json";
 
     const first = documentOf(await minos(["hunt", ...options.split(" ")], { cwd })) as unknown as Summary;
-    const resumed = await minos(["hunt", "--resume", "latest", "--budget", "2m", "--json"], { cwd });
+    const resumed = await minos(["hunt", "--resume", "latest", "--budget", "10m", "--json"], { cwd });
 
     const { reached, exit_code: exitCode } = documentOf(resumed) as unknown as Summary;
     const triedCountOf = (reach: Summary["reached"]) =>

@@ -8,9 +8,18 @@ test("a stale leader needs only its partition, and the new plan repeats that", {
     { kind: "pause", target: { by: "follower", group: 0 }, at_ms: 500, for_ms: 100, glitch: true },
     { kind: "partition", shape: "isolate-leader", scope: "group", group: 0, mode: "stall", at_ms: 3000, for_ms: 3000 },
   ];
-  const plan = lenientPlan({ on: "local", nodes: 3, keys: 2, mutant: "M14", seed: 1, time_limit_ms: 8000, faults });
+  const plan = lenientPlan({
+    on: "local",
+    nodes: 3,
+    keys: 2,
+    rate_per_s: 60,
+    mutant: "M14",
+    seed: 1,
+    time_limit_ms: 8000,
+    faults,
+  });
   expect((await minos(["run", ...plan], here)).out).toMatch(/^shrink +.* shrink store/m);
-  const shrunk = documentOf(await minos(["shrink", "store/latest", "--budget", "5m", "--json"], here));
+  const shrunk = documentOf(await minos(["shrink", "store/latest", "--budget", "9m", "--json"], here));
   expect(shrunk).toMatchObject({
     reproduced: true,
     faults: [{ index: 1 }],

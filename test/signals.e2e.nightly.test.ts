@@ -2,7 +2,8 @@
 import { readdirSync, writeFileSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { expect, test } from "vitest";
-import { processesWith, startMinos, temporaryFolder } from "./testing/minos.js";
+import { useOwnRegistry } from "../cluster/local/testing/own-registry.js";
+import { processesWith, startMinos } from "./testing/minos.js";
 
 /** The example of docs/system-module.md, with a checker that never ends. */
 const endless = `
@@ -13,9 +14,9 @@ const endless = `
 const short = "--system ./endless.mjs --nodes 3 --nemesis none --time-limit 1s --rate 20".split(" ");
 
 function start(args: readonly string[]) {
-  const cwd = temporaryFolder();
+  const cwd = useOwnRegistry();
   writeFileSync(join(cwd, "endless.mjs"), endless);
-  return { cwd, ...startMinos([...args, ...short, "--json"], { cwd, environment: { TMPDIR: cwd } }) };
+  return { cwd, ...startMinos([...args, ...short, "--json"], { cwd }) };
 }
 
 test.each([
@@ -24,12 +25,12 @@ test.each([
   [["campaign", "--seed", "1..1"], "SIGTERM", 2],
 ] as const)("%j ends on %s while it judges, and leaves nothing behind", async (command, signal, code) => {
   const { cwd, child, ended } = start([...command, "--checker-time", "1h"]);
-  await expect.poll(() => readdirSync(cwd), { timeout: 30_000 }).toContain("judging");
+  await expect.poll(() => readdirSync(cwd)).toContain("judging");
   child.kill(signal);
   expect(await ended).toMatchObject({ code });
   const temporary = () =>
     readdirSync(cwd, { recursive: true }).filter((name) => /^minos-\d+\/tmp\/./.test(String(name)));
-  await expect.poll(() => [...processesWith(cwd), ...temporary()], { timeout: 10_000 }).toEqual([]);
+  await expect.poll(() => [...processesWith(cwd), ...temporary()]).toEqual([]);
 });
 
 test("a run whose checker never ends is unknown after its time limit", async () => {

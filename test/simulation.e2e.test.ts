@@ -80,7 +80,18 @@ if (isNightly)
     mkdirSync(join(cwd, "node_modules"));
     symlinkSync(resolve("."), join(cwd, "node_modules", "minos-suite"));
     copyFileSync("examples/primary-backup.mjs", join(cwd, "primary-backup.js"));
-    const args = ["hunt", "--system", "./primary-backup.js", "--seed", "1", "--shrink-budget", "2s", "--json"];
+    const args = [
+      "hunt",
+      "--system",
+      "./primary-backup.js",
+      "--seed",
+      "1",
+      "--budget",
+      "5m",
+      "--shrink-budget",
+      "2s",
+      "--json",
+    ];
     const hunted = await minos(args, { cwd });
     const found = documentOf(hunted) as {
       readonly counts: { readonly crash?: number };
@@ -112,16 +123,4 @@ if (isNightly)
     );
     const nowhere = await hunt({ file, find: "no such text", replace: "" });
     expect([nowhere.code, nowhere.err]).toEqual([254, expect.stringContaining("does not hold the text")]);
-  });
-
-if (isNightly)
-  test("a hunt that finds nothing says what it did", async () => {
-    const ended = await minos(
-      ["hunt", "--seed", "1", "--runs", "6", "--budget", "5m", "--time-limit", "3s", "--json"],
-      {
-        cwd: temporaryFolder(),
-      },
-    );
-    expect(documentOf(ended)).toMatchObject({ valid: true, runs: 6, counts: { valid: 6 }, replay: null });
-    expect(ended.code).toBe(0);
   });

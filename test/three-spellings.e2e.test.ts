@@ -26,11 +26,7 @@ async function storeWithWrongReplica(): Promise<System> {
   };
 }
 
-test.each([
-  ["with fixed times", fixed],
-  ["as paced faults", paced],
-  ["as numbered trials", numbered],
-] as const)("two kills that are written %s show a replica that is wrong between them", async (_, faults) => {
+async function violationsUnder(faults: Parameters<typeof schedule>[0]) {
   const system = await storeWithWrongReplica();
   const load = { timeLimitMs: 45_000, ratePerS: 20, keys: 2 };
   const size = { nodes: 3, seed: 1, load, requirements: lenientRequirements };
@@ -39,6 +35,13 @@ test.each([
     { system, on: local(), workload: workloads.register, nemesis: schedule(faults), ...size },
     { results: temporaryFolder() },
   );
+  return verdict.violations;
+}
 
-  expect(verdict.violations).toMatchObject([{ class: "replica divergence", trial: { trial: 1 } }]);
+test("two kills show a replica that is wrong between them, with fixed times, as paced faults and as numbered trials", async () => {
+  // Each run mostly waits for the difference to last, so they run side by side.
+  const violations = await Promise.all([fixed, paced, numbered].map(violationsUnder));
+
+  const afterFirstKill = [{ class: "replica divergence", trial: { trial: 1 } }];
+  expect(violations).toMatchObject([afterFirstKill, afterFirstKill, afterFirstKill]);
 });

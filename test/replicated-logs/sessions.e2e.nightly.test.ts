@@ -2,7 +2,7 @@
 import { resolve } from "node:path";
 import { expect, test } from "vitest";
 import type { Verdict } from "../../checker/index.js";
-import { documentOf, minos, temporaryFolder } from "../testing/minos.js";
+import { documentOf, lenientPlan, minos, temporaryFolder } from "../testing/minos.js";
 
 const system = ["--system", resolve("test/replicated-logs/system.mjs")];
 const command = ["--client", `${process.execPath} ${resolve("test/replicated-logs/client.mjs")}`];
@@ -18,8 +18,11 @@ async function run(settings: string, consistency: string, more: readonly string[
   return { ...result, notTested: result.not_tested?.map(({ id }) => id) };
 }
 
+/** A valid run lasts until its time limit, so it is smaller than one that must find a violation. */
+const small = () => ["--nodes", "3", "--time-limit", "12s", ...lenientPlan()];
+
 test("a store that replicates each key by itself is valid per key", async () => {
-  const { valid, summary } = await run("logs=per-key", "sequential-per-key");
+  const { valid, summary } = await run("logs=per-key", "sequential-per-key", small());
 
   expect(valid, summary).toBe(true);
 });
@@ -34,14 +37,14 @@ test.each([
   ["its own client", []],
   ["a client command", command],
 ])("a store with one log is causal while the sessions of %s move", async (_, client) => {
-  const { valid, summary, notTested } = await run("logs=one", "causal", client);
+  const { valid, summary, notTested } = await run("logs=one", "causal", [...client, ...small()]);
 
   expect(valid, summary).toBe(true);
   expect(notTested).not.toContain("moving-sessions");
 });
 
 test("without tokens that store is causal too, although its nodes serve older values after a restart", async () => {
-  const { valid, summary, notTested } = await run("logs=one,token=none", "causal", ["--nemesis", "kill"]);
+  const { valid, summary, notTested } = await run("logs=one,token=none", "causal", ["--nemesis", "kill", ...small()]);
 
   expect(valid, summary).toBe(true);
   expect(notTested).toContain("moving-sessions");

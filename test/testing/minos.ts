@@ -7,6 +7,9 @@ import { onTestFinished, vi } from "vitest";
 import { useOwnRegistry } from "../../cluster/local/testing/own-registry.js";
 
 const program = resolve("dist/cli/main.js");
+/** A failed test shows this many characters of each output of its commands, so that one run explains the failure. */
+const shownLength = 3_000;
+const stopTimeoutMs = 60_000;
 
 export interface Ended {
   readonly code: number | null;
@@ -72,9 +75,15 @@ export function startMinos(args: readonly string[], options: StartOptions): Star
     child.once("error", fail);
     child.once("close", (code, signal) => done({ code, signal, out, err }));
   });
-  onTestFinished(async () => {
-    if (child.exitCode === null && child.signalCode === null) child.kill("SIGKILL");
+  onTestFinished(async ({ task }) => {
+    const hasFailed = task.result?.state === "fail";
+    if (hasFailed) console.error(`minos ${args.join(" ")}\n${err.slice(-shownLength)}${out.slice(0, shownLength)}`);
+
+    // A failed test may have left a cluster under load. SIGKILL would leave its nodes running beside all later tests.
+    child.kill(hasFailed ? "SIGTERM" : "SIGKILL");
+    const timer = setTimeout(() => child.kill("SIGKILL"), stopTimeoutMs);
     await ended.catch(() => undefined);
+    clearTimeout(timer);
   });
   return {
     child,
@@ -127,6 +136,9 @@ export function processesWith(text: string): readonly number[] {
   });
 }
 
+/** The limits that keep a run from counting as starved beside other tests. All its other requirements stay. */
+export const anyLag = { max_runner_lag_ms: 10_000, max_runner_lag_p99_ms: 10_000 };
+
 /**
  * Low minimums, so that a run gets a verdict on a busy machine. For tests that ignore test strength.
  */
@@ -134,7 +146,7 @@ export const lenientRequirements = {
   max_info_share: 1,
   completed_operations: 1,
   operations_per_node: 1,
-  max_runner_lag_ms: 10_000,
+  ...anyLag,
 };
 
 /** The options that give a run or a campaign these fields of a plan. The requirements are lenient by default. */

@@ -1,5 +1,5 @@
 // Tests that `minos ci` fails when a change reintroduces a mutant's bug. One bug is tried by day, and
-// others at night.
+// another at night.
 import { cpSync, existsSync, readFileSync, symlinkSync, writeFileSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { expect, test } from "vitest";

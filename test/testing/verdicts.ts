@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { expect } from "vitest";
 import { strengthOf } from "../../checker/index.js";
 import { expectedOf } from "../../system/store/mutants/testing/expected.js";
-import { documentOf, lenientPlan, type Ended } from "./minos.js";
+import { anyLag, documentOf, lenientPlan, type Ended } from "./minos.js";
 import { isNightly } from "./cases.js";
 
 /** At night the default plan, with its requirements except for lag. By day a short one, with one group and a light load. */
@@ -23,7 +23,6 @@ export function defaultCampaign(): readonly string[] {
     { kind: "kill", target: { by: "name", nodes: ["n2"] }, at_ms: 2_800, for_ms: 500, glitch: true },
   ];
   const short = { nodes: 3, keys: 1, rate_per_s: 40, time_limit_ms: "6s", operation_timeout_ms: "2s", faults };
-  const anyLag = { max_runner_lag_ms: 10_000, max_runner_lag_p99_ms: 10_000 };
   return ["campaign", "--json", ...lenientPlan(isNightly ? { requirements: anyLag } : short)];
 }
 
