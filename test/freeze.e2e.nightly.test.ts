@@ -47,14 +47,8 @@ test("local: nodes are frozen until Ctrl-C, then the run ends as a violation and
   expect(processesWith(String(document["directory"]))).toEqual([]);
 });
 
-test("local: without a terminal or a duration, the run does not wait", async () => {
-  const ended = await minos(args("local"), { cwd: temporaryFolder() });
-  expect(ended.code, ended.err).toBe(1);
-  expectFrozen(documentOf(ended), /^process \d+, data/, "nobody waits");
-});
-
 await describeWithDocker("docker", () => {
-  test("docker: containers are paused and copied, and removed in the end", async () => {
+  test("docker: containers are paused and copied, and without a terminal or a duration the run does not wait", async () => {
     const ended = await minos(args("docker"), { cwd: temporaryFolder() });
     expect(ended.code, ended.err).toBe(1);
     expectFrozen(documentOf(ended), /^docker run .*--pid container:/, "nobody waits");

@@ -1,10 +1,10 @@
 // Tests that power cuts catch a missing fsync on real processes, and do not accuse the store.
+// `jar/cuts.docker.nightly.test.ts` has power cuts of containers.
 import { appendFileSync, copyFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import { loopFiles } from "../cluster/testing/power-cut-cases.js";
 import { until } from "../cluster/testing/until.js";
-import { describeWithDocker } from "../docker/testing/require-docker.js";
 import { describeWithPowerCuts } from "../cluster/local/testing/require-power-cuts.js";
 import {
   documentOf,
@@ -24,21 +24,17 @@ function folderWithPlan(): { readonly cwd: string } {
   return { cwd };
 }
 
-function shows(on: string): void {
+describeWithPowerCuts("power cuts on local", () => {
   test("the example catches M21, which answers before its fsync", async () => {
-    const ended = await minos([...run, "--on", on, "--mutant", "M21"], folderWithPlan());
+    const ended = await minos([...run, "--on", "local", "--mutant", "M21"], folderWithPlan());
     expect(ended.code, ended.out + ended.err).toBe(1);
     expect(ended.out).toMatch(/lost write|stale read|replica divergence/);
   });
 
   test("the store is valid under the same plan", async () => {
-    const ended = await minos([...run, "--on", on, "--json"], folderWithPlan());
+    const ended = await minos([...run, "--on", "local", "--json"], folderWithPlan());
     expect(documentOf(ended), ended.err).toMatchObject({ valid: true, violations: [], unknown: [] });
   });
-}
-
-describeWithPowerCuts("power cuts on local", () => {
-  shows("local");
 
   test("after SIGKILL of Minos, `minos clean` leaves no disk", async () => {
     isolateCleaning();
@@ -52,4 +48,3 @@ describeWithPowerCuts("power cuts on local", () => {
     await until("the loop devices are free", () => loopFiles(cwd).length === 0);
   });
 });
-await describeWithDocker("power cuts on docker", () => shows("docker"));

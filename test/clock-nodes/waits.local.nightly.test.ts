@@ -42,8 +42,11 @@ const troubles: readonly ClockTrouble[] = [
   { how: "rate", rate: 2 },
 ];
 
-/** An untranslated wait is wrong by a factor of two at least, so this margin tells them apart on a busy machine too. */
-const isAbout = (ms: number, wantedMs: number): boolean => ms > 0.75 * wantedMs && ms < 1.4 * wantedMs;
+/** The length of each wait of a probe, by the probe's own clock. */
+const waitMs = 900;
+/** A busy machine wakes a probe late. An untranslated wait is wrong by half of `waitMs` at least, which is more. */
+const marginMs = 300;
+const isAbout = (ms: number, wantedMs: number): boolean => Math.abs(ms - wantedMs) < marginMs;
 
 test.for(Object.entries(runtimes))(
   "each wait of %s has its length, an hour off and at other rates",
@@ -58,7 +61,7 @@ test.for(Object.entries(runtimes))(
       const wrong = lines.slice(1).flatMap(({ text, atMs }, at) => {
         const tookMs = atMs - (lines[at]?.atMs ?? 0);
         const rate = trouble.how === "rate" && !text.endsWith("by the time of day") ? trouble.rate : 1;
-        return isAbout(tookMs, 400 / rate) ? [] : [`${text}: ${Math.round(tookMs)} ms`];
+        return isAbout(tookMs, waitMs / rate) ? [] : [`${text}: ${Math.round(tookMs)} ms`];
       });
       return { trouble, code, aheadHours, waits: lines.length - 1, wrong, obstacle: interceptor.obstacleAtBoot(false) };
     });
@@ -80,7 +83,7 @@ test.for(["C", "Python", "Node.js"])(
 
     const { code, lines } = await start(command).ended;
 
-    const wrong = lines.slice(1).filter(({ atMs }, index) => !isAbout(atMs - (lines[index]?.atMs ?? 0), 200));
+    const wrong = lines.slice(1).filter(({ atMs }, index) => !isAbout(atMs - (lines[index]?.atMs ?? 0), waitMs / 2));
     expect({ code, waits: lines.length - 1, wrong }).toEqual({ code: 0, waits, wrong: [] });
   },
 );
@@ -109,7 +112,7 @@ describe("when the clock changes", () => {
       await setClock({ how: "rate", rate });
       const [tookMs = 0] = await numbersOf(ended);
       expect(tookMs).toBeGreaterThan(1_900);
-      expect(tookMs).toBeLessThan(2_800);
+      expect(tookMs).toBeLessThan(2_500 + rate * marginMs);
     },
   );
 
@@ -127,9 +130,9 @@ describe("when the clock changes", () => {
   });
 
   test("a handler ends a sleep and learns what is left, and the next sleep has its whole length", async () => {
-    const { start } = await withClock({ how: "rate", rate: 2 });
+    const { start } = await withClock({ how: "rate", rate: 0.5 });
     const [tookMs = 0, leftMs = 0] = await numbersOf(start(changes("handler")).ended);
-    expect([isAbout(tookMs, 2_300), isAbout(leftMs, 1_000)], `${tookMs} and ${leftMs} ms`).toEqual([true, true]);
+    expect([isAbout(tookMs, 2_000), isAbout(leftMs, 1_000)], `${tookMs} and ${leftMs} ms`).toEqual([true, true]);
   });
 
   test.for([

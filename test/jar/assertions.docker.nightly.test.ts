@@ -97,7 +97,7 @@ test("a confined node is valid if it fails an assertion only after an injected e
 
 test("compose keeps a failure that the engine's restart erases, from any user on a read-only root", async () => {
   const cwd = temporaryFolder();
-  const image = "minos.local/jar-assertions";
+  const image = `minos.local/jar-assertions:${process.pid}`;
   mkdirSync(join(cwd, "data"));
   chmodSync(join(cwd, "data"), 0o777);
   copyFileSync(join(programs, oldGo, "exits"), join(cwd, "exits"));

@@ -4,13 +4,30 @@ import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { beforeAll, expect, onTestFinished, test } from "vitest";
 import type { Verdict } from "../../checker/index.js";
-import { minos, runDirectoryOf, startMinos, temporaryFolder, type Ended } from "../testing/minos.js";
+import {
+  documentOf,
+  lenientPlan,
+  lenientRequirements,
+  minos,
+  runDirectoryOf,
+  startMinos,
+  temporaryFolder,
+  type Ended,
+} from "../testing/minos.js";
 import { buildJarImage, jarClient, runJar, runJarInCompose } from "./jar.js";
 
 beforeAll(buildJarImage, 600_000);
 
-const short = (nemesis: string, limit: string) => ["--nemesis", nemesis, "--time-limit", limit, "--seed", "1"];
-const verdictOf = ({ out }: Ended): Verdict => JSON.parse(out) as Verdict;
+const short = (nemesis: string, limit: string) => [
+  "--nemesis",
+  nemesis,
+  "--time-limit",
+  limit,
+  "--seed",
+  "1",
+  ...lenientPlan(),
+];
+const verdictOf = (ended: Ended) => documentOf(ended) as unknown as Verdict;
 const causeOf = (ended: Ended) => [ended.code, verdictOf(ended).unknown[0]?.cause];
 
 /** Writes a compose file in which `db` runs this shell command. Returns the arguments that run it. */
@@ -33,7 +50,7 @@ function project(cwd: string, command: string, more: { disk?: string; services?:
 }
 
 test("a supervisor hides no panic", async () => {
-  const ended = await runJarInCompose("supervised.yaml", [...short("kill", "10s"), "--rate", "200"]);
+  const ended = await runJarInCompose("supervised.yaml", [...short("kill", "60s"), "--rate", "200"]);
   expect(verdictOf(ended).summary).toMatch(/crash\. Node db panicked at .*: panic: a planted panic/);
 });
 
@@ -66,34 +83,21 @@ test("the same exit is valid in a module with mayExit", async () => {
   expect(ended.code, ended.out).toBe(0);
 });
 
-test("a job that ends with 0 during the load is no crash", async () => {
+test("a job that ends during the load is no crash and is not run again, and one that repeats prolongs nothing", async () => {
   const cwd = temporaryFolder();
-  // By a name such as `init`, Minos would know it before the boot.
-  const services = { other: { image: "minos.local/jar", command: ["/bin/sleep", "8"] } };
-  const ended = await minos([...project(cwd, "exec /bin/plain /data :7001", { services }), ...short("none", "10s")], {
-    cwd,
-  });
-  expect(ended.err).toContain("other is a job");
-  expect(verdictOf(ended).violations).toEqual([]);
-});
-
-test("a job is not run again after the faults, and one that repeats does not prolong the run", async () => {
-  const cwd = temporaryFolder();
+  // By a name such as `init`, Minos would know a job before the boot.
   const job = { image: "minos.local/jar", command: ["/bin/sleep", "6"] };
   const args = project(cwd, "exec /bin/plain /data :7001", {
     services: { once: job, cron: { ...job, restart: "always" } },
   });
   const faults = [{ kind: "pause", target: { by: "name", nodes: ["db"] }, at_ms: 7_000, for_ms: 500, glitch: true }];
-  writeFileSync(join(cwd, "plan.json"), JSON.stringify({ time_limit_ms: 9_000, seed: 1, faults }));
+  writeFileSync(
+    join(cwd, "plan.json"),
+    JSON.stringify({ time_limit_ms: 9_000, seed: 1, faults, requirements: lenientRequirements }),
+  );
   const ended = await minos([...args, "--plan", "plan.json"], { cwd });
   expect(ended.err.match(/once is a job/g)).toHaveLength(1);
   expect(ended.code, ended.out).toBe(0);
-});
-
-test("a crash quotes the last life of its node", async () => {
-  // The search needs about 30 s to reach this bug (README.md), and the run ends at the crash.
-  const ended = await runJar("stale-temporary-file", short("deep", "120s"));
-  expect(verdictOf(ended).summary).toMatch(/Its log says: .*snapshot\.tmp: file exists/);
 });
 
 test("a node that runs but does not serve after its restart is named", async () => {

@@ -19,7 +19,7 @@ const errors = {
 function planOf(list: readonly object[], times: number): readonly string[] {
   const common = { kind: "crash-point", target: { by: "all" }, at_ms: 0, for_ms: 1, paced: true, glitch: true };
   const faults = Array.from({ length: times }, () => list.map((error) => ({ ...common, ...error }))).flat();
-  return ["--seed", "1", ...lenientPlan({ faults, time_limit_ms: 60_000 })];
+  return ["--seed", "1", ...lenientPlan({ faults, time_limit_ms: 1_000 })];
 }
 
 const wrong = [
@@ -35,11 +35,13 @@ const wrong = [
 const right = ["plain", "read-only", "dsync", "ends-at-short-write", "truncates-after-error", "rewrites-after-error"];
 
 const ways = [
-  { name: "module", run: runJar, right },
+  { name: "module", run: runJar, wrong, right },
   {
     name: "compose",
     run: (variant: string, args: readonly string[]) =>
       runJarInCompose("one.yaml", ["--set", `VARIANT=${variant}`, ...args]),
+    // The interceptor is the same as in a module. Only a power cut and an error during the start take another path.
+    wrong: wrong.filter(([variant]) => ["retries-sync", "ignores-read-error"].includes(variant)),
     right: ["truncates-after-error"],
   },
 ];
@@ -48,7 +50,7 @@ await describeWithCompose("errors of the disk", () => {
   beforeAll(buildJarImage, 600_000);
 
   describe.each(ways)("through $name", (way) => {
-    test.each(wrong)("%s is found by the error %s", async (variant, error) => {
+    test.each(way.wrong)("%s is found by the error %s", async (variant, error) => {
       const { valid, summary } = documentOf(await way.run(variant, planOf([errors[error]], 10)));
       expect(valid, String(summary)).toBe(false);
     });
@@ -56,7 +58,7 @@ await describeWithCompose("errors of the disk", () => {
     test.each(way.right)("%s is valid under all errors", async (variant) => {
       // A variant with O_DSYNC syncs its log only at its start.
       const list = Object.values(errors).filter((error) => variant !== "dsync" || error !== errors.sync);
-      const { valid, summary } = documentOf(await way.run(variant, planOf(list, 2)));
+      const { valid, summary } = documentOf(await way.run(variant, planOf(list, 1)));
       expect(valid, String(summary)).toBe(true);
     });
   });

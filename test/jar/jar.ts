@@ -25,7 +25,7 @@ export const wrongVariants: readonly string[] = variantsIn("wrong");
 
 /** The options that name Jar as a module, and those that name its client in Python. */
 export const jarModule = ["--system", jarFile("system.mjs")] as const;
-export const jarClient = ["--client", `python3 ${jarFile("compose/client.py")}`] as const;
+export const jarClient = ["--client", `/usr/bin/python3 ${jarFile("compose/client.py")}`] as const;
 
 /** The folder's name depends on the sources, so a changed source is never tested by an old program. */
 function folderOfPrograms(): string {
@@ -46,22 +46,37 @@ export function jarProgram(variant: string): string {
     if (variant !== "plain") execFileSync("git", ["apply", "--unidiff-zero", patch], { cwd });
     mkdirSync(join(path, ".."), { recursive: true });
     const env = { ...process.env, CGO_ENABLED: "0", GOTOOLCHAIN: "local" };
-    execFileSync("go", ["build", "-trimpath", "-ldflags=-s -w", "-o", `${path}.new`, "."], { cwd, env });
-    renameSync(`${path}.new`, path);
+    // Another file of tests may build the same variant at the same time.
+    const unfinished = `${path}.${process.pid}`;
+    execFileSync("go", ["build", "-trimpath", "-ldflags=-s -w", "-o", unfinished, "."], { cwd, env });
+    renameSync(unfinished, path);
     return path;
   } finally {
     rmSync(cwd, { recursive: true, force: true });
   }
 }
 
-/** Builds the image that the files in `compose/` name, with all variants. It needs Go and a static busybox. */
+/** The variants that tests run in a compose file. */
+const variantsInImage = [
+  "plain",
+  "lease-exit",
+  "lock-file",
+  "truncates-after-error",
+  "ignores-read-error",
+  "no-folder-sync",
+  "no-sync",
+  "panics",
+  "retries-sync",
+  "torn-refused",
+];
+
+/** Builds the image that the files in `compose/` name. It needs Go and a static busybox. */
 export function buildJarImage(): void {
   const busybox = findProgram("busybox");
   if (busybox === null) throw new Error("busybox is missing; run docker/prepare.sh --systems");
   const folder = mkdtempSync(join(tmpdir(), "minos-jar-"));
   try {
-    for (const variant of [...rightVariants, ...wrongVariants])
-      copyFileSync(jarProgram(variant), join(folder, variant));
+    for (const variant of variantsInImage) copyFileSync(jarProgram(variant), join(folder, variant));
     copyFileSync(busybox, join(folder, "busybox"));
     for (const name of ["sh", "sleep"]) symlinkSync("busybox", join(folder, name));
     execFileSync("docker", [

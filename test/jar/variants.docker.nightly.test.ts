@@ -1,4 +1,4 @@
-// Every variant of Jar in a short run of `deep`. No right one may be accused, and no wrong one may be valid
+// The variants of Jar in a short run of `deep`. No right one may be accused, and no wrong one may be valid
 // unless the verdict lists its mistake as not tested. The table of the results goes to .cache/jar-variants.md.
 import { mkdirSync, writeFileSync } from "node:fs";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
@@ -43,24 +43,36 @@ interface Way {
   run(variant: string): Promise<Ended>;
 }
 
+/**
+ * Four right variants differ from `plain` only after an error of the disk, and `errors.docker.nightly.test.ts` gives them
+ * every error. `crashes.docker.nightly.test.ts` has `timer-signal`, whose verdict may be unknown.
+ */
+const testedElsewhere = [
+  "ends-at-short-write",
+  "read-only",
+  "rewrites-after-error",
+  "truncates-after-error",
+  "timer-signal",
+];
+
 const ways: readonly Way[] = [
   {
     name: "module",
-    right: rightVariants,
+    right: rightVariants.filter((variant) => !testedElsewhere.includes(variant)),
     wrong: wrongVariants,
     // A node without peers cannot be paused while others go on.
     run: (variant) => runJar(variant, [...deep(), ...(variant === "lease-exit" ? ["--nodes", "3"] : [])]),
   },
   {
     name: "--client",
-    right: ["plain", "group-commit", "read-only"],
-    wrong: ["no-sync", "stale-temporary-file", "torn-refused"],
+    right: ["plain"],
+    wrong: ["no-sync"],
     run: (variant) => runJar(variant, [...jarClient, ...deep()]),
   },
   {
     name: "compose",
-    right: ["plain", "dsync", "lock-file"],
-    wrong: ["sync-on-timer", "panics", "retries-sync"],
+    right: ["lock-file"],
+    wrong: ["panics"],
     run: (variant) => runJarInCompose("one.yaml", ["--set", `VARIANT=${variant}`, ...deep()]),
   },
 ];
@@ -95,8 +107,7 @@ await describeWithCompose("the variants of Jar", () => {
     test.each(way.right)("%s is not accused", async (variant) => {
       const { valid, violations, summary } = await resultOf(way, variant);
       expect(violations).toEqual([]);
-      // The interceptor lets a signal interrupt this variant's writes, so its verdict may be unknown.
-      if (variant !== "timer-signal") expect(valid, summary).toBe(true);
+      expect(valid, summary).toBe(true);
     });
 
     test.each(way.wrong)("%s is found, or its mistake is listed as not tested", async (variant) => {

@@ -5,9 +5,13 @@ import { describeWithPowerCuts } from "../../cluster/local/testing/require-power
 import { documentOf, lenientPlan } from "../testing/minos.js";
 import { runJar } from "./jar.js";
 
+/** A violation ends the run, so the time limit is only a time-out. */
 async function violationsOf(variant: string, ...options: readonly string[]): Promise<string> {
-  const ended = await runJar(variant, [...options, "--time-limit", "120s", "--seed", "1", ...lenientPlan()]);
-  return (documentOf(ended) as unknown as Verdict).violations.map(({ message }) => message).join("\n");
+  const ended = await runJar(variant, [...options, "--time-limit", "240s", "--seed", "1", ...lenientPlan()]);
+  const { valid, summary, violations } = documentOf(ended) as unknown as Verdict;
+
+  expect(valid, summary).toBe(false);
+  return violations.map(({ message }) => message).join("\n");
 }
 
 describeWithPowerCuts("the ways of failing", () => {
@@ -15,7 +19,7 @@ describeWithPowerCuts("the ways of failing", () => {
     ["read-before-sync", /Possible cause: .* had not synced .* of log\.\d+/],
     ["removes-log-first", /Possible cause: fault \d+/],
     ["snapshot-in-place", /Possible cause: .* snapshot/],
-    ["stale-temporary-file", /snapshot\.tmp: file exists/],
+    ["stale-temporary-file", /Its log says: .*snapshot\.tmp: file exists/],
   ])("deep finds %s", async (variant, message) => {
     expect(await violationsOf(variant, "--nemesis", "deep")).toMatch(message);
   });

@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { beforeAll, expect, test } from "vitest";
 import type { Verdict } from "../../checker/index.js";
 import { describeWithCompose } from "../../docker/compose/testing/tiny-project.js";
-import { minos, temporaryFolder, type Ended } from "../testing/minos.js";
+import { documentOf, lenientPlan, minos, temporaryFolder, type Ended } from "../testing/minos.js";
 import { buildJarImage, jarClient, runJar, runJarInCompose } from "./jar.js";
 
 interface Result extends Pick<Verdict, "valid" | "unknown" | "tested"> {
@@ -11,15 +11,17 @@ interface Result extends Pick<Verdict, "valid" | "unknown" | "tested"> {
   readonly not_tested: Verdict["notTested"];
 }
 
-const resultOf = ({ out }: Ended) => JSON.parse(out) as Result;
+const resultOf = (ended: Ended) => documentOf(ended) as unknown as Result;
 const fsyncs: unknown = expect.objectContaining({ id: "missing-fsyncs" });
-const cut = ["--nemesis", "power-cut", "--time-limit", "6s", "--seed", "1"];
+const cut = () => ["--nemesis", "power-cut", "--time-limit", "6s", "--seed", "1", ...lenientPlan()];
 
 await describeWithCompose("what a power cut of Jar has tested", () => {
   beforeAll(buildJarImage, 600_000);
 
   test("a cut of a volume that the node does not use makes the run unknown", async () => {
-    const result = resultOf(await runJarInCompose("one.yaml", [...cut, "--set", "VARIANT=no-sync,FOLDER=/elsewhere"]));
+    const result = resultOf(
+      await runJarInCompose("one.yaml", [...cut(), "--set", "VARIANT=no-sync,FOLDER=/elsewhere"]),
+    );
     expect(result).toMatchObject({ valid: "unknown", unknown: [{ cause: "faults-tested-nothing" }], tested: [] });
     expect(result.not_tested).toContainEqual(fsyncs);
   });
@@ -29,13 +31,13 @@ await describeWithCompose("what a power cut of Jar has tested", () => {
     ["/elsewhere", false],
   ])("with a text log in the volume and the data in %s, a cut tests fsyncs: %s", async (folder, isTested) => {
     const { valid, tested = [] } = resultOf(
-      await runJarInCompose("text-log.yaml", [...cut, "--set", `FOLDER=${folder}`]),
+      await runJarInCompose("text-log.yaml", [...cut(), "--set", `FOLDER=${folder}`]),
     );
     expect([valid, tested.some(({ id }) => id === "missing-fsyncs")]).toEqual([true, isTested]);
   });
 
   test("a cut waits for a system that takes writes late, and minos check has the run's witnesses", async () => {
-    const result = resultOf(await runJarInCompose("one.yaml", cut, { SLOW_START: join(temporaryFolder(), "start") }));
+    const result = resultOf(await runJarInCompose("one.yaml", cut(), { SLOW_START: join(temporaryFolder(), "start") }));
     expect(result).toMatchObject({ valid: true, tested: expect.arrayContaining([fsyncs]) as unknown });
     const checked = JSON.parse(
       (await minos(["check", "--json", result.directory], { cwd: temporaryFolder() })).out,

@@ -2,7 +2,7 @@ import java.nio.channels.Selector;
 import java.util.concurrent.locks.LockSupport;
 
 public class Waits {
-  static final int SPAN_MS = 400;
+  static final int SPAN_MS = 900;
 
   public static void main(String[] arguments) throws Exception {
     Selector selector = Selector.open();

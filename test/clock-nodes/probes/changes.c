@@ -22,7 +22,7 @@ static long now_ns(clockid_t clock) {
 }
 
 static long began;
-static void begin(void) { began = now_ns(CLOCK_MONOTONIC), puts("ready"); }
+static void begin(void) { puts("ready"); }
 static void end(void) { printf("%ld\n", (now_ns(CLOCK_MONOTONIC) - began) / 1000000); }
 static void ignore(int signal) {}
 static void read_timer(int file) { (void)!read(file, &(long){0}, 8); }
@@ -53,6 +53,7 @@ int main(int count, char **words) {
   setvbuf(stdout, NULL, _IONBF, 0);
   struct timespec later = {time(NULL) + 600};
   pthread_t threads[4];
+  began = now_ns(CLOCK_MONOTONIC);
   CASE("sleep until") begin(), clock_nanosleep(CLOCK_REALTIME, TIMER_ABSTIME, &later, NULL), end();
   CASE("timer until") {
     int file = timerfd_create(CLOCK_REALTIME, 0);

@@ -10,7 +10,7 @@
 #include <sys/timerfd.h>
 #include <unistd.h>
 
-enum { WAIT_MS = 400 };
+enum { WAIT_MS = 900 };
 
 static struct timespec soon(clockid_t clock) {
   struct timespec now;

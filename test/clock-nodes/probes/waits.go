@@ -8,7 +8,7 @@ import (
 	"time"
 )
 
-const span = 400 * time.Millisecond
+const span = 900 * time.Millisecond
 
 func main() {
 	reader, writer, _ := os.Pipe()

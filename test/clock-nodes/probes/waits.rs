@@ -1,7 +1,7 @@
 use std::sync::mpsc;
 use std::time::{Duration, SystemTime};
 
-const SPAN: Duration = Duration::from_millis(400);
+const SPAN: Duration = Duration::from_millis(900);
 
 fn main() {
     let (_sender, receiver) = mpsc::channel::<u8>();

@@ -1,4 +1,4 @@
-"""A client of Jar. With MISTAKE=localhost it dials localhost, as many libraries do by default.
+"""A client of Jar. With LOCAL_PORT=PORT it dials that port of localhost, as many libraries do by default.
 With SLOW_START=FILE it refuses writes until that file, which the first write makes, is three seconds old."""
 import json, os, socket, sys, time
 
@@ -41,8 +41,10 @@ for text in sys.stdin:
         if request["f"] == "describe":
             answer["ok"] = {"functions": ["get", "put", "transfer", "balances"]}
         elif request["f"] == "open":
-            host = "localhost" if os.environ.get("MISTAKE") == "localhost" else request["nodes"][request["node"]]
-            address, timeout = (host, request["ports"].get(request["node"]) or 7001), request["timeout_ms"] / 1000
+            address = (request["nodes"][request["node"]], request["ports"].get(request["node"]) or 7001)
+            if "LOCAL_PORT" in os.environ:
+                address = ("localhost", int(os.environ["LOCAL_PORT"]))
+            timeout = request["timeout_ms"] / 1000
             line = None
         if request["f"] != "describe" and line is None:
             try:
