@@ -8,29 +8,31 @@ import { describeWithPowerCuts } from "../../cluster/local/testing/require-power
 import { describeWithCompose } from "../../docker/compose/testing/tiny-project.js";
 import { containerUser } from "../../docker/host-files.js";
 import { temporaryFolder } from "../testing/minos.js";
-import { asComposeService, asLocalProcess, buildPythonImage, runSmallStore, type RunResult } from "./small-stores.js";
+import {
+  asComposeService,
+  asLocalProcess,
+  buildPythonImage,
+  runSmallStore,
+  underFaults,
+  type RunResult,
+} from "./small-stores.js";
 
-/** The options of a run with a power cut, a kill, and another power cut. */
-function cutKillCut(): readonly string[] {
-  const target = { by: "all" };
-  const faults = ["power-cut", "kill", "power-cut"].map((kind, index) => ({
-    kind,
-    target,
-    at_ms: 1_000 + 3_500 * index,
-    for_ms: 50,
-    glitch: true,
-  }));
-  return planWith(faults, "11s");
-}
+const oneCut = (): readonly string[] => underFaults("power-cut");
+const cutKillCut = (): readonly string[] => underFaults("power-cut", "kill", "power-cut");
 
-const oneCut = (): readonly string[] =>
-  planWith([{ kind: "power-cut", target: { by: "all" }, at_ms: 1_500, for_ms: 50, glitch: true }], "5s");
-
-function planWith(faults: readonly object[], timeLimit: string): readonly string[] {
-  const file = join(temporaryFolder(), "plan.json");
-  writeFileSync(file, JSON.stringify({ faults }));
-  return ["--plan", file, "--time-limit", timeLimit];
-}
+/**
+ * Gives Minos a /run/lock of its own. Nothing tells who has made a folder there, so one in the machine's would excuse
+ * the losses of all other tests that cut the power of a local node meanwhile.
+ */
+const withOwnLocks = [
+  "unshare",
+  "--mount",
+  "--propagation",
+  "slave",
+  "sh",
+  "-c",
+  'mount -n -t tmpfs locks /run/lock && exec "$0" "$@"',
+];
 
 /** The options that start a store as a compose service with these further fields. */
 function asServiceWith(variant: string, fields: object): readonly string[] {
@@ -49,22 +51,22 @@ const signsOfBoot = "boot id, boot time, written since the boot";
 
 describeWithPowerCuts("the boot of a local node", () => {
   test("a store that trusts its unsynced index within one boot id is valid", async () => {
-    const result = await runSmallStore([...asLocalProcess("boot_id"), "--nemesis", "power-cut", "--time-limit", "10s"]);
+    const result = await runSmallStore([...asLocalProcess("boot_id"), ...oneCut()]);
 
-    expect(result).toMatchObject({ valid: true });
+    expect(result, result.summary).toMatchObject({ valid: true });
   });
 
   test("no sign of the boot outlasts a power cut, and every sign outlasts a kill", async () => {
     const result = await runSmallStore([...asLocalProcess("boot_signs"), ...cutKillCut()]);
 
-    expect(result).toMatchObject({ valid: true });
+    expect(result, result.summary).toMatchObject({ valid: true });
     expect(signsOfEachStart(result, "n1")).toEqual(["", "", `${signsOfBoot}, file in /dev/shm, System V segment`, ""]);
   });
 
   test("a store that reads the boot time only for its metrics keeps its violation", async () => {
     const result = await runSmallStore([...asLocalProcess("metrics_no_sync"), ...oneCut()]);
 
-    expect(result).toMatchObject({ valid: false });
+    expect(result, result.summary).toMatchObject({ valid: false });
   });
 
   test("a loss is unknown if the store has read a mark that it had left in the machine's /run", async () => {
@@ -72,31 +74,23 @@ describeWithPowerCuts("the boot of a local node", () => {
     const mark = readFileSync(join(result.directory, "nodes/n1/data/mark-path"), "utf8");
     onTestFinished(() => rmSync(mark));
 
-    expect(result).toMatchObject({ valid: "unknown", violations: [] });
+    expect(result, result.summary).toMatchObject({ valid: "unknown", violations: [] });
     expect(result.unknown[0]?.cause).toBe("state-not-reset");
     expect(result.unknown[0]?.message).toContain(`n1 read the shared memory ${mark}`);
   });
 
   test("a loss is unknown if the store has left a folder in /run/lock, although it never opens that", async () => {
-    const result = await runSmallStore([...asLocalProcess("folder_in_run"), ...oneCut()]);
+    const result = await runSmallStore([...asLocalProcess("folder_in_run"), ...oneCut()], withOwnLocks);
     const mark = readFileSync(join(result.directory, "nodes/n1/data/mark-path"), "utf8");
-    onTestFinished(() => rmSync(mark, { recursive: true }));
 
-    expect(result).toMatchObject({ valid: "unknown", violations: [] });
+    expect(result, result.summary).toMatchObject({ valid: "unknown", violations: [] });
     expect(result.unknown[0]?.message).toContain(`n1 may have read the shared memory ${mark}`);
   });
 
   test("a server that tests the pid in its PID file starts again, however late its old process is reaped", async () => {
-    const kills = [1_000, 4_000, 7_000].map((at_ms) => ({
-      kind: "kill",
-      target: { by: "all" },
-      at_ms,
-      for_ms: 50,
-      glitch: true,
-    }));
-    const result = await runSmallStore([...asLocalProcess("pid_file"), ...planWith(kills, "10s")]);
+    const result = await runSmallStore([...asLocalProcess("pid_file"), ...underFaults("kill", "kill", "kill")]);
 
-    expect(result).toMatchObject({ valid: true, violations: [] });
+    expect(result, result.summary).toMatchObject({ valid: true, violations: [] });
   });
 });
 
@@ -121,7 +115,7 @@ assert f"btime {json.load(open('/data/boot'))['time']}" in open("/proc/stat").re
 
     const result = await runSmallStore([...asServiceWith("boot_signs", service), ...cutKillCut()]);
 
-    expect(result).toMatchObject({ valid: true });
+    expect(result, result.summary).toMatchObject({ valid: true });
     // Docker gives a container new shared memory at each start.
     expect(signsOfEachStart(result, "db")).toEqual(["", "", signsOfBoot, ""]);
   });
@@ -137,7 +131,7 @@ assert f"btime {json.load(open('/data/boot'))['time']}" in open("/proc/stat").re
   test("a loss is unknown if the store has read a boot id that could not be replaced", async () => {
     const result = await runSmallStore([...asServiceWith("boot_id", withoutMounts()), ...oneCut()]);
 
-    expect(result).toMatchObject({ valid: "unknown", violations: [] });
+    expect(result, result.summary).toMatchObject({ valid: "unknown", violations: [] });
     expect(result.unknown[0]?.cause).toBe("state-not-reset");
     expect(result.unknown[0]?.message).toContain("db read the boot id");
   });
@@ -145,13 +139,13 @@ assert f"btime {json.load(open('/data/boot'))['time']}" in open("/proc/stat").re
   test("a store that has not read that boot id keeps its violation", async () => {
     const result = await runSmallStore([...asServiceWith("metrics_no_sync", withoutMounts()), ...oneCut()]);
 
-    expect(result).toMatchObject({ valid: false });
+    expect(result, result.summary).toMatchObject({ valid: false });
   });
 
   test("a loss is unknown if the boot time could not be reset", async () => {
     const result = await runSmallStore([...asServiceWith("metrics_no_sync", { cap_add: ["SYS_PTRACE"] }), ...oneCut()]);
 
-    expect(result).toMatchObject({ valid: "unknown", violations: [] });
+    expect(result, result.summary).toMatchObject({ valid: "unknown", violations: [] });
     expect(result.unknown[0]?.message).toContain("db may have read the boot time");
   });
 });

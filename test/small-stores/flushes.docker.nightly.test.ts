@@ -6,16 +6,17 @@ import { describeWithCompose } from "../../docker/compose/testing/tiny-project.j
 import { asComposeService, asLocalProcess, buildPythonImage, runSmallStore } from "./small-stores.js";
 
 async function outcomeOf(args: readonly string[]) {
-  const { valid, tested = [], warnings } = await runSmallStore(args);
+  const { valid, summary, tested = [], warnings } = await runSmallStore(args);
+  expect(valid, summary).toBe(true);
+
   return {
-    valid,
     isTested: tested.some(({ id }) => id === "missing-fsyncs"),
     isWarned: warnings.some((warning) => warning.includes("without a flush")),
   };
 }
 
-const flushes = { valid: true, isTested: true, isWarned: false };
-const doesNotFlush = { valid: true, isTested: false, isWarned: true };
+const flushes = { isTested: true, isWarned: false };
+const doesNotFlush = { isTested: false, isWarned: true };
 const powerCuts = ["--nemesis", "power-cut", "--time-limit", "8s"];
 
 describeWithPowerCuts("missing fsyncs of a local store", () => {

@@ -4,11 +4,10 @@ import { join } from "node:path";
 import { expect, test } from "vitest";
 import { describeWithPowerCuts } from "../../cluster/local/testing/require-power-cuts.js";
 import { describeWithCompose } from "../../docker/compose/testing/tiny-project.js";
-import { documentOf, minos, temporaryFolder } from "../testing/minos.js";
+import { temporaryFolder } from "../testing/minos.js";
 import { asComposeService, asLocalProcess, buildPythonImage, networkImage, python } from "./small-stores.js";
-import { runSmallStore, smallStoreFile, type RunResult } from "./small-stores.js";
+import { runSmallStore, smallStoreFile, underFaults } from "./small-stores.js";
 
-const underFaults = (nemesis: string): readonly string[] => ["--nemesis", nemesis, "--time-limit", "8s"];
 const valid = { valid: true, violations: [], unknown: [] };
 
 /** Writes a compose file in which `db` runs the variant and has these further fields. Returns the options to run it. */
@@ -39,12 +38,12 @@ async function asServiceWith(variant: string, fields: object, otherServices: obj
 }
 
 await describeWithCompose("the network of a restarted service", () => {
-  test.for(["power-cut", "kill"])("a service without SO_REUSEADDR binds its port again after a %s", async (fault) => {
+  test("a service without SO_REUSEADDR binds its port again after a power cut, and after a kill", async () => {
     await buildPythonImage();
 
-    const result = await runSmallStore([...asComposeService("no_reuse"), ...underFaults(fault)]);
+    const result = await runSmallStore([...asComposeService("no_reuse"), ...underFaults("power-cut", "kill")]);
 
-    expect(result).toMatchObject(valid);
+    expect(result, result.summary).toMatchObject(valid);
   });
 
   test("a service in two networks adds its address, its route and its packet rule again after a kill", async () => {
@@ -52,7 +51,7 @@ await describeWithCompose("the network of a restarted service", () => {
 
     const result = await runSmallStore([...(await asServiceWith("takes_address", fields)), ...underFaults("kill")]);
 
-    expect(result).toMatchObject(valid);
+    expect(result, result.summary).toMatchObject(valid);
   });
 
   test("a service that its own policy restarts during the boot also finds a fresh network", async () => {
@@ -64,7 +63,7 @@ await describeWithCompose("the network of a restarted service", () => {
 
     const result = await runSmallStore([...options, "--nemesis", "none", "--time-limit", "3s"]);
 
-    expect(result).toMatchObject(valid);
+    expect(result, result.summary).toMatchObject(valid);
   });
 
   test("a service in the network of another is not accused of the sockets that a power cut leaves there", async () => {
@@ -74,7 +73,7 @@ await describeWithCompose("the network of a restarted service", () => {
     const result = await runSmallStore([...options, ...underFaults("power-cut")]);
 
     expect(result.violations).toEqual([]);
-    expect(result.unknown[0]).toMatchObject({
+    expect(result.unknown[0], result.summary).toMatchObject({
       cause: "state-not-reset",
       message: expect.stringMatching(/its TCP sockets at port \d+/),
     });
@@ -85,27 +84,26 @@ describeWithPowerCuts("the sockets of a local node", () => {
   test.for(["no_reuse", "metrics_port"])("%s binds its ports again after a power cut", async (variant) => {
     const result = await runSmallStore([...asLocalProcess(variant), ...underFaults("power-cut")]);
 
-    expect(result).toMatchObject(valid);
+    expect(result, result.summary).toMatchObject(valid);
   });
 
   test("a kill leaves the sockets, as on any machine, so a node that cannot bind its port has crashed", async () => {
     const result = await runSmallStore([...asLocalProcess("metrics_port"), ...underFaults("kill")]);
 
-    expect(result.violations[0]).toMatchObject({
+    expect(result.violations[0], result.summary).toMatchObject({
       class: "crash",
       message: expect.stringContaining("Address already in use"),
     });
   });
 
   test("if Minos may not destroy sockets, the crash after a power cut is unknown, and names the socket", async () => {
-    const args = ["run", "--json", "--seed", "1", ...asLocalProcess("metrics_port"), ...underFaults("power-cut")];
+    const args = [...asLocalProcess("metrics_port"), ...underFaults("power-cut")];
     const wrapper = ["setpriv", "--bounding-set=-net_admin", "--inh-caps=-net_admin"];
 
-    const ended = await minos(args, { cwd: temporaryFolder(), environment: { PYTHON: python }, wrapper });
+    const result = await runSmallStore(args, wrapper);
 
-    const result = documentOf(ended) as unknown as RunResult;
     expect(result.violations).toEqual([]);
-    expect(result.unknown[0]).toMatchObject({
+    expect(result.unknown[0], result.summary).toMatchObject({
       cause: "state-not-reset",
       message: expect.stringMatching(/a TCP socket in \w+ at port \d+/),
     });

@@ -9,19 +9,17 @@ import { describeWithCompose } from "../../docker/compose/testing/tiny-project.j
 import { documentOf, minos, temporaryFolder, type Ended } from "../testing/minos.js";
 import { asLocalProcess, minosOnSmallStore, smallStoreFile } from "./small-stores.js";
 
-const timeout = 900_000;
-
 /** Expects a valid run in which more operations are indeterminate than the limit of its plan allows. */
 function expectExcusedTimeOuts(ended: Ended): void {
-  const { valid, counts, strength } = documentOf(ended) as unknown as Verdict;
-  expect(valid, ended.err).toBe(true);
+  const { valid, summary, counts, strength } = documentOf(ended) as unknown as Verdict;
+  expect(valid, summary + ended.err).toBe(true);
 
   const bound = strength.find(({ id }) => id === "info_share")?.bound;
   expect(counts.info / counts.operations).toBeGreaterThan(bound?.kind === "at-most" ? bound.value : 1);
 }
 
 await describeWithCompose("time-outs without a quorum", () => {
-  test("an application is valid although its only database is killed twice", { timeout }, async () => {
+  test("an application is valid although its only database is killed twice", async () => {
     await promisify(execFile)("bash", [join(packageInfo().root, "examples/compose/build-images.sh")]);
 
     const services = ["--compose", smallStoreFile("payments/compose.yml")];
@@ -31,7 +29,7 @@ await describeWithCompose("time-outs without a quorum", () => {
     expectExcusedTimeOuts(await minos(["run", "--json", ...system, ...plan], { cwd: temporaryFolder(), environment }));
   });
 
-  test("a store is valid although its only node is paused for half of the run", { timeout }, async () => {
+  test("a store is valid although its only node is paused for half of the run", async () => {
     const plan = ["--plan", smallStoreFile("long-pause.yaml"), "--seed", "1"];
     expectExcusedTimeOuts(await minosOnSmallStore(["run", "--json", ...asLocalProcess("store"), ...plan]));
   });

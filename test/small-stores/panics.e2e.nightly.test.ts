@@ -44,14 +44,14 @@ test("a panic of Rust's main thread that the program catches is a warning", asyn
     "6s",
   ]);
 
-  expect(result.valid).toBe(true);
+  expect(result.valid, result.summary).toBe(true);
   expect(result.warnings).toContainEqual(expect.stringMatching(/did not end: thread 'main'.* the client has gone/));
 });
 
 test("a logged assertion and the exception of a Python thread are two warnings", async () => {
   const result = await runSmallStore([...asLocalProcess("thread_raises"), ...withoutFaults(4)]);
 
-  expect(result.valid).toBe(true);
+  expect(result.valid, result.summary).toBe(true);
   expect(result.warnings).toContainEqual(expect.stringContaining("Assertion `used <= size' failed"));
   expect(result.warnings).toContainEqual(expect.stringContaining("LookupError: nothing to evict"));
 });
@@ -59,14 +59,14 @@ test("a logged assertion and the exception of a Python thread are two warnings",
 test("a caught exception just after the end of a forked child is a warning", async () => {
   const result = await runSmallStore([...asLocalProcess("forks_for_snapshots"), ...withoutFaults(6)]);
 
-  expect(result.valid).toBe(true);
+  expect(result.valid, result.summary).toBe(true);
   expect(result.warnings).toContainEqual(expect.stringContaining("FileNotFoundError"));
 });
 
 test("a probe and a temporary server that are a part of each start are no crashes", async () => {
   const result = await runSmallStore([...asLocalProcess("busy_start"), "--nemesis", "kill", "--time-limit", "10s"]);
 
-  expect(result.valid).toBe(true);
+  expect(result.valid, result.summary).toBe(true);
   expect(result.warnings).toContainEqual(expect.stringContaining("died of SIGILL"));
 });
 

@@ -7,7 +7,7 @@ import { fileURLToPath } from "node:url";
 import type { Verdict } from "../../checker/index.js";
 import { HostFiles } from "../../docker/host-files.js";
 import { connectEngine, imageLabelsOf, Images, newIdentity, packetToolFiles, readEngine } from "../../docker/index.js";
-import { documentOf, minos, temporaryFolder, type Ended } from "../testing/minos.js";
+import { documentOf, lenientPlan, minos, temporaryFolder, type Ended } from "../testing/minos.js";
 
 const here = fileURLToPath(new URL(".", import.meta.url));
 
@@ -71,19 +71,36 @@ export function asComposeService(variant: string): readonly string[] {
   ];
 }
 
+/** The options of a short run with these faults, one after the other. The test's strength does not count. */
+export function underFaults(...kinds: readonly ("kill" | "power-cut")[]): readonly string[] {
+  const gapMs = 3_500;
+  const faults = kinds.map((kind, index) => ({
+    kind,
+    target: { by: "all" },
+    at_ms: 1_000 + gapMs * index,
+    for_ms: 50,
+    glitch: true,
+  }));
+  return lenientPlan({ faults, time_limit_ms: 500 + gapMs * kinds.length });
+}
+
 /** Runs a command of Minos, such as `["hunt", ...asLocalProcess("store")]`, in a folder of the test's own. */
 export function minosOnSmallStore(args: readonly string[], cwd = temporaryFolder()): Promise<Ended> {
   return minos(args, { cwd, environment: { PYTHON: python } });
 }
 
 /** The part of the document of `minos run --json` that these tests read. */
-export interface RunResult extends Pick<Verdict, "valid" | "violations" | "unknown" | "warnings" | "tested"> {
+export interface RunResult extends Pick<
+  Verdict,
+  "valid" | "summary" | "violations" | "unknown" | "warnings" | "tested"
+> {
   readonly directory: string;
   readonly not_tested: Verdict["notTested"];
 }
 
-/** Runs `minos run --json --seed 1` with these options, and returns its document. */
-export async function runSmallStore(args: readonly string[]): Promise<RunResult> {
-  const ended = await minosOnSmallStore(["run", "--json", "--seed", "1", ...args]);
+/** Runs `minos run --json --seed 1` with these options, and returns its document. `wrapper` is as for `startMinos`. */
+export async function runSmallStore(args: readonly string[], wrapper: readonly string[] = []): Promise<RunResult> {
+  const options = { cwd: temporaryFolder(), environment: { PYTHON: python }, wrapper };
+  const ended = await minos(["run", "--json", "--seed", "1", ...args], options);
   return documentOf(ended) as unknown as RunResult;
 }

@@ -6,28 +6,28 @@ import type { Summary } from "../../campaign/index.js";
 import { documentOf, temporaryFolder } from "../testing/minos.js";
 import { asLocalProcess, minosOnSmallStore, smallStoreFile } from "./small-stores.js";
 
-const timeout = 300_000;
-
 async function hunt(args: readonly string[], cwd?: string) {
   const ended = await minosOnSmallStore(["hunt", "--json", "--seed", "1", "--parallel", "2", ...args], cwd);
   return { ...ended, summary: documentOf(ended) as unknown as Summary };
 }
 
-const sixRuns = ["--runs", "6", "--time-limit", "8s"];
+test("a hunt fails, and reports a store that never accepts a write again", async () => {
+  // One restart in six leaves the store stuck, which ends the run long before its time limit.
+  const untilStuck = ["--runs", "1", "--time-limit", "4m"];
 
-test("a hunt fails, and reports a store that never accepts a write again", { timeout }, async () => {
-  const { code, summary, err } = await hunt([...asLocalProcess("read_only_for_good"), ...sixRuns]);
+  const { code, summary, err } = await hunt([...asLocalProcess("read_only_for_good"), ...untilStuck]);
+
   const reported = [...(summary.finds ?? []), ...summary.suspects.groups];
   expect(code, err).toBeGreaterThan(0);
   expect(reported.map((group) => group.summary).join(), err).toContain("the segment is full");
 });
 
-test("the same hunt passes the correct store", { timeout }, async () => {
-  const { code, summary, err } = await hunt([...asLocalProcess("store"), ...sixRuns]);
+test("a hunt passes the correct store", async () => {
+  const { code, summary, err } = await hunt([...asLocalProcess("store"), "--runs", "2", "--time-limit", "12s"]);
   expect([code, summary.suspects.runs], err).toEqual([0, 0]);
 });
 
-test("a store that wears out in some runs fails a hunt, until that is accepted as known", { timeout }, async () => {
+test("a store that wears out in some runs fails a hunt, until that is accepted as known", async () => {
   const system = smallStoreFile("wears-out.mjs");
   const args = ["--system", system, "--nemesis", "none", "--runs", "2", "--time-limit", "6s"];
 

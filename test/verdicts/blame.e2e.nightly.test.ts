@@ -18,7 +18,7 @@ test("a loss that only the final reads show counts for the first kill of a loop"
   const project = projectOf("local");
   await project.minos(onLocalNode("run", "tickets", "--plan kill.yaml"), { VARIANT: "only-final" });
 
-  await project.minos(["shrink", "store/latest", "--allow-code", "--budget", "45s"], { VARIANT: "only-final" });
+  await project.minos(["shrink", "store/latest", "--allow-code", "--budget", "4m"], { VARIANT: "only-final" });
 
   const failed = attemptsOfShrink(join(project.folder, "store/latest")).filter(({ end }) => end === "failed");
   expect(failed.some(({ passes }) => passes > 1)).toBe(true);
@@ -29,10 +29,10 @@ test("a rule that names only the sale is blamed on the kill after it, which a re
   const project = projectOf("local");
 
   const run = await project.minos(onLocalNode("run", "tickets", "--plan kill.yaml"), { VARIANT: "only-sale" });
-  const replay = await project.minos(["replay", "store/latest", "--allow-code"], { VARIANT: "only-sale" });
+  const replay = await project.minos(["replay", "store/latest", "--allow-code", "--json"], { VARIANT: "only-sale" });
 
   expect(run.out).toContain("SIGKILL");
-  expect(replay.out).toContain("REPRODUCED");
+  expect(documentOf(replay), replay.err).toMatchObject({ reproduced: true });
 });
 
 test("a lost answer whose retry has succeeded is not blamed for what a later restart sends again", async () => {
@@ -43,10 +43,13 @@ test("a lost answer whose retry has succeeded is not blamed for what a later res
   expect(project.verdict().violations[0]).toMatchObject({ class: "duplicate effect", trial: { trial: 2 } });
 });
 
-/** Hunts a bug of programs/local/late_damage.py, whose log says in which trial it has first struck. */
-async function huntPlantedBug(variant: string, runs = 1) {
+/**
+ * Hunts a bug of programs/local/late_damage.py, whose log says in which trial it has first struck. The `families` take
+ * turns. Each test names an innocent one and then the guilty one, so that even a slow machine reaches both.
+ */
+async function huntPlantedBug(variant: string, families: string) {
   const project = projectOf("local");
-  const options = `--runs ${runs} --speed 1 --time-limit 45s --recovery-bound 8s --json`;
+  const options = `--runs 1 --speed 1 --nemesis ${families} --time-limit 25s --recovery-bound 8s --json`;
   const summary = documentOf(await project.minos(onLocalNode("hunt", "late_damage", options), { VARIANT: variant }));
   const { finds, results } = summary as unknown as Summary;
   const { directory = "", origin, summary: told, note = "" } = finds?.[0] ?? {};
@@ -63,17 +66,17 @@ async function huntPlantedBug(variant: string, runs = 1) {
 }
 
 test.each([
-  "drops-refused",
-  "stuck-until-restart",
-  "slow-retry",
-  "queue-in-memory",
-  "expires-in-pause",
-  "lease-returns",
-  "loses-oldest",
-  "loses-newest",
-  "blank-after-pause",
-])("the bug %s is blamed on its own trial", async (variant) => {
-  const { project, directory, origin, story, guilty, page } = await huntPlantedBug(variant);
+  ["drops-refused", "restarts,outside-failures"],
+  ["stuck-until-restart", "restarts,outside-failures"],
+  ["slow-retry", "restarts,outside-failures"],
+  ["queue-in-memory", "pause,restarts"],
+  ["expires-in-pause", "restarts,pause"],
+  ["lease-returns", "pause,restarts"],
+  ["loses-oldest", "pause,restarts"],
+  ["loses-newest", "pause,restarts"],
+  ["blank-after-pause", "restarts,pause"],
+])("the bug %s is blamed on its own trial", async (variant, families) => {
+  const { project, directory, origin, story, guilty, page } = await huntPlantedBug(variant, families);
 
   expect(origin, story).toMatchObject({ trial: guilty?.trial, family: guilty?.family });
   expect(story).toContain(`point to trial ${guilty?.trial} `);
@@ -87,8 +90,7 @@ test.each([
 });
 
 test("a crash long after its fault names the guilty trial among those that fit", async () => {
-  // The first run in a store of one node has only restarts and crash points.
-  const { origin, guilty } = await huntPlantedBug("crash-after-pause", 3);
+  const { origin, guilty } = await huntPlantedBug("crash-after-pause", "restarts,pause");
 
   expect([origin?.trial, ...(origin?.other_trials ?? [])]).toContain(guilty?.trial);
 });

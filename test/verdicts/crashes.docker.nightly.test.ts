@@ -19,7 +19,7 @@ const calmRun = [
 /** Kills the API of the outbox, so that this worker loses its connection. */
 async function verdictOfOutbox(worker: string) {
   const project = projectOf("outbox");
-  const options = `--rate 10 --concurrency 2 --seed 1 --set WORKER=${worker} --plan kill-api.yaml --time-limit 10s`;
+  const options = `--rate 10 --concurrency 2 --seed 1 --set WORKER=${worker} --plan kill-api.yaml --time-limit 8s`;
   await project.minos(["run", "--compose", "compose.yaml", "--client", "python3 client.py", ...options.split(" ")]);
   return project.verdict();
 }

@@ -21,9 +21,9 @@ async function verdictOfWorker(build: string, command: string) {
 }
 
 test("a caught error beside a child that ends with code 0 is a warning", async () => {
-  const { valid, warnings } = await verdictOf("catches_and_forks");
+  const { valid, summary, warnings } = await verdictOf("catches_and_forks");
 
-  expect(valid).toBe(true);
+  expect(valid, summary).toBe(true);
   expect(warnings).toContainEqual(expect.stringContaining("did not end: FileNotFoundError"));
 });
 
@@ -36,7 +36,9 @@ test("a worker without a port that dies of an exception has crashed", async () =
 test.runIf(process.getuid?.() === 0)("in a namespace that hides exit statuses, the verdict says so", () => {
   const project = projectOf("local");
   const minos = [process.execPath, resolve("dist/cli/main.js"), ...withoutFaults("worker_dies")];
-  spawnSync("unshare", ["--pid", "--fork", "--mount-proc", ...minos], { cwd: project.folder, timeout: 60_000 });
+  // A private copy of the machine's mounts would hold on to the disks of other tests, whose power cuts would then fail.
+  const namespaces = ["--pid", "--fork", "--mount-proc", "--propagation", "slave"];
+  spawnSync("unshare", [...namespaces, ...minos], { cwd: project.folder, timeout: 240_000 });
 
   const { warnings, notTested } = project.verdict();
   expect(warnings).toContainEqual(expect.stringContaining("cannot see whether a process died of it: KeyError"));
@@ -50,9 +52,12 @@ test("a worker in Go that dies of a panic has crashed, although its log has pref
 });
 
 test("a worker in Go may recover, run a command that fails, and be killed by its supervisor", async () => {
-  const { valid, warnings } = await verdictOfWorker("go build indexer.go", "timeout -s KILL 2 ./indexer right");
+  const { valid, summary, warnings } = await verdictOfWorker(
+    "go build indexer.go",
+    "timeout -s KILL 2 ./indexer right",
+  );
 
-  expect(valid).toBe(true);
+  expect(valid, summary).toBe(true);
   expect(warnings).toContainEqual(expect.stringContaining("nil map"));
 });
 
@@ -63,8 +68,8 @@ test("a JVM that ends seconds after the exception of its main thread has crashed
 });
 
 test("a JVM may lose a thread to an exception, and be stopped by its supervisor", async () => {
-  const { valid, warnings } = await verdictOfWorker("javac Mailer.java", "timeout 2.5 java Mailer right");
+  const { valid, summary, warnings } = await verdictOfWorker("javac Mailer.java", "timeout 2.5 java Mailer right");
 
-  expect(valid).toBe(true);
+  expect(valid, summary).toBe(true);
   expect(warnings).toContainEqual(expect.stringContaining("NullPointerException"));
 });

@@ -3,13 +3,14 @@ import { readdirSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import { bytesOnDisk } from "../../campaign/disk-limit.js";
+import { documentOf } from "../testing/minos.js";
 import { onLocalNode, projectOf } from "./project.js";
 
 test("of the failed repeats of a shrink, only one keeps the node's data, and its zeros take no space", async () => {
   const project = projectOf("local");
   expect((await project.minos(onLocalNode("run", "large_files", "--plan kill.yaml"))).code).toBe(1);
 
-  await project.minos(["shrink", "store/latest", "--allow-code", "--budget", "25s"]);
+  await project.minos(["shrink", "store/latest", "--allow-code", "--budget", "4m"]);
 
   const folder = join(project.folder, "store/latest/shrink");
   const files = readdirSync(folder, { recursive: true, encoding: "utf8" }).filter((path) => !path.includes("latest"));
@@ -20,13 +21,13 @@ test("of the failed repeats of a shrink, only one keeps the node's data, and its
 
 test("a hunt gives up the logs of its valid runs to stay within its limit, and still counts those runs", async () => {
   const project = projectOf("local");
-  const options = "--runs 2 --parallel 1 --speed 1 --time-limit 10s --nemesis explore,connections";
+  const options = "--runs 2 --parallel 1 --speed 1 --time-limit 10s --nemesis connections --json";
 
   const hunt = await project.minos(onLocalNode("hunt", "large_files", options), {
     VARIANT: "fixed",
     MINOS_DISK_LIMIT_MB: "10",
   });
 
-  expect(hunt.out).toContain("2 valid");
+  expect(documentOf(hunt), hunt.err).toMatchObject({ counts: { valid: 2 } });
   expect(bytesOnDisk(join(project.folder, "store"))).toBeLessThan(10e6);
 });

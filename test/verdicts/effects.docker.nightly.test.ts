@@ -18,15 +18,15 @@ await describeWithCompose("late effects", () => {
   });
 
   test("jobs that only a restart would free are lost", async () => {
-    const { violations } = await runPlan("stuck-until-restart");
+    const { violations, summary } = await runPlan("stuck-until-restart");
 
-    expect(violations[0]).toMatchObject({ class: "lost effect", trial: { trial: 1 } });
+    expect(violations[0], summary).toMatchObject({ class: "lost effect", trial: { trial: 1 } });
   });
 
   test("an application that tries again after a minute is only overdue", async () => {
     const { valid, unknown, story } = await runPlan("retries-later");
 
-    expect(valid).toBe("unknown");
+    expect(valid, story).toBe("unknown");
     expect(unknown[0]?.cause).toBe("overdue");
     expect(story).toMatch(/\d+ of \d+ effects are overdue/);
   });
@@ -34,7 +34,7 @@ await describeWithCompose("late effects", () => {
   test("a row for each try is blamed on the refused call, and not on a later pause", async () => {
     const { violations, story } = await runPlan("books-each-try");
 
-    expect(violations[0]).toMatchObject({ class: "duplicate effect", window: { trials: [{ trial: 1 }] } });
+    expect(violations[0], story).toMatchObject({ class: "duplicate effect", window: { trials: [{ trial: 1 }] } });
     expect(story).toContain("which Minos refused");
     expect(story).not.toContain("paused");
   });

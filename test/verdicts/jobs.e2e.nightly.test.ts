@@ -12,7 +12,7 @@ test("exclusive jobs are valid under all faults, unless a call outlasts its leas
   ]);
 
   expect(outcomes).toEqual(["valid", "overlapping jobs", expect.stringContaining("one worker ran all jobs")]);
-}, 120_000);
+});
 
 test("a schedule that catches up is valid under all faults, unlike one that skips periods or never ticks", async () => {
   const outcomes = await Promise.all([
@@ -22,7 +22,7 @@ test("a schedule that catches up is valid under all faults, unlike one that skip
   ]);
 
   expect(outcomes).toEqual(["valid", "missed period", expect.stringContaining("saw no tick")]);
-}, 120_000);
+});
 
 test("the ticks that a client lists are judged in the same way", async () => {
   const outcomes = await Promise.all([
@@ -31,4 +31,4 @@ test("the ticks that a client lists are judged in the same way", async () => {
   ]);
 
   expect(outcomes).toEqual(["valid", "missed period"]);
-}, 120_000);
+});

@@ -11,19 +11,19 @@ async function verdictOf(name: string, options: string) {
 test("a leader that waits for its own mutex is not excused", async () => {
   const { valid, summary } = await verdictOf("leader_with_mutex", "--time-limit 20s");
 
-  expect(valid).not.toBe(true);
+  expect(valid, summary).not.toBe(true);
   expect(summary).toContain("both led at once");
 });
 
 test("a leader that renews its lease on the thread that answers is not excused", async () => {
   const { valid, summary } = await verdictOf("leader_on_one_thread", "--time-limit 20s");
 
-  expect(valid).not.toBe(true);
+  expect(valid, summary).not.toBe(true);
   expect(summary).toContain("both led at once");
 });
 
 test("a leader that leads on long after its pause is a violation that names the pause", async () => {
-  const { violations } = await verdictOf("deaf_leader", "--plan pause-leader.yaml --time-limit 16s");
+  const { violations, summary } = await verdictOf("deaf_leader", "--plan pause-leader.yaml --time-limit 16s");
 
-  expect(violations[0]?.message).toMatch(/while it was paused.*, but still led more than two leases later/);
+  expect(violations[0]?.message, summary).toMatch(/while it was paused.*, but still led more than two leases later/);
 });

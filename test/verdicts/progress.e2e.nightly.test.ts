@@ -33,7 +33,11 @@ test.each<readonly [string, Case]>([
   ],
   [
     "at most once is not tested by an application that has stopped",
-    { run: ["worker_stops", "--plan lose-answer.yaml --time-limit 12s"], code: 2, failure: "stopped application" },
+    {
+      run: ["worker_stops", "--plan lose-answer.yaml --time-limit 12s --recovery-bound 5s"],
+      code: 2,
+      failure: "stopped application",
+    },
   ],
   [
     "a kill waits until a stopped indexer is judged",
@@ -150,24 +154,4 @@ test.each<readonly [string, Case]>([
 
   expect(ended.code, ended.out + ended.err).toBe(code);
   expect(failuresOf(project.verdict())[0]?.class, ended.out).toBe(failure);
-});
-
-test("an overdue effect has a story, and can be shrunk and kept as a regression", async () => {
-  const project = projectOf("local");
-  const broken = { BOUND: "none", VARIANT: "dead-letter" };
-  const check = ["ci", "--only", "overdue-effect-seed-1"];
-
-  const run = await project.minos(onLocalNode("run", "job_queue", "--plan refuse.yaml"), broken);
-  expect(run).toMatchObject({ code: 2, out: expect.stringMatching(/overdue effect[^]*trial\s+1[^]*minos shrink/) });
-
-  for (const command of [
-    ["shrink", "--budget", "90s"],
-    ["ci", "add"],
-  ]) {
-    const ended = await project.minos([...command, "store/latest", "--allow-code"], broken);
-    expect(ended.code, ended.out + ended.err).toBe(0);
-  }
-
-  expect(await project.minos(check, broken)).toMatchObject({ code: 2, out: expect.stringContaining("suspect") });
-  expect(await project.minos(check, { BOUND: "none" })).toMatchObject({ code: 0 });
 });

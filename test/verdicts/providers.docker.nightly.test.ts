@@ -8,7 +8,8 @@ import { projectOf } from "./project.js";
 const outbox = ["--compose", "compose.yaml", "--client", "python3 client.py"];
 const lostAnswers = "--plan lost-answers.yaml --time-limit 6s";
 const calm = "--nemesis none --time-limit 4s --recovery-bound 3s";
-const explore = "--nemesis explore,outside-failures,outside-outages --time-limit 25s";
+/** The families that a hunt draws against a provider. A loss ends such a run before its time limit. */
+const untilLoss = "--nemesis outside-failures,outside-outages --time-limit 50s --recovery-bound 5s";
 
 async function runWorker(name: string, flags: string, options: object = {}) {
   const project = projectOf("outbox");
@@ -29,20 +30,20 @@ await describeWithCompose("providers", () => {
   });
 
   test("a worker that always tries again is valid, and the verdict names its longest outage", async () => {
-    const { valid, out } = await runWorker("right", explore);
+    const { valid, out } = await runWorker("right", "--nemesis outside-outages,outside-failures --time-limit 30s");
 
     expect(valid, out).toBe(true);
     expect(out).toMatch(/longest\s+outage\s+of\s+the\s+outside\s+service\s+lasted\s+1\d/);
   });
 
   test("a worker that takes 429 for final loses an effect", async () => {
-    const { violations, out } = await runWorker("b1-drops-on-429", explore);
+    const { violations, out } = await runWorker("b1-drops-on-429", untilLoss);
 
     expect(violations[0]?.message, out).toMatch(/never had an effect.*which Minos refused with a rate limit/);
   });
 
   test("a worker that gives up after 8 s loses an effect in a long outage", async () => {
-    const { violations, out } = await runWorker("c1-gives-up", explore);
+    const { violations, out } = await runWorker("c1-gives-up", untilLoss);
 
     expect(violations[0], out).toMatchObject({ class: "lost effect", trial: { family: "outside-outages" } });
   });

@@ -1,7 +1,8 @@
 // What a job uploads holds no secret of a compose project, and the commands that Minos prints still work.
+import { execFileSync } from "node:child_process";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import { expect, test } from "vitest";
+import { beforeAll, expect, test } from "vitest";
 import { describeWithCompose } from "../../docker/compose/testing/tiny-project.js";
 import { payloadOf } from "../../reports/testing/payload-of.js";
 import { uploadedSecretsOf } from "./artifact.js";
@@ -17,6 +18,8 @@ const shopIn = (folder: string) => [
 const read = ({ folder }: Project, path: string): string => readFileSync(join(folder, "store", path), "utf8");
 
 await describeWithCompose("the results of a compose project", () => {
+  beforeAll(() => void execFileSync("bash", ["examples/compose/build-images.sh"]));
+
   test("the log of a job, the path of a call and a printed file of settings lose their secrets", async () => {
     const project = projectOf("local");
 

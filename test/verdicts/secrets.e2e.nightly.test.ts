@@ -22,7 +22,7 @@ const calm = [
 
 test("a hunt's command for shrinking works although its folder is named like a password", async () => {
   const project = projectOf("local");
-  const options = "--runs 1 --speed 1 --time-limit 7s --nemesis explore,restarts --results box-office-2a7f";
+  const options = "--runs 1 --speed 1 --time-limit 7s --nemesis restarts --results box-office-2a7f";
 
   const { out } = await project.minos(onLocalNode("hunt", "tickets", options), { DB_PASSWORD: "box-office-2a7f" });
 
@@ -38,9 +38,9 @@ test.skipIf(findProgram("go") === null)(
     execFileSync("go", ["build", "-o", "node", "node.go"], { cwd: project.folder });
     const system = ["--system", "./system.mjs", "--client", "python3 client.py", "--on", "local", "--nodes", "1"];
 
-    const { out, err } = await project.minos(["run", ...system, ...calm]);
+    const { code, out, err } = await project.minos(["run", ...system, ...calm]);
 
-    expect(out, err).toContain("VIOLATION");
+    expect(code, out + err).toBe(1);
     expect(project.verdict().violations[0]?.class).toBe("crash");
     expect(readFileSync(join(project.folder, "store/latest/nodes/n1/log.txt"), "utf8")).not.toContain("panic");
     expect(uploadedSecretsOf(project.folder)).toEqual([]);
