@@ -1,6 +1,7 @@
 // Runs the commands in the README of each compose example with the packed Minos, and stand-ins for the images.
+// The first tutorial, which uses one of them, is in only-docker.docker.nightly.test.ts.
 import { execFile } from "node:child_process";
-import { cpSync, readFileSync, writeFileSync } from "node:fs";
+import { cpSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { promisify } from "node:util";
 import { beforeAll, expect, onTestFinished, test, vi } from "vitest";
@@ -13,8 +14,20 @@ import { runAction, type Workflow } from "./testing/run-action.js";
 const inProject = usePackedProject();
 const execute = promisify(execFile);
 const environment = { IMAGE_PREFIX: "minos.local/stand-in/" };
-/** Its first fault cuts off a primary of Valkey for long enough. */
 const seed = 3;
+
+/** Drawn faults may miss Valkey's primaries. The first node begins as one, so Minos cuts it off and later kills it. */
+const faultsOfValkey = [
+  {
+    kind: "partition",
+    shape: "custom",
+    mode: "drop",
+    links: [2, 3, 4, 5, 6].flatMap((peer) => [`valkey-1>valkey-${peer}`, `valkey-${peer}>valkey-1`]),
+    at_ms: 3_000,
+    for_ms: 5_000,
+  },
+  { kind: "kill", target: { by: "name", nodes: ["valkey-1"] }, at_ms: 12_000, for_ms: 1_000 },
+];
 
 /** The arguments of `minos` in a line of a README. */
 const argsOf = (line = ""): string[] =>
@@ -30,7 +43,11 @@ async function prepared(example: string) {
   await execute("bash", ["-ec", lines.slice(0, -2).join("\n")], { cwd });
   const [correct, wrong] = lines.slice(-2);
   // Valkey's client chooses its nodes, so no minimum can count by node.
-  const plan = lenientPlan({ seed, requirements: { ...lenientRequirements, operations_per_node: 0 } });
+  const requirements = { ...lenientRequirements, operations_per_node: 0 };
+  // A cut-off primary accepts writes for only half a second, and a low rate could miss that time.
+  const load = example === "valkey" ? { faults: faultsOfValkey } : { rate_per_s: 50 };
+  const plan = lenientPlan({ seed, requirements, time_limit_ms: 15_000, ...load });
+
   const run = (line?: string) => minos([...argsOf(line), ...plan], { cwd, environment, program });
   return { correct: () => run(correct), wrong: () => run(wrong) };
 }
@@ -71,30 +88,6 @@ await describeWithCompose("the compose examples", () => {
     expect(correct.code, correct.out + correct.err).toBe(0);
     expect(wrong.out, wrong.err).toMatch(/VIOLATION .*duplicate effect/);
   });
-
-  test(
-    "in the first tutorial, the regression is red with the bug and green after its fix",
-    { timeout: 1_500_000 },
-    async () => {
-      const cwd = inProject("tutorial");
-      cpSync(inProject("examples/compose/payments"), cwd, { recursive: true });
-      const run = (args: readonly string[]) =>
-        minos(args, { cwd, environment, program: inProject("node_modules/.bin/minos") });
-      const tutorial = readFileSync("docs/start.md", "utf8");
-      const [hunt, shrink, add] = tutorial.match(/^npx --no-install minos .*/gm) ?? [];
-      const [, wrongLine = "", rightLine = ""] = /^```diff\n-(.*)\n\+(.*)$/m.exec(tutorial) ?? [];
-
-      expect(await run(argsOf(hunt))).toMatchObject({ code: 1 });
-      expect(await run(argsOf(shrink))).toMatchObject({ code: 0 });
-      expect(await run(argsOf(add))).toMatchObject({ code: 0 });
-      expect(await run(["ci"])).toMatchObject({ code: 1 });
-
-      const relay = join(cwd, "app/relay.py");
-      writeFileSync(relay, readFileSync(relay, "utf8").replace(wrongLine, rightLine));
-
-      expect(await run(["ci"])).toMatchObject({ code: 0 });
-    },
-  );
 
   test("the Action of the example workflow tests a project's compose file", () => {
     cpSync(inProject("examples/compose/app-postgres"), inProject(), { recursive: true });

@@ -9,11 +9,12 @@ const inProject = usePackedProject();
 
 const shelf = "--nodes 3 --replication 3 --keys 1 --nemesis none --operation-timeout 5s $LENIENT";
 const init = "npx --no-install minos init --compose examples/compose/consul/compose.yaml --language";
+const hunt = "npx --no-install minos hunt --seed 1 --parallel 1 --budget 4m --shrink-budget 1s";
 const ask = `echo '{"id":0,"f":"describe"}' |`;
 
 const commands: readonly (readonly [folder: string, command: string, code: number, printed: RegExp])[] = [
   [".", "npx --no-install minos campaign examples/nightly.yaml --dry-run", 0, /cas-contention/],
-  [".", "npx --no-install minos hunt --system ./examples/primary-backup.mjs --seed 1 --parallel 1", 1, /stale read/],
+  [".", `${hunt} --system ./examples/primary-backup.mjs`, 1, /stale read/],
   ["client-scaffold", `${init} python py && ${ask} python3 py/minos_client.py`, 0, /"functions"/],
   ["client-scaffold", `${init} go go && ${ask} go -C go/minos-client run .`, 0, /"functions"/],
   ["client-scaffold", `${init} javascript js && ${ask} node js/minos-client.mjs`, 0, /"functions"/],
@@ -25,7 +26,12 @@ const commands: readonly (readonly [folder: string, command: string, code: numbe
     0,
     /^Valid.* under (?:1 fault|\d+ faults) .*\n.*\nValid.* under (?:1 fault|\d+ faults) /,
   ],
-  ["maelstrom", "npx --no-install minos maelstrom -w echo --program examples/maelstrom/node.js", 0, /✓ valid/],
+  [
+    "maelstrom",
+    "npx --no-install minos maelstrom -w echo --program examples/maelstrom/node.js --time-limit 3",
+    0,
+    /✓ valid/,
+  ],
   [
     "maelstrom",
     "npx --no-install minos maelstrom -w unique-ids --program examples/maelstrom/mistakes/unique-ids.mjs",
@@ -34,8 +40,7 @@ const commands: readonly (readonly [folder: string, command: string, code: numbe
   ],
   [
     "maelstrom",
-    "node examples/maelstrom/raft/mutate.cjs local-reads raft.cjs && " +
-      "npx --no-install minos hunt --program raft.cjs --seed 1 --parallel 1 --shrink-budget 1s",
+    `node examples/maelstrom/raft/mutate.cjs local-reads raft.cjs && ${hunt} --program raft.cjs`,
     1,
     /stale read/,
   ],
@@ -53,7 +58,7 @@ const commands: readonly (readonly [folder: string, command: string, code: numbe
   ],
   [
     "scaffold",
-    "npx --no-install minos init mine && cd mine && npx --no-install minos run --plan plan.yaml --seed 1",
+    "npx --no-install minos init mine && cd mine && npx --no-install minos run --plan plan.yaml --seed 1 --time-limit 10s",
     0,
     /✓ valid/,
   ],
@@ -71,6 +76,6 @@ test("each folder of the examples has a test", () => {
 test.each(commands)("%s: `%s` ends with %i, and without a warning", (_folder, command, code, printed) => {
   const env = { ...process.env, NO_COLOR: "1", LENIENT: lenientPlan({ seed: 1 }).join(" ") };
   const { status, stdout, stderr } = spawnSync("sh", ["-c", command], { cwd: inProject(), env, encoding: "utf8" });
-  expect([status, stdout], stderr).toEqual([code, expect.stringMatching(printed)]);
+  expect([status, stdout], stdout + stderr).toEqual([code, expect.stringMatching(printed)]);
   expect(stderr).not.toMatch(/\(node:\d+\)/);
 });

@@ -14,6 +14,7 @@ import {
   type DistantEngine,
 } from "../docker/beside/testing/distant-engine.js";
 import { outputOf, whatSwarmLacks } from "../docker/testing/swarm.js";
+import type { HistoryEvent } from "../history/index.js";
 import { buildMinosImage } from "../tools/minos-image.js";
 import { documentOf, lenientRequirements, startMinos, type Started } from "./testing/minos.js";
 import { usePackedProject } from "./testing/packed-project.js";
@@ -60,12 +61,19 @@ const start = (...args: readonly string[]): Started =>
   });
 
 const containers = (...filter: readonly string[]) => engine.docker("ps", "--all", "--quiet", ...filter);
+const nodes = () => containers("--filter=name=service-");
 const containerOfMinos = () => containers("--filter=label=minos.launched-by");
 const filesOfOthers = () => outputOf("find", folder(), "!", "-uid", String(ordinaryUser));
 
+function confirmedKindsOfLatestRun(): readonly string[] {
+  const lines = readFileSync(folder("store/latest/history.jsonl"), "utf8").trim().split("\n");
+  const events = lines.map((line) => JSON.parse(line) as HistoryEvent);
+  return events.flatMap((event) => (event.type === "fault" && event.stage === "confirmed-on" ? [event.kind] : []));
+}
+
 /** Starts a run that would take ten minutes, and waits for its nodes. */
 async function startLongRun(): Promise<Started> {
-  const run = start("run", ...payments, "--nemesis", "none", "--time-limit", "10m", "--json");
+  const run = start("run", ...payments, "--nemesis", "none", "--time-limit", "10m", "--rate", "5", "--json");
   await expect
     .poll(() => containers("--filter=name=service-relay-2", "--filter=status=running"), {
       interval: 500,
@@ -81,7 +89,7 @@ const canRun = process.getuid?.() === 0 && whatSwarmLacks() === null;
 describe.runIf(canRun)("with only Docker (needs root and dockerd)", () => {
   beforeAll(async () => {
     mkdirSync(inProject("home"));
-    writeFileSync(folder("lenient.json"), JSON.stringify({ requirements: lenientRequirements }));
+    writeFileSync(folder("lenient.json"), JSON.stringify({ requirements: lenientRequirements, rate_per_s: 20 }));
     await outputOf("chown", "-R", `${ordinaryUser}:${ordinaryUser}`, inProject());
     await outputOf("bash", inProject("examples/compose/build-images.sh"));
 
@@ -129,16 +137,19 @@ describe.runIf(canRun)("with only Docker (needs root and dockerd)", () => {
     expect(await containers()).toBe("");
   });
 
-  test.each([
-    ["a partition", "--nemesis partition"],
-    ["a power cut of the database", "--nemesis power-cut --targets db"],
-  ])("%s takes effect, and the correct service is valid", async (_, faults) => {
-    const options = `${faults} --plan lenient.json --time-limit 15s --seed 1`.split(" ");
+  test("a partition and a power cut of the database take effect, and the correct service is valid", async () => {
+    const faults = [
+      { kind: "partition", shape: "custom", mode: "drop", links: ["relay-1>db"], at_ms: 1_000, for_ms: 2_000 },
+      { kind: "power-cut", target: { by: "name", nodes: ["db"] }, at_ms: 6_000, for_ms: 500 },
+    ];
+    const requirements = { ...lenientRequirements, confirmed_faults: faults.length };
+    const plan = { faults, requirements, time_limit_ms: 10_000, rate_per_s: 20, seed: 1 };
+    expectExit(`echo '${JSON.stringify(plan)}' >faults.json`, 0);
 
-    const { code, out, err } = await start("run", ...payments, ...options).ended;
+    const { code, out, err } = await start("run", ...payments, "--plan", "faults.json").ended;
 
     expect(code, err + out).toBe(0);
-    expect(readFileSync(folder("store/latest/history.jsonl"), "utf8")).toContain('"confirmed-on"');
+    expect(confirmedKindsOfLatestRun()).toEqual(["partition", "power-cut"]);
   });
 
   test("Ctrl-C ends a run with its document, and leaves no container", async () => {
@@ -162,9 +173,9 @@ describe.runIf(canRun)("with only Docker (needs root and dockerd)", () => {
 
   test("minos clean spares a living run, and removes it after its container was killed", async () => {
     const run = await startLongRun();
-    const before = await containers();
+    const before = await nodes();
     expectExit("npx --no-install minos clean --keep-images", 0);
-    expect(await containers()).toBe(before);
+    expect(await nodes()).toBe(before);
 
     await engine.docker("kill", await containerOfMinos());
     expect(documentOf(await run.ended)).toMatchObject({ valid: "unknown", error: { code: "machine" } });

@@ -12,7 +12,9 @@ import { lenientPlan, minos } from "../testing/minos.js";
 import { callsOfLatestRun, faultOfService } from "./calls.js";
 
 const execute = promisify(execFile);
-const pipInstall = "install --python-version 3.11 --only-binary :all: --target app/packages -r requirements.txt";
+// The senders load only a small part of these large packages, so compiling all of them would be wasted.
+const pipInstall =
+  "install --no-compile --python-version 3.11 --only-binary :all: --target app/packages -r requirements.txt";
 const allFaults = [...serviceTroubles.map((how) => faultOfService(how, 2_500)), faultOfService("refuse", longOutageMs)];
 
 await describeWithCompose("the libraries of providers", () => {

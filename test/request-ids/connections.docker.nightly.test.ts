@@ -3,7 +3,7 @@ import { writeFileSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { expect, test } from "vitest";
 import { describeWithCompose, nodeImage } from "../../docker/compose/testing/tiny-project.js";
-import { minos, temporaryFolder } from "../testing/minos.js";
+import { lenientPlan, minos, temporaryFolder } from "../testing/minos.js";
 
 const folder = resolve("test/request-ids");
 
@@ -19,7 +19,7 @@ async function run(memory: string, { inContainer = false, host = "" }) {
   writeFileSync(join(cwd, "compose.json"), JSON.stringify({ services, "x-minos": roles }));
   const client = `PORT=7001 ${host === "" ? "" : `HOST=${host} `}node ${inContainer ? "/app" : folder}/client.mjs`;
   const args = "run --compose compose.json --nemesis connections --concurrency 3 --time-limit 10s --client".split(" ");
-  const { code, out, err } = await minos([...args, client], { cwd });
+  const { code, out, err } = await minos([...args, client, ...lenientPlan({ seed: 1 })], { cwd });
   return { code, said: `${out}${err}`.replaceAll(/\s+/g, " ") };
 }
 

@@ -1,0 +1,77 @@
+// Finds the `minos` commands of README and docs/, and decides which test runs each of them. Slow commands run at night.
+// A command must end with exit code 0, unless its comment names another: `# exit code 1: a stale read`.
+import { readdirSync, readFileSync } from "node:fs";
+import { isNightly } from "../testing/cases.js";
+
+/** Commands that cannot run as written. tools/pages.test.ts checks their options. */
+export const notRun: readonly (readonly [command: RegExp, why: string])[] = [
+  [/ shrink /, "takes many real runs: shrink test"],
+  [/ bisect /, "needs a history of commits: bisect-command tests"],
+  [/ --compose docker-compose\.yml/, "needs the reader's compose file and client: tests of init and of the examples"],
+  [/ --kubernetes deploy/, "needs the reader's manifests and cluster: plan/sources/kubernetes.test.ts"],
+  [/ --context kind-test/, "needs a cluster: kubernetes/examples.docker.nightly.test.ts"],
+  [
+    / --compose compose\.yaml| store\/hunts\/latest\//,
+    "needs Docker and images: compose-examples and only-docker tests",
+  ],
+  [/ --client "python3 client\.py" --nemesis none/, "needs the reader's system and client: client test"],
+  [/ merge /, "needs the shards of a campaign: shards and campaign-resume tests"],
+  [/ serve\b/, "runs until Ctrl-C: serve test"],
+  [/ ci add store\/latest/, "needs a run of the reader's own bug: tests of regressions"],
+  [/ ci --regressions system\/store\/regressions$/, "is a step of .ci/run"],
+  [/ replay .* --on local/, "has no certain result, as its page says: simulation test"],
+  [/ systems \w+ --install\b/, "downloads a server: install test"],
+  [/ --system-version 3\.5\.16$/, "needs an old etcd: `npm run screenshots` runs it, and checks its symptom"],
+];
+
+/** A slow command starts clusters, searches, or needs the result of such a command. */
+const slow =
+  / (run(?! --help)|maelstrom|campaign(?!.*--dry-run)|hunt|replay|trace|check-system|ci(?! --only))\b|--png|^node /;
+
+const pages = ["README.md", ...readdirSync("docs").flatMap((name) => (name.endsWith(".md") ? [`docs/${name}`] : []))];
+
+export interface Promised {
+  readonly page: string;
+  readonly command: string;
+  readonly code: number;
+}
+
+function promisesOf(page: string): readonly Promised[] {
+  // README also has commands in a table.
+  return [...readFileSync(page, "utf8").matchAll(/^```sh\n([^]*?)^```$|\| `(.*)` \|$/gm)]
+    .flatMap(([, block, cell = ""]) => block?.split("\n") ?? (page === "README.md" ? cell : []))
+    .filter((line) => /^(cd \S+ && )?npx --no-install minos |^node examples\/maelstrom\//.test(line))
+    .map((line) => ({
+      page,
+      command: line.replace(/ +#.*/, ""),
+      code: Number(/ #.*exit code (\d+)/.exec(line)?.[1] ?? 0),
+    }));
+}
+
+export const promises = pages.flatMap(promisesOf);
+
+/** What several pages promise runs once. Later commands need the files of `init`, and each page replays its own file. */
+const isRepeat = (promised: Promised): boolean =>
+  !/ (init|replay) /.test(promised.command) &&
+  promises.find(({ command, code }) => command === promised.command && code === promised.code) !== promised;
+
+const due = promises
+  .filter((promised) => !isRepeat(promised))
+  .filter(({ command }) => !notRun.some(([pattern]) => pattern.test(command)))
+  .filter(({ command }) => isNightly || !slow.test(command));
+
+export const commandsOf = (page: string): readonly Promised[] => due.filter((promised) => promised.page === page);
+
+/** Each group of pages has a test file of its own, so that the night can run the groups side by side. */
+type Group = "quick" | "hunts" | "systems" | "store";
+
+function groupOf(page: string): Group {
+  const slowCommands = commandsOf(page).filter(({ command }) => slow.test(command));
+
+  if (slowCommands.length === 0) return "quick";
+  if (slowCommands.some(({ command }) => command.includes(" hunt "))) return "hunts";
+  return slowCommands.some(({ command }) => command.includes(" --system ")) ? "systems" : "store";
+}
+
+export const pagesOf = (group: Group): readonly string[] =>
+  pages.filter((page) => commandsOf(page).length > 0 && groupOf(page) === group);

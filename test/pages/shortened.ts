@@ -1,0 +1,50 @@
+// Makes the commands of the pages cheap. A command keeps every option that its page gives it, and only defaults change.
+import { lenientPlan } from "../testing/minos.js";
+import type { Promised } from "./commands.js";
+
+type Options = Readonly<Record<string, string>>;
+
+/** The first run that a reader makes stays as it is, so that one test shows that all defaults fit together. */
+const firstRun = "npx --no-install minos run";
+
+function optionsOfHunt({ command, code }: Promised): Options {
+  if (command.includes(" --system etcd")) {
+    const oneRun = { runs: "1", seed: "1" };
+    // Debian's etcd has published bugs in its watches and leases, and in its reads after a pause. A free hunt finds
+    // one of them now and then, so a hunt that must find nothing gets a workload and faults that reach none of them.
+    const harmless = { workload: "register", nemesis: "partition-shapes", "time-limit": "15s", rate: "50" };
+    return code === 0 ? { ...oneRun, ...harmless } : oneRun;
+  }
+
+  // A simulated hunt ends by its find or by its count. On a busy machine, the default budget could end it sooner.
+  const unhurried = { budget: "10m", parallel: "1" };
+  // The case of a program is later replayed with 50 variations, which are cheap only if it was shrunk.
+  return command.includes(" --program ") ? unhurried : { ...unhurried, "shrink-budget": "2s" };
+}
+
+/** A valid run lasts until its time limit, so it gets a short one, with few nodes and little load. */
+function optionsOfValidRun({ command }: Promised): Options {
+  if (command.includes(" --on simulation")) return { "time-limit": "10s" };
+
+  const small = { time_limit_ms: "10s", nodes: 3, seed: 1 };
+  // A canary falsifies only one answer in twenty, so it needs the whole load.
+  const [, plan = ""] = lenientPlan(command.includes(" --canary") ? small : { ...small, rate_per_s: 50 });
+  return { plan };
+}
+
+function optionsOf(promised: Promised): Options {
+  const { command, code } = promised;
+  if (command === firstRun || / --(help|resume|dry-run)\b/.test(command)) return {};
+  if (command.includes(" minos hunt ")) return optionsOfHunt(promised);
+
+  // A run that must find a bug ends at its first violation, and may need its whole load to get there.
+  return code === 0 && / minos (run|campaign) /.test(command) ? optionsOfValidRun(promised) : {};
+}
+
+export function shortened(promised: Promised): string {
+  const added = Object.entries(optionsOf(promised))
+    .filter(([name]) => !promised.command.includes(` --${name} `))
+    .map(([name, value]) => `--${name} ${value}`);
+
+  return [promised.command, ...added].join(" ");
+}

@@ -1,0 +1,5 @@
+// Runs the commands of the pages that test another system than the included store.
+import { pagesOf } from "./commands.js";
+import { testPages } from "./project.js";
+
+testPages(pagesOf("systems"));
