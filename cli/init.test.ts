@@ -2,9 +2,11 @@
 // test/init.e2e.nightly.test.ts runs the scaffold.
 import { readdirSync, readFileSync } from "node:fs";
 import { join, resolve } from "node:path";
-import { expect, test } from "vitest";
+import { expect, onTestFinished, test, vi } from "vitest";
 import { parse } from "yaml";
+import * as common from "../common/index.js";
 import { documentOf } from "../test/testing/minos.js";
+import { composeSetup } from "./commands/init-project.js";
 import { folderWith } from "./testing/perform.js";
 
 /** The file states its roles, so `init` starts no service. */
@@ -92,4 +94,22 @@ test.each([
   const ended = await minos("init", ...args);
   expect([ended.code, readdirSync(cwd).toSorted()]).toEqual([254, [".github", "c.yml"]]);
   expect(ended.err).toContain(why);
+});
+
+test("on a Mac, a client in Go is built for the Linux of the image", () => {
+  const { cwd } = folderWith({ "compose.yml": composeFile });
+  const platform = vi.spyOn(process, "platform", "get").mockReturnValue("darwin");
+  onTestFinished(() => platform.mockRestore());
+
+  expect(composeSetup({ language: "go" }, cwd)?.steps).toContainEqual(expect.stringMatching(/^GOOS=linux go /));
+});
+
+test("after docker run, the next steps need no Node.js", () => {
+  const { cwd } = folderWith({ "compose.yml": composeFile });
+  const isInImage = vi.spyOn(common, "isInstalledInImage").mockReturnValue(true);
+  onTestFinished(() => isInImage.mockRestore());
+
+  const programs = composeSetup({ language: "python" }, cwd)?.steps.map((step) => step.split(" ")[0]);
+
+  expect(programs).toEqual(["minos", "minos"]);
 });

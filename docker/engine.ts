@@ -1,5 +1,8 @@
 // Connects to the Docker engine, and wraps each call to it. A busy engine may never answer, so every call has a time
 // limit. A failure becomes a ClusterError that says what Minos tried and what the engine answered.
+import { existsSync } from "node:fs";
+import { homedir } from "node:os";
+import { join } from "node:path";
 import Docker from "dockerode";
 import { unlessAborted, withLimit } from "../common/index.js";
 import { ClusterError } from "../cluster/index.js";
@@ -15,6 +18,16 @@ export const startTimeout = { timeoutMs: 60_000 };
 /** Describes the engine's address for a message. The Docker client reads DOCKER_HOST, and ignores Docker contexts. */
 function engineAddress(): string {
   return process.env["DOCKER_HOST"] ?? "the local Docker socket";
+}
+
+/**
+ * The variables that lead the program `docker` to the engine of `connectEngine`. That client ignores Docker contexts,
+ * and prefers Docker Desktop's socket in the user's home to the machine's.
+ */
+export function engineVariables(): { readonly DOCKER_CONTEXT: string; readonly DOCKER_HOST: string | undefined } {
+  const desktopSocket = join(homedir(), ".docker", "run", "docker.sock");
+  const desktopHost = process.platform !== "win32" && existsSync(desktopSocket) ? `unix://${desktopSocket}` : undefined;
+  return { DOCKER_CONTEXT: "default", DOCKER_HOST: process.env["DOCKER_HOST"] || desktopHost };
 }
 
 /** Creates a client for DOCKER_HOST or the local socket, without sending a request. */

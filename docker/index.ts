@@ -13,7 +13,15 @@ export { packArchive, unpackArchive } from "./archive.js";
 export { lendBootRights } from "./boot-rights.js";
 export { bootReportsInside, bootVolumes, enterBoot, joinBoot } from "./container-machines.js";
 export { ContainerNode, type ContainerNodeOptions } from "./container-node.js";
-export { callEngine, connectEngine, EngineError, inspectContainer, readEngine, startTimeout } from "./engine.js";
+export {
+  callEngine,
+  connectEngine,
+  EngineError,
+  engineVariables,
+  inspectContainer,
+  readEngine,
+  startTimeout,
+} from "./engine.js";
 export { endsContainer, EngineEvents, type ContainerEvent } from "./events.js";
 export { effectiveCommand } from "./interceptor.js";
 export type { RunInEngine } from "./helper-container.js";

@@ -79,6 +79,8 @@ async function contextOf(clone: string): Promise<readonly ArchiveEntry[]> {
       : [{ path, content: read(path), mode: 0o644 }];
     for (const entry of found) if (!entry.path.endsWith(".test.ts")) entries.set(entry.path, entry);
   }
+  // This context is filtered already, and must keep its node_modules.
+  entries.delete(".dockerignore");
   return [...entries.values()];
 }
 

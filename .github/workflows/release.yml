@@ -27,7 +27,7 @@ jobs:
       - run: npm run check:package
   # Only this job may publish packages. It runs no package that the lock file lacks.
   publish:
-    needs: check
+    needs: [check, image]
     runs-on: ubuntu-24.04
     timeout-minutes: 10
     permissions:
@@ -68,7 +68,18 @@ jobs:
       - run: docker build -f docker/minos/Dockerfile -t minos -t "minos:${GITHUB_REF_NAME#v}" .
       - name: The image can test a compose file
         env: { MINOS_IN_IMAGE: always, MINOS_IMAGE: minos }
-        run: node dist/cli/main.js doctor --compose examples/compose/payments/compose.yaml
+        working-directory: examples/compose/payments
+        run: node ../../../dist/cli/main.js run --compose compose.yaml --client "python3 client.py" --nemesis outside-service
+      - name: The packed Minos builds its own image, and tests a compose file in it
+        env: { MINOS_IN_IMAGE: always }
+        run: |
+          mkdir "$RUNNER_TEMP/project"
+          cd "$RUNNER_TEMP/project"
+          npm init --yes
+          npm install --ignore-scripts "./$(npm pack --silent --ignore-scripts "$GITHUB_WORKSPACE")"
+          cp -r node_modules/minos-suite/examples/compose/payments .
+          cd payments
+          npx --no-install minos run --compose compose.yaml --client "python3 client.py" --nemesis outside-service
       - run: docker save --output minos-${{ matrix.arch }}.tar minos && gzip minos-${{ matrix.arch }}.tar
       - uses: actions/upload-artifact@v4
         with:

@@ -1,23 +1,25 @@
 // Shows that a compose file is found wherever a command may name it, so that such a command can move into the image.
-import { writeFileSync } from "node:fs";
+import { mkdirSync, writeFileSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { expect, test } from "vitest";
 import { temporaryFolder } from "../../test/testing/minos.js";
 import { loadCommands } from "../all-commands.js";
 import { programOf } from "../cli.js";
 import { createTerminal } from "../terminal.js";
-import { composeTestsOf } from "./command-needs.js";
+import { composeTestsOf, pathsOf } from "./command-needs.js";
 
 const compose = resolve("examples/compose/payments/compose.yaml");
 const client = "python3 client.py";
-const found = [{ files: [compose], client, settings: {} }];
+const found = [{ files: [compose], client, settings: {}, loadedFiles: [] }];
 
-async function testsOf(name: string, ...args: readonly string[]) {
+async function commandOf(name: string, ...args: readonly string[]) {
   const program = programOf(await loadCommands(name), { terminal: createTerminal(false), exitCode: 0 });
   const command = program.commands.find((candidate) => candidate.name() === name) ?? program;
   command.args = command.parseOptions([...args]).operands;
-  return composeTestsOf(command);
+  return command;
 }
+
+const testsOf = async (name: string, ...args: readonly string[]) => composeTestsOf(await commandOf(name, ...args));
 
 function fileWith(content: object): string {
   const file = join(temporaryFolder(), "test.json");
@@ -41,4 +43,26 @@ test("a campaign file names a compose test", async () => {
 
 test("a test of another system never needs the image", async () => {
   expect(await testsOf("run", "--system", "etcd")).toEqual([]);
+});
+
+test("the modules of a plan file and each list of known bugs belong to the test", async () => {
+  const plan = fileWith({ compose, client, workload: "../w/w.mjs" });
+
+  const tests = await testsOf("run", "--plan", plan, "--known-bugs", "../a.yaml,../b.yaml");
+
+  expect(tests).toMatchObject([{ loadedFiles: ["../w/w.mjs", "../a.yaml", "../b.yaml"] }]);
+});
+
+test("minos bisect may read a worktree and the repository behind it, but write to neither", async () => {
+  const worktree = temporaryFolder();
+  const repository = temporaryFolder();
+  const gitFolder = join(repository, "worktrees/fix");
+  mkdirSync(gitFolder, { recursive: true });
+  writeFileSync(join(gitFolder, "commondir"), "../..\n");
+  writeFileSync(join(worktree, ".git"), `gitdir: ${gitFolder}\n`);
+
+  const paths = pathsOf(await commandOf("bisect", "--repository", worktree));
+
+  expect(paths).toContainEqual({ path: worktree, isWritable: false });
+  expect(paths).toContainEqual({ path: repository, isWritable: false });
 });

@@ -3,11 +3,12 @@ import { existsSync } from "node:fs";
 import { dirname, join, resolve } from "node:path";
 import type { Command } from "commander";
 import { folderToResume, readCampaign, readRepro } from "../../campaign/index.js";
-import { namesIn } from "../../cluster/index.js";
+import { namesIn, readText } from "../../cluster/index.js";
 import { orElse, upwards } from "../../common/index.js";
 import type { ComposeTest, SharedPath } from "../../docker/beside/index.js";
-import { composeFileIn } from "../../docker/compose/index.js";
-import { planFileOf, readPlanFile, sourceOf } from "../../plan/index.js";
+import { composeFileIn, hasCompose } from "../../docker/compose/index.js";
+import { placeholder } from "../../history/index.js";
+import { isPath, planFileOf, readPlanFile, sourceOf } from "../../plan/index.js";
 import type { SystemChoice } from "../../run/index.js";
 
 type Flags = Readonly<Record<string, string | undefined>>;
@@ -37,13 +38,30 @@ const ofHunt: StoredChoices = (_, { resume, results = "" }) => [
   resume === undefined ? {} : choiceOf(folderToResume(results, resume, "hunt").work.words ?? {}),
 ];
 
+const ofMerge: StoredChoices = (job = "", flags) =>
+  "repeatStarved" in flags ? ofCampaign(undefined, { resume: resolve(job) }) : [];
+
+/**
+ * A bug report starts nothing, and its picture may need this machine's browser. So it moves only for what the image alone
+ * has: Docker Compose, or the secrets behind the masked options of a run that was made there.
+ */
+const ofReport: StoredChoices = async (run = "store/latest", flags) => {
+  if (!("issue" in flags)) return [];
+
+  const { plan } = readRepro(run);
+  if (testsOf(plan).length === 0) return [];
+
+  const hasMaskedOption = JSON.stringify(plan).search(placeholder) >= 0;
+  return hasMaskedOption || !(await hasCompose()) ? [plan] : [];
+};
+
 /** Unless an option names something else to check, `minos doctor` checks the compose file of the working folder. */
 const ofDoctor: StoredChoices = (_, flags) => {
   const hasSubject = ["system", "kubernetes", "context"].some((name) => name in flags);
   return [hasSubject ? {} : { compose: composeFileIn(".") }];
 };
 
-/** The commands that may start a compose file, by their last word. `init` and `clean` hand over only one step. */
+/** The commands that may start or read a compose file, by their last word. `init` and `clean` hand over only one step. */
 const storedChoices: Readonly<Record<string, StoredChoices>> = {
   run: ofPlanFile,
   "check-system": ofPlanFile,
@@ -54,17 +72,32 @@ const storedChoices: Readonly<Record<string, StoredChoices>> = {
   bisect: ofStoredRun,
   ci: ofRegressions,
   add: ofStoredRun,
+  merge: ofMerge,
+  report: ofReport,
   doctor: ofDoctor,
 };
 
 const choiceOf = ({ set, ...flags }: Flags): SystemChoice => (set === undefined ? flags : { ...flags, settings: set });
+
+/** A plan file and the flags spell the option for known bugs differently. */
+type KnownBugOptions = { readonly [Name in "known_bugs" | "knownBugs" | "knownBad"]?: string | undefined };
+
+function testsOf(choice: SystemChoice & KnownBugOptions): readonly ComposeTest[] {
+  const test = sourceOf(choice).composeTest?.();
+  if (test === undefined) return [];
+
+  const { system = "", workload = "", knownBad = "", knownBugs = choice.known_bugs } = choice;
+  const workloads = (typeof workload === "object" ? workload.name : workload).split(",");
+  const modules = [system, knownBad, ...workloads].filter(isPath);
+  return [{ ...test, loadedFiles: [...modules, ...(knownBugs?.split(",") ?? [])] }];
+}
 
 /** Returns no tests if the command is wrong, because the command itself explains that best. */
 export async function composeTestsOf(command: Command): Promise<readonly ComposeTest[]> {
   const flags = command.optsWithGlobals<Flags>();
   try {
     const stored = (await storedChoices[command.name()]?.(command.args[0], flags)) ?? [];
-    const tests = stored.flatMap((choice) => sourceOf({ ...choice, ...choiceOf(flags) }).composeTest?.() ?? []);
+    const tests = stored.flatMap((choice) => testsOf({ ...choice, ...choiceOf(flags) }));
     return tests.filter(({ files }) => files.every((file) => existsSync(file)));
   } catch {
     return [];
@@ -73,27 +106,38 @@ export async function composeTestsOf(command: Command): Promise<readonly Compose
 
 /** The folders in which the command creates files. Some may not exist yet. */
 export function outputFoldersOf(command: Command): readonly string[] {
-  const { results, regressions, junit, sarif, events, crashPointFile } = command.optsWithGlobals<Flags>();
-  const files = [junit, sarif, events, crashPointFile].filter((file) => file !== undefined);
-  return [results, regressions, ...files.map((file) => dirname(file))].filter((folder) => folder !== undefined);
+  const { results, regressions, out, junit, sarif, events, crashPointFile, svg, edn } =
+    command.optsWithGlobals<Flags>();
+  const files = [junit, sarif, events, crashPointFile, svg, edn].filter((file) => file !== undefined);
+  return [results, regressions, out, ...files.map((file) => dirname(file))].filter((folder) => folder !== undefined);
 }
 
 /** The paths that the command reads or writes, besides those of its compose tests. */
 export function pathsOf(command: Command): readonly SharedPath[] {
-  const { plan, system, workload, knownBugs, knownBad, resume, repository } = command.optsWithGlobals<Flags>();
-  const isCheckout = (folder: string): boolean => existsSync(join(folder, ".git"));
-  const checkout = repository === undefined ? undefined : [...upwards(resolve(repository))].find(isCheckout);
+  const { plan, resume, repository } = command.optsWithGlobals<Flags>();
+  const { include = [] } = command.opts<{ readonly include?: readonly string[] }>();
+  const defaults = command.registeredArguments.map(({ defaultValue }) => defaultValue as string | undefined);
 
-  const read = [plan, system, workload, knownBugs, knownBad];
+  const read = [plan, ...include, ...(repository === undefined ? [] : foldersOfRepository(repository))];
   const written = [
     ".",
-    ...command.args,
+    ...(command.args.length > 0 ? command.args : defaults),
     ...outputFoldersOf(command),
     resume,
-    checkout,
     process.env["GITHUB_STEP_SUMMARY"],
   ];
   return [...read, ...written]
     .filter((path) => typeof path === "string")
     .map((path) => ({ path, isWritable: written.includes(path) }));
+}
+
+/** The checkout around a folder, and the folders of its commits, which lie elsewhere for a worktree or a submodule. */
+function foldersOfRepository(folder: string): readonly string[] {
+  const checkout = [...upwards(resolve(folder))].find((above) => existsSync(join(above, ".git")));
+  if (checkout === undefined) return [];
+
+  const pointer = /^gitdir: (.+)/.exec(readText(join(checkout, ".git")) ?? "")?.[1];
+  const gitFolder = resolve(checkout, pointer ?? ".git");
+  const commonFolder = resolve(gitFolder, readText(join(gitFolder, "commondir"))?.trim() ?? ".");
+  return [checkout, gitFolder, commonFolder];
 }

@@ -1,9 +1,10 @@
 // Hands a command, or one step of it, over to the image of Minos. docker/beside/ decides when, and runs the container.
 // That folder is imported on demand, so that other tests do not load the Docker client.
+import { existsSync, realpathSync } from "node:fs";
 import { resolve } from "node:path";
 import type { Command } from "commander";
 import { ClusterError, SystemFailed } from "../../cluster/index.js";
-import { columnsVariable, isWithin, runsInImage, UsageError } from "../../common/index.js";
+import { isWithin, runsInImage, terminalVariables, upwards, UsageError } from "../../common/index.js";
 import type { ComposeTest, ImageCommand } from "../../docker/beside/index.js";
 import { batchVariable, exitCodes, makeFolder, minosCommand, type ExitCode, type Failure } from "../../run/index.js";
 import { HandedOver, type Register } from "../cli.js";
@@ -42,7 +43,11 @@ export async function imageFor(
   if (reason === null) return null;
 
   terminal.err(`Minos runs in its image beside the Docker engine, because ${reason} (docs/image.md)`);
-  const image = await interruptible(terminal, null, (signal) => imageOfMinos(signal, terminal.err));
+  const image = await interruptible(terminal, null, (signal) =>
+    imageOfMinos(signal, terminal.err).catch((error: unknown) => {
+      throw signal.aborted ? new Interrupted() : error;
+    }),
+  );
   return { image, paths: needs.paths };
 }
 
@@ -53,13 +58,12 @@ function handOver(
 ): Promise<ExitCode> {
   const cwd = process.cwd();
   // Only a folder that exists can be mounted.
-  for (const folder of outputFoldersOf(command)) if (!isWithin(resolve(folder), cwd)) makeFolder(folder);
+  for (const folder of outputFoldersOf(command)) {
+    const existingPart = [...upwards(resolve(folder))].find(existsSync) ?? cwd;
+    if (!isWithin(realpathSync(existingPart), cwd)) makeFolder(folder);
+  }
 
-  const environment = {
-    MINOS_COMMAND: minosCommand(),
-    ...(terminal.colors.isColorSupported && { FORCE_COLOR: "1" }),
-    ...(process.stderr.isTTY && { [columnsVariable]: String(process.stderr.columns) }),
-  };
+  const environment = { MINOS_COMMAND: minosCommand(), ...terminalVariables() };
   const onOutput = (text: string): void => terminal.output.write(text);
   return perform({ image, args, cwd, paths: [...paths, ...pathsOf(command)], environment, onOutput }, terminal);
 }

@@ -4,7 +4,7 @@ import { existsSync, statSync } from "node:fs";
 import { join, relative, resolve } from "node:path";
 import { composeFileIn } from "../../docker/compose/index.js";
 import { namedContext, planPodRoles } from "../../kubernetes/index.js";
-import { packageInfo, UsageError } from "../../common/index.js";
+import { isInstalledInImage, packageInfo, UsageError } from "../../common/index.js";
 import { artifactPatterns, isInstalledFor, quoted, throughNpx } from "../../run/index.js";
 import { subjects, type ClientChoice, type LanguageName } from "./init-questions.js";
 
@@ -136,8 +136,12 @@ function clientSetup(
   const subcommands = client
     ? ["check-system", "run"]
     : ["run --dry-run", `init --test ${likelyTest} --language python`];
-  const minos = language ? throughNpx : "minos";
+  const minos = language && !isInstalledInImage() ? throughNpx : "minos";
   const commands = subcommands.map((subcommand) => [minos, subcommand, ...args].join(" "));
+
+  // On a Mac, the client of a compose test always runs in the image of Minos, and Go is the only language with a build.
+  const needsLinuxBuild = process.platform === "darwin" && flags.kubernetes === undefined;
+  const build = (language?.build ?? []).map((step) => (needsLinuxBuild ? `GOOS=linux ${step}` : step));
 
   const written = new Map<string, string>();
   if (language && !existsSync(join(directory, ".gitignore"))) {
@@ -154,7 +158,7 @@ function clientSetup(
     written,
     source: language?.source,
     /** The commands for the user to run next. */
-    steps: language ? [...installSteps(directory), ...language.build, ...commands] : commands,
+    steps: language ? [...installSteps(directory), ...build, ...commands] : commands,
     language,
   };
 }
@@ -164,7 +168,7 @@ function clientSetup(
  * archive in that folder. A plain `npm install` would only link to this copy of Minos, which does not exist in CI.
  */
 function installSteps(directory: string): readonly string[] {
-  if (isInstalledFor(directory)) return [];
+  if (isInstalledInImage() || isInstalledFor(directory)) return [];
   const archive = `"./$(npm pack --silent --ignore-scripts ${quoted(packageInfo().root)})"`;
   return [
     ...(existsSync(join(directory, "package.json")) ? [] : ["npm init --yes"]),

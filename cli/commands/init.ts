@@ -8,7 +8,7 @@ import { basename, dirname, join, relative, resolve } from "node:path";
 import { Option, type Command } from "commander";
 import { composeFileIn, writeRoles } from "../../docker/compose/index.js";
 import { ClusterError } from "../../cluster/index.js";
-import { packageInfo, UsageError } from "../../common/index.js";
+import { isInstalledInImage, packageInfo, UsageError } from "../../common/index.js";
 import { failureOf, isInstalledFor, makeFolder, quoted, throughNpx } from "../../run/index.js";
 import { documentFromImage, imageFor } from "../beside/hand-over.js";
 import type { Session } from "../cli.js";
@@ -101,7 +101,7 @@ async function performInit(path: string, flags: ProjectFlags, terminal: Terminal
 
   const relativeDirectory = relative(process.cwd(), directory);
   const steps = relativeDirectory === "" ? setup.steps : [`cd ${quoted(relativeDirectory)}`, ...setup.steps];
-  const docs = join(packageInfo().root, "docs");
+  const docs = isInstalledInImage() ? "docs" : join(packageInfo().root, "docs");
   if (project === null) {
     terminal.out(`\ntry it   ${steps.join(" && ")}`);
     terminal.out(`then     replace server/ by your system, step by step: ${join(docs, "system-module.md")}`);

@@ -3,8 +3,9 @@ import { statSync } from "node:fs";
 import { hostname, release } from "node:os";
 import { readText } from "../../cluster/index.js";
 import { orElse } from "../../common/index.js";
-import { callEngine, connectEngine, startTimeout } from "../index.js";
+import { callEngine, connectEngine, engineVariables, startTimeout } from "../index.js";
 import { defaultSocket } from "./contract.js";
+import { ownContainer } from "./image.js";
 
 export interface EnginePlace {
   /** Whether the engine shares this process's kernel and network, so that its containers can be dialled from here. */
@@ -26,13 +27,18 @@ export async function placeOfEngine(): Promise<EnginePlace> {
   const describe = () => connectEngine().info() as Promise<EngineDescription>;
   const { Name, KernelVersion, SecurityOptions } = await callEngine("describe itself", describe, startTimeout);
 
-  const address = process.env["DOCKER_HOST"] || `unix://${defaultSocket}`;
+  const address = engineVariables().DOCKER_HOST ?? `unix://${defaultSocket}`;
   const socket = /^unix:\/\/(.+)/.exec(address)?.[1];
   const sharesKernel = KernelVersion === release();
+  const isRootless = SecurityOptions?.includes("name=rootless") === true;
+
+  // After `docker run`, this process sees the socket of a rootless engine at another path than the engine does.
+  const container = isRootless ? await ownContainer() : undefined;
+  const outerSocket = container?.Mounts.find(({ Destination }) => Destination === socket)?.Source;
   return {
     isHere: sharesKernel && Name === hostname() && (socket === undefined || listensInOwnNetwork(socket)),
-    socket: sharesKernel ? (socket ?? defaultSocket) : defaultSocket,
-    isRootless: SecurityOptions?.includes("name=rootless") === true,
+    socket: sharesKernel ? (outerSocket ?? socket ?? defaultSocket) : defaultSocket,
+    isRootless,
   };
 }
 

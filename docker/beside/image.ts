@@ -5,12 +5,10 @@ import { once } from "node:events";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { ClusterError, namesIn, readText } from "../../cluster/index.js";
-import { packageInfo } from "../../common/index.js";
-import { callEngine, connectEngine, inspectContainer, repository } from "../index.js";
+import { isInstalledInImage, packageInfo } from "../../common/index.js";
+import { callEngine, connectEngine, engineVariables, inspectContainer, repository } from "../index.js";
 
 export const dockerfile = "docker/minos/Dockerfile";
-/** Where the Dockerfile installs Minos. */
-const rootInImage = "/opt/minos";
 const imageRepository = `${repository}/minos`;
 
 /** Names the image after the code of a built clone or an installed package, so that no command runs older code. */
@@ -28,14 +26,17 @@ export function imageNameOf(root: string): string {
 
 /** The image that the user has chosen: with `MINOS_IMAGE`, or by starting this process with `docker run`. */
 export async function chosenImage(): Promise<string | undefined> {
-  const named = process.env["MINOS_IMAGE"];
-  if (named) return named;
-  if (packageInfo().root !== rootInImage) return undefined;
+  return process.env["MINOS_IMAGE"] || (await ownContainer())?.Image;
+}
+
+/** Describes the container of this process, if the user has started the image of Minos with `docker run`. */
+export async function ownContainer() {
+  if (!isInstalledInImage()) return undefined;
 
   // The engine mounts a container's /etc/hostname from a folder that is named after the container.
   const id = /\/([\da-f]{64})\/hostname /.exec(readText("/proc/self/mountinfo") ?? "")?.[1];
   if (id === undefined) return undefined;
-  return (await inspectContainer(connectEngine().getContainer(id), "the container of Minos")).Image;
+  return inspectContainer(connectEngine().getContainer(id), "the container of Minos");
 }
 
 /** The names of the images of Minos that were built for this engine, the newest first. */
@@ -57,11 +58,13 @@ export async function imageOfMinos(signal: AbortSignal, onProgress: (line: strin
   if ((await builtImages()).includes(name)) return name;
 
   onProgress(`building the image ${name}, once for this version of Minos`);
-  // The program must talk to the same engine as Minos' Docker client, which ignores Docker contexts.
-  const env = { ...process.env, DOCKER_CONTEXT: "default" };
+  const env = { ...process.env, ...engineVariables() };
   const args = ["build", "--file", join(root, dockerfile), "--tag", name, root];
   const build = spawn("docker", args, { env, signal, stdio: ["ignore", process.stderr, process.stderr] });
-  await once(build, "exit").catch((error: Error) => onProgress(error.message));
+  await once(build, "exit").catch((error: Error) => {
+    signal.throwIfAborted();
+    onProgress(error.message);
+  });
   if (build.exitCode === 0) return name;
 
   throw new ClusterError(

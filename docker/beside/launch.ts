@@ -8,7 +8,7 @@ import { inImageVariable } from "../../common/index.js";
 import { callEngine, connectEngine, startTimeout } from "../index.js";
 import { defaultSocket, interruptLine, startPrefix, type Start } from "./contract.js";
 import { placeOfEngine, type EnginePlace } from "./engine-place.js";
-import { mountsFor, type SharedPath } from "./needs.js";
+import { emptyHomeBeside, mountsFor, type SharedPath } from "./needs.js";
 
 export interface ImageCommand {
   readonly image: string;
@@ -90,9 +90,12 @@ function createContainer(
     { Type: "bind", Source: "/sys/fs/cgroup", Target: "/sys/fs/cgroup", ReadOnly: true },
     { Type: "volume", Source: ownVolume(), Target: ownFolder },
   ];
-  for (const { path, isWritable } of mountsFor(paths))
+  const shared = mountsFor(paths);
+  for (const { path, isWritable } of shared)
     mounts.push({ Type: "bind", Source: realpathSync(path), Target: path, ReadOnly: !isWritable });
 
+  const home = emptyHomeBeside(shared);
+  const { uid, gid } = userIn(engine);
   const options = {
     Image: image,
     Entrypoint: ["tini", "-s", "--", "minos-beside"],
@@ -111,6 +114,7 @@ function createContainer(
       SecurityOpt: ["no-new-privileges", "label=disable"],
       LogConfig: { Type: "none", Config: {} },
       Mounts: mounts,
+      Tmpfs: home === null ? {} : { [home]: `exec,mode=755,uid=${uid},gid=${gid}` },
     },
   };
   const create = () => docker.createContainer(options);
@@ -128,9 +132,13 @@ async function attach(docker: Docker, container: Docker.Container, onOutput: (te
   return stream as unknown as Duplex;
 }
 
+function userIn({ isRootless }: EnginePlace): Start["user"] {
+  if (isRootless) return { uid: 0, gid: 0, groups: [] };
+  return { uid: userId(), gid: process.getgid?.() ?? 0, groups: process.getgroups?.() ?? [] };
+}
+
 function startOf({ args, cwd, environment }: ImageCommand, engine: EnginePlace, ownFolder: string): Start {
   const inherited = Object.entries(process.env).filter(([name]) => !variableOfMachine.test(name));
-  const user = { uid: userId(), gid: process.getgid?.() ?? 0, groups: process.getgroups?.() ?? [] };
   // The mask can be read only by setting it.
   const umask = process.umask(0o077);
   process.umask(umask);
@@ -139,7 +147,7 @@ function startOf({ args, cwd, environment }: ImageCommand, engine: EnginePlace, 
     args,
     cwd,
     environment: { ...Object.fromEntries(inherited), ...environment, [inImageVariable]: "inside" },
-    user: engine.isRootless ? { uid: 0, gid: 0, groups: [] } : user,
+    user: userIn(engine),
     umask,
     ownFolder,
   };

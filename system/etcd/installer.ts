@@ -6,6 +6,7 @@ const server = "go.etcd.io/etcd/server/v3";
 
 export const installer: Installer = {
   source: "the Go module proxy",
+  oldestVersion: "3.5",
   tools: [tools.go],
   async install({ version, run }) {
     // The folder may lie within a workspace of the user, which must not choose the dependencies.

@@ -35,7 +35,7 @@ export const entry: CatalogueEntry<typeof settings> = {
     versionOf: async (link) => /kafka_[\d.]+-([\d.]+)\.jar$/.exec(await realpath(link))?.[1] ?? null,
     debianPackages: ["default-jre-headless", "maven"],
     isOutsideDebian: true,
-    installer: fromMaven("org.apache.kafka", "kafka_2.13"),
+    installer: { ...fromMaven("org.apache.kafka", "kafka_2.13"), oldestVersion: "4.0" },
     pinnedVersion: "4.4.0",
   },
   describe: async (...chosen) => (await import("./description.js")).describeKafka(entry, ...chosen),

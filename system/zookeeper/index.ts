@@ -32,7 +32,7 @@ export const entry: CatalogueEntry<typeof settings> = {
     versionOf: (jar) =>
       printedVersion("java", ["-XX:-UsePerfData", "-cp", jar, "org.apache.zookeeper.version.VersionInfoMain"]),
     debianPackages: ["zookeeper"],
-    installer: fromMaven("org.apache.zookeeper", "zookeeper"),
+    installer: { ...fromMaven("org.apache.zookeeper", "zookeeper"), oldestVersion: "3.6" },
     image: (version) => `zookeeper:${version}`,
     pinnedVersion: "3.9.6",
   },

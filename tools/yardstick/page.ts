@@ -113,7 +113,7 @@ npm run yardstick -- etcd-14370
 
 Without a row, the command measures all that is missing. \`--again\` checks that this build still finds a bug of \`deep\`.
 If another bug of that version ends its first run, the second goes on after violations, and its time is that of its last fault.
-\`minos systems NAME --install VERSION\` installs a version, and [the index](README.md#how-to-read-a-figure) explains how we name commits.
+\`minos systems NAME --install VERSION\` installs a version (etcd 3.4.23 is the package of Debian 12), and [the index](README.md#how-to-read-a-figure) explains how we name commits.
 
 ${huntSections(hunts)}
 

@@ -57,7 +57,8 @@ export function referencesOf(namedFiles: readonly string[], settings: Readonly<R
   if (found === null) return { paths: [folder], hasClientService: false };
 
   const { definitions, envFiles, secretFiles, sources, hasClientService } = found;
-  return { paths: [folder, ...definitions, ...envFiles.keys(), ...secretFiles, ...sources], hasClientService };
+  const paths = [folder, resolve(folder, ".env"), ...definitions, ...envFiles.keys(), ...secretFiles, ...sources];
+  return { paths, hasClientService };
 }
 
 /** Registers the secrets of a project and of its client's command, before a run or a boot writes any file. */

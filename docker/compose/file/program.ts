@@ -2,6 +2,7 @@
 // start containers. For everything else, Minos talks to the Docker engine itself.
 import { spawn } from "node:child_process";
 import { ClusterError, findProgram, sendSignal } from "../../../cluster/index.js";
+import { engineVariables } from "../../index.js";
 import type { Model } from "./model.js";
 
 export interface ComposeCall {
@@ -74,10 +75,7 @@ function runCompose(
 ): Promise<ComposeResult> {
   const { args, model, environment, signal, onProgress, timeoutMs = 30_000 } = call;
   const projectArgs = model === undefined ? [] : ["--file", "-", "--project-name", model.name];
-  // Compose must talk to the same engine as Minos' Docker client, which ignores Docker contexts. So Compose is made to
-  // use the default context.
-  const contextVariable = process.env["DOCKER_HOST"] === undefined ? { DOCKER_CONTEXT: "default" } : {};
-  const env = { ...process.env, ...environment, ...contextVariable, COMPOSE_ANSI: "never" };
+  const env = { ...process.env, ...environment, ...engineVariables(), COMPOSE_ANSI: "never" };
 
   // Compose gets its own process group, so Ctrl-C does not reach it, and one signal ends both `docker` and its plugin.
   const child = spawn(program, [...leadingArgs, ...projectArgs, ...args], { env, detached: true });

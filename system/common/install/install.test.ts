@@ -22,6 +22,7 @@ const toyInstalledBy = (script: string, tools: readonly Tool[] = []): CatalogueE
     pinnedVersion: "4.0.1",
     installer: {
       source: "the shop",
+      oldestVersion: "1.2",
       tools,
       async install({ run }) {
         await run({ activity: "fetching", program: "sh", args: ["-c", script] });
@@ -123,5 +124,19 @@ test.each(["1.2", "latest", "../1.2.3", "1.2.3 --flag"])("%j is refused as a ver
 test("a system without an installer says where its server belongs", async () => {
   await expect(installRelease(redis, "1.2.3", quiet)).rejects.toMatchObject({
     hint: `put or link its redis-server into ${join(versionsFolder(redis), "1.2.3")}`,
+  });
+});
+
+test("a version that is too old for the installer is refused, and the advice does not lead back to --install", async () => {
+  await expect(installRelease(toy, "1.1.30", quiet)).rejects.toMatchObject({
+    hint: `put or link its toy-server into ${join(versionsFolder(toy), "1.1.30")}`,
+  });
+});
+
+test("a folder for systems that cannot be written is blamed on its variable", async () => {
+  vi.stubEnv("MINOS_SYSTEMS", import.meta.filename);
+
+  await expect(installRelease(toy, "1.2.3", quiet)).rejects.toMatchObject({
+    hint: expect.stringContaining("MINOS_SYSTEMS"),
   });
 });

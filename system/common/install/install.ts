@@ -13,7 +13,7 @@ import { randomBytes } from "node:crypto";
 import { existsSync, mkdirSync, rmdirSync, rmSync, symlinkSync } from "node:fs";
 import { join, relative } from "node:path";
 import { namesIn } from "../../../cluster/index.js";
-import { orElse, UsageError } from "../../../common/index.js";
+import { orElse, orUsageError, UsageError } from "../../../common/index.js";
 import type { CatalogueEntry, Release } from "../entry.js";
 import { installedReleases, versionsFolder } from "../releases.js";
 import type { Installer, Step } from "./installer.js";
@@ -37,9 +37,12 @@ const attemptName = /^files-[\da-f]{8}$/;
 /** Whether the text names one release, as "3.5.16" does and "3.5" does not. */
 const isExactVersion = (version: string): boolean => /^\d+\.\d+\.\d+$/.test(version);
 
+const isTooOld = (version: string, { oldestVersion = "0" }: Installer): boolean =>
+  isExactVersion(version) && version.localeCompare(oldestVersion, "en", { numeric: true }) < 0;
+
 /** Says how to get a version beside the one that the machine has. */
 export function adviceToInstall(entry: CatalogueEntry, version: string): string {
-  if (entry.server.installer === undefined)
+  if (entry.server.installer === undefined || isTooOld(version, entry.server.installer))
     return `put or link its ${entry.server.file} into ${join(versionsFolder(entry), version)}`;
   if (!isExactVersion(version)) return `name an exact version, such as ${entry.server.pinnedVersion}`;
   return `run: minos systems ${entry.name} --install ${version}`;
@@ -62,7 +65,12 @@ export async function installRelease(
 
   const ownName = `files-${randomBytes(4).toString("hex")}`;
   const folder = join(versionFolder, ownName);
-  mkdirSync(folder, { recursive: true });
+  orUsageError(
+    `${versionFolder} cannot be written`,
+    () => mkdirSync(folder, { recursive: true }),
+    "set MINOS_SYSTEMS to a folder of your own",
+  );
+
   try {
     const mainFile = await fillFolder({ entry, installer, version, folder }, options);
     symlinkSync(relative(versionFolder, mainFile), link);
@@ -97,6 +105,8 @@ function usableInstaller(entry: CatalogueEntry, version: string): Installer {
   const advice = adviceToInstall(entry, version);
   if (installer === undefined) throw new UsageError(`Minos cannot install versions of ${entry.name}`, advice);
   if (!isExactVersion(version)) throw new UsageError(`"${version}" is not a version with three numbers`, advice);
+  if (isTooOld(version, installer))
+    throw new UsageError(`Minos can install only ${entry.name} ${installer.oldestVersion} or later`, advice);
 
   const missing = installer.tools.filter(({ program }) => pathOfProgram(program) === null);
   if (missing.length === 0) return installer;

@@ -41,6 +41,8 @@ export interface Installation {
 export interface Installer {
   /** Where the releases come from, such as "Maven Central". */
   readonly source: string;
+  /** The first version that `install` can handle, such as "3.5". Older ones are packaged or started differently. */
+  readonly oldestVersion?: string;
   readonly tools: readonly Tool[];
   /** Puts a release with its dependencies into the folder, and returns the path of its main file within that folder. */
   install(installation: Installation): Promise<string>;
