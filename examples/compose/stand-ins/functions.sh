@@ -21,6 +21,11 @@ quietly() {
 # set_inputs FILE...: names the files after whose change the images must be built again.
 set_inputs() {
   inputs=$(cat "${BASH_SOURCE[0]}" "$@" | sha256sum | cut -c 1-16)
+
+  # Several tests may ask for the same images at once. The first one builds them, and the others wait here.
+  mkdir -p "$HOME/.cache/minos"
+  exec 9>"$HOME/.cache/minos/stand-in-$inputs.lock"
+  flock 9
 }
 
 # are_up_to_date IMAGE...
