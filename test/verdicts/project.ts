@@ -1,6 +1,6 @@
 // Gives a test its own copy of a folder of programs, in which it runs the built command as a user would.
-import { cpSync, existsSync, readFileSync, symlinkSync } from "node:fs";
-import { delimiter, join } from "node:path";
+import { cpSync, readFileSync } from "node:fs";
+import { join } from "node:path";
 import type { Verdict } from "../../checker/index.js";
 import { startMinos, temporaryFolder, type Ended, type Started } from "../testing/minos.js";
 
@@ -16,26 +16,13 @@ export interface Project {
 
 const standIns = { IMAGE_PREFIX: "minos.local/stand-in/", PYTHON_IMAGE: "minos.local/stand-in/python:3.11-slim" };
 
-const systemPython = "/usr/bin/python3";
-
-/**
- * Returns a PATH on which `python3` is the system's own, if there is one. A version manager's `python3` is a shell
- * script that costs more than these small programs, and each run starts many of them.
- */
-function pathWithSystemPython(): string {
-  const folder = temporaryFolder();
-  if (existsSync(systemPython)) symlinkSync(systemPython, join(folder, "python3"));
-  return [folder, process.env["PATH"]].join(delimiter);
-}
-
 /** Copies the folder `programs/NAME`. The copy is removed when the test ends. */
 export function projectOf(name: string): Project {
   const folder = temporaryFolder();
   cpSync(join("test/verdicts/programs", name), folder, { recursive: true });
 
-  const defaults = { ...standIns, PATH: pathWithSystemPython() };
   const start: Project["start"] = (args, environment) =>
-    startMinos(args, { cwd: folder, environment: { ...defaults, ...environment } });
+    startMinos(args, { cwd: folder, environment: { ...standIns, ...environment } });
   return {
     folder,
     start,

@@ -1,7 +1,7 @@
 // Each test file runs in one command at least, and never in one that it does not belong to.
 import { readdirSync } from "node:fs";
 import { expect, test } from "vitest";
-import { filesTakingTurns, realKinds } from "./kinds.js";
+import { realKinds } from "./kinds.js";
 
 const made = new Set(["node_modules", "dist", "store"]);
 const files = readdirSync(".", { withFileTypes: true })
@@ -13,8 +13,4 @@ test("each test file has a known kind, so a misspelt one cannot put a real test 
   const wellNamed = new RegExp(`/[\\w-]+(\\.(property|${realKinds.join("|")}))?(\\.nightly)?\\.test\\.ts$`);
   expect(files.length).toBeGreaterThan(400);
   expect(files.filter((file) => !wellNamed.test(file))).toEqual([]);
-});
-
-test("each file that takes turns at night exists, so a renamed one cannot meet the others", () => {
-  expect([...filesTakingTurns].filter((file) => !files.includes(file))).toEqual([]);
 });

@@ -8,9 +8,6 @@ export const kinds = ["unit", ...realKinds] as const;
 
 export type Kind = (typeof kinds)[number];
 
-/** The real files that would disturb each other. At night they run beside the other files, but one after another. */
-export const filesTakingTurns: ReadonlySet<string> = new Set([]);
-
 const filesOf = (kind: Kind): string[] => [`**/*.${kind}.test.ts`, `**/*.${kind}.nightly.test.ts`];
 
 /** The patterns that select a kind's files. Each test file belongs to exactly one kind at night. */

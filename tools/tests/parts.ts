@@ -100,9 +100,11 @@ export function testKind(kind: Kind, options: TestOptions = {}): Promise<Tally> 
   return runVitest(kind, ["--project", kind, ...filter], options);
 }
 
-/** Runs the tests of one file. The cache spares each further call the work of transforming the same sources. */
-export const testFile = (file: string): Promise<Tally> =>
-  runVitest(file, [resolve(file), "--experimental.fsModuleCache"]);
+/** Runs these files one after another. The cache spares each further call the work of transforming the same sources. */
+export function testFiles(name: string, files: readonly string[]): Promise<Tally> {
+  const args = [...files.map((file) => resolve(file)), "--experimental.fsModuleCache"];
+  return runVitest(`jobs/${name}`, args, { environment: { MINOS_TEST_PROGRESS: "0" } });
+}
 
 /** Runs one local cluster and the day's unit tests with this release of npm's package `node`. */
 async function testRelease(release: string): Promise<Tally> {

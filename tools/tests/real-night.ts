@@ -1,10 +1,10 @@
-// Runs the real test files of the night side by side. Each gets a vitest of its own, so a crash loses only that file,
-// and a failure is printed as soon as its file has ended.
+// Runs the real tests of the night side by side, in jobs. Each job has a vitest of its own, so a crash loses only its
+// files, and a failure is printed as soon as its job has ended.
 import { execFileSync } from "node:child_process";
 import { mkdirSync, writeFileSync } from "node:fs";
-import { relative } from "node:path";
-import { filesTakingTurns, type Kind } from "./kinds.js";
-import { tallyFolder, testFile } from "./parts.js";
+import { dirname, relative } from "node:path";
+import type { Kind } from "./kinds.js";
+import { tallyFolder, testFiles } from "./parts.js";
 import { runSideBySide } from "./side-by-side.js";
 import { slowestFirst, sumOf, type Tally } from "./tally.js";
 
@@ -18,33 +18,38 @@ function listFiles(kinds: readonly Kind[], paths: readonly string[]): readonly s
   return entries.map(({ file }) => relative(".", file)).toSorted();
 }
 
-/** The sorts of files that tend to take longest start first, so that the night does not end with one file alone. */
+/**
+ * The files of a source folder form one job, because they load the same modules, which takes longer than many of their
+ * tests. The files below test/ run the built command, mostly for minutes, so each of them is a job.
+ */
+const jobOf = (file: string): string => (file.startsWith("test/") ? file : dirname(file));
+
+/** The sorts of files that tend to take longest start first, so that the night does not end with one job alone. */
 function rankOf(file: string): number {
-  if (filesTakingTurns.has(file)) return 0;
-  if (/\.(docker|systems)\./.test(file)) return 1;
-  return file.includes(".e2e.") ? 2 : 3;
+  if (/\.(docker|systems)\./.test(file)) return 0;
+  return file.includes(".e2e.") ? 1 : 2;
 }
 
 /** Runs the files of the real `kinds` below `paths`, or all of them if `paths` is empty. */
 export async function testRealKinds(kinds: readonly Kind[], paths: readonly string[]): Promise<Tally> {
   const files = listFiles(kinds, paths).toSorted((file, other) => rankOf(file) - rankOf(other));
+  const jobs = [...new Set(files.map(jobOf))];
   const running = new Set<string>();
   const tallies: Tally[] = [];
-  const times: [string, number][] = [];
 
   const showProgress = (): void =>
-    console.log(`  ${tallies.length} of ${files.length} real files; now ${[...running].join(", ")}`);
+    console.log(`  ${tallies.length} of ${jobs.length} jobs of real tests; now ${[...running].join(", ")}`);
   const timer = setInterval(showProgress, progressEveryMs);
 
-  await runSideBySide(files, filesTakingTurns, async (file) => {
-    const beganMs = performance.now();
-    running.add(file);
-    tallies.push(await testFile(file));
-    running.delete(file);
-    times.push([file, Math.round(performance.now() - beganMs)]);
+  await runSideBySide(jobs, async (job) => {
+    const ownFiles = files.filter((file) => jobOf(file) === job);
+    running.add(job);
+    tallies.push(await testFiles(job, ownFiles));
+    running.delete(job);
   });
   clearInterval(timer);
 
+  const times = tallies.flatMap(({ tookMsByFile = {} }) => Object.entries(tookMsByFile));
   const tally = { ...sumOf(tallies), tookMsByFile: slowestFirst(times) };
   mkdirSync(tallyFolder, { recursive: true });
   writeFileSync(`${tallyFolder}/real.json`, JSON.stringify(tally, null, 2));

@@ -45,8 +45,8 @@ export default class ShortReporter extends MinimalReporter {
   override onTestRunStart(files: readonly TestSpecification[]): void {
     super.onTestRunStart(files);
     this.#files = files.length;
-    // The night gives each real file a vitest of its own, and prints one line for all of them.
-    if (isNightly && files.length === 1) return;
+    // The night runs several vitests at once, and prints one line for all of them.
+    if (process.env["MINOS_TEST_PROGRESS"] === "0") return;
 
     // The line names the files under way, so that one which hangs can be found.
     const tell = (): void => this.log(`  ${this.#ended} of ${this.#files} files; now ${[...this.#running].join(", ")}`);

@@ -5,7 +5,7 @@ import { runSideBySide } from "./side-by-side.js";
 const files = ["a", "b", "c", "d", "e", "f", "g", "h"];
 
 /** Returns the files that were under way after each start. */
-async function startsWith(busySharePerFile: number, takingTurns: readonly string[] = []): Promise<string[][]> {
+async function startsWith(busySharePerFile: number): Promise<string[][]> {
   const running = new Set<string>();
   const starts: string[][] = [];
   const run = async (file: string): Promise<void> => {
@@ -21,7 +21,7 @@ async function startsWith(busySharePerFile: number, takingTurns: readonly string
     return times;
   };
 
-  const leftAtEnd = runSideBySide(files, new Set(takingTurns), run, { cores: 2, readTimes }).then(() => [...running]);
+  const leftAtEnd = runSideBySide(files, run, { cores: 2, readTimes }).then(() => [...running]);
   await vi.advanceTimersByTimeAsync(600_000);
 
   expect(await leftAtEnd).toEqual([]);
@@ -31,17 +31,10 @@ async function startsWith(busySharePerFile: number, takingTurns: readonly string
 
 test.for([
   { busyShare: 1, atOnce: 2 },
-  { busyShare: 0.2, atOnce: 4 },
-  { busyShare: 0, atOnce: 6 },
+  { busyShare: 0.3, atOnce: 3 },
+  { busyShare: 0, atOnce: 4 },
 ])("files that each keep $busyShare of two cores busy run $atOnce at a time", async ({ busyShare, atOnce }) => {
   const starts = await startsWith(busyShare);
 
   expect(Math.max(...starts.map((running) => running.length))).toBe(atOnce);
-});
-
-test("files that take turns never meet, and the others do not wait for them", async () => {
-  const starts = await startsWith(0, ["a", "b"]);
-
-  expect(starts[1]).toEqual(["a", "c"]);
-  expect(starts.filter((running) => running.includes("a") && running.includes("b"))).toEqual([]);
 });

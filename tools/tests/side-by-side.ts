@@ -1,8 +1,8 @@
-// Decides when each real test file of the night starts.
+// Decides when each job of the night starts. A job is one vitest with one or a few files of real tests.
 //
-// A real test mostly waits: for a container, an election or a time-out. So several files can share two cores, but
-// their number depends on which ones they are. One for each core always runs. A further one starts whenever the processors have
-// had time to spare since the latest start, which leaves a reserve for the moments at which several clusters boot.
+// A real test often waits: for a container, an election or a time-out. So several jobs can share two cores, but their
+// number depends on which ones they are. One for each core always runs. A further one starts whenever the processors
+// have had time to spare since the latest start, which leaves a reserve for the moments at which several clusters boot.
 import { availableParallelism, cpus } from "node:os";
 
 /** The times of all processors together since the machine started. */
@@ -16,11 +16,11 @@ export interface Machine {
   readonly readTimes: () => ProcessorTimes;
 }
 
-const filesPerCore = { min: 1, max: 3 };
-const maxBusyShare = 0.72;
+const jobsPerCore = { min: 1, max: 2 };
+const maxBusyShare = 0.85;
 const sampleEveryMs = 1_000;
-/** The busy share is the average over this many intervals. A file needs about that long to show what it costs. */
-const intervalsInAverage = 6;
+/** The busy share is the average over this many intervals. A job needs about that long to show what it costs. */
+const intervalsInAverage = 3;
 
 /** Work of low priority, such as the night's unit tests, gives way to a real test. So its time counts as spare. */
 function readTimes(): ProcessorTimes {
@@ -41,34 +41,29 @@ function hasTimeToSpare(samples: readonly ProcessorTimes[]): boolean {
   return last.busyMs - first.busyMs <= maxBusyShare * (last.totalMs - first.totalMs);
 }
 
-/**
- * Calls `run` once for each of `files`, in their order as far as possible, and resolves when all calls have ended.
- * The files in `takingTurns` run beside the others, but never beside each other. `run` must not reject.
- */
-export async function runSideBySide(
-  files: readonly string[],
-  takingTurns: ReadonlySet<string>,
-  run: (file: string) => Promise<void>,
+/** Calls `run` once for each of `jobs`, in their order, and resolves when all calls have ended. `run` must not reject. */
+export async function runSideBySide<Job>(
+  jobs: readonly Job[],
+  run: (job: Job) => Promise<void>,
   machine: Machine = { cores: availableParallelism(), readTimes },
 ): Promise<void> {
-  const waiting = new Set(files);
-  const running = new Set<string>();
+  const waiting = new Set(jobs);
+  const running = new Set<Job>();
   let samplesSinceStart: ProcessorTimes[] = [];
 
   while (waiting.size + running.size > 0) {
     samplesSinceStart.push(machine.readTimes());
-    const limit = machine.cores * (hasTimeToSpare(samplesSinceStart) ? filesPerCore.max : filesPerCore.min);
-    const isTurnTaken = [...running].some((file) => takingTurns.has(file));
-    const next = [...waiting].find((file) => !isTurnTaken || !takingTurns.has(file));
+    const limit = machine.cores * (hasTimeToSpare(samplesSinceStart) ? jobsPerCore.max : jobsPerCore.min);
+    const [job] = waiting;
 
-    if (next === undefined || running.size >= limit) {
+    if (job === undefined || running.size >= limit) {
       await new Promise((done) => setTimeout(done, sampleEveryMs));
       continue;
     }
 
-    waiting.delete(next);
-    running.add(next);
+    waiting.delete(job);
+    running.add(job);
     samplesSinceStart = [];
-    void run(next).then(() => running.delete(next));
+    void run(job).then(() => running.delete(job));
   }
 }
