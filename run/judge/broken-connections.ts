@@ -153,10 +153,14 @@ export function suspectOf(violation: Violation, suspects: readonly Suspect[], hi
   return scored.toSorted((a, b) => a.score - b.score).at(-1)?.suspect;
 }
 
+/** Whether the client has reported success although Minos broke its retry too. */
+const hidesBrokenRetry = ({ again_at_request, hit }: Suspect): boolean =>
+  again_at_request !== undefined && hit.outcome === "ok";
+
 /** The part of a score that says how harmful a hidden break usually is. A repeated write is bad, and a broken retry worse. */
 function harmOf(suspect: Suspect): number {
   if (onlyReads(suspect.hit) || suspect.how === "closed-while-idle") return -1;
-  if (suspect.again_at_request !== undefined) return 3.5;
+  if (hidesBrokenRetry(suspect)) return 3.5;
   return isRepeated(suspect) ? 3 : 2;
 }
 
@@ -203,7 +207,7 @@ function describeReaction(suspect: Suspect): { readonly reaction: string; readon
   const { outcome } = suspect.hit;
   const reported = `reported \`${outcome}\``;
 
-  if (suspect.again_at_request !== undefined && outcome === "ok") {
+  if (hidesBrokenRetry(suspect)) {
     return {
       reaction: `tried once more and ${reported}, so it may have repeated a part of the operation, or left one out`,
       advice: "turn the library's retries and replays off, and let the application decide whether to start again",

@@ -18,17 +18,17 @@ const messageIfPutEndsAt = (endMs: number, broken: readonly BrokenConnection[] =
   );
 
 function messageOf(
-  operations: readonly (readonly [name: string, value: JsonValue, fromMs: number, toMs: number])[],
+  operations: readonly (readonly [name: string, value: JsonValue, fromMs: number, toMs: number, outcome?: "info"])[],
   advise = withClientCauses,
   broken: readonly BrokenConnection[] = [],
   killMs: readonly number[] = [],
 ) {
-  const events = operations.flatMap(([name, value, fromMs, toMs], process) => {
+  const events = operations.flatMap(([name, value, fromMs, toMs, outcome], process) => {
     const [input, output] = name === "put" ? [value, null] : [null, value];
     const common = { process, function: name, key: "k0" };
     return [
       { ...common, type: "invoke", time: fromMs * 1e6, thread: process, node: null, input },
-      { ...common, type: "ok", time: toMs * 1e6, output },
+      { ...common, type: outcome ?? "ok", time: toMs * 1e6, output },
     ] as const satisfies readonly HistoryEvent[];
   });
   const breaks = broken.map(
@@ -211,4 +211,20 @@ test("a broken connection is a possible cause only if the violation has its tran
 
   expect(messageOfTransactions(0, transactions)).toContain("Possible cause: a broken connection");
   expect(messageOfTransactions(1, transactions)).not.toContain("Possible cause");
+});
+
+test("a broken retry at which the client gave up does not outrank a later write that was repeated", () => {
+  const message = messageOf(
+    [
+      ["put", 5, 0, 1, "info"],
+      ["put", 6, 2, 3],
+      ["put", 7, 4, 5],
+      ["put", 8, 10, 11],
+      ["get", 7, 30, 31],
+    ],
+    withClientCauses,
+    [breakAt(0, { sent_again: true, again_at_request: 2 }), breakAt(1, { sent_again: true })],
+  );
+
+  expect(message).toContain("In the put of process 1 ");
 });
