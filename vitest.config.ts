@@ -39,7 +39,7 @@ function projectOf(kind: Kind, place: number) {
       // Loading the sources again for each file costs more than most files' tests.
       isolate: false,
       execArgv: isReal ? [] : unitFlags,
-      globalSetup: isReal ? ["test/testing/build.ts"] : [],
+      globalSetup: isReal ? ["test/testing/build.ts", "test/testing/direct-python.ts"] : [],
       setupFiles: ["test/testing/environment.ts", ...(isReal ? [] : ["test/testing/still-world.ts"])],
       testTimeout: timeoutMs,
       hookTimeout: timeoutMs,

@@ -66,7 +66,8 @@ mapfile -t modules < <(find "$conda/lib/python3.11" -name "*.so*")
 add_libraries "${modules[@]}"
 # The C library loads libgcc when a thread ends.
 cp -L "$conda/lib/libgcc_s.so.1" "$root"/lib/x86_64-linux-gnu/
-cp -r "$conda/lib/python3.11" "$root/usr/local/lib/"
+# Python trusts a compiled module only while its source keeps its time. Otherwise, each new container would compile them all.
+cp -r --preserve=timestamps "$conda/lib/python3.11" "$root/usr/local/lib/"
 for name in python python3; do ln -s python3.11 "$root/usr/local/bin/$name"; done
 for name in pip gunicorn; do
   printf '#!/bin/sh\nexec python -m %s "$@"\n' "$name" | install /dev/stdin "$root/usr/local/bin/$name"

@@ -25,7 +25,7 @@ export const wrongVariants: readonly string[] = variantsIn("wrong");
 
 /** The options that name Jar as a module, and those that name its client in Python. */
 export const jarModule = ["--system", jarFile("system.mjs")] as const;
-export const jarClient = ["--client", `/usr/bin/python3 ${jarFile("compose/client.py")}`] as const;
+export const jarClient = ["--client", `python3 ${jarFile("compose/client.py")}`] as const;
 
 /** The folder's name depends on the sources, so a changed source is never tested by an old program. */
 function folderOfPrograms(): string {

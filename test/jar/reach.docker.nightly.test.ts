@@ -42,7 +42,7 @@ test("check-system pauses all servers, and finds a client that routes to another
 
 test("a system whose delete never deletes is not valid", async () => {
   const cwd = temporaryFolder();
-  const client = `/usr/bin/python3 ${jarFile("objects-client.py")} ${join(cwd, "state")} watch sys-never-deletes`;
+  const client = `python3 ${jarFile("objects-client.py")} ${join(cwd, "state")} watch sys-never-deletes`;
   const load = ["--workload", "watch", "--nemesis", "none", "--time-limit", "4s", "--concurrency", "4", "--seed", "1"];
   const ended = await minos(["run", "--json", "--client", client, ...load, ...lenientPlan()], { cwd });
   expect(documentOf(ended)).toMatchObject(withCause("function-fails"));
@@ -54,7 +54,7 @@ test.each([
   ["sys-stale-previous", "wrong previous value"],
 ])("the progress and the previous values of the client %s are judged: %s", async (variant, verdict) => {
   const cwd = temporaryFolder();
-  const client = `/usr/bin/python3 ${jarFile("objects-client.py")} ${join(cwd, "state")} watch ${variant}`;
+  const client = `python3 ${jarFile("objects-client.py")} ${join(cwd, "state")} watch ${variant}`;
   const load = ["--workload", "watch", "--nemesis", "none", "--time-limit", "4s", "--concurrency", "4", "--seed", "1"];
   expect((await minos(["run", "--client", client, ...load, ...lenientPlan()], { cwd })).out).toContain(verdict);
 });
