@@ -76,19 +76,7 @@ test("a user's system is rebuilt at each commit and run on real processes", asyn
   const prepare = "cp shelf.source.js shelf.js";
   execFileSync("sh", ["-c", prepare], { cwd });
   const args = ["run", "--system", "./shelf.js", "--on", "local", "--nodes", "2", "--replication", "2"];
-  const load = [
-    "--nemesis",
-    "none",
-    "--time-limit",
-    "2s",
-    "--rate",
-    "40",
-    "--keys",
-    "1",
-    "--seed",
-    "1",
-    ...lenientPlan(),
-  ];
+  const load = lenientPlan({ nemesis: "none", time_limit_ms: "2s", rate_per_s: 40, keys: 1, seed: 1 });
   const recorded = await minos([...args, ...load], { cwd });
   expect(recorded.code, recorded.out).toBe(1);
   const ended = await minos(

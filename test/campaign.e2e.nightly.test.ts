@@ -18,17 +18,7 @@ await describeWithDocker("docker", () => {
 });
 
 test.each(["scenario-1", "scenario-2", "scenario-3"])("local: %s holds on six nodes", async (workload) => {
-  const args = [
-    "run",
-    "--on",
-    "local",
-    "--workload",
-    workload,
-    "--seed",
-    "26",
-    ...lenientPlan({ requirements: anyLag }),
-    "--json",
-  ];
+  const args = ["run", ...lenientPlan({ on: "local", workload, seed: 26, requirements: anyLag }), "--json"];
   expectScenario(await minos(args, { cwd: temporaryFolder() }), workload);
 });
 

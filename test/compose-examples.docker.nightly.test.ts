@@ -26,7 +26,7 @@ const faultsOfValkey = [
     at_ms: 3_000,
     for_ms: 5_000,
   },
-  { kind: "kill", target: { by: "name", nodes: ["valkey-1"] }, at_ms: 12_000, for_ms: 1_000 },
+  { kind: "kill", target: { by: "name", nodes: ["valkey-1"] }, at_ms: 12_000, for_ms: 1_000, glitch: true },
 ];
 
 /** The arguments of `minos` in a line of a README. */
@@ -101,6 +101,6 @@ await describeWithCompose("the compose examples", () => {
       { ...(step?.with as Record<string, string>), ...shorter },
       inProject(),
     );
-    expect([code, summary], out + err).toEqual([0, expect.stringContaining("VALID")]);
+    expect([code, summary], out + err).toEqual([0, expect.stringContaining("✓ valid")]);
   });
 });

@@ -64,8 +64,8 @@ const commands: readonly (readonly [folder: string, command: string, code: numbe
   ],
 ];
 
-/** The examples that need more than Minos. Their tests are package, compose-examples and election-examples in test/. */
-const elsewhere = ["vitest", "compose", "workflows", "elections"];
+/** The examples that need more than Minos. Each has a test file of its own in test/ or kubernetes/. */
+const elsewhere = ["vitest", "compose", "workflows", "elections", "kubernetes"];
 
 test("each folder of the examples has a test", () => {
   const folders = readdirSync(inProject("examples"), { withFileTypes: true }).filter((entry) => entry.isDirectory());

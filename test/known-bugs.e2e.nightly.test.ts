@@ -38,20 +38,7 @@ test(
 );
 
 test("a simulated hunt goes on after a known crash, and ends at another", { timeout }, async () => {
-  const options = [
-    ...listed,
-    "--nodes",
-    "2",
-    "--nemesis",
-    "none",
-    "--seed",
-    "1",
-    "--runs",
-    "12",
-    "--budget",
-    "4m",
-    "--json",
-  ];
+  const options = [...listed, ..."--nodes 2 --nemesis none --seed 1 --runs 12 --budget 4m --json".split(" ")];
   const known = documentOf(await projectWith(0.1)("hunt", ...options, "--parallel", "1"));
   expect(known).toMatchObject({ exit_code: 0, runs: 12, replay: null });
   expect(known["accepted"]).toBeGreaterThan(0);

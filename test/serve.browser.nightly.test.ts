@@ -8,20 +8,7 @@ const chromium = findChromium();
 
 test.skipIf(chromium === null)("runs are filtered and opened", async () => {
   const cwd = temporaryFolder();
-  const run = [
-    "run",
-    "--on",
-    "simulation",
-    "--time-limit",
-    "5s",
-    "--nodes",
-    "3",
-    "--rate",
-    "50",
-    "--nemesis",
-    "none",
-    "--seed",
-  ];
+  const run = "run --on simulation --time-limit 5s --nodes 3 --rate 50 --nemesis none --seed".split(" ");
   for (const args of [
     [...run, "1"],
     [...run, "2", "--workload", "set"],

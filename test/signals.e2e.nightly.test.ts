@@ -5,11 +5,11 @@ import { expect, test } from "vitest";
 import { useOwnRegistry } from "../cluster/local/testing/own-registry.js";
 import { processesWith, startMinos } from "./testing/minos.js";
 
-/** The example of docs/system-module.md, with a checker that never ends. */
+/** The example of docs/system-module.md, with a checker that blocks its thread for ever. */
 const endless = `
   import { writeFileSync } from "node:fs";
   import shelf from ${JSON.stringify(resolve("examples/own-system/shelf.js"))};
-  const check = () => { writeFileSync("judging", ""); for (;;); };
+  const check = () => { writeFileSync("judging", ""); Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0); };
   export default () => ({ ...shelf({ reads: "primary" }), checker: { name: "endless", check } });`;
 const short = "--system ./endless.mjs --nodes 3 --nemesis none --time-limit 1s --rate 20".split(" ");
 

@@ -80,18 +80,7 @@ if (isNightly)
     mkdirSync(join(cwd, "node_modules"));
     symlinkSync(resolve("."), join(cwd, "node_modules", "minos-suite"));
     copyFileSync("examples/primary-backup.mjs", join(cwd, "primary-backup.js"));
-    const args = [
-      "hunt",
-      "--system",
-      "./primary-backup.js",
-      "--seed",
-      "1",
-      "--budget",
-      "5m",
-      "--shrink-budget",
-      "2s",
-      "--json",
-    ];
+    const args = "hunt --system ./primary-backup.js --seed 1 --budget 5m --shrink-budget 2s --json".split(" ");
     const hunted = await minos(args, { cwd });
     const found = documentOf(hunted) as {
       readonly counts: { readonly crash?: number };

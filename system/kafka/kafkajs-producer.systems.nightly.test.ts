@@ -2,14 +2,16 @@
 import { readFileSync } from "node:fs";
 import { expect, test } from "vitest";
 import { parse } from "yaml";
-import { documentOf, lenientPlan, minos, temporaryFolder } from "../../test/testing/minos.js";
+import { anyLag, documentOf, lenientPlan, minos, temporaryFolder } from "../../test/testing/minos.js";
 import { expectValid } from "../../test/testing/verdicts.js";
 import { describeInstalled } from "../testing/installed.js";
 import { entry } from "./index.js";
 
 const plan = parse(readFileSync("examples/kafkajs-loses-records.yaml", "utf8")) as Record<string, unknown>;
 const runWith = (producer: string) =>
-  minos(["run", ...lenientPlan(plan), "--set", `producer=${producer}`, "--json"], { cwd: temporaryFolder() });
+  minos(["run", ...lenientPlan({ ...plan, requirements: anyLag }), "--set", `producer=${producer}`, "--json"], {
+    cwd: temporaryFolder(),
+  });
 
 await describeInstalled(entry, "the producer of kafkajs, while a follower pauses", () => {
   test("loses a record if it is idempotent, and the verdict names the library", async () => {

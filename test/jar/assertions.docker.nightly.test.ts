@@ -46,9 +46,7 @@ async function judged(cwd: string, plan: object, args: readonly string[], sdk = 
   const checked = await minos(["check", "--json", "store/latest"], options);
   const verdict = JSON.parse(ended.out) as Verdict;
   const { results } = JSON.parse(checked.out) as { results: Verdict[] };
-  // The trial of a violation is an annotation, which only a run adds (run/judge/annotations.ts).
-  const withoutTrials = verdict.violations.map((violation) => ({ ...violation, trial: undefined }));
-  expect([checked.code, results[0]?.violations], ended.err).toEqual([ended.code, withoutTrials]);
+  expect([checked.code, results[0]?.violations], ended.err).toEqual([ended.code, verdict.violations]);
   return verdict;
 }
 

@@ -18,15 +18,7 @@ import { buildJarImage, jarClient, runJar, runJarInCompose } from "./jar.js";
 
 beforeAll(buildJarImage, 600_000);
 
-const short = (nemesis: string, limit: string) => [
-  "--nemesis",
-  nemesis,
-  "--time-limit",
-  limit,
-  "--seed",
-  "1",
-  ...lenientPlan(),
-];
+const short = (nemesis: string, limit: string) => lenientPlan({ nemesis, time_limit_ms: limit, seed: 1 });
 const verdictOf = (ended: Ended) => documentOf(ended) as unknown as Verdict;
 const causeOf = (ended: Ended) => [ended.code, verdictOf(ended).unknown[0]?.cause];
 

@@ -15,7 +15,7 @@ const ofAll = { target: { by: "all" }, at_ms: 500, for_ms: 1, glitch: true, pace
 const zero = { kind: "crash-point", how: "hang", point: "sync log.#", power_cut: true, unsynced: "zero", ...ofAll };
 const names = { kind: "unsynced-names", ...ofAll };
 
-const planOf = (...faults: readonly object[]) => [...lenientPlan({ faults }), "--time-limit", "1s", "--seed", "1"];
+const planOf = (...faults: readonly object[]) => [...lenientPlan({ faults }), "--time-limit", "2s", "--seed", "1"];
 const verdictOf = (ended: Ended) => documentOf(ended) as unknown as Verdict;
 
 await describeWithCompose("the harsher power cuts of Jar", () => {

@@ -1,5 +1,5 @@
 // Makes the commands of the pages cheap. A command keeps every option that its page gives it, and only defaults change.
-import { lenientPlan } from "../testing/minos.js";
+import { lenientPlan, lenientRequirements } from "../testing/minos.js";
 import type { Promised } from "./commands.js";
 
 type Options = Readonly<Record<string, string>>;
@@ -26,7 +26,9 @@ function optionsOfHunt({ command, code }: Promised): Options {
 function optionsOfValidRun({ command }: Promised): Options {
   if (command.includes(" --on simulation")) return { "time-limit": "10s" };
 
-  const small = { time_limit_ms: "10s", nodes: 3, seed: 1 };
+  // So short a run has a single fault, which may end before a busy cluster has elected a new leader.
+  const requirements = { ...lenientRequirements, leaders_deposed: 0 };
+  const small = { time_limit_ms: "10s", nodes: 3, seed: 1, requirements };
   // A canary falsifies only one answer in twenty, so it needs the whole load.
   const [, plan = ""] = lenientPlan(command.includes(" --canary") ? small : { ...small, rate_per_s: 50 });
   return { plan };

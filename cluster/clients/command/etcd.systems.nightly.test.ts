@@ -6,21 +6,9 @@ import { entryNamed } from "../../../plan/index.js";
 import { describeInstalled } from "../../../system/testing/installed.js";
 import { documentOf, minos, temporaryFolder } from "../../../test/testing/minos.js";
 
-const args = [
-  "run",
-  "--system",
-  "etcd",
-  "--client",
-  `python3 ${resolve("examples/etcd-client.py")}`,
-  "--seed",
-  "1",
-  "--concurrency",
-  "6",
-  "--keys",
-  "2",
-  "--rate",
-  "60",
-];
+const client = `python3 ${resolve("examples/etcd-client.py")}`;
+const load = ["--seed", "1", "--concurrency", "6", "--keys", "2", "--rate", "60"];
+const args = ["run", "--system", "etcd", "--client", client, ...load];
 
 /** The example with a digest, in which n2 has lost a key. */
 const withLostKey = readFileSync("examples/etcd-client.py", "utf8")

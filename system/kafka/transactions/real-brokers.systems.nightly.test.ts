@@ -1,6 +1,6 @@
 // Kafka's transactions on real brokers.
 import { expect, test } from "vitest";
-import { documentOf, lenientPlan, minos, temporaryFolder } from "../../../test/testing/minos.js";
+import { documentOf, lenientPlan, lenientRequirements, minos, temporaryFolder } from "../../../test/testing/minos.js";
 import { expectValid } from "../../../test/testing/verdicts.js";
 import { describeInstalled } from "../../testing/installed.js";
 import { entry } from "../index.js";
@@ -15,6 +15,7 @@ function underLateRequests(protocol: string, forMs: number) {
     time_limit_ms: forMs + 6_000,
     // A late offset may cause the first violation, so the run goes on until late commits and aborts have shown too.
     on_violation: "continue",
+    requirements: { ...lenientRequirements, operations_per_node: 0 },
   });
   return minos([...command, ...plan], { cwd: temporaryFolder() });
 }

@@ -1,5 +1,5 @@
 """Ten bugs whose damage shows late. VARIANT names one. It prints PLANTED and the time when its fault has struck."""
-import signal
+import signal, threading
 from kit import *
 
 
@@ -18,10 +18,13 @@ def run_outbox():
     from urllib.request import ProxyHandler, Request, build_opener
     opener = build_opener(ProxyHandler({}))
     sql = database("jobs (id integer primary key, due, tries, sent)")
+    # A job that is dropped must not be sent all the same, or PLANTED would name a fault that did no damage.
+    sending = threading.Lock()
 
     def drop_waiting_jobs():
-        if sql("delete from jobs where not sent returning id"):
-            struck()
+        with sending:
+            if sql("delete from jobs where not sent returning id"):
+                struck()
 
     def on_failure(job, is_refused):
         if VARIANT == "drops-refused" and is_refused:
@@ -34,17 +37,21 @@ def run_outbox():
             struck()
             sql("update jobs set due = ?, tries = tries + 1 where id = ?", time.time() + 6, job)
 
+    def send_due_jobs():
+        for job, tries in sql("select id, tries from jobs where not sent and due <= ?", time.time()):
+            url = f"{os.environ['MINOS_SERVICE_URL']}/charges/{job}"
+            try:
+                opener.open(Request(url, b"", {"Idempotency-Key": f"{job}-{tries}"}), timeout=5).read()
+                sql("update jobs set sent = 1 where id = ?", job)
+            except OSError as error:
+                on_failure(job, isinstance(error, HTTPError))
+
     def work():
         while True:
             time.sleep(0.05)
             sql("delete from jobs where sent and due <= ?", time.time() - 0.5)
-            for job, tries in sql("select id, tries from jobs where not sent and due <= ?", time.time()):
-                url = f"{os.environ['MINOS_SERVICE_URL']}/charges/{job}"
-                try:
-                    opener.open(Request(url, b"", {"Idempotency-Key": f"{job}-{tries}"}), timeout=5).read()
-                    sql("update jobs set sent = 1 where id = ?", job)
-                except OSError as error:
-                    on_failure(job, isinstance(error, HTTPError))
+            with sending:
+                send_due_jobs()
 
     sql("update jobs set due = 0 where due is null")
     if VARIANT == "queue-in-memory":
