@@ -2,7 +2,7 @@
 import { existsSync } from "node:fs";
 import { Command } from "commander";
 import { kinds, realKinds, type Kind } from "./kinds.js";
-import { build, checkSources, testKind, testReleases } from "./parts.js";
+import { build, checkSources, forwardSignals, testKind, testReleases } from "./parts.js";
 import { testRealKinds } from "./real-night.js";
 import { isGreen, summaryOf, sumOf, tallyOfPaths, type PartResult, type Tally } from "./tally.js";
 
@@ -61,6 +61,7 @@ async function testAtNight(parts: readonly Part[]): Promise<readonly PartResult[
   return [...(await othersEnded), ...realEnded];
 }
 
+forwardSignals();
 process.env["MINOS_NIGHTLY"] = name === "nightly" ? "1" : "0";
 const beganMs = performance.now();
 // The checks only compute, and so do the unit tests, so they share the machine.

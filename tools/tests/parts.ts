@@ -54,23 +54,30 @@ export interface TestOptions {
   readonly hasLowPriority?: boolean;
 }
 
-/**
- * Starts a program at the lowest priority. Linux first divides the processors among sessions, and `nice` counts only
- * within one (see "autogroup" in sched(7)). So the program gets a session of its own, which has that priority too.
- */
-function spawnWithLowPriority(program: string, args: readonly string[], options: SpawnOptions): ChildProcess {
-  const script = '[ ! -w /proc/self/autogroup ] || echo 19 >/proc/self/autogroup; exec nice -n 19 "$@"';
-  const child = spawn("sh", ["-c", script, "sh", program, ...args], { ...options, detached: true });
+/** Runs its arguments at the lowest priority. `nice` counts only within a session, so the session needs that priority too. */
+const atLowPriority = '[ ! -w /proc/self/autogroup ] || echo 19 >/proc/self/autogroup; exec nice -n 19 "$@"';
 
-  // The terminal's signals do not reach another session.
-  const passOn = (signal: NodeJS.Signals): void => {
-    if (child.pid !== undefined) process.kill(-child.pid, signal);
-    process.kill(process.pid, signal);
-  };
+const livingSessions = new Set<ChildProcess>();
+
+/** Passes the signals that end this process on to the tests, which the terminal does not reach in their own sessions. */
+export function forwardSignals(): void {
   for (const signal of ["SIGINT", "SIGTERM", "SIGHUP"] as const) {
-    process.once(signal, passOn);
-    child.once("exit", () => process.off(signal, passOn));
+    process.once(signal, () => {
+      for (const { pid } of livingSessions) if (pid !== undefined) process.kill(-pid, signal);
+      process.kill(process.pid, signal);
+    });
   }
+}
+
+/**
+ * Starts a program in a session of its own. Linux first divides the processors among sessions (see "autogroup" in
+ * sched(7)), and each node has one. In a common session, the runners of all tests together would get the share of one node.
+ */
+function spawnInOwnSession([program = "", ...args]: readonly string[], options: SpawnOptions): ChildProcess {
+  const child = spawn(program, args, { ...options, detached: true });
+
+  livingSessions.add(child);
+  child.once("exit", () => livingSessions.delete(child));
   return child;
 }
 
@@ -80,8 +87,8 @@ async function runVitest(name: string, args: readonly string[], options: TestOpt
   mkdirSync(dirname(file), { recursive: true });
   rmSync(file, { force: true });
 
-  const start: typeof spawnWithLowPriority = options.hasLowPriority ? spawnWithLowPriority : spawn;
-  const child = start("vitest", ["run", "--reporter", "./tools/tests/reporter.ts", ...args], {
+  const wrapper = options.hasLowPriority ? ["sh", "-c", atLowPriority, "sh"] : [];
+  const child = spawnInOwnSession([...wrapper, "vitest", "run", "--reporter", "./tools/tests/reporter.ts", ...args], {
     stdio: ["ignore", "inherit", "inherit"],
     env: { ...process.env, ...options.environment, MINOS_BUILT: "1", MINOS_TALLY: file },
   });
