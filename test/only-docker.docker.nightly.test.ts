@@ -140,10 +140,10 @@ describe.runIf(canRun)("with only Docker (needs root and dockerd)", () => {
   test("a partition and a power cut of the database take effect, and the correct service is valid", async () => {
     const faults = [
       { kind: "partition", shape: "custom", mode: "drop", links: ["relay-1>db"], at_ms: 1_000, for_ms: 2_000 },
-      { kind: "power-cut", target: { by: "name", nodes: ["db"] }, at_ms: 6_000, for_ms: 500 },
+      { kind: "power-cut", target: { by: "name", nodes: ["db"] }, at_ms: 11_000, for_ms: 500 },
     ].map((fault) => ({ ...fault, glitch: true }));
     const requirements = { ...lenientRequirements, confirmed_faults: faults.length };
-    const plan = { faults, requirements, time_limit_ms: 10_000, rate_per_s: 20, seed: 1 };
+    const plan = { faults, requirements, time_limit_ms: 15_000, rate_per_s: 20, seed: 1 };
     expectExit(`echo '${JSON.stringify(plan)}' >faults.json`, 0);
 
     const { code, out, err } = await start("run", ...payments, "--plan", "faults.json").ended;

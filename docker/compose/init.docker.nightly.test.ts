@@ -77,7 +77,7 @@ await describeWithCompose("the roles of a compose file", () => {
     const { code, err } = await minos(["run", ...given], { cwd });
     expect(code, err).toBe(2);
     expect(err).toMatch(
-      /left alone +setup[^]*setup ended while it booted \(code 3\)\nits log is \S+setup\.txt[^]*no licence/,
+      /left alone +setup[^]*setup ended while it booted \(code 3\)\nits log is \S+setup\/log\.txt[^]*no licence/,
     );
   });
 });

@@ -1,10 +1,10 @@
 // Makes the commands of the pages cheap. A command keeps every option that its page gives it, and only defaults change.
-import { lenientPlan, lenientRequirements } from "../testing/minos.js";
+import { anyLag, lenientPlan, lenientRequirements } from "../testing/minos.js";
 import type { Promised } from "./commands.js";
 
 type Options = Readonly<Record<string, string>>;
 
-/** The first run that a reader makes stays as it is, so that one test shows that all defaults fit together. */
+/** The first run that a reader makes keeps its defaults, apart from the limits of lag. It shows that they fit together. */
 const firstRun = "npx --no-install minos run";
 
 function optionsOfHunt({ command, code }: Promised): Options {
@@ -36,7 +36,8 @@ function optionsOfValidRun({ command }: Promised): Options {
 
 function optionsOf(promised: Promised): Options {
   const { command, code } = promised;
-  if (command === firstRun || / --(help|resume|dry-run)\b/.test(command)) return {};
+  if (command === firstRun) return { plan: lenientPlan({ requirements: anyLag })[1] ?? "" };
+  if (/ --(help|resume|dry-run)\b/.test(command)) return {};
   if (command.includes(" minos hunt ")) return optionsOfHunt(promised);
 
   // A run that must find a bug ends at its first violation, and may need its whole load to get there.

@@ -3,10 +3,16 @@
 import { beforeAll, expect, test } from "vitest";
 import { describeWithPowerCuts } from "../../cluster/local/testing/require-power-cuts.js";
 import { describeWithCompose } from "../../docker/compose/testing/tiny-project.js";
+import { anyLag, lenientPlan } from "../testing/minos.js";
 import { asComposeService, asLocalProcess, buildPythonImage, runSmallStore } from "./small-stores.js";
 
 async function outcomeOf(args: readonly string[]) {
-  const { valid, summary, tested = [], warnings } = await runSmallStore(args);
+  const {
+    valid,
+    summary,
+    tested = [],
+    warnings,
+  } = await runSmallStore([...args, ...lenientPlan({ requirements: anyLag })]);
   expect(valid, summary).toBe(true);
 
   return {

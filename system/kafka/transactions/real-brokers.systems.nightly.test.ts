@@ -13,20 +13,24 @@ function underLateRequests(protocol: string, forMs: number) {
     settings: `transaction_protocol=${protocol}`,
     faults: [{ kind: "late-requests", target: { by: "all" }, at_ms: 3_000, for_ms: forMs }],
     time_limit_ms: forMs + 6_000,
-    // A late offset may cause the first violation, so the run goes on until late commits and aborts have shown too.
-    on_violation: "continue",
+    rate_per_s: 80,
     requirements: { ...lenientRequirements, operations_per_node: 0 },
   });
   return minos([...command, ...plan], { cwd: temporaryFolder() });
 }
 
 await describeInstalled(entry, "Kafka's transactions under late requests", () => {
-  test("break with the older protocol, and the verdict names the late request and the known bug", async () => {
-    const { violations } = documentOf(await underLateRequests("v1", 75_000));
-    const message: unknown = expect.stringContaining("may have taken the late copy for a part of the next write");
-    const known: unknown = expect.objectContaining({ link: expect.stringContaining("KAFKA-17754") as unknown });
-    expect(violations).toContainEqual(expect.objectContaining({ message, known }));
-  });
+  test(
+    "break with the older protocol, and the verdict names the late request and the known bug",
+    { timeout: 1_200_000 },
+    async () => {
+      // The first violation ends the run. On a busy machine, two minutes of this fault have passed without one.
+      const { violations } = documentOf(await underLateRequests("v1", 900_000));
+      const message: unknown = expect.stringContaining("may have taken the late copy for a part of the next write");
+      const known: unknown = expect.objectContaining({ link: expect.stringContaining("KAFKA-17754") as unknown });
+      expect(violations).toContainEqual(expect.objectContaining({ message, known }));
+    },
+  );
 
   test("are valid with the newer protocol", async () => expectValid(await underLateRequests("v2", 30_000), 1));
 });
