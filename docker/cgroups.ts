@@ -27,12 +27,30 @@ export function diskPathsOf(
   filledPath?: string,
 ): readonly string[] {
   const mounts = Mounts.filter(({ RW, Destination }) => RW && Destination !== filledPath);
+  const mountTable = readText("/proc/self/mountinfo") ?? "";
   return [
     // The engine keeps a container's /etc/hosts in DATA_ROOT/containers/ID/hosts.
     HostsPath.replace(/\/containers\/[^/]+\/hosts$/, ""),
-    ...mounts.map(({ Source }) => Source),
+    ...mounts.map(({ Source }) => firstMountOf(Source, mountTable)),
     ...["/", ...mounts.map(({ Destination }) => Destination)].map((path) => `/proc/${State.Pid}/root${path}`),
   ];
+}
+
+/**
+ * Returns the first mount point of the file system that is mounted at `path`, or `path` itself if nothing is mounted there.
+ * The engine unmounts a volume with a `device` as soon as its container ends, so only the earlier mount can then show that
+ * the node has died of a full disk. `mountTable` has the format of proc_pid_mountinfo(5).
+ */
+export function firstMountOf(path: string, mountTable: string): string {
+  const mounts = mountTable.split("\n").map((line) => {
+    const [, , device, , escapedPoint = ""] = line.split(" ");
+    const point = escapedPoint.replaceAll(/\\(\d{3})/g, (_, octal: string) => String.fromCodePoint(parseInt(octal, 8)));
+    return { device, point };
+  });
+
+  const own = mounts.findLast(({ point }) => point === path);
+  if (own === undefined) return path;
+  return mounts.find(({ device }) => device === own.device)?.point ?? path;
 }
 
 /** Returns the folders in which the files of a controller may be, with control groups of version 1 or 2. */
