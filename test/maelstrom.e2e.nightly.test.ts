@@ -3,7 +3,7 @@ import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { build } from "esbuild";
 import { describe, expect, test } from "vitest";
-import { mistaken, mistakes } from "./testing/maelstrom-mistakes.js";
+import { mistaken } from "./testing/maelstrom-mistakes.js";
 import { documentOf, minos, lenientPlan, startMinos, temporaryFolder, type Ended } from "./testing/minos.js";
 
 const withDocument = (ended: Ended) => ({
@@ -23,16 +23,17 @@ async function lenientRun(program: string, args: string, cwd = temporaryFolder()
 }
 
 // maelstrom-virtual.test.ts runs each mistaken node and its correct twin in virtual time.
-describe.each(mistakes.filter(([workload]) => workload === "txn-list-append"))("%s", (workload, message) => {
+describe("transactions on lists", () => {
+  const workload = "txn-list-append";
   // The mistake shows only in one of many requests. The latency of the services makes transactions overlap on any machine.
   const load = `--workload ${workload} --rate 100 --time-limit 3s`;
 
-  test("the verdict names the node's mistake", async () => {
+  test("a node that overwrites the appends of others is found", async () => {
     const { code, summary } = await maelstrom(mistaken(workload), `${load} --latency 5`);
-    expect([code, summary]).toEqual([1, expect.stringMatching(message)]);
+    expect([code, summary]).toEqual([1, expect.stringContaining("incompatible orders")]);
   });
 
-  test("the node without it is valid", async () => {
+  test("the node without that mistake is valid", async () => {
     const { code, summary } = await lenientRun(`${mistaken(workload)} fixed`, `${load} --set latency-ms=5`);
     expect(code, summary).toBe(0);
   });

@@ -3,7 +3,7 @@ import { spawn } from "node:child_process";
 import { join } from "node:path";
 import { beforeAll, expect, onTestFinished, test } from "vitest";
 import { freePorts } from "../../cluster/toxiproxy/testing/leased.js";
-import { documentOf, lenientPlan, minos, temporaryFolder } from "../testing/minos.js";
+import { anyLag, documentOf, lenientPlan, minos, temporaryFolder } from "../testing/minos.js";
 import { buildJarImage, jarFile, jarProgram, runJarInCompose } from "./jar.js";
 
 beforeAll(buildJarImage, 600_000);
@@ -44,7 +44,9 @@ test("a system whose delete never deletes is not valid", async () => {
   const cwd = temporaryFolder();
   const client = `python3 ${jarFile("objects-client.py")} ${join(cwd, "state")} watch sys-never-deletes`;
   const load = ["--workload", "watch", "--nemesis", "none", "--time-limit", "4s", "--concurrency", "4", "--seed", "1"];
-  const ended = await minos(["run", "--json", "--client", client, ...load, ...lenientPlan()], { cwd });
+  const ended = await minos(["run", "--json", "--client", client, ...load, ...lenientPlan({ requirements: anyLag })], {
+    cwd,
+  });
   expect(documentOf(ended)).toMatchObject(withCause("function-fails"));
 });
 
@@ -56,5 +58,7 @@ test.each([
   const cwd = temporaryFolder();
   const client = `python3 ${jarFile("objects-client.py")} ${join(cwd, "state")} watch ${variant}`;
   const load = ["--workload", "watch", "--nemesis", "none", "--time-limit", "4s", "--concurrency", "4", "--seed", "1"];
-  expect((await minos(["run", "--client", client, ...load, ...lenientPlan()], { cwd })).out).toContain(verdict);
+  expect(
+    (await minos(["run", "--client", client, ...load, ...lenientPlan({ requirements: anyLag })], { cwd })).out,
+  ).toContain(verdict);
 });

@@ -13,7 +13,9 @@ function optionsOfHunt({ command, code }: Promised): Options {
     // Debian's etcd has published bugs in its watches and leases, and in its reads after a pause. A free hunt finds
     // one of them now and then, so a hunt that must find nothing gets a workload and faults that reach none of them.
     const harmless = { workload: "register", nemesis: "partition-shapes", "time-limit": "15s", rate: "50" };
-    return code === 0 ? { ...oneRun, ...harmless } : oneRun;
+    // About every second trial of candidates shows the bug of the election, and the first find ends the run.
+    const untilFind = { nemesis: "candidates", "time-limit": "8m" };
+    return { ...oneRun, ...(code === 0 ? harmless : untilFind) };
   }
 
   // A simulated hunt ends by its find or by its count. On a busy machine, the default budget could end it sooner.

@@ -3,10 +3,10 @@ import { expect, test } from "vitest";
 import { outcomeOf } from "./jobs.js";
 
 test("workers without a lock overlap, and a report without a key is repeated after a lost answer", async () => {
-  const outcomes = await Promise.all([
-    outcomeOf("keyed_jobs", [], { VARIANT: "no-lock" }),
-    outcomeOf("periodic_report", ["lose"], { VARIANT: "no-key" }),
-  ]);
+  const outcomes = [
+    await outcomeOf("keyed_jobs", [], { VARIANT: "no-lock" }),
+    await outcomeOf("periodic_report", ["lose"], { VARIANT: "no-key" }),
+  ];
 
   expect(outcomes).toEqual(["overlapping jobs", "repeated period"]);
 });

@@ -41,9 +41,10 @@ for text in sys.stdin:
         if request["f"] == "describe":
             answer["ok"] = {"functions": ["get", "put", "transfer", "balances"]}
         elif request["f"] == "open":
-            address = (request["nodes"][request["node"]], request["ports"].get(request["node"]) or 7001)
             if "LOCAL_PORT" in os.environ:
                 address = ("localhost", int(os.environ["LOCAL_PORT"]))
+            else:
+                address = (request["nodes"][request["node"]], request["ports"].get(request["node"]) or 7001)
             timeout = request["timeout_ms"] / 1000
             line = None
         if request["f"] != "describe" and line is None:
