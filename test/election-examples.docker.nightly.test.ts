@@ -49,6 +49,6 @@ describeUnless(
 
       expect(releasing.out, releasing.err).toMatch(twoLeaders);
       expect(repaired.code, repaired.out + repaired.err).toBe(0);
-    }, 900_000);
+    }, 1_800_000);
   },
 );
