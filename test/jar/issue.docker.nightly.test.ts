@@ -4,6 +4,7 @@ import { copyFileSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { gunzipSync } from "node:zlib";
 import { beforeAll, expect, test } from "vitest";
+import { npmEnvironment } from "../testing/environment.js";
 import { minos, temporaryFolder } from "../testing/minos.js";
 import { buildJarImage, jarFile } from "./jar.js";
 
@@ -46,6 +47,10 @@ test("the commands in the Markdown repeat a lost write from the archive, which h
 
   copyFileSync(issue.archive, join(empty, "report.tar.gz"));
   const commands = text.split("## How to repeat it")[1]?.match(/(?<=^ {4}).*/gm) ?? [];
-  const { status, stdout } = spawnSync("sh", ["-ec", commands.join("\n")], { cwd: empty, encoding: "utf8" });
-  expect([status, stdout]).toEqual([1, expect.stringContaining("lost write")]);
+  const { status, stdout, stderr } = spawnSync("sh", ["-ec", commands.join("\n")], {
+    cwd: empty,
+    env: npmEnvironment,
+    encoding: "utf8",
+  });
+  expect([status, stdout], stderr).toEqual([1, expect.stringContaining("lost write")]);
 }, 300_000);
