@@ -4,13 +4,14 @@ import { withClock } from "./behind-clock.js";
 
 const dayS = 86_400;
 const python = (code: string): readonly string[] => ["/usr/bin/python3", "-uc", `import ctypes, time\n${code}`];
-/** Sleeps until a time of day that is so many seconds ahead. */
-const sleepUntil = (seconds: number): string =>
-  `ctypes.CDLL(None).clock_nanosleep(0, 1, (ctypes.c_long * 2)(int(time.time()) + ${seconds}, 0), None)`;
+/** Sleeps until the time of day that a Python expression gives in seconds. */
+const sleepUntil = (deadline: string): string =>
+  `ctypes.CDLL(None).clock_nanosleep(0, 1, (ctypes.c_long * 2)(int(${deadline}), 0), None)`;
 
 test("a program behind a shell reads the moved time, and a jump past its deadline ends its wait", async () => {
   const { start, setClock, interceptor } = await withClock({ how: "jump", offsetMs: -dayS * 1000 });
-  const code = `print(time.time()); ${sleepUntil(600)}; print(time.time())`;
+  // The jump follows the first line, so the deadline must rest on a time that was read before that line.
+  const code = `began = time.time(); print(began); ${sleepUntil("began + 600")}; print(time.time())`;
   const { firstLine, ended } = start(["sh", "-c", '"$@"; exit', "sh", ...python(code)]);
   await firstLine;
   expect(await interceptor.clock?.observe()).toMatchObject({ wallAheadMs: -dayS * 1000, isOwn: true });
