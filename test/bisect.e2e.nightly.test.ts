@@ -55,7 +55,7 @@ test("the commit that brought a bug which shows in a third of the runs is found,
   expect([ended.code, document.found?.hash], ended.err).toEqual([2, hashes[culprit]]);
   expect(document).toHaveProperty("doubt", expect.any(String));
   expect(document.confidence).toBeGreaterThanOrEqual(0.99);
-  expect(document.tried.some((one) => one.other > 0)).toBe(true);
+  expect(document.tried.some((commit) => commit.other > 0)).toBe(true);
 }, 600_000);
 
 test("a user's system is rebuilt at each commit and run on real processes", async () => {

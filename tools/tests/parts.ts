@@ -48,7 +48,7 @@ export interface TestOptions {
   /** Only files whose path holds one of these texts. Default: all files of the kind. */
   readonly paths?: readonly string[];
   readonly environment?: Environment;
-  /** Default: `tallyFolder`. */
+  /** The folder that gets the tally of these tests. Default: `tallyFolder`. */
   readonly folder?: string;
   /** Whether the tests get only the processor time that nothing else wants. */
   readonly hasLowPriority?: boolean;

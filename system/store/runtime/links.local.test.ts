@@ -2,8 +2,8 @@
 // one is redialled. Unknown peers, wiped disks and damaged frames are refused. A queue overflow
 // closes the connection.
 import * as net from "node:net";
-import { afterEach, describe, expect, it, onTestFinished } from "vitest";
-import { leasePorts } from "../../../cluster/local/ports.js";
+import { afterEach, describe, expect, it } from "vitest";
+import { freePorts } from "../../../cluster/toxiproxy/testing/leased.js";
 
 import { eventually } from "../../../bench/eventually.js";
 import { nodeId } from "../core/interface.js";
@@ -110,9 +110,8 @@ class Dialler {
 
 /** A port that stays free while nobody listens. The kernel could give one of its own choice to another program. */
 async function freePort(): Promise<number> {
-  const { ports, release } = await leasePorts(1);
-  onTestFinished(release);
-  return ports[0] ?? expect.fail("no port");
+  const nextPort = await freePorts(1);
+  return nextPort();
 }
 
 async function heard(node: Receiver, what: readonly string[]): Promise<void> {
