@@ -1,6 +1,6 @@
-// Tests `minos bisect` on a generated history of 20 commits. One commit adds a bug that shows in a
-// third of the runs, one adds another bug, and one does not build. The tests in campaign/repro/bisect/ try
-// other orders. The last test uses a user's system on real processes.
+// Tests `minos bisect` on generated histories of 20 commits. One commit adds a bug that shows in a
+// third of the runs, one adds another bug, and one does not build. Each case has its own order,
+// recorded run and seeds. The last test uses a user's system on real processes.
 import { execFileSync } from "node:child_process";
 import { cpSync, readFileSync, writeFileSync } from "node:fs";
 import { join, resolve } from "node:path";
@@ -34,29 +34,36 @@ const otherBug: Patch = {
 /** So short and small that the bug shows in a third of the runs. */
 const small = ["--nodes", "3", "--replication", "3", "--nemesis", "none", "--time-limit", "1s", "--rate", "20"];
 
-/** The positions of the commits. The commit after the broken one fixes it, so neither may be the culprit. */
-const positions = { culprit: 13, other: 6, broken: 10 };
-/** The run of this seed shows the bug. */
-const violatingSeed = "4";
+/**
+ * The positions of the commits. The commit after the broken one fixes it, so neither may be the culprit.
+ * The run of `violatingSeed` shows the bug. If the culprit's parent has the other bug, that might be the same bug with
+ * another symptom, so a doubt remains, and the exit code is 2.
+ */
+const orders = [
+  { culprit: 13, other: 6, broken: 10, violatingSeed: "4", seed: "500000", code: 2 },
+  { culprit: 1, other: 11, broken: 7, violatingSeed: "103", seed: "540000", code: 0 },
+];
 
-test("the commit that brought a bug which shows in a third of the runs is found, past another bug and a commit that does not build", async () => {
-  const { culprit, other, broken } = positions;
-  const cwd = temporaryFolder();
-  const patches = { [culprit]: patchOf(bug), [other]: otherBug };
-  const { hashes } = makeHistory({ folder: cwd, commits: 21, patches, broken: [broken] });
-  const run = ["run", "--on", "simulation", "--mutant", bug, ...small, "--keys", "2", "--seed", violatingSeed];
-  const recorded = await minos(run, { cwd });
-  expect(recorded.code, recorded.out).toBe(1);
-  const ended = await minos(["bisect", "store/latest", "--good", hashes[0] ?? "", "--seed", "500000", "--json"], {
-    cwd,
-  });
-  const document = documentOf(ended) as unknown as Document;
-  // The parent of the culprit has the other bug, which might be the same one with another symptom. So a doubt remains.
-  expect([ended.code, document.found?.hash], ended.err).toEqual([2, hashes[culprit]]);
-  expect(document).toHaveProperty("doubt", expect.any(String));
-  expect(document.confidence).toBeGreaterThanOrEqual(0.99);
-  expect(document.tried.some((commit) => commit.other > 0)).toBe(true);
-}, 600_000);
+test.each(orders)(
+  "the commit that brought a bug which shows in a third of the runs is found at place $culprit, past another bug and a commit that does not build",
+  async ({ culprit, other, broken, violatingSeed, seed, code }) => {
+    const cwd = temporaryFolder();
+    const patches = { [culprit]: patchOf(bug), [other]: otherBug };
+    const { hashes } = makeHistory({ folder: cwd, commits: 21, patches, broken: [broken] });
+    const run = ["run", "--on", "simulation", "--mutant", bug, ...small, "--keys", "2", "--seed", violatingSeed];
+    const recorded = await minos(run, { cwd });
+    expect(recorded.code, recorded.out).toBe(1);
+    const ended = await minos(["bisect", "store/latest", "--good", hashes[0] ?? "", "--seed", seed, "--json"], {
+      cwd,
+    });
+    const document = documentOf(ended) as unknown as Document;
+    expect([ended.code, document.found?.hash], ended.err).toEqual([code, hashes[culprit]]);
+    if (code === 2) expect(document).toHaveProperty("doubt", expect.any(String));
+    expect(document.confidence).toBeGreaterThanOrEqual(0.99);
+    expect(document.tried.some((commit) => commit.other > 0)).toBe(true);
+  },
+  600_000,
+);
 
 test("a user's system is rebuilt at each commit and run on real processes", async () => {
   const cwd = temporaryFolder();

@@ -2,10 +2,9 @@
 // thread of its own, and history, trace, decided logs and statuses are equal byte for byte.
 import { expect, test } from "vitest";
 import { startWorker } from "../../common/index.js";
-import { longCases } from "../../test/testing/cases.js";
 import { bytesOfSeeds, type SeedBytes } from "./testing/simulated-bytes.js";
 
-const seeds = Array.from({ length: longCases(30, 30) }, (_, at) => 501 + at);
+const seeds = Array.from({ length: 200 }, (_, at) => 501 + at);
 const timeLimitMs = 2_000;
 
 function inThread(): Promise<readonly SeedBytes[]> {

@@ -56,27 +56,14 @@ export function jarProgram(variant: string): string {
   }
 }
 
-/** The variants that tests run in a compose file. */
-const variantsInImage = [
-  "plain",
-  "lease-exit",
-  "lock-file",
-  "truncates-after-error",
-  "ignores-read-error",
-  "no-folder-sync",
-  "no-sync",
-  "panics",
-  "retries-sync",
-  "torn-refused",
-];
-
-/** Builds the image that the files in `compose/` name. It needs Go and a static busybox. */
+/** Builds the image that the files in `compose/` name, with all variants. It needs Go and a static busybox. */
 export function buildJarImage(): void {
   const busybox = findProgram("busybox");
   if (busybox === null) throw new Error("busybox is missing; run docker/prepare.sh --systems");
   const folder = mkdtempSync(join(tmpdir(), "minos-jar-"));
   try {
-    for (const variant of variantsInImage) copyFileSync(jarProgram(variant), join(folder, variant));
+    for (const variant of [...rightVariants, ...wrongVariants])
+      copyFileSync(jarProgram(variant), join(folder, variant));
     copyFileSync(busybox, join(folder, "busybox"));
     for (const name of ["sh", "sleep"]) symlinkSync("busybox", join(folder, name));
     execFileSync("docker", [

@@ -1,4 +1,4 @@
-// The variants of Jar in a short run of `deep`. No right one may be accused, and no wrong one may be valid
+// Every variant of Jar in a short run of `deep`. No right one may be accused, and no wrong one may be valid
 // unless the verdict lists its mistake as not tested. The table of the results goes to .cache/jar-variants.md.
 import { mkdirSync, writeFileSync } from "node:fs";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
@@ -43,36 +43,24 @@ interface Way {
   run(variant: string): Promise<Ended>;
 }
 
-/**
- * Four right variants differ from `plain` only after an error of the disk, and `errors.docker.nightly.test.ts` gives them
- * every error. `crashes.docker.nightly.test.ts` has `timer-signal`, whose verdict may be unknown.
- */
-const testedElsewhere = [
-  "ends-at-short-write",
-  "read-only",
-  "rewrites-after-error",
-  "truncates-after-error",
-  "timer-signal",
-];
-
 const ways: readonly Way[] = [
   {
     name: "module",
-    right: rightVariants.filter((variant) => !testedElsewhere.includes(variant)),
+    right: rightVariants,
     wrong: wrongVariants,
     // A node without peers cannot be paused while others go on.
     run: (variant) => runJar(variant, [...deep(), ...(variant === "lease-exit" ? ["--nodes", "3"] : [])]),
   },
   {
     name: "--client",
-    right: ["plain"],
-    wrong: ["no-sync"],
+    right: ["plain", "group-commit", "read-only"],
+    wrong: ["no-sync", "stale-temporary-file", "torn-refused"],
     run: (variant) => runJar(variant, [...jarClient, ...deep()]),
   },
   {
     name: "compose",
-    right: ["lock-file"],
-    wrong: ["panics"],
+    right: ["plain", "dsync", "lock-file"],
+    wrong: ["sync-on-timer", "panics", "retries-sync"],
     run: (variant) => runJarInCompose("one.yaml", ["--set", `VARIANT=${variant}`, ...deep()]),
   },
 ];
@@ -107,7 +95,8 @@ await describeWithCompose("the variants of Jar", () => {
     test.each(way.right)("%s is not accused", async (variant) => {
       const { valid, violations, summary } = await resultOf(way, variant);
       expect(violations).toEqual([]);
-      expect(valid, summary).toBe(true);
+      // The interceptor lets a signal interrupt this variant's writes, so its verdict may be unknown.
+      if (variant !== "timer-signal") expect(valid, summary).toBe(true);
     });
 
     test.each(way.wrong)("%s is found, or its mistake is listed as not tested", async (variant) => {

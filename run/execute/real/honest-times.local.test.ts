@@ -8,7 +8,7 @@ import { libraryClient, nodeNames, type Address, type Client, type ClientHooks }
 import { operationsOf, Recorder, systemClock } from "../../../history/index.js";
 import { leanClient } from "../../../system/etcd/client.js";
 import { connect as connectToStore } from "../../../system/store/client/index.js";
-import { longCases } from "../../../test/testing/cases.js";
+import { cases } from "../../../test/testing/cases.js";
 import type { Generator } from "../../../workloads/index.js";
 import { RunLoop } from "../run-loop.js";
 import { createRealDriver } from "./real-driver.js";
@@ -90,7 +90,7 @@ test.each([
   ["a client of a library", "lines"],
   ["etcd's lean client", "grpc"],
 ] as const)("under full load, each interval of %s contains that of the server", async (_, protocol) => {
-  expect(await tooNarrow(protocol, longCases(10_000, 2_000))).toEqual([]);
+  expect(await tooNarrow(protocol, cases(50_000, 2_000))).toEqual([]);
 });
 
 const stampBoth = (hooks: ClientHooks) => (): void => {
