@@ -119,8 +119,9 @@ const standard: Order = [
 ];
 
 /**
- * If a run has room for only a few trials, they may all leave the leader in place, or restart no node. So one that
- * deposes the leader comes first, and one of the first two has a kill.
+ * If a run has room for only a few trials, they may all leave the leader in place, restart no node, or cut no link. So
+ * one that deposes the leader comes first, one of the first two has a kill, and one of the first three has a partition.
+ * Each of the `usualLeaderChanges` has both.
  */
 function deposingFirst(limits: ScheduleLimits, random: Random): Order {
   if (!fitsFewElections(limits)) return [];
@@ -130,7 +131,13 @@ function deposingFirst(limits: ScheduleLimits, random: Random): Order {
   const isKill = ({ name }: ChosenFamily): boolean => name === "kill";
 
   const first = oneOf([...leaderPartitions, ...leaderCrashes]);
-  return first.some(isKill) ? [first] : [first, oneOf([...leaderCrashes.filter(isKill), ...usualLeaderChanges])];
+  const order = [first];
+  if (!first.some(isKill)) order.push(oneOf([...leaderCrashes.filter(isKill), ...usualLeaderChanges]));
+
+  const cuttingLinks = [...leaderPartitions, ...usualLeaderChanges];
+  const cutsLink = order.flat().some((family) => cuttingLinks.includes(family));
+  if (!cutsLink) order.push(oneOf(cuttingLinks));
+  return order;
 }
 
 const elections = mainFirst(

@@ -15,7 +15,11 @@ test.each([1_000, 2_000, 5_000])(
     const load = { timeLimitMs: defaultTimeLimitMs(electionTimeoutMs), operationTimeoutMs: 1_000 };
     // As with packet filters.
     const unsupportedFaults = { "shape-limit-data": "no proxy" };
-    for (let seed = 1; seed <= cases(200, 10); seed++) {
+    // Left to chance, these seeds would draw a kill, a pause and slow links.
+    const hardSeeds = [60, 172];
+    const firstSeeds = Array.from({ length: cases(200, 10) }, (_, index) => index + 1);
+
+    for (const seed of [...hardSeeds, ...firstSeeds]) {
       const test = {
         system: { ...system, unsupportedFaults },
         on: local(),
