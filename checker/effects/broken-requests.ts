@@ -2,9 +2,10 @@
 //
 // An id may wait in a backlog while several faults come and go. If one of them has broken a statement that carried the
 // id, that is far likelier to be the cause than the fault which happened to be on at the submit.
-import { nodeEvents, type HistoryEvent } from "../../history/index.js";
+import { nodeEvents, type HistoryEvent, type RunnerEvent } from "../../history/index.js";
 import type { CauseWindow } from "../common/verdict.js";
 import type { Effects, Submission } from "./submissions.js";
+import { spanOfListedEffect } from "./windows.js";
 
 /** A caller that is killed at a request has exited within this time. */
 const killNs = 1e9;
@@ -13,11 +14,23 @@ const killNs = 1e9;
 export function atBrokenRequest(
   window: CauseWindow,
   effects: Effects,
-  { id }: Submission,
+  submission: Submission,
   seenNs: number,
   events: readonly HistoryEvent[],
 ): CauseWindow {
-  const breaks = effects.brokenRequests.filter(({ time, detail }) => time <= seenNs && detail.ids.includes(Number(id)));
+  const { id } = submission;
+  const exits = nodeEvents(events, "exited");
+
+  // A caller that has gone down since the listed effect has the id only because it was handed out again.
+  const listed = spanOfListedEffect(effects, submission);
+  const hitsRedelivery = ({ time, detail }: RunnerEvent<"broken-request">): boolean =>
+    listed !== null &&
+    time > listed.toNs &&
+    exits.some((exit) => exit.node === detail.caller && exit.time > listed.fromNs && exit.time < time);
+
+  const breaks = effects.brokenRequests
+    .filter(({ time, detail }) => time <= seenNs && detail.ids.includes(Number(id)))
+    .filter((broken) => !hitsRedelivery(broken));
 
   // After an effect, the first trouble has caused the retry. A later break has only hit that retry.
   const calls = effects.calls.filter(({ ids }) => ids.includes(Number(id)));
@@ -31,7 +44,7 @@ export function atBrokenRequest(
   const hasLaterCall = calls.some(
     ({ trouble, timeNs }) => trouble !== undefined && timeNs > brokenNs && timeNs <= window.toNs,
   );
-  const hasLaterExit = nodeEvents(events, "exited").some(({ time }) => time > brokenNs + killNs && time <= window.toNs);
+  const hasLaterExit = exits.some(({ time }) => time > brokenNs + killNs && time <= window.toNs);
   if (window.likelyNs > brokenNs && (hasLaterCall || hasLaterExit)) return window;
 
   const requests = [...new Set(breaks.map(({ detail }) => detail.kind))];

@@ -7,6 +7,7 @@
 //   it never had an effect                       it was due when the ids after it had theirs
 //   it had two                                   the cause came soon after the first, or just before the second
 import { isRefusal, nodeEvents, type HistoryEvent, type TimeNs } from "../../history/index.js";
+import { canonical } from "../common/values.js";
 import type { CauseWindow } from "../common/verdict.js";
 import type { Effects, MissingEffect, Submission, TimedCall } from "./submissions.js";
 
@@ -77,6 +78,23 @@ export function windowOfLoss(effects: Effects, missing: MissingEffect, certainNs
 /** An application has noted its effect within this time, and has taken up its old work this soon after a start. */
 const nearNs = { effect: 1e9, start: 3e9 };
 
+/** The time within which a listed id had its first effect, or null if no listing has shown it exactly once. */
+export function spanOfListedEffect(
+  { sequences }: Effects,
+  submission: Submission,
+): Pick<CauseWindow, "fromNs" | "toNs"> | null {
+  let fromNs = submission.submits[0].callNs;
+
+  for (const { listing, occurrences } of sequences) {
+    if (listing === null || canonical(listing.key) !== submission.key) continue;
+
+    const count = occurrences.filter(({ id }) => id === submission.id).length;
+    if (count > 0) return count === 1 ? { fromNs, toNs: listing.returnNs ?? listing.callNs } : null;
+    fromNs = Math.max(fromNs, listing.callNs);
+  }
+  return null;
+}
+
 /** The window of a second effect, which was seen at `secondNs`. */
 export function windowOfDuplicate(
   effects: Effects,
@@ -99,8 +117,12 @@ export function windowOfDuplicate(
   }
   if (submission.submits.length > 1) return { fromNs, likelyNs: fromNs, toNs: secondNs };
 
-  const firstNs = calls.find(({ result }) => result === "carried-out")?.timeNs ?? fromNs;
-  const wasCutOff = nodeEvents(events, "exited").some(({ time }) => time >= firstNs && time <= firstNs + nearNs.effect);
+  // An id may wait in a backlog for long, so the listings date its first effect better than its submit does.
+  const carriedOutNs = calls.find(({ result }) => result === "carried-out")?.timeNs;
+  const listed = spanOfListedEffect(effects, submission);
+  const firstNs = carriedOutNs ?? listed?.fromNs ?? fromNs;
+  const notedNs = (carriedOutNs ?? listed?.toNs ?? fromNs) + nearNs.effect;
+  const wasCutOff = nodeEvents(events, "exited").some(({ time }) => time >= firstNs && time <= notedNs);
   const restart = nodeEvents(events, "started").findLast(
     ({ time }) => time > firstNs && time <= secondNs && time >= secondNs - nearNs.start,
   );

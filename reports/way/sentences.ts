@@ -68,11 +68,30 @@ function decisiveOfDuplicate(steps: readonly Step[], first: number): Step | unde
   return firstDisturbed(afterEffect) ?? steps.slice(0, first).findLast(isDisturbed) ?? firstDisturbed(steps);
 }
 
+/**
+ * The index of the step that had the first of two effects, or -1. `steps` end before the `second` effect.
+ *
+ * A listing only shows an effect that some earlier request had. That is taken to be the last request which its server has
+ * answered twice, because a worker first fetches its job again, and then repeats the work.
+ */
+function indexOfFirstEffect(steps: readonly Step[], second: Step | undefined): number {
+  if (second?.type !== "listing") return steps.findIndex(({ effect, kind }) => effect === 1 && kind === second?.kind);
+
+  const answered = steps.filter(
+    (step) => isCertain(step) && isSubstantial(step) && step.answer !== undefined && step.hasFailed !== true,
+  );
+  const earlierTries = answered.flatMap(
+    (step, index) => answered.slice(0, index).findLast(({ kind, to }) => kind === step.kind && to === step.to) ?? [],
+  );
+  const first = earlierTries.at(-1);
+  return first === undefined ? -1 : steps.indexOf(first);
+}
+
 /** The step that the story turns on. An id may survive several faults, so that need not be the first disturbed one. */
 export function decisiveStepOf(allSteps: readonly Step[]): Step | undefined {
   const second = allSteps.find(isRepeatedEffect);
   const steps = second === undefined ? allSteps : allSteps.slice(0, allSteps.indexOf(second));
-  const first = steps.findIndex(({ effect, kind }) => effect === 1 && kind === second?.kind);
+  const first = indexOfFirstEffect(steps, second);
   // A held call may be carried out only after its own retry, and is then the second effect.
   if (first !== -1) return decisiveOfDuplicate(steps, first) ?? (second?.interference && second);
 
@@ -99,8 +118,16 @@ function describeSubmits({ id, submits, accepted }: Submission): string {
   return `The id ${id} was submitted at ${seconds(submits[0].callNs)}, and accepted when it came again after ${firstAnswer}.`;
 }
 
-const actionOf = (step: Step, maxLength?: number): string =>
-  step.type === "call" ? `called ${quoted(step, maxLength)}` : `sent ${quoted(step, maxLength)}`;
+/** Matches the kinds that Minos gives to requests that it cannot read. Unlike a statement, they do not hint at their server. */
+const unreadableKind = /^(?:further )?(?:unknown|encrypted) (?:request|message)\b/;
+
+function actionOf(step: Step, maxLength?: number): string {
+  if (step.type === "call") return `called ${quoted(step, maxLength)}`;
+
+  const receiver = unreadableKind.test(step.kind) ? ` to ${step.to}` : "";
+  return `sent ${quoted(step, maxLength)}${receiver}`;
+}
+
 const deedOf = (step: Step): string => `${step.from} ${actionOf(step, maxQuotedLengths.broken)}`;
 
 /** What the node of a step had last done for the id, as in "after `DELETE FROM outbox` and `COMMIT`". */

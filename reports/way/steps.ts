@@ -211,6 +211,15 @@ const hitsSingleRequests = (fault: FaultSpan): boolean =>
 const resetDelayNs = 5e8;
 
 /**
+ * When the end of a fault has closed the connections. A relay first waits for a pause, so that was after any of the id's
+ * requests that it has still passed on.
+ */
+function closingNsOf({ healRequestedNs, confirmedOffNs }: FaultSpan["record"], arrows: readonly Step[]): number {
+  const passed = arrows.findLast(({ type, timeNs }) => type === "request" && timeNs <= (confirmedOffNs ?? -Infinity));
+  return Math.max(healRequestedNs ?? Infinity, passed?.timeNs ?? -Infinity);
+}
+
+/**
  * A fault of requests resets all open connections when it begins and ends. That marks no request as broken, but a
  * worker that holds the id loses its next one. So the reset is a step if it came while the id was under way.
  */
@@ -222,7 +231,7 @@ export function resetSteps({ run }: Scene, arrows: readonly Step[]): readonly St
 
   return faults.flatMap(({ nodes, record }) => {
     const text = `Minos reset the open connections ${record.kind === "kill-caller" ? "of" : "to"} ${listed(nodes)}`;
-    const resetsNs = [record.requestedNs, record.healRequestedNs ?? Infinity];
+    const resetsNs = [record.requestedNs, closingNsOf(record, arrows)];
     const meanwhileNs = resetsNs.filter((timeNs) => timeNs >= fromNs && timeNs <= toNs);
     return meanwhileNs.map((timeNs): Step => ({ type: "event", timeNs, text, kind: "event" }));
   });

@@ -122,6 +122,51 @@ test("the query with which the client lists the effects is no step of an id", ()
   expect(sentences.at(-1)).toBe("The client listed the id's effect twice.");
 });
 
+/** The worker books the id, and ends before it has acknowledged the job. Minos then breaks the job's second delivery. */
+function redeliveredJob(): ReportInput {
+  const ids = [failedId];
+  const fetchJob = { server: "queue", connection: 2, ids };
+  const detail = { link: "worker>queue", caller: "worker", server: "queue", kind: "unknown request 1", ids };
+
+  return sampleApplication(
+    [
+      listing(3900, [healthyId]),
+      request(4000, detail.kind, fetchJob),
+      request(4005, "RPUSH ledger", { ids }),
+      listing(4100, [healthyId, failedId]),
+      {
+        type: "node",
+        time: 4200e6,
+        node: "worker",
+        what: "exited",
+        expected: true,
+        detail: { code: 1, signal: null, log_tail: [] },
+      },
+      request(6000, detail.kind, { ...fetchJob, broken: "answer-lost" }),
+      { type: "runner", time: 6000e6, what: "broken-request", detail: { ...detail, how: "answer-lost" } },
+      request(6500, detail.kind, fetchJob),
+      request(6505, "RPUSH ledger", { ids }),
+      listing(7000, [healthyId, failedId, failedId]),
+    ],
+    { source: "client" },
+  );
+}
+
+test("a listed duplicate is told by what followed its first effect, and not by a break of its redelivery", () => {
+  const { sentences } = told(redeliveredJob());
+
+  expect(sentences.slice(1, 3)).toEqual([
+    "At 4.200 s, after `RPUSH ledger`, worker went down.",
+    "Then worker sent `unknown request 1` to queue again and sent `RPUSH ledger` again.",
+  ]);
+});
+
+test("the cause of a listed duplicate is dated by its first effect, and names no break of its redelivery", () => {
+  const [violation] = redeliveredJob().verdict.violations;
+
+  expect(violation?.window).toEqual({ fromNs: 2000e6, likelyNs: 3900e6, toNs: 7010e6 });
+});
+
 test("an overtaken id stands beside the one that has overtaken it", () => {
   const { failed, other } = told(sampleApplication(work(9500, failedId), { ordered: true }));
 
