@@ -94,3 +94,9 @@ test.each([
 
   expect(found).toEqual(values);
 });
+
+test("a short name of data in Python's bytes is no secret, so code that uses the same word still runs", () => {
+  const code = 'field_key = b"handlers"\nserve(handlers=all)';
+
+  expect(shared(code, true)).toBe(code);
+});

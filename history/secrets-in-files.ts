@@ -111,7 +111,7 @@ function announcedSecretsIn(wholeText: string, forms: readonly RegExp[]): readon
   return [...matches, ...matchesInStrings].flatMap(([, before = "", value = ""]) => {
     // A short value under a name such as `sort_key` only names some data, and a short value under `encrypt` is a
     // setting. Neither is a secret.
-    const isShortSetting = /(?:[_-]key|encrypt)\W*$/i.test(before) && value.length < 12;
+    const isShortSetting = /(?:[_-]key|encrypt)\W*(?:b["'])?$/i.test(before) && value.length < 12;
     const isSetting = isShortSetting || forwardingDirective.test(before);
     return isSetting || isPlainValue(value) || notASecret.test(value) ? [] : { value, before };
   });
