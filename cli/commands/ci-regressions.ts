@@ -11,6 +11,7 @@ import {
   chosenRegressions,
   commandOfRegression,
   fixedConfidence,
+  isExactEnough,
   measureNames,
   readRegressions,
   renewRegression,
@@ -149,12 +150,15 @@ function requirementsOf(regression: RegressionFile): readonly string[] {
     case "repeats": {
       const { classes, measured, clean, effects, known_bad: knownBad, took_ms: tookMs } = regression;
       const needed = `${plural(clean.trials, "clean trial")} in at least ${plural(clean.clusters, "cluster")}`;
+      const roughRateAdvice =
+        "note     the rate is still rough; to need fewer clean trials, remove this regression before you fix the bug, and add the run again with a larger --budget";
       const confidence = `with ${fixedConfidence * 100} % confidence on a machine like this`;
       return [
         knownBad === undefined
           ? `fails    in ${describeRate(measured)}; until it is fixed, minos ci is red`
           : `known bad ${knownBad}: ${classes.join(", ")}, in ${describeRate(measured)}`,
         `fixed    after ${needed}, ${confidence}; these runs take about ${formatDuration(tookMs)} together`,
+        ...(isExactEnough(measured) ? [] : [roughRateAdvice]),
         ...(effects.length === 0 ? [] : [`a trial  counts only with ${effects.join(", ")}`]),
       ];
     }

@@ -106,14 +106,16 @@ function draftOf(search: Search, path: string) {
     );
   }
 
-  const { signature, symptom, plan } = find;
+  const { signature, symptom } = find;
   const failure = signature.isSplitBrain === true ? "a split brain" : symptom.class;
+  const workloads = symptom.workload === null ? candidate.workloads : [symptom.workload];
+  const subject = `The ${workloads.length === 1 ? "workload" : "workloads"} ${workloads.join(", ")}`;
   const file = {
     ...formatFields,
     kind: "repeats" as const,
     // The summary of the failed run would be a poor title, because it names single operations, and each repeat has
     // other ones. So the title names only the workload, the class of the violation, and the kinds of faults.
-    title: `The workload ${symptom.workload ?? plan.workload.name} showed ${failure} (faults: ${kindsOf(search)}).`,
+    title: `${subject} showed ${failure} (faults: ${kindsOf(search)}).`,
     took_ms: Math.ceil(checkMs),
     classes: [...classesOfSignature(signature)],
     ...(signature.fingerprints !== undefined && { fingerprints: [...signature.fingerprints] }),

@@ -61,7 +61,7 @@ function perform(behaviour: Behaviour, fields: Partial<RepeatsToPerform> = {}) {
     folder,
     classes: ["assertion"],
     fingerprints: ["one leader"],
-    measured: { failures: 10, trials: 20, clusters: 10 },
+    measured: { failures: 20, trials: 40, clusters: 20 },
     effects: ["kill", "election"],
     clean: { trials: 6, clusters: 3 },
   };
@@ -71,9 +71,15 @@ function perform(behaviour: Behaviour, fields: Partial<RepeatsToPerform> = {}) {
 test("a regression passes only when both its trials and its clusters are complete", async () => {
   expect(await perform({})).toEqual({
     kind: "passed",
-    why: "fixed with 95 % confidence: 12 clean trials in 3 clusters; with the bug, 10 of 20 failed",
+    why: "fixed with 95 % confidence: 12 clean trials in 3 clusters; with the bug, 20 of 40 failed",
     runs: 3,
   });
+});
+
+test("a regression whose clean trials were lowered by hand claims only the confidence that they give", async () => {
+  const outcome = await perform({}, { clean: { trials: 1, clusters: 1 } });
+
+  expect(outcome).toHaveProperty("why", expect.stringMatching(/^fixed with 7\d % confidence/));
 });
 
 test("a violation ends the regression, and names its trial", async () => {

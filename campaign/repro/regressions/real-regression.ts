@@ -7,7 +7,7 @@ import { join } from "node:path";
 import { formatDuration, plural } from "../../../common/index.js";
 import { readPlanFields, readPlanFile, sourceOf } from "../../../plan/index.js";
 import type { Plan } from "../../../run/index.js";
-import { countTrials, fixedConfidence, type TrialCounts } from "../trials/measurement.js";
+import { confidenceAfter, countTrials, fixedConfidence, type TrialCounts } from "../trials/measurement.js";
 import { kindOfEnd, outcomeOf, type Outcome as TrialsOfRun } from "../trials/outcome.js";
 import { reasonOf, type Outcome } from "./check.js";
 import { runOnClusters, type CiContext } from "./cluster-runs.js";
@@ -186,9 +186,11 @@ export async function performOnCurrentBuild(regression: RepeatsToPerform, contex
     const replaced = series.unknownRuns === 0 ? "" : `, besides ${plural(series.unknownRuns, "inconclusive run")}`;
     const passed = `${plural(counted.trials, "clean trial")} in ${plural(counted.clusters, "cluster")}`;
     const withBug = `with the bug, ${measured.failures} of ${measured.trials} failed`;
+    // A user may have lowered `clean` to save time, so the confidence follows from the trials that were made.
+    const confidence = Math.min(fixedConfidence, confidenceAfter(counted, measured));
     return {
       kind: "passed",
-      why: `fixed with ${fixedConfidence * 100} % confidence: ${passed}${replaced}; ${withBug}`,
+      why: `fixed with ${Math.floor(confidence * 100)} % confidence: ${passed}${replaced}; ${withBug}`,
       runs: runs.length,
     };
   }

@@ -86,7 +86,7 @@ export function lowerBoundsOf({ failures, trials, clusters }: Omit<Measurement, 
   };
 }
 
-export function isExactEnough(measurement: Measurement): boolean {
+export function isExactEnough(measurement: Omit<Measurement, "effects">): boolean {
   const { failures, trials } = measurement;
   return failures > 0 && lowerBoundsOf(measurement).ofTrials >= (wantedShareOfRate * failures) / trials;
 }
@@ -105,7 +105,7 @@ export const passesFor = (needed: TrialCounts, measuredPasses: number): number =
 const errorChancesOfBounds = [0.4, 0.2, 0.1, 0.05, errorChance, 0.01, 0.005];
 
 /** How sure it is, from 0 to 1, that a failure with this rate would have shown in so many trials. */
-export function confidenceAfter(clean: TrialCounts, measurement: Measurement): number {
+export function confidenceAfter(clean: TrialCounts, measurement: Omit<Measurement, "effects">): number {
   const confidences = errorChancesOfBounds.map((chance) => {
     const { ofTrials, ofClusters } = lowerBoundsOf(measurement, chance);
     return 1 - chance - Math.max(chanceOfMissing(ofTrials, clean.trials), chanceOfMissing(ofClusters, clean.clusters));
