@@ -218,6 +218,7 @@ export function rolesFileText(
 x-minos:
   # claims_durability: true # If a power cut must lose no acknowledged write. Without it, deep and hunts cut no power.
   # election_timeout: 10s # How long the system needs to replace a leader, if that is more than 2s. Faults last longer.
+  # may_exit: [worker] # Services that end by design when something fails. Minos then starts them again.
   ${bound} # How long work may take after a fault. Without it, a missing effect is only overdue, and not lost.
   serve: # These get clients.\n${listOf(servers)}
   nodes: # These get faults.\n${listOf(nodes)}${outside}

@@ -316,7 +316,7 @@ export function describeFaults({ run, disturbances, later, backgrounds }: Scene)
   const sentences = disturbances.map((disturbance) => describeDisturbance(run, disturbance));
   if (later.length > 0) sentences.push(`It injected ${plural(later.flat().length, "more fault")} after that.`);
 
-  const inBackground = backgrounds.map((fault) => `at ${seconds(fault.fromNs)} ${phraseOf([fault])}`);
+  const inBackground = backgrounds.map((fault) => `${phraseOf([fault])} (from ${seconds(fault.fromNs)})`);
   if (inBackground.length > 0) sentences.push(`In the background, Minos ${listed(inBackground)}.`);
   return sentences;
 }
