@@ -31,8 +31,9 @@ function optionsOfValidRun({ command }: Promised): Options {
   // So short a run has a single fault, which may end before a busy cluster has elected a new leader.
   const requirements = { ...lenientRequirements, leaders_deposed: 0 };
   const small = { time_limit_ms: "10s", nodes: 3, seed: 1, requirements };
-  // A canary falsifies only one answer in twenty, so it needs the whole load.
-  const [, plan = ""] = lenientPlan(command.includes(" --canary") ? small : { ...small, rate_per_s: 50 });
+  // A canary falsifies only one answer in twenty, and a later write hides some of these. So it needs the whole load, and more time.
+  const load = command.includes(" --canary") ? { time_limit_ms: "45s" } : { rate_per_s: 50 };
+  const [, plan = ""] = lenientPlan({ ...small, ...load });
   return { plan };
 }
 
