@@ -5,7 +5,8 @@ import { expect, test } from "vitest";
 import { documentOf, minos, temporaryFolder } from "../testing/minos.js";
 import { jarModule, jarProgram } from "./jar.js";
 
-const timeout = 1_200_000;
+/** Beside the other tests of the night, the first test takes about a quarter of an hour, and its length is random. */
+const timeout = 2_400_000;
 
 /** A plan whose trials each have one fault of the given kind. */
 const planOf = (kinds: readonly string[]) => ({
