@@ -21,8 +21,12 @@ export function atBrokenRequest(
   const { id } = submission;
   const exits = nodeEvents(events, "exited");
 
-  // A caller that has gone down since the listed effect has the id only because it was handed out again.
-  const listed = spanOfListedEffect(effects, submission);
+  // A caller that has gone down since the listed effect has the id only because it was handed out again. A break
+  // of that delivery cannot explain a duplicate, but it may explain why the effect has vanished.
+  const isDuplicate = effects.sequences.some(
+    ({ occurrences }) => occurrences.filter((occurrence) => occurrence.id === id).length > 1,
+  );
+  const listed = isDuplicate ? spanOfListedEffect(effects, submission) : null;
   const hitsRedelivery = ({ time, detail }: RunnerEvent<"broken-request">): boolean =>
     listed !== null &&
     time > listed.toNs &&

@@ -167,6 +167,34 @@ test("the cause of a listed duplicate is dated by its first effect, and names no
   expect(violation?.window).toEqual({ fromNs: 2000e6, likelyNs: 3900e6, toNs: 7010e6 });
 });
 
+test("the end of a fault closes a connection only after the last request that its relay has passed on", () => {
+  const spec = { kind: "lost-answers", of: "services" } as const;
+  const stageAt = (atMs: number, stage: "requested" | "confirmed-on" | "heal-requested" | "confirmed-off") =>
+    ({
+      type: "fault",
+      time: atMs * 1e6,
+      fault: 0,
+      stage,
+      kind: spec.kind,
+      spec,
+      targets: ["db"],
+      evidence: {},
+    }) as const;
+  const happenings = [
+    stageAt(2500, "requested"),
+    stageAt(2600, "confirmed-on"),
+    stageAt(3600, "heal-requested"),
+    request(4000, "RPUSH ledger", { ids: [failedId] }),
+    stageAt(4100, "confirmed-off"),
+    request(6000, "RPUSH ledger", { ids: [failedId] }),
+    listing(7000, [healthyId, failedId, failedId]),
+  ];
+
+  const { sentences } = told(sampleApplication(happenings, { source: "client" }));
+
+  expect(sentences[1]).toBe("At 4.000 s, after `RPUSH ledger`, Minos reset the open connections to db.");
+});
+
 test("an overtaken id stands beside the one that has overtaken it", () => {
   const { failed, other } = told(sampleApplication(work(9500, failedId), { ordered: true }));
 
