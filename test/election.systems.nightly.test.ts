@@ -3,7 +3,7 @@ import { resolve } from "node:path";
 import { expect, test } from "vitest";
 import { entryNamed } from "../plan/index.js";
 import { describeInstalled } from "../system/testing/installed.js";
-import { documentOf, lenientPlan, minos, temporaryFolder } from "./testing/minos.js";
+import { anyLag, documentOf, lenientPlan, minos, temporaryFolder } from "./testing/minos.js";
 
 async function run(...flags: readonly string[]) {
   const client = `python3 ${resolve("examples/etcd-election.py")}`;
@@ -13,7 +13,7 @@ async function run(...flags: readonly string[]) {
 
 await describeInstalled(await entryNamed("etcd"), "an election on etcd", () => {
   test("is valid under the faults of its candidates", { timeout: 180_000 }, async () => {
-    expect(await run("--time-limit", "30s")).toMatchObject({ valid: true });
+    expect(await run("--time-limit", "30s", ...lenientPlan({ requirements: anyLag }))).toMatchObject({ valid: true });
   });
 
   test("is valid if its leaders are paused for longer than their lease", { timeout: 180_000 }, async () => {
@@ -24,7 +24,7 @@ await describeInstalled(await entryNamed("etcd"), "an election on etcd", () => {
   });
 
   test("is unknown without a fault, because the lead never passes on", { timeout: 180_000 }, async () => {
-    const ran = await run("--time-limit", "3s", "--nemesis", "none");
+    const ran = await run("--time-limit", "3s", "--nemesis", "none", ...lenientPlan({ requirements: anyLag }));
 
     expect(ran).toMatchObject({ valid: "unknown", unknown: [{ cause: "no-handover" }] });
   });

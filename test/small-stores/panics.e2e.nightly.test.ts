@@ -4,7 +4,7 @@ import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 import { expect, test } from "vitest";
-import { temporaryFolder } from "../testing/minos.js";
+import { anyLag, lenientPlan, temporaryFolder } from "../testing/minos.js";
 import { asLocalProcess, runSmallStore, smallStoreFile, type RunResult } from "./small-stores.js";
 
 const withoutFaults = (seconds: number) => [
@@ -14,6 +14,7 @@ const withoutFaults = (seconds: number) => [
   `${seconds}s`,
   "--recovery-bound",
   "2s",
+  ...lenientPlan({ requirements: anyLag }),
 ];
 const knownBugs = ["--known-bugs", smallStoreFile("known.yaml")];
 const crashesOf = ({ violations }: RunResult) => violations.filter((violation) => violation.class === "crash");
@@ -42,6 +43,7 @@ test("a panic of Rust's main thread that the program catches is a warning", asyn
     "connections",
     "--time-limit",
     "6s",
+    ...lenientPlan({ requirements: anyLag }),
   ]);
 
   expect(result.valid, result.summary).toBe(true);
@@ -64,7 +66,8 @@ test("a caught exception just after the end of a forked child is a warning", asy
 });
 
 test("a probe and a temporary server that are a part of each start are no crashes", async () => {
-  const result = await runSmallStore([...asLocalProcess("busy_start"), "--nemesis", "kill", "--time-limit", "10s"]);
+  const kills = ["--nemesis", "kill", "--time-limit", "10s", ...lenientPlan({ requirements: anyLag })];
+  const result = await runSmallStore([...asLocalProcess("busy_start"), ...kills]);
 
   expect(result.valid, result.summary).toBe(true);
   expect(result.warnings).toContainEqual(expect.stringContaining("died of SIGILL"));

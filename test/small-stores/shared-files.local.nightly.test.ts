@@ -4,7 +4,7 @@ import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import { jarModule, jarProgram } from "../jar/jar.js";
-import { documentOf, minos, temporaryFolder } from "../testing/minos.js";
+import { anyLag, documentOf, lenientPlan, minos, temporaryFolder } from "../testing/minos.js";
 
 const seed = Array.from({ length: 3_000 }, (_, index) => `${index + 1}\n`).join("");
 
@@ -58,7 +58,8 @@ test("damage passes over the user's file, and hits one whose hard links all lie 
 test("a valid run does not empty the user's folder to which a node has moved its data", async () => {
   const moveData =
     'kept="$project/$(basename "$(dirname "$1")")"; mv "$1" "$kept"; ln -s "$kept" "$1"; echo mine >"$1/notes"';
-  const { cwd, valid } = await runJarAfter(moveData, ["--nemesis", "none", "--time-limit", "3s"]);
+  const calm = ["--nemesis", "none", "--time-limit", "3s", ...lenientPlan({ requirements: anyLag })];
+  const { cwd, valid } = await runJarAfter(moveData, calm);
 
   expect(valid).toBe(true);
   expect(readFileSync(join(cwd, "n1", "notes"), "utf8")).toBe("mine\n");

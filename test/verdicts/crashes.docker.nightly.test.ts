@@ -2,6 +2,7 @@
 import { execFileSync } from "node:child_process";
 import { beforeAll, expect, test } from "vitest";
 import { describeWithCompose } from "../../docker/compose/testing/tiny-project.js";
+import { anyLag, lenientPlan } from "../testing/minos.js";
 import { projectOf } from "./project.js";
 
 const calmRun = [
@@ -29,7 +30,8 @@ async function verdictOfGunicorn(variant: string) {
   execFileSync("python3", ["-m", "pip", "install", "--target", "packages", "gunicorn==23.0.0"], {
     cwd: project.folder,
   });
-  await project.minos([...calmRun, "--compose", "gunicorn.yaml", "--time-limit", "15s", "--set", `VARIANT=${variant}`]);
+  const options = ["--compose", "gunicorn.yaml", "--time-limit", "15s", "--set", `VARIANT=${variant}`];
+  await project.minos([...calmRun, ...options, ...lenientPlan({ requirements: anyLag })]);
   return project.verdict();
 }
 

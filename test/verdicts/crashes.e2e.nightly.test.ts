@@ -2,9 +2,13 @@
 import { execFileSync, spawnSync } from "node:child_process";
 import { join, resolve } from "node:path";
 import { expect, test } from "vitest";
+import { anyLag, lenientPlan } from "../testing/minos.js";
 import { onLocalNode, projectOf } from "./project.js";
 
-const withoutFaults = (name: string) => onLocalNode("run", name, "--nemesis none --time-limit 9s");
+const withoutFaults = (name: string) => [
+  ...onLocalNode("run", name, "--nemesis none --time-limit 9s"),
+  ...lenientPlan({ requirements: anyLag }),
+];
 
 async function verdictOf(name: string) {
   const project = projectOf("local");

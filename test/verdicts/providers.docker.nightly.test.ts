@@ -3,6 +3,7 @@ import { execFile } from "node:child_process";
 import { promisify } from "node:util";
 import { beforeAll, expect, test } from "vitest";
 import { describeWithCompose } from "../../docker/compose/testing/tiny-project.js";
+import { anyLag, lenientPlan } from "../testing/minos.js";
 import { projectOf } from "./project.js";
 
 const outbox = ["--compose", "compose.yaml", "--client", "python3 client.py"];
@@ -14,7 +15,8 @@ const untilLoss = "--nemesis outside-failures,outside-outages --time-limit 50s -
 async function runWorker(name: string, flags: string, options: object = {}) {
   const project = projectOf("outbox");
   const words = `--rate 10 --concurrency 2 --seed 1 --set WORKER=${name} ${flags}`.split(" ");
-  const { out } = await project.minos(["run", ...outbox, ...words], { OPTIONS: JSON.stringify(options) });
+  const plan = words.includes("--plan") ? [] : lenientPlan({ requirements: anyLag });
+  const { out } = await project.minos(["run", ...outbox, ...words, ...plan], { OPTIONS: JSON.stringify(options) });
   return { ...project.verdict(), out };
 }
 

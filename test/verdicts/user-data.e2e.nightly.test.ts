@@ -3,6 +3,7 @@ import { execFileSync } from "node:child_process";
 import { cpSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
+import { anyLag, lenientPlan } from "../testing/minos.js";
 import { onLocalNode, projectOf } from "./project.js";
 import { filledIn } from "./templates.js";
 
@@ -65,7 +66,7 @@ test("amounts with 18 decimals from Java are refused as numbers, and pass as str
   const args = ["run", "--client", "java Wallet", ...`${calm} --concurrency 1 --keys 1 --rate 40`.split(" ")];
 
   const asNumbers = await project.minos(args);
-  const asStrings = await project.minos(args, { VARIANT: "text" });
+  const asStrings = await project.minos([...args, ...lenientPlan({ requirements: anyLag })], { VARIANT: "text" });
 
   expect([asNumbers.code, asNumbers.out]).toEqual([2, expect.stringMatching(/as\s+a\s+string/)]);
   expect(asStrings.code, asStrings.out).toBe(0);

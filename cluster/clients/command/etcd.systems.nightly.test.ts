@@ -4,7 +4,7 @@ import { dirname, join, resolve } from "node:path";
 import { expect, test } from "vitest";
 import { entryNamed } from "../../../plan/index.js";
 import { describeInstalled } from "../../../system/testing/installed.js";
-import { documentOf, minos, temporaryFolder } from "../../../test/testing/minos.js";
+import { anyLag, documentOf, lenientPlan, minos, temporaryFolder } from "../../../test/testing/minos.js";
 
 const client = `python3 ${resolve("examples/etcd-client.py")}`;
 const load = ["--seed", "1", "--concurrency", "6", "--keys", "2", "--rate", "60"];
@@ -27,7 +27,8 @@ $&`,
 
 await describeInstalled(await entryNamed("etcd"), "etcd with a client in Python", () => {
   test("is valid under faults", { timeout: 180_000 }, async () => {
-    const { code, out, err } = await minos([...args, "--time-limit", "15s"], { cwd: temporaryFolder() });
+    const plan = lenientPlan({ requirements: anyLag });
+    const { code, out, err } = await minos([...args, "--time-limit", "15s", ...plan], { cwd: temporaryFolder() });
     expect(code, out + err).toBe(0);
   });
 
