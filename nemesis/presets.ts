@@ -121,7 +121,7 @@ const standard: Order = [
 /**
  * If a run has room for only a few trials, they may all leave the leader in place, restart no node, or cut no link. So
  * one that deposes the leader comes first, one of the first two has a kill, and one of the first three has a partition.
- * Each of the `usualLeaderChanges` has both.
+ * Each of the `usualLeaderChanges` has both a kill and a partition.
  */
 function deposingFirst(limits: ScheduleLimits, random: Random): Order {
   if (!fitsFewElections(limits)) return [];

@@ -211,8 +211,8 @@ const hitsSingleRequests = (fault: FaultSpan): boolean =>
 const resetDelayNs = 5e8;
 
 /**
- * When the end of a fault has closed the connections. A relay first waits for a pause, so that was after any of the id's
- * requests that it has still passed on.
+ * Estimates the time at which the end of a fault closed the connections. A relay waits for a pause before it closes one,
+ * and passes requests on meanwhile. So the close came no earlier than the last of the id's requests during that wait.
  */
 function closingNsOf({ healRequestedNs, confirmedOffNs }: FaultSpan["record"], arrows: readonly Step[]): number {
   const passed = arrows.findLast(({ type, timeNs }) => type === "request" && timeNs <= (confirmedOffNs ?? -Infinity));
