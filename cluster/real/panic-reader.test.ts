@@ -111,6 +111,23 @@ test.for([
   expect(outcomeOf(log, [endOf(status, server)], reader)).toBe("crash");
 });
 
+test.for([
+  ["dash", "", 0, "warning"],
+  ["", "dash", 0, "warning"],
+  ["dash", "store", 0, "doubtful"],
+  ["", "store", 5_000, "doubtful"],
+] as const)("if %j died in the first start, %j with a life of %i ms in a restart gives %j", (row) => {
+  const [firstProgram, program, lifeMs, outcome] = row;
+  const probe = { ...endOf("SIGILL", starting), isServer: false };
+  const reader = new PanicReader(() => true);
+  reader.beginLife();
+  outcomeOf("", [{ ...probe, program: firstProgram }], reader);
+
+  reader.beginLife();
+
+  expect(outcomeOf("", [{ ...probe, program, startedMs: probe.endedMs - lifeMs }], reader)).toBe(outcome);
+});
+
 test("a panic that only a restart has is doubtful, and a crash if the same start has another", () => {
   const reader = new PanicReader(() => true);
   reader.beginLife();

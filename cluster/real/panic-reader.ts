@@ -13,7 +13,15 @@ import { isTrailer, kindOfCrash, lastWordsIn, startOfMessage } from "../../commo
 import { describeProcessEnd } from "../../history/index.js";
 import type { ClusterEvent, LastWords, Panic } from "../cluster.js";
 import { fatalSignalOf, type ExitStatus } from "../crashes.js";
-import { fits, maxDyingMs, mayBeCrash, mayBePartOfStart, unseenStatus, weigh } from "./exits/process-ends.js";
+import {
+  fits,
+  isLongLived,
+  maxDyingMs,
+  mayBeCrash,
+  mayBePartOfStart,
+  unseenStatus,
+  weigh,
+} from "./exits/process-ends.js";
 import type { ProcessEnd, Proof } from "./exits/process-ends.js";
 import { steadyUnixMs } from "./log-times.js";
 import { codeOfRustPanic, findPanics, suspiciousLine, type LoggedPanic } from "./panics.js";
@@ -65,8 +73,10 @@ export class PanicReader {
   #ends: ProcessEnd[] = [];
   /** How often the node has been started. */
   #lifeCount = 0;
-  /** The kinds of failures that the node had in its first start, before any fault. */
+  /** The kinds of panics with which processes ended in the node's first start, before any fault. */
   readonly #kindsOfFirstStart = new Set<string>();
+  /** The programs that died without a panic in that start. */
+  readonly #programsOfFirstStart = new Set<string>();
   /** Whether a process has ended together with a panic in the start of the node's current life. */
   #hasDoubtedStart = false;
 
@@ -142,7 +152,7 @@ export class PanicReader {
     const process = { program: end.program, code: end.code, signal: end.signal };
     const line = lead?.line ?? describeProcessEnd(process);
 
-    const proof = this.#weigh(end, lead, kindOfCrash(line));
+    const proof = this.#weigh(end, lead);
     if (proof === "nothing") return undefined;
 
     // A panic that has proved nothing against this process may still be that of another one.
@@ -155,17 +165,36 @@ export class PanicReader {
   }
 
   /** A kind of failure that the node had in its very first start, before any fault, is a normal part of its start. */
-  #weigh(end: ProcessEnd, lead: ReadPanic | undefined, kind: string): Proof {
+  #weigh(end: ProcessEnd, lead: ReadPanic | undefined): Proof {
     const proof = weigh(end, lead);
     if (proof === "nothing" || proof === "warning" || !mayBePartOfStart(end, lead)) return proof;
 
-    if (this.#lifeCount <= 1) this.#kindsOfFirstStart.add(kind);
-    if (this.#kindsOfFirstStart.has(kind)) return lead === undefined ? "warning" : "nothing";
+    const isFirstStart = this.#lifeCount <= 1;
+    if (lead === undefined) {
+      if (isFirstStart) this.#programsOfFirstStart.add(end.program);
+      if (this.#hasDiedInFirstStart(end)) return "warning";
+    } else {
+      const kind = kindOfCrash(lead.line);
+      if (isFirstStart) this.#kindsOfFirstStart.add(kind);
+      if (this.#kindsOfFirstStart.has(kind)) return "nothing";
+    }
 
     // A second such end in one start shows a server that its supervisor starts again and again.
     if (this.#hasDoubtedStart) return proof;
     this.#hasDoubtedStart = true;
     return { doubt: "the node was starting, and the process that ended may have been a part of that" };
+  }
+
+  /**
+   * Whether the program of `end` died in the node's first start too. On a busy machine, a probe can be gone before Minos
+   * has read its name, so an empty name matches that of any other short command.
+   */
+  #hasDiedInFirstStart(end: ProcessEnd): boolean {
+    const programs = this.#programsOfFirstStart;
+    if (programs.has(end.program)) return true;
+    if (end.isServer || isLongLived(end)) return false;
+
+    return end.program === "" ? programs.size > 0 : programs.has("");
   }
 
   /** Judges a panic with which no process is known to have ended. */

@@ -40,7 +40,9 @@ const minLifeOfWorkerMs = 1_000;
 export const unseenStatus = { doubt: "Minos cannot see how the processes inside this node end" } as const;
 
 const isUnseen = ({ code, signal }: ProcessEnd): boolean => code === null && signal === null;
-const isLongLived = ({ startedMs, endedMs }: ProcessEnd): boolean => endedMs - startedMs >= minLifeOfWorkerMs;
+
+/** Whether the process has lived too long for a mere command. */
+export const isLongLived = ({ startedMs, endedMs }: ProcessEnd): boolean => endedMs - startedMs >= minLifeOfWorkerMs;
 
 /**
  * Whether a program has reported an error of its own. The codes from 124 to 254 stand for time-outs, handled signals and
