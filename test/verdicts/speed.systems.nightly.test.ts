@@ -10,7 +10,7 @@ await describeInstalled(await entryNamed("etcd"), "a correct rule that counts th
 
   test("is valid in a hunt", async () => {
     // Each restart of etcd renews its leases. With restarts, no seat would become free in so short a run.
-    const hunt = "hunt --runs 1 --parallel 1 --time-limit 12s --nemesis broken-connections".split(" ");
+    const hunt = "hunt --runs 1 --time-limit 12s --nemesis broken-connections".split(" ");
 
     const { code, out } = await projectOf("local").minos([...hunt, ...seatHolds]);
 
