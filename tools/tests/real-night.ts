@@ -10,6 +10,19 @@ import { slowestFirst, sumOf, type Tally } from "./tally.js";
 
 const progressEveryMs = 120_000;
 
+/** The paths of the heavy jobs begin with one of these texts. They run Kubernetes, costly servers or long hunts. */
+const heavyPaths = [
+  "kubernetes",
+  "system/kafka",
+  "system/mongodb",
+  "system/rabbitmq",
+  "system/zookeeper",
+  "test/election-examples.",
+  "test/kubernetes.",
+  "test/only-docker.",
+  "test/pages/systems.",
+];
+
 /** Asks vitest for the files of `kinds` below `paths`, and returns their relative paths. */
 function listFiles(kinds: readonly Kind[], paths: readonly string[]): readonly string[] {
   const projects = kinds.flatMap((kind) => ["--project", kind]);
@@ -33,7 +46,8 @@ function rankOf(file: string): number {
 /** Runs the files of the real `kinds` below `paths`, or all of them if `paths` is empty. */
 export async function testRealKinds(kinds: readonly Kind[], paths: readonly string[]): Promise<Tally> {
   const files = listFiles(kinds, paths).toSorted((file, other) => rankOf(file) - rankOf(other));
-  const jobs = [...new Set(files.map(jobOf))];
+  const names = [...new Set(files.map(jobOf))];
+  const jobs = names.map((name) => ({ name, isHeavy: heavyPaths.some((path) => name.startsWith(path)) }));
   const running = new Set<string>();
   const tallies: Tally[] = [];
 
@@ -41,11 +55,11 @@ export async function testRealKinds(kinds: readonly Kind[], paths: readonly stri
     console.log(`  ${tallies.length} of ${jobs.length} jobs of real tests; now ${[...running].join(", ")}`);
   const timer = setInterval(showProgress, progressEveryMs);
 
-  await runSideBySide(jobs, async (job) => {
-    const ownFiles = files.filter((file) => jobOf(file) === job);
-    running.add(job);
-    tallies.push(await testFiles(job, ownFiles));
-    running.delete(job);
+  await runSideBySide(jobs, async ({ name }) => {
+    const ownFiles = files.filter((file) => jobOf(file) === name);
+    running.add(name);
+    tallies.push(await testFiles(name, ownFiles));
+    running.delete(name);
   });
   clearInterval(timer);
 
