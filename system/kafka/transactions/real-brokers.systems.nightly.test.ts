@@ -7,12 +7,15 @@ import { entry } from "../index.js";
 
 const command = ["run", "--system", "kafka", "--workload", "log-transactions", "--json"];
 
+/** New brokers need a while for their first transaction, and Minos gives up a fault that finds no write to hold back. */
+const warmUpMs = 15_000;
+
 /** The fault lasts for nearly the whole run, because only few late requests arrive at a moment at which they do harm. */
 function underLateRequests(protocol: string, forMs: number) {
   const plan = lenientPlan({
     settings: `transaction_protocol=${protocol}`,
-    faults: [{ kind: "late-requests", target: { by: "all" }, at_ms: 3_000, for_ms: forMs }],
-    time_limit_ms: forMs + 6_000,
+    faults: [{ kind: "late-requests", target: { by: "all" }, at_ms: warmUpMs, for_ms: forMs }],
+    time_limit_ms: warmUpMs + forMs + 3_000,
     rate_per_s: 80,
     requirements: { ...lenientRequirements, operations_per_node: 0 },
   });
