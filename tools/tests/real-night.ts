@@ -1,4 +1,4 @@
-// Runs the real tests of the night side by side, in jobs. Each job has a vitest of its own, so a crash loses only its
+// Runs the real tests of the night in jobs, mostly side by side. Each job has a vitest of its own, so a crash loses only its
 // files, and a failure is printed as soon as its job has ended.
 import { execFileSync } from "node:child_process";
 import { mkdirSync, writeFileSync } from "node:fs";
@@ -10,18 +10,21 @@ import { slowestFirst, sumOf, type Tally } from "./tally.js";
 
 const progressEveryMs = 120_000;
 
-/** The paths of the heavy jobs begin with one of these texts. They run Kubernetes, costly servers or long hunts. */
-const heavyPaths = [
+/**
+ * The jobs whose paths begin with one of these texts run alone. Kubernetes, Kafka and MongoDB need more than a core for
+ * minutes: beside other jobs, Kafka took over a minute to boot. The commands of the pages have the budgets and limits
+ * of a user whose machine is idle. Little time is lost, because the unit tests take whatever these jobs leave.
+ */
+const exclusivePaths = [
   "kubernetes",
   "system/kafka",
   "system/mongodb",
-  "system/rabbitmq",
-  "system/zookeeper",
-  "test/election-examples.",
   "test/kubernetes.",
   "test/only-docker.",
-  "test/pages/systems.",
+  "test/pages/",
 ];
+
+const isExclusive = (job: string): boolean => exclusivePaths.some((path) => job.startsWith(path));
 
 /** Asks vitest for the files of `kinds` below `paths`, and returns their relative paths. */
 function listFiles(kinds: readonly Kind[], paths: readonly string[]): readonly string[] {
@@ -46,8 +49,7 @@ function rankOf(file: string): number {
 /** Runs the files of the real `kinds` below `paths`, or all of them if `paths` is empty. */
 export async function testRealKinds(kinds: readonly Kind[], paths: readonly string[]): Promise<Tally> {
   const files = listFiles(kinds, paths).toSorted((file, other) => rankOf(file) - rankOf(other));
-  const names = [...new Set(files.map(jobOf))];
-  const jobs = names.map((name) => ({ name, isHeavy: heavyPaths.some((path) => name.startsWith(path)) }));
+  const jobs = [...new Set(files.map(jobOf))];
   const running = new Set<string>();
   const tallies: Tally[] = [];
 
@@ -55,12 +57,17 @@ export async function testRealKinds(kinds: readonly Kind[], paths: readonly stri
     console.log(`  ${tallies.length} of ${jobs.length} jobs of real tests; now ${[...running].join(", ")}`);
   const timer = setInterval(showProgress, progressEveryMs);
 
-  await runSideBySide(jobs, async ({ name }) => {
-    const ownFiles = files.filter((file) => jobOf(file) === name);
-    running.add(name);
-    tallies.push(await testFiles(name, ownFiles));
-    running.delete(name);
-  });
+  const runJob = async (job: string): Promise<void> => {
+    const ownFiles = files.filter((file) => jobOf(file) === job);
+    running.add(job);
+    tallies.push(await testFiles(job, ownFiles));
+    running.delete(job);
+  };
+
+  for (const job of jobs.filter(isExclusive)) await runJob(job);
+
+  const sharingJobs = jobs.filter((job) => !isExclusive(job));
+  await runSideBySide(sharingJobs, runJob);
   clearInterval(timer);
 
   const times = tallies.flatMap(({ tookMsByFile = {} }) => Object.entries(tookMsByFile));

@@ -5,10 +5,10 @@ import { runSideBySide } from "./side-by-side.js";
 const files = ["a", "b", "c", "d", "e", "f", "g", "h"];
 
 /** Returns the files that were under way after each start. */
-async function startsWith(busySharePerFile: number, heavyFiles: readonly string[] = []): Promise<string[][]> {
+async function startsWith(busySharePerFile: number): Promise<string[][]> {
   const running = new Set<string>();
   const starts: string[][] = [];
-  const run = async ({ file }: { readonly file: string }): Promise<void> => {
+  const run = async (file: string): Promise<void> => {
     running.add(file);
     starts.push([...running]);
     await new Promise((done) => setTimeout(done, 60_000));
@@ -21,8 +21,7 @@ async function startsWith(busySharePerFile: number, heavyFiles: readonly string[
     return times;
   };
 
-  const jobs = files.map((file) => ({ file, isHeavy: heavyFiles.includes(file) }));
-  const leftAtEnd = runSideBySide(jobs, run, { cores: 2, readTimes }).then(() => [...running]);
+  const leftAtEnd = runSideBySide(files, run, { cores: 2, readTimes }).then(() => [...running]);
   await vi.advanceTimersByTimeAsync(600_000);
 
   expect(await leftAtEnd).toEqual([]);
@@ -38,13 +37,4 @@ test.for([
   const starts = await startsWith(busyShare);
 
   expect(Math.max(...starts.map((running) => running.length))).toBe(atOnce);
-});
-
-test("heavy files take turns from the start, each beside at most two others, even on idle cores", async () => {
-  const heavyFiles = ["f", "g", "h"];
-
-  const starts = await startsWith(0, heavyFiles);
-
-  for (const running of starts) expect(running.filter((file) => heavyFiles.includes(file))).toHaveLength(1);
-  expect(Math.max(...starts.map((running) => running.length))).toBe(3);
 });

@@ -3,9 +3,6 @@
 // A real test often waits: for a container, an election or a time-out. So several jobs can share two cores, but their
 // number depends on which ones they are. One for each core always runs. A further one starts whenever the processors
 // have had time to spare since the latest start, which leaves a reserve for the moments at which several clusters boot.
-//
-// Spare time at a job's start says little about its next ten minutes. Two clusters of Kafka that had started in a quiet
-// moment took more than a minute to boot, and their tests failed. So such heavy jobs take turns, and each counts as two.
 import { availableParallelism, cpus } from "node:os";
 
 /** The times of all processors together since the machine started. */
@@ -17,12 +14,6 @@ export interface ProcessorTimes {
 export interface Machine {
   readonly cores: number;
   readonly readTimes: () => ProcessorTimes;
-}
-
-/** What the scheduler must know of a job. */
-export interface Weighed {
-  /** Whether the job needs a whole core or more for minutes. */
-  readonly isHeavy: boolean;
 }
 
 const jobsPerCore = { min: 1, max: 2 };
@@ -50,23 +41,8 @@ function hasTimeToSpare(samples: readonly ProcessorTimes[]): boolean {
   return last.busyMs - first.busyMs <= maxBusyShare * (last.totalMs - first.totalMs);
 }
 
-/**
- * Chooses the job that may start now, if `limit` jobs may run. A heavy job takes over the places of the previous one
- * at once, because the heavy jobs in a row take most of the night.
- */
-function nextJob<Job extends Weighed>(
-  waiting: readonly Job[],
-  running: readonly Job[],
-  limit: number,
-): Job | undefined {
-  if (running.some(({ isHeavy }) => isHeavy))
-    return running.length + 1 < limit ? waiting.find(({ isHeavy }) => !isHeavy) : undefined;
-
-  return waiting.find(({ isHeavy }) => isHeavy) ?? (running.length < limit ? waiting[0] : undefined);
-}
-
-/** Calls `run` once for each of `jobs`, and resolves when all calls have ended. `run` must not reject. */
-export async function runSideBySide<Job extends Weighed>(
+/** Calls `run` once for each of `jobs`, in their order, and resolves when all calls have ended. `run` must not reject. */
+export async function runSideBySide<Job>(
   jobs: readonly Job[],
   run: (job: Job) => Promise<void>,
   machine: Machine = { cores: availableParallelism(), readTimes },
@@ -78,9 +54,9 @@ export async function runSideBySide<Job extends Weighed>(
   while (waiting.size + running.size > 0) {
     samplesSinceStart.push(machine.readTimes());
     const limit = machine.cores * (hasTimeToSpare(samplesSinceStart) ? jobsPerCore.max : jobsPerCore.min);
-    const job = nextJob([...waiting], [...running], limit);
+    const [job] = waiting;
 
-    if (job === undefined) {
+    if (job === undefined || running.size >= limit) {
       await new Promise((done) => setTimeout(done, sampleEveryMs));
       continue;
     }
