@@ -46,7 +46,9 @@ async function prepared(example: string) {
   const requirements = { ...lenientRequirements, operations_per_node: 0 };
   // A cut-off primary accepts writes for only half a second, and a low rate could miss that time.
   const load = example === "valkey" ? { faults: faultsOfValkey } : { rate_per_s: 50 };
-  const plan = lenientPlan({ seed, requirements, time_limit_ms: 15_000, ...load });
+  // Only some of the provider's five faults show the double charge, so that run needs the time for all of them.
+  const timeLimitMs = example === "payments" ? 30_000 : 15_000;
+  const plan = lenientPlan({ seed, requirements, time_limit_ms: timeLimitMs, ...load });
 
   const run = (line?: string) => minos([...argsOf(line), ...plan], { cwd, environment, program });
   return { correct: () => run(correct), wrong: () => run(wrong) };
