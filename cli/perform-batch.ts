@@ -190,7 +190,9 @@ async function performWithProgress(session: Session, observer: SessionObserver, 
 
       // The summary of a hunt on real nodes names runs by their numbers, and they may end in another order.
       const number = isRealHunt(header) ? run + 1 : tally.runs;
-      const position = String(number).padStart(4) + (total === null ? "" : `/${total}`);
+      // Those numbers count the runs of all shards, whereas the total counts only those of this one.
+      const showsTotal = total !== null && !(isRealHunt(header) && shard !== null);
+      const position = String(number).padStart(4) + (showsTotal ? `/${total}` : "");
       const head = isCanaryRun(header, run) ? "canary   " : position;
       terminal.err(`${head} ${runLine(titleOf(record, run), result)}`);
       for (const line of newFindLines(record, run, result)) terminal.err(line);
