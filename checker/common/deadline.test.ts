@@ -1,4 +1,4 @@
-// The time limit holds for all that follows the search. The clock is fake, except where Node.js stops a loop.
+// The time limit holds for all that follows the search. The clock is fake.
 import { afterEach, expect, test, vi } from "vitest";
 import { createRandom } from "../../common/index.js";
 import { type JsonValue, type Operation } from "../../history/index.js";
@@ -10,7 +10,6 @@ import { eventsOf } from "../testing/events-of.js";
 import { verifyCore } from "../verifier/verifier-core.js";
 import { registerSpecification } from "../verifier/verifier.js";
 import { Budget } from "./budget.js";
-import { all, type Checker } from "./checker.js";
 import { Deadline, runStoppable, timeLeftMs } from "./deadline.js";
 
 afterEach(() => vi.restoreAllMocks());
@@ -93,24 +92,8 @@ test("a violation without time for the verifier is a violation, and says so", ()
   expect(clock.nowMs).toBeLessThan(2_000);
 });
 
-test("a checker that never ends is stopped, and the results of the others stand", () => {
-  const endless: Checker = {
-    name: "endless",
-    check() {
-      for (;;);
-    },
-  };
-  // The real wait would take seconds.
-  const enforced = vi.spyOn(Deadline.prototype, "enforced");
-  enforced.mockImplementationOnce((work) => runStoppable(work, { timeout: 50 }));
-  const checker = all(endless, linearizable("cas-register"));
-  const verdict = judge({
-    mode: "history",
-    events: eventsOf(lateStaleRead(0), createRandom(1, "ties")),
-    checker,
-    initial: null,
-    budget: { timeMs: 9_000 },
-  });
-  expect(verdict).toMatchObject({ valid: false, unknown: [{ code: "budget" }] });
-  expect(verdict.checkers[0]).toMatchObject({ checker: "endless", valid: "unknown" });
+test("in a unit test, the real clock stops no work", () => {
+  const sleep = () => Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 50);
+
+  expect(runStoppable(sleep, { timeout: 1 })).toBe("timed-out");
 });

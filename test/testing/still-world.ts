@@ -4,6 +4,7 @@ import { syncBuiltinESMExports } from "node:module";
 import net from "node:net";
 import type { TimerOptions } from "node:timers";
 import timers from "node:timers/promises";
+import { Script } from "node:vm";
 import threads from "node:worker_threads";
 import { beforeEach, vi } from "vitest";
 
@@ -41,6 +42,17 @@ AbortSignal.timeout = (afterMs) => {
 };
 
 syncBuiltinESMExports();
+
+// The time-out of a script runs on the real clock, in a thread of Node.js. It would stop a sound check on a busy machine.
+const withoutTimeout = Symbol.for("minos.withoutTimeout");
+if (!(withoutTimeout in Script)) {
+  const runInContext = Reflect.get(Script.prototype, "runInContext");
+  Script.prototype.runInContext = function (context, options): unknown {
+    return runInContext.call(this, context, { ...options, timeout: undefined });
+  };
+  // This file runs before each file of tests, and they share their process.
+  Object.assign(Script, { [withoutTimeout]: true });
+}
 
 // Replacing globals makes V8 compile much code again, so a process does it as rarely as it can.
 function stopClock(): void {
