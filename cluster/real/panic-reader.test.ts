@@ -128,6 +128,25 @@ test.for([
   expect(outcomeOf("", [{ ...probe, program, startedMs: probe.endedMs - lifeMs }], reader)).toBe(outcome);
 });
 
+test.for([
+  ["dash", ["dash", "dash"], "warning"],
+  ["dash", ["dash", ""], "doubtful"],
+  ["dash", ["", "dash"], "doubtful"],
+  ["", ["dash", "store"], "doubtful"],
+  ["", ["", "", ""], "doubtful"],
+] as const)("if only %j died in the first start, the deaths of %j in a restart give %j", (row) => {
+  const [firstProgram, programs, outcome] = row;
+  const probe = { ...endOf("SIGILL", starting), isServer: false };
+  const deathOf = (program: string): ProcessEnd => ({ ...probe, program, startedMs: probe.endedMs });
+  const reader = new PanicReader(() => true);
+  reader.beginLife();
+  outcomeOf("", [deathOf(firstProgram)], reader);
+
+  reader.beginLife();
+
+  expect(outcomeOf("", programs.map(deathOf), reader)).toBe(outcome);
+});
+
 test("a panic that only a restart has is doubtful, and a crash if the same start has another", () => {
   const reader = new PanicReader(() => true);
   reader.beginLife();

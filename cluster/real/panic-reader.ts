@@ -57,6 +57,8 @@ const maxLinesOfLastWords = 200;
 /** The most panics that are remembered for a later end. */
 const maxLeads = 100;
 
+const doubtOfStart = { doubt: "the node was starting, and the process that ended may have been a part of that" };
+
 /** Follows the panics in the lines of one log. */
 export class PanicReader {
   /** The lines that have not been searched yet. */
@@ -75,8 +77,10 @@ export class PanicReader {
   #lifeCount = 0;
   /** The kinds of panics with which processes ended in the node's first start, before any fault. */
   readonly #kindsOfFirstStart = new Set<string>();
-  /** The programs that died without a panic in that start. */
-  readonly #programsOfFirstStart = new Set<string>();
+  /** The program of each process that died without a panic in that start. A name that Minos could not read is empty. */
+  readonly #programsOfFirstStart: string[] = [];
+  /** The same list for the start of the node's current life. */
+  #programsOfThisStart: string[] = [];
   /** Whether a process has ended together with a panic in the start of the node's current life. */
   #hasDoubtedStart = false;
 
@@ -126,6 +130,7 @@ export class PanicReader {
     this.#unsearched = [];
     this.#leads = [];
     this.#lifeCount += 1;
+    this.#programsOfThisStart = [];
     this.#hasDoubtedStart = false;
   }
 
@@ -171,8 +176,9 @@ export class PanicReader {
 
     const isFirstStart = this.#lifeCount <= 1;
     if (lead === undefined) {
-      if (isFirstStart) this.#programsOfFirstStart.add(end.program);
-      if (this.#hasDiedInFirstStart(end)) return "warning";
+      this.#programsOfThisStart.push(end.program);
+      if (isFirstStart) this.#programsOfFirstStart.push(end.program);
+      if (this.#hasDiedInFirstStart(end)) return this.#mayHideDeath() ? doubtOfStart : "warning";
     } else {
       const kind = kindOfCrash(lead.line);
       if (isFirstStart) this.#kindsOfFirstStart.add(kind);
@@ -182,7 +188,7 @@ export class PanicReader {
     // A second such end in one start shows a server that its supervisor starts again and again.
     if (this.#hasDoubtedStart) return proof;
     this.#hasDoubtedStart = true;
-    return { doubt: "the node was starting, and the process that ended may have been a part of that" };
+    return doubtOfStart;
   }
 
   /**
@@ -191,10 +197,20 @@ export class PanicReader {
    */
   #hasDiedInFirstStart(end: ProcessEnd): boolean {
     const programs = this.#programsOfFirstStart;
-    if (programs.has(end.program)) return true;
+    if (programs.includes(end.program)) return true;
     if (end.isServer || isLongLived(end)) return false;
 
-    return end.program === "" ? programs.size > 0 : programs.has("");
+    return end.program === "" ? programs.length > 0 : programs.includes("");
+  }
+
+  /**
+   * Whether an unread name may hide a real death in this start. For example, a probe dies in every start, and the server
+   * dies in a restart too. That start then has more deaths than the first one, and not all of them have a known name.
+   */
+  #mayHideDeath(): boolean {
+    const expected = this.#programsOfFirstStart;
+    const deaths = this.#programsOfThisStart;
+    return deaths.length > expected.length && deaths.some((program) => program === "" || !expected.includes(program));
   }
 
   /** Judges a panic with which no process is known to have ended. */
