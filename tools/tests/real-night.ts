@@ -13,7 +13,7 @@ const progressEveryMs = 120_000;
 /**
  * The jobs whose paths begin with one of these texts run alone. Kubernetes, Kafka and MongoDB need more than a core for
  * minutes: beside other jobs, Kafka took over a minute to boot. The commands of the pages have the budgets and limits
- * of a user whose machine is idle. Little time is lost, because the unit tests take whatever these jobs leave.
+ * of a user whose machine is idle. Only the unit tests run beside these jobs, at a low priority.
  */
 const exclusivePaths = [
   "kubernetes",
@@ -64,10 +64,7 @@ export async function testRealKinds(kinds: readonly Kind[], paths: readonly stri
     running.delete(job);
   };
 
-  for (const job of jobs.filter(isExclusive)) await runJob(job);
-
-  const sharingJobs = jobs.filter((job) => !isExclusive(job));
-  await runSideBySide(sharingJobs, runJob);
+  await runSideBySide(jobs, { run: runJob, isExclusive });
   clearInterval(timer);
 
   const times = tallies.flatMap(({ tookMsByFile = {} }) => Object.entries(tookMsByFile));

@@ -5,7 +5,7 @@ import { runSideBySide } from "./side-by-side.js";
 const files = ["a", "b", "c", "d", "e", "f", "g", "h"];
 
 /** Returns the files that were under way after each start. */
-async function startsWith(busySharePerFile: number): Promise<string[][]> {
+async function startsWith(busySharePerFile: number, exclusiveFiles: readonly string[] = []): Promise<string[][]> {
   const running = new Set<string>();
   const starts: string[][] = [];
   const run = async (file: string): Promise<void> => {
@@ -21,7 +21,8 @@ async function startsWith(busySharePerFile: number): Promise<string[][]> {
     return times;
   };
 
-  const leftAtEnd = runSideBySide(files, run, { cores: 2, readTimes }).then(() => [...running]);
+  const isExclusive = (file: string): boolean => exclusiveFiles.includes(file);
+  const leftAtEnd = runSideBySide(files, { run, isExclusive }, { cores: 2, readTimes }).then(() => [...running]);
   await vi.advanceTimersByTimeAsync(600_000);
 
   expect(await leftAtEnd).toEqual([]);
@@ -37,4 +38,10 @@ test.for([
   const starts = await startsWith(busyShare);
 
   expect(Math.max(...starts.map((running) => running.length))).toBe(atOnce);
+});
+
+test("an exclusive file runs first and alone, even on an idle machine", async () => {
+  const starts = await startsWith(0, ["c", "h"]);
+
+  expect(starts.slice(0, 4)).toEqual([["c"], ["h"], ["a"], ["a", "b"]]);
 });

@@ -41,13 +41,22 @@ function hasTimeToSpare(samples: readonly ProcessorTimes[]): boolean {
   return last.busyMs - first.busyMs <= maxBusyShare * (last.totalMs - first.totalMs);
 }
 
-/** Calls `run` once for each of `jobs`, in their order, and resolves when all calls have ended. `run` must not reject. */
+export interface JobRunner<Job> {
+  /** Runs one job to its end, and must not reject. */
+  readonly run: (job: Job) => Promise<void>;
+  /** Whether the job needs the machine for itself. */
+  readonly isExclusive: (job: Job) => boolean;
+}
+
+/** Runs the exclusive jobs one by one, and then starts the others in their order. Resolves when all have ended. */
 export async function runSideBySide<Job>(
   jobs: readonly Job[],
-  run: (job: Job) => Promise<void>,
+  { run, isExclusive }: JobRunner<Job>,
   machine: Machine = { cores: availableParallelism(), readTimes },
 ): Promise<void> {
-  const waiting = new Set(jobs);
+  for (const job of jobs.filter(isExclusive)) await run(job);
+
+  const waiting = new Set(jobs.filter((job) => !isExclusive(job)));
   const running = new Set<Job>();
   let samplesSinceStart: ProcessorTimes[] = [];
 
