@@ -190,7 +190,7 @@ async function performWithProgress(session: Session, observer: SessionObserver, 
 
       // The summary of a hunt on real nodes names runs by their numbers, and they may end in another order.
       const number = isRealHunt(header) ? run + 1 : tally.runs;
-      // Those numbers count the runs of all shards, whereas the total counts only those of this one.
+      // A real hunt numbers the runs of all shards together, whereas the total counts only those of this shard.
       const showsTotal = total !== null && !(isRealHunt(header) && shard !== null);
       const position = String(number).padStart(4) + (showsTotal ? `/${total}` : "");
       const head = isCanaryRun(header, run) ? "canary   " : position;

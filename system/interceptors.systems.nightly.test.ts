@@ -48,8 +48,8 @@ function testInterceptors(name: string, expectedPoint: RegExp, ...more: readonly
         (event.type === "notice" && event.cause === "call-interrupted") ||
         // A backend of PostgreSQL ends with code 1 when it loses its connection.
         (event.type === "process-failed" && event.process.program === "postgres") ||
-        // Patroni logs a traceback, and goes on, whenever etcd or PostgreSQL does not answer in time.
-        (event.type === "caught-panic" && name === "patroni") ||
+        // Patroni logs a traceback, and goes on, whenever etcd does not answer in time.
+        (event.type === "caught-panic" && name === "patroni" && event.line.includes("EtcdConnectionFailed")) ||
         // Patroni restarts PostgreSQL by design.
         (event.type === "server-replaced" && name === "patroni");
       expect(bench.events.filter((event) => !isDefault(event))).toEqual([]);

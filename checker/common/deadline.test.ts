@@ -93,7 +93,10 @@ test("a violation without time for the verifier is a violation, and says so", ()
 });
 
 test("in a unit test, the real clock stops no work", () => {
-  const sleep = () => Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 50);
+  const sleep = (): string => {
+    Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 50);
+    return "finished";
+  };
 
-  expect(runStoppable(sleep, { timeout: 1 })).toBe("timed-out");
+  expect(runStoppable(sleep, { timeout: 1 })).toBe("finished");
 });
