@@ -22,5 +22,8 @@ clusterConformance(
     clusters.set(cluster.host, cluster);
     return cluster;
   },
-  { of: { system, nodes: 3, replication: 3, heard: null, crash: null, forwarding: null, diesAtBoot: null } },
+  {
+    of: { system, nodes: 3, replication: 3, heard: null, crash: null, forwarding: null, diesAtBoot: null },
+    deliversAfterReset: true,
+  },
 );

@@ -88,6 +88,16 @@ export class BenchCluster {
     });
   }
 
+  /** Waits until every byte that these links were offered has been delivered or lost. */
+  async untilDrained(links: readonly DirectedLink[]): Promise<void> {
+    for (const link of links) {
+      await until(`no byte is in flight on ${linkName(link)}`, async () => {
+        const { offeredBytes, deliveredBytes, lostBytes = 0 } = await this.observe(link);
+        return offeredBytes === deliveredBytes + lostBytes;
+      });
+    }
+  }
+
   /** Bytes that a link was offered and delivered within `ms`. */
   async flow(link: DirectedLink, ms: number): Promise<{ readonly offered: number; readonly delivered: number }> {
     const before = await this.observe(link);

@@ -78,6 +78,8 @@ export interface ConformanceSettings {
   readonly cutsPackets?: boolean;
   /** How long a link must be silent to count as cut. Default 400. */
   readonly silenceMs?: number;
+  /** Whether bytes that are in flight at a reset may still arrive. The cluster must then count `lostBytes`. */
+  readonly deliversAfterReset?: boolean;
 }
 
 const modes: readonly CutMode[] = ["reset", "drop", "stall"];
@@ -170,8 +172,10 @@ export function clusterConformance(name: string, create: CreateCluster, settings
     for (const mode of modes) {
       test(`a one-way cut in mode ${mode} is one-way`, async () => {
         await partOf(cluster, "links").cut([link(0, 1)], mode);
-        if (mode === "reset") expect(await partOf(cluster, "links").attempt(link(0, 1))).toBe("refused");
-        else {
+        if (mode === "reset") {
+          expect(await partOf(cluster, "links").attempt(link(0, 1))).toBe("refused");
+          if (settings.deliversAfterReset) await bench.untilDrained([link(0, 1)]);
+        } else {
           const { offeredBytes } = await bench.observe(link(0, 1));
           await until("bytes are offered", async () => (await bench.observe(link(0, 1))).offeredBytes > offeredBytes);
           const attempt = partOf(cluster, "links").attempt(link(0, 1));
@@ -190,6 +194,7 @@ export function clusterConformance(name: string, create: CreateCluster, settings
     test("a cut in mode reset ends connections and refuses new ones until it is healed", async () => {
       const both = [link(0, 1), link(1, 0)];
       await partOf(cluster, "links").cut(both, "reset");
+      if (settings.deliversAfterReset) await bench.untilDrained(both);
       for (const one of both) {
         await until("connections end", async () => (await bench.observe(one)).openConnections === 0);
         expect(await partOf(cluster, "links").attempt(one)).toBe("refused");
@@ -269,6 +274,7 @@ export function clusterConformance(name: string, create: CreateCluster, settings
 
     test("with all proxies disabled no two nodes exchange a byte", async () => {
       await partOf(cluster, "links").cut(bench.links, "reset");
+      if (settings.deliversAfterReset) await bench.untilDrained(bench.links);
       for (const one of bench.links) expect(await partOf(cluster, "links").attempt(one)).toBe("refused");
       await until("connections end", async () =>
         (await partOf(cluster, "links").observe()).every((seen) => seen.openConnections === 0),

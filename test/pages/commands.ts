@@ -62,7 +62,7 @@ const due = promises
 
 export const commandsOf = (page: string): readonly Promised[] => due.filter((promised) => promised.page === page);
 
-/** Each group of pages has a test file of its own, so that the night can run the groups side by side. */
+/** Each group of pages has a test file of its own, so that it can run without the others. */
 type Group = "quick" | "hunts" | "systems" | "store";
 
 function groupOf(page: string): Group {
