@@ -116,6 +116,8 @@ test.for([
   ["", "dash", 0, "warning"],
   ["dash", "store", 0, "doubtful"],
   ["", "store", 5_000, "doubtful"],
+  ["", "", 0, "warning"],
+  ["", "", 5_000, "doubtful"],
 ] as const)("if %j died in the first start, %j with a life of %i ms in a restart gives %j", (row) => {
   const [firstProgram, program, lifeMs, outcome] = row;
   const probe = { ...endOf("SIGILL", starting), isServer: false };
@@ -129,18 +131,19 @@ test.for([
 });
 
 test.for([
-  ["dash", ["dash", "dash"], "warning"],
-  ["dash", ["dash", ""], "doubtful"],
-  ["dash", ["", "dash"], "doubtful"],
-  ["", ["dash", "store"], "doubtful"],
-  ["", ["", "", ""], "doubtful"],
+  [["dash"], ["dash", "dash"], "warning"],
+  [["dash", "dash"], ["dash", ""], "warning"],
+  [["dash"], ["dash", ""], "doubtful"],
+  [["dash"], ["", "dash"], "doubtful"],
+  [[""], ["dash", "store"], "doubtful"],
+  [[""], ["", "", ""], "doubtful"],
 ] as const)("if only %j died in the first start, the deaths of %j in a restart give %j", (row) => {
-  const [firstProgram, programs, outcome] = row;
+  const [firstPrograms, programs, outcome] = row;
   const probe = { ...endOf("SIGILL", starting), isServer: false };
   const deathOf = (program: string): ProcessEnd => ({ ...probe, program, startedMs: probe.endedMs });
   const reader = new PanicReader(() => true);
   reader.beginLife();
-  outcomeOf("", [deathOf(firstProgram)], reader);
+  outcomeOf("", firstPrograms.map(deathOf), reader);
 
   reader.beginLife();
 

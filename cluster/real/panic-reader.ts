@@ -178,7 +178,7 @@ export class PanicReader {
     if (lead === undefined) {
       this.#programsOfThisStart.push(end.program);
       if (isFirstStart) this.#programsOfFirstStart.push(end.program);
-      if (this.#hasDiedInFirstStart(end)) return this.#mayHideDeath() ? doubtOfStart : "warning";
+      if (isFirstStart || this.#hasDiedInFirstStart(end)) return this.#mayHideDeath() ? doubtOfStart : "warning";
     } else {
       const kind = kindOfCrash(lead.line);
       if (isFirstStart) this.#kindsOfFirstStart.add(kind);
@@ -197,7 +197,7 @@ export class PanicReader {
    */
   #hasDiedInFirstStart(end: ProcessEnd): boolean {
     const programs = this.#programsOfFirstStart;
-    if (programs.includes(end.program)) return true;
+    if (end.program !== "" && programs.includes(end.program)) return true;
     if (end.isServer || isLongLived(end)) return false;
 
     return end.program === "" ? programs.length > 0 : programs.includes("");
