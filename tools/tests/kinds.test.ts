@@ -7,6 +7,8 @@ const made = new Set(["node_modules", "dist", "store"]);
 const files = readdirSync(".", { withFileTypes: true })
   .filter((entry) => entry.isDirectory() && !entry.name.startsWith(".") && !made.has(entry.name))
   .flatMap(({ name }) => readdirSync(name, { recursive: true, encoding: "utf8" }).map((path) => `${name}/${path}`))
+  // The site installs packages of its own, and some of them come with their tests.
+  .filter((path) => !path.includes("/node_modules/"))
   .filter((path) => /\.test\.\w+$/.test(path));
 
 test("each test file has a known kind, so a misspelt one cannot put a real test among the unit tests", () => {
