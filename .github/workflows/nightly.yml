@@ -6,7 +6,7 @@ on:
 jobs:
   nightly:
     runs-on: ubuntu-24.04
-    timeout-minutes: 300 # a slow machine needs over three hours (bench/TESTS.md)
+    timeout-minutes: 300 # we estimate over three hours on a slow machine (bench/TESTS.md)
     steps:
       - uses: actions/checkout@v4
       - uses: actions/setup-node@v4

@@ -13,7 +13,7 @@ const progressEveryMs = 120_000;
 /**
  * The jobs whose paths begin with one of these texts run alone. Kubernetes, Kafka and MongoDB need more than a core for
  * minutes: beside other jobs, Kafka took over a minute to boot. The commands of the pages have the budgets and limits
- * of a user whose machine is idle. Only the unit tests run beside these jobs, at a low priority.
+ * of a user whose machine is idle. Only the parts `unit` and `releases` run beside these jobs.
  */
 const exclusivePaths = [
   "kubernetes",
