@@ -1,6 +1,6 @@
 // Gives a test its own copy of a folder of programs, in which it runs the built command as a user would.
-import { cpSync, readFileSync } from "node:fs";
-import { join } from "node:path";
+import { cpSync, mkdirSync, readFileSync, symlinkSync } from "node:fs";
+import { join, resolve } from "node:path";
 import type { Verdict } from "../../checker/index.js";
 import { startMinos, temporaryFolder, type Ended, type Started } from "../testing/minos.js";
 
@@ -21,6 +21,12 @@ export function projectOf(name: string): Project {
   const folder = temporaryFolder();
   cpSync(join("test/verdicts/programs", name), folder, { recursive: true });
 
+  // Only this folder's module imports the library. In the others, the link would become part of a compose project.
+  if (name === "stores") {
+    mkdirSync(join(folder, "node_modules"));
+    symlinkSync(resolve("."), join(folder, "node_modules/minos-suite"));
+  }
+
   const start: Project["start"] = (args, environment) =>
     startMinos(args, { cwd: folder, environment: { ...standIns, ...environment } });
   return {
@@ -35,4 +41,10 @@ export function projectOf(name: string): Project {
 export function onLocalNode(command: "run" | "hunt", name: string, options: string): readonly string[] {
   const words = `--system ./system.mjs --set app=${name} --on local --nodes 1 --seed 1 --rate 20 ${options}`;
   return [command, "--client", `python3 -BS ${name}.py`, ...words.trim().split(" ")];
+}
+
+/** The arguments that test `programs/stores/NAME.py` on local nodes. `options` are separated by spaces. */
+export function onLocalStore(command: "run" | "hunt", name: string, options: string): readonly string[] {
+  const words = `--system ./system.mjs --set case=${name} --on local --seed 1 ${options}`;
+  return [command, ...words.trim().split(" ")];
 }
