@@ -105,7 +105,9 @@ function formatOfFirstEvent(source: Source, syntax: "edn" | "json"): HistoryForm
   if (has("call", "input") || has("call", "return") || has("kind", "value", "id")) return "porcupine";
   // Minos' own format says `function` where Jepsen says `f`.
   if (type === "header" || has("function")) return "jsonl";
-  return has("type") || has("process") ? "json" : null;
+  if (has("type") || has("process")) return "json";
+  // The times of Porcupine's operations may have other names, for which its reader then asks.
+  return has("input") ? "porcupine" : null;
 }
 
 /** The fields of a map, by their plain names without a namespace. Any other form has none. */

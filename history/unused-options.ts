@@ -58,4 +58,13 @@ export function assertOptionsUsed(reader: Reader, options: ReadOptions): void {
     const problem = `${flagOfOption(option)} applies only to ${description}: leave it out for this file`;
     throw new MalformedHistory(problem, { line: 1, column: 1 });
   }
+
+  const timeOfOperation = Object.entries(options.fields ?? {}).find(([, meaning]) =>
+    ["call", "return"].includes(meaning),
+  );
+  if (timeOfOperation !== undefined && reader !== "porcupine") {
+    const [name, meaning] = timeOfOperation;
+    const problem = `--field ${name}=${meaning} applies only to Porcupine's files: an event of this file has one time, which --field ${name}=time names`;
+    throw new MalformedHistory(problem, { line: 1, column: 1 });
+  }
 }

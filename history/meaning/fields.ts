@@ -40,9 +40,21 @@ const roles: ReadonlyMap<string, Role> = new Map(
 
 /**
  * The meanings that `--field` can give to a field. `time` makes the field the event's time, and `ignored` drops it.
+ * `call` and `return` are the two times of an operation in Porcupine's format.
  * Each of the other meanings is the role of the same name.
  */
-export const fieldMeanings = ["key", "value", "previous", "error", "success", "found", "time", "ignored"] as const;
+export const fieldMeanings = [
+  "key",
+  "value",
+  "previous",
+  "error",
+  "success",
+  "found",
+  "time",
+  "call",
+  "return",
+  "ignored",
+] as const;
 export type FieldMeaning = (typeof fieldMeanings)[number];
 
 /** A name without case and punctuation, so that `:timed-out?`, "TimedOut" and "timed_out" are equal. */

@@ -8,7 +8,7 @@ import type { Edn } from "../edn/cells.js";
 import { ednToJson, printEdn } from "../edn/values.js";
 import { excerptOf } from "../jepsen/entry.js";
 import { MalformedHistory, orMalformed } from "../malformed.js";
-import { fieldAdvice, plainName, type FieldMeaning } from "../meaning/fields.js";
+import { fieldAdvice, plainName, wordsOf, type FieldMeaning } from "../meaning/fields.js";
 import type { JsonValue } from "../operation.js";
 import { guardLimits } from "../read-file.js";
 
@@ -92,9 +92,12 @@ export function recordOf(form: Edn, place: TextPlace, names: FieldNames): Record
   const others = names.fieldsOf(form);
   const input = take(others, "input");
   const output = take(others, "output");
-  const call = integerIn(take(others, "call"));
+  const start = take(others, "call");
+  const call = integerIn(start);
   const end = take(others, "return");
   const returned = integerIn(end);
+  const client = clientIn(others);
+  if (input !== null && (start === null || end === null)) refuseTimesUnderOtherNames(others, start, end, place);
 
   // An operation never returned if its "Return" is null, or if it has neither a "Return" nor an output.
   const isOpen = end === null ? output === null || output.kind === "nil" : end.kind === "nil";
@@ -106,19 +109,41 @@ export function recordOf(form: Edn, place: TextPlace, names: FieldNames): Record
   if (returned !== null && returned < call)
     throw new MalformedHistory(`it returns at ${returned}, before its call at ${call}`, place);
 
-  const client = clientIn(others);
-  // Without a "Return", any other number may be the time of the return under another name, so it is refused.
-  const [stray] = end === null ? [...others.values()].filter((field) => field.form.kind === "number") : [];
-  if (stray !== undefined)
-    throw new MalformedHistory(
-      `this operation has no "Return", but "${stray.name}": write "Return": null if it never returned`,
-      place,
-    );
-
   // For an operation that got no answer, programs write a huge time such as math.MaxInt64. It counts as no return.
   const returnTime = returned !== null && returned < 2n ** 62n ? returned : null;
   return { place, client, call, returned: returnTime, input, output, others };
 }
+
+/**
+ * Refuses an operation that lacks "Call" or "Return" and has another number, which may be that time. Minos does not
+ * guess, because a wrong time can hide a violation or make one up. But the message suggests the likeliest option.
+ */
+function refuseTimesUnderOtherNames(others: Fields, start: Edn | null, end: Edn | null, place: TextPlace): void {
+  const numbers = [...others.values()].filter((field) => field.form.kind === "number");
+  const missing = (["call", "return"] as const).filter((meaning) => (meaning === "call" ? start : end) === null);
+  if (numbers.length === 0) return;
+
+  const fieldFor = (meaning: "call" | "return"): string => {
+    const named = numbers.find(({ name }) => wordsOf(name).some((word) => wordsOfTimes[meaning].test(word)));
+    const only = numbers.length === 1 && missing.length === 1 ? numbers[0] : undefined;
+    return (named ?? only)?.name ?? "NAME";
+  };
+  const lacked = missing.map((meaning) => (meaning === "call" ? '"Call"' : '"Return"')).join(" and no ");
+  const present = numbers.map(({ name }) => `"${name}"`).join(", ");
+  const options = missing.map((meaning) => `--field ${fieldFor(meaning)}=${meaning}`).join(" ");
+  const otherwise = start === null ? "" : ', or write "Return": null if it never returned';
+  const times = missing.length === 1 ? "that time" : "those times";
+  throw new MalformedHistory(
+    `this operation has no ${lacked}, but ${present}: pass ${options} to name ${times}${otherwise}`,
+    place,
+  );
+}
+
+/** The words by which programs name the two times of an operation, as in "start_ns" and "ReturnTime". */
+const wordsOfTimes = {
+  call: /^(?:call|start|beg[ia]n|invo[kc]|sent|req)/,
+  return: /^(?:ret|end|finish|complet|resp|done|stop)/,
+};
 
 /**
  * Reads Porcupine's other format, which has one event for each call and each return, and pairs the events by their
