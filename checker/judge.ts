@@ -56,6 +56,7 @@ import { downgradeAtSpeed, judgedSpeed, withoutSuspicionAtSpeed } from "./speed.
 import { brokenClient, diagnose, hasAnswer } from "./strength/diagnosis.js";
 import { answersOfDownNodes } from "./strength/down-nodes.js";
 import { functionsWithoutEffect } from "./strength/effects.js";
+import { warningsOfFewSuccesses } from "./strength/few-successes.js";
 import type { Measure } from "./strength/measure.js";
 import { findOutages, noOutages } from "./strength/outages.js";
 import { measureStrength, measureWorkload, missedRequirements } from "./strength/test-strength.js";
@@ -144,7 +145,13 @@ export function judge(input: JudgeInput): Verdict {
   // violation.
   const requiresEffects = !endedEarly && safetyResults.every(({ valid }) => valid !== false);
   const vacuityResults = [
-    ...runChecker({ name: "vacuity", check: () => checkVacuity(run, clientProblem, requiresEffects) }),
+    ...runChecker({
+      name: "vacuity",
+      check() {
+        const warnings = requiresEffects ? warningsOfFewSuccesses(run, outages.excused) : [];
+        return withWarnings(checkVacuity(run, clientProblem, requiresEffects), warnings);
+      },
+    }),
     ...workloadRuns.flatMap((part) => {
       const check = (): Result => checkVacuityOfWorkload(part, endedEarly, requiresEffects);
       return resultsOfWorkload({ name: "vacuity", check }, part);

@@ -5,6 +5,7 @@ import { isolationResult } from "./checkers/isolation.js";
 import { Deadline } from "./common/deadline.js";
 import { resultOf, verdictVersion, type CheckerResult, type Verdict } from "./common/verdict.js";
 import { headlineOf } from "./common/worst-first.js";
+import { warningsOfAttempts, type Attempts } from "./strength/few-successes.js";
 import { limitationsOfHistories } from "./verdict-text.js";
 import { judgeFinalReads, type FinalReadOptions } from "./transactions/final-reads.js";
 import type { TransactionOptions } from "./transactions/result.js";
@@ -35,6 +36,10 @@ export function transactionVerdict(
   const count = (outcome: Outcome): number => countsByCode[outcomeCodes[outcome]] ?? 0;
   // The column `isWrite` has a 0 for each step that reads.
   const isValidWithoutReads = valid === true && !history.isWrite.includes(0);
+  const ownWarnings = [
+    ...(isValidWithoutReads ? [nothingReadWarning] : []),
+    ...(valid === true ? warningsOfAttempts(attemptsOf(history), options.others ?? []) : []),
+  ];
 
   return {
     version: verdictVersion,
@@ -43,11 +48,22 @@ export function transactionVerdict(
     summary: summarise(decisive, history.count),
     violations,
     unknown,
-    warnings: isValidWithoutReads ? [...warnings, nothingReadWarning] : warnings,
+    warnings: [...warnings, ...ownWarnings],
     checkers: ofFinalReads === null ? [result] : [result, ofFinalReads],
     strength: [],
     limitations: limitationsOfHistories,
     counts: { operations: history.count, ok: count("ok"), fail: count("fail"), info: count("info") },
+  };
+}
+
+function attemptsOf({ count, outcome }: TransactionHistory): Attempts {
+  return {
+    length: count,
+    hasSucceeded: (index) => outcome[index] === outcomeCodes.ok,
+    functionOf: () => "transaction",
+    isExcused: () => false,
+    // The time of an event of the nemesis is the number of earlier calls (see `TransactionsRead`).
+    calledBy: (time) => Math.min(time, count),
   };
 }
 

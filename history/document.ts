@@ -117,7 +117,10 @@ export interface Reading {
 /** The result of a reader of transactions. */
 export interface TransactionsRead extends Pick<HistoryDocument, "isRunNotValid"> {
   readonly history: TransactionHistory;
-  /** What Jepsen's nemesis did, in order. The events have neither their times nor their whole values. */
+  /**
+   * What Jepsen's nemesis did, in order. The time of an event is the number of transactions that were called before it,
+   * and its value is only an excerpt.
+   */
   readonly nemesis?: readonly HistoryEvent[];
   /** The questions that the file leaves open. */
   readonly ambiguities: readonly Ambiguity<TransactionsRead>[];

@@ -62,21 +62,45 @@ const namedFaults: readonly FaultNames[] = [
 /** A nemesis with a single kind of fault just says `:start` and `:stop`. */
 const unnamedFault: FaultNames = { begins: /start/, ends: /stop/ };
 
-/** Says which fault another tool's file begins and never ends. Null if there is none. */
-export function unhealedFault(events: readonly HistoryEvent[]): string | null {
-  const entries = runnerEvents(events, "nemesis").map(({ detail }) => detail);
+/** A fault in another tool's file. `until` is Infinity if the nemesis never ended it. */
+interface ForeignFault {
+  /** The name of the nemesis' function that began it. */
+  readonly name: string;
+  readonly from: TimeNs;
+  readonly until: TimeNs;
+}
+
+function foreignFaults(events: readonly HistoryEvent[]): readonly ForeignFault[] {
   // Minos can write its own run as a history.edn. The nemesis entries there have a `:stage` in their value, and are
   // skipped, because their names do not follow Jepsen's conventions.
-  const foreignEntries = entries.filter(({ value }) => !canonical(value).includes(":stage"));
-  const names = foreignEntries.map((entry) => entry.function);
-  const hasOnlyStartAndStop = names.every((name) => name === "start" || name === "stop");
+  const entries = runnerEvents(events, "nemesis").filter(({ detail }) => !canonical(detail.value).includes(":stage"));
+  const hasOnlyStartAndStop = entries.every(({ detail }) => detail.function === "start" || detail.function === "stop");
 
+  const faults: ForeignFault[] = [];
   for (const { begins, ends } of hasOnlyStartAndStop ? [unnamedFault] : namedFaults) {
-    const lastEnd = names.findLastIndex((name) => ends.test(name));
-    const fault = names.slice(lastEnd + 1).find((name) => begins.test(name));
-    if (fault !== undefined) return `the nemesis never ended its fault "${fault}"`;
+    let open: ForeignFault | null = null;
+    for (const { time, detail } of entries) {
+      if (ends.test(detail.function)) {
+        if (open !== null) faults.push({ name: open.name, from: open.from, until: time });
+        open = null;
+      } else if (begins.test(detail.function)) {
+        open ??= { name: detail.function, from: time, until: Infinity };
+      }
+    }
+    if (open !== null) faults.push(open);
   }
-  return null;
+  return faults;
+}
+
+/** When the partitions, kills and pauses in another tool's file began and ended. */
+export function foreignFaultPeriods(events: readonly HistoryEvent[]): readonly (readonly [TimeNs, TimeNs])[] {
+  return foreignFaults(events).map(({ from, until }) => [from, until]);
+}
+
+/** Says which fault another tool's file begins and never ends. Null if there is none. */
+export function unhealedFault(events: readonly HistoryEvent[]): string | null {
+  const fault = foreignFaults(events).find(({ until }) => until === Infinity);
+  return fault === undefined ? null : `the nemesis never ended its fault "${fault.name}"`;
 }
 
 export interface LeaderChange {

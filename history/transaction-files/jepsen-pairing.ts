@@ -99,6 +99,11 @@ export class JepsenPairing {
     if (time === "none") this.#unknownWritesPosition = position;
   }
 
+  /** The number of transactions that have been called so far. */
+  get callCount(): number {
+    return this.#latestCall + 1;
+  }
+
   add(event: JepsenEvent, position: number): void {
     const { process, type, steps } = event;
     const client = this.#pairing.clientOf(process);

@@ -193,7 +193,7 @@ export class JepsenReader {
     if (fieldIn(entry, "minos/verdict") !== null) this.#runVerdict = { isRunNotValid: true };
     if (process === null) {
       const detail = { function: entry.function, type, value: excerptOf(entry.value) };
-      this.#nemesis.push({ type: "runner", time: 0, what: "nemesis", detail });
+      this.#nemesis.push({ type: "runner", time: this.#pairing.callCount, what: "nemesis", detail });
       if ((stepsOfEntry(entry) ?? []).length === 0) return;
       throw new MalformedHistory("the :process of a transaction must be an integer");
     }
