@@ -3,7 +3,8 @@
 //   files.ts ─► documents.ts ─► isolate.ts ─┬─► safety.ts ─► move.ts                the objects to create
 //                                           └─► pod-sets.ts ─► facts.ts ─► roles.ts   the nodes and the servers
 import { createHash } from "node:crypto";
-import { allowedBy, describeRoles, promisesOf, type Promises, type RoleChoice } from "../../cluster/roles/index.js";
+import { describeRoles, promisesOf, type Promises, type RoleChoice } from "../../cluster/roles/index.js";
+import { consentsOf } from "./allowed-hosts.js";
 import { mayHavePods } from "./custom-resources.js";
 import { readDocuments } from "./documents.js";
 import { extensionOf, type Extension } from "./extension.js";
@@ -17,7 +18,7 @@ import { podSetsOf } from "./pod-sets.js";
 import { rolesOf, type Roles } from "./roles.js";
 import { assertConsented } from "./safety.js";
 import { learnSecretsOf } from "./secrets.js";
-import { consents, type Installation, type ManifestObject, type PodOwner } from "./types.js";
+import type { Installation, ManifestObject, PodOwner } from "./types.js";
 
 export interface Manifests extends Installation, Roles {
   /** All files that were read. */
@@ -95,7 +96,7 @@ export function readManifests(paths: readonly string[], choice: RoleChoice = {})
 
   const isolated = isolate(documents.objects);
   const objects = isolated.objects.map(({ object }) => object);
-  const allowed = allowedBy(extension, choice, consents, file);
+  const { allowed, allowedHosts } = consentsOf(extension, choice, file);
   assertConsented(isolated.objects, allowed);
 
   // The facts come from the given objects, in which an Ingress still shows where requests enter.
@@ -115,6 +116,7 @@ export function readManifests(paths: readonly string[], choice: RoleChoice = {})
     owners: sets.map((set) => ownerOf(set, extension)),
     leader: extension.leader ?? null,
     allowed,
+    allowedHosts,
     agentImage: extension.agent_image,
     clientSecrets: extension.client_secrets,
     files,

@@ -34,6 +34,14 @@ export interface PodOwner {
 export const consents = ["cluster-objects", "host-access", "operator", "machines"] as const;
 export type Consent = (typeof consents)[number];
 
+/** A host outside the run that the user lets the pods reach. */
+export interface AllowedHost {
+  /** A name, an address, or a range such as `10.1.0.0/16`. */
+  readonly host: string;
+  /** Null stands for all ports. */
+  readonly port: number | null;
+}
+
 /** The Deployment or StatefulSet of an operator. */
 export interface OperatorName {
   /** Null if the operator is among the manifests, and so runs in the namespace of the run. */
@@ -56,6 +64,7 @@ export interface Installation {
   readonly leader: Labels | null;
   readonly operator: OperatorName | null;
   readonly allowed: readonly Consent[];
+  readonly allowedHosts: readonly AllowedHost[];
   /** The image of the agents (kubernetes/agent/). */
   readonly agentImage: string;
   /** The variables of a client command whose values are in Secrets of the run, which an operator may have made. */

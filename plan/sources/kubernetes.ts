@@ -19,10 +19,11 @@ export function kubernetesSource(paths: string, choice: SystemChoice): SystemSou
     }),
     inputs: () => manifestInputs({ ...roleOptionsOf(choice), manifests }),
     // A run would take another run's cut of a machine, or its kill of the operator, for a failure of its own system.
-    // Objects of the whole cluster and the ports of a machine exist only once.
+    // Objects of the whole cluster and the ports of a machine exist only once, and so does a database outside.
     async whyRunsAlone() {
-      const { allowed } = await manifestsOf({ ...roleOptionsOf(choice), manifests });
-      return allowed.length === 0 ? null : `each run may reach beyond its namespace (allow: ${allowed.join(", ")})`;
+      const { allowed, allowedHosts } = await manifestsOf({ ...roleOptionsOf(choice), manifests });
+      const names = [...allowed, ...allowedHosts.map(({ host }) => host)];
+      return names.length === 0 ? null : `each run may reach beyond its namespace (allow: ${names.join(", ")})`;
     },
     needsContext: true,
   };

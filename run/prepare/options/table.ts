@@ -55,6 +55,7 @@ const hourMs = 3_600_000;
 const namePattern = /^[a-z][a-z0-9-]{0,63}$/;
 const pathPattern = /^[^\0]{1,4096}$/;
 const nameList = text("names", /^[\w.-]{1,63}(?:,[\w.-]{1,63}){0,63}$/, "names with commas between them");
+const consentsPattern = /^[\w.:/[\]-]{1,300}(?:,[\w.:/[\]-]{1,300}){0,63}$/;
 
 /**
  * The key of each row is the option's field in a plan, which includes its unit. The commands that Minos prints list
@@ -108,8 +109,8 @@ export const optionTable = {
     help: "The services or pods that get no faults. They may also exit with code 0, as a job that sets up the system does.",
   },
   allow: {
-    type: nameList, group: "Compose and Kubernetes",
-    help: "Let the compose file use resources of this machine that faults could damage. Name any of external-volumes, sockets-and-devices, external-networks, host-network and published-ports. With --kubernetes, let a run reach beyond its namespace: name any of cluster-objects, host-access, operator and machines.",
+    type: text("names", consentsPattern, "names with commas between them"), group: "Compose and Kubernetes",
+    help: "Let the compose file use resources of this machine that faults could damage. Name any of external-volumes, sockets-and-devices, external-networks, host-network and published-ports. With --kubernetes, let a run reach beyond its namespace: name any of cluster-objects, host-access, operator and machines, and host:NAME[:PORT] for each further host that the pods may reach.",
   },
   system_version: {
     type: text("version", /^\d{1,4}(?:\.\d{1,4}){0,2}$/, "a version or its beginning, such as 3.5.9 or 3.5"),
