@@ -135,6 +135,8 @@ export interface Observed {
   readonly groupOfKey?: (key: JsonValue) => number;
   /** In a run, the time within which each group must serve again after the last fault is healed. */
   readonly recoveryBoundMs?: number;
+  /** In a run, whether that bound is only a default of Minos, which nobody has promised. */
+  readonly isBoundAssumed?: boolean;
   /** In a run, how long the first boot of the cluster took. A restart is compared with it. Default: 0. */
   readonly firstBootMs?: number;
   /** In a run, in how far the system need not recover from the faults that it has had. */

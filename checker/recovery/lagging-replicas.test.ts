@@ -47,6 +47,33 @@ describe("a replica that lags under load", () => {
   });
 });
 
+describe("a stuck replica gets the same verdict between trials as at the end", () => {
+  const statuses = Array.from({ length: 170 }, (_, tick) =>
+    ["n1", "n2", "n3"].map((node) => ({
+      timeNs: tick * 100e6,
+      node,
+      isReady: true,
+      groups: [{ group: 0, decidedIndex: node === "n2" ? Math.min(tick, 7) : tick }],
+    })),
+  ).flat();
+
+  test.for<[string, Partial<RecoveringRunOptions>, string]>([
+    ["without an excuse", {}, "unavailable/catch-up/replica"],
+    ["if the system may need an operator", { exemptions: { needsOperator: "so" } }, "recovery-not-promised"],
+    ["after a full disk", { exemptions: { needsRestart: "the disk of n2 was full" } }, "recovery-not-promised"],
+    ["after a wrong clock", { exemptions: { doubt: "a clock was off" } }, "stopped-working"],
+    ["if nobody has stated the bound", { isBoundAssumed: true }, "overdue"],
+  ])("%s", ([, options, finding]) => {
+    const findingOf = (evidence: Partial<RecoveringRunOptions>) => {
+      const { violations, unknown } = judgeRecoveringRun({ errorOf: () => null, ...options, ...evidence });
+      return violations[0]?.fingerprint ?? unknown[0]?.cause;
+    };
+
+    expect(findingOf({ statuses })).toBe(finding);
+    expect(findingOf({ furtherEvents: [runnerEvent(10e9, "lagging-replica", stuck)] })).toBe(finding);
+  });
+});
+
 describe("the verdict of an outage that begins with the restart of n1", () => {
   const errorOf: RecoveringRunOptions["errorOf"] = ({ age }) => (age >= 0 ? "timed out" : null);
 

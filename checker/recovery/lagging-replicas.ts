@@ -8,6 +8,8 @@
 //   the same, but the user has stated no bound                    ►  unknown
 //   it moved, or its group stood still too                        ►  a warning, because it may only be slow or idle
 //
+// `excuseStuckReplicas` applies the two exemptions, also to a replica that is behind at the end (../checkers/catch-up.ts).
+//
 // A stuck replica can also cause an outage, because the next fault of another node then takes the majority. The node
 // with that fault looks guilty, and is not. So the verdict of an outage names the replicas that stood still.
 import { plural } from "../../common/index.js";
@@ -15,7 +17,7 @@ import { runnerEvents, type RunnerDetails, type TimeNs } from "../../history/ind
 import type { JudgeGroup } from "../common/judge-input.js";
 import type { PackedRun } from "../common/packed-run.js";
 import { overdueReason, resultOf, systemViolation, withWarnings } from "../common/verdict.js";
-import type { CheckerResult, UnknownReason, Violation } from "../common/verdict.js";
+import type { CheckerResult, Violation } from "../common/verdict.js";
 import { seconds } from "../explain/moments.js";
 import { whyNoViolation } from "./symptom.js";
 
@@ -47,19 +49,28 @@ function describeLag(replica: LaggingReplica, timeNs: TimeNs, groups: readonly u
 export function checkLaggingReplicas(run: PackedRun): CheckerResult {
   const { history, groups = [] } = run;
   const violations: Violation[] = [];
-  const unknown: UnknownReason[] = [];
   const warnings: string[] = [];
 
   for (const { time, detail } of runnerEvents(history.others, "lagging-replica")) {
-    const seen = describeLag(detail, time, groups);
     const violation = violationOfLaggingReplica(detail, time, groups);
-    const reason = whyNoViolation({ seen, doubt: null }, run);
-    if (violation === null) warnings.push(seen);
-    else if (reason !== null) unknown.push(reason);
-    else if (detail.is_bound_assumed === true) unknown.push(overdueReason(violation, seen));
+    if (violation === null) warnings.push(describeLag(detail, time, groups));
     else violations.push(violation);
   }
-  return withWarnings(resultOf("catch-up", violations, undefined, unknown), warnings);
+  return withWarnings(excuseStuckReplicas(resultOf("catch-up", violations), run), warnings);
+}
+
+/**
+ * Takes a result whose violations are stuck replicas, and makes them unknown if the run's faults may explain them, or if
+ * nobody has promised the bound. It does not matter whether they were seen between two trials or at the end.
+ */
+export function excuseStuckReplicas(result: CheckerResult, run: PackedRun): CheckerResult {
+  const reasons = result.violations.flatMap((violation) => {
+    // A reason is a clause, without the capital letter and the full stop of a violation's message.
+    const seen = violation.message.charAt(0).toLowerCase() + violation.message.slice(1, -1);
+    const ofUnstatedBound = run.isBoundAssumed === true ? overdueReason(violation, seen) : [];
+    return whyNoViolation({ seen, doubt: null }, run) ?? ofUnstatedBound;
+  });
+  return reasons.length === 0 ? result : { ...result, valid: "unknown", violations: [], unknown: reasons };
 }
 
 /** The position that a replica had at some time, and when its status first showed that position. */

@@ -17,6 +17,7 @@ import type { RunRecord, SnapshotCounts } from "../run-record.js";
 import { annotate } from "./annotations.js";
 import { notTestedIfBypassed } from "./broken-connections.js";
 import { effectiveFaults } from "./documented.js";
+import { boundOf } from "../prepare/plan.js";
 import { exemptionsOf } from "./exemptions.js";
 import { fileChangesChecker } from "./file-changes.js";
 import { notTestedUnlessHeld } from "./held-threads.js";
@@ -45,6 +46,7 @@ export function verdictOf(
       ? {}
       : {
           recoveryBoundMs: plan.recovery_bound_ms,
+          isBoundAssumed: boundOf(plan).is_bound_assumed === true,
           firstBootMs: record.bootMs,
           exemptions: exemptionsOf({
             system,
