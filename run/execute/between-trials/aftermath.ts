@@ -1,6 +1,6 @@
 // Follows the history, and knows what the faults so far have left behind. The checks need that for two reasons: they
 // must not accuse a node of what a fault has done to it, and they look hardest after a restart.
-import type { GroupLayout, System } from "../../../cluster/index.js";
+import type { GroupLayout, NodeName, System } from "../../../cluster/index.js";
 import type { FaultEvent, HistoryEvent } from "../../../history/index.js";
 import { damageKinds, faultOf, faultOfKind, tiersOf } from "../../../nemesis/index.js";
 
@@ -98,6 +98,16 @@ export class Aftermath {
   /** The groups with only the members that must keep up with the others. */
   readonly groupsThatMustCatchUp = (): readonly GroupLayout[] =>
     withMembers(this.intactGroups(), (node) => !this.#hadFullDisk.has(node));
+
+  /**
+   * The servers that must answer their clients now. A server that is none of the cluster's `nodes`, such as a proxy, may
+   * stand in front of any node, and so must answer only while all nodes must.
+   */
+  serversThatMustServe(servers: readonly NodeName[], nodes: readonly NodeName[]): readonly NodeName[] {
+    const fit = new Set(this.groupsThatMustCatchUp().flatMap(({ members }) => members));
+    const areAllFit = nodes.every((node) => fit.has(node));
+    return servers.filter((server) => areAllFit || fit.has(server));
+  }
 
   /** Returns what has happened since the last call. */
   takeChanges(): NodeChanges {

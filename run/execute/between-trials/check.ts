@@ -7,13 +7,14 @@
 //
 //   beforeIdleSequence ─► faults ─► afterSequence ─► the system serves ─► whenServed ─► … ─► afterTrial
 import type { Checker, Violation } from "../../../checker/index.js";
-import type { Cluster, Runtime } from "../../../cluster/index.js";
+import type { Cluster, NodeName, Runtime, Serving } from "../../../cluster/index.js";
 import type { History, HistoryEvent } from "../../../history/index.js";
 import type { Paused, Sequence, TimeForChecks } from "../../../nemesis/index.js";
 import type { PreparedTest } from "../../prepare/test.js";
 import type { Recording } from "../recording.js";
 import type { StatusWatch } from "../status-watch.js";
 import type { Aftermath } from "./aftermath.js";
+import type { ResumedSweep } from "./swept-load.js";
 import type { WrittenOnce } from "./written-once.js";
 import type { Questions } from "./questions.js";
 import type { RunningWorkload } from "../../prepare/sharing.js";
@@ -55,6 +56,8 @@ export type CheckOutcome =
   | "done"
   /** The check has recorded a wait that was in vain. No further fault begins, because it could repair the system. */
   | "stalled"
+  /** These servers have missed the recovery bound. No further fault begins, and the end of the run judges them. */
+  | { readonly notServing: readonly NodeName[] }
   /** The run ends, and its verdict has this violation. */
   | { readonly violation: Pick<Violation, "class" | "message"> }
   /** The check could not look. The text completes "because …" in the list of what was not tested. */
@@ -70,10 +73,13 @@ export interface CheckContext extends Pick<PreparedTest, "plan" | "system"> {
   readonly watch: Pick<StatusWatch, "groups" | "statusOf">;
   /** Knows the nodes that are down or damaged, which a check must not accuse. */
   readonly aftermath: Aftermath;
+  readonly serving: Serving;
+  /** Lets the load finish its latest sweep through each server. Absent if the load makes no sweeps. */
+  readonly resumeSweep?: (() => ResumedSweep) | undefined;
   /** How long the first boot of the cluster took. */
   readonly bootMs: number;
   /** The keys that are written only once, if the run has any. */
-  readonly writtenOnce: Pick<WrittenOnce, "keys" | "beginSweep"> | undefined;
+  readonly writtenOnce: Pick<WrittenOnce, "keys" | "beginSweep" | "unreadableKeys"> | undefined;
   /** The growing history, and the workloads that fill it. */
   readonly history: History;
   readonly workloads: readonly RunningWorkload[];
@@ -85,6 +91,8 @@ export interface CheckContext extends Pick<PreparedTest, "plan" | "system"> {
   readonly pauseLoad: (of: Paused) => () => void;
   /** Ends the run because of a violation that a checker will report, such as the check's own `checker`. */
   readonly onViolation: (violation: Violation) => void;
+  /** Records that these servers have not served within the recovery bound. */
+  readonly onOutage: (servers: readonly NodeName[]) => void;
 }
 
 /** A wait that has taken this long may well have met something that is stuck. */

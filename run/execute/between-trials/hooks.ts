@@ -99,8 +99,12 @@ export function betweenTrials(test: PreparedTest, run: WorkloadRun, context: Run
 
   const questions =
     noSweeps === null && context.workloads.some(worksInBackground) ? questionsOf(test, context) : undefined;
-  const checks = new TrialChecks({
+  const load = noSweeps === null ? sweptLoadOf(test, run, () => checks.holdsSweep, context) : null;
+  const checks: TrialChecks = new TrialChecks({
     ...context,
+    serving: servingIn(test),
+    resumeSweep: load === null ? undefined : () => load.resumeSweep(),
+    onOutage: (servers) => recordOutage(test, context, servers),
     history: recorder.history,
     questions,
     requestBurst: () => bursts.request("workload"),
@@ -112,7 +116,6 @@ export function betweenTrials(test: PreparedTest, run: WorkloadRun, context: Run
     pauseLoad: (of) => changes.pause(of).end,
   });
   recorder.subscribe((event) => checks.see(event));
-  const load = noSweeps === null ? sweptLoadOf(test, run, checks, context) : null;
 
   // The load goes on for a moment after a violation. No further fault begins then, because it would blur the cause.
   const goesOn = (): boolean => plan.on_violation === "continue" || !context.isViolated();
@@ -168,7 +171,7 @@ export function betweenTrials(test: PreparedTest, run: WorkloadRun, context: Run
       await checks.afterTrial(detail.trial, time);
       if (!time.stopped.aborted) recording.record({ type: "runner", what: "trial-end", detail });
       if (checks.hasStalled) recording.cut({ reason: "a check after the last trial has failed", cause: "violation" });
-      return goesOn() && !checks.hasStalled;
+      return goesOn() && !checks.hasStalled && !checks.hasOutage;
     },
   };
   return { run: load === null ? run : withLoad(run, questions?.mixedInto(load) ?? load), hooks, writtenOnce, checks };
@@ -201,29 +204,35 @@ export async function untilMachineHasTime(context: YieldContext, signal: AbortSi
     await runtime.delay(yieldPollMs, signal);
 }
 
-function sweptLoadOf(test: PreparedTest, run: WorkloadRun, checks: TrialChecks, context: RunContext): SweptLoad {
-  const { plan } = test;
-  const { workloads, leaders, runtime, recorder, recording, removedNodes, changes } = context;
-  const groups = leaders.groups();
+/** Records that these nodes have not served within the bound. Without nodes, no group has accepted a write. */
+function recordOutage({ plan }: PreparedTest, { leaders, recording }: RunContext, nodes: readonly NodeName[]): void {
   const boundMs = plan.recovery_bound_ms;
+  const subject = nodes.length > 0 ? nodes.join(", ") : "the system";
+  recording.note(`${subject} did not serve again within ${boundMs / 1000} s, so no further fault begins`);
+
+  const groups = nodes.length > 0 ? [] : leaders.groups().map(({ group }) => group);
+  recording.record({ type: "runner", what: "not-settled", detail: { nodes, groups, waited_ms: boundMs } });
+}
+
+function sweptLoadOf(test: PreparedTest, run: WorkloadRun, isSweepHeld: () => boolean, context: RunContext): SweptLoad {
+  const { plan, on } = test;
+  const { workloads, runtime, recorder, recording, removedNodes, changes } = context;
 
   const load = new SweptLoad({
     load: run.load,
     // Back-to-back trials fill the run, so the time after the last of them would show nothing.
     endsWithFaults: isBackToBack(plan.nemesis),
     workloads: workloads.map(sweptWorkloadOf),
-    isSweepHeld: () => checks.holdsSweep,
+    isSweepHeld,
+    // Further reads would alter the history of a simulation, whose hash a replay file holds.
+    readsThroughAll: on.isVirtual !== true,
     serving: servingIn(test),
     removedNodes,
     runtime,
-    boundMs,
+    boundMs: plan.recovery_bound_ms,
     paused: () => changes.paused,
     bursts: context.bursts,
-    onStall(nodes) {
-      recording.note(`the system has not served for ${boundMs / 1000} s, so no further fault begins`);
-      const detail = { nodes, groups: nodes.length > 0 ? [] : groups.map(({ group }) => group), waited_ms: boundMs };
-      recording.record({ type: "runner", what: "not-settled", detail });
-    },
+    onStall: (nodes) => recordOutage(test, context, nodes),
   });
 
   recorder.subscribe((event) => {

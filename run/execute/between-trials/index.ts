@@ -7,14 +7,15 @@ import { Aftermath } from "./aftermath.js";
 import { catchUpCheck } from "./catch-up.js";
 import type { CheckContext, CheckHooks, TrialCheck } from "./check.js";
 import { digestCheck } from "./digests.js";
+import { eachServesCheck } from "./each-serves.js";
 import { progressCheck } from "./progress.js";
 import { rereadCheck } from "./rereads.js";
 
 /**
  * Each hook is called in this order, and for one check at a time. The wait for catch-ups needs the load, so it comes
- * before any check that lets the load rest.
+ * before any check that lets the load rest. The wait for progress comes before further requests could help the system.
  */
-const allChecks: readonly TrialCheck[] = [catchUpCheck, progressCheck, digestCheck, rereadCheck];
+const allChecks: readonly TrialCheck[] = [catchUpCheck, progressCheck, eachServesCheck, digestCheck, rereadCheck];
 
 /** Why a check was left out, and what would make room for it. */
 export type Obstacle = Pick<SkippedCheck, "because" | "advice">;
@@ -32,6 +33,8 @@ export class TrialChecks {
   readonly skipped: SkippedCheck[] = [];
   /** Whether a check has waited in vain for progress. */
   hasStalled = false;
+  /** Whether a check has found a server that does not serve. */
+  hasOutage = false;
   readonly #context: CheckContext;
   readonly #checks: readonly { readonly row: TrialCheck; readonly hooks: CheckHooks }[];
   /** The first violation that each check has returned, by the check's name. */
@@ -113,12 +116,18 @@ export class TrialChecks {
 
   /** Makes one check. Returns what has kept it from looking, or null. */
   async #check({ name }: TrialCheck, hooks: CheckHooks, time: TimeForChecks): Promise<Obstacle | null> {
-    const { recording, onViolation } = this.#context;
+    const { recording, onViolation, onOutage } = this.#context;
     const outcome = await hooks.afterTrial?.(time);
     if (outcome === undefined) return time.signal.aborted ? nextFaultWasDue : null;
     this.hasStalled ||= outcome === "stalled";
     if (typeof outcome === "string") return null;
     if ("skippedBecause" in outcome) return { because: outcome.skippedBecause };
+    if ("notServing" in outcome) {
+      // The later checks still look, because they may find the certain cause, such as a stuck replica.
+      if (!this.hasOutage) onOutage(outcome.notServing);
+      this.hasOutage = true;
+      return null;
+    }
 
     const { class: className, message } = outcome.violation;
     const violation = systemViolation(className, name, "trial", recording.nowNs(), message);

@@ -9,16 +9,20 @@
 //   the start of a node             those written since its previous start         that node
 //   the restart of a whole group    those written since the previous such restart  each server
 //   any start, or a new leader      those that followed the latest disk errors     each server
+//
+// A key that a node answers only with errors may be lost too. So the next trial waits until each such read has succeeded.
 import type { NodeName } from "../../../cluster/index.js";
+import { lackedProcess } from "../../../history/index.js";
 import type { Written } from "./written-once-checker.js";
 import type { NodeChanges } from "./aftermath.js";
-import type { TrialCheck } from "./check.js";
+import { signalOfWait, type CheckContext, type TrialCheck } from "./check.js";
 import { sweepAfterFault, sweepAfterGroupRestart, type UntilSwept } from "./written-once.js";
 
 export const rereadCheck: TrialCheck = {
   name: "written-once",
   task: "read the keys that are written only once",
-  create({ writtenOnce, aftermath }) {
+  create(context) {
+    const { writtenOnce, aftermath, plan } = context;
     if (writtenOnce === undefined) return null;
 
     const rereads = new Rereads();
@@ -31,9 +35,30 @@ export const rereadCheck: TrialCheck = {
         untilSwept = writtenOnce.beginSweep(size, rereads.after(changes, writtenOnce.keys));
       },
       whenServed: async (signal) => untilSwept?.(signal),
+      async afterTrial(time) {
+        const signal = signalOfWait(time, context);
+        const failures = await writtenOnce.unreadableKeys(() => excusedServers(context), signal);
+
+        const overdue = failures.filter(
+          ({ tried_ms: triedMs, error }) => triedMs >= plan.recovery_bound_ms && !lackedProcess(error ?? ""),
+        );
+        const notServing = context.serving.servers.filter((server) => overdue.some(({ node }) => node === server));
+        if (notServing.length > 0) return { notServing };
+        return signal.aborted ? undefined : "done";
+      },
     };
   },
 };
+
+/** The servers that need not answer now. If only the leader serves, those are all but one that says that it leads. */
+function excusedServers({ serving, aftermath, cluster, watch }: CheckContext): ReadonlySet<NodeName> {
+  const leads = (node: NodeName): boolean =>
+    watch.groups().every(({ group }) => watch.statusOf(node, group)?.leader === node);
+  const required = aftermath
+    .serversThatMustServe(serving.servers, cluster.nodes)
+    .filter((server) => !serving.onlyLeaderServes || leads(server));
+  return new Set(serving.servers.filter((server) => !required.includes(server)));
+}
 
 /**
  * The keys that follow a disk error are read again and again, because their loss may show only once the node with the

@@ -1,6 +1,6 @@
 // A sweep is one read of each key, which the load makes after each sequence of faults (swept-load.ts). Any server may
-// answer a read, and the servers share the work. But a node that has just restarted must answer all of them, because it
-// may have lost any key. This class only keeps track of who has answered what. It has no I/O and no clock.
+// answer a read, and the servers share the work. But the required servers must answer all of them, because a fault may
+// have taken any key from one node alone. This class only keeps track of who has answered what. It has no I/O and no clock.
 import type { ClientRequest, NodeName } from "../../../cluster/index.js";
 
 interface Server {

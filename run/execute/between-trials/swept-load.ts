@@ -5,6 +5,9 @@
 // A sweep is one read of each key (sweep.ts). It must come before the load overwrites the keys, or a write that the
 // fault has lost would go unnoticed. This class mixes these reads into the workload's own operations, and says when the
 // system has served. A load of bursts overwrites few keys, so unless a node has restarted, its sweep reads only those.
+//
+// This wait needs the answers of the restarted nodes. What the other nodes still owe is read after the trial
+// (each-serves.ts).
 import { canonical, isRefusedCas, keysOf, keysWritten } from "../../../checker/index.js";
 import type { ClientRequest, NodeName, Runtime, Serving } from "../../../cluster/index.js";
 import type { FaultEvent, FaultStage, HistoryEvent } from "../../../history/index.js";
@@ -35,6 +38,8 @@ export interface SweptLoadOptions {
   readonly workloads: readonly SweptWorkload[];
   /** Whether the reads of a sweep must wait too. Default: they never do. */
   readonly isSweepHeld?: () => boolean;
+  /** Whether each server gets all reads of a sweep. Default: only a restarted one does. */
+  readonly readsThroughAll?: boolean;
   readonly serving: Serving;
   /** The nodes that are outside of their groups for now, and so need not answer. Default: none. */
   readonly removedNodes?: () => readonly NodeName[];
@@ -58,6 +63,15 @@ export interface SweptLoadOptions {
  */
 export type Service = "served" | "stalled" | "unasked" | "aborted";
 
+/** The latest sweep, while the load sends the reads that some servers have yet to answer. */
+export interface ResumedSweep {
+  readonly pendingServers: () => readonly NodeName[];
+  /** When a read of a sweep was last answered. */
+  readonly answeredMs: () => number;
+  /** Ends these reads. */
+  readonly end: () => void;
+}
+
 /** What the workloads have tried and achieved since the last fault. */
 interface SinceFault {
   /** For each thread, the operation that it has begun and that has no answer yet, and when that was. */
@@ -79,6 +93,8 @@ const damagedGraceMs = 2_000;
 
 export class SweptLoad implements Generator {
   #sweep: Sweep | null = null;
+  /** The sweep of the latest wait for the system, and whether its remaining reads are being sent. */
+  #latest: { readonly sweep: Sweep; isResumed: boolean } | null = null;
   /**
    * Set after a restart, until the sweep is done. The workload waits meanwhile, since a new put would hide a lost one.
    */
@@ -169,17 +185,37 @@ export class SweptLoad implements Generator {
     });
   }
 
+  resumeSweep(): ResumedSweep {
+    const latest = this.#latest;
+    if (latest !== null) latest.isResumed = true;
+
+    return {
+      pendingServers: () => (this.#isDone ? [] : (latest?.sweep.pendingServers ?? [])),
+      answeredMs: () => this.#sweptMs,
+      end() {
+        if (latest !== null) latest.isResumed = false;
+      },
+    };
+  }
+
   async #wait(signal: AbortSignal): Promise<Service> {
     const { serving, runtime, boundMs, bursts, onStall } = this.options;
     const removed = this.options.removedNodes?.() ?? [];
-    const restarted = serving.answering.filter((node) => this.#restarted.has(node) && !removed.includes(node));
-    const requiredNodes = serving.onlyLeaderServes ? [] : restarted;
+    const members = serving.answering.filter((node) => !removed.includes(node));
+    const restarted = members.filter((node) => this.#restarted.has(node));
+    const readers = this.options.readsThroughAll === true ? members : restarted;
     const reads = this.#readsOf(bursts?.loadRests === true && this.#restarted.size === 0 ? "touched" : "all");
     this.#restarted.clear();
     this.#touchedKeys.clear();
 
-    const sweep = new Sweep(reads, serving.servers, requiredNodes, pollsPerRetry * this.#pollMs);
+    const sweep = new Sweep(
+      reads,
+      serving.servers,
+      serving.onlyLeaderServes ? [] : readers,
+      pollsPerRetry * this.#pollMs,
+    );
     this.#sweep = sweep;
+    this.#latest = { sweep, isResumed: false };
     // Without a sweep, a read of the load must succeed, unless the workload has no reads at all.
     const unread = this.options.workloads.filter(
       ({ reads, readFunctions }) => reads().length === 0 && readFunctions?.length !== 0,
@@ -203,12 +239,13 @@ export class SweptLoad implements Generator {
         burstDueMs = runtime.nowMs() + burstEveryMs + (runtime.nowMs() - beganMs) / 4;
       }
 
-      const pendingServers = sweep.pendingServers.filter((node) => !this.#damaged.has(node));
+      const pendingRestarted = sweep.pendingServers.filter((node) => restarted.includes(node));
+      const pendingServers = pendingRestarted.filter((node) => !this.#damaged.has(node));
       const hasWorkloadServed = this.#isPausedByFault() || (since.hasWritten && since.unread.size === 0);
       const hasServed = sweep.hasReadAll && pendingServers.length === 0 && hasWorkloadServed;
       if (hasServed) {
         servedMs = Math.min(servedMs, runtime.nowMs());
-        const waitsForDamaged = sweep.pendingServers.length > 0 && runtime.nowMs() < servedMs + damagedGraceMs;
+        const waitsForDamaged = pendingRestarted.length > 0 && runtime.nowMs() < servedMs + damagedGraceMs;
         if (!waitsForDamaged) {
           this.#sweep = null;
           return "served";
@@ -254,7 +291,8 @@ export class SweptLoad implements Generator {
     this.#isDone = step.type === "done";
 
     // A burst wakes a resting load when a sweep begins, so that load need not look for one all the time.
-    const maySleep = this.options.bursts?.loadRests === true && this.#sinceFault === null;
+    const isAwaited = this.#sinceFault !== null || this.#latest?.isResumed === true;
+    const maySleep = this.options.bursts?.loadRests === true && !isAwaited;
     if (step.type !== "wait" || maySleep) return step;
     return { type: "wait", untilMs: Math.min(step.untilMs ?? Infinity, soonMs) };
   }
@@ -306,7 +344,7 @@ export class SweptLoad implements Generator {
 
   /** The next read of the sweep for which a thread is free, or null. */
   #nextRead({ nowMs, freeThreads }: GeneratorContext): GeneratorStep | null {
-    const sweep = this.#sweep;
+    const sweep = this.#latest?.isResumed === true ? this.#latest.sweep : this.#sweep;
     const {
       serving: { servers },
       bursts,

@@ -255,6 +255,22 @@ test("a key that has failed since a fault is still tried, although no sweep wait
   expect(await unreadable).toMatchObject([{ node: "n1", keys: ["once1"] }]);
 });
 
+test.for([
+  ["stays unreadable is reported after the bound", Infinity, [{ node: "n1", keys: ["once1"] }]],
+  ["becomes readable within the bound is not reported", 1_500, []],
+] as const)("between two trials, a key that %s", async ([, failsForMs, expected]) => {
+  const world = begin();
+  await world.load(16);
+  const untilMs = Date.now() + failsForMs;
+  world.outcomeOf = ({ node, key }) => (node === "n1" && key === "once1" && Date.now() < untilMs ? "fail" : "ok");
+  await world.sweep();
+
+  const unreadable = world.keys?.unreadableKeys(() => new Set(), signal);
+  await vi.advanceTimersByTimeAsync(2_200);
+
+  expect(await unreadable).toMatchObject(expected);
+});
+
 test("after a disk error, new keys are written until several are acknowledged, and marked as such", async () => {
   const world = begin();
   world.outcomeOf = ({ node }) => (node === "n2" ? "ok" : "fail");

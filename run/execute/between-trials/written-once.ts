@@ -47,7 +47,9 @@ interface Client {
    * true again with the next successful read.
    */
   isAwaited: boolean;
-  /** The final reads that have failed since the client's last success. Absent if there are none. */
+  /** When the read that is under way was sent. Absent if there is none. */
+  readingSinceNs?: number | undefined;
+  /** The reads that have failed since the client's last success, while failures count. Absent if there are none. */
   failing?: FailingReads | undefined;
 }
 
@@ -91,9 +93,9 @@ const sweepAtEnd: SweepSize = { newest: 32, older: 224, waitMs: 5_000 };
 export const afterDiskError = { writes: 8, maxMs: 1_000 };
 /** Damage to a node's files may have hit any key, so that node gets a read of each older key, up to this many. */
 const maxAfterDamage = 2_000;
-/** A node that alternates between answers and errors gets at most this many recovery bounds for its final reads. */
+/** A node that alternates between answers and errors gets at most this many recovery bounds for its reads. */
 const maxBoundsOfRetries = 3;
-/** A client connects anew after so many failed final reads, in case that only its connection is broken. */
+/** A client connects anew after so many failed reads that count, in case that only its connection is broken. */
 const triesPerConnection = 3;
 /** Hooks that do nothing. These requests are not in the history, so nothing needs their times. */
 const untimed = { called: () => undefined, returned: () => undefined };
@@ -149,6 +151,8 @@ export class WrittenOnce {
   #answeredNs = 0;
   /** How many keys have yet to be written after the latest disk error. */
   #keysDueAfterError = 0;
+  /** Whether `unreadableKeys` waits. Failed reads count only then and in the final reads, when no fault is on. */
+  #isWaitingForFailed = false;
   /** Once this is aborted, the clients send nothing more. */
   readonly over = new AbortController();
 
@@ -272,8 +276,8 @@ export class WrittenOnce {
   }
 
   /**
-   * Call this after `readFinally`. Waits while some node answers only with errors, until that has lasted for the
-   * recovery bound, and returns what each such node could not read. `without` gives the nodes that need not answer.
+   * Call this after a trial, or after `readFinally`. Waits while some node answers only with errors, until that has
+   * lasted for the recovery bound, and returns what each such node could not read. `without` gives the nodes that need not answer.
    */
   async unreadableKeys(
     without: () => ReadonlySet<NodeName>,
@@ -288,17 +292,24 @@ export class WrittenOnce {
         return [{ node, keys: [...keys], tries, tried_ms: Math.floor((untilNs - sinceNs) / 1e6), error }];
       });
 
-    // A client may not have tried a failed key since the load ended, or may just have read another key with success.
-    // Its series of failures then has yet to begin.
-    const needsMoreTries = ({ node, failed, failing }: Client): boolean => {
+    // A client may not have tried a failed key since this wait began, or may just have read another key with success.
+    // Its series of failures then has yet to begin. A read that was under way before may be one that hangs.
+    const beganNs = driver.now();
+    const needsMoreTries = ({ node, failed, failing, readingSinceNs = Infinity }: Client): boolean => {
       const triedNs = failing === undefined ? 0 : failing.untilNs - failing.sinceNs;
-      return failed.size > 0 && !without().has(node) && triedNs < boundMs * 1e6;
+      const isInDoubt = failed.size > 0 || readingSinceNs <= beganNs;
+      return isInDoubt && !without().has(node) && triedNs < boundMs * 1e6;
     };
 
-    const giveUpNs = driver.now() + maxBoundsOfRetries * boundMs * 1e6;
+    const giveUpNs = beganNs + maxBoundsOfRetries * boundMs * 1e6;
+    this.#isWaitingForFailed = true;
     while (this.#clients.some(needsMoreTries) && driver.now() < giveUpNs && !signal.aborted)
-      await runtime.delay(retryMs, signal);
-    return failures();
+      await runtime.delay(pollMs, signal);
+    this.#isWaitingForFailed = false;
+
+    const found = failures();
+    for (const client of this.#clients) client.failing = undefined;
+    return found;
   }
 
   get coverage(): WrittenOnceCoverage {
@@ -367,7 +378,9 @@ export class WrittenOnce {
     const { clientsRoute, onlyLeaderServes } = servingIn(this.test);
     const callNs = driver.now();
     const reader = clientsRoute ? "The system" : client.node;
+    client.readingSinceNs = callNs;
     const { outcome, output, error } = await this.#send(client, "get", written.key, null);
+    client.readingSinceNs = undefined;
     if (this.over.signal.aborted) return false;
 
     const isDuringLoad = this.checker.lostFromNs === Infinity;
@@ -377,8 +390,10 @@ export class WrittenOnce {
       // The key goes to the end of the queue.
       client.unread.add(written);
       client.failed.add(written);
-      if (!isDuringLoad) {
-        const { keys = new Set<string>(), sinceNs = callNs, tries = 0 } = client.failing ?? {};
+      if (!isDuringLoad || this.#isWaitingForFailed) {
+        // Between trials, the first of these reads may have been sent during a fault, so its time does not count.
+        const firstNs = isDuringLoad ? driver.now() : callNs;
+        const { keys = new Set<string>(), sinceNs = firstNs, tries = 0 } = client.failing ?? {};
         client.failing = { keys: keys.add(written.key), sinceNs, untilNs: driver.now(), tries: tries + 1, error };
         if ((tries + 1) % triesPerConnection === 0) driver.retire(client.thread);
       }

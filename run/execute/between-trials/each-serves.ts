@@ -1,0 +1,139 @@
+// Waits after a trial until each intact server serves, before the next fault can repair one that does not.
+//
+// The wait after a sequence of faults is content if any server answers (swept-load.ts), so that the next sequence can
+// meet a node that is still recovering. But a follower that has given up on its leader would then go unnoticed:
+//
+//   cut n3 ─► heal ─► n1 and n2 serve, and n3 refuses all clients ··· ─► kill n3 ─► all serve
+//
+// So this check requires of each server what the end of a run requires: an answer, and a read of each key. If a server
+// misses the bound, no further fault begins, and the run ends as if that trial had been its last.
+import type { NodeName } from "../../../cluster/index.js";
+import { lackedProcess, type HistoryEvent, type InvokeEvent, type TimeNs } from "../../../history/index.js";
+import { signalOfWait, type CheckContext, type CheckOutcome, type TrialCheck } from "./check.js";
+import type { ResumedSweep } from "./swept-load.js";
+
+export const eachServesCheck: TrialCheck = {
+  name: "each-serves",
+  task: "wait until each node had served",
+  create(context) {
+    const { serving, recording, resumeSweep } = context;
+    // Where one answer is all that can be required, the wait after the sequence has already seen it.
+    if (resumeSweep === undefined || serving.onlyLeaderServes || serving.answering.length < 2) return null;
+
+    const answers = new Answers();
+    return {
+      see: (event) => answers.see(event),
+      afterSequence: async () => answers.countFrom(recording.nowNs()),
+      async afterTrial(time) {
+        const standby = answers.standby();
+        if (standby !== undefined) return { skippedBecause: `${standby} did not serve before the first fault either` };
+
+        const sweep = resumeSweep();
+        return untilEachServes(context, answers, sweep, signalOfWait(time, context)).finally(sweep.end);
+      },
+    };
+  },
+};
+
+const pollMs = 10;
+/** A resting load sends a burst this often while a server has not answered. */
+const burstEveryMs = 150;
+/** A slow load may not reach every server. The wait ends after this time if the missing ones have had no request. */
+const unaskedMs = 1_000;
+
+async function untilEachServes(
+  context: CheckContext,
+  answers: Answers,
+  sweep: ResumedSweep,
+  signal: AbortSignal,
+): Promise<CheckOutcome | undefined> {
+  const { plan, runtime, recording, aftermath, serving, cluster, requestBurst } = context;
+  const boundMs = plan.recovery_bound_ms;
+  const beganMs = runtime.nowMs();
+
+  for (let burstDueMs = beganMs; !signal.aborted; await runtime.delay(pollMs, signal)) {
+    const unswept = sweep.pendingServers();
+    const missing = aftermath
+      .serversThatMustServe(serving.answering, cluster.nodes)
+      .filter((server) => unswept.includes(server) || !answers.hasAnswered(server));
+    if (missing.length === 0) return "done";
+
+    const nowMs = runtime.nowMs();
+    // A sweep of many keys may take long, and the bound counts anew with each of its answers.
+    const isOverdue = nowMs >= Math.max(beganMs, sweep.answeredMs()) + boundMs;
+    // An early failure may belong to the recovery, so only the second half of the bound is evidence.
+    const halfTimeNs = recording.nowNs() - (boundMs / 2) * 1e6;
+    const failing = isOverdue ? missing.filter((server) => answers.hasFailedSince(server, halfTimeNs)) : [];
+    if (failing.length > 0) return { notServing: failing };
+
+    const isUnasked = nowMs >= beganMs + unaskedMs && !missing.some((server) => answers.wasAsked(server));
+    if (isOverdue || isUnasked) return { skippedBecause: "the load made too few requests" };
+
+    if (nowMs >= burstDueMs) {
+      requestBurst();
+      burstDueMs = nowMs + burstEveryMs;
+    }
+  }
+  return undefined;
+}
+
+/** Follows the history, and knows how each server has answered since the latest sequence of faults. */
+class Answers {
+  /** The open call of each process. */
+  readonly #calls = new Map<number, InvokeEvent>();
+  /** For each server, when its latest successful operation was called. */
+  readonly #answeredCallNs = new Map<string | null, TimeNs>();
+  /** For each server, when its latest operation failed. */
+  readonly #failedNs = new Map<string | null, TimeNs>();
+  readonly #failedBeforeFaults = new Set<string | null>();
+  #hasHadFault = false;
+  #fromNs: TimeNs = 0;
+
+  countFrom(timeNs: TimeNs): void {
+    this.#fromNs = timeNs;
+  }
+
+  see(event: HistoryEvent): void {
+    if (event.type === "fault") this.#hasHadFault = true;
+    if (event.type === "invoke") this.#calls.set(event.process, event);
+    if (event.type !== "ok" && event.type !== "fail" && event.type !== "info") return;
+
+    const call = this.#calls.get(event.process);
+    this.#calls.delete(event.process);
+    if (call === undefined) return;
+
+    if (event.type === "ok") {
+      this.#answeredCallNs.set(call.node, Math.max(call.time, this.#answeredCallNs.get(call.node) ?? 0));
+      return;
+    }
+
+    // A request that may never have left its client says nothing about the server.
+    if (lackedProcess(event.error ?? "")) return;
+    this.#failedNs.set(call.node, event.time);
+    if (!this.#hasHadFault) this.#failedBeforeFaults.add(call.node);
+  }
+
+  /**
+   * Names a server that has only ever refused, also without a fault. The system then has standbys that it does not
+   * declare, and any node may rightly have become one.
+   */
+  standby(): string | undefined {
+    return [...this.#failedBeforeFaults].find((server) => !this.#answeredCallNs.has(server)) ?? undefined;
+  }
+
+  hasAnswered(server: NodeName): boolean {
+    return (this.#answeredCallNs.get(server) ?? -1) >= this.#fromNs;
+  }
+
+  /** Whether an operation of this server has failed since that time, or has been open since then. */
+  hasFailedSince(server: NodeName, timeNs: TimeNs): boolean {
+    const hangs = [...this.#calls.values()].some((call) => call.node === server && call.time <= timeNs);
+    return hangs || (this.#failedNs.get(server) ?? -1) >= timeNs;
+  }
+
+  /** Whether the server has an open operation, or one that has failed since the latest sequence. */
+  wasAsked(server: NodeName): boolean {
+    const hasOpenCall = [...this.#calls.values()].some((call) => call.node === server);
+    return hasOpenCall || (this.#failedNs.get(server) ?? -1) >= this.#fromNs;
+  }
+}
