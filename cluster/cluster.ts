@@ -10,6 +10,7 @@ import type { ExpectedExits } from "./expected-exits.js";
 import type { Address, NodeName } from "./names.js";
 import type { AdminActions } from "./admin-actions.js";
 import type { OutsideService } from "./outside-service/service.js";
+import type { Traffic } from "./traffic.js";
 import type * as parts from "./parts.js";
 import type { ClusterPlan } from "./plan.js";
 import type { Pods } from "./pods.js";
@@ -81,6 +82,7 @@ export interface Parts {
   readonly nodePrograms: parts.Programs;
   readonly links: parts.Links;
   readonly packets: parts.Packets;
+  readonly traffic: Traffic;
   readonly serviceConnections: parts.ServiceConnections;
   readonly clocks: parts.Clocks;
   readonly disks: parts.Disks;

@@ -95,6 +95,7 @@ export type { ProviderSettings } from "./outside-service/ledger.js";
 export { problemOfRoutes, type RouteRules } from "./outside-service/routes.js";
 export { needsOutsideService, serviceUrlVariable, type OutsideService } from "./outside-service/service.js";
 export * from "./pods.js";
+export * from "./traffic.js";
 export * from "./packet-filter/filter.js";
 export * from "./packet-filter/filter-program.js";
 export * from "./packet-filter/filtered-links.js";

@@ -213,6 +213,7 @@ export const runnerDetailShapes: ShapesOf<RunnerDetails> = {
     seen_by: oneOf(transitionSigns),
   }),
   "used-links": object<RunnerDetails["used-links"]>({ links: listOf(isString) }),
+  detour: object<RunnerDetails["detour"]>({ fault: isInteger, between: listOf(isString), through: listOf(isString) }),
   "power-cuts": object<RunnerDetails["power-cuts"]>({ node: isString, cuts: powerCutsShape }),
   flushes: object<RunnerDetails["flushes"]>({
     node: isString,

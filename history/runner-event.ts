@@ -214,6 +214,8 @@ export interface RunnerDetails {
   readonly transition: Transition;
   /** The directions of links, such as "n1>n2", that carried bytes during the load. */
   readonly "used-links": { readonly links: readonly string[] };
+  /** While this partition kept two nodes apart, they were still connected through these services, in this order. */
+  readonly detour: { readonly fault: number; readonly between: readonly string[]; readonly through: readonly string[] };
   /** What a node did with its disks around each power cut. The ages count back from the time of this event. */
   readonly "power-cuts": { readonly node: string; readonly cuts: readonly PowerCutRecord[] };
   /** Whether a node flushed its disks before the writes were acknowledged. Only disks that can lose power tell. */

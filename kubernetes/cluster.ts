@@ -3,7 +3,7 @@ import { resolve } from "node:path";
 import type { V1Pod, VersionInfo } from "@kubernetes/client-node";
 import { ClusterError, RealCluster, requireBooted } from "../cluster/index.js";
 import type { Address, BootReport, ClusterEvent, ClusterOptions, Evidence, FilteredLinks } from "../cluster/index.js";
-import type { NodeName, NodeStatus, Packets, Pods, Processes, Programs, Relay } from "../cluster/index.js";
+import type { NodeName, NodeStatus, Packets, Traffic, Pods, Processes, Programs, Relay } from "../cluster/index.js";
 import { allOrFirstError, deferred, messageOf, unlessAborted, UsageError, type Deferred } from "../common/index.js";
 import { Api } from "./api.js";
 import { Boot, ObstacleWatch } from "./boot.js";
@@ -219,6 +219,8 @@ export class KubernetesCluster extends RealCluster<PodNode, FilteredLinks> {
     observe: async (node) => this.member(node).observeContainers(),
     setPaused: async (node, name, isPaused) => this.member(node).setContainerPaused(name, isPaused),
   };
+
+  readonly traffic: Traffic = { containers: () => this.#running?.traffic.containers() ?? [] };
 
   readonly packets: Packets = {
     drop: async (links, percent) => this.mesh().packets.drop(links, percent),

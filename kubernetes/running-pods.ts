@@ -2,7 +2,7 @@
 // nodes, the packet filters, the cuts and the logs.
 import { setTimeout as elapse } from "node:timers/promises";
 import type { CoreV1Event, KubernetesObject, V1Node, V1Pod, V1Secret, V1Service } from "@kubernetes/client-node";
-import type { ClusterEvent, LogFollower, NodeName } from "../cluster/index.js";
+import type { ClusterEvent, LogFollower, NodeName, Traffic } from "../cluster/index.js";
 import { allOrFirstError } from "../common/index.js";
 import { Agents } from "./agent/agents.js";
 import type { Watched } from "./api.js";
@@ -11,6 +11,7 @@ import type { Installation, PodOwner } from "./manifests/types.js";
 import type { RunNamespace } from "./namespace.js";
 import { Cuts } from "./network/cuts.js";
 import { PodLinks } from "./network/pod-links.js";
+import { watchedPods } from "./network/pod-traffic.js";
 import type { Route } from "./network/tunnels.js";
 import { BackOffs } from "./pods/back-off.js";
 import { Identities, isAgent } from "./pods/identities.js";
@@ -40,6 +41,7 @@ export class RunningPods {
   readonly identities: Identities;
   readonly nodes = new Map<NodeName, PodNode>();
   readonly links: PodLinks;
+  readonly traffic: Traffic;
   readonly cuts: Cuts;
   operator: Operator | null = null;
   readonly #agents: Agents;
@@ -81,7 +83,9 @@ export class RunningPods {
     this.#others = new OtherContainers(this.#logs, emit);
     this.identities = new Identities(installation.owners);
     this.cuts = new Cuts(agents, this.podOf);
-    this.links = new PodLinks({ nodes, agents, probes, podOf: this.podOf, pods: this.pods, services: this.services });
+    const network = { nodes, agents, probes, podOf: this.podOf, pods: this.pods, services: this.services };
+    this.links = new PodLinks(network);
+    this.traffic = { containers: () => watchedPods(network) };
 
     const shared = { agents, logs: this.#logs, backOffs: this.#backOffs, probeEvents: this.#probeEvents, emit };
     for (const node of nodes) {

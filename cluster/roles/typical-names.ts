@@ -71,3 +71,7 @@ export const isDatastore = (name: string, image: string | undefined): boolean =>
 /** Whether a name has a word that is typical of one of these kinds. */
 export const isNamedLike = (name: string, ...kinds: readonly ServiceKind[]): boolean =>
   kinds.some((kind) => typicalWords[kind].test(wordsIn(name)));
+
+/** Whether a service is named like one that calls all nodes for a reason of its own, as a balancer or a monitor does. */
+export const isUsualCaller = (name: string, image: string | undefined): boolean =>
+  [name, bareImageOf(image)].some((text) => isNamedLike(text, "balancer", "gateway", "monitor", "operator", "tool"));

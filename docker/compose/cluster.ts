@@ -20,6 +20,7 @@ import {
 } from "../../cluster/index.js";
 import type { Address, BootReport, ClusterEvent, ClusterOptions, NodeName, NodeStatus } from "../../cluster/index.js";
 import type { Evidence, Inspection, Packets, Processes, RelayTo, Resources } from "../../cluster/index.js";
+import type { Traffic, WatchedContainer } from "../../cluster/index.js";
 import { connectEngine, ContainerLog, createLoopDisks, endsContainer, EngineEvents, Images } from "../index.js";
 import { inspectContainer, newIdentity, readEngine, removeCluster } from "../index.js";
 import type { ContainerEvent, RunIdentity, RunInEngine } from "../index.js";
@@ -46,6 +47,7 @@ import { unsupportedReasonsOf, rejectFileAccess } from "./unsupported.js";
 import { ServiceNode } from "./service-node.js";
 import { endedAtBoot, hostOf, type StartedProject } from "./start.js";
 import { tracingHint } from "./tracing.js";
+import { watchedServices } from "./traffic.js";
 import { ServiceVersions } from "./upgrade.js";
 
 export interface ComposeClusterOptions extends ClusterOptions {
@@ -84,6 +86,7 @@ export class ComposeCluster extends RealCluster<ServiceNode, FilteredLinks> {
   readonly #serviceLogs = new Map<string, ContainerLog>();
   /** A service with a restart policy may fail again and again, and the user needs to read that only once. */
   readonly #toldExits = new Set<string>();
+  #watched: readonly WatchedContainer[] = [];
   #docker: Docker | null = null;
   #events: EngineEvents | null = null;
   /** Minos signals the filters only at the teardown, so an earlier signal means that the engine is shutting down. */
@@ -235,6 +238,7 @@ export class ComposeCluster extends RealCluster<ServiceNode, FilteredLinks> {
     const start = { ...run, project, derived, directory, bootTimeoutMs, signal, onProgress };
     const started = await this.#redirects.startProject(start);
     for (const name of started.services.keys()) this.#hosts.set(name, hostOf(name, started, project.roles.client));
+    this.#watched = watchedServices(started, project.roles.client);
     this.running.resolve({ docker, started });
 
     await allOrFirstError([
@@ -464,6 +468,8 @@ export class ComposeCluster extends RealCluster<ServiceNode, FilteredLinks> {
     drop: async (links, percent) => this.mesh().packets.drop(links, percent),
     observe: async () => this.mesh().packets.observe(),
   };
+
+  readonly traffic: Traffic = { containers: () => this.#watched };
 
   readonly resources: Resources = {
     limitCpu: (node, cores) => this.member(node).limits.limitCpu(cores),

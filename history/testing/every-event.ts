@@ -61,6 +61,7 @@ const runnerDetails: RunnerDetails = {
     seen_by: "traffic",
   },
   "used-links": { links: ["n1>n2"] },
+  detour: { fault: 0, between: ["n1", "n2"], through: ["proxy"] },
   "power-cuts": { node: "n1", cuts: [powerCut] },
   flushes: {
     node: "n1",

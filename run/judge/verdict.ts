@@ -204,7 +204,7 @@ function nothingTestedChecker(record: RunRecord, { unknown }: TestedLists): Chec
 
 /** A checker that only puts the warnings about what could not be tested into the verdict. It is always valid. */
 function warningsChecker({ warnings }: TestedLists): Checker | undefined {
-  return warnings.length === 0 ? undefined : { name: "flushes", check: () => ({ valid: true, warnings }) };
+  return warnings.length === 0 ? undefined : { name: "witness", check: () => ({ valid: true, warnings }) };
 }
 
 /**

@@ -195,7 +195,7 @@ function readListeners(table: string): readonly TcpSocket[] {
 }
 
 /** Reads a row of one of the `tcpTables`. */
-function parseTcpSocket(row: string): TcpSocket {
+export function parseTcpSocket(row: string): TcpSocket {
   const [, local = "", remote = "", state = "", , , , , , inode = ""] = row.trim().split(/\s+/);
   const [localHex = "", localPort = ""] = local.split(":");
   const [remoteHex = "", remotePort = ""] = remote.split(":");

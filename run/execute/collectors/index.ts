@@ -3,6 +3,7 @@ import type { Checker } from "../../../checker/index.js";
 import type { StatusSample } from "../../../cluster/index.js";
 import type { Collector, CollectorContext, CreateCollector, EndOfLoad, Findings } from "./collector.js";
 import { collectDecidedLogs } from "./decided-logs.js";
+import { collectDetours } from "./detours.js";
 import { collectFlushes } from "./flushes.js";
 import { collectPowerCuts } from "./power-cuts.js";
 import { collectReplicaDigests } from "./replica-digests.js";
@@ -18,6 +19,7 @@ const allCollectors: readonly CreateCollector[] = [
   collectPowerCuts,
   collectFlushes,
   collectUsedLinks,
+  collectDetours,
   collectServiceCalls,
   collectRequests,
   collectDecidedLogs,

@@ -17,6 +17,7 @@ import {
   whyFailedWriteNotTested,
 } from "./call-errors.js";
 import {
+  whyBypassed,
   whyCrashPointNotReached,
   whyDamageNotRead,
   whyFullDiskNotMet,
@@ -95,6 +96,7 @@ export const entriesOfFaults: Readonly<Record<TestedByFault, FaultEntry>> = {
   partitions: {
     topic: "partitions",
     message: "Partitions and resets were not tested. That takes a cut of a link that the system uses.",
+    whyNoEffect: whyBypassed,
   },
   "late-messages": {
     message:

@@ -2,6 +2,7 @@
 // (witness.ts). Each rule asks whether a node has met the fault in the way that one entry of entries.ts needs. The
 // longer rules are in power-cuts.ts and call-errors.ts.
 import { isReadPoint } from "../../../cluster/index.js";
+import { runnerEvents } from "../../../history/index.js";
 import { testedNothing, type Candidate, type Rejection } from "./rule.js";
 import { nodesOfTarget, serviceOf, type WitnessInput } from "./run-facts.js";
 
@@ -54,6 +55,23 @@ export function whyNotLeader({ fault, node, facts }: Candidate): Rejection | nul
 
 function leadersIn({ status }: WitnessInput["samples"][number]): readonly string[] {
   return status?.groups.flatMap(({ leader }) => leader ?? []) ?? [];
+}
+
+/**
+ * A partition must have left the nodes no other way to each other. A detour that was seen during any partition counts
+ * for all that cut the same nodes, because a short cut may not have seen its traffic.
+ */
+export function whyBypassed({ fault, facts }: Pick<Candidate, "fault" | "facts">): Rejection | null {
+  const cutPairs = new Set(fault.targets.map((link) => nodesOfTarget(link).toSorted().join()));
+  const detours = runnerEvents(facts.input.history.others, "detour").map(({ detail }) => detail);
+  const detour = detours.find(({ between }) => cutPairs.has(between.toSorted().join()));
+  if (detour === undefined) return null;
+
+  const { between, through } = detour;
+  return {
+    why: `${between.join(" and ")} still reached each other through ${through.join(" and ")} during the cut`,
+    advice: `let ${through.join(" and ")} get faults too, and write a partition with scope: all (docs/compose.md#detours)`,
+  };
 }
 
 /** The node must have got held bytes from a peer, and newer ones from the same peer before them. */

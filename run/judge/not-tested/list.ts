@@ -12,6 +12,7 @@ import { builtInKinds, type TestedByFault } from "../../../nemesis/index.js";
 import type { Workload } from "../../../workloads/index.js";
 import type { SnapshotCounts } from "../../run-record.js";
 import { entriesOfFaults, entriesOfStatuses, entriesWithoutFault } from "./entries.js";
+import { whyBypassed } from "./fault-rules.js";
 import { warnOfMissingFlushes } from "./flushes.js";
 import { beyondPods } from "./pods.js";
 import { hasDataOnDisk } from "./power-cuts.js";
@@ -39,7 +40,7 @@ export interface TestedLists {
   readonly notTested: readonly NotTested[];
   /** Why the run is unknown, if none of its faults has tested anything. Otherwise the list is empty. */
   readonly unknown: readonly UnknownReason[];
-  /** Names what the system does that keeps an entry from being tested, and that is probably a bug. */
+  /** Names what the system does that keeps an entry from being tested, and that a user would not expect. */
   readonly warnings: readonly string[];
 }
 
@@ -70,7 +71,15 @@ export function testedIn(input: ListInput): TestedLists {
   // Only a system that denies being durable has no reason to flush. A user who cuts the power of any other wants to know.
   const mustFlush = input.system.claimsDurability !== false;
   const warnings = mustFlush ? warnOfMissingFlushes(facts, (node) => hasDataOnDisk(node, facts)) : [];
-  return { tested, notTested, unknown: whyNothingTested(facts), warnings };
+  const ofDetours = notTested.some(({ id }) => id === "partitions") ? warnOfDetour(facts) : [];
+  return { tested, notTested, unknown: whyNothingTested(facts), warnings: [...warnings, ...ofDetours] };
+}
+
+/** A verdict that is valid under a partition is misleading if the data went around it, so that stands beside it. */
+function warnOfDetour(facts: RunFacts): readonly string[] {
+  const partitions = facts.input.faults.filter((fault) => entryIdsOf(fault).includes("partitions"));
+  const [rejection] = partitions.flatMap((fault) => whyBypassed({ fault, facts }) ?? []);
+  return rejection === undefined ? [] : [`A partition does not count as tested, because ${rejection.why}.`];
 }
 
 /** The entry for a run in which a supervisor could have hidden a crash. */
