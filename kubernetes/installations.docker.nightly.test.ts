@@ -25,6 +25,7 @@ const mistakes = [
   {
     name: "an unknown kind",
     objects: [objectOf("v1", "ConfigMapp", "extra")],
+    settings: { allow: ["kind:ConfigMapp"] },
     code: 254,
     message: /does not know the kind ConfigMapp/,
   },

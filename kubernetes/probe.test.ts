@@ -14,7 +14,8 @@ const refusing = (isRefused: (asked: V1ResourceAttributes) => boolean) => ({
 });
 
 function database(allow: readonly string[]) {
-  const text = "{ apiVersion: example.test/v1, kind: Database, metadata: { name: db }, spec: { instances: 3 } }";
+  const text =
+    "{ apiVersion: example.test/v1, kind: Database, metadata: { name: db }, spec: { instances: 3, image: 'db:1' } }";
   return readManifests([folderWith({ "db.yaml": text }).cwd], { allow });
 }
 

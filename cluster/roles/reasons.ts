@@ -9,7 +9,7 @@ export interface ExplainedRoles {
   readonly reasons: ReadonlyMap<string, string>;
 }
 
-interface Narrowing<Candidate> {
+export interface Narrowing<Candidate> {
   /**
    * Keeps only the candidates with the highest score. True scores higher than false. The two texts become the reasons
    * of the candidates that are kept and dropped.

@@ -23,8 +23,6 @@ const typicalWords = {
   // These help to develop or to operate a system.
   helper: anyOf("watchtower autoheal certbot letsencrypt playwright cypress selenium ngrok cloudflared docs"),
   operator: anyOf("operator controller.manager"),
-  // These serve the API server of Kubernetes, and not the clients of a system.
-  admission: anyOf("admission webhook *injector"),
   // These exercise a system or help to look into it, even if they have a port.
   tool: anyOf("*tools? toolset toolbox debug load.?gen* load.?test* locust canary"),
   pages: anyOf("front frontend spa portal static assets"),
@@ -35,6 +33,7 @@ const typicalWords = {
   background: anyOf(`*workers? *consumers? *scheduler cron* beat clock housekeeping sidekiq celery* queue jobs? tasks?
     async relay runner processor`),
   balancer: anyOf("lb *balancer routers? *bouncer *pool pooler haproxy nginx traefik envoy caddy"),
+  proxy: anyOf("*proxy*"),
   gateway: anyOf("gateway gw *proxy* api s3* front*"),
   coordinator: anyOf(`zk zoo (?:zoo)?keeper etcd consul pd controller *coord coordinator manager meta* config*
     discovery *lookup* sentinel arbiter witness`),
@@ -63,6 +62,10 @@ export const wordsIn = (text: string): string => (text.toLowerCase().match(/s3[a
 
 /** Returns the name of an image without its registry and its tag. */
 export const bareImageOf = (image = ""): string => image.replace(/@.*/, "").replaceAll(registryAndTag, "");
+
+/** Whether an image is named like an add-on of another, as `redis-sentinel` is of `redis`. */
+export const isImageNamedAfter = (image: string, other: string): boolean =>
+  bareImageOf(image).startsWith(`${bareImageOf(other)}-`);
 
 /** Whether a service is a well-known database, queue, cache or object store. */
 export const isDatastore = (name: string, image: string | undefined): boolean =>

@@ -1,9 +1,9 @@
 // Reads the consents of a run. Most are plain names. The consent `host:NAME[:PORT]` lets the pods reach one further host.
-import { isIP } from "node:net";
+import { BlockList, isIP } from "node:net";
 import { allowedBy, type RoleChoice } from "../../cluster/roles/index.js";
 import { UsageError } from "../../common/index.js";
 import type { Extension } from "./extension.js";
-import { consents, type AllowedHost, type Installation } from "./types.js";
+import { consents, type AllowedHost, type Consent, type Installation } from "./types.js";
 
 const prefix = "host:";
 const maxPort = 65_535;
@@ -29,6 +29,17 @@ export function describeHost({ host, port }: AllowedHost): string {
 /** The value of `--allow` that lets the pods reach this host. */
 export const consentFor = (host: AllowedHost): string => `${prefix}${describeHost(host)}`;
 
+/** Whether a consent covers a host that the manifests mention. They often state the port elsewhere, or not at all. */
+export function covers(consent: AllowedHost, { host, port }: AllowedHost): boolean {
+  if (consent.port !== null && port !== null && consent.port !== port) return false;
+  if (ipVersionOf(consent.host) !== 4 || isIP(host) !== 4) return consent.host === host;
+
+  const [address = "", length = "32"] = consent.host.split("/");
+  const range = new BlockList();
+  range.addSubnet(address, Number(length));
+  return range.check(host);
+}
+
 function parseHost(consent: string, origin: string): AllowedHost {
   const { inBrackets, plain, port } = hostAndPort.exec(consent.slice(prefix.length))?.groups ?? {};
   const host = inBrackets ?? plain ?? "";
@@ -43,21 +54,26 @@ function parseHost(consent: string, origin: string): AllowedHost {
   );
 }
 
+const isForUnknown = (value: string): value is Consent => /^(?:kind|annotation):[\w./-]+$/.test(value);
+
 /** Returns all that `x-minos.allow` and `--allow` name. Throws UsageError for a value that is no consent. */
 export function consentsOf(
   extension: Extension,
   choice: RoleChoice,
   file: string,
 ): Pick<Installation, "allowed" | "allowedHosts"> {
-  const plainNames = (values: readonly string[] = []) => values.filter((value) => !value.startsWith(prefix));
+  const plainNames = (values: readonly string[] = []) =>
+    values.filter((value) => !value.startsWith(prefix) && !isForUnknown(value));
   const hosts = (origin: string, values: readonly string[] = []) =>
     values.filter((value) => value.startsWith(prefix)).map((value) => parseHost(value, origin));
 
   const stated = { ...extension, allow: plainNames(extension.allow) };
-  // The form of a host is listed only so that the error for an unknown value shows it.
-  const names = allowedBy(stated, { allow: plainNames(choice.allow) }, [...consents, `${prefix}NAME[:PORT]`], file);
+  // These forms are listed only so that the error for an unknown value shows them.
+  const forms = [`${prefix}NAME[:PORT]`, "kind:KIND", "annotation:NAME"];
+  const names = allowedBy(stated, { allow: plainNames(choice.allow) }, [...consents, ...forms], file);
+  const forUnknown = [...(extension.allow ?? []), ...(choice.allow ?? [])].filter(isForUnknown);
   return {
-    allowed: names.flatMap((name) => consents.filter((consent) => consent === name)),
+    allowed: [...names.flatMap((name) => consents.filter((consent) => consent === name)), ...forUnknown],
     allowedHosts: [...hosts(`${file}: x-minos.allow`, extension.allow), ...hosts("--allow", choice.allow)],
   };
 }

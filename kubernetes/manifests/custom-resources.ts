@@ -21,9 +21,9 @@ const countField =
 /** Matches the kinds that describe something inside a system or beside it. The `replicas` of a topic are no pods. */
 const podlessKind =
   /(?:Topic|User|Role|Queue|Stream|Consumer|Bucket|Index|Table|Keyspace|Backup|Restore|Snapshot|Schedule|Monitor|Rule|Policy|Certificate|Issuer|Secret|Config|Configuration|Template|Connector|Job)$/;
-/** Matches the sections whose numbers count something else than lasting pods. */
+/** Matches the sections whose numbers count something else than lasting pods, or pods that are made elsewhere. */
 const podlessSection =
-  /^(?:config|parameters|settings|resources|metadata|env)$|backup|retention|autoscal|strategy|budget|volumeClaim|persistence/i;
+  /^(?:config|parameters|settings|resources|metadata|env|values(?:Object)?|manifests?|forProvider)$|backup|retention|autoscal|strategy|budget|volumeClaim|persistence/i;
 /** Matches the sections that only wrap others, and so lend no name to pods. */
 const wrapperSection = /^(?:spec|template|layout|deployment|statefulSet|override|replication)$/i;
 

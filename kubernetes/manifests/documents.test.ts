@@ -18,7 +18,7 @@ test("octal numbers and booleans are those of YAML 1.1, but times, dates and x-m
   const values = "values: [0755, yes, off, 'no', 12:30, 2020-01-01, ., '{{ x }}']";
 
   const manifests = read([
-    `apiVersion: v1\nkind: Odd\nmetadata: {name: a}\n${values}`,
+    `apiVersion: v1\nkind: ConfigMap\nmetadata: {name: a}\n${values}`,
     store("db"),
     "x-minos: {convergence: on}",
   ]);

@@ -27,6 +27,10 @@ export interface SetFacts extends PodSet {
   readonly isIdle: boolean;
   /** Whether the manifests would open it to requests from outside the cluster. */
   readonly isExposed: boolean;
+  /** Whether an Ingress or a route sends it all of `/api` (2), all other paths (1), or neither (0). */
+  readonly routeRank: number;
+  /** Whether the API server calls it, as it does a webhook, or whether it may change the configurations of webhooks. */
+  readonly extendsKubernetes: boolean;
   /** The other sets whose Services its configuration mentions. */
   readonly uses: readonly string[];
   /** Whether it is a well-known database or queue, or a custom resource, which is most often one. */
@@ -80,6 +84,16 @@ const isExposed = (service: ManifestObject, objects: Objects): boolean =>
   ["LoadBalancer", "NodePort"].includes(textAt(service, "spec.type")) ||
   objects.some((object) => isEntrance(object) && textsIn(object["spec"]).includes(service.metadata.name));
 
+function routeRankOf(services: Objects, objects: Objects): number {
+  const names = services.map(({ metadata }) => metadata.name);
+  const maps = objects.filter(isEntrance).flatMap((entrance) => mapsIn(entrance["spec"]));
+  const routes = maps.filter((map) =>
+    textsIn([map["backend"], map["backendRefs"]]).some((text) => names.includes(text)),
+  );
+  const paths = routes.flatMap((route) => textsIn([route["path"], route["matches"]]));
+  return paths.some((path) => /^\/api\/?$/.test(path)) ? 2 : Number(paths.includes("/"));
+}
+
 /** Returns the words that may be host names in a set's commands and variables, and in the ConfigMaps and Secrets it names. */
 function wordsToldTo({ object, spec }: PodSet, objects: Objects): readonly string[] {
   const mentioned = textsIn(spec);
@@ -95,18 +109,35 @@ function wordsToldTo({ object, spec }: PodSet, objects: Objects): readonly strin
   return [...new Set(texts.flatMap((text) => text.split(/[^\w-]+/)))];
 }
 
-function hasOperatorRights({ object, spec }: PodSet, objects: Objects): boolean {
-  if (isCustom(object)) return false;
+/** Returns the rules of the roles that the manifests bind to the set's account. */
+function rightsOf({ object, spec }: PodSet, objects: Objects): readonly unknown[] {
+  if (isCustom(object)) return [];
 
   const account = textAt(spec, "serviceAccountName") || textAt(spec, "serviceAccount") || "default";
   const bindings = objects.filter((binding) =>
     listAt(binding, "subjects").some((subject) => textAt(subject, "name") === account),
   );
   const roleNames = new Set(bindings.map((binding) => textAt(binding, "roleRef.name")));
-  const rules = objects.filter(({ metadata }) => roleNames.has(metadata.name)).flatMap((role) => listAt(role, "rules"));
-  const lists = (rule: unknown, field: string, wanted: readonly string[]): boolean =>
-    wanted.some((name) => listAt(rule, field).includes(name));
+  return objects.filter(({ metadata }) => roleNames.has(metadata.name)).flatMap((role) => listAt(role, "rules"));
+}
 
+const lists = (rule: unknown, field: string, wanted: readonly string[]): boolean =>
+  wanted.some((name) => listAt(rule, field).includes(name));
+
+function extendsKubernetes(set: PodSet, objects: Objects): boolean {
+  const callees = objects.flatMap((object) => [
+    ...listAt(object, "webhooks").map((webhook) => textAt(webhook, "clientConfig.service.name")),
+    isOfKind(object, "APIService") ? textAt(object, "spec.service.name") : "",
+  ]);
+  const configurations = ["mutatingwebhookconfigurations", "validatingwebhookconfigurations"];
+  return (
+    servicesOf(set, objects).some(({ metadata }) => callees.includes(metadata.name)) ||
+    rightsOf(set, objects).some((rule) => lists(rule, "resources", configurations))
+  );
+}
+
+function hasOperatorRights(set: PodSet, objects: Objects): boolean {
+  const rules = rightsOf(set, objects);
   const definitions = objects.filter((other) => isOfKind(other, definitionKind));
   const groups = [
     ...objects.filter(isCustom).map(groupOf),
@@ -176,7 +207,7 @@ export function factsOf(sets: readonly PodSet[], objects: Objects): readonly Set
   // An operator names its Services after the resource.
   const isMentioned = (set: PodSet, words: readonly string[]): boolean =>
     isCustom(set.object)
-      ? words.some((word) => `${word}-`.startsWith(`${set.name}-`))
+      ? words.some((word) => `${word}-`.startsWith(`${set.stem}-`))
       : servicesOf(set, objects).some(({ metadata }) => words.includes(metadata.name));
 
   return sets.map((set) => {
@@ -198,6 +229,8 @@ export function factsOf(sets: readonly PodSet[], objects: Objects): readonly Set
       takesRequests: isCustom(object) || services.some(isForRequests),
       isIdle: isIdle(set),
       isExposed: services.some((service) => isExposed(service, objects)),
+      routeRank: routeRankOf(services, objects),
+      extendsKubernetes: extendsKubernetes(set, objects),
       uses: used.map((other) => other.name),
       isDatastore: isCustom(object)
         ? !isNamedLike(tellingName, "balancer", "gateway")

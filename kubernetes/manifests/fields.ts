@@ -60,3 +60,27 @@ export function withMapsChanged<Value>(value: Value, change: (map: Fields) => Fi
 
 export const withoutKeys = <Value>(map: Readonly<Record<string, Value>>, keys: RegExp): Record<string, Value> =>
   Object.fromEntries(Object.entries(map).filter(([key]) => !keys.test(key)));
+
+/** A text, and the name of the field, variable or option whose value it is. */
+export interface NamedText {
+  readonly name: string;
+  readonly text: string;
+}
+
+/** Returns the name under which a map holds the value of `field`. A variable has its name beside its value. */
+export const nameOfValue = (map: Fields, field: string): string =>
+  (/^values?$/.test(field) && (textAt(map, "name") || textAt(map, "key"))) || field;
+
+/** Returns the name of an item in a list. That is the option before it, as in `[--join, db]`, or else the list's own. */
+export function nameOfItem(list: readonly unknown[], index: number, nameOfList: string): string {
+  const before = list[index - 1];
+  return typeof before === "string" && /^--?[a-z][\w.-]*$/i.test(before) ? before : nameOfList;
+}
+
+/** Returns all texts in a value, at any depth. */
+export function namedTextsIn(value: unknown, name = ""): readonly NamedText[] {
+  if (typeof value === "string") return [{ name, text: value }];
+  if (Array.isArray(value)) return value.flatMap((item, index) => namedTextsIn(item, nameOfItem(value, index, name)));
+  if (!isFields(value)) return [];
+  return Object.entries(value).flatMap(([field, inner]) => namedTextsIn(inner, nameOfValue(value, field)));
+}

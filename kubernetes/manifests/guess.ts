@@ -4,7 +4,15 @@
 // Manifests state what a compose file only hints at: what is a job, what is replicated, and what takes requests. On the
 // other hand, they have no `depends_on`, and a chart seldom holds anything unrelated. So every set that is not plainly a
 // tool gets faults, whether or not Minos sees who uses it.
-import { narrowing, type ExplainedRoles } from "../../cluster/roles/index.js";
+import {
+  isImageNamedAfter,
+  isInnerProxy,
+  narrowing,
+  preferByCalls,
+  reachableFrom,
+  usesData,
+  type ExplainedRoles,
+} from "../../cluster/roles/index.js";
 import type { SetFacts } from "./facts.js";
 import { isCustom } from "./kinds.js";
 
@@ -15,53 +23,57 @@ export function operatorsAmong(sets: readonly SetFacts[]): readonly SetFacts[] {
   return operators.toSorted((a, b) => scoreOf(b) - scoreOf(a));
 }
 
-const usesDatastore = (set: SetFacts, all: readonly SetFacts[]): boolean =>
-  !set.isDatastore && all.some(({ name, isDatastore }) => isDatastore && set.uses.includes(name));
-
 /** Returns why a set is no part of the system, or null if it may be a part. */
 function whyOutsideSystem(set: SetFacts, all: readonly SetFacts[]): string | null {
   if (set.hasLastingVolume && set.members.length > 1) return null;
 
+  // Nobody runs several replicas of a tool and exposes them, so these are an application, whatever they are called.
+  if (set.isExposed && set.members.length > 1 && usesData(set, all)) return null;
+
   if (set.isIdle) return "only waits for commands";
   if (set.isNamedLike("tool")) return "named like a tool";
   if (set.isNamedLike("monitor")) return "named like a dashboard or a monitor";
-  if (set.isNamedLike("admission") && !usesDatastore(set, all)) return "named like an extension of Kubernetes";
+  if (set.extendsKubernetes && !usesData(set, all)) return "an extension of Kubernetes";
   if (set.isNamedLike("backup")) return "named like a backup";
-  if (set.isNamedLike("helper", "mock") && !usesDatastore(set, all)) return "named like a helper or a stand-in";
+  if (set.isNamedLike("helper", "mock") && !usesData(set, all)) return "named like a helper or a stand-in";
 
   // A front end that calls nothing only delivers pages, and the browser then calls an API that is exposed too.
-  const hasExposedApi = all.some((other) => other.isExposed && usesDatastore(other, all));
+  const hasExposedApi = all.some((other) => other.isExposed && usesData(other, all));
   if (set.isNamedLike("pages") && set.uses.length === 0 && hasExposedApi) return "named like a front end";
   return set.isNamedLike("job") && !set.takesRequests ? "named like a tool, and without a Service" : null;
 }
 
-/** Counts the sets that a set uses, directly or through others. */
-function countReachable(start: SetFacts, all: readonly SetFacts[]): number {
-  const found = new Set([start]);
-  for (const { uses } of found) for (const set of all) if (uses.includes(set.name)) found.add(set);
-  return found.size;
+/** Whether the datastores only serve another set. A sentinel or a console that is named after one is no such set. */
+function hasApplication(sets: readonly SetFacts[]): boolean {
+  const isAddOn = (set: SetFacts): boolean =>
+    sets.some((other) => other.isDatastore && other.image !== "" && isImageNamedAfter(set.image, other.image));
+  return sets.some((set) => set.takesRequests && usesData(set, sets) && !isAddOn(set));
 }
 
 /** A client speaks one protocol, so each kind of evidence, strongest first, narrows the choice down to one tier. */
 function chooseServers(sets: readonly SetFacts[], reasons: Map<string, string>): readonly SetFacts[] {
-  const hasExposedApi = sets.some((set) => set.isExposed && usesDatastore(set, sets));
   const isFrontEnd = (set: SetFacts): boolean =>
-    hasExposedApi && set.isNamedLike("frontEnd", "website") && !usesDatastore(set, sets);
+    set.isNamedLike("frontEnd", "website") &&
+    !usesData(set, sets) &&
+    sets.some((api) => api.isExposed && usesData(api, sets));
 
-  const { prefer, winners } = narrowing(sets, reasons);
+  const choice = narrowing(sets, reasons);
+  const { prefer, winners } = choice;
   prefer((set) => set.takesRequests, "behind a Service", "behind no Service");
+  preferByCalls(choice, sets, hasApplication(sets));
   prefer((set) => !set.isNamedLike("coordinator"), "in front of the coordinators", "named like a coordinator");
   prefer((set) => !set.isNamedLike("storage", "follower"), "in front of the backends", "named like a backend");
   prefer((set) => !set.isNamedLike("background"), "in front of the workers", "named like a worker");
   prefer((set) => !set.isDatastore, "in front of the databases and queues", "a database or a queue");
   prefer((set) => !isFrontEnd(set), "the API behind a front end", "named like a front end");
   prefer((set) => set.isExposed, "open to requests from outside", "not open to requests from outside");
+  prefer((set) => set.routeRank, "on the main route from outside", "on a side route from outside");
   prefer(
-    (set) => set.isNamedLike("balancer", "gateway"),
+    (set) => set.isNamedLike("balancer", "gateway") && !isInnerProxy(set, sets),
     "named like a proxy or a gateway",
     "behind a proxy or a gateway",
   );
-  prefer((set) => countReachable(set, sets), "in front of the most services", "behind other services");
+  prefer((set) => reachableFrom(set, sets).length, "in front of the most services", "behind other services");
   prefer((set) => !set.hasLastingVolume, "in front of the pods that keep data", "keeps data for other pods");
   prefer((set) => set.members.length > 1, "replicas of one program", "not replicated");
   prefer((set, [first]) => set.tier === first?.tier, "first in the manifests", "another program than the servers'");

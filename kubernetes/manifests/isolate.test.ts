@@ -37,17 +37,6 @@ test("a reference inside a Secret moves, and binary data stays", () => {
   expect(secret?.["data"]).toEqual({ url: btoa("db.run.svc"), key: "//79" });
 });
 
-test("a namespace that shows only in the name of a Service moves too, and a foreign one gets a note", () => {
-  const manifests = read([
-    store("db"),
-    service("db"),
-    object("ConfigMap", "it", { data: { hosts: "db.live.svc mail.corp.svc" } }),
-  ]);
-
-  expect(manifests.objectsIn("run")[1]?.["data"]).toEqual({ hosts: "db.run.svc mail.corp.svc" });
-  expect(manifests.notes).toContain("the pods may call mail.corp.svc, which is outside the run");
-});
-
 test("a binding for the whole cluster has no namespace, and its subjects move", () => {
   const binding = created(
     object("ClusterRoleBinding", "it", { subjects: [{ name: "prod", namespace: "prod" }] }, { namespace: "prod" }),
@@ -101,6 +90,30 @@ test("a Service gets no address, port or name outside the cluster", () => {
   );
 });
 
+test("only annotations that are known to stay inside are kept, also in a pod's template, and the others are named", () => {
+  const known = { "checksum/config": "1", "helm.sh/resource-policy": "keep", "example.org/tuning": "fast" };
+  const unknown = { "vault.example/inject": "true", "mesh.example.org/export": "all" };
+  const given = resource("Base", "it", { size: 1, template: { metadata: { annotations: { ...known, ...unknown } } } });
+  const annotationsWith = (allow: readonly string[]) =>
+    valueAt(read([given], { allow }).objectsIn("run")[0], "spec.template.metadata.annotations");
+
+  expect(annotationsWith([])).toEqual(known);
+  expect(read([given]).notes.join()).toContain("keeps one): vault.example/inject, mesh.example.org/export");
+  expect(annotationsWith(["annotation:vault.example/inject", "annotation:mesh.example.org"])).toEqual({
+    ...known,
+    ...unknown,
+  });
+});
+
+test("an annotation that a pod reads itself is kept", () => {
+  const annotations = { "shop.example/zone": "a" };
+  const env = [{ name: "ZONE", valueFrom: { fieldRef: { fieldPath: "metadata.annotations['shop.example/zone']" } } }];
+
+  expect(
+    created(object("Pod", "it", { spec: { containers: [{ env }] } }, { annotations }))?.metadata.annotations,
+  ).toEqual(annotations);
+});
+
 test("definitions come first and custom resources last, and what is left out gets a note", () => {
   const hook = (name: string) => ({
     ...workload("Job", name, 1),
@@ -136,8 +149,14 @@ test("two different objects cannot share a name, even if their namespaces differ
 test.each([
   ["belongs to the whole cluster", "cluster-objects", object("ClusterRole", "it")],
   ["uses hostPath", "host-access", store("it", { pod: { volumes: [{ hostPath: { path: "/" } }] } })],
-  ["uses hostNetwork", "host-access", resource("Base", "it", { pod: { hostNetwork: true } })],
-  ["uses a port of the machines", "host-access", resource("Base", "it", { listeners: [{ type: "nodeport" }] })],
+  ["uses hostNetwork", "host-access", resource("Base", "it", { size: 1, pod: { hostNetwork: true } })],
+  [
+    "uses a port of the machines",
+    "host-access",
+    resource("Base", "it", { size: 1, listeners: [{ type: "nodeport" }] }),
+  ],
+  ["uses quobyte", "host-access", store("it", { pod: { volumes: [{ name: "old", quobyte: { volume: "real" } }] } })],
+  ["uses BPF", "host-access", store("it", { container: { securityContext: { capabilities: { add: ["BPF"] } } } })],
   ["uses hostPID", "host-access", store("it", { pod: { hostPID: true } })],
   ["uses hostPort", "host-access", store("it", { container: { ports: [{ hostPort: 80 }] } })],
   [

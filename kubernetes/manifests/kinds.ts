@@ -61,13 +61,19 @@ export function podTemplateOf(object: ManifestObject): Fields | null {
 export const containersOf = (object: ManifestObject): readonly unknown[] =>
   listAt(podTemplateOf(object), "spec.containers");
 
-/** Returns the entries of a ConfigMap, or those of a Secret in plain text. */
+/** Returns the entries of a ConfigMap or of a Secret in plain text. */
 export function contentOf(object: ManifestObject): Labels {
-  if (isOfKind(object, "ConfigMap")) return textsAt(object, "data");
-  if (!isOfKind(object, "Secret")) return {};
+  const encodedField = encodedFieldOf(object);
+  if (encodedField === null) return {};
 
-  const decoded = Object.entries(textsAt(object, "data")).map(
+  const decoded = Object.entries(textsAt(object, encodedField)).map(
     ([key, value]) => [key, Buffer.from(value, "base64").toString()] as const,
   );
-  return { ...Object.fromEntries(decoded), ...textsAt(object, "stringData") };
+  return { ...Object.fromEntries(decoded), ...textsAt(object, object.kind === "Secret" ? "stringData" : "data") };
+}
+
+/** Returns the field whose entries are in Base64, or null if the kind has none. */
+export function encodedFieldOf(object: ManifestObject): string | null {
+  if (isOfKind(object, "Secret")) return "data";
+  return isOfKind(object, "ConfigMap") ? "binaryData" : null;
 }

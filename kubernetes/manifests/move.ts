@@ -2,49 +2,33 @@
 //
 // A missed reference is dangerous: a copy that still dials `db-0.db.prod.svc` would join the real cluster. But a namespace
 // is often called like its system, or `default`, so its name is replaced only where the context shows what it means.
+// Afterwards Minos searches the moved objects once more, and refuses them if a name still leads to an old namespace.
+import { UsageError } from "../../common/index.js";
 import { escapeRegExp } from "../../history/index.js";
 import {
   fieldsAt,
   isFields,
   listAt,
   mapsIn,
+  nameOfItem,
+  nameOfValue,
   textAt,
   textsAt,
-  textsIn,
   withMapsChanged,
   type Fields,
 } from "./fields.js";
-import { contentOf, definitionKind, isClusterWide, isCustom, isOfKind, podTemplateOf } from "./kinds.js";
-import type { ManifestObject } from "./types.js";
+import { hostsIn, isInNamespaces, ownServicePattern, platformHosts } from "./hosts.js";
+import { definitionKind, encodedFieldOf, isClusterWide, isCustom, isOfKind, podTemplateOf, titleOf } from "./kinds.js";
+import type { Labels, ManifestObject } from "./types.js";
 
 type Objects = readonly ManifestObject[];
 
 const namespaceLabel = "kubernetes.io/metadata.name";
 /** Matches the name of a field, a variable or an option that holds namespaces. */
 const namespaceKey = /namespaces?(?:_?name)?$|(?:^|_)ns$|^-n$|^kubernetes\.io\/metadata\.name$/i;
-/** Captures the Service and the namespace of a DNS name. */
-const serviceHost = /(?<![a-z\d-])([a-z\d-]+)\.([a-z\d-]+)\.svc\b/g;
-/** The Services of Kubernetes itself, which stay where they are. */
-const platformHosts = ["kubernetes.default", "kube-dns.kube-system", "coredns.kube-system"];
 
 const namesOfKind = (objects: Objects, kind: string): readonly string[] =>
   objects.filter((object) => isOfKind(object, kind)).map(({ metadata }) => metadata.name);
-
-/** Returns a pattern for the names of the manifests' Services, and of those that an operator may make. */
-function ownServicePattern(objects: Objects): string {
-  const ofOperators = objects.filter(isCustom).map(({ metadata }) => `${escapeRegExp(metadata.name)}(?:-[a-z\\d-]+)?`);
-  return [...namesOfKind(objects, "Service").map(escapeRegExp), ...ofOperators].join("|") || "(?!)";
-}
-
-function hostsIn(objects: Objects): readonly { readonly service: string; readonly namespace: string }[] {
-  const texts = objects.flatMap((object) =>
-    isOfKind(object, definitionKind) ? [] : textsIn([object, contentOf(object)]),
-  );
-  const hosts = texts
-    .flatMap((text) => [...text.matchAll(serviceHost)])
-    .map(([, service = "", namespace = ""]) => ({ service, namespace }));
-  return hosts.filter(({ service, namespace }) => !platformHosts.includes(`${service}.${namespace}`));
-}
 
 /** Returns the namespaces for which the manifests were written. Many charts show theirs only in references. */
 export function originalNamespacesOf(objects: Objects): readonly string[] {
@@ -55,10 +39,9 @@ export function originalNamespacesOf(objects: Objects): readonly string[] {
   );
   const stated = inhabitants.map((object) => textAt(object, "metadata.namespace") || "default");
 
-  const ownService = new RegExp(`^(?:${ownServicePattern(objects)})$`);
-  const inHosts = hostsIn(objects)
-    .filter(({ service }) => ownService.test(service))
-    .map(({ namespace }) => namespace);
+  const inHosts = hostsIn(objects).flatMap(({ inCluster, showsOwnNamespace }) =>
+    inCluster !== null && showsOwnNamespace ? inCluster.namespace : [],
+  );
 
   const ownNames = new Set([...namesOfKind(objects, "ServiceAccount"), ...namesOfKind(objects, "Service")]);
   const references = objects.flatMap((object) => mapsIn([object["subjects"], object["webhooks"]]));
@@ -69,28 +52,27 @@ export function originalNamespacesOf(objects: Objects): readonly string[] {
   return [...new Set([...stated, ...inHosts, ...inReferences, ...namesOfKind(objects, "Namespace")])].filter(Boolean);
 }
 
-/** Returns the hosts outside the run that the objects still name after the move, as far as Minos can tell. */
-export function foreignHostsOf(objects: Objects, originals: readonly string[]): readonly string[] {
-  const foreign = hostsIn(objects).filter(({ namespace }) => !originals.includes(namespace));
-  const external = objects
-    .map((object) => textAt(object, "spec.externalName"))
-    .filter((host) => host !== "" && !host.includes(".svc"));
-  return [...new Set([...foreign.map(({ service, namespace }) => `${service}.${namespace}.svc`), ...external])];
-}
-
 /** Moves the references in a text. `key` is the name of the field, variable or option whose value the text is. */
 type MoveText = (text: string, key: string) => string;
 
 function textMover(objects: Objects, originals: readonly string[], namespace: string): MoveText {
   const name = `(?:${originals.map(escapeRegExp).join("|") || "(?!)"})`;
   const notOfPlatform = String.raw`(?<!(?<![\w-])(?:${platformHosts.map(escapeRegExp).join("|")}))`;
+  // A Service of the original namespace that the manifests lack must not be reached either.
+  const called = hostsIn(objects).flatMap((host) =>
+    isInNamespaces(host, originals) ? (host.inCluster?.service ?? []) : [],
+  );
+  const services = [ownServicePattern(objects), ...called.filter(Boolean).map(escapeRegExp)].join("|");
+  const variable = String.raw`\$(?:\(\w+\)|\{\w+\}|\w+)`;
   const forms = [
     // db.prod.svc, $(POD).$(SERVICE).prod.svc, and the search domain prod.svc.cluster.local
     String.raw`(?<![\w-])${name}${notOfPlatform}(?=\.(?:svc|pod\.cluster)\b)`,
     // db.prod:5432
-    String.raw`${name}(?<=(?<![\w-])(?:${ownServicePattern(objects)})\.${name})(?![\w.-])`,
+    String.raw`${name}(?<=(?<![\w-])(?:${services})\.${name})(?![\w.-])`,
+    // $(SERVICE).prod:5432, and $(POD).$(SERVICE).prod
+    String.raw`(?<=${variable}\.)${name}(?=:[\d$])|(?<=\.${variable}\.)${name}(?![\w.-])`,
     // --namespace=prod, "namespace": "prod", and kubectl -n prod
-    String.raw`${name}(?<=(?:(?:[nN]amespaces?|NAMESPACES?)\\?["']? *[=:] *|--namespace +|kubectl\b.* -n +)\\?["']?${name})(?![\w.-])`,
+    String.raw`${name}(?<=(?:(?:[nN]amespaces?|NAMESPACES?|\bNS)\\?["']? *[=:] *|--namespace +|kubectl\b.* -n +)\\?["']?${name})(?![\w.-])`,
     // system:serviceaccount:prod:db, and /api/v1/namespaces/prod/pods
     String.raw`(?<=system:serviceaccounts?:|/namespaces/)${name}(?![\w.-])`,
   ];
@@ -108,22 +90,20 @@ function textMover(objects: Objects, originals: readonly string[], namespace: st
 
 function withTextsMoved(map: Fields, moveText: MoveText): Fields {
   const entries = Object.entries(map).map(([field, value]): [string, unknown] => {
-    // A variable and a requirement of a selector have their name beside their value.
-    const key = /^values?$/.test(field) ? textAt(map, "name") || textAt(map, "key") : field;
+    const key = nameOfValue(map, field);
     if (typeof value === "string") return [field, moveText(value, key)];
     if (!Array.isArray(value)) return [field, value];
 
-    const isCommand = field === "command" || field === "args";
     const moveItem = (item: unknown, index: number) =>
-      typeof item === "string" ? moveText(item, isCommand ? String(value[index - 1]) : key) : item;
+      typeof item === "string" ? moveText(item, nameOfItem(value, index, key)) : item;
     return [field, value.map(moveItem)];
   });
   return Object.fromEntries(entries);
 }
 
-/** Latin-1 has one character for each byte, so the binary values of a Secret stay as they are. */
-function movedSecretData(secret: ManifestObject, moveText: MoveText): Fields {
-  const entries = Object.entries(textsAt(secret, "data")).map(([key, encoded]) => {
+/** Latin-1 has one character for each byte, so binary values stay as they are. */
+function movedEncodedData(data: Labels, moveText: MoveText): Fields {
+  const entries = Object.entries(data).map(([key, encoded]) => {
     const text = Buffer.from(encoded, "base64").toString("latin1");
     const moved = moveText(text, key);
     return [key, moved === text ? encoded : Buffer.from(moved, "latin1").toString("base64")] as const;
@@ -156,7 +136,9 @@ export function movedTo(namespace: string, objects: Objects, originals: readonly
     }
 
     const moved = move(object);
-    if (isOfKind(object, "Secret") && "data" in object) return { ...moved, data: movedSecretData(object, moveText) };
+    const field = encodedFieldOf(object);
+    if (field !== null && field in object)
+      return { ...moved, [field]: movedEncodedData(textsAt(object, field), moveText) };
     if (!("webhooks" in object)) return moved;
     return {
       ...moved,
@@ -170,4 +152,17 @@ export function movedTo(namespace: string, objects: Objects, originals: readonly
     const { namespace: _original, ...metadata } = object.metadata;
     return { ...object, metadata: isClusterWide(object, objects) ? metadata : { ...metadata, namespace } };
   });
+}
+
+/** Throws UsageError if the move would leave a name that leads to an original namespace, as `db.$(STAGE)` may. */
+export function assertMovable(objects: Objects, originals: readonly string[]): void {
+  const moved = movedTo("minos-run", objects, originals);
+  const left = hostsIn(moved).filter((host) => isInNamespaces(host, originals));
+  if (left.length === 0) return;
+
+  const lines = new Set(left.map(({ name, object }) => `${titleOf(object)} calls ${name}`));
+  throw new UsageError(
+    ["Minos cannot move these names to the namespace of the run:", ...lines].join("\n  "),
+    "leave the namespace out of each name, or write it out in full and in lower case, as in db.NAMESPACE.svc",
+  );
 }

@@ -2,7 +2,7 @@
 // section of a custom resource. Each pod gets the name by which Minos knows it and its successors.
 import { UsageError } from "../../common/index.js";
 import { isNodeName, type NodeName } from "../../cluster/index.js";
-import { podSectionsOf } from "./custom-resources.js";
+import { mayHavePods, podSectionsOf } from "./custom-resources.js";
 import type { LocatedObject } from "./documents.js";
 import { extensionHint, maxPodsOfOwner, type Extension } from "./extension.js";
 import { fieldsAt, textAt, textsAt, valueAt, type Fields } from "./fields.js";
@@ -10,7 +10,10 @@ import { containersOf, isCustom, isOfKind, podTemplateOf, titleOf } from "./kind
 import type { Labels, ManifestObject } from "./types.js";
 
 export interface PodSet {
+  /** The name in lists of roles, which no other set has. */
   readonly name: string;
+  /** What the names of its pods contain. This differs from `name` only if objects of several kinds share a name. */
+  readonly stem: string;
   readonly object: ManifestObject;
   /** The `spec` of the pods, or the section of a custom resource that asks for them. */
   readonly spec: Fields;
@@ -45,13 +48,21 @@ function builtInSetOf({ object, place }: LocatedObject): PodSet {
   const template = podTemplateOf(object);
   const spec = fieldsAt(template, "spec");
   // Other pods may have the same labels as a bare one, so only its name identifies it.
-  if (object.kind === "Pod") return { name, object, spec, members: [memberName(name, origin)], selector: null };
+  if (object.kind === "Pod")
+    return { name, stem: name, object, spec, members: [memberName(name, origin)], selector: null };
 
   // A system may change the other labels of its pods while it runs, such as the one that says who leads.
   const candidates = [textsAt(object, "spec.selector.matchLabels"), textsAt(template, "metadata.labels")];
   const selector = candidates.find((labels) => Object.keys(labels).length > 0) ?? null;
   const first = object.kind === "StatefulSet" ? wholeNumberAt("spec.ordinals.start", 0) : 1;
-  return { name, object, spec, members: numbered(name, wholeNumberAt("spec.replicas", 1), first, origin), selector };
+  return {
+    name,
+    stem: name,
+    object,
+    spec,
+    members: numbered(name, wholeNumberAt("spec.replicas", 1), first, origin),
+    selector,
+  };
 }
 
 function guessedSetsOf(located: LocatedObject): readonly PodSet[] {
@@ -59,6 +70,7 @@ function guessedSetsOf(located: LocatedObject): readonly PodSet[] {
   if (isCustom(object))
     return podSectionsOf(object).map(({ name, count, fields }) => ({
       name,
+      stem: name,
       object,
       spec: fields,
       members: numbered(name, count, 1, place),
@@ -69,14 +81,28 @@ function guessedSetsOf(located: LocatedObject): readonly PodSet[] {
   return hasLastingPods ? [builtInSetOf(located)] : [];
 }
 
+/** Kubernetes lets objects of different kinds share a name. Their sets then get the kind too, as in `logs-kibana`. */
+function withKindsInSharedNames(sets: readonly PodSet[], file: string): readonly PodSet[] {
+  return sets.map((set) => {
+    const isShared = sets.some((other) => other.name === set.name && other.object.kind !== set.object.kind);
+    if (!isShared) return set;
+
+    const name = `${set.name}-${set.object.kind.toLowerCase()}`;
+    const hasNamesOfPods = isOfKind(set.object, "StatefulSet", "Pod");
+    return { ...set, name, members: hasNamesOfPods ? set.members : numbered(name, set.members.length, 1, file) };
+  });
+}
+
 /** Returns the beginning of a set that only `x-minos.pods` knows. Its name contains that of its custom resource. */
 function emptySetNamed(name: string, objects: readonly LocatedObject[], origin: string): PodSet {
   const resources = objects.map(({ object }) => object).filter(isCustom);
-  const longestFirst = resources.toSorted((a, b) => b.metadata.name.length - a.metadata.name.length);
+  const longestFirst = resources.toSorted(
+    (a, b) => b.metadata.name.length - a.metadata.name.length || Number(mayHavePods(b)) - Number(mayHavePods(a)),
+  );
   const object = longestFirst.find(({ metadata }) => name.includes(metadata.name));
   if (object === undefined)
     throw new UsageError(`${origin}: the name contains that of no custom resource among the manifests`, extensionHint);
-  return { name, object, spec: fieldsAt(object, "spec"), members: [], selector: null };
+  return { name, stem: name, object, spec: fieldsAt(object, "spec"), members: [], selector: null };
 }
 
 function assertDistinctNames(sets: readonly PodSet[]): void {
@@ -101,7 +127,7 @@ export function podSetsOf(
   file: string,
 ): readonly PodSet[] {
   const originOf = (name: string): string => `${file}: x-minos.pods.${name}`;
-  const guessed = objects.flatMap(guessedSetsOf);
+  const guessed = withKindsInSharedNames(objects.flatMap(guessedSetsOf), file);
   const added = Object.keys(stated)
     .filter((name) => !guessed.some((set) => set.name === name))
     .map((name) => emptySetNamed(name, objects, originOf(name)));

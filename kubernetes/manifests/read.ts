@@ -1,24 +1,27 @@
 // Turns a user's manifests into all that a run needs to know of them. Nothing in this folder speaks to a cluster.
 //
-//   files.ts ─► documents.ts ─► isolate.ts ─┬─► safety.ts ─► move.ts                the objects to create
-//                                           └─► pod-sets.ts ─► facts.ts ─► roles.ts   the nodes and the servers
+//   files.ts ─► documents.ts ─► isolate.ts ─► pod-sets.ts ─┬─► known-kinds.ts ─► safety.ts ─► move.ts   the objects to create
+//                                                          └─► facts.ts ─► roles.ts              the nodes and the servers
 import { createHash } from "node:crypto";
 import { describeRoles, promisesOf, type Promises, type RoleChoice } from "../../cluster/roles/index.js";
-import { consentsOf } from "./allowed-hosts.js";
+import { consentsOf, covers, describeHost } from "./allowed-hosts.js";
 import { mayHavePods } from "./custom-resources.js";
 import { readDocuments } from "./documents.js";
 import { extensionOf, type Extension } from "./extension.js";
 import { factsOf, mayKeepData, whyIrreplaceable, type SetFacts } from "./facts.js";
 import { mapsIn, numberAt } from "./fields.js";
 import { manifestFilesIn } from "./files.js";
+import { hostsIn, hostsOutside } from "./hosts.js";
 import { isolate } from "./isolate.js";
 import { definitionKind, isCustom, isOfKind, titleOf } from "./kinds.js";
-import { foreignHostsOf, movedTo, originalNamespacesOf } from "./move.js";
+import { screenKinds } from "./known-kinds.js";
+import { assertMovable, movedTo, originalNamespacesOf } from "./move.js";
 import { podSetsOf } from "./pod-sets.js";
+import { missingObjectNotes } from "./references.js";
 import { rolesOf, type Roles } from "./roles.js";
 import { assertConsented } from "./safety.js";
 import { learnSecretsOf } from "./secrets.js";
-import type { Installation, ManifestObject, PodOwner } from "./types.js";
+import type { AllowedHost, Installation, ManifestObject, PodOwner } from "./types.js";
 
 export interface Manifests extends Installation, Roles {
   /** All files that were read. */
@@ -44,8 +47,8 @@ function stopTimeoutMsOf(sets: readonly SetFacts[]): number {
 }
 
 function ownerOf(set: SetFacts, { pods }: Extension): PodOwner {
-  const { name, object, members, selector } = set;
-  const owner = { kind: object.kind, name, isCustom: isCustom(object), members, selector };
+  const { name, stem, object, members, selector } = set;
+  const owner = { kind: object.kind, name: stem, isCustom: isCustom(object), members, selector };
   const replaceable = pods[name]?.replaceable;
   if (replaceable === undefined || isOfKind(object, "Pod"))
     return { ...owner, whyIrreplaceable: whyIrreplaceable(set) };
@@ -83,6 +86,33 @@ function operatorNotes({ operator }: Roles, objects: readonly ManifestObject[]):
     : [];
 }
 
+/** Names the hosts whose names change, so that a wrong guess of a namespace shows, and those that the pods cannot reach. */
+function hostNotes(
+  objects: readonly ManifestObject[],
+  originals: readonly string[],
+  allowed: readonly AllowedHost[],
+): readonly string[] {
+  const hosts = hostsIn(objects);
+  const stated = objects.map(({ metadata }) => metadata.namespace ?? "default");
+  const guessedNotes = originals
+    .filter((namespace) => !stated.includes(namespace))
+    .flatMap((namespace) => {
+      const example = hosts.find(({ inCluster }) => inCluster?.namespace === namespace);
+      return example === undefined
+        ? []
+        : `names in the namespace ${namespace}, such as ${example.name}, lead to the run's namespace instead`;
+    });
+
+  const outside = hostsOutside(hosts, originals).map(({ name, port }) => ({ host: name, port }));
+  const refused = outside.filter((host) => !allowed.some((consent) => covers(consent, host)));
+  const names = new Set(refused.map(describeHost));
+  if (names.size === 0) return guessedNotes;
+  return [
+    ...guessedNotes,
+    `outside the run, so the pods cannot reach them without --allow host:NAME[:PORT]: ${[...names].join(", ")}`,
+  ];
+}
+
 /**
  * Reads files and folders of manifests, and registers their secrets for masking. Throws UsageError if they are wrong,
  * or reach beyond a namespace without consent.
@@ -94,22 +124,23 @@ export function readManifests(paths: readonly string[], choice: RoleChoice = {})
   const extension = extensionOf(documents.extension?.section, file);
   const given = documents.objects.map(({ object }) => object);
 
-  const isolated = isolate(documents.objects);
-  const objects = isolated.objects.map(({ object }) => object);
   const { allowed, allowedHosts } = consentsOf(extension, choice, file);
-  assertConsented(isolated.objects, allowed);
+  const isolated = isolate(documents.objects, allowed);
+  const podSets = podSetsOf(isolated.objects, extension.pods, file);
+  const screened = screenKinds(isolated.objects, podSets, extension.pods, allowed);
+  assertConsented(screened.kept, allowed, screened.needs);
+  const objects = screened.kept.map(({ object }) => object);
 
   // The facts come from the given objects, in which an Ingress still shows where requests enter.
-  const sets = factsOf(podSetsOf(isolated.objects, extension.pods, file), given);
+  const sets = factsOf(podSets, given);
   const roles = rolesOf({ sets, objects, extension, file }, choice);
   const setsOfNodes = sets.filter(({ members }) => members.some((member) => roles.nodes.includes(member)));
   const references = Object.values(extension.client_secrets).map(({ secret, key }) => `${secret}/${key}`);
   learnSecretsOf(given, [...roles.reasons.keys(), ...references]);
 
   const originals = originalNamespacesOf([...objects, ...given.filter((object) => isOfKind(object, "Namespace"))]);
-  const foreignNotes = foreignHostsOf(objects, originals).map(
-    (host) => `the pods may call ${host}, which is outside the run`,
-  );
+  assertMovable(objects, originals);
+
   return {
     ...roles,
     objectsIn: (namespace) => movedTo(namespace, objects, originals),
@@ -129,8 +160,10 @@ export function readManifests(paths: readonly string[], choice: RoleChoice = {})
       ...uncountedNotes(objects, sets, extension),
       ...volumelessNotes(setsOfNodes),
       ...isolated.notes,
+      ...screened.notes,
       ...operatorNotes(roles, objects),
-      ...foreignNotes,
+      ...missingObjectNotes(objects),
+      ...hostNotes(objects, originals, allowedHosts),
     ],
     stopTimeoutMs: stopTimeoutMsOf(setsOfNodes),
     promises: promisesOf(extension, file),

@@ -32,6 +32,62 @@ test("in an application, the API gets the clients, and tools get no faults", () 
   expect(tiers).toMatchObject({ "shop-2": "shop", "postgres-0": "postgres" });
 });
 
+const exposed = (name: string) => service(name, { type: "LoadBalancer" });
+const calling = (name: string, host: string, replicas = 1) => workload("Deployment", name, replicas, dialling(host));
+const database = [store("postgres"), service("postgres")];
+const routes = (paths: Readonly<Record<string, string>>) =>
+  object("Ingress", "door", {
+    spec: {
+      rules: [
+        { http: { paths: Object.entries(paths).map(([path, name]) => ({ path, backend: { service: { name } } })) } },
+      ],
+    },
+  });
+
+// prettier-ignore
+test.each([
+  ["an exposed application, although it is named like a worker", "task-board",
+    [...database, calling("task-board", "postgres"), exposed("task-board"), calling("search", "postgres"), service("search")]],
+  ["an application, although it is named like a coordinator", "link-manager",
+    [...database, calling("link-manager", "postgres"), service("link-manager")]],
+  ["exposed replicas, although they are named like a monitor", "dashboard",
+    [...database, calling("dashboard", "postgres", 2), exposed("dashboard")]],
+  ["the caller, and not the API that it calls", "shop",
+    [calling("shop", "tax-api"), service("shop"), workload("Deployment", "tax-api", 2), service("tax-api")]],
+  ["the web server, and not its pool for a database outside", "web",
+    [calling("web", "pgbouncer"), service("web"), calling("pgbouncer", "db.corp.example"), service("pgbouncer")]],
+  ["the service on the main route", "site",
+    [calling("stream", "x"), service("stream"), calling("site", "x"), service("site"), routes({ "/live": "stream", "/": "site" })]],
+  ["a proxy that nothing calls", "haproxy", [...database, calling("haproxy", "postgres"), service("haproxy")]],
+  ["a store, and not the sentinels that call it", "redis",
+    [store("redis"), service("redis"), calling("redis-sentinel", "redis", 3), service("redis-sentinel")]],
+  ["a primary, and not the standbys that call it", "main",
+    [store("main"), service("main"), calling("standby", "main", 2), service("standby")]],
+])("the clients go to %s", (_, server, documents) => {
+  expect(read(documents).stated.serve).toEqual([server]);
+});
+
+test("a pod that the API server calls gets no faults, whatever it is called", () => {
+  const webhooks = [{ clientConfig: { service: { name: "guard" } } }];
+  const guard = [
+    workload("Deployment", "guard", 1),
+    service("guard"),
+    object("ValidatingWebhookConfiguration", "it", { webhooks }),
+  ];
+
+  expect(read([...application, ...guard], { allow: ["cluster-objects"] }).stated.exclude).toEqual(["guard"]);
+});
+
+test("objects of different kinds may share a name, and their owners keep it", () => {
+  const { owners } = read([store("db"), workload("Deployment", "db", 1), resource("Base", "db", { size: 1 })]);
+
+  expect(owners.map(({ name, members }) => [name, ...members].join(" "))).toEqual([
+    "db db-0 db-1 db-2",
+    "db db-deployment-1",
+    "db db-base-1",
+  ]);
+});
+
 test("the name of a release says nothing about a role", () => {
   const { stated } = read([
     store("monitor-zookeeper"),
@@ -95,7 +151,7 @@ test("the replicas of a topic are no pods", () => {
 });
 
 test("a custom resource without a count gets a note", () => {
-  expect(read([store("db"), resource("Cache", "hot", {})]).notes).toContain(
+  expect(read([store("db"), resource("Cache", "hot", {})], { allow: ["kind:Cache"] }).notes).toContain(
     "Cache hot states no number of pods; if it has any, count them in x-minos.pods",
   );
 });

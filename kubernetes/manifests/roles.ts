@@ -68,11 +68,11 @@ function serversNamed(text: string, origin: string, sources: Sources): readonly 
 function operatorOf({ sets, extension, file }: Sources): OperatorName | null {
   if (extension.operator === undefined) {
     const [guessed] = operatorsAmong(sets);
-    return guessed === undefined ? null : { namespace: null, name: guessed.name };
+    return guessed === undefined ? null : { namespace: null, name: guessed.stem };
   }
 
   const [name = "", namespace] = extension.operator.split("/").toReversed();
-  const own = sets.find((set) => set.name === name && !isCustom(set.object));
+  const own = sets.find((set) => set.stem === name && !isCustom(set.object));
   // The namespace in the manifests may hold the user's real operator, which the run's copy must not be mistaken for.
   if (own !== undefined) return { namespace: null, name };
   if (namespace !== undefined) return { namespace, name };
@@ -139,7 +139,7 @@ export function rolesOf(sources: Sources, choice: RoleChoice): Roles {
   const operator = operatorOf(sources);
   const operators = [
     ...operatorsAmong(sets),
-    ...sets.filter(({ name }) => operator?.namespace === null && name === operator.name),
+    ...sets.filter(({ stem, object }) => operator?.namespace === null && stem === operator.name && !isCustom(object)),
   ];
 
   const eligible =

@@ -1,5 +1,5 @@
 // Refuses manifests that reach beyond the namespace of the run, unless the user has consented. This guards against
-// accidents, and is no sandbox: Minos cannot know what an operator will make of a resource.
+// accidents, and is no sandbox. known-kinds.ts judges the kinds of objects, and this file judges what their pods may use.
 import { UsageError } from "../../common/index.js";
 import type { LocatedObject } from "./documents.js";
 import { isFields, listAt, mapsIn, numberAt, textAt, textsIn, valueAt, type Fields } from "./fields.js";
@@ -7,13 +7,22 @@ import { definitionKind, isClusterWide, isOfKind, titleOf } from "./kinds.js";
 import type { Consent, ManifestObject } from "./types.js";
 
 const hostFlags = ["hostNetwork", "hostPID", "hostIPC", "hostProcess", "privileged"];
-/** The types of volumes that name storage which exists before the run. */
-const existingStorage =
-  `hostPath nfs iscsi fc rbd cephfs glusterfs cinder awsElasticBlockStore gcePersistentDisk azureDisk
-  azureFile vsphereVolume portworxVolume flexVolume`.split(/\s+/);
-/** Matches the capabilities whose effects no container confines. */
-const hostCapability = /^(?:CAP_)?(?:ALL|SYS_(?:ADMIN|MODULE|TIME|RAWIO|BOOT))$/i;
+/** The types of volumes that begin and end with the run. Any other names storage that exists before it. */
+const confinedVolumeTypes =
+  "configMap secret projected downwardAPI emptyDir ephemeral image persistentVolumeClaim".split(" ");
+/** Operators take these types also outside a list of volumes. */
+const embeddedVolumeTypes = ["hostPath", "nfs"];
+/** The capabilities that runtimes give by default, and those that concern only the pod's own processes and network. */
+const confinedCapabilities =
+  `AUDIT_WRITE CHOWN DAC_OVERRIDE FOWNER FSETID KILL MKNOD NET_BIND_SERVICE NET_RAW SETFCAP SETGID SETPCAP SETUID
+  SYS_CHROOT IPC_LOCK IPC_OWNER LEASE NET_ADMIN NET_BROADCAST SYS_NICE SYS_PTRACE SYS_RESOURCE`.split(/\s+/);
 const maxListed = 8;
+
+/** A consent that the manifests need, and the line that tells the user why. */
+export interface Need {
+  readonly consent: Consent;
+  readonly line: string;
+}
 
 /** Whether the scheduler may evict other people's pods for a pod of this class. An unknown class may allow that. */
 function mayPreempt(className: string, all: readonly ManifestObject[]): boolean {
@@ -22,10 +31,16 @@ function mayPreempt(className: string, all: readonly ManifestObject[]): boolean 
 }
 
 function hostAccessIn(map: Fields, all: readonly ManifestObject[]): readonly string[] {
+  const volumes = "containers" in map ? listAt(map, "volumes").filter(isFields) : [];
+  const volumeTypes = volumes.flatMap((volume) => Object.keys(volume).filter((key) => isFields(volume[key])));
+  const isConfined = (capability: string) =>
+    confinedCapabilities.includes(capability.toUpperCase().replace(/^CAP_/, ""));
+
   const found = [
     ...hostFlags.filter((flag) => map[flag] === true),
-    ...existingStorage.filter((type) => isFields(map[type])),
-    ...textsIn(valueAt(map, "capabilities.add")).filter((name) => hostCapability.test(name)),
+    ...volumeTypes.filter((type) => type !== "csi" && !confinedVolumeTypes.includes(type)),
+    ...embeddedVolumeTypes.filter((type) => isFields(map[type])),
+    ...textsIn(valueAt(map, "capabilities.add")).filter((name) => !isConfined(name)),
   ];
   // isolate.ts closes the Services that it understands. An operator may have words of its own for their types.
   if (/^(?:loadbalancer|nodeport)$/i.test(textAt(map, "type"))) found.push("a port of the machines");
@@ -49,8 +64,12 @@ function hostAccessOf(object: ManifestObject, all: readonly ManifestObject[]): r
   return [...new Set(mapsIn(object["spec"]).flatMap((map) => hostAccessIn(map, all)))];
 }
 
-/** Throws one UsageError that names every missing consent. */
-export function assertConsented(objects: readonly LocatedObject[], allowed: readonly Consent[]): void {
+/** Throws one UsageError that names every missing consent, among them those in `further`. */
+export function assertConsented(
+  objects: readonly LocatedObject[],
+  allowed: readonly Consent[],
+  further: readonly Need[],
+): void {
   const all = objects.map(({ object }) => object);
   const needs = new Map<Consent, string[]>();
   const need = (consent: Consent, line: string): void => {
@@ -63,6 +82,7 @@ export function assertConsented(objects: readonly LocatedObject[], allowed: read
     const accesses = hostAccessOf(object, all);
     if (accesses.length > 0) need("host-access", `${place}: ${titleOf(object)} uses ${accesses.join(", ")}`);
   }
+  for (const { consent, line } of further) need(consent, line);
   if (needs.size === 0) return;
 
   const lines = [...needs.values()].flatMap((list) =>

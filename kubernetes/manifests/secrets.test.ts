@@ -15,6 +15,35 @@ test.each([
   ["a script", "porpoise", store("it", { container: { command: ["sh", "-c", "serve --requirepass porpoise"] } })],
   ["a ConfigMap", "manatee", object("ConfigMap", "it", { data: { "a.conf": "password = manatee" } })],
   ["a custom resource", "orca-whale", resource("Base", "it", { rootPassword: "orca-whale" })],
+  [
+    "a URL deep in a resource",
+    "vaquita",
+    resource("Base", "it", { a: [{ b: { from: "sql://root:vaquita@db/app" } }] }),
+  ],
+  ["a file in a resource", "minke", resource("Base", "it", { config: "port 1\nrequirepass minke\n" })],
+  ["a pair in a resource", "bowhead", resource("Base", "it", { settings: [{ name: "password", value: "bowhead" }] })],
+  ["the options of a resource", "humpback", resource("Base", "it", { extra: ["--password", "humpback"] })],
+  ["a map of passwords", "finback", resource("Base", "it", { passwords: { alice: "finback" } })],
+  ["a number", "73914628", resource("Base", "it", { password: 73_914_628 })],
+  ["a login without a scheme", "seiwhale77", resource("Base", "it", { from: "root:seiwhale77@tcp(db)/app" })],
+  ["an annotation", "pilot-whale", object("Service", "it", {}, { annotations: { note: "amqp://a:pilot-whale@mq" } })],
+  [
+    "the JSON of an annotation",
+    "grampus",
+    object("Service", "it", {}, { annotations: { copy: '[{"name":"TOKEN","value":"grampus"}]' } }),
+  ],
+  [
+    "the header of a probe",
+    "cachalot",
+    store("it", {
+      container: { livenessProbe: { httpGet: { httpHeaders: [{ name: "X-Api-Key", value: "cachalot" }] } } },
+    }),
+  ],
+  [
+    "the binary data of a ConfigMap",
+    "sealion",
+    object("ConfigMap", "it", { binaryData: { a: btoa("password = sealion") } }),
+  ],
 ])("a secret in %s is masked", (_, secret, given) => {
   expect(redacted(`got ${secret} here`)).toContain(secret);
 
@@ -63,6 +92,17 @@ test("the namespace and the names of an operator's objects stay readable, even i
 
   const line = `{"secret":"db-app"} host=db-rw in ${namespace}`;
   expect(redacted(`${line} got k3Xq9vTwk3Xq`)).toBe(`${line} got ***`);
+});
+
+test("the words that only describe objects stay readable", () => {
+  const env = [{ name: "PASSWORD", valueFrom: { secretKeyRef: { name: "login2024", key: "passphrase" } } }];
+  read([
+    store("kv", { container: { env, imagePullPolicy: "IfNotPresent" } }),
+    resource("Base", "it", { mode: "replicated" }),
+  ]);
+
+  const line = "replicated IfNotPresent: login2024 lacks its passphrase";
+  expect(redacted(line)).toBe(line);
 });
 
 test("the addresses of pods stay readable", () => {

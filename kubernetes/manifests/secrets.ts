@@ -1,6 +1,7 @@
 // Registers the secrets of manifests, so that Minos masks them in all that it writes (history/withheld-values.ts).
 import { withholdArguments, withholdSecretsOfFile } from "../../cluster/index.js";
 import { bareImageOf } from "../../cluster/roles/index.js";
+import { orElse } from "../../common/index.js";
 import {
   isSecretName,
   keepReadable,
@@ -11,8 +12,19 @@ import {
   withhold,
   withholdRecognised,
 } from "../../history/index.js";
-import { listAt, mapsIn, textAt, textsAt, textsIn, type Fields } from "./fields.js";
-import { contentOf, definitionKind, isCustom, isOfKind } from "./kinds.js";
+import {
+  listAt,
+  mapsIn,
+  namedTextsIn,
+  textAt,
+  textsAt,
+  textsIn,
+  withMapsChanged,
+  withoutKeys,
+  type Fields,
+} from "./fields.js";
+import { contentOf, definitionKind, isOfKind } from "./kinds.js";
+import { titlesNeededBy } from "./references.js";
 import type { ManifestObject } from "./types.js";
 
 /** Matches the keys under which a Secret says where to log in, and as whom. */
@@ -80,6 +92,32 @@ function withholdGivenValues(container: Fields): void {
   for (const { value } of recognisedSecretsIn(words.join(" "), false)) withholdRecognised(value);
 }
 
+/** Matches the fields that say what an object is, or which others it refers to. */
+const identifyingField = /^(?:apiVersion|apiGroups?|kind|image(?:Name)?|secretName|\w+KeyRef)$/;
+
+/** Returns the value that a text of JSON holds, such as the copy of an object in an annotation, or null. */
+const embeddedIn = (text: string): unknown =>
+  /^\s*[[{]/.test(text) ? orElse(null, (): unknown => JSON.parse(text)) : null;
+
+/** Searches each text in a value for passwords, whatever its field is called, and however deep it lies. */
+function withholdPasswordsIn(value: unknown): void {
+  const searched = withMapsChanged(value, (map) => withoutKeys(map, identifyingField));
+
+  for (const { name, text } of namedTextsIn(searched)) {
+    // Without the first line, a text of one word would be taken for a file that holds only a password.
+    withholdSecretsOfFile(name, `#\n${text}`);
+    withholdPasswordsIn(embeddedIn(text));
+    if (isSecretName(name) && !readableValues.has(text) && !text.includes("$(")) withholdRecognised(text);
+  }
+
+  for (const [name, inner] of mapsIn(searched).flatMap((map) => Object.entries(map))) {
+    // A password of digits needs no quotes in YAML, and a map of passwords has the users as its keys.
+    const isNumber = typeof inner === "number" && /pass(?:word|wd)?$/i.test(name);
+    if (isNumber) withholdRecognised(String(inner));
+    if (/passwords$/i.test(name)) for (const text of textsIn(inner)) withholdRecognised(text);
+  }
+}
+
 /** Registers the secrets of all objects. `publicNames` are further names that must stay readable. */
 export function learnSecretsOf(given: readonly ManifestObject[], publicNames: readonly string[]): void {
   const objects = given.filter((object) => !isOfKind(object, definitionKind));
@@ -92,8 +130,9 @@ export function learnSecretsOf(given: readonly ManifestObject[], publicNames: re
     .filter(Number.isInteger)
     .map(String);
   const names = objects.flatMap(({ metadata }) => textsIn([metadata.name, metadata.namespace]));
+  const needed = objects.flatMap(titlesNeededBy).map((title) => title.replace(/.* /, ""));
   const parts = [...images.map((image) => bareImageOf(image)), ...paths.flatMap((path) => path.split("/"))];
-  for (const name of [...publicNames, ...names, ...images, ...paths, ...ports, ...parts]) keepReadable(name);
+  for (const name of [...publicNames, ...names, ...needed, ...images, ...paths, ...ports, ...parts]) keepReadable(name);
   for (const text of objects.flatMap((object) => textsIn(object["spec"]))) keepHostsReadable(text);
 
   for (const map of maps) withholdGivenValues(map);
@@ -102,11 +141,10 @@ export function learnSecretsOf(given: readonly ManifestObject[], publicNames: re
     replaceSecretInFiles(secret);
   }
 
-  // A password may also stand openly in a ConfigMap or in a custom resource.
-  const configurations = objects.filter((object) => isOfKind(object, "ConfigMap")).map(contentOf);
-  for (const [name, text] of configurations.flatMap((content) => Object.entries(content)))
-    withholdSecretsOfFile(name, text);
-  const settings = [...configurations, ...objects.filter(isCustom).flatMap((object) => mapsIn(object["spec"]))];
-  for (const [name, value] of settings.flatMap((map) => Object.entries(map)))
-    if (typeof value === "string" && isSecretName(name) && !readableValues.has(value)) withholdRecognised(value);
+  // A password may also stand openly anywhere else. The schemas of a definition only describe fields.
+  for (const object of given) withholdPasswordsIn(isOfKind(object, definitionKind) ? object.metadata : object);
+  const files = objects
+    .filter((object) => isOfKind(object, "ConfigMap"))
+    .flatMap((object) => Object.entries(contentOf(object)));
+  for (const [name, text] of files) withholdSecretsOfFile(name, text);
 }

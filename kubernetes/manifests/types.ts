@@ -19,6 +19,7 @@ export interface ManifestObject {
 /** An object of the manifests for which lasting pods are made: a StatefulSet, a Deployment, a Pod or a custom resource. */
 export interface PodOwner {
   readonly kind: string;
+  /** The name of the object, after which its pods are named. Owners of different kinds may share it. */
   readonly name: string;
   /** Whether an operator makes the pods, as opposed to a controller of Kubernetes itself. */
   readonly isCustom: boolean;
@@ -32,7 +33,8 @@ export interface PodOwner {
 
 /** What a run may do outside its namespace, if the user says so. */
 export const consents = ["cluster-objects", "host-access", "operator", "machines"] as const;
-export type Consent = (typeof consents)[number];
+/** The two further forms let a run have a kind or an annotation whose effects Minos does not know. */
+export type Consent = (typeof consents)[number] | `kind:${string}` | `annotation:${string}`;
 
 /** A host outside the run that the user lets the pods reach. */
 export interface AllowedHost {

@@ -71,3 +71,12 @@ test("a resource owns the pods that have the whole words of its name, and the lo
   expect(identities.ownerOf(podNamed("db-es-data-0"))?.name).toBe("db-data");
   expect(identities.ownerOf(podNamed("mongodb-0"))).toBeUndefined();
 });
+
+test("of two resources that share a name, a pod belongs to the one whose kind it names", () => {
+  const owners = ["Kafka", "KafkaConnect"].map((kind) => ({ ...custom, kind }));
+  const kindOfOwner = (kind: string) =>
+    new Identities(owners).ownerOf(podNamed("db-x-0", { metadata: { labels: { madeFor: kind } } }))?.kind;
+
+  expect(kindOfOwner("Kafka")).toBe("Kafka");
+  expect(kindOfOwner("KafkaConnect")).toBe("KafkaConnect");
+});

@@ -18,6 +18,15 @@ const claimsOf = (pod: V1Pod): string =>
 const hasWordsOf = (ownerName: string, podName: string): boolean =>
   new RegExp(`(?:^|-)${ownerName.replaceAll("-", "-(?:.+-)?")}(?:-|$)`).test(podName);
 
+/**
+ * Resources of several kinds may share a name, but an operator names the kind in the labels or the owner of its pods.
+ * Returns the length of the kind if the pod has it, so that `KafkaConnect` counts for more than `Kafka`, and else 0.
+ */
+function mentionOf(kind: string, { metadata }: V1Pod): number {
+  const marks = JSON.stringify([metadata?.name, metadata?.labels, metadata?.ownerReferences]);
+  return marks.toLowerCase().includes(kind.toLowerCase()) ? kind.length : 0;
+}
+
 export const isAgent = (pod: V1Pod): boolean => pod.metadata?.labels?.[agentLabel] !== undefined;
 
 /** Whether the pod is meant to run for the whole test, and is not one of Minos. */
@@ -48,7 +57,9 @@ export class Identities {
       return hasLabels(pod, selector) && (isCustom || nameOf(pod).startsWith(name));
     });
     const byCertainty = (left: PodOwner, right: PodOwner): number =>
-      Number(left.selector === null) - Number(right.selector === null) || right.name.length - left.name.length;
+      Number(left.selector === null) - Number(right.selector === null) ||
+      right.name.length - left.name.length ||
+      mentionOf(right.kind, pod) - mentionOf(left.kind, pod);
     return candidates.toSorted(byCertainty)[0];
   }
 

@@ -47,7 +47,7 @@ stringData:
 apiVersion: example.test/v1
 kind: Database
 metadata: { name: db }
-spec: { instances: 3 }
+spec: { instances: 3, image: "db:1" }
 ---
 x-minos:
   leader: role=primary

@@ -6,7 +6,7 @@
 //
 // 1. Set aside the services that are plainly no part of the system: monitors, tools, and jobs, which do one task and
 //    exit.
-// 2. Among the rest, choose one program as the servers.
+// 2. Among the rest, choose one program as the servers: first by the calls (cluster/roles/calls.ts), and then by names.
 // 3. The servers and all services that belong with them are the nodes, except for load balancers.
 //
 // For example, with three Kafka brokers, ZooKeeper and a web UI, step 1 sets the UI aside, step 2 prefers the brokers
@@ -15,7 +15,14 @@
 //
 // In an application, the API gets the clients, and not its database. Its workers and consumers get faults although
 // nothing depends on them, because a kill between their work and their acknowledgement is the test that matters.
-import { narrowing, type ExplainedRoles } from "../../../cluster/roles/index.js";
+import {
+  isImageNamedAfter,
+  isInnerProxy,
+  narrowing,
+  preferByCalls,
+  usesData,
+  type ExplainedRoles,
+} from "../../../cluster/roles/index.js";
 import { restartPolicyOf, type Model } from "./model.js";
 import { factsOf, hasSetupCommand, type ObservedServices, type ServiceFacts } from "./service-facts.js";
 
@@ -61,7 +68,7 @@ export function guessRoles(
   );
   for (const facts of remaining) {
     if (!system.has(facts)) reasons.set(facts.name, "not used by the services that get clients");
-    else if (!servers.includes(facts) && usesDatastore(facts, remaining))
+    else if (!servers.includes(facts) && usesData(facts, remaining))
       reasons.set(facts.name, "uses a database or a queue");
   }
 
@@ -84,21 +91,21 @@ export function guessRoles(
 
 /** Returns why a service is no part of the system, whichever services get clients, or null if it may be a part. */
 function whyOutsideSystem(facts: ServiceFacts, all: readonly ServiceFacts[]): string | null {
-  const { service, observed, peers, uses, isNamedLike, publishesPort, keepsData } = facts;
+  const { service, observed, peers, uses, isNamedLike, isExposed, keepsData } = facts;
   if (observed?.hasEnded === true) return "ended with code 0";
 
   // Some systems, such as Ceph, call their coordinator a monitor. A service that behaves like one is kept.
-  const looksLikeCoordinator = facts.isBehindReplicas && keepsData && !publishesPort;
+  const looksLikeCoordinator = facts.isBehindReplicas && keepsData && !isExposed;
   if (isNamedLike("monitor") && !looksLikeCoordinator) return "named like a dashboard or a monitor";
   if (isConsole(facts, all)) return "named like a console of the service that it uses";
   if (isNamedLike("backup") && !facts.isUsed && !facts.isDatastore && peers.length === 1) return "named like a backup";
 
-  const isBesideData = facts.hasOwnImage && !facts.isDatastore && !usesDatastore(facts, all);
+  const isBesideData = facts.hasOwnImage && !facts.isDatastore && !usesData(facts, all);
   if (isBesideData && isNamedLike("helper", "mock")) return "named like a helper or a stand-in";
-  const hasBackEnd = all.some((other) => usesDatastore(other, all));
+  const hasBackEnd = all.some((other) => usesData(other, all));
   if (isBesideData && isNamedLike("frontEnd") && hasBackEnd) return "named like a front end";
 
-  const looksLikeServer = publishesPort || facts.isDialled || keepsData || Boolean(observed?.ports.length);
+  const looksLikeServer = isExposed || facts.isDialled || keepsData || Boolean(observed?.ports.length);
   if (looksLikeServer) return null;
   if (isNamedLike("job")) return "named like a job or a tool, and without a port";
 
@@ -112,11 +119,11 @@ function whyOutsideSystem(facts: ServiceFacts, all: readonly ServiceFacts[]): st
  * comes as an image, publishes a port, is used by nothing, and its image is named after the program that it uses.
  */
 function isConsole(facts: ServiceFacts, all: readonly ServiceFacts[]): boolean {
-  const isPlacedLikeConsole = facts.isInFront && facts.publishesPort && facts.hasOwnImage && !facts.service.build;
+  const isPlacedLikeConsole = facts.isInFront && facts.isExposed && facts.hasOwnImage && !facts.service.build;
   if (!isPlacedLikeConsole || !facts.isNamedLike("console")) return false;
 
   const used = all.filter(({ name }) => facts.uses.includes(name));
-  const isNamedAfter = ({ imageName }: ServiceFacts): boolean => facts.imageName.startsWith(`${imageName}-`);
+  const isNamedAfter = ({ imageName }: ServiceFacts): boolean => isImageNamedAfter(facts.imageName, imageName);
   return used.some(isNamedAfter) || (facts.isNamedLike("coordinator") && used.every(({ peers }) => peers.length > 1));
 }
 
@@ -127,15 +134,12 @@ function isConsole(facts: ServiceFacts, all: readonly ServiceFacts[]): boolean {
 function mayBeConsole(facts: ServiceFacts, all: readonly ServiceFacts[]): boolean {
   const { isInFront, peers, service, isNamedLike } = facts;
   const isPlacedLikeConsole =
-    isInFront && facts.hasOwnImage && peers.length === 1 && !service.build && !usesDatastore(facts, all);
+    isInFront && facts.hasOwnImage && peers.length === 1 && !service.build && !usesData(facts, all);
   return isPlacedLikeConsole && isNamedLike("console", "viewer") && !isNamedLike("balancer", "gateway");
 }
 
 const datastoresUsedBy = ({ uses }: ServiceFacts, all: readonly ServiceFacts[]): readonly ServiceFacts[] =>
   all.filter(({ name, isDatastore }) => isDatastore && uses.includes(name));
-
-const usesDatastore = (facts: ServiceFacts, all: readonly ServiceFacts[]): boolean =>
-  !facts.isDatastore && datastoresUsedBy(facts, all).length > 0;
 
 /**
  * Whether the datastores among these services only serve an application. That needs a service that takes requests and
@@ -143,12 +147,14 @@ const usesDatastore = (facts: ServiceFacts, all: readonly ServiceFacts[]): boole
  */
 function hasApplication(services: readonly ServiceFacts[]): boolean {
   const hasSingleDatastore = services.some(({ isDatastore, peers }) => isDatastore && peers.length === 1);
-  const takesRequests = ({ publishesPort, isUsed, service, observed }: ServiceFacts): boolean =>
-    publishesPort || isUsed || Boolean(service.expose?.length) || Boolean(observed?.ports.length);
 
   return services.some((facts) => {
-    if (facts.isDatastore || facts.isNamedLike("coordinator", "balancer") || !takesRequests(facts)) return false;
+    if (facts.isDatastore || facts.isNamedLike("balancer") || !facts.takesRequests) return false;
     const used = datastoresUsedBy(facts, services);
+    const isOwnProgram =
+      used.length > 0 && !used.some(({ imageName }) => isImageNamedAfter(facts.imageName, imageName));
+    if (facts.isNamedLike("coordinator") && !(facts.isExposed && isOwnProgram)) return false;
+
     const programs = new Set(used.map(({ peers }) => peers[0]));
     // An application may name its database only in a file of its own, so that the compose file shows no use.
     return used.length === 0 ? hasSingleDatastore : programs.size > 1 || used.some(({ peers }) => peers.length === 1);
@@ -164,7 +170,7 @@ function chooseServers(services: readonly ServiceFacts[], reasons: Map<string, s
   /** Counts the services that a program uses, directly or through others, including its own replicas. */
   const countReachable = (facts: ServiceFacts): number =>
     transitiveClosure(peersOf(facts), services, (from, to) => from.uses.includes(to.name)).size;
-  const anyPeerPublishes = (facts: ServiceFacts): boolean => peersOf(facts).some((peer) => peer.publishesPort);
+  const anyPeerPublishes = (facts: ServiceFacts): boolean => peersOf(facts).some((peer) => peer.isExposed);
 
   // A coordinator such as ZooKeeper usually serves another system, which gets the clients. But the only other service
   // may be one that keeps no data, such as a dashboard. Then replicated coordinators are themselves the system under
@@ -173,24 +179,28 @@ function chooseServers(services: readonly ServiceFacts[], reasons: Map<string, s
   const hasOtherSystem = nonCoordinators.length > 1 || nonCoordinators.some(({ keepsData }) => keepsData);
   const onlyCoordinates = (facts: ServiceFacts): boolean =>
     facts.isNamedLike("coordinator") && (hasOtherSystem || facts.peers.length === 1) && !isDispatcher(facts);
-  const isBackingService = ({ isDatastore }: ServiceFacts): boolean => isDatastore && hasApplication(services);
   // A front end only shows pages. Its data comes from an API, to which a test can talk directly.
-  const isApi = (facts: ServiceFacts): boolean => facts.publishesPort && usesDatastore(facts, services);
+  const isApi = (facts: ServiceFacts): boolean => facts.isExposed && usesData(facts, services);
   const isFrontEnd = (facts: ServiceFacts): boolean =>
-    facts.isNamedLike("website") && !usesDatastore(facts, services) && services.some(isApi);
+    facts.isNamedLike("website") && !usesData(facts, services) && services.some(isApi);
 
-  const { prefer, winners } = narrowing(services, reasons);
+  const choice = narrowing(services, reasons);
+  const { prefer, winners } = choice;
   prefer(({ observed }) => observed?.answersClient === true, "answered the client", "did not answer the client");
+  preferByCalls(choice, services, hasApplication(services));
   prefer((facts) => !onlyCoordinates(facts), "in front of the coordinators", "named like a coordinator");
   prefer((facts) => !facts.isNamedLike("storage", "follower"), "in front of the backends", "named like a backend");
-  prefer((facts) => !isBackingService(facts), "in front of the databases and queues", "a database or a queue");
   prefer((facts) => !isFrontEnd(facts), "the API behind a front end", "named like a front end");
   prefer((facts) => !mayBeConsole(facts, services), "behind a web console", "named like a web console");
   prefer(anyPeerPublishes, "with a published port", "no published port");
   prefer(({ publishesOnlyUdp }) => !publishesOnlyUdp, "with a published TCP port", "publishes only UDP ports");
   prefer((facts) => !facts.isNamedLike("background"), "in front of the workers", "named like a worker");
   prefer(isApplication, "built from source", "behind what is built from source");
-  prefer(isGateway, "named like a proxy or a gateway", "behind a proxy or a gateway");
+  prefer(
+    (facts) => isGateway(facts) && !isInnerProxy(facts, services),
+    "named like a proxy or a gateway",
+    "behind a proxy or a gateway",
+  );
   prefer(({ peers }) => peers.length > 1, "replicas of one program", "not replicated");
   prefer(countReachable, "in front of the most services", "behind other services");
   prefer(
@@ -225,7 +235,7 @@ function belongsWith(member: ServiceFacts, candidate: ServiceFacts): boolean {
   // service of another image that uses other services, and does not look like a backend.
   const isSingle = candidate.peers.length === 1 && candidate.image !== member.image;
   const looksLikeBackend =
-    candidate.isNamedLike("coordinator", "storage") || (candidate.keepsData && !candidate.publishesPort);
+    candidate.isNamedLike("coordinator", "storage") || (candidate.keepsData && !candidate.isExposed);
   const isAddOn = isSingle && !looksLikeBackend && candidate.uses.length > 0;
   return !isAddOn;
 }
@@ -236,7 +246,7 @@ function belongsWith(member: ServiceFacts, candidate: ServiceFacts): boolean {
  */
 function worksOn(member: ServiceFacts, candidate: ServiceFacts, servers: readonly ServiceFacts[]): boolean {
   if (!candidate.uses.includes(member.name)) return false;
-  return !candidate.publishesPort || (member.isDatastore && !servers.includes(member));
+  return !candidate.isExposed || (member.isDatastore && !servers.includes(member));
 }
 
 /** Returns the services `start`, and each service of `all` that a chain of `leadsTo` reaches from them. */

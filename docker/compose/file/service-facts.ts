@@ -5,14 +5,7 @@
 // `minos init` also boots the project once, and adds what it observes.
 //
 // In this file, a "program" is a set of services that run the same image and command, such as the replicas of a store.
-import {
-  anyOf,
-  bareImageOf,
-  isDatastore,
-  isNamedLike,
-  wordsIn,
-  type ServiceKind,
-} from "../../../cluster/roles/index.js";
+import { anyOf, bareImageOf, isDatastore, isNamedLike, wordsIn, type Caller } from "../../../cluster/roles/index.js";
 import { addressHint, tiersOf, type Model, type Service } from "./model.js";
 
 /** What a boot has shown about one service. */
@@ -32,27 +25,19 @@ export interface ObservedService {
 /** The observations of a boot, by the name of the service. */
 export type ObservedServices = Readonly<Record<string, ObservedService>>;
 
-/** The evidence about one service, in relation to the other services that are considered. */
-export interface ServiceFacts {
-  readonly name: string;
+/** The evidence about one service, in relation to the other services that are considered. `uses` includes `depends_on`. */
+export interface ServiceFacts extends Caller {
   readonly service: Service;
   /** Undefined if there was no boot. */
   readonly observed: ObservedService | undefined;
-  /** A text that is equal for services with the same image or the same build. */
-  readonly image: string;
   /** The name of the image, without its registry and its tag. It is empty if the service is only built. */
   readonly imageName: string;
   /** Whether no other service has the same image. */
   readonly hasOwnImage: boolean;
-  readonly publishesPort: boolean;
   /** Whether all of its published ports are for UDP, as those of a receiver of logs or metrics are. */
   readonly publishesOnlyUdp: boolean;
-  /** Whether the service is a well-known database, queue, cache or object store. */
-  readonly isDatastore: boolean;
   /** The services that run the same program, including this one. */
   readonly peers: readonly string[];
-  /** The services that this one connects to or depends on. */
-  readonly uses: readonly string[];
   /** Whether this service uses another program, and no other program uses it. */
   readonly isInFront: boolean;
   /** Whether another program connects to this service, or depends on it. */
@@ -63,8 +48,6 @@ export interface ServiceFacts {
   readonly isDialled: boolean;
   /** Whether the service has a writable mount of its own whose path looks like a data directory. */
   readonly keepsData: boolean;
-  /** Whether the name of the service or of its image has a word that is typical of one of these kinds. */
-  readonly isNamedLike: (...kinds: readonly ServiceKind[]) => boolean;
 }
 
 const setupCommandWords = anyOf("init initiate create setup configure cli");
@@ -159,7 +142,8 @@ export function factsOf(
       image: imageOf(service),
       imageName,
       hasOwnImage,
-      publishesPort: ports.length > 0,
+      isExposed: ports.length > 0,
+      takesRequests: [ports, users, service.expose, observations[name]?.ports].some((list) => Boolean(list?.length)),
       publishesOnlyUdp: ports.length > 0 && ports.every(({ protocol }) => protocol === "udp"),
       isDatastore: datastores.includes(name),
       peers,

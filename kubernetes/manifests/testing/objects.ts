@@ -12,8 +12,9 @@ export const object = (kind: string, name: string, fields: object = {}, metadata
   ...fields,
 });
 
+/** A custom resource of a made-up operator. Its tolerations show that a number in it counts pods. */
 export const resource = (kind: string, name: string, spec: object) =>
-  object(kind, name, { apiVersion: "example.org/v1", spec });
+  object(kind, name, { apiVersion: "example.org/v1", spec: { tolerations: [], ...spec } });
 
 /** A Service for the pods of the workload that has the same name. */
 export const service = (name: string, spec: object = {}) =>

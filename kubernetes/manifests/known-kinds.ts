@@ -1,0 +1,180 @@
+// Decides whether Minos knows that an object stays inside its namespace.
+//
+// Any object may be an order to a controller, such as to create a queue on a shared broker or to join a load balancer.
+// The controller runs outside the run, where nothing confines it, and undoes its work when Minos deletes the object. So
+// an object is made without consent only on evidence, which is one of these:
+//
+//   - Its kind is one of Kubernetes itself that has no effect outside a namespace, or is a known operator's.
+//   - It asks for pods.
+//   - It describes something inside such an object of the run, as a topic does for a broker.
+//
+// Any other object is left out. If the system would plainly be another one without it, the run is refused instead.
+import type { LocatedObject } from "./documents.js";
+import { isFields, mapsIn, namedTextsIn, textAt, textsIn, valueAt, type Fields } from "./fields.js";
+import type { Extension } from "./extension.js";
+import { hostsIn, hostsOutside } from "./hosts.js";
+import { groupOf, isClusterWide, isCustom, isOfKind, titleOf } from "./kinds.js";
+import { originalNamespacesOf } from "./move.js";
+import type { PodSet } from "./pod-sets.js";
+import type { Need } from "./safety.js";
+import type { Consent, ManifestObject } from "./types.js";
+
+type Objects = readonly ManifestObject[];
+
+const confinedKinds =
+  `ConfigMap ControllerRevision CronJob DaemonSet Deployment Job Lease LimitRange NetworkPolicy PersistentVolumeClaim Pod
+  PodDisruptionBudget PodTemplate ReplicaSet ReplicationController ResourceQuota Role RoleBinding Secret Service
+  ServiceAccount StatefulSet`.split(/\s+/);
+
+/** The kinds for which a well-known operator makes pods in the same namespace, by their API groups. */
+const podOwningKinds: Readonly<Record<string, readonly string[]>> = {
+  "acid.zalan.do": ["postgresql"],
+  "cassandra.datastax.com": ["CassandraDatacenter"],
+  "clickhouse.altinity.com": ["ClickHouseInstallation"],
+  "crdb.cockroachlabs.com": ["CrdbCluster"],
+  "databases.spotahome.com": ["RedisFailover"],
+  "dragonflydb.io": ["Dragonfly"],
+  "elasticsearch.k8s.elastic.co": ["Elasticsearch"],
+  "etcd.database.coreos.com": ["EtcdCluster"],
+  "k8s.mariadb.com": ["MariaDB"],
+  "kafka.strimzi.io": ["Kafka", "KafkaNodePool", "KafkaConnect", "KafkaBridge"],
+  "kibana.k8s.elastic.co": ["Kibana"],
+  "mongodbcommunity.mongodb.com": ["MongoDBCommunity"],
+  "mysql.oracle.com": ["InnoDBCluster"],
+  "opensearch.opster.io": ["OpenSearchCluster"],
+  "pgv2.percona.com": ["PerconaPGCluster"],
+  "pingcap.com": ["TidbCluster"],
+  "postgres-operator.crunchydata.com": ["PostgresCluster"],
+  "postgresql.cnpg.io": ["Cluster", "Pooler"],
+  "psmdb.percona.com": ["PerconaServerMongoDB"],
+  "pxc.percona.com": ["PerconaXtraDBCluster"],
+  "rabbitmq.com": ["RabbitmqCluster"],
+  "redis.redis.opstreelabs.in": ["Redis", "RedisCluster", "RedisReplication", "RedisSentinel"],
+  "scylla.scylladb.com": ["ScyllaCluster"],
+  "zookeeper.pravega.io": ["ZookeeperCluster"],
+};
+
+/** Matches the kinds that describe something inside a database or a broker. */
+const contentKind =
+  /(?:Topic|Queue|Exchange|Binding|Vhost|Stream|Consumer|Connector|Database|Schema|Keyspace|Table|Index|Publication|Subscription|User|Role|Grant|Permission|Policy)$/;
+/** Matches the names of the fields and labels by which such an object says where it belongs. */
+const referenceField = /cluster|instance|server|ref(?:erence)?$/i;
+
+const isKnownOwner = (object: ManifestObject): boolean =>
+  podOwningKinds[groupOf(object)]?.includes(object.kind) ?? false;
+
+/** A number of replicas may also count the machines of a cloud. These fields make sense only for pods. */
+function describesPods(map: Fields): boolean {
+  const paths = ["containers", "podTemplate", "affinity", "tolerations", "nodeSelector", "image.repository"];
+  const amounts = ["resources.requests", "resources.limits", "volumeClaimTemplate", "volumeClaimTemplates"];
+  const hasImage = Object.entries(map).some(
+    ([key, value]) => /image(?:Name)?$/i.test(key) && /:\w/.test(textsIn(value).join()),
+  );
+  const hasVolume = textsIn([map["storage"], map["volume"]]).some((text) => /^\d+[MGT]i$/.test(text));
+  return hasImage || hasVolume || [...paths, ...amounts].some((path) => valueAt(map, path) !== undefined);
+}
+
+/** Endpoints with addresses would lead a Service, and so the clients, to servers outside the run. */
+const isEmptyEndpoints = (object: ManifestObject): boolean =>
+  isOfKind(object, "Endpoints", "EndpointSlice") && textsIn([object["subsets"], object["endpoints"]]).length === 0;
+
+/** Whether cert-manager signs with a key in the namespace, and so asks no authority outside. */
+function isSelfMadeCertificate(object: ManifestObject, all: Objects): boolean {
+  if (groupOf(object) !== "cert-manager.io") return false;
+  if (object.kind === "Issuer") return ["spec.selfSigned", "spec.ca"].some((path) => isFields(valueAt(object, path)));
+
+  const isItsIssuer = ({ kind, metadata }: ManifestObject): boolean =>
+    kind === "Issuer" &&
+    metadata.name === textAt(object, "spec.issuerRef.name") &&
+    ["", "Issuer"].includes(textAt(object, "spec.issuerRef.kind"));
+  return object.kind === "Certificate" && all.some((other) => isItsIssuer(other) && isSelfMadeCertificate(other, all));
+}
+
+function refersTo(object: ManifestObject, owner: ManifestObject): boolean {
+  const fields = mapsIn([object.metadata.labels, object["spec"]]).flatMap((map) => Object.entries(map));
+  return fields.some(([key, value]) => referenceField.test(key) && textsIn(value).includes(owner.metadata.name));
+}
+
+/** Says which field of a custom resource asks its operator for something outside the namespace, or returns null. */
+function whyReachesOut(resource: ManifestObject, originals: readonly string[]): string | null {
+  const texts = namedTextsIn(resource["spec"]);
+  const foreign = texts.find(
+    ({ name, text }) => /namespaces?$/i.test(name) && /^[a-z\d*-]+$/.test(text) && !originals.includes(text),
+  );
+  if (foreign !== undefined) return `refers to the namespace ${foreign.text}`;
+
+  const isSwitchedOn = (value: unknown): boolean =>
+    value === true || (isFields(value) && Object.keys(value).length > 0 && value["enabled"] !== false);
+  const entrances = mapsIn(resource["spec"]).filter(
+    (map) =>
+      /^(?:ingress|route)$/i.test(textAt(map, "type")) ||
+      ["ingress", "route"].some((key) => isSwitchedOn(map[key])) ||
+      Object.keys(map).some((key) => key.endsWith("LoadBalancer") && map[key] === true),
+  );
+  return entrances.length > 0 ? "asks its operator to let requests in from outside" : null;
+}
+
+export interface Screened {
+  readonly kept: readonly LocatedObject[];
+  /** The consents without which the objects in `kept` must not be made. */
+  readonly needs: readonly Need[];
+  /** A line for each kind that is left out. */
+  readonly notes: readonly string[];
+}
+
+/** Sorts the objects by what Minos knows of them. `statedPods` is the user's word that a resource has pods. */
+export function screenKinds(
+  located: readonly LocatedObject[],
+  sets: readonly PodSet[],
+  statedPods: Extension["pods"],
+  allowed: readonly Consent[],
+): Screened {
+  const all = located.map(({ object }) => object);
+  const setsOf = (object: ManifestObject) => sets.filter((set) => set.object === object);
+  const owners = all.filter((object) => isCustom(object) && (isKnownOwner(object) || setsOf(object).length > 0));
+  const originals = originalNamespacesOf(all.filter((object) => !isCustom(object) || owners.includes(object)));
+  const ownersOfGroup = (object: ManifestObject) => owners.filter((owner) => groupOf(owner) === groupOf(object));
+
+  const whyOwnerIsInDoubt = (owner: ManifestObject): string | null => {
+    const isStated = setsOf(owner).some(({ name }) => textsIn(statedPods[name]).length > 0 || statedPods[name]?.count);
+    const hasPods = isKnownOwner(owner) || isStated || mapsIn(owner["spec"]).some(describesPods);
+    return (
+      whyReachesOut(owner, originals) ??
+      (hasPods ? null : "may count something else than pods; if they are pods, count them in x-minos.pods")
+    );
+  };
+  const whyContentIsInDoubt = (content: ManifestObject): string | null => {
+    if (!ownersOfGroup(content).some((owner) => refersTo(content, owner)))
+      return "may belong to a system outside the run";
+    const [host] = hostsOutside(hostsIn([content], all), originals);
+    return whyReachesOut(content, originals) ?? (host === undefined ? null : `refers to the host ${host.name}`);
+  };
+  const isConfined = (object: ManifestObject): boolean =>
+    isOfKind(object, ...confinedKinds) || isEmptyEndpoints(object) || isSelfMadeCertificate(object, all);
+
+  const kept: LocatedObject[] = [];
+  const needs: Need[] = [];
+  const leftOut: ManifestObject[] = [];
+  for (const { object, place } of located) {
+    const consent = `kind:${object.kind}` as const;
+    const isContent = isCustom(object) && contentKind.test(object.kind) && ownersOfGroup(object).length > 0;
+    // safety.ts asks for the consent that the kinds of Kubernetes for the whole cluster need.
+    const isSettled =
+      allowed.includes(consent) || isConfined(object) || (!isCustom(object) && isClusterWide(object, all));
+    if (!isSettled && !owners.includes(object) && !isContent) {
+      leftOut.push(object);
+      continue;
+    }
+
+    kept.push({ object, place });
+    const whyInDoubt = owners.includes(object) ? whyOwnerIsInDoubt : whyContentIsInDoubt;
+    const doubt = isSettled ? null : whyInDoubt(object);
+    if (doubt !== null) needs.push({ consent, line: `${place}: ${titleOf(object)} ${doubt}` });
+  }
+
+  const notes = [...new Set(leftOut.map(({ kind }) => kind))].map((kind) => {
+    const titles = leftOut.filter((object) => object.kind === kind).map(titleOf);
+    return `left out, because it may act outside the run (--allow kind:${kind} makes it): ${titles.join(", ")}`;
+  });
+  return { kept, needs, notes };
+}
