@@ -4,7 +4,7 @@
 // prints through the `Terminal` of its `Session`, and sets the exit code there. Any error that it throws is printed
 // here and becomes one of the documented exit codes. process.ts handles what belongs to the process, such as signals.
 import { Command, CommanderError } from "commander";
-import { packageInfo } from "../common/index.js";
+import { packageInfo, unknownName } from "../common/index.js";
 import { contextVariable } from "../kubernetes/index.js";
 import { exitCodes, moduleErrorOf, type ExitCode } from "../run/index.js";
 import { addExamples } from "./examples.js";
@@ -55,12 +55,7 @@ export async function runCli(
 
   try {
     const program = programOf(commands, session);
-
-    // `minos help typo` is parsed as `minos typo`, because only then does commander suggest a correction.
-    const [first, second = ""] = args;
-    const isHelpForUnknownCommand =
-      first === "help" && /^\w/.test(second) && program.commands.every((command) => command.name() !== second);
-    await program.parseAsync(["node", "minos", ...args.slice(isHelpForUnknownCommand ? 1 : 0)]);
+    await program.parseAsync(["node", "minos", ...withHelpAsOption(program, args)]);
     return session.exitCode;
   } catch (error) {
     if (error instanceof HandedOver) return error.exitCode;
@@ -70,6 +65,25 @@ export async function runCli(
   } finally {
     terminal.end();
   }
+}
+
+/**
+ * Turns `help ci add` into `ci add --help`, because commander's own `help` reads only one name. Other arguments are
+ * returned as they are. Throws UsageError for an unknown subcommand.
+ */
+function withHelpAsOption(program: Command, args: readonly string[]): readonly string[] {
+  const flags = args.filter((arg) => arg.startsWith("-"));
+  const [first, name, innerName] = args.filter((arg) => !arg.startsWith("-"));
+  if (first !== "help" || name === undefined) return args;
+
+  // `minos help typo` is parsed as `minos typo`, because only then does commander suggest a correction.
+  const command = program.commands.find((candidate) => candidate.name() === name);
+  if (command === undefined) return [name, ...flags];
+
+  const innerNames = command.commands.map((inner) => inner.name());
+  if (innerName === undefined || innerNames.length === 0) return [name, ...flags, "--help"];
+  if (!innerNames.includes(innerName)) throw unknownName(`command of minos ${name}`, innerName, innerNames);
+  return [name, innerName, ...flags, "--help"];
 }
 
 /** The commands, with their arguments and options. */

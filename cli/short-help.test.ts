@@ -27,6 +27,10 @@ describe.each(commands)("%s", (invocation, command) => {
     expect(optionsIn(out)).toEqual([...(common ?? []), "json", "help-all"]);
   });
 
+  test("minos help shows the same text as --help", async () => {
+    expect(await perform(["help", ...args])).toEqual(await perform([...args, "--help"]));
+  });
+
   test("--help fits a screen of 24 lines and 80 columns", async () => {
     const { out, code } = await perform([...args, "--help"]);
 
@@ -46,4 +50,11 @@ describe.each(commands)("%s", (invocation, command) => {
 
 test("--help names the subcommands", async () => {
   expect((await perform(["ci", "--help"])).out).toMatch(/^ {2}add .*\n {2}renew /m);
+});
+
+test("help names a misspelt subcommand, and does not show the help of its parent", async () => {
+  const { code, out, err } = await perform(["help", "ci", "ad"]);
+
+  expect([code, out]).toEqual([exitCodes.usage, ""]);
+  expect(err).toMatch(/"ad"[^]*\badd\b/);
 });
