@@ -66,6 +66,8 @@ export class StatusWatch {
   /** When `awaitedLeaderOf` was last called, and when that last looked like a wait. */
   #askedMs = -Infinity;
   #awaitedMs = -Infinity;
+  /** False if the system says that it elects no leaders. Its statuses may still have the field `leader`, with null. */
+  #mayElect = true;
 
   constructor(private readonly options: StatusWatchOptions) {
     this.#agreement = options.runtime.inside === undefined ? new Agreement() : null;
@@ -109,6 +111,7 @@ export class StatusWatch {
    */
   async start({ plan, system }: PreparedTest, signal: AbortSignal, hint: string | null): Promise<GroupLayout[]> {
     const { runtime } = this.options;
+    this.#mayElect = system.electsLeaders !== false;
     runtime.sample(
       (samples) => this.#onSamples(samples),
       () => this.#urgency(),
@@ -117,9 +120,8 @@ export class StatusWatch {
     const expectedGroups = nodeSetCountOf(plan, system) * groupsPerNodeSet(thresholdsIn(plan.thresholds));
     const limitMs = system.timing.bootTimeoutMs;
     const deadlineMs = runtime.nowMs() + limitMs;
-    // A real system whose statuses name no leaders may have none, so the run does not wait for one.
     const needsLeader = (group: number): boolean =>
-      runtime.inside?.leaderless !== undefined || this.#view.reportsLeaders(group);
+      runtime.inside?.leaderless !== undefined || this.#expectsLeader(group);
     const leaderless = (): GroupLayout[] =>
       this.groups().filter(({ group }) => this.leaderOf(group) === null && needsLeader(group));
 
@@ -137,6 +139,11 @@ export class StatusWatch {
     return leaderless();
   }
 
+  /** Whether a leader of the group is worth waiting for. A system whose statuses name no leaders may have none. */
+  #expectsLeader(group: number): boolean {
+    return this.#mayElect && this.#view.reportsLeaders(group);
+  }
+
   #urgency(): StatusUrgency {
     const { runtime, isUrgent, mayRest } = this.options;
     const isAwaited = runtime.nowMs() - this.#awaitedMs <= waitingWithinMs.max;
@@ -148,7 +155,7 @@ export class StatusWatch {
   #isElecting(): boolean {
     const lacksLeader = ({ group }: GroupLayout): boolean => {
       const leader = this.leaderOf(group);
-      return leader === null ? this.#view.reportsLeaders(group) : this.#view.statusOf(leader, group) === null;
+      return leader === null ? this.#expectsLeader(group) : this.#view.statusOf(leader, group) === null;
     };
     return this.groups().length === 0 || this.groups().some(lacksLeader);
   }
