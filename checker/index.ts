@@ -90,7 +90,7 @@ export { allowsDirtyReads } from "./transactions/common/levels.js";
 export { whySessionsAreUnknown } from "./common/sessions.js";
 export { byWorkload, severalWorkloads } from "./workloads/by-workload.js";
 export { reasonOfWorkload } from "./workloads/whole-indices.js";
-export { effectsModel } from "./effects/checker.js";
+export { acceptedCountOf, effectsModel } from "./effects/checker.js";
 export { longestOutageMs } from "./effects/calls.js";
 export { firstSeriesOf, restNsOf, whyRestless } from "./effects/first-id.js";
 export { effectsIn, missingEffects, type Effects, type Submission } from "./effects/submissions.js";

@@ -224,3 +224,16 @@ test("a violation says how many effects it stands for", () => {
 
   expect(violations?.[0]?.message).toMatch(/^2 of 2 effects happened more than once\./);
 });
+
+test("losses that a wait between trials has shown are counted among all ids of the run, as the story counts them", () => {
+  const run = runWith([{ ids: [second + 1] }]);
+  const submit = (index: number, atS: number) =>
+    operation(index, "submit", first + index, null, atS * secondNs, (atS + 0.1) * secondNs, { process: index });
+  const operations = [submit(0, 0), submit(1, 1), submit(2, 1.5), submit(3, 41)];
+  const events: HistoryEvent[] = [...(run.events ?? []), { type: "phase", time: 42 * secondNs, phase: "heal" }];
+
+  const { violations = [], message } = checker.check({ ...run, operations, events });
+
+  expect(violations[0]?.message).toMatch(/^2 of 4 effects were lost/);
+  expect(message).toContain("Of 4 accepted ids");
+});

@@ -237,7 +237,8 @@ function withCount(violation: Violation, count: number, total: number): Violatio
   return { ...violation, count, message: `${describeCount(violation.class, count, total)}. ${violation.message}` };
 }
 
-const acceptedCountOf = ({ submissions }: Effects): number =>
+/** The total of each count of effects, in a verdict and in its story. Pass the effects of the whole run. */
+export const acceptedCountOf = ({ submissions }: Effects): number =>
   submissions.all.filter(({ accepted }) => accepted !== null).length;
 
 interface Losses {
@@ -259,7 +260,7 @@ const habitReason = (suspected: Violation, finding: string, route = ""): Unknown
     "list the routes that each id must take, with effect: true in the workload's option routes (docs/outside-service.md#routes)",
 });
 
-function judgeLosses(run: Recorded, effects: Effects, awaited: Awaited): Losses {
+function judgeLosses(run: Recorded, effects: Effects, awaited: Awaited, total: number): Losses {
   const { missing, hasMarks } = missingAfter(awaited, run, effects);
   if (missing.length === 0) return {};
 
@@ -280,7 +281,6 @@ function judgeLosses(run: Recorded, effects: Effects, awaited: Awaited): Losses 
   if (turnedAway !== null) return { unknown: [{ ...turnedAway, message: `${finding}, but ${turnedAway.message}` }] };
 
   const explainer = new Explainer(effects, run.clock, othersOf(run));
-  const total = acceptedCountOf(effects);
   const certain = lost.filter(({ route }) => route?.because !== "usual");
   const shown = certain.length > 0 ? certain : lost;
   const violations = shown
@@ -321,7 +321,7 @@ function check(run: Recorded): CheckerResult {
   const awaited = decisiveWaitOf(othersOf(run));
   if (unseen === null && promise.delivery !== "at-most-once") {
     const isBetweenTrials = awaited !== undefined && awaited.time < (startOfPhase(othersOf(run), "heal") ?? 0);
-    const losses = judgeLosses(run, isBetweenTrials ? effectsAt(run, awaited.time) : effects, awaited);
+    const losses = judgeLosses(run, isBetweenTrials ? effectsAt(run, awaited.time) : effects, awaited, accepted);
     violations.push(...(losses.violations ?? []));
     unknown.push(...(losses.unknown ?? []));
   }

@@ -5,7 +5,7 @@
 //   `POST /charges`, which Minos refused. Minos saw no further request for it. The id never had an effect.
 //
 // Like every story, this states only what was recorded. Requests stand in backticks, which the pages show as code.
-import type { Effects, Submission } from "../../checker/index.js";
+import { acceptedCountOf, type Effects, type Submission } from "../../checker/index.js";
 import { describeFaults } from "../story/fault-phrases.js";
 import { listed } from "../story/phrases.js";
 import type { Scene } from "../story/scene.js";
@@ -309,7 +309,7 @@ export function tellWay(account: Account): ToldWay {
 
   const { clause, counted, ...ending } = wrongOf(account);
   const { count } = scene.violation;
-  const acceptedCount = effects.submissions.all.filter(({ accepted }) => accepted !== null).length;
+  const acceptedCount = acceptedCountOf(effects);
   const total = count === undefined ? "" : `; in all, ${count} of ${Math.max(count, acceptedCount)} effects ${counted}`;
   return { circumstances: [describeSubmits(submission), ...middle], outcome: `${clause}${total}.`, ...ending };
 }
