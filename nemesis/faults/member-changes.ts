@@ -136,7 +136,7 @@ export class MemberChanges {
       try {
         if (this.stopsNodes) this.#claimExclusiveChange(node);
         if (step === "add" || step === "remove")
-          observation = await this.#requestChange({ how: step, node }, pending.group, timeoutMsAfter(failures));
+          observation = await this.#requestChange({ how: step, node }, pending.group, failures);
         else await this.#prepareNode(step, node, pending);
 
         // If removed nodes stop, `stop` is the last step of a fault's start, and `add` the last step of its end. So
@@ -174,19 +174,26 @@ export class MemberChanges {
     else members().mark(node, "joining");
   }
 
-  /** Asks one node for the change, once. Throws unless the change is acknowledged and the members list it. */
-  async #requestChange(change: MemberChange, group: number, timeoutMs: number): Promise<ObservedNode> {
+  /**
+   * Asks one node for the change, once, after this many failed requests. Throws unless the change is acknowledged and
+   * the members list it.
+   */
+  async #requestChange(change: MemberChange, group: number, failures: number): Promise<ObservedNode> {
     const members = this.options.members();
 
-    // The ready nodes are asked in rotation. A node that stops when it is removed is not asked for its own change.
+    // The ready nodes are asked in rotation. A node that stops when it is removed may do so before it answers, so its
+    // turn comes after those of the others. It must have one, because it may be a leader to which nobody forwards.
+    // Such a node is never asked to add itself, because it knows nothing of the group yet.
     const readyNodes = await this.#memberLists(group);
-    const candidates = readyNodes.filter(({ node }) => !this.stopsNodes || node !== change.node);
+    const others = readyNodes.filter(({ node }) => node !== change.node);
+    const mayAskItself = !this.stopsNodes || (change.how === "remove" && failures >= others.length);
+    const candidates = mayAskItself ? readyNodes : others;
     const through = candidates[this.#requestCount % candidates.length]?.node;
     this.#requestCount += 1;
     if (through === undefined) throw new Error(`no node of group ${group} is ready`);
 
     if (this.stopsNodes && change.how === "remove") members.mark(change.node, "leaving");
-    await members.change(change, through, timeoutMs).catch((error: unknown) => {
+    await members.change(change, through, timeoutMsAfter(failures)).catch((error: unknown) => {
       throw new Error(`the request to ${through} failed: ${messageOf(error)}`);
     });
 

@@ -144,3 +144,37 @@ test("a removal from two members is refused, and so is the length of a nested fa
   expect(problemsOf([fault], limitsOf(2, 2)).join()).toContain("three nodes");
   expect(problemsOf([{ ...fault, amid_ms: 500 }], limitsOf()).join()).toContain("amid: kill");
 });
+
+test.for([
+  ["a leader to which nobody forwards is asked for its own removal, after the others", n1, [n2, n3, n1]],
+  ["a node is not asked for its own removal if another one makes it", n3, [n2, n3]],
+] as const)("%s", async ([, leader, expectedNodes]) => {
+  const asked = new Set<NodeName>();
+  let listed = [n1, n2, n3];
+  const members: Members = {
+    removedNode: "stops",
+    async change({ node }, through) {
+      asked.add(through);
+      if (through !== leader) throw new Error("not the leader");
+      listed = listed.filter((member) => member !== node);
+    },
+    list: async () => listed,
+    mark() {},
+  };
+  const nothing = async (): Promise<void> => undefined;
+  const statuses = async () =>
+    [n1, n2, n3].map((node) => ({ node, ready: true, groups: [{ group: 0, members: listed }] }));
+  const changes = new MemberChanges({
+    statuses,
+    members: () => members,
+    stop: nothing,
+    wipe: nothing,
+    start: nothing,
+    wait: nothing,
+  });
+  let failures = 0;
+
+  const { confirmed } = await changes.begin({ how: "remove", group: 0, nodes: [n1] }, () => ++failures > 10);
+
+  expect([confirmed, [...asked]]).toEqual([true, expectedNodes]);
+});
