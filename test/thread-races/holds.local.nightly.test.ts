@@ -1,6 +1,9 @@
 // Breakpoints harm no program, however it was linked and whatever else happens to it. It needs Go and gcc.
+import { renameSync } from "node:fs";
+import { dirname, join } from "node:path";
 import { setTimeout as elapse } from "node:timers/promises";
 import { expect, test } from "vitest";
+import { runtimeOfFile } from "../../cluster/real/exits/runtimes.js";
 import { build, withHolds } from "./programs.js";
 
 test("a program that forks, executes and gets signals is held in its threads and its children, and stays right", async () => {
@@ -11,6 +14,19 @@ test("a program that forks, executes and gets signals is held in its threads and
 
   expect(await stop()).toBe(0);
   expect(errors).toEqual([]);
+});
+
+test("a server in Go whose file is called node is held, and is not taken for Node.js", async () => {
+  const built = build("busy.go", "-ldflags=-s -w");
+  const program = join(dirname(built), "node");
+  renameSync(built, program);
+  const { held, run } = await withHolds({ holdMs: 2, seed: 1, functions: ["main.triple"] });
+  const { stop } = await run(program);
+
+  await expect.poll(() => held).toContain("main.triple");
+
+  expect(await stop()).toBe(0);
+  expect(runtimeOfFile(program)).toBe("go");
 });
 
 test("a stripped program runs on, and the reason names it", async () => {

@@ -68,7 +68,8 @@ export function fits(lead: Lead, end: ProcessEnd): boolean {
   const signal = fatalSignalOf(end);
   if (signal !== undefined) return lead.kind !== "catchable" || (signal === "SIGABRT" && lead.runtime === undefined);
 
-  if (lead.runtime !== undefined) return lead.runtime.test(end.program);
+  // The program's name is left as the only evidence if its file shows no runtime.
+  if (lead.runtime !== undefined) return lead.runtime.test(end.runtime ?? end.program);
   return end.isServer || isUnseen(end) || lead.code === undefined || lead.code === end.code;
 }
 

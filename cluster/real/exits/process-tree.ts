@@ -6,6 +6,7 @@ import { constants } from "node:os";
 import { basename } from "node:path";
 import type { ProcessStatus } from "../../../history/index.js";
 import { fatalSignalOf, type ExitStatus } from "../../crashes.js";
+import { runtimeOfFile } from "./runtimes.js";
 
 /** A process that has ended by a signal, or with another code than 0. Times are those of `steadyUnixMs`. */
 export interface FailedProcess extends ProcessStatus {
@@ -20,6 +21,8 @@ export interface FailedProcess extends ProcessStatus {
    * supervisor keeps a worker running.
    */
   readonly wasRestarted: boolean;
+  /** The runtime that the program's file shows (runtimes.ts), if it shows one. */
+  readonly runtime?: string | undefined;
 }
 
 interface Process {
@@ -27,6 +30,8 @@ interface Process {
   readonly parent: Process | undefined;
   readonly startedMs: number;
   program: string;
+  /** The path of the program's file, as the process sees it. */
+  path: string;
   /** Whether the process is still a copy of its parent, and has executed no program of its own. */
   isFork: boolean;
   state: "running" | "ended" | "failed";
@@ -60,7 +65,10 @@ export class ProcessTree {
     const listener: Listener = (process, failure) => {
       let ancestor = process.parent;
       while (ancestor !== undefined && ancestor.pid !== pid) ancestor = ancestor.parent;
-      if (ancestor !== undefined && ancestor.startedMs >= sinceMs) onFailure(failure);
+      if (ancestor === undefined || ancestor.startedMs < sinceMs) return;
+
+      // The node may run in a container, so the path begins at the root of its first process.
+      onFailure({ ...failure, runtime: runtimeOfFile(`/proc/${pid}/root/${process.path}`) });
     };
 
     for (const recent of this.#recentFailures) listener(...recent);
@@ -77,7 +85,8 @@ export class ProcessTree {
     if (process === undefined || process.state === "failed") return;
 
     if (word === "exec") {
-      process.program = basename(rest.join(" "));
+      process.path = rest.join(" ");
+      process.program = basename(process.path);
       process.isFork = false;
       // If another thread than the main one executes a program, the kernel first reports the end of the main thread.
       process.state = "running";
@@ -87,8 +96,8 @@ export class ProcessTree {
 
   #fork(pid: number, parentPid: number, startedMs: number): void {
     const parent = this.#processes.get(parentPid);
-    const program = parent?.program ?? "";
-    this.#processes.set(pid, { pid, parent, startedMs, program, isFork: true, state: "running" });
+    const { program = "", path = "" } = parent ?? {};
+    this.#processes.set(pid, { pid, parent, startedMs, program, path, isFork: true, state: "running" });
 
     this.#forkCount += 1;
     if (this.#forkCount % forksPerSweep !== 0) return;

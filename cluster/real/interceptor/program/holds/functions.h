@@ -5,9 +5,10 @@
 // end it. So each offset is checked against the file, and Go's table counts only if two records of it agree.
 
 // Whether the threads of a process can be held, or why not. ../../node-threads.ts explains the names.
-typedef enum { HOLDABLE, NO_SYMBOLS, ON_RUNTIME, SANITIZED, HANDLES_TRAPS, UNREADABLE } Fitness;
+// A shell only launches the program that matters, so it is reported like any other launcher.
+typedef enum { HOLDABLE, NO_SYMBOLS, SHELL, ON_RUNTIME, SANITIZED, HANDLES_TRAPS, UNREADABLE } Fitness;
 
-static const char *const fitness_names[] = {"holdable ",  "no-symbols ",    "runtime ",
+static const char *const fitness_names[] = {"holdable ",  "no-symbols ",    "no-symbols ", "runtime ",
                                             "sanitized ", "handles-traps ", "unreadable "};
 
 enum {
@@ -160,6 +161,16 @@ static const Elf64_Shdr *section_at(const Program *program, unsigned index) {
   return found && found->sh_size && at_offset(program, found->sh_offset, found->sh_size) ? found : NULL;
 }
 
+// Whether a symbol shows that the program is an interpreter or a virtual machine. The name of a file says nothing: a
+// server in Go may be called `node`, and Python may be called anything. These are the entry points that the runtimes'
+// own executables define or import, so a native server that only embeds a language is still held. V8 is the exception,
+// because it copies its own code, which would include the breakpoints.
+static bool is_of_runtime(const char *name) {
+  return skip_any(name,
+                  "_ZN2v88internal _ZN4node5Start napi_create_object JLI_Launch Py_BytesMain Py_Main pypy_main_startup "
+                  "ruby_run_node Perl_rsignal_state php_module_startup enif_alloc mono_main ");
+}
+
 // Adds the functions in the program's table of symbols of this type. With fewer than `min_count`, it has no symbols.
 static Fitness read_symbols(Program *program, unsigned type, int min_count) {
   for (int index = 0; index < header_of(program)->e_shnum; index++) {
@@ -171,9 +182,11 @@ static Fitness read_symbols(Program *program, unsigned type, int min_count) {
     for (const Elf64_Sym *symbol = symbols; symbol < symbols + table->sh_size / sizeof *symbol; symbol++) {
       if (symbol->st_name >= names->sh_size) continue;
       const char *name = program->image + names->sh_offset + symbol->st_name;
-      // LeakSanitizer traces its own process, and V8 copies its own code, which would include the breakpoints.
+      // LeakSanitizer traces its own process.
       if (skip_any(name, "__asan_init __lsan_init ")) return SANITIZED;
-      if (skip_prefix(name, "_ZN2v88internal")) return ON_RUNTIME;
+      if (is_of_runtime(name)) return ON_RUNTIME;
+      // Bash exports its functions for its loadable commands. The other shells have no symbols.
+      if (strings_equal(name, "execute_command_internal")) return SHELL;
 
       // Before Go 1.18, the table has another format, so only this symbol shows that the rules for Go's names apply.
       if (type == SHT_SYMTAB && !program->is_go && skip_prefix(name, "runtime.goexit")) {
@@ -188,12 +201,6 @@ static Fitness read_symbols(Program *program, unsigned type, int min_count) {
     }
   }
   return program->function_count >= min_count ? HOLDABLE : NO_SYMBOLS;
-}
-
-// Whether the name of an executable is that of an interpreter or a virtual machine, perhaps with a version.
-static bool is_runtime(const char *file_name) {
-  const char *rest = skip_any(file_name, "java python pypy nodejs node deno bun ruby perl php beam dotnet mono ");
-  return rest && (!*rest || is_digit(*rest) || *rest == '.');
 }
 
 static void unload_program(Program *program) {
@@ -213,7 +220,7 @@ static Fitness load_program(Program *program, int file) {
   if (!header || header->e_ident[EI_CLASS] != ELFCLASS64 || header->e_machine != EM_X86_64) return NO_SYMBOLS;
 
   Fitness by_exports = read_symbols(program, SHT_DYNSYM, MIN_EXPORTED_FUNCTIONS);
-  if (by_exports == SANITIZED || by_exports == ON_RUNTIME) return by_exports;
+  if (by_exports != HOLDABLE && by_exports != NO_SYMBOLS) return by_exports;
 
   // Each of the two fuller tables replaces the exported functions, if the program has it.
   int exported_count = program->function_count;

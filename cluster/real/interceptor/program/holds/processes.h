@@ -92,11 +92,7 @@ static Fitness share_program(Process *process, int file) {
 }
 
 static Fitness inspect_process(Process *process) {
-  Text path;
   unsigned long entry_point = entry_point_of(process->id);
-  if (is_runtime(executable_name(&path, process->id))) return ON_RUNTIME;
-  if (is_shell(process->id)) return NO_SYMBOLS;
-
   long file = open_proc_file(process->id, "/exe", -1, O_RDONLY);
   process->memory = open_proc_file(process->id, "/mem", -1, O_RDWR);
   Fitness fitness = entry_point && file >= 0 && process->memory >= 0 ? share_program(process, file) : UNREADABLE;
