@@ -23,7 +23,7 @@ export interface Membership {
   readonly removedNode: RemovedNode;
   /**
    * Asks `site.node` to make the change. Resolves if the change is made, also if it had been made before, and rejects
-   * otherwise. Minos tries one node after the other, until this resolves and a majority of the new members report the
+   * otherwise. Minos tries one node after the other, including a node that it removes, until this resolves and a majority of the new members report the
    * new list of members. From then on, the group must not need a removed node's disk, and must be able to rely on an
    * added node.
    */

@@ -292,3 +292,62 @@ test("advice for a compose file and a client command names their settings, and n
     expect(text).toContain(fragment);
   expect(text).not.toMatch(/timing\.|`info`|`connect`|`invoke`/);
 });
+
+const crash: Violation = {
+  class: "crash",
+  checker: "crash",
+  message: "n3 died.",
+  key: null,
+  operations: [],
+  timeNs: ns(15),
+  fingerprint: "",
+};
+const exitOfN3 = (code: number): HistoryEvent => ({
+  type: "node",
+  time: ns(15),
+  node: n3,
+  what: "exited",
+  expected: false,
+  detail: { code, signal: null, log_tail: [] },
+});
+
+test("faults that never began are no mistake of the user", () => {
+  const evidence = { no_effect: { cause: "load-ended", message: "load ended before it could start" } } as const;
+  const skipped = ["pause", "partition"].map((kind, index): HistoryEvent => ({
+    type: "fault",
+    time: ns(16),
+    fault: 2 + index,
+    stage: "void",
+    kind,
+    spec: { kind },
+    targets: [],
+    evidence,
+  }));
+
+  expect(findingsWith({}, [], skipped)).toMatchObject([
+    { kind: "missing", message: "Minos did not try pause, partition: load ended before it could start" },
+  ]);
+});
+
+test("what a crash leaves behind is not blamed on the description", () => {
+  const samples = samplesOf((node, atS) => (isDown(node, atS) || (node === n3 && atS > 15) ? null : {}));
+
+  const findings = findingsWith({ samples, verdict: { violations: [crash], unknown: [] } }, [], [exitOfN3(1)]);
+
+  expect(findings).toMatchObject([
+    { kind: "risky", message: expect.stringMatching(/^n3 gave no status/) },
+    { kind: "risky", message: "n3 ended though no fault had stopped it" },
+  ]);
+});
+
+test("a node that ends with success is a mistake in the description, although the run calls it a crash", () => {
+  const findings = findingsWith({ verdict: { violations: [crash], unknown: [] } }, [], [exitOfN3(0)]);
+
+  expect(findings).toMatchObject([{ kind: "wrong", message: "n3 ended though no fault had stopped it" }]);
+});
+
+test("replicas that differ are not blamed on a status that shows no flaw", () => {
+  const divergence = { ...crash, class: "replica divergence", checker: "agreement" };
+
+  expect(findingsWith({ verdict: { violations: [divergence], unknown: [] } })).toMatchObject([{ kind: "risky" }]);
+});

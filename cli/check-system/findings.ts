@@ -5,8 +5,12 @@
 // makes verdicts unreliable. For example, a client that reports a timed-out write as `fail` will get a correct system
 // accused. So smoke-test.ts runs the system once with each basic fault, and each function here compares one part of the
 // description with what that run recorded.
+//
+// A system with a bug also leaves traces that look like such mistakes: a node that has crashed gives no status, and
+// answers no request. So beside a violation, a finding is `wrong` only if it can be the cause of that violation.
 import {
   adviceOf,
+  failuresOf,
   downTimes,
   faultSpans,
   isRefusedCas,
@@ -22,6 +26,7 @@ import {
   brokenContractIn,
   fieldOf,
   History,
+  nodeEvents,
   notSent,
   operationsOf,
   ReasonTally,
@@ -44,6 +49,8 @@ export interface Finding {
   readonly message: string;
   /** What the user can do about it. */
   readonly advice: string;
+  /** Set for a mistake that can make a correct system show a violation. */
+  readonly canFakeViolation?: true;
 }
 
 /** A system's description, and what its smoke test has recorded. */
@@ -71,25 +78,35 @@ interface Observed extends SmokeTest {
   readonly faults: readonly FaultSpan[];
 }
 
-/** All findings, the most serious first. */
-export function findingsOf(smokeTest: SmokeTest): readonly Finding[] {
+/** All findings, the most serious first. `further` are those that come from other sources than the history. */
+export function findingsOf(smokeTest: SmokeTest, further: readonly Finding[] = []): readonly Finding[] {
+  const hasViolation = failuresOf(smokeTest.verdict).length > 0;
+  const mayBeConsequence = ({ kind, canFakeViolation }: Finding): boolean =>
+    hasViolation && kind === "wrong" && canFakeViolation !== true;
+  const order = ["wrong", "risky", "missing", "unused"];
+
+  return [...findingsInHistory(smokeTest), ...further]
+    .map((found) => (mayBeConsequence(found) ? risky(found.message, found.advice) : found))
+    .toSorted((one, other) => order.indexOf(one.kind) - order.indexOf(other.kind));
+}
+
+function findingsInHistory(smokeTest: SmokeTest): readonly Finding[] {
   const { events, verdict } = smokeTest;
   // No fault has begun then, so the other findings would only be consequences of this one.
   const firstId = verdict.unknown.find(({ cause }) => cause === "first-id");
-  if (firstId !== undefined) return [wrong(firstId.message, adviceOf(firstId))];
+  if (firstId !== undefined) return [misleading(firstId.message, adviceOf(firstId))];
 
   const observed = { ...smokeTest, operations: operationsOf(events), faults: faultSpans(events) };
-  const order = ["wrong", "risky", "missing", "unused"];
-
   return [
     ...connectionFindings(smokeTest),
     ...statusFindings(observed),
     ...groupFindings(observed),
     ...clientFindings(observed),
     ...faultFindings(observed),
+    ...exitFindings(observed),
     ...recoveryFindings(observed),
     ...timingFindings(observed),
-  ].toSorted((one, other) => order.indexOf(one.kind) - order.indexOf(other.kind));
+  ];
 }
 
 /** Returns a function that builds findings of one kind. */
@@ -100,6 +117,10 @@ const wrong = finding("wrong");
 const risky = finding("risky");
 const missing = finding("missing");
 const unused = finding("unused");
+const misleading = (message: string, advice: string): Finding => ({
+  ...wrong(message, advice),
+  canFakeViolation: true,
+});
 
 const times = (count: number): string => (count === 1 ? "once" : `${count} times`);
 const seconds = (ms: number): string => `${(ms / 1000).toFixed(1)} s`;
@@ -141,7 +162,7 @@ function* statusFindings(observed: Observed): Generator<Finding> {
     const wasDownAt = (timeNs: number): boolean =>
       (down.get(node) ?? []).some(([fromNs, untilNs]) => fromNs < timeNs - maxAnswerDelayNs && timeNs < untilNs);
     const hasAnsweredWhileDown = ofNode.some(({ status, time_ns }) => status !== null && wasDownAt(time_ns));
-    if (hasAnsweredWhileDown) yield wrong(`${node} gave a status while it was stopped`, advice.statusWhileDown);
+    if (hasAnsweredWhileDown) yield misleading(`${node} gave a status while it was stopped`, advice.statusWhileDown);
 
     // `process` identifies the node's process as Minos has seen it, and `incarnation` is what the node says about
     // itself. So if `process` has changed, the node has restarted, and `incarnation` must have changed too.
@@ -149,7 +170,7 @@ function* statusFindings(observed: Observed): Generator<Finding> {
     const [first] = identified;
     const incarnation = first?.status?.incarnation;
     if (identified.some(({ status, process }) => process !== first?.process && status?.incarnation === incarnation)) {
-      yield wrong(
+      yield misleading(
         `\`incarnation\` of ${node} is ${incarnation} before and after its restart`,
         "leave `incarnation` out of the status: Minos notices a restart by itself",
       );
@@ -200,17 +221,17 @@ function* groupFindings(observed: Observed): Generator<Finding> {
     );
 
   if (countDistinct(ballots) === 1 && countDistinct(leaders) > 1)
-    yield wrong(
+    yield misleading(
       `\`ballot\` stayed ${JSON.stringify(ballots.find((ballot) => ballot !== undefined))} while the leader changed`,
       "report the term or epoch as `ballot`, or leave that field out: Minos counts two leaders with the same ballot as a violation",
     );
   if (countDistinct(decidedIndexes) === 1 && writes >= writesThatMustGrowLog)
-    yield wrong(
+    yield misleading(
       `\`decidedIndex\` stayed ${decidedIndexes.find((length) => length !== undefined)} while ${plural(writes, "write")} were answered`,
       "report as `decidedIndex` how many entries of its log the node has committed, or leave that field out",
     );
   if (countDistinct(hashes) === 1 && countDistinct(decidedIndexes) > 1)
-    yield wrong(
+    yield misleading(
       "`logHash` stayed the same while `decidedIndex` grew",
       "report a hash of the committed entries as `logHash`, or leave that field out",
     );
@@ -227,7 +248,7 @@ function* groupFindings(observed: Observed): Generator<Finding> {
   for (const { checker, message } of verdict.violations) {
     const field = fieldByChecker[checker];
     if (field === undefined) continue;
-    yield wrong(
+    yield risky(
       message,
       `either the system has a bug, or its status gives \`${field}\` another meaning than Minos expects; in that case, leave the field out`,
     );
@@ -255,7 +276,7 @@ function* clientFindings(observed: Observed): Generator<Finding> {
 
   // If a stopped node seems to answer, the client's requests go to another node than the one that Minos names.
   for (const { cause, message } of verdict.unknown)
-    if (cause === "answered-while-down") yield wrong(message, advice.answeredWhileDown);
+    if (cause === "answered-while-down") yield misleading(message, advice.answeredWhileDown);
 
   // The reason of an error shows if the client has broken its contract, for example by answering too late.
   // Such errors quote their requests, and so differ even if they have one cause. The first of each kind stands for all.
@@ -300,7 +321,7 @@ function* outcomeFindings({
   if (violation !== undefined) {
     const involved = [...violation.operations, ...(violation.related ?? [])].map((index) => operations[index]);
     const failed = involved.find((operation) => operation?.outcome === "fail");
-    yield wrong(
+    yield misleading(
       `an operation that the client called failed took effect: ${violation.message}`,
       `answer \`${advice.indeterminateOutcome}\` for ${failed?.error == null ? "this operation" : `\`${failed.error}\``}, unless the system has a bug: \`fail\` promises that the operation did not happen`,
     );
@@ -319,7 +340,7 @@ function* outcomeFindings({
 
   const malformed = unknown.find(({ code }) => code === "malformed");
   if (malformed !== undefined)
-    yield wrong(`the answers do not fit the model: ${malformed.message}`, advice.malformedAnswers);
+    yield misleading(`the answers do not fit the model: ${malformed.message}`, advice.malformedAnswers);
   if (!writes.some(({ outcome }) => outcome === "info"))
     yield unused(
       `no write was indeterminate (\`${advice.indeterminateOutcome}\`), though nodes were stopped`,
@@ -377,8 +398,8 @@ function adviceToCall(name: string, otherWorkloads: Observed["otherWorkloads"] =
     : `to test this function, add --workload ${caller.name}`;
 }
 
-/** Checks that each fault began and ended as planned, and that no node exited without one. */
-function* faultFindings({ faults, events, advice }: Observed): Generator<Finding> {
+/** Checks that each fault began and ended as planned. */
+function* faultFindings({ faults, advice }: Observed): Generator<Finding> {
   // Minos breaks the connections of a client in a relay. A fault is bypassed if the client does not use that relay.
   const bypassed = faults.find(({ isBypassed }) => isBypassed)?.trouble;
   if (bypassed)
@@ -387,22 +408,34 @@ function* faultFindings({ faults, events, advice }: Observed): Generator<Finding
       "see docs/client-libraries.md#the-faults",
     );
 
+  // A fault that Minos never began, for example because the run was over by then, says nothing about the description.
+  const skipped = faults.filter(({ trouble, isBypassed }) => trouble?.stage === "void" && isBypassed !== true);
+  for (const [why, alike] of groupBy(skipped, ({ trouble }) => trouble?.why))
+    yield missing(
+      `Minos did not try ${alike.map(({ kind }) => kind).join(", ")}: ${why}`,
+      "run this check again when the system lasts through it",
+    );
+
   for (const { kind, targets, trouble, confirmedOn, isBypassed } of faults)
-    if (trouble !== null && isBypassed !== true)
+    if (trouble?.stage === "unconfirmed" && isBypassed !== true)
       yield wrong(
         `${kind} of ${targets.join(", ") || "its target"} was not seen to ${confirmedOn === null ? "take hold" : "end"}: ${trouble.why}`,
         advice.faults[kind] ?? "docs/faults.md says how Minos confirms this fault",
       );
+}
 
-  const exitedNodes = events
-    .filter((event) => event.type === "node")
-    .filter((event) => event.what === "exited" && !event.expected)
-    .map((event) => event.node);
-  for (const node of new Set(exitedNodes))
-    yield wrong(
+/** Checks that no node exited without a fault. */
+function* exitFindings({ events, advice }: Observed): Generator<Finding> {
+  const exits = nodeEvents(events, "exited").filter(({ expected }) => !expected);
+
+  for (const [node, ofNode] of groupBy(exits, (exit) => exit.node)) {
+    // A node that ends with success is probably a job, and its crash is then only a mistake in the roles.
+    const findingOfExit = ofNode.every(({ detail }) => detail.code === 0) ? misleading : wrong;
+    yield findingOfExit(
       `${node} ended though no fault had stopped it`,
       `read its log, which is nodes/${node}/log.txt in the run's folder${advice.unexpectedExit}`,
     );
+  }
 }
 
 /** Checks that the system served between its faults. A fault that hits a system which is still down tests little. */
@@ -491,11 +524,7 @@ export function* connectionFindings(smokeTest: {
     const suspect = broken.find(({ operation }) => operation === violation.brokenConnection);
     if (suspect === undefined || (violation.timeNs ?? Infinity) > healthyUntilNs) continue;
     const { message, advice } = describeSuspect(suspect);
-    yield {
-      kind: "wrong",
-      message: `a broken connection alone led to a violation (${violation.class}). ${message}`,
-      advice,
-    };
+    yield misleading(`a broken connection alone led to a violation (${violation.class}). ${message}`, advice);
     return;
   }
 

@@ -43,3 +43,9 @@ test.for([
 
   expect(otherWorkloadsOf(prepared).map(({ name }) => name)).toEqual(expected);
 });
+
+test("a change of members comes last, and removes the leader", async () => {
+  const { file } = smokeTestOf(await systemNamed("store"), {}, { changesMembers: true });
+
+  expect(file?.faults?.at(-1)).toMatchObject({ kind: "member-remove", target: { by: "leader" } });
+});

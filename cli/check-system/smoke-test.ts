@@ -3,19 +3,20 @@
 // fixed, and has one simple fault at a time:
 //
 //   no faults | each way to break a client's connection | kill | terminate | pause | partition | pause of all servers
+//   | the removal of a member, and its return
 import { isTransactionModel } from "../../history/index.js";
 import { nodesOn, servingOf, unsupportedBySystem, type NodeName, type System } from "../../cluster/index.js";
 import { connectionFaults } from "../../nemesis/index.js";
 import { backendNamed, defaultWorkloadOf, moduleAdvice, sourceOf, workloadsOf } from "../../plan/index.js";
 import type { PlanRequest } from "../../plan/index.js";
 import { UsageError } from "../../common/index.js";
-import { afterFirstWrite, noRequirements, readStoredHistory, workloadSets } from "../../run/index.js";
+import { afterFirstWrite, mergedLogs, noRequirements, readStoredHistory, workloadSets } from "../../run/index.js";
 import type { OptionValues, PreparedTest, Run } from "../../run/index.js";
 import { builtInWorkloads, fittingWorkload, noWorkloadFits, partsOf, type Workload } from "../../workloads/index.js";
 import { sinceLoad } from "../../reports/index.js";
-import type { Validity } from "../../checker/index.js";
 import { readStatuses, workloadsSupportedBy } from "../../campaign/index.js";
 import { findingsOf } from "./findings.js";
+import { healthyUntilNsIn, patternFindings } from "./patterns.js";
 
 /** The rate of operations, unless an application cannot keep up with it (fitted-load.ts). */
 export const fullRatePerS = 50;
@@ -26,8 +27,15 @@ const connectionFaultMs = 2_000;
 /** The time from the start of one fault of connections to the start of the next one. */
 const connectionFaultEveryMs = 2_500;
 
+export interface SmokeTestOptions {
+  readonly ratePerS?: number;
+  /** Whether the last fault removes a member and adds it again. Default: false. */
+  readonly changesMembers?: boolean;
+}
+
 /** Plans the smoke test. `flags` are the user's options, which name `system`. */
-export function smokeTestOf(system: System, flags: OptionValues, ratePerS = fullRatePerS): PlanRequest {
+export function smokeTestOf(system: System, flags: OptionValues, options: SmokeTestOptions = {}): PlanRequest {
+  const { ratePerS = fullRatePerS, changesMembers = false } = options;
   const { electionTimeoutMs } = system.timing;
   // A fault must last long enough for an election, and for some operations to time out.
   const faultMs = Math.max(2_000, 2 * electionTimeoutMs, 3 * (system.defaults?.operation_timeout_ms ?? 0));
@@ -44,7 +52,8 @@ export function smokeTestOf(system: System, flags: OptionValues, ratePerS = full
   // A simulation, which runs in virtual time, has no connections of clients to break.
   const ofConnections = on.isVirtual === true ? [] : faultsOfConnections(system, allNodes);
   const nodeFaultsFromMs = quietMs + ofConnections.length * connectionFaultEveryMs + gapMs;
-  const ofNodes = faultsOfNodes(system, group, allNodes).map((fault, index) => ({
+  const untimed = [...faultsOfNodes(system, group, allNodes), ...(changesMembers ? [removalOf(system, group)] : [])];
+  const ofNodes = untimed.map((fault, index) => ({
     ...fault,
     at_ms: nodeFaultsFromMs + index * (faultMs + gapMs),
     for_ms: faultMs,
@@ -142,6 +151,12 @@ function faultsOfNodes(system: System, group: readonly NodeName[], allNodes: rea
   ];
 }
 
+/** The removal of a leader is the hardest change for a description, because the node that is asked may be the one to go. */
+const removalOf = ({ electsLeaders }: System, group: readonly NodeName[]) => ({
+  kind: "member-remove",
+  target: electsLeaders === true ? { by: "leader", group: 0 } : { by: "name", nodes: group.slice(-1) },
+});
+
 /** The name of a workload that needs only the system's functions. Throws UsageError if there is none. */
 function workloadFor(system: System): string {
   const fitting = fittingWorkload(workloadsOf(system), system);
@@ -159,16 +174,21 @@ export function otherWorkloadsOf({ system, workload, plan: { consistency } }: Pr
   return ofHunt.filter(({ name }) => name !== workload.name);
 }
 
-/**
- * Judges the description by its smoke test. If the description is wrong, the result is unknown, even with a violation.
- */
-export function judgeDescription(test: PreparedTest, result: Run) {
+/** Judges the description by its smoke test. `subject` is what the messages call the description. */
+export async function judgeDescription(test: PreparedTest, result: Run) {
   const { system, on, workload, plan } = test;
   const { directory, verdict, bootMs } = result;
   const nodes = nodesOn(on, plan.nodes);
   const advice = { ...moduleAdvice, ...sourceOf(plan).advice };
 
-  const findings = findingsOf({
+  const { events } = readStoredHistory(directory);
+  const healthyUntilNs = healthyUntilNsIn(events);
+  const query = { nodes, fromNs: -Infinity, toNs: healthyUntilNs, grep: null, errors: false };
+  // Simulated nodes have no logs.
+  const ofPatterns =
+    on.isVirtual === true ? [] : await patternFindings(system, mergedLogs(directory, query), healthyUntilNs);
+
+  const smokeTest = {
     advice,
     reads: workload.reads,
     otherWorkloads: otherWorkloadsOf(test),
@@ -176,11 +196,11 @@ export function judgeDescription(test: PreparedTest, result: Run) {
     nodes,
     operationTimeoutMs: plan.operation_timeout_ms,
     bootMs,
-    events: readStoredHistory(directory).events,
+    events,
     samples: sinceLoad(readStatuses(directory)),
     verdict,
-  });
+  };
+  const findings = findingsOf(smokeTest, ofPatterns);
 
-  const valid: Validity = findings.some(({ kind }) => kind === "wrong") ? "unknown" : verdict.valid;
-  return { valid, findings, subject: advice.subject };
+  return { findings, subject: advice.subject };
 }

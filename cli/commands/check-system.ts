@@ -4,12 +4,12 @@ import type { Command } from "commander";
 import { effectTimesIn, fittedRatePerS, measuringRunOf } from "../check-system/fitted-load.js";
 import { fullRatePerS, smokeTestOf, judgeDescription } from "../check-system/smoke-test.js";
 import type { Finding } from "../check-system/findings.js";
-import { linesOnViolation } from "../check-system/violation-text.js";
+import { linesOnViolation, printResult } from "../check-system/result-text.js";
+import type { System } from "../../cluster/index.js";
 import { UsageError, plural } from "../../common/index.js";
-import { exitCodeOf, readStoredHistory, type ExitCode } from "../../run/index.js";
+import { exitCodeOf, readStoredHistory, type ExitCode, type OptionValues, type Run } from "../../run/index.js";
 import { prepareRun, sourceOf } from "../../plan/index.js";
 import type { Session } from "../cli.js";
-import { labelled } from "../labelled.js";
 import { flagOf, requestFrom, clusterSettingsFrom, type RunFlags } from "../run-options.js";
 import { performRun } from "../perform-run.js";
 import type { Terminal } from "../terminal.js";
@@ -70,20 +70,25 @@ async function performCheckSystem(file: string | undefined, options: RunFlags, t
   const flags = { ...request.flags, ...(name === undefined ? {} : { system: name }) };
   const system = await sourceOf(flags).load();
   const cluster = clusterSettingsFrom(options);
-  const atFullRate = smokeTestOf(system, flags);
-  let prepared = await prepareRun(atFullRate, cluster);
+  const prepareAt = (ratePerS: number) => prepareSmokeTest({ system, flags, cluster, ratePerS });
+  let { prepared, leftOut } = await prepareAt(fullRatePerS);
+  let measured: Run | undefined;
 
   if (prepared.workload.awaitsEffects === true) {
     terminal.err("measuring how fast the application works, in a short run without faults");
-    const measuring = await prepareRun(measuringRunOf(atFullRate), cluster);
-    const { directory, verdict } = await performRun(measuring, options.results, terminal);
-    if (verdict.unknown.some(({ code }) => code === "interrupted")) return exitCodeOf(verdict);
+    const measuring = await prepareRun(measuringRunOf(smokeTestOf(system, flags)), cluster);
+    measured = await performRun(measuring, options.results, terminal);
+    const { directory, verdict } = measured;
+    if (verdict.unknown.some(({ code }) => code === "interrupted")) {
+      for (const line of linesOnViolation(measured, terminal.colors)) terminal.out(line);
+      return exitCodeOf(verdict);
+    }
 
     const ratePerS = fittedRatePerS(effectTimesIn(readStoredHistory(directory).events), fullRatePerS);
     terminal.err(`the clients will send ${ratePerS} requests a second`);
     if (ratePerS < fullRatePerS / 2)
       terminal.err(`give your runs and hunts --rate ${ratePerS}, or they will mostly wait for a backlog`);
-    prepared = await prepareRun(smokeTestOf(system, flags, ratePerS), cluster);
+    ({ prepared, leftOut } = await prepareAt(ratePerS));
   }
 
   const { plan } = prepared;
@@ -94,33 +99,33 @@ async function performCheckSystem(file: string | undefined, options: RunFlags, t
   );
   const result = await performRun(prepared, options.results, terminal);
 
-  const { valid, findings, subject } = judgeDescription(prepared, result);
-  for (const finding of findings) printFinding(finding, terminal);
-  terminal.out(`\n${conclusionOf(subject, findings, valid, result.verdict.summary)}`);
-  if (valid === false) for (const line of linesOnViolation(result)) terminal.out(line);
-  terminal.out(labelled("report", result.directory.reportFile));
-  terminal.document({ valid, findings, summary: result.verdict.summary, directory: result.directory.path });
-  return exitCodeOf({ ...result.verdict, valid });
+  // The run that has measured the rate may be the only one with a violation.
+  const decisive = measured?.verdict.valid === false && result.verdict.valid !== false ? measured : result;
+  const { findings, subject } = await judgeDescription(prepared, result);
+  return printResult(decisive, { findings: [...findings, ...leftOut], subject }, terminal);
 }
 
-function printFinding({ kind, message, advice }: Finding, { out, colors }: Terminal): void {
-  const colour = { wrong: colors.red, risky: colors.yellow, missing: colors.yellow, unused: colors.dim }[kind];
-  out(`${colour(kind.padEnd(8))} ${message}`);
-  out(`         → ${advice}`);
+interface SmokeTestRequest {
+  readonly system: System;
+  readonly flags: OptionValues;
+  readonly cluster: ReturnType<typeof clusterSettingsFrom>;
+  readonly ratePerS: number;
 }
 
-function conclusionOf(
-  subject: string,
-  findings: readonly Finding[],
-  valid: boolean | "unknown",
-  summary: string,
-): string {
-  const count = findings.filter(({ kind }) => kind === "wrong").length;
-  if (count > 0)
-    return `${count} ${count === 1 ? "thing is" : "things are"} wrong: fix ${subject} first, or verdicts will be unreliable`;
-  if (valid !== true) return `nothing is wrong with ${subject}, but the run was not valid: ${summary}`;
-  const hasRisk = findings.some(({ kind }) => kind === "risky");
-  return hasRisk
-    ? `nothing is certainly wrong with ${subject}, but check each line that begins with "risky" before you trust a violation`
-    : `nothing is wrong with ${subject}`;
+/** Prepares the smoke test. If the system offers a change of members that this cluster cannot make, `leftOut` says so. */
+async function prepareSmokeTest({ system, flags, cluster, ratePerS }: SmokeTestRequest) {
+  const prepare = (changesMembers: boolean) =>
+    prepareRun(smokeTestOf(system, flags, { ratePerS, changesMembers }), cluster);
+  const leftOut: Finding[] = [];
+
+  try {
+    return { prepared: await prepare(system.membership !== undefined), leftOut };
+  } catch (error) {
+    if (!(error instanceof UsageError) || system.membership === undefined) throw error;
+    const advice =
+      "a change needs three members, and nodes that Minos can start again (docs/faults.md#membership-changes)";
+    leftOut.push({ kind: "missing", message: `Minos did not try a change of members: ${error.message}`, advice });
+    // If the refusal had another reason, it is thrown again here.
+    return { prepared: await prepare(false), leftOut };
+  }
 }

@@ -30,6 +30,8 @@ export const moduleAdvice: SetupAdvice = {
     pause: "read the node's log: after a pause, the node must continue and report `ready` again",
     partition:
       "let the nodes connect to each other at the addresses in `peers`; Minos can confirm a cut only on a link that carries traffic",
+    "member-remove":
+      "let `membership.change` resolve when the change is made, also if it was made before, and report the `members` in `status` (docs/system-module.md#change-members)",
   },
 };
 
