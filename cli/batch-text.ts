@@ -2,6 +2,8 @@
 import { join, resolve } from "node:path";
 import {
   canaryLines,
+  canaryViolationLines,
+  conclusionLines,
   confidenceLines,
   describeMissingShards,
   describeSummary,
@@ -58,6 +60,7 @@ function printRow(row: SummaryRow, terminal: Terminal): void {
 export function printSummary(summary: Summary, directory: string | null, terminal: Terminal): void {
   const { results, canary, stopped, missing_shards: missing } = summary;
   terminal.out(`\n${describeSummary(summary)}, in ${formatDuration(summary.elapsed_ms)}`);
+  if (canary !== null) for (const line of canaryViolationLines(canary)) terminal.out(line);
   if (stopped !== null && stopped !== timeIsUp && stopped !== "interrupted") terminal.out(`stopped  ${stopped}`);
   if (missing.length > 0) terminal.out(describeMissingShards(missing));
 
@@ -71,4 +74,9 @@ export function printSummary(summary: Summary, directory: string | null, termina
   writeJson(join(directory, "summary.json"), summary);
   writeText(join(directory, "summary.html"), summaryPage(summary, directory));
   terminal.out(`summary  ${resolve(directory, "summary.html")}`);
+}
+
+/** Prints how much a hunt has tried. Call this last, because many people read only the last line. */
+export function printConclusion(summary: Summary, terminal: Terminal): void {
+  for (const line of conclusionLines(summary)) terminal.out(line);
 }

@@ -33,7 +33,7 @@ import { plural, formatDuration } from "../common/index.js";
 import { exitCodes, frozenNote, quoted, type ExitCode } from "../run/index.js";
 import { strengthOf } from "../checker/index.js";
 import { BatchProgress, showProgress, loudLabelOf, openEvents, type Events } from "./batch-live.js";
-import { printSummary } from "./batch-text.js";
+import { printConclusion, printSummary } from "./batch-text.js";
 import { interruptible } from "./interrupt.js";
 import { keepPageLive } from "./live-page.js";
 import type { Terminal } from "./terminal.js";
@@ -109,6 +109,7 @@ export async function performBatch(session: BatchSession, terminal: Terminal): P
     const moreTime = summary.hunt !== null && stopped !== "interrupted" ? " --budget 10m" : "";
     const resume = `minos ${summary.kind} --resume ${quoted(folder.directory)}${moreTime}`;
     if (isCutShort) terminal.err(`resume   ${withContext(resume, header.work.words ?? {})}`);
+    printConclusion(summary, terminal);
     return exit_code;
   }
 

@@ -52,6 +52,7 @@ export function shrinkDocument(find: Find, shrunk: ShrunkRun) {
     end: shrunk.end,
     reproduced: shrunk.isReproduced,
     classes: classesOfSignature(signature),
+    other_failures: attempts.filter(({ end }) => end === "other").map(({ summary, report }) => ({ summary, report })),
     recorded: { faults: injected.length, symptom },
     faults: shrunk.needs.map(({ index, fault, isNeeded, cleanTrialsWithout }) => ({
       index,
@@ -103,11 +104,26 @@ export function shrinkLines(document: ShrinkDocument): readonly string[] {
   const { reproduced, faults, runs, duration_ms: tookMs, end, report, again, keep } = document;
   const notReproduced = `The failure did not come again. The new plan keeps the ${plural(faults.length, "fault")} before the violation.`;
   return [
+    ...otherFailureLines(document),
     ...(reproduced ? resultLines(document) : folded("not shrunk", notReproduced)),
     ...folded("stats", `${plural(runs, "run")}, together ${formatDuration(tookMs)}${endings[end]}`),
     ...(report === null ? [] : [labelled("report", fromHere(report))]),
     labelled("rerun", again),
     ...(reproduced ? [labelled("keep it", keep)] : []),
+  ];
+}
+
+/** A run that has failed in another way does not count for the result, but may have shown a bug that nobody knows yet. */
+function otherFailureLines({ other_failures: others }: ShrinkDocument): readonly string[] {
+  const [first] = others;
+  if (first === undefined) return [];
+
+  return [
+    ...folded(
+      "also found",
+      `${plural(others.length, "run")} had another failure, first: ${first.summary.split("\n")[0]}`,
+    ),
+    ...(first.report == null ? [] : [labelled("", fromHere(first.report))]),
   ];
 }
 

@@ -26,6 +26,7 @@ const shrunk = {
   not_counted: { unknown: 1, other: 0 },
   reproduced_as: { "lost write": 10 },
   symptom_changed: false,
+  other_failures: [],
   faults: [
     { index: 3, title: "pause", looped: false, needed: true, clean_trials_without: 30 },
     { index: 9, title: "kill", looped: true, needed: "unknown", clean_trials_without: 0 },
@@ -68,4 +69,16 @@ test("replay refuses an option that its kind of run would ignore", async () => {
   const { err } = await folderWith({}).minos("replay", replayFile, "--system-version", "3.5.13");
 
   expect(err).toContain("--system-version works only with the folder of a run on real nodes");
+});
+
+test("another violation that a run has shown meanwhile comes before the result", () => {
+  const lines = shrinkLines({
+    ...shrunk,
+    other_failures: [{ summary: "Violation: crash.", report: "/runs/7/report.html" }],
+  });
+
+  expect(lines.slice(0, 2)).toEqual([
+    "also found   1 run had another failure, first: Violation: crash.",
+    "             /runs/7/report.html",
+  ]);
 });

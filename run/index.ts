@@ -60,7 +60,7 @@ export { mergedLogs, operationTime, type LogEntry, type LogQuery } from "./store
 export * from "./stored-runs/run-files.js";
 export * from "./stored-runs/results-folder.js";
 export type { CompleteTest, Load, PreparedTest, Test } from "./prepare/test.js";
-export type { Reached, ReachedRequest } from "./judge/reached.js";
+export type { TriedKind, Reached, ReachedRequest } from "./judge/reached.js";
 export { forgetStates, sizeNames, sizesOf, type Sizes } from "./judge/states.js";
 export { afterFirstWrite } from "./prepare/prepare.js";
 export { verdictOf } from "./judge/verdict.js";

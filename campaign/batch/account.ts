@@ -18,7 +18,7 @@ export type RunKind = "clean" | "violation" | "suspect" | "unjudged" | "inconclu
 export type RunCounts = Readonly<Partial<Record<RunKind, number>>>;
 
 /** What the account reads of a run. */
-export type AccountedRun = Pick<RunSummary, "valid" | "unknown" | "error"> & {
+export type AccountedRun = Pick<RunSummary, "valid" | "unknown" | "error" | "cut_off"> & {
   readonly violations?: readonly { readonly class: string; readonly known?: { readonly isAccepted: boolean } }[];
 };
 
@@ -39,6 +39,7 @@ export function kindOfRun(run: AccountedRun): RunKind {
   if (findings.length > 0 && !isAccepted) return "suspect";
   if (hasFailedChecker(run)) return "unjudged";
   if (isAccepted) return "known bug";
+  if (run.cut_off !== undefined) return run.cut_off === "late" ? "inconclusive" : "unjudged";
 
   // A real system may fail to boot once by chance. It has had no fault by then, so no violation is lost.
   if (valid === undefined || error !== undefined) return error?.code === "system" ? "inconclusive" : "unjudged";

@@ -11,6 +11,12 @@ const shareForCleanEnd = 0.25;
 /** A run whose batch is interrupted gets this long to stop its nodes and to judge its history. */
 export const afterInterruptionMs = 120_000;
 
+/** When a process is told to end and when it is killed, whatever it does. Both are values of `performance.now()`. */
+export interface CutOff {
+  readonly interruptAtMs: number;
+  readonly killAtMs: number;
+}
+
 export class ProcessDeadline {
   /** The id of the process, once it has started. */
   pid: number | null = null;
@@ -19,8 +25,30 @@ export class ProcessDeadline {
   hasPassed = false;
   /** Whether the process was killed because it did not end after an interruption. */
   hasOutlastedInterruption = false;
+  /** Whether the process was still there at its `CutOff`. */
+  isCutOff = false;
   #isInterrupted = false;
   #timer: NodeJS.Timeout | undefined;
+  #cutOffTimer: NodeJS.Timeout | undefined;
+
+  /** Ends the process at these times. No heartbeat postpones them. */
+  cutOffAt({ interruptAtMs, killAtMs }: CutOff): void {
+    const { pid } = this;
+    const leftMs = interruptAtMs - performance.now();
+    if (pid === null || leftMs > longestTimerMs) return;
+
+    this.#cutOffTimer = setTimeout(
+      () => {
+        this.isCutOff = true;
+        // A second signal would make the process quit without a verdict.
+        if (!this.hasPassed && !this.#isInterrupted) sendSignal({ pid }, "SIGINT");
+        this.#isInterrupted = true;
+        if (!this.hasPassed) clearTimeout(this.#timer);
+        this.#cutOffTimer = setTimeout(() => sendSignal({ pid }, "SIGKILL"), killAtMs - interruptAtMs);
+      },
+      Math.max(0, leftMs),
+    );
+  }
 
   /** Lets a new time limit count from now, unless the process has already been told to end. */
   renew(limitMs: number): void {
@@ -30,7 +58,7 @@ export class ProcessDeadline {
     this.limitMs = limitMs;
     if (this.#isInterrupted) return;
 
-    this.cancel();
+    clearTimeout(this.#timer);
     if (pid === null || limitMs > longestTimerMs) return;
 
     this.#timer = setTimeout(() => {
@@ -49,7 +77,7 @@ export class ProcessDeadline {
     if (pid === null) return;
 
     this.#isInterrupted = true;
-    this.cancel();
+    clearTimeout(this.#timer);
     this.#timer = setTimeout(() => {
       this.hasOutlastedInterruption = true;
       sendSignal({ pid }, "SIGKILL");
@@ -59,5 +87,6 @@ export class ProcessDeadline {
   /** Call this when the process has ended, because its id may then go to another one. */
   cancel(): void {
     clearTimeout(this.#timer);
+    clearTimeout(this.#cutOffTimer);
   }
 }

@@ -13,14 +13,16 @@ import {
   parsedJson,
   type ExitCode,
 } from "../../run/index.js";
-import { withLogTail, type RunSummary } from "./run-summary.js";
-import { afterInterruptionMs, ProcessDeadline } from "./process-deadline.js";
+import { suspicionOf, withLogTail, type RunSummary } from "./run-summary.js";
+import { afterInterruptionMs, ProcessDeadline, type CutOff } from "./process-deadline.js";
 
 export interface ProcessRequest {
   /** The options of `minos run`, without `--json`. */
   readonly args: readonly string[];
   /** The run's working directory. Default: that of this process. */
   readonly cwd?: string;
+  /** When the run must end, even if it is still within its own limits. Default: never. */
+  readonly cutOff?: CutOff;
 }
 
 export interface ProcessOptions {
@@ -100,6 +102,10 @@ export function runMinosCommand(
       const document = (parsedJson(stdout) ?? null) as CommandResult["document"];
       resolve({ code, signal: endSignal, document, stderrTail: stderrTail + error });
     };
+    // The programs that a killed process has started may keep its pipes open, and "close" would wait for them.
+    child.once("exit", (_, endSignal) => {
+      if (endSignal === "SIGKILL") for (const pipe of [child.stdout, child.stderr]) pipe?.destroy();
+    });
     child
       .once("error", (error) => end(null, null, String(error)))
       .once("close", (code, endSignal) => end(code, endSignal));
@@ -109,12 +115,13 @@ export function runMinosCommand(
 
 /** Makes one run. Resolves to null if the signal ended the process during its start, so that nothing ran. */
 export async function runInProcess(request: ProcessRequest, options: ProcessOptions): Promise<RunSummary | null> {
-  const { args, cwd } = request;
+  const { args, cwd, cutOff } = request;
   const startedMs = performance.now();
   const deadline = new ProcessDeadline();
   const hooks = {
     onStart(pid: number) {
       deadline.pid = pid;
+      if (cutOff !== undefined) deadline.cutOffAt(cutOff);
       options.onStart?.(pid);
     },
     onHeartbeat(heartbeat: Heartbeat) {
@@ -138,17 +145,27 @@ export async function runInProcess(request: ProcessRequest, options: ProcessOpti
   const summary = summaryOfAnswer(answer, performance.now() - startedMs);
 
   // The nodes of a process that has died would go on taking the machine from the other runs.
-  if (document === null && hasBooted)
+  if (document === null && (hasBooted || deadline.isCutOff))
     await runMinosCommand(["clean", "--keep-images"], { executable: options.executable });
 
+  // A run that was already being judged has the verdict that it would have had anyway.
+  const hasOwnVerdict = typeof summary.valid === "boolean" || suspicionOf(summary) !== null;
+  const hasFinished =
+    summary.unknown?.every(({ code }) => code !== "interrupted") === true && summary.error === undefined;
+  if (deadline.isCutOff && !hasOwnVerdict && !hasFinished) {
+    const message = "the run had no verdict when its time was up, so Minos killed it";
+    const error = document === null ? { error: { code: "killed", message } } : {};
+    return { ...summary, ...error, exit_code: exitCodes.unknown, cut_off: "stuck" };
+  }
+
   if (deadline.hasOutlastedInterruption) {
-    const message = `the run had no verdict ${formatDuration(afterInterruptionMs)} after it was told to end, so Minos killed it; a resume looks for a violation in what it has recorded`;
+    const message = `the run had no verdict ${formatDuration(afterInterruptionMs)} after it was told to end, so Minos killed it`;
     return { ...summary, summary: message, error: { code: "killed", message } };
   }
 
   if (!hasBooted || !hasPassed || summary.valid !== undefined) return summary;
 
-  const message = `the run was stuck for ${formatDuration(limitMs)}, so Minos ended it; a resume looks for a violation in what it has recorded`;
+  const message = `the run was stuck for ${formatDuration(limitMs)}, so Minos ended it`;
   return { ...summary, exit_code: exitCodes.crash, summary: message, error: { code: "hung", message } };
 }
 

@@ -40,6 +40,11 @@ export interface RunSummary {
     /** The last lines of the log of a node that failed. */
     readonly log_tail?: readonly string[];
   };
+  /**
+   * Set if the end of a hunt's budget has kept the run from a verdict. A `late` run was still within the waits of a sound
+   * system, and says nothing. What has held a `stuck` one may be a bug.
+   */
+  readonly cut_off?: "late" | "stuck";
   readonly seed?: number;
   /** How many operations had each outcome. */
   readonly counts?: { readonly ok: number; readonly fail: number; readonly info: number };

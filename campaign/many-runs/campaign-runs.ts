@@ -3,10 +3,12 @@
 //
 // A campaign logs each start and result in its record (`../record/record.ts`), from which it can be resumed. If it is
 // killed, its runs live on as orphans for a moment, and may still find a violation that the record lacks. Such a
-// violation may never come again, so a resume first waits for the orphans, and looks into their folders.
+// violation may never come again, so a resume first waits for the orphans, and looks into their folders. The folder of
+// a run whose own process has crashed or was killed is looked into at once.
 import { cpSync, existsSync, lstatSync, mkdirSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout } from "node:timers/promises";
+import { unknownReason } from "../../checker/index.js";
 import {
   operatingSystem,
   processFolder,
@@ -15,10 +17,19 @@ import {
   type ProcessFacts,
 } from "../../cluster/index.js";
 import { messageOf, UsageError } from "../../common/index.js";
-import { DamagedFile, exitCodes, orDamage, readStored, timeOfStamp, writeJson, foldersIn } from "../../run/index.js";
+import {
+  DamagedFile,
+  exitCodeOf,
+  exitCodes,
+  orDamage,
+  readStored,
+  timeOfStamp,
+  writeJson,
+  foldersIn,
+} from "../../run/index.js";
 import { isStarved } from "../batch/parallel.js";
 import { hasFailedChecker } from "../batch/account.js";
-import { runMinosCommand } from "../batch/process.js";
+import { runMinosCommand, type ProcessOptions } from "../batch/process.js";
 import { suspicionOf, type RunSummary } from "../batch/run-summary.js";
 import { failureKeyOf } from "../real-hunt/failure-key.js";
 import { canaryResult, whyUnfinished } from "../record/canary-summary.js";
@@ -69,7 +80,15 @@ export function campaignRunner(
     },
     isFinal(run, result, interrupted) {
       const { canary } = cellOf(header, run);
-      return canary === undefined ? isFinal(result, interrupted) : whyUnfinished(canaryResult(canary, result)) === null;
+      if (canary === undefined) return isFinal(result, interrupted);
+
+      const ofCanary = canaryResult(canary, result);
+      return whyUnfinished(ofCanary) === null || ofCanary.violation !== undefined;
+    },
+    async rescue(run, result) {
+      const hasDied = result.exit_code === exitCodes.crash || result.error?.code === "killed";
+      if (!hasDied || isCanaryRun(header, run)) return result;
+      return withVerdictLeftIn(join(resultsFolder, runNameOf(header, run)), result, context.executable);
     },
     // A resumed job needs no clean-up of orphans: their files never reached the job's folder, and their processes may
     // be on another machine.
@@ -157,12 +176,13 @@ async function cleanUpKilledSession({ record, executable, note }: RunnerContext)
     const fate = describeLostResult({ attempts, openPid, last });
     if (fate === null) continue;
 
-    const failure = await failureLeftIn(join(folder.directory, name), executable);
-    if (failure === null) {
+    const left = await verdictLeftIn(join(folder.directory, name), { executable });
+    if (left?.isFailure !== true) {
       note(`run ${run + 1} ${fate}: it is made again`);
       continue;
     }
 
+    const { verdict: failure } = left;
     const isViolation = failure.valid === false;
     note(`run ${run + 1} ${fate}: it had recorded ${isViolation ? "a violation" : "a suspicion"}, which stands`);
 
@@ -184,8 +204,14 @@ function describeLostResult({ attempts, openPid, last }: Omit<RunState, "final">
   return attempts > 0 ? null : "is missing from the record";
 }
 
-/** The result of an orphaned run, if its verdict is that of a suspect, or if it has a violation. Otherwise null. */
-async function failureLeftIn(folder: string, executable: string): Promise<Partial<RunSummary> | null> {
+/** What the folder of a run without a result shows. Only a violation, or the run's own suspicion, is a failure. */
+interface LeftVerdict {
+  readonly verdict: Partial<RunSummary>;
+  readonly isFailure: boolean;
+}
+
+/** Reads the run's verdict, or else judges its history. Returns null if neither is possible before `signal` aborts. */
+async function verdictLeftIn(folder: string, options: ProcessOptions): Promise<LeftVerdict | null> {
   // Each attempt of the run has a subfolder that is named by its start time.
   const stamps = foldersIn(folder).filter((name) => timeOfStamp(name) !== null);
   const latest = stamps.toSorted().at(-1);
@@ -194,13 +220,31 @@ async function failureLeftIn(folder: string, executable: string): Promise<Partia
   const directory = join(folder, latest);
   const stored = orDamage(() => readStored(join(directory, "verdict.json"), runSchema({})) as Partial<RunSummary>);
   if (!(stored instanceof DamagedFile) && stored.valid !== undefined)
-    return stored.valid === false || suspicionOf(stored) !== null ? { ...stored, directory } : null;
+    return { verdict: { ...stored, directory }, isFailure: stored.valid === false || suspicionOf(stored) !== null };
 
   if (!existsSync(join(directory, "history.jsonl"))) return null;
-  const { document, code } = await runMinosCommand(["check", directory], { executable });
-  if (code !== exitCodes.violation) return null;
+  const { document, code } = await runMinosCommand(["check", directory], options);
   const [first] = (document?.["results"] ?? []) as readonly Partial<RunSummary>[];
-  return { ...first, valid: false, directory };
+  if (code === exitCodes.violation) return { verdict: { ...first, valid: false, directory }, isFailure: true };
+  return first?.valid === undefined ? null : { verdict: { ...first, directory }, isFailure: false };
+}
+
+/** The other runs wait for this check. If it needs longer, the run stays without a verdict until a resume. */
+const maxRescueMs = 10_000;
+
+/** The result of a run whose process has died, with what its folder shows. */
+async function withVerdictLeftIn(folder: string, result: RunSummary, executable: string): Promise<RunSummary> {
+  const left = await verdictLeftIn(folder, { executable, signal: AbortSignal.timeout(maxRescueMs) });
+  if (left === null) return result;
+
+  const { verdict, isFailure } = left;
+  const { duration_ms: durationMs, summary, cut_off: cutOff } = result;
+  const ofProcess = { summary, duration_ms: durationMs, exit_code: exitCodes.unknown };
+  if (isFailure) return { ...ofProcess, ...verdict, exit_code: exitCodeOf({ valid: verdict.valid ?? "unknown" }) };
+
+  // Minos itself has killed a run that was cut off, and its history is now judged like that of an interrupted run.
+  if (cutOff === undefined || suspicionOf(verdict) !== null || hasFailedChecker(verdict)) return result;
+  return { ...ofProcess, valid: "unknown", unknown: [unknownReason("cut-short", summary)], cut_off: cutOff };
 }
 
 /** How long an orphaned run may take to end by itself, before it is killed. */

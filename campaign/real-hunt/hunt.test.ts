@@ -7,7 +7,7 @@ import type { RunSummary } from "../batch/run-summary.js";
 import type { Cell } from "../record/header.js";
 import type { BatchRecord } from "../record/record.js";
 import { timeIsUp } from "../record/session.js";
-import { confidenceLines } from "../record/summary-text.js";
+import { conclusionLines, confidenceLines } from "../record/summary-text.js";
 import { summarise, summaryOfFolders } from "../record/summary.js";
 import { huntWork, newRecord, newResultsFolder, reopened, resultOf, unknownFor } from "../testing/records.js";
 import { realHuntOf, workloadsSupportedBy, type HuntChoice, type RealHunt } from "./choices.js";
@@ -117,7 +117,7 @@ const findAtSpeed =
 /** Opens a session. `begin` returns what a run has got, and `make` also ends the run. */
 function sessionOf(hunt = smallHunt, record: BatchRecord = newRecord(newResultsFolder(), work), workers = 1) {
   const campaignRunner = { requestOf: () => ({ args: [] }), isFinal: () => true };
-  const runner = realHuntRunner(hunt, record, { runner: campaignRunner, workers });
+  const runner = realHuntRunner(hunt, record, { runner: campaignRunner, workers, untilMs: Infinity });
   let nextRun = record.tally.runs;
 
   const begin = (leftMs = Infinity): Cell | null => {
@@ -531,4 +531,45 @@ test("a hunt is unknown until it has tried each family that --nemesis names", ()
 
   make(validAfter(2));
   expect(summary().exit_code).toBe(0);
+});
+
+describe("the end of a summary", () => {
+  const holds = (confirmed: number) => ({ kind: "hold-threads", faults: 15, confirmed, why: "node has no symbols" });
+  const validWithHolds = (confirmed: number) => (cell: Cell) =>
+    resultOf(0, { sizes, reached: { ...reachedBy(cell, 3), fault_kinds: [holds(confirmed)] } });
+
+  test("says how many families a hunt that passes has never tried", () => {
+    const { make, summary } = sessionOf();
+
+    make(validAfter(1));
+
+    expect(summary().exit_code).toBe(0);
+    expect(conclusionLines(summary())).toEqual([
+      "result   no new violation after only 1 trial, with 2 of 3 families of faults untried, 4 of 6 pairs untried",
+    ]);
+  });
+
+  test("names a kind of fault that never took effect, although its trials had other faults that did", () => {
+    const { make, record } = sessionOf();
+
+    for (const confirmed of [0, 0, 0]) make(validWithHolds(confirmed));
+
+    const summary = summaryOfFolders([record.folder]);
+    expect(confidenceLines(summary)).toContain(
+      "useless  the fault hold-threads never took effect, in 45 tries: node has no symbols",
+    );
+    expect(conclusionLines(summary)).toEqual([
+      "result   no new violation after only 9 trials, with no effect of hold-threads",
+    ]);
+  });
+
+  test("does not name a kind of fault that took effect in one run", () => {
+    const { make, summary } = sessionOf();
+
+    for (const confirmed of [0, 1]) make(validWithHolds(confirmed));
+
+    expect(conclusionLines(summary())).toEqual([
+      "result   no new violation after 6 trials, with every family of faults",
+    ]);
+  });
 });

@@ -17,6 +17,7 @@ import { keyOfPair, triedPairsOf } from "../record/reach.js";
 import type { BatchRecord } from "../record/record.js";
 import type { Runner, Session } from "../record/session.js";
 import type { DrawnRun, Tally } from "../record/tally.js";
+import { endOfHunt, withLateness } from "./budget.js";
 import type { HuntChoice, RealHunt } from "./choices.js";
 import { failureKeyOf } from "./failure-key.js";
 import { frequentlyFailingPairs } from "./frequent-failures.js";
@@ -36,9 +37,9 @@ const keysPerWorkload = 4;
 export function realHuntRunner(
   hunt: RealHunt,
   record: BatchRecord,
-  session: Pick<Session, "runner" | "workers">,
+  session: Pick<Session, "runner" | "workers" | "untilMs">,
 ): Runner {
-  const { runner: campaignRunner, workers } = session;
+  const { runner: campaignRunner, workers, untilMs } = session;
   const { tally } = record;
   const machine = new MachineFit(hunt, () => (typeof workers === "number" ? workers : workers.limit));
   /** The runs that this process has begun and that have not ended. */
@@ -46,6 +47,12 @@ export function realHuntRunner(
   /** True until the first run of this process has been requested. */
   let isFirst = true;
   if (trialsIn(hunt.prepared.plan.nemesis).length > 0) record.canTry(pairsOf(hunt.choices));
+
+  const beganMs = performance.now();
+  const budgetMs = Math.max(0, untilMs - beganMs);
+  const end = budgetMs === Infinity ? null : endOfHunt(budgetMs, hunt.timeLimits.minMs + machine.overheadMs);
+  const reservedMs = end === null ? 0 : budgetMs - end.plannedMs;
+  const cutOff = end && { interruptAtMs: beganMs + end.interruptMs, killAtMs: beganMs + end.killMs };
 
   const diskLimit = new DiskLimit();
   const countFiles = (run: number, result?: RunSummary | null): void => {
@@ -63,7 +70,7 @@ export function realHuntRunner(
 
     requestOf(run, leftMs) {
       // The first run is made even if the time is short, so that no hunt ends without one.
-      const loadLeftMs = leftMs - machine.overheadMs;
+      const loadLeftMs = leftMs - reservedMs - machine.overheadMs;
       if (loadLeftMs < hunt.timeLimits.minMs && !isFirst) return null;
       isFirst = false;
 
@@ -81,13 +88,15 @@ export function realHuntRunner(
       record.drew(run, cell);
       const request = campaignRunner.requestOf(run, leftMs);
       underWay.set(run, cell);
-      return request;
+      return request === null || cutOff === null ? request : { ...request, cutOff };
     },
 
     collect(run, summary) {
       underWay.delete(run);
       const cell = tally.cellOf(run);
-      const collected = campaignRunner.collect?.(run, summary) ?? summary;
+      const expectedMs = (cell.time_limit_ms ?? 0) + machine.overheadMs;
+      const ended = withLateness(summary, expectedMs, hunt.prepared.plan.recovery_bound_ms);
+      const collected = campaignRunner.collect?.(run, ended) ?? ended;
 
       // Only the boot shows whether the nodes' programs can follow a faster clock, and refuses the run if they cannot.
       const isSpeedRefused = collected.error?.code === "usage" && (cell.speed ?? 1) > 1 && !hunt.pinned.speed;

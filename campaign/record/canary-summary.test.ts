@@ -1,7 +1,15 @@
 // Tests the summary of a campaign's canary.
 import { expect, test } from "vitest";
 import { canaryKinds, type CanaryName } from "../../run/canary/kinds.js";
-import { canaryExitCode, canaryLines, summariseCanary, type CanaryResult } from "./canary-summary.js";
+import { resultOf } from "../testing/records.js";
+import {
+  canaryExitCode,
+  canaryLines,
+  canaryResult,
+  canaryViolationLines,
+  summariseCanary,
+  type CanaryResult,
+} from "./canary-summary.js";
 
 test("a missed or never injected canary is reported and makes the campaign unknown", () => {
   const outcome = (canary: CanaryName, falsified: number, caught: boolean): CanaryResult => {
@@ -68,4 +76,20 @@ test.each([
   const counts = "1 of 1 canaries caught; 9 of 12 stale reads are caught on their own";
   expect(canaryLines(canaries)[0]).toBe(`canary   ${counts}, ${message}`);
   expect(canaries.smallest_staleness_caught_ms).toBe(smallest);
+});
+
+test.for([
+  ["a crash in the run of a canary is a violation of the campaign", "crash", 3, undefined, 1],
+  ["a stale read in a run that has falsified nothing is a violation of the campaign", "linearizable", 0, undefined, 1],
+  ["a stale read beside falsified answers is what the canary is for", "linearizable", 3, undefined, 0],
+  ["an accepted crash in the run of a canary fails nothing", "crash", 3, { title: "t", link: "", isAccepted: true }, 0],
+] as const)("%s", ([, checker, falsified, known, exitCode]) => {
+  const violations = [{ class: "c", checker, fingerprint: "", message: "why", ...(known && { known }) }];
+  const canary = { canary: "stale-read", falsified, caught: falsified > 0 };
+  const run = resultOf(1, { violations, canary });
+
+  const summary = summariseCanary([canaryResult("stale-read", run)], []);
+
+  expect(canaryExitCode(summary)).toBe(exitCode);
+  expect(canaryViolationLines(summary).includes("  c: why")).toBe(exitCode === 1);
 });

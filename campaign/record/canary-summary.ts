@@ -2,7 +2,7 @@
 // Each ends in one of four ways: a checker caught it, the checkers missed it, no answer was falsified because no
 // opportunity came, or its run did not finish. Unless all are caught, the campaign's valid runs prove too little.
 import type { CanaryRow } from "../../reports/index.js";
-import { canaryKinds, type CanaryOutcome, type CanaryName } from "../../run/canary/index.js";
+import { canaryKinds, isOfSystem, type CanaryOutcome, type CanaryName } from "../../run/canary/index.js";
 import { exitCodes, type ExitCode } from "../../run/index.js";
 import type { RunSummary } from "../batch/run-summary.js";
 
@@ -18,6 +18,8 @@ export interface CanaryResult {
   readonly outcome: CanaryOutcome | null;
   /** Why the run did not finish. Absent if it did. */
   readonly broken?: string;
+  /** A violation of the run that no falsified answer can explain, and that the user has not accepted as a known bug. */
+  readonly violation?: string;
   readonly exit_code: ExitCode;
   /** The path of the run's report, if it has one. */
   readonly report: string | null;
@@ -51,9 +53,12 @@ const unrelatedCodes: ReadonlySet<string> = new Set(["interrupted", "infrastruct
 /** The result of one canary. `run` is null if its run never started. */
 export function canaryResult(canary: CanaryName, run: RunSummary | null): CanaryResult {
   const broken = whyBroken(run);
+  const outcome = (run?.["canary"] ?? null) as CanaryOutcome | null;
+  const violation = run?.violations?.find((seen) => isOfSystem(seen, outcome) && seen.known?.isAccepted !== true);
   return {
     canary,
-    outcome: (run?.["canary"] ?? null) as CanaryOutcome | null,
+    outcome,
+    ...(violation && { violation: `${violation.class}: ${violation.message}` }),
     ...(broken === null ? {} : { broken }),
     exit_code: run?.exit_code ?? exitCodes.unknown,
     report: run?.report ?? null,
@@ -100,8 +105,18 @@ export function whyUnfinished({ outcome, exit_code: exitCode, broken }: CanaryRe
 }
 
 /** Valid only if there are canaries and all were caught. Otherwise the campaign cannot be better than unknown. */
-export const canaryExitCode = ({ caught, of }: CanarySummary): ExitCode =>
-  caught === of && of > 0 ? exitCodes.valid : exitCodes.unknown;
+export function canaryExitCode({ caught, of, canaries }: CanarySummary): ExitCode {
+  if (canaries.some(({ violation }) => violation !== undefined)) return exitCodes.violation;
+  return caught === of && of > 0 ? exitCodes.valid : exitCodes.unknown;
+}
+
+/** The lines about the violations that the system itself has shown in the runs of canaries. */
+export const canaryViolationLines = ({ canaries }: CanarySummary): readonly string[] =>
+  canaries.flatMap(({ canary, violation, report }) => {
+    if (violation === undefined) return [];
+    const headline = `found    a violation in the run of the canary ${canary}, which no falsified answer explains`;
+    return [headline, `  ${violation}`, ...(report === null ? [] : [`  report ${report}`])];
+  });
 
 /**
  * Says how stale a read must be to be caught, as a clause that begins with a semicolon. Some stale reads cannot be

@@ -10,7 +10,7 @@
 import { groupBy } from "../../checker/index.js";
 import { formatDuration, plural } from "../../common/index.js";
 import { transitionKinds, type TransitionKind } from "../../history/index.js";
-import type { Reached, ReachedRequest } from "../../run/index.js";
+import type { TriedKind, Reached, ReachedRequest } from "../../run/index.js";
 import { familiesOf, familyNames, type TransitionCount, type TransitionCounts } from "../../nemesis/index.js";
 import { isStarved } from "../batch/parallel.js";
 import { requestLines, requestsOf, unfinishedAmong } from "./request-reach.js";
@@ -40,6 +40,11 @@ export interface HuntReach {
   readonly possible_pairs: number;
   /** The pairs that no run has tried. `attempts` counts the runs in which the pair's trial began, without success. */
   readonly untried_pairs: readonly (Pair & { readonly attempts: number })[];
+  /** How many families the system allows, and those of them that no run has tried with any workload. */
+  readonly possible_families: number;
+  readonly untried_families: readonly string[];
+  /** The kinds of faults that came due, and never took effect in any run. */
+  readonly ineffective_kinds: readonly Omit<TriedKind, "confirmed">[];
   /** The families that `--nemesis` names, and of which no pair was tried. The hunt has then not done what it was asked. */
   readonly untried_named_families: readonly string[];
   /** The pairs that were tried, each with the number of its trials. */
@@ -96,6 +101,7 @@ export function reachOf(tally: Tally): HuntReach {
   const named = work.kind === "hunt" ? (work.words?.["nemesis"]?.split(",") ?? []) : [];
   const triedPairs = trialsByPair(reached);
   const isUntried = (name: string): boolean => !triedPairs.some(({ family }) => family === name);
+  const possibleFamilies = [...new Set([...possiblePairs.values()].map(({ family }) => family))];
 
   // A run on an overloaded machine does not show that its pairs cannot work.
   const fairRuns = endedRuns.filter(({ result }) => !isStarved(result));
@@ -116,12 +122,31 @@ export function reachOf(tally: Tally): HuntReach {
       ...pair,
       attempts: fairRuns.filter((run) => hasBegun(pair, run)).length,
     })),
+    possible_families: possibleFamilies.length,
+    untried_families: possibleFamilies.filter(isUntried),
+    ineffective_kinds: ineffectiveKindsOf(reached),
     untried_named_families: named.filter((name) => familyNames.includes(name) && isUntried(name)),
     tried_pairs: triedPairs,
     over_time: overTime,
     all_pairs_after_ms: withAllPairs?.ms ?? null,
     failed_boots: failedBootsOf(endedRuns),
   };
+}
+
+/** A trial counts as tried once any of its faults has worked, so only this list shows a kind that never does. */
+function ineffectiveKindsOf(runs: readonly Reached[]): HuntReach["ineffective_kinds"] {
+  const byKind = groupBy(
+    runs.flatMap((run) => run.fault_kinds ?? []),
+    ({ kind }) => kind,
+  );
+
+  return [...byKind]
+    .filter(([, ofRuns]) => ofRuns.every(({ confirmed }) => confirmed === 0))
+    .map(([kind, ofRuns]) => ({
+      kind,
+      faults: ofRuns.reduce((sum, { faults }) => sum + faults, 0),
+      why: ofRuns[0]?.why,
+    }));
 }
 
 /** Adds the trials and the transitions of a run to the totals before it. */
@@ -217,6 +242,26 @@ export function reachLines(reach: HuntReach): readonly string[] {
     ...pairLines(reach),
     ...moreTime,
   ];
+}
+
+export const ineffectiveLines = ({ ineffective_kinds: kinds }: HuntReach): readonly string[] =>
+  kinds.map(
+    ({ kind, faults, why }) =>
+      `useless  the fault ${kind} never took effect, in ${plural(faults, "try", "tries")}: ${why}`,
+  );
+
+/** Says in one clause how much the hunt has tried, and what it has left out. */
+export function describeExtent(reach: HuntReach): string {
+  const { possible_families: possible, untried_families: untried, ineffective_kinds: ineffective } = reach;
+  const gaps = [];
+  if (untried.length > 0) gaps.push(`${untried.length} of ${plural(possible, "family", "families")} of faults untried`);
+  if (reach.untried_pairs.length > 0)
+    gaps.push(`${reach.untried_pairs.length} of ${plural(reach.possible_pairs, "pair")} untried`);
+  if (ineffective.length > 0) gaps.push(`no effect of ${ineffective.map(({ kind }) => kind).join(", ")}`);
+
+  const trials = plural(trialCountOf(reach), "trial");
+  if (gaps.length > 0) return `only ${trials}, with ${gaps.join(", ")}`;
+  return possible === 0 ? trials : `${trials}, with every family of faults`;
 }
 
 /** After this many attempts, a pair is not expected to work in a later run either. */

@@ -51,6 +51,7 @@ const reached = v.object({
       behaviours: v.optional(v.array(number)),
     }),
   ),
+  fault_kinds: v.optional(v.array(v.object({ kind: text, faults: number, confirmed: number, why: v.optional(text) }))),
   workloads: v.array(v.object({ name: text, judged: v.boolean() })),
   transitions: v.object(v.entriesFromList(transitionKinds, v.object({ seen: number, interrupted: number }))),
 });

@@ -22,6 +22,8 @@ export interface Runner {
   requestOf(run: number, leftMs: number): RunRequest | null;
   /** Whether a result is kept for good. If not, the next session repeats its run. */
   isFinal(run: number, result: RunSummary, interrupted: boolean): boolean;
+  /** Called first when a run has ended. If its process gave no verdict, returns what its files show. */
+  rescue?(run: number, result: RunSummary): Promise<RunSummary>;
   /** Called when a run has ended. Returns the result that counts. */
   collect?(run: number, result: RunSummary): RunSummary;
   /** Deals with what a killed session left, before the first run starts. */
@@ -199,7 +201,8 @@ export async function performRuns(
     if (isMixed) stopped = "the code under test has changed, so further runs cannot be counted with the earlier ones";
     if (isMixed && summary.exit_code === exitCodes.valid) continue;
 
-    recordResult(run, runner.collect?.(run, summary) ?? summary);
+    const result = (await runner.rescue?.(run, summary)) ?? summary;
+    recordResult(run, runner.collect?.(run, result) ?? result);
     if (hasFound(record) || (isHunt && isGivenUp(run))) break;
   }
 

@@ -6,7 +6,7 @@ import { kindOfRun } from "../batch/account.js";
 import { coverageLines } from "./coverage.js";
 import { findAtSpeedLines } from "./finds-at-speed.js";
 import { findLines, suspectLines } from "./finds.js";
-import { failedBootLines, reachLines, whyReachIsTooSmall } from "./reach.js";
+import { describeExtent, failedBootLines, ineffectiveLines, reachLines, whyReachIsTooSmall } from "./reach.js";
 import { requestLines } from "./request-reach.js";
 import { isMostlyInconclusive, type Summary } from "./summary.js";
 import type { HuntFigures } from "./tally.js";
@@ -144,7 +144,7 @@ export function confidenceLines(summary: Summary, medium: "terminal" | "page" = 
       `${formatCount(hunt.faults)} ${hunt.faults === 1 ? "fault" : "faults"}`,
     ];
     const reach = isForPage ? requestLines(reached.requests ?? []) : reachLines(reached);
-    return [totalsLine(totals.join(", ")), ...reach, ...covered, ...warnings];
+    return [totalsLine(totals.join(", ")), ...reach, ...ineffectiveLines(reached), ...covered, ...warnings];
   }
 
   const { per_run: perRun } = hunt;
@@ -163,6 +163,12 @@ export function confidenceLines(summary: Summary, medium: "terminal" | "page" = 
     ...covered,
     ...warnings,
   ];
+}
+
+/** The last line of a hunt on real nodes that has found nothing new. An exit code of 0 is worth no more than it says. */
+export function conclusionLines({ reached, valid }: Summary): readonly string[] {
+  if (reached === null || valid === false) return [];
+  return [`result   ${valid === true ? "no new violation" : "unknown"} after ${describeExtent(reached)}`];
 }
 
 /** The advice for the most valuable things that no valid run has tested, and where to find the others. */

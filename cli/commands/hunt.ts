@@ -100,7 +100,7 @@ export function registerHunt(command: Command, session: Session): void {
     .addOption(
       durationOption(
         "--budget <duration>",
-        "Start no new run after this time. (default: 10m on real nodes, 60s in simulation, and no limit with --shard)",
+        "How long to search. A run that is stuck is ended before a further tenth of this time has passed. (default: 10m on real nodes, 60s in simulation, and no limit with --shard)",
       ),
     )
     .option(

@@ -3,7 +3,7 @@
 // must end with a violation. If it does not, the workload or the checker is too weak to see this sort of bug.
 //
 // `kinds.ts` has the ways to falsify, and `canary-driver.ts` puts one of them between the run and its clients.
-import { all, isWeaker, withSequences, type Checker, type Verdict } from "../../checker/index.js";
+import { all, isWeaker, withSequences, type Checker, type Verdict, type Violation } from "../../checker/index.js";
 import type { System } from "../../cluster/index.js";
 import { plural } from "../../common/index.js";
 import { canaryKinds, type CanaryName } from "./kinds.js";
@@ -84,6 +84,13 @@ export interface CanaryOutcome {
  * not what they are meant to find, so their violations do not count as catching the canary.
  */
 const notFromHistory = ["crash", "assertions", "availability", "agreement", "ballots", "acknowledged", "invariants"];
+
+/** Of those, the checkers that do not even read the clients' answers. */
+const ofNodesAlone = notFromHistory.filter((checker) => checker !== "availability" && checker !== "acknowledged");
+
+/** Whether a violation in a canary's run is certainly the system's own, because no falsified answer can explain it. */
+export const isOfSystem = ({ checker }: Pick<Violation, "checker">, outcome: CanaryOutcome | null): boolean =>
+  outcome?.falsified === 0 || ofNodesAlone.includes(checker);
 
 /** Reads from a verdict whether the canary of its run was caught. Returns null if the run had no canary. */
 export function canaryOf({ checkers, violations }: Pick<Verdict, "checkers" | "violations">): CanaryOutcome | null {

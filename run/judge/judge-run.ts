@@ -54,7 +54,7 @@ export async function judgeRun(
     const coverage = coverageOf(record.history, input.workload.functions);
 
     input.observer.progress(noProgress(input.plan, "report"));
-    const story = writeReportOfRun(input, folder, record, verdict);
+    const story = unlessItHidesViolation(input, verdict, () => writeReportOfRun(input, folder, record, verdict));
     const told = story === null ? { story: [], notes: [] } : { story: sentencesOf(story), notes: notesOf(story) };
     if (diskFull === null) return { verdict, coverage, ...told };
   } catch (error) {
@@ -70,6 +70,18 @@ export async function judgeRun(
     `the disk is full: ${diskFull}`,
     `make room, then judge what was recorded with: minos check ${quoted(folder.directory.path)}`,
   );
+}
+
+/** Calls `write`. If the verdict is a violation, an error becomes a note, so that it does not replace the verdict. */
+function unlessItHidesViolation<T>({ observer }: RunInput, { valid }: Verdict, write: () => T): T | null {
+  try {
+    return write();
+  } catch (error) {
+    // A full disk may have caused the violation.
+    if (valid !== false || isDiskFull(error)) throw error;
+    observer.note(`the report could not be written: ${messageOf(error)}`);
+    return null;
+  }
 }
 
 /** For the measures of test strength, a read is near a fault within this many election time-outs. */

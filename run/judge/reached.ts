@@ -2,7 +2,7 @@
 //
 // A hunt claims that a workload has met a family of faults. That claim needs two facts from the same run: a fault of the
 // family's trial was seen to take effect, and the workload's checker came to a verdict with enough strength.
-import { groupBy, longestOutageMs, type Verdict } from "../../checker/index.js";
+import { faultSpans, groupBy, longestOutageMs, type Verdict } from "../../checker/index.js";
 import {
   runnerEvents,
   trialAt,
@@ -34,12 +34,23 @@ export interface Reached {
   }[];
   /** Each workload of the run. It is `judged` if it is valid or has a violation. */
   readonly workloads: readonly { readonly name: string; readonly judged: boolean }[];
+  /** The kinds of the faults that came due. A record of an older version lacks this. */
+  readonly fault_kinds?: readonly TriedKind[];
   /** How many elections, catch-ups, starts and shutdowns Minos has seen, and how many of them a fault interrupted. */
   readonly transitions: TransitionCounts;
   /** How long the longest outage of the outside service lasted. Absent if nobody has called that service. */
   readonly longest_outage_ms?: number;
   /** The kinds of requests between services. Absent if no service has called another. */
   readonly requests?: readonly ReachedRequest[];
+}
+
+export interface TriedKind {
+  readonly kind: string;
+  /** How many faults of this kind came due, and how many of them were seen to take effect. */
+  readonly faults: number;
+  readonly confirmed: number;
+  /** Why the first of the others was not. */
+  readonly why?: string | undefined;
 }
 
 /** A kind of request, with the ways in which it was broken, and those in which it could have been. */
@@ -88,10 +99,22 @@ export function reachedBy(
   return {
     trials,
     workloads,
+    fault_kinds: faultKindsIn(history),
     transitions: countTransitions(events),
     ...(requests.length > 0 && { requests }),
     ...(runnerEvents(events, "service-call").length > 0 && { longest_outage_ms: longestOutageMs(events) }),
   };
+}
+
+function faultKindsIn({ others }: History): readonly TriedKind[] {
+  const stages = others.filter((event) => event.type === "fault");
+  const due = faultSpans(stages.filter(({ evidence }) => evidence.no_effect?.cause !== "load-ended"));
+
+  return [...groupBy(due, ({ kind }) => kind)].map(([kind, faults]) => {
+    const missed = faults.filter(({ confirmedOn }) => confirmedOn === null);
+    const why = missed[0]?.trouble?.why;
+    return { kind, faults: faults.length, confirmed: faults.length - missed.length, why: why && redacted(why) };
+  });
 }
 
 function requestsIn({ others }: History): readonly ReachedRequest[] {
