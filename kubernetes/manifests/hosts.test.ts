@@ -30,6 +30,7 @@ test.each<Variables>([
   { A: "serve --join db.live --quiet" },
   { A: "--domain=live.svc.cluster.local" },
   { DB_HOST: "db.live" },
+  { AUTH: "db.live:5432" },
   { A: "$(POD).$(SET).live", SET: "db" },
   { A: "db.$(NAMESPACE):5432", NAMESPACE: "live" },
   { A: "db.live:5432", CACHE: "redis://cache.live" },
@@ -71,6 +72,7 @@ test("a name that is the key of a map cannot move, so the run is refused", () =>
 });
 
 test.each<[Variables, string | undefined]>([
+  [{ AUTH_HOST: "login.corp.example" }, "login.corp.example"],
   [{ A: "mail.corp.svc" }, "mail.corp.svc"],
   [{ A: "jdbc:sql://192.0.2.7:5432/app" }, "192.0.2.7:5432"],
   [{ BROKERS: "a.corp.example,b.corp.example" }, "a.corp.example, b.corp.example"],
@@ -83,9 +85,9 @@ test.each<[Variables, string | undefined]>([
 
 test("the hosts in a Secret and behind an ExternalName are named too", () => {
   const secret = object("Secret", "it", { data: { url: btoa("sql://app:word@pg.corp.example/app") } });
-  const alias = object("Service", "mail", { spec: { type: "ExternalName", externalName: "mx.corp.example" } });
+  const alias = object("Service", "mail", { spec: { type: "ExternalName", externalName: "mail.corp.svc" } });
 
-  expect(outsideHostsIn(read([store("db"), secret, alias]))).toBe("pg.corp.example, mx.corp.example");
+  expect(outsideHostsIn(read([store("db"), secret, alias]))).toBe("pg.corp.example, mail.corp.svc");
 });
 
 test("a host is no longer named once it is allowed, unless the consent is for another port", () => {

@@ -13,7 +13,7 @@
 // A name that this search misses still leads nowhere, because the pods are confined while they run.
 import { isIPv4 } from "node:net";
 import { escapeRegExp, isSecretName } from "../../history/index.js";
-import { listAt, mapsIn, namedTextsIn, textAt, textsIn, withMapsChanged, withoutKeys } from "./fields.js";
+import { listAt, mapsIn, namedTextsIn, textAt, withMapsChanged, withoutKeys } from "./fields.js";
 import type { NamedText } from "./fields.js";
 import { contentOf, definitionKind, isCustom, isOfKind } from "./kinds.js";
 import type { ManifestObject } from "./types.js";
@@ -29,6 +29,8 @@ export interface Host {
   readonly inCluster: { readonly service: string; readonly namespace: string } | null;
   /** Whether the name shows for which namespace the manifests were written, because it leads to their own pods. */
   readonly showsOwnNamespace: boolean;
+  /** Whether the text is named like a password, which may only look like a host, and must not be shown as one. */
+  readonly mayBeSecret: boolean;
   readonly object: ManifestObject;
 }
 
@@ -74,6 +76,8 @@ export function ownServicePattern(objects: Objects): string {
   const patterns = objects.flatMap((object) => {
     const name = escapeRegExp(object.metadata.name);
     if (isCustom(object)) return `${name}(?:-[a-z\\d-]+)?`;
+    // Such a Service is only another name for a host, which often is its namesake in another namespace.
+    if (textAt(object, "spec.type") === "ExternalName") return [];
     return isOfKind(object, "Service") ? name : escapeRegExp(textAt(object, "spec.serviceName")) || [];
   });
   return patterns.join("|") || "(?!)";
@@ -106,9 +110,7 @@ function textsToldBy(object: ManifestObject): readonly NamedText[] {
   const hasContent = isOfKind(object, "ConfigMap", "Secret");
   const told = hasContent ? content : withMapsChanged(object, (map) => withoutKeys(map, /^(?:metadata|image\w*)$/));
   const keys = mapsIn(told).flatMap((map) => Object.keys(map).map((text) => ({ name: "", text })));
-  // A password may look like a host, and must not be shown as one.
-  const texts = namedTextsIn(told).filter(({ name, text }) => !isSecretName(name) || /:\/\/|\.svc\b|\n/.test(text));
-  return [...texts, ...keys];
+  return [...namedTextsIn(told), ...keys];
 }
 
 function placeInCluster(name: string, ownService: RegExp): Host["inCluster"] {
@@ -148,7 +150,8 @@ function hostsInText({ name: key, text }: NamedText, ownService: RegExp): readon
     const isOwnDomain = fullName.test(name) && /^\*?$/.test(inCluster?.service ?? "");
     const isKnown = inCluster !== null && !/\*|^kube-/.test(inCluster.namespace);
     const showsOwnNamespace = isKnown && (isOwnDomain || (isOwn && !mayBeSite));
-    return { name, port: Number(port) || null, inCluster, showsOwnNamespace };
+    const mayBeSecret = isSecretName(key) && !startOfAddress.test(`${key}=`) && !startOfUrl.test(before);
+    return { name, port: Number(port) || null, inCluster, showsOwnNamespace, mayBeSecret };
   });
 }
 
@@ -166,7 +169,7 @@ export function hostsIn(objects: Objects, all: Objects = objects): readonly Host
   return hosts.filter(({ name, inCluster }) => {
     const [pod = "", service = "", ...rest] = name.split(".");
     const isPodOfRun = rest.length === 0 && podOrPort.test(pod) && ownService.test(service);
-    return !isPodOfRun && !platformHosts.includes(textsIn(inCluster).join("."));
+    return !isPodOfRun && !platformHosts.includes(`${inCluster?.service}.${inCluster?.namespace}`);
   });
 }
 
@@ -177,4 +180,4 @@ export const isInNamespaces = ({ inCluster }: Host, namespaces: readonly string[
 const vagueName = /^(?:svc\.)?cluster\.local$|\*[^.]*(?:$|\.svc\b|\.pod\.)|\*\.cluster\.local$/;
 
 export const hostsOutside = (hosts: readonly Host[], namespaces: readonly string[]): readonly Host[] =>
-  hosts.filter((host) => !vagueName.test(host.name) && !isInNamespaces(host, namespaces));
+  hosts.filter((host) => !vagueName.test(host.name) && !host.mayBeSecret && !isInNamespaces(host, namespaces));

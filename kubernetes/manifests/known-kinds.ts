@@ -97,11 +97,10 @@ function refersTo(object: ManifestObject, owner: ManifestObject): boolean {
 
 /** Says which field of a custom resource asks its operator for something outside the namespace, or returns null. */
 function whyReachesOut(resource: ManifestObject, originals: readonly string[]): string | null {
-  const texts = namedTextsIn(resource["spec"]);
-  const foreign = texts.find(
-    ({ name, text }) => /namespaces?$/i.test(name) && /^[a-z\d*-]+$/.test(text) && !originals.includes(text),
-  );
-  if (foreign !== undefined) return `refers to the namespace ${foreign.text}`;
+  const lists = namedTextsIn(resource["spec"]).filter(({ name }) => /namespaces?$/i.test(name));
+  const namespaces = lists.flatMap(({ text }) => text.split(/, ?/)).filter((text) => /^[a-z\d*-]+$/.test(text));
+  const foreign = namespaces.find((namespace) => !originals.includes(namespace));
+  if (foreign !== undefined) return `refers to the namespace ${foreign}`;
 
   const isSwitchedOn = (value: unknown): boolean =>
     value === true || (isFields(value) && Object.keys(value).length > 0 && value["enabled"] !== false);
@@ -136,7 +135,8 @@ export function screenKinds(
   const ownersOfGroup = (object: ManifestObject) => owners.filter((owner) => groupOf(owner) === groupOf(object));
 
   const whyOwnerIsInDoubt = (owner: ManifestObject): string | null => {
-    const isStated = setsOf(owner).some(({ name }) => textsIn(statedPods[name]).length > 0 || statedPods[name]?.count);
+    const statements = setsOf(owner).map(({ name }) => statedPods[name]);
+    const isStated = statements.some((stated) => (stated?.count ?? stated?.names ?? stated?.selector) !== undefined);
     const hasPods = isKnownOwner(owner) || isStated || mapsIn(owner["spec"]).some(describesPods);
     return (
       whyReachesOut(owner, originals) ??

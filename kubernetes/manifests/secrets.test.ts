@@ -97,11 +97,11 @@ test("the namespace and the names of an operator's objects stay readable, even i
 test("the words that only describe objects stay readable", () => {
   const env = [{ name: "PASSWORD", valueFrom: { secretKeyRef: { name: "login2024", key: "passphrase" } } }];
   read([
-    store("kv", { container: { env, imagePullPolicy: "IfNotPresent" } }),
-    resource("Base", "it", { mode: "replicated" }),
+    store("kv", { container: { env, name: "main01", imagePullPolicy: "IfNotPresent" }, pod: { nodeName: "worker01" } }),
+    resource("Base", "it", { mode: "replicated", zone: "europe-1" }),
   ]);
 
-  const line = "replicated IfNotPresent: login2024 lacks its passphrase";
+  const line = "main01 on worker01 in europe-1, replicated IfNotPresent: login2024 lacks its passphrase";
   expect(redacted(line)).toBe(line);
 });
 

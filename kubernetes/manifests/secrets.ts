@@ -10,6 +10,7 @@ import {
   replaceInFiles,
   secretsInFile,
   withhold,
+  withholdRandomWords,
   withholdRecognised,
 } from "../../history/index.js";
 import {
@@ -92,8 +93,11 @@ function withholdGivenValues(container: Fields): void {
   for (const { value } of recognisedSecretsIn(words.join(" "), false)) withholdRecognised(value);
 }
 
-/** Matches the fields that say what an object is, or which others it refers to. */
-const identifyingField = /^(?:apiVersion|apiGroups?|kind|image(?:Name)?|secretName|\w+KeyRef)$/;
+/** Matches the fields that say what an object is, where it runs, or which others it refers to. */
+const identifyingField =
+  /^(?:apiVersion|apiGroups?|kind|image(?:Name)?|secretName|nodeName|nodeSelector|affinity|\w+ClassName|\w+KeyRef)$/;
+/** Matches a text that has the form of a name in Kubernetes, such as `zone-1`. Logs and messages are full of them. */
+const hyphenatedName = /^[a-z][a-z\d]*(?:[./-][a-z\d]+)+$/;
 
 /** Returns the value that a text of JSON holds, such as the copy of an object in an annotation, or null. */
 const embeddedIn = (text: string): unknown =>
@@ -104,8 +108,10 @@ function withholdPasswordsIn(value: unknown): void {
   const searched = withMapsChanged(value, (map) => withoutKeys(map, identifyingField));
 
   for (const { name, text } of namedTextsIn(searched)) {
+    if (name === "name" || hyphenatedName.test(text)) withholdRandomWords(text);
     // Without the first line, a text of one word would be taken for a file that holds only a password.
-    withholdSecretsOfFile(name, `#\n${text}`);
+    else withholdSecretsOfFile(name, `#\n${text}`);
+
     withholdPasswordsIn(embeddedIn(text));
     if (isSecretName(name) && !readableValues.has(text) && !text.includes("$(")) withholdRecognised(text);
   }
