@@ -17,7 +17,7 @@ interface Case {
 
 const dueMsAt = (second: number): number => 1_800_000_000_000 + Math.round(1000 * second);
 
-function outcomeOf({ calls = [], routes = [], listings = [], promise = "exactly-once", wait = {} }: Case): string {
+function resultOf({ calls = [], routes = [], listings = [], promise = "exactly-once", wait = {} }: Case) {
   const input = { period_ms: 1000, promise };
   const operations = [
     operation(0, "scheduler", input, null, 0, 1),
@@ -37,13 +37,11 @@ function outcomeOf({ calls = [], routes = [], listings = [], promise = "exactly-
   if (wait !== null)
     events.push(runnerEvent(9e9, "effects-awaited", { outcome: "arrived", bound_ms: 8000, began_ns: 1e9, ...wait }));
 
-  const { violations = [], unknown = [] } = oncePerPeriod.check({
-    mode: "run",
-    initial: null,
-    faults: [],
-    operations,
-    events,
-  });
+  return oncePerPeriod.check({ mode: "run", initial: null, faults: [], operations, events });
+}
+
+function outcomeOf(ofCase: Case): string {
+  const { violations = [], unknown = [] } = resultOf(ofCase);
   return violations[0]?.class ?? unknown[0]?.cause ?? "valid";
 }
 
@@ -84,4 +82,16 @@ test.each<[claim: string, Case, outcome: string]>([
   ],
 ])("%s", (_, given, outcome) => {
   expect(outcomeOf(given)).toBe(outcome);
+});
+
+const withoutBound = { ...inVain, is_bound_assumed: true } as const;
+
+test.each<[missing: string, Case, named: readonly string[]]>([
+  ["the promise", { promise: "at-most-once", wait: inVain }, ["at least once"]],
+  ["the bound", { wait: withoutBound }, ["recovery_bound"]],
+  ["both", { promise: "at-most-once", wait: withoutBound }, ["at least once", "recovery_bound"]],
+])("the advice on a stopped schedule names only what is missing, here %s", (_, ofCase, named) => {
+  const advice = resultOf({ ...ofCase, calls: [1, 2, 3] }).unknown?.[0]?.advice;
+
+  expect(advice?.match(/at least once|recovery_bound|clocks/g)).toEqual(named);
 });

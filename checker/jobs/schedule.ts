@@ -8,7 +8,13 @@
 // A tick may be late by any time. So the last two rules are broken only if the run has waited in vain on a healed system
 // (run/execute/late-ticks.ts). That is a violation under a bound that the user has stated, and otherwise a suspect.
 import { formatDuration, plural } from "../../common/index.js";
-import { runnerEvents, type RunnerEvent } from "../../history/index.js";
+import {
+  runnerEvents,
+  type Delivery,
+  type EffectsAwaited,
+  type HistoryEvent,
+  type RunnerEvent,
+} from "../../history/index.js";
 import { unknownReason } from "../common/causes.js";
 import type { Checker } from "../common/checker.js";
 import { startOfPhase } from "../common/events.js";
@@ -132,10 +138,36 @@ function judgeWaits(run: Recorded): { readonly violations?: readonly Violation[]
       unknown: unknownReason("not-settled", "Minos could not wait for the schedule on a system that had recovered"),
     };
 
-  // A clock that jumps ahead skips periods, and after its return, a correct scheduler has nothing to do for a while.
-  const hadWrongClock = faultSpans(others).some(({ kind }) => kind.startsWith("clock-"));
-  const isPromised = inVain?.detail.is_bound_assumed !== true && schedule?.promise !== "at-most-once" && !hadWrongClock;
-  return isPromised ? { violations: debts } : { unknown: overdueReason(first, "scheduled work is overdue") };
+  const obstacles = obstaclesToViolation(inVain?.detail, schedule?.promise, others);
+  if (obstacles.length === 0) return { violations: debts };
+
+  const reasons = obstacles.map(({ because }) => because).join(", and ");
+  const advice = `to make this a violation, ${obstacles.map(({ remedy }) => remedy).join(", and ")} (docs/jobs.md)`;
+  return { unknown: { ...overdueReason(first, `scheduled work is overdue, but ${reasons}`), advice } };
+}
+
+/** All that keeps overdue work from breaking a promise, each with what the user can do about it. */
+function obstaclesToViolation(
+  wait: EffectsAwaited | undefined,
+  promise: Delivery | undefined,
+  others: readonly HistoryEvent[],
+): readonly { readonly because: string; readonly remedy: string }[] {
+  const obstacles = [
+    promise === "at-most-once" && {
+      because: "doing nothing keeps the promise at most once",
+      remedy: "promise at least once, with at-least-once or exactly-once in the workload's option promise",
+    },
+    wait?.is_bound_assumed === true && {
+      because: "no bound says how late it may be",
+      remedy: "state how long the system may take, with --recovery-bound or `x-minos.recovery_bound`",
+    },
+    // A clock that jumps ahead skips periods, and after its return, a correct scheduler has nothing to do for a while.
+    faultSpans(others).some(({ kind }) => kind.startsWith("clock-")) && {
+      because: "a wrong clock may have skipped periods",
+      remedy: "repeat the run without its faults of clocks",
+    },
+  ];
+  return obstacles.filter((obstacle) => obstacle !== false);
 }
 
 function check(run: Recorded): CheckerResult {
