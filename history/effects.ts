@@ -25,13 +25,16 @@ export type EffectsPromise = {
 /**
  * What the outside service has made of a call.
  * - `carried-out`: the call had its effect.
- * - `repeat`: an earlier call had the same idempotency key, so this one only got the same answer.
+ * - `repeat`: an earlier call had the same idempotency key, or was the same idempotent request, so this one had no effect.
  * - `refused`: a fault made the service answer with an error, without any effect.
  * - `lookup`: the call is on a route without effects. For example, a GET only asks whether an id has had its effect.
  * - `rejected`: the user's mock answered with an error, or could not be reached.
  * - `misaddressed`: the call lacked the path of MINOS_SERVICE_URL, so the service answered 403.
  */
 export const callResults = ["carried-out", "repeat", "refused", "lookup", "rejected", "misaddressed"] as const;
+
+/** Whether HTTP defines that the same request with this method may be repeated (RFC 9110, section 9.2.2). */
+export const isIdempotentMethod = (method: string): boolean => method === "PUT" || method === "DELETE";
 
 /** The ways in which a fault disturbs the calls to the outside service. cluster/outside-service/desk.ts explains them. */
 export const serviceTroubles = ["lose-answer", "refuse", "hold", "throttle", "fail-after"] as const;

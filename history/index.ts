@@ -68,7 +68,7 @@ export * from "./speed.js";
 export * from "./workload-history.js";
 export * from "./workload-keys.js";
 export type { Bound, Stall } from "./progress.js";
-export { deliveries, effectIds, isRefusal, longOutageMs, serviceTroubles } from "./effects.js";
+export { deliveries, effectIds, isIdempotentMethod, isRefusal, longOutageMs, serviceTroubles } from "./effects.js";
 export type { Delivery, EffectsAwaited, EffectsPromise, ServiceCall, ServiceTrouble } from "./effects.js";
 export { timeOfStop } from "./stops.js";
 export * from "./requests.js";

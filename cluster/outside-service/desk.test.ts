@@ -268,3 +268,55 @@ test("an answer that is stated for all calls keeps no mail from its mock", async
 
   expect(await call({ method: "MAIL", forward: async () => answerOfMock })).toBe(answerOfMock);
 });
+
+const invoice = { method: "PUT", target: `/invoices/${id}.pdf`, body: "%PDF" };
+const signed = (signature: string) => ({
+  target: `${invoice.target}?X-Amz-Date=${signature}&X-Amz-Signature=${signature}`,
+});
+
+test.each<[claim: string, first: Partial<ServiceRequest>, second: Partial<ServiceRequest>, result: string]>([
+  ["the same PUT is a repeat, also from another node", {}, { caller: "n2" }, "repeat"],
+  ["the same DELETE is a repeat", { method: "DELETE" }, { method: "DELETE" }, "repeat"],
+  ["the same PUT is a repeat in spite of a new key", withKey("a"), withKey("b"), "repeat"],
+  ["a PUT is a repeat although its URL is signed anew", signed("1"), signed("2"), "repeat"],
+  [
+    "a PUT is a repeat although its fields have another order",
+    { body: '{"a":1,"b":2}' },
+    { body: '{"b":2,"a":1}' },
+    "repeat",
+  ],
+  ["a PUT with another body is a second effect", {}, { body: "%PDF at noon" }, "carried-out"],
+  [
+    "a PUT to another path is a second effect",
+    { target: `/${id}/try-1001` },
+    { target: `/${id}/try-1002` },
+    "carried-out",
+  ],
+  ["a PUT with another query is a second effect", {}, { target: `${invoice.target}?version=2` }, "carried-out"],
+  ["a PUT to another provider is a second effect", { service: "s3" }, { service: "gcs" }, "carried-out"],
+  ["the same PATCH is a second effect", { method: "PATCH" }, { method: "PATCH" }, "carried-out"],
+])("%s", async (_, first, second, result) => {
+  const { call, results } = openDesk();
+
+  await call({ ...invoice, ...first });
+  await call({ ...invoice, ...second });
+
+  expect(results()).toEqual(["carried-out", result]);
+});
+
+test("the rule of a route decides whether it is idempotent, whatever its method", async () => {
+  const { call, results } = openDesk({ routes: { PUT: { idempotent: false }, POST: { idempotent: true } } });
+
+  for (const fields of [invoice, invoice, {}, {}]) await call(fields);
+
+  expect(results()).toEqual(["carried-out", "carried-out", "carried-out", "repeat"]);
+});
+
+test("each PUT reaches the mock, and one that the mock has rejected makes no later one a repeat", async () => {
+  const { call, results, statuses } = openDesk();
+
+  for (const status of [500, 201, 204]) await call({ ...invoice, forward: async () => ({ status, body: "" }) });
+
+  expect(results()).toEqual(["rejected", "carried-out", "repeat"]);
+  expect(statuses).toEqual([500, 201, 204]);
+});

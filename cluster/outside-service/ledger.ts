@@ -2,10 +2,21 @@
 //
 // A call has its effect if the user's mock accepts it, or at once if there is no mock. Few mocks know idempotency keys, so
 // the ledger honours them itself: a repeat gets the first call's answer, and never reaches the mock.
+//
+// A PUT or a DELETE needs no key: the same body to the same address is a repeat too. That one does reach the mock, which
+// knows its methods, and whose state may have changed in between.
 import { dueMsIn, type ServiceCall } from "../../history/index.js";
 import { jsonAnswer, ownAnswer, statesAnswer } from "./answers.js";
 import { idempotencyKeyOf } from "./idempotency-keys.js";
-import { digestOf, fieldsOf, idsOf, mailMethod, type ServiceAnswer, type ServiceRequest } from "./request.js";
+import {
+  digestOf,
+  fieldsOf,
+  identityOf,
+  idsOf,
+  mailMethod,
+  type ServiceAnswer,
+  type ServiceRequest,
+} from "./request.js";
 import { pathOf, resourceOf, routeOf, type Route, type RouteRules } from "./routes.js";
 
 /** How the user's real provider behaves. */
@@ -49,6 +60,8 @@ export class Ledger {
   readonly #firstByKey = new Map<string, Promise<Decision>>();
   /** For each service and key, the digest of the first call that was carried out, on whichever route. */
   readonly #digestsByKey = new Map<string, string | undefined>();
+  /** For each idempotent request that was carried out, its first answer. */
+  readonly #answersByRequest = new Map<string, ServiceAnswer>();
   /** For each id and resource, the answer of the first call that was carried out. */
   readonly #answersById = new Map<number, Map<string, ServiceAnswer>>();
   /** The resources at which some id has had an effect, or has tried to. */
@@ -112,11 +125,19 @@ export class Ledger {
   }
 
   async #carryOut(read: ReadCall): Promise<Decision> {
-    const { record } = read;
+    const { request, route, record } = read;
     const answer = await this.#answerOf(read);
     if (!isSuccess(answer)) return { call: { ...record, result: "rejected" }, answer };
 
-    const resource = resourceOf(read.request);
+    if (route.isIdempotent) {
+      const identity = `${route.name}\n${record.ids.join()}\n${identityOf(request)}`;
+      const firstAnswer = this.#answersByRequest.get(identity);
+      if (firstAnswer !== undefined)
+        return { call: { ...record, result: "repeat" }, answer: request.forward === undefined ? firstAnswer : answer };
+      this.#answersByRequest.set(identity, answer);
+    }
+
+    const resource = resourceOf(request);
     for (const id of record.ids) {
       const answers = this.#answersById.get(id) ?? new Map<string, ServiceAnswer>();
       if (!answers.has(resource)) answers.set(resource, answer);

@@ -109,3 +109,13 @@ export function digestOf(fields: readonly Field[]): string {
   const lines = fields.map(({ name, value }) => JSON.stringify([name, value]));
   return createHash("sha256").update(lines.toSorted().join()).digest("hex").slice(0, 8);
 }
+
+/** Matches the parameters of a presigned URL at S3, Google Cloud Storage or Azure. A client may sign each try anew. */
+const signatureParameter = /^(?:x-amz-.*|x-goog-.*|awsaccesskeyid|googleaccessid|signature|expires|sig|se|st)$/i;
+
+/** A text that two calls share if they have the same method, address and body. */
+export function identityOf(request: ServiceRequest): string {
+  const [path, query = ""] = request.target.split(/\?(.*)/);
+  const parameters = fieldsOfForm(query).filter(({ name }) => !signatureParameter.test(name));
+  return JSON.stringify([request.service, request.method, path, digestOf(parameters), digestOf(fieldsOfBody(request))]);
+}

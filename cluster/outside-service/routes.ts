@@ -8,6 +8,7 @@
 //   POST /   with   Action=Publish&TopicArn=arn:aws:sns:…:orders   POST / Publish orders
 //   a mail to buyer-1100000042@example.com                         MAIL *@example.com
 import * as v from "valibot";
+import { isIdempotentMethod } from "../../history/index.js";
 import { isOfAws } from "./idempotency-keys.js";
 import type { Field, ServiceRequest } from "./request.js";
 
@@ -19,6 +20,7 @@ const ruleFields = {
   headers: v.optional(v.record(headerName, headerValue)),
   effect: v.optional(v.boolean()),
   same_body: v.optional(v.boolean()),
+  idempotent: v.optional(v.boolean()),
 };
 const ruleSchema = v.strictObject(ruleFields, `expected only the fields ${Object.keys(ruleFields).join(", ")}`);
 const patternSchema = v.pipe(
@@ -45,6 +47,8 @@ export interface Route {
   readonly name: string;
   /** Whether its calls count as effects. The others only ask, or do not matter to the promise. */
   readonly hasEffects: boolean;
+  /** Whether the same call has only one effect, however often it comes, even without an idempotency key. */
+  readonly isIdempotent: boolean;
   readonly rule: RouteRule;
 }
 
@@ -108,5 +112,6 @@ export function routeOf(request: ServiceRequest, fields: readonly Field[], rules
   const matching = Object.entries(rules).filter(([pattern]) => matches(pattern, request, fields, ownName));
   const rule: RouteRule = Object.fromEntries(matching.toReversed().flatMap(([, stated]) => Object.entries(stated)));
   const [name = ownName] = matching.find(([, { effect }]) => effect === true) ?? [];
-  return { name, rule, hasEffects: rule.effect ?? !isLookup(request, fields, operations) };
+  const hasEffects = rule.effect ?? !isLookup(request, fields, operations);
+  return { name, rule, hasEffects, isIdempotent: rule.idempotent ?? isIdempotentMethod(request.method) };
 }

@@ -101,7 +101,13 @@ export function requestStep(request: TracedRequest, submittedNs: number, isInfer
   };
 }
 
-function answerOfCall({ result, status, other_body: otherBody }: ServiceCall): string | undefined {
+function answerOfCall({
+  result,
+  status,
+  other_body: otherBody,
+  idempotency_key: key,
+}: ServiceCall): string | undefined {
+  if (result === "repeat" && key === undefined) return "same request, no effect";
   if (result === "repeat") return otherBody === undefined ? "known key, no effect" : "known key, but another body";
   return status?.toString();
 }
