@@ -1,5 +1,5 @@
 // Decodes what a report shows, so that Node.js can tell the same story and show the same log as the page.
-import { effectsIn, effectsModel } from "../checker/index.js";
+import { effectsIn, effectsModel, oncePerPeriod } from "../checker/index.js";
 import { filter, History } from "../history/index.js";
 import { encodePayload, type StreamedReport } from "./encode-payload.js";
 import { PackedHistory } from "./encoding/pack-events.js";
@@ -7,8 +7,10 @@ import { unpackSections } from "./encoding/pack-sections.js";
 import type { LogTable } from "./logs/entries.js";
 import { logTableOf } from "./logs/table.js";
 import { decodeRun, type Run } from "./viewer/src/run.js";
+import { sceneOf } from "./story/scene.js";
+import { withStoppedRequests } from "./way/stopped-requests.js";
 import { storyOf, type Story } from "./story/story.js";
-import { withWayOfId, type Traffic } from "./way/follow.js";
+import { withWayOfId } from "./way/follow.js";
 
 export interface DecodedReport {
   readonly run: Run;
@@ -23,15 +25,21 @@ export function decodeReport(input: StreamedReport, payload = encodePayload(inpu
   const logs = logTableOf(input.logs ?? []);
   const story = storyOf(run, logs);
 
-  const traffic = trafficOf(input);
-  return { run, logs, story: story === null || traffic === null ? story : withWayOfId(story, run, logs, traffic) };
+  return { run, logs, story: story && withTraffic(story, run, logs, input) };
 }
 
-/** Null unless the first violation is about effects. */
-function trafficOf({ verdict, events, readRequests }: StreamedReport): Traffic | null {
-  if (verdict.violations[0]?.checker !== effectsModel.checker.name) return null;
+/** Adds to a story what the page does not carry: the requests between services, and the calls to the outside service. */
+function withTraffic(story: Story, run: Run, logs: LogTable, { verdict, events, readRequests }: StreamedReport): Story {
+  const [violation] = verdict.violations;
+  const requests = readRequests?.() ?? [];
+  const isAboutEffects = violation?.checker === effectsModel.checker.name;
+  const isOfApplication = isAboutEffects || violation?.checker === oncePerPeriod.name || requests.length > 0;
+  if (violation === undefined || !isOfApplication) return story;
 
   const history = events instanceof PackedHistory ? events.history : History.of([...events]);
   const operations = filter(history, ({ function: name }) => name === "submit" || name === "effects");
-  return { effects: effectsIn(operations, history.others), requests: readRequests?.() ?? [] };
+  const told = isAboutEffects
+    ? withWayOfId(story, run, logs, { effects: effectsIn(operations, history.others), requests })
+    : story;
+  return withStoppedRequests(told, sceneOf(run, violation), history, requests);
 }

@@ -34,7 +34,7 @@ export interface ReportInput<Events = ReadonlyList<HistoryEvent>> {
   /** The statuses that Minos polled from the nodes. They tell who led which replica group, and who gave no answer. */
   readonly status?: readonly ReportStatusSample[];
   readonly logs?: readonly NodeLog[];
-  /** Reads the requests between services. There may be very many, and only the story of an id needs them. */
+  /** Reads the requests between services. There may be very many, and only a story needs them. */
   readonly readRequests?: () => readonly TracedRequest[];
   /**
    * The messages and state changes of the nodes. A run has a trace only if Minos itself carries the nodes' messages,
