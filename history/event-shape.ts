@@ -95,6 +95,7 @@ const eventShapes: Readonly<Record<Timed["type"], Shape>> = {
       may_miss: optional(isBoolean),
       background: optional(isBoolean),
       idle_ms: optional(isNumber),
+      stops_load: optional(isBoolean),
     }),
     targets: listOf(isString),
     evidence: faultEvidenceShape,

@@ -143,6 +143,8 @@ export type FaultSpec = {
   readonly background?: boolean;
   /** The load has rested for this long before the fault's sequence. */
   readonly idle_ms?: number;
+  /** The load has stopped at this fault, and stayed off until the system had finished its work. */
+  readonly stops_load?: boolean;
 };
 
 /** One stage of one fault. */

@@ -167,3 +167,13 @@ test.each([
 
   expect(checkStep(step, limitsOf())).toEqual([expect.stringContaining(advice)]);
 });
+
+test("a fault cannot stop the load if only the load can show that another one has ended", () => {
+  const ofAll = { target: { by: "all" }, for_ms: 1_000 } as const;
+  const sequences = [{ steps: [{ ...ofAll, kind: "kill", stops_load: true }] }] as const;
+  const trial: Trial = { family: "a", background: [{ ...ofAll, kind: "load-pause", of: "writes" }], sequences };
+
+  expect(checkSchedule({ type: "trials", trials: [trial] }, limitsOf())).toEqual([
+    "trials[0].sequences[0].steps[0] (kill): has stops_load, but Minos needs the load to see the fault load-pause end",
+  ]);
+});

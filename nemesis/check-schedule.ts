@@ -9,6 +9,7 @@ import { definitionOf, needsOf, type Fault, type FaultKinds, type Target } from 
 import { shapeNamed } from "./faults/partition-shapes.js";
 import type { ShapedPartition } from "./faults/partitions.js";
 import { partThatNeedsLeader } from "./faults/leaderless.js";
+import { endsWithoutLoad } from "./faults/load.js";
 import { isMember, isParticipant, groupsDisturbed, namesOf } from "./faults/roles.js";
 import type { Workload } from "../workloads/index.js";
 import { faultsOf, type Schedule } from "./schedule.js";
@@ -114,6 +115,14 @@ function checkStart(trial: Trial, previous: Trial | undefined, { timeLimitMs }: 
   return [`: waits until ${latestMs} ms, which is after the time limit (${timeLimitMs} ms)`];
 }
 
+/** Checks that no fault depends on the load after this step has stopped it. */
+function checkLoadStop(step: Step, { steps }: Sequence, background: readonly Step[]): readonly string[] {
+  if (background.includes(step)) return ["a background fault cannot stop the load; give stops_load to a step"];
+
+  const needy = [...background, ...steps].find((other) => !endsWithoutLoad(other));
+  return needy === undefined ? [] : [`has stops_load, but Minos needs the load to see the fault ${needy.kind} end`];
+}
+
 /** Each sentence begins with the path from the trial to the step that it is about. */
 function checkTrial({ at_ms: atMs, background = [], sequences }: Trial, limits: ScheduleLimits): readonly string[] {
   const checkSteps = (path: string, sequence: Sequence): readonly string[] =>
@@ -122,6 +131,7 @@ function checkTrial({ at_ms: atMs, background = [], sequences }: Trial, limits: 
       const problems = [...checkEnd(step, startMs, limits), ...checkStep(step, limits)];
       if (sequence.exact !== true && (step.when ?? step.until ?? sequence.election_ms) !== undefined)
         problems.push('the fields when, until and election_ms need a sequence with "exact: true"');
+      if (step.stops_load === true) problems.push(...checkLoadStop(step, sequence, background));
       return problems.map((problem) => `.${path}[${index}] (${step.kind}): ${problem}`);
     });
 

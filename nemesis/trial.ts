@@ -41,6 +41,10 @@ export const stepFields = {
     "With `until: writes`, the step ends when its group has acknowledged this many. Default: 1.",
   ),
   linger_ms: optional(number(0), "The step goes on for this long after the event of `until`."),
+  stops_load: optional(
+    flag,
+    "The load stops when this fault has taken effect, and stays off until the application has [finished its work](applications.md#the-last-job).",
+  ),
 };
 
 /** A fault with its times within a sequence. */

@@ -46,6 +46,7 @@ export const listedFields = {
   write_count: stepFields.write_count,
   linger_ms: stepFields.linger_ms,
   election_ms: sequenceFields.election_ms,
+  stops_load: stepFields.stops_load,
 };
 
 /** A fault of a flat list, with the fields that say when it happens. */

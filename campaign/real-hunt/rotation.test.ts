@@ -321,3 +321,12 @@ test("a family that the user has had to allow comes first until it has had a tri
 
   expect(runs.map((run) => run.families[0])).toEqual(["b", "a"]);
 });
+
+test("a family that opens a hunt begins its first two runs, even before favourites that fill a run", () => {
+  const choices = oneSet.map((choice) => ({ ...choice, favourites: ["a", "b"] }));
+  const long = ["a", "b"].map((name) => ({ name, weight: 1, hasLongTrials: true as const }));
+
+  const runs = hunt({ runs: 3, choices, families: [...long, { name: "f", weight: 1, opensHunt: true }] });
+
+  expect(runs.map((run) => run.families[0] === "f")).toEqual([true, true, false]);
+});

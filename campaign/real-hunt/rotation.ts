@@ -58,7 +58,7 @@ export interface EndedTurn extends Turn {
 
 export type Family = Pick<
   FaultFamily,
-  "name" | "weight" | "slowsRun" | "interceptsFiles" | "hasLongTrials" | "needsConsent" | "bestSeenBy"
+  "name" | "weight" | "slowsRun" | "interceptsFiles" | "hasLongTrials" | "opensHunt" | "needsConsent" | "bestSeenBy"
 >;
 
 export interface Rotation<C extends Choice> {
@@ -90,6 +90,8 @@ const familiesPerRun = 9;
 /** Families that were tried before fill a run only up to this number, so that their weights decide on their time. */
 const familiesPerRepeat = 6;
 const familiesBesideFavourites = 3;
+/** So many runs begin with the families that have `opensHunt`. One trial may miss its job, so there is a second. */
+const openingRuns = 2;
 /** A burst has only a few operations. With more workloads than this, most would have none at the steps of a trial. */
 const workloadsPerRun = 4;
 
@@ -138,7 +140,12 @@ export function nextTurn<C extends Choice>(rotation: Rotation<C>, seed: number):
   const blockedFamilies = familiesIn(leftOut.filter(isOfRun));
   const due = queue.filter((pair) => isOfRun(pair) && !blockedFamilies.includes(pair.family));
   const ordered = inOrderOfTrials(familiesOfRun(due, rotation), familiesIn(due), choice, rotation);
-  const families = isPassedOver(head.family, rotation) ? distinct([head.family, ...ordered]) : ordered;
+  const isEarly = rotation.ended.length + rotation.underWay.length < openingRuns;
+  const opening = familiesIn(due).filter(
+    (name) => isEarly && familyNamed(name, rotation).opensHunt === true && failuresOf(name, rotation) === 0,
+  );
+  const passedOver = isPassedOver(head.family, rotation) ? [head.family] : [];
+  const families = distinct([...opening, ...passedOver, ...ordered]);
   return { choice, nodes: choice.nodes, workloads: fewOf(workloads, families, choice, rotation), families };
 }
 

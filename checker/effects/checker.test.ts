@@ -237,3 +237,26 @@ test("losses that a wait between trials has shown are counted among all ids of t
   expect(violations[0]?.message).toMatch(/^2 of 4 effects were lost/);
   expect(message).toContain("Of 4 accepted ids");
 });
+
+test("a second PUT with another body is told why it is no repeat", () => {
+  const puts = ["a", "b"].map((digest) => ({ method: "PUT", digest }));
+
+  const { violations } = checker.check(runWith([...puts, { ids: [second] }]));
+
+  expect(violations?.[0]?.message).toContain("these two differed in their queries or bodies");
+});
+
+test("an effect that only further load has brought is lost, and the message says when it came", () => {
+  const run = runWith([{}]);
+  const detail = { caller: "relay", method: "POST", path: "/charges", ids: [second], result: "carried-out" } as const;
+  const later: readonly HistoryEvent[] = [
+    { type: "runner", time: 41 * secondNs, what: "service-call", detail },
+    { type: "phase", time: 42 * secondNs, phase: "heal" },
+  ];
+
+  const { violations } = checker.check({ ...run, events: [...(run.events ?? []), ...later] });
+
+  expect(violations).toMatchObject([{ class: "lost effect", timeNs: 40 * secondNs }]);
+  expect(violations?.[0]?.message).toContain("It had no effect while the load was off.");
+  expect(violations?.[0]?.message).toContain("Minos saw its effect only at 41.000 s");
+});

@@ -61,6 +61,7 @@ import {
   type Occurrence,
   type Submission,
 } from "./submissions.js";
+import { lateEffectNsOf } from "./windows.js";
 
 /** Keeps the first few violations of each class, one for each id, because many listings may show the same one. */
 class Findings {
@@ -260,7 +261,10 @@ const habitReason = (suspected: Violation, finding: string, route = ""): Unknown
     "list the routes that each id must take, with effect: true in the workload's option routes (docs/outside-service.md#routes)",
 });
 
-function judgeLosses(run: Recorded, effects: Effects, awaited: Awaited, total: number): Losses {
+/** `ofWholeRun` may have effects that came after the decisive wait, and so too late. */
+function judgeLosses(run: Recorded, ofWholeRun: Effects, awaited: Awaited, total: number): Losses {
+  const isBetweenTrials = awaited !== undefined && awaited.time < (startOfPhase(othersOf(run), "heal") ?? 0);
+  const effects = isBetweenTrials ? effectsAt(run, awaited.time) : ofWholeRun;
   const { missing, hasMarks } = missingAfter(awaited, run, effects);
   if (missing.length === 0) return {};
 
@@ -283,9 +287,11 @@ function judgeLosses(run: Recorded, effects: Effects, awaited: Awaited, total: n
   const explainer = new Explainer(effects, run.clock, othersOf(run));
   const certain = lost.filter(({ route }) => route?.because !== "usual");
   const shown = certain.length > 0 ? certain : lost;
+  const lateNsOf = (loss: MissingEffect): TimeNs | undefined =>
+    isBetweenTrials ? lateEffectNsOf(ofWholeRun, loss, awaited.time) : undefined;
   const violations = shown
     .slice(0, maxShown)
-    .map((loss) => withCount(explainer.lost(loss, awaited), shown.length, total));
+    .map((loss) => withCount(explainer.lost(loss, awaited, lateNsOf(loss)), shown.length, total));
 
   const [first] = violations;
   if (first === undefined) return { unknown: [unmarkedReason(run, finding)] };
@@ -320,8 +326,7 @@ function check(run: Recorded): CheckerResult {
 
   const awaited = decisiveWaitOf(othersOf(run));
   if (unseen === null && promise.delivery !== "at-most-once") {
-    const isBetweenTrials = awaited !== undefined && awaited.time < (startOfPhase(othersOf(run), "heal") ?? 0);
-    const losses = judgeLosses(run, isBetweenTrials ? effectsAt(run, awaited.time) : effects, awaited, accepted);
+    const losses = judgeLosses(run, effects, awaited, accepted);
     violations.push(...(losses.violations ?? []));
     unknown.push(...(losses.unknown ?? []));
   }

@@ -1,7 +1,13 @@
 // Words the violations of the model `effects`. Each message says what happened to one id: when it was submitted, and
 // which calls or listings show its effects. A hint follows where the evidence points to a remedy.
 import { formatDuration } from "../../common/index.js";
-import type { EffectsAwaited, HistoryEvent, Operation, RunnerEvent } from "../../history/index.js";
+import {
+  isIdempotentMethod,
+  type EffectsAwaited,
+  type HistoryEvent,
+  type Operation,
+  type RunnerEvent,
+} from "../../history/index.js";
 import { violationAt, type Violation, type ViolationClass } from "../common/verdict.js";
 import { seconds, type Clock } from "../explain/moments.js";
 import { clientOf, describeWith } from "../objects/common.js";
@@ -62,6 +68,8 @@ function remedyOf(first: TimedCall, second: TimedCall): string {
   const firstKey = first.idempotency_key;
   const secondKey = second.idempotency_key;
   const lacksKey = firstKey === undefined || secondKey === undefined;
+  if (lacksKey && isIdempotentMethod(first.method) && (first.path !== second.path || first.digest !== second.digest))
+    return `A ${first.method} is a repeat only if it has the same address and the same body, but these two differed in their ${first.path === second.path ? "queries or bodies" : "paths"}. Build the request once and send it with each try, or send the same header Idempotency-Key.`;
   if (lacksKey && first.trouble === undefined)
     return "Minos did not disturb the first call, so look for what made the application repeat its work, such as a crash or a failed commit. If a repeat cannot be ruled out, exactly once needs an idempotency key: send the same header Idempotency-Key with each try.";
   if (lacksKey)
@@ -76,6 +84,9 @@ function describeOvertaking({ count, timeNs }: Overtaking): string {
     ? `A later id on its key had its effect by ${seconds(timeNs)}.`
     : `Of ${count} ids that followed it on its key, most had their effects by ${seconds(timeNs)}.`;
 }
+
+const describeLateEffect = (timeNs: number): string =>
+  `Minos saw its effect only at ${seconds(timeNs)}, when the load had begun again, so such a job may wait for ever if no other follows it.`;
 
 /** Whether the missing effects may only be late, because neither the user nor the client has ruled that out. */
 export const isOnlyOverdue = (awaited: EffectsAwaited | undefined): boolean =>
@@ -208,8 +219,11 @@ export class Explainer {
     return this.#violation("value from nowhere", [], listing, undefined, message);
   }
 
-  /** `awaited` tells how long the run has waited. The history of another tool has no such event. */
-  lost(missing: MissingEffect, awaited: RunnerEvent<"effects-awaited"> | undefined): Violation {
+  /**
+   * `awaited` tells how long the run has waited. The history of another tool has no such event. `lateNs` is the time of an
+   * effect that came after that wait.
+   */
+  lost(missing: MissingEffect, awaited: RunnerEvent<"effects-awaited"> | undefined, lateNs?: number): Violation {
     const { submission, listing, route } = missing;
     const overtaking = overtakingOf(this.effects, missing);
     // The history of another tool may count lines, which must not be told as seconds.
@@ -228,7 +242,9 @@ export class Explainer {
       return `The last call that named it was ${describeCall(lastCall)}${lastCall.result === "repeat" ? ", and had the idempotency key of an earlier call" : ""}.`;
     };
     const message = (at: At): string =>
-      `${describeSubmits(submission, at)} It never had an effect${where}. ${evidenceOf(at)}${overtaken}${wait}`;
+      lateNs === undefined
+        ? `${describeSubmits(submission, at)} It never had an effect${where}. ${evidenceOf(at)}${overtaken}${wait}`
+        : `${describeSubmits(submission, at)} It had no effect while the load was off.${wait} ${describeLateEffect(lateNs)}`;
 
     const timeNs = listing === null ? awaited?.time : undefined;
     const violation = this.#violation(name, submission.submits, listing, timeNs, message, hints);

@@ -35,6 +35,13 @@ function firstEffectTimes({ sequences, submissions }: Effects): ReadonlyMap<Subm
   return timesNs;
 }
 
+/** When a missing effect has come after all, if that was after Minos had given up on it at `givenUpNs`. */
+export function lateEffectNsOf(effects: Effects, missing: MissingEffect, givenUpNs: TimeNs): TimeNs | undefined {
+  const submission = effects.submissions.find(missing.submission.id, missing.listing);
+  const timeNs = submission && firstEffectTimes(effects).get(submission);
+  return timeNs !== undefined && timeNs > givenUpNs ? timeNs : undefined;
+}
+
 /** Null if no later id on the key had an effect, or if the id was listed once and has vanished at some later time. */
 export function overtakingOf(effects: Effects, { submission, accepted }: MissingEffect): Overtaking | null {
   const effectTimesNs = firstEffectTimes(effects);

@@ -75,7 +75,7 @@ export class TrialDrawer {
   #drawSequences(family: ChosenFamily, group: GroupLayout, random: Random): readonly Sequence[] {
     const { limits } = this;
     const scopes =
-      family.isPerTier === true
+      family.isPerTier === true && family.choosesTiers !== true
         ? scopesOf(limits, group, this.random.fork(`tiers of ${family.name}`))
         : [wholeGroup(limits, group)];
 
@@ -127,7 +127,9 @@ export class TrialDrawer {
 
     const ofFamily = this.#contextOf(family, scope, random, this.#drawCounts.get(family) ?? 0);
     add(family.drawBackground?.(ofFamily) ?? [], ofFamily);
-    if (family.isRandomised !== true) return background;
+    // A background would end with the first stop of the load, and may need the load to be seen to end.
+    const stopsLoad = stepsOf({ sequences }).some((step) => step.stops_load === true);
+    if (family.isRandomised !== true || stopsLoad) return background;
 
     for (const row of backgrounds) {
       if (row.isForFirstTrial === true && this.#trialCount > 1) continue;

@@ -21,7 +21,10 @@ const slowLink: ListedFault = {
 };
 
 /** Returns what happened, in its order. With `servesUnderBackground: false`, a background fault stalls the system. */
-async function storyOf(faults: readonly ListedFault[], { timeLimitMs = 60_000, servesUnderBackground = true } = {}) {
+async function storyOf(
+  faults: readonly ListedFault[],
+  { timeLimitMs = 60_000, servesUnderBackground = true, isWorkDone = true } = {},
+) {
   const story: string[] = [];
   let toldRecords = 0;
   const tell = (line: string): boolean => {
@@ -39,6 +42,7 @@ async function storyOf(faults: readonly ListedFault[], { timeLimitMs = 60_000, s
       await made.time.delay(60_000, signal);
       return false;
     },
+    untilWorkIsDone: async () => tell("work") && isWorkDone,
     beginTrial: ({ trial }) => void tell(`begin ${trial}`),
     endTrial: async ({ trial }) => tell(`end ${trial}`),
   };
@@ -213,5 +217,21 @@ describe("the start of a trial", () => {
 
   test("never comes after a check that has failed, even at a fixed time", async () => {
     expect((await timesOf([{ at_ms: 100 }, { at_ms: 5_000 }], { passes: false })).begunMs).toEqual([100]);
+  });
+});
+
+describe("a fault that stops the load", () => {
+  const stopping = { ...pause("n4", 1), stops_load: true };
+
+  test("ends the background, and the work is awaited before the system gets any load", async () => {
+    expect(await storyOf([slowLink, stopping, pause("n5", 1)])).toBe(
+      "begin 1, 0 requested, 1 requested, 1 heal-requested, 0 heal-requested, work, served, 2 requested, 2 heal-requested, served, end 1",
+    );
+  });
+
+  test("is the last of its trial if the work is not done, because the next one could free it", async () => {
+    expect(await storyOf([stopping, pause("n5", 1)], { isWorkDone: false })).toBe(
+      "begin 1, 0 requested, 0 heal-requested, work, served, end 1",
+    );
   });
 });

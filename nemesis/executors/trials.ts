@@ -38,6 +38,11 @@ export interface TrialHooks {
   untilServed(signal: AbortSignal): Promise<boolean>;
   /** Keeps the load from starting operations for this long. */
   holdLoad?(forMs: number): void;
+  /**
+   * Called when a sequence that stops the load (`stops_load`) is over, and no fault is on. The run waits for the system's
+   * work, and then lets the load go on. Returns false if that work was not done.
+   */
+  untilWorkIsDone?(signal: AbortSignal): Promise<boolean>;
   /** Called when the clients have rested before a sequence (`idle_ms`). The run may look at the idle system. */
   beforeIdleSequence?(sequence: Sequence, signal: AbortSignal): Promise<void>;
   /**
@@ -183,6 +188,13 @@ async function injectFaults({ trial, background, sequences }: NumberedTrial, opt
     }
     if (sequence.exact === true) await options.exactSequences.carryOut(steps, isTimeUp);
     else await carryOutConfirmed({ sequence, steps }, options);
+
+    if (!sequence.steps.some((step) => step.stops_load === true)) continue;
+
+    // No system has to finish its work under a background fault. Work that is left undone ends the faults of the trial,
+    // and the checks after it then end the run.
+    await options.backgrounds.endAll();
+    if ((await hooks.untilWorkIsDone?.(stopped)) === false) break;
   }
   return true;
 }

@@ -17,6 +17,7 @@ import {
 import { damagedFiles, lastingDamage } from "./damage.js";
 import { failedChange, failedRead } from "./disk-errors.js";
 import { flappingNodes } from "./flapping.js";
+import { lastJobs } from "./last-jobs.js";
 import { lastingChange } from "./lasting-changes.js";
 import { leaderChanges } from "./leader-changes.js";
 import { backgroundOfSlowReaders, quietElections, slowReaders } from "./load.js";
@@ -165,6 +166,7 @@ export const families: readonly Family[] = [
     draw: killedCallers,
     drawBackground: failingCalls,
   },
+  { name: "last-jobs", weight: 6, opensHunt: true, needsSteadyLoad: true, choosesTiers: true, draw: lastJobs },
   { name: "candidates", weight: 40, needsSteadyLoad: true, opensEachRun: true, draw: faultsOfCandidates },
   { name: "wrong-clocks", weight: 1, slowsRun: true, draw: wrongClocks },
   {

@@ -14,7 +14,11 @@ const maxErrorsMs = 600;
 /** A long outage takes this share of its run, so a longer run tests a longer series of retries. */
 const outage = { shareOfRun: 0.2, maxMs: 300_000 };
 
-function faultOf(how: ServiceTrouble | undefined, lengthMs: number, { limits }: TrialContext): readonly Sequence[] {
+export function faultOfOutsideService(
+  how: ServiceTrouble | undefined,
+  lengthMs: number,
+  { limits }: TrialContext,
+): readonly Sequence[] {
   // A rule of the user may have a function `submit` too, whose application never calls the service.
   const expectsCalls =
     limits.workload !== undefined &&
@@ -33,17 +37,17 @@ export function troubleOfOutsideService(context: TrialContext): readonly Sequenc
   const maxMs = how === "throttle" || how === "fail-after" ? maxErrorsMs : lengthsMs.max;
   const drawnMs = logUniform(random, lengthsMs.min, maxMs);
   const heldMs = Math.max(lengthsMs.max, heldLeases * (limits.system.timing.leaseMs ?? 0));
-  return faultOf(how, how === "hold" ? heldMs : drawnMs, context);
+  return faultOfOutsideService(how, how === "hold" ? heldMs : drawnMs, context);
 }
 
 /** Refuses all calls for so long that an application with only a short series of retries gives its work up. */
 export function outageOfOutsideService(context: TrialContext): readonly Sequence[] {
   const shareMs = Math.min(outage.maxMs, outage.shareOfRun * context.limits.timeLimitMs);
-  return faultOf(inTurn(["refuse", "throttle"], context), Math.max(longOutageMs, shareMs), context);
+  return faultOfOutsideService(inTurn(["refuse", "throttle"], context), Math.max(longOutageMs, shareMs), context);
 }
 
 /** Some statements, such as a rollback, come only after a failed call. So half of the trials that break them have such calls. */
 export function failingCalls(context: TrialContext): readonly Step[] {
   if (context.random.chance(0.5)) return [];
-  return faultOf("lose-answer", lengthsMs.min, context).flatMap(({ steps }) => steps);
+  return faultOfOutsideService("lose-answer", lengthsMs.min, context).flatMap(({ steps }) => steps);
 }

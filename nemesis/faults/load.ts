@@ -51,6 +51,22 @@ const kindsWithoutLoad: readonly string[] = [
 /** Whether a kind of fault waits for a write, for a call that a write causes, or for the traffic that it makes. */
 export const needsLoad = (kind: string): boolean => !kindsWithoutLoad.includes(kind);
 
+/** The kinds that need operations to take effect, but none to be seen to end. */
+const kindsEndingWithoutLoad: readonly string[] = [
+  "kill-caller",
+  "kill-after",
+  "crash-point",
+  "power-cut",
+  "outside-service",
+  "delete-pod",
+  "rolling-restart",
+  "cut-off",
+];
+
+/** Whether the end of a fault can be confirmed while the clients send nothing. */
+export const endsWithoutLoad = (fault: { readonly kind: string; readonly of?: unknown }): boolean =>
+  !needsLoad(fault.kind) || kindsEndingWithoutLoad.includes(fault.kind) || fault.of === "services";
+
 const noCounts: LoadChangeCounts = { affected: 0, unaffected: 0, open: 0, heldBack: 0 };
 
 /** What a confirmation sees of a change of the load. */

@@ -12,7 +12,7 @@ import { windowOf } from "../viewer/src/facts.js";
 import { duration, seconds } from "../viewer/src/format.js";
 import type { Run } from "../viewer/src/run.js";
 import { RequestIndex } from "./requests.js";
-import { decisiveStepOf, isOverlap, tellWay, type ToldWay } from "./sentences.js";
+import { decisiveStepOf, isOverlap, stepsUntilViolation, tellWay, type ToldWay } from "./sentences.js";
 import { signatureOf, withFoldedRepeats, withHiddenSteps } from "./shorten.js";
 import { arrowsOf, eventSteps, inOrder, logSteps, requestStep, resetSteps } from "./steps.js";
 import { isArrow, isDisturbed, lifelinesOf, type Step, type Way, type Ways } from "./way.js";
@@ -161,7 +161,7 @@ function followId(
   // The times of log lines are less exact, so they would break up the repeats if they came in before the fold.
   const drawnSteps = (way: Followed) =>
     inOrder([...withFoldedRepeats(way.steps), ...logSteps(entries, way.submission)]);
-  const ofFailed = withDecisiveStep(drawnSteps(failed), decisiveStepOf(failed.steps));
+  const ofFailed = withDecisiveStep(drawnSteps(failed), decisiveStepOf(stepsUntilViolation(failed.steps, scene)));
   const ofOther = other === null ? [] : drawnSteps(other);
   const parting = healthy === null ? null : partingOf(ofFailed, ofOther);
 

@@ -87,6 +87,13 @@ function indexOfFirstEffect(steps: readonly Step[], second: Step | undefined): n
   return first === undefined ? -1 : steps.indexOf(first);
 }
 
+const isMissingEffect = ({ violation }: Scene): boolean =>
+  violation.class === "lost effect" || violation.class === "overdue effect";
+
+/** The steps that have led to a violation. Once Minos has given up on an effect, its further load may still free the job. */
+export const stepsUntilViolation = (steps: readonly Step[], scene: Scene): readonly Step[] =>
+  isMissingEffect(scene) ? steps.filter(({ timeNs }) => timeNs <= (scene.violation.timeNs ?? Infinity)) : steps;
+
 /** The step that the story turns on. An id may survive several faults, so that need not be the first disturbed one. */
 export function decisiveStepOf(allSteps: readonly Step[]): Step | undefined {
   const second = allSteps.find(isRepeatedEffect);
@@ -192,8 +199,16 @@ function describeSequel(decisive: Step, { steps: allSteps, healthyRest }: Accoun
       step.effect === undefined;
     return `${subject}${actionOf(step)}${original === step ? "" : " again"}${isNews ? ` (${step.answer})` : ""}`;
   });
-  const sequel = deeds.length === 0 ? "Minos saw no further request that named the id" : `Then ${listed(deeds)}`;
+  const sequel = deeds.length === 0 ? describeSilence(decisive, steps) : `Then ${listed(deeds)}`;
   return `${sequel}${describeMissing(steps, healthyRest)}.`;
+}
+
+/** A worker that tries a refused call again stops only when it goes down, so that belongs to the story. */
+function describeSilence(decisive: Step, steps: readonly Step[]): string {
+  const later = decisive.type === "call" ? steps.slice(steps.indexOf(decisive) + 1) : [];
+  const end = later.find(({ type, from = decisive.from }) => type === "event" && from === decisive.from);
+  const silence = "Minos saw no further request that named the id";
+  return end === undefined ? silence : `At ${seconds(end.timeNs)}, ${end.text}, and after that ${silence}`;
 }
 
 function describeMissing(steps: readonly Step[], healthyRest: readonly Step[]): string {
@@ -224,6 +239,14 @@ function wrongOf({ scene, steps, rival, healthyRest }: Account): { clause: strin
   const lacking = healthyRest.find(({ effect, kind }) => effect === 1 && !effects.some((own) => own.kind === kind));
   const missing =
     effects.length === 0 ? "an effect" : lacking ? `the effect of ${quoted(lacking)}` : "all of its effects";
+
+  const [first] = effects;
+  if (first !== undefined && !stepsUntilViolation(steps, scene).includes(first))
+    return {
+      clause: `The id had no effect while the load was off, but only at ${seconds(first.timeNs)}, when further ids had come`,
+      counted: "were missing",
+      ending: "The effect came only with further load",
+    };
 
   switch (scene.violation.class) {
     case "lost effect":
@@ -300,12 +323,13 @@ export function tellWay(account: Account): ToldWay {
   const overlap = isOverlap(account.scene) ? tellOverlap(account) : null;
   if (overlap !== null) return overlap;
 
-  const { scene, effects, submission, steps } = account;
+  const { scene, effects, submission } = account;
+  const steps = stepsUntilViolation(account.steps, scene);
   const decisive = decisiveStepOf(steps);
   const middle =
     decisive === undefined
-      ? describeUndisturbed(account)
-      : [describeDecisive(decisive, steps), describeSequel(decisive, account)];
+      ? describeUndisturbed({ ...account, steps })
+      : [describeDecisive(decisive, steps), describeSequel(decisive, { ...account, steps })];
 
   const { clause, counted, ...ending } = wrongOf(account);
   const { count } = scene.violation;

@@ -283,3 +283,15 @@ test("the story admits that a broken request is only a guess if no request has n
 
   expect(sentences[2]).toContain("No request of worker has named the id");
 });
+
+test("an effect that came only after the wait is told as that, and the steps after the wait explain nothing", () => {
+  const input = sampleApplication(lostCommit);
+  const rescue = call(41_000, failedId);
+
+  const { sentences } = told({ ...input, events: [...input.events, rescue] });
+
+  expect(sentences.slice(2)).toEqual([
+    "Minos saw no further request that named the id, whereas a healthy id went on with `POST /charges`.",
+    "The id had no effect while the load was off, but only at 41.000 s, when further ids had come.",
+  ]);
+});

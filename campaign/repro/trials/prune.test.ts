@@ -90,3 +90,11 @@ describe("back-to-back trials", () => {
     expect(pruned([trial], [3], { changes })).toMatchObject([{ sequences: [{ steps: [changes] }] }]);
   });
 });
+
+test("a fault still stops the load when the other faults are gone", () => {
+  const last = { ...kill, stops_load: true };
+
+  const [trial] = pruned([{ family: "a", sequences: [{ steps: [pause] }, { steps: [pause, last] }] }], [2]);
+
+  expect(trial?.sequences).toEqual([{ steps: [last] }]);
+});

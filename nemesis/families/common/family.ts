@@ -49,6 +49,11 @@ export interface FaultFamily {
   readonly bestSeenBy?: string;
   /** One trial takes much of a run. As a favourite, the family therefore leaves every other run to the rest. */
   readonly hasLongTrials?: true;
+  /**
+   * Only applications can take the family, and no other one can show its bugs. A hunt of minutes gives an application only
+   * a few trials, so its first runs begin with this one.
+   */
+  readonly opensHunt?: true;
   /** The family needs a consent of the user, who then expects to see it. So a hunt tries it before other favourites. */
   readonly needsConsent?: true;
   /**
@@ -66,6 +71,8 @@ export interface Family extends FaultFamily {
    * between bursts.
    */
   readonly needsSteadyLoad?: true;
+  /** A sequence of the family disturbs a tier together with the clients or the outside service, so it gets whole groups. */
+  readonly choosesTiers?: true;
   /**
    * Only one workload can take the family, and it aims at the very promise of that workload. A run without it would say
    * little, so each run with families of a hunt begins with it, unasked.

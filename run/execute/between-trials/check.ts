@@ -8,7 +8,7 @@
 //   beforeIdleSequence ─► faults ─► afterSequence ─► the system serves ─► whenServed ─► … ─► afterTrial
 import type { Checker, Violation } from "../../../checker/index.js";
 import type { Cluster, NodeName, Runtime, Serving } from "../../../cluster/index.js";
-import type { History, HistoryEvent } from "../../../history/index.js";
+import type { History, HistoryEvent, TimeNs } from "../../../history/index.js";
 import type { Paused, Sequence, TimeForChecks } from "../../../nemesis/index.js";
 import type { PreparedTest } from "../../prepare/test.js";
 import type { Recording } from "../recording.js";
@@ -39,6 +39,11 @@ export interface CheckHooks {
   beforeFirstTrial?(signal: AbortSignal): Promise<"done" | "stalled">;
   /** The clients have rested, and this sequence is about to begin. */
   beforeIdleSequence?(sequence: Sequence, signal: AbortSignal): Promise<void>;
+  /**
+   * The faults of a sequence are over, and the load has been off since one of them (../load/stopped-load.ts). The system
+   * has not served yet. The load goes on when this hook returns.
+   */
+  whileLoadIsStopped?(stoppedNs: TimeNs, signal: AbortSignal): Promise<"done" | "stalled">;
   /** The faults of a sequence are over, and the wait for the system is about to begin. */
   afterSequence?(signal: AbortSignal): Promise<void>;
   /** The system has served after a sequence. The next one waits for this hook. */

@@ -8,6 +8,7 @@ import { getsOf, keysChanged, readsOfLoad, type WorkloadRun } from "../../../wor
 import { waitsForWrite } from "../first-write.js";
 import { listOption, withLoad } from "../listed-load.js";
 import type { LoadChanges } from "../load/load-changes.js";
+import { StoppedLoad } from "../load/stopped-load.js";
 import { needNotRecover, nextFaultWasDue, TrialChecks, type Obstacle } from "./index.js";
 import { servingIn } from "../../prepare/prepare.js";
 import type { RunningWorkload } from "../../prepare/sharing.js";
@@ -116,6 +117,8 @@ export function betweenTrials(test: PreparedTest, run: WorkloadRun, context: Run
     pauseLoad: (of) => changes.pause(of).end,
   });
   recorder.subscribe((event) => checks.see(event));
+  const stoppedLoad = new StoppedLoad(() => changes.pause("all").end, recording);
+  recorder.subscribe((event) => stoppedLoad.see(event));
 
   // The load goes on for a moment after a violation. No further fault begins then, because it would blur the cause.
   const goesOn = (): boolean => plan.on_violation === "continue" || !context.isViolated();
@@ -149,6 +152,10 @@ export function betweenTrials(test: PreparedTest, run: WorkloadRun, context: Run
       return goesOn();
     },
     holdLoad: (forMs) => void driver.at(driver.now() + forMs * 1e6, changes.pause("workload").end),
+    async untilWorkIsDone(signal) {
+      await stoppedLoad.resumeAfter((stoppedNs) => checks.whileLoadIsStopped(stoppedNs, signal));
+      return !checks.hasStalled;
+    },
     beforeIdleSequence: (sequence, signal) => checks.beforeIdleSequence(sequence, signal),
     aroundDiskError: (inject) => aroundDiskError(inject, { ...context, writtenOnce, isWrite }),
     ...(hasBursts(plan.nemesis) && { untilMachineHasTime: (signal) => untilMachineHasTime(context, signal) }),

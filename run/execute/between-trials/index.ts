@@ -1,6 +1,6 @@
 // The list of all checks between trials, and the class that calls their hooks. check.ts explains what a check is.
 import { resultOf, systemViolation, type Checker, type Violation } from "../../../checker/index.js";
-import type { HistoryEvent } from "../../../history/index.js";
+import type { HistoryEvent, TimeNs } from "../../../history/index.js";
 import type { Sequence, TimeForChecks } from "../../../nemesis/index.js";
 import type { SkippedCheck } from "../../run-record.js";
 import { Aftermath } from "./aftermath.js";
@@ -83,6 +83,14 @@ export class TrialChecks {
     for (const { hooks } of this.#checks) await hooks.beforeIdleSequence?.(sequence, signal);
   }
 
+  /** No system owes its work while a fault may still be on. The checks after the trial then say that they were left out. */
+  async whileLoadIsStopped(stoppedNs: TimeNs, signal: AbortSignal): Promise<void> {
+    if (this.#obstacleToAll({ signal, stopped: signal }) !== null) return;
+
+    for (const { hooks } of this.#checks)
+      this.hasStalled ||= (await hooks.whileLoadIsStopped?.(stoppedNs, signal)) === "stalled";
+  }
+
   async afterSequence(signal: AbortSignal): Promise<void> {
     for (const { hooks } of this.#checks) await hooks.afterSequence?.(signal);
   }
@@ -99,7 +107,7 @@ export class TrialChecks {
     this.#hasSeenViolation = false;
 
     for (const { row, hooks } of this.#checks) {
-      if (hooks.afterTrial === undefined) continue;
+      if (hooks.afterTrial === undefined || this.hasStalled) continue;
 
       const obstacle = this.#obstacleToAll(time) ?? (await this.#check(row, hooks, time));
       if (this.#hasSeenViolation || this.hasStalled || time.stopped.aborted) return;

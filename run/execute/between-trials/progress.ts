@@ -6,6 +6,8 @@
 //
 //   trial 1 ─► the system serves ─► its effects arrive ─► trial 2 ─► the system serves ─► ··· the bound ··· ─► ✗
 //
+// The load could repair it too, so after some faults the same wait takes place without any load (../load/stopped-load.ts).
+//
 // This file only waits and records. checker/effects/, checker/recovery/stalls.ts and the user's rule judge.
 import { canonical, leadsFunction } from "../../../checker/index.js";
 import { settledFunction, type ClientRequest } from "../../../cluster/index.js";
@@ -33,7 +35,14 @@ export const progressCheck: TrialCheck = {
     if (workload === undefined) return null;
 
     const waits = new ProgressWaits(context, workload);
+    const hasFailed = (): boolean =>
+      runnerEvents(context.history.others, "rule-judged").length > 0 || hasWaitedInVain(context.history);
+
     return {
+      async whileLoadIsStopped(stoppedNs, signal) {
+        await waits.withoutLoad(stoppedNs, signal);
+        return hasFailed() ? "stalled" : "done";
+      },
       async beforeFirstTrial(signal) {
         if (workload.workload.awaitsEffects === true) await waits.untilFirstIdRests(signal);
         return hasWaitedInVain(context.history) ? "stalled" : "done";
@@ -41,8 +50,7 @@ export const progressCheck: TrialCheck = {
       async afterTrial(time) {
         const signal = signalOfWait(time, context);
         await waits.afterTrial(signal);
-        const isRuleBroken = runnerEvents(context.history.others, "rule-judged").length > 0;
-        if (isRuleBroken || hasWaitedInVain(context.history)) return "stalled";
+        if (hasFailed()) return "stalled";
         return signal.aborted ? undefined : "done";
       },
     };
@@ -83,6 +91,41 @@ class ProgressWaits {
     else await this.#untilEffects(signal);
 
     if (!signal.aborted) this.#wellNs = this.context.recording.nowNs();
+  }
+
+  /**
+   * Waits for the work that was accepted before the load stopped. The bound for that work counts only once the system
+   * serves again, and no write can show this now. So the system first gets a bound to give any sign of life.
+   */
+  async withoutLoad(stoppedNs: TimeNs, signal: AbortSignal): Promise<void> {
+    const { workload } = this.running;
+    if (workload.asksRule !== true && workload.awaitsEffects !== true) return;
+
+    await this.context.questions?.untilIdle(signal);
+    let firstRead: number | undefined;
+    if (workload.asksRule === true) {
+      await this.#readAll(signal);
+      firstRead = await this.#checkRule(signal);
+    } else {
+      await this.#untilWorkMoves(signal);
+      await this.#awaitLateEffects(signal);
+    }
+    this.#recordCheckpoint(stoppedNs, firstRead);
+  }
+
+  /** Waits for at most a bound, until the application has no work left or has done some of it. */
+  async #untilWorkMoves(signal: AbortSignal): Promise<void> {
+    const { history, recording, plan } = this.context;
+    const beganNs = recording.nowNs();
+    let firstOwedCount: number | undefined;
+
+    const hasMoved = async (): Promise<boolean> => {
+      await this.#lookAtWork(signal);
+      const owedCount = backlogOf(history, beganNs).owedSinceNs.length;
+      firstOwedCount ??= owedCount;
+      return owedCount < firstOwedCount || (isSettledSince(history, beganNs) ?? owedCount === 0);
+    };
+    await this.#holdsWithin(plan.recovery_bound_ms, hasMoved, signal);
   }
 
   /**
@@ -237,13 +280,15 @@ class ProgressWaits {
 
   #awaitLateEffects(signal: AbortSignal): Promise<void> {
     const { history, recording, runtime, plan, system } = this.context;
-    const look = async (): Promise<void> => {
-      await this.#ask(questionsOnWork(system.functions, this.running), signal);
-      await this.#readAll(signal);
-    };
+    const look = (): Promise<void> => this.#lookAtWork(signal);
     const delay = (ms: number): Promise<void> => runtime.delay(ms, signal);
     const options = { history, recording, bound: boundOf(plan), leaseMs: system.timing.leaseMs, isLast: false };
     return awaitLateEffects({ ...options, delay, look, interrupted: signal });
+  }
+
+  async #lookAtWork(signal: AbortSignal): Promise<void> {
+    await this.#ask(questionsOnWork(this.context.system.functions, this.running), signal);
+    await this.#readAll(signal);
   }
 
   #untilTicks(signal: AbortSignal): Promise<void> {
@@ -268,11 +313,15 @@ class ProgressWaits {
     const resumeLoad = pauseLoad("all");
     await questions?.untilIdle(signal);
     const firstRead = await wait().finally(resumeLoad);
-    const detail = { began_ns: beganNs, ...(typeof firstRead === "number" && { first_read: firstRead }) };
-    recording.record({ type: "runner", what: "checkpoint", detail });
+    this.#recordCheckpoint(beganNs, firstRead ?? undefined);
 
     if (!hasWaitedInVain(history))
       await runtime.delay(Math.min(maxWarmUpMs, (recording.nowNs() - beganNs) / 1e6), signal);
+  }
+
+  #recordCheckpoint(beganNs: TimeNs, firstRead: number | undefined): void {
+    const detail = { began_ns: beganNs, ...(firstRead !== undefined && { first_read: firstRead }) };
+    this.context.recording.record({ type: "runner", what: "checkpoint", detail });
   }
 
   async #holdsWithin(limitMs: number, holds: () => boolean | Promise<boolean>, signal: AbortSignal): Promise<boolean> {

@@ -1,0 +1,64 @@
+import { expect, test } from "vitest";
+import { nodeName } from "../../cluster/index.js";
+import { workloads } from "../../workloads/index.js";
+import type { ScheduleLimits } from "../check-schedule.js";
+import { exploredFamilies, mixOf } from "../draw/mix.js";
+import { trialsIn } from "../schedule.js";
+import { limitsOf, problemsOfDrawn, systemWith, unable } from "../testing/schedule-limits.js";
+import { stepsOf, type Trial } from "../trial.js";
+
+const services = { n1: "db", n2: "worker", n3: "worker" };
+const application: ScheduleLimits = {
+  ...limitsOf(3, 3, 60_000),
+  workload: workloads.get("effects"),
+  system: systemWith({ electsLeaders: false, services }),
+  callingLinks: ["n2", "n3"].map((from) => ({ from: nodeName(from), to: nodeName("n1") })),
+};
+
+const trialsFor = (limits: ScheduleLimits): readonly Trial[] =>
+  trialsIn(mixOf(["last-jobs"]).draw(1, limits)).filter(({ family }) => family === "last-jobs");
+const kindsFor = (limits: ScheduleLimits) =>
+  new Set(
+    trialsFor(limits)
+      .flatMap(stepsOf)
+      .map(({ kind }) => kind),
+  );
+
+test("each sequence stops the load at its last step, and no trial has a background", () => {
+  const trials = trialsFor(application);
+
+  const stops = trials.flatMap(({ sequences }) => sequences.map(({ steps }) => steps.at(-1)?.stops_load));
+
+  expect(new Set(stops)).toEqual(new Set([true]));
+  expect(trials.flatMap(({ background = [] }) => background)).toEqual([]);
+  expect(problemsOfDrawn({ ...application, seed: 1, nemesis: "last-jobs" })).toEqual([]);
+});
+
+test("a trial begins by killing all workers while their calls are refused", () => {
+  expect(trialsFor(application)[0]?.sequences[0]?.steps).toMatchObject([
+    { kind: "outside-service", how: "refuse" },
+    { kind: "kill", target: { nodes: ["n2", "n3"] } },
+  ]);
+});
+
+test("an application without an outside service or visible requests is still killed", () => {
+  expect(kindsFor({ ...application, callingLinks: [], capabilities: unable("outside-service") })).toEqual(
+    new Set(["kill"]),
+  );
+});
+
+test("a system that needs survivors loses no tier", () => {
+  const kinds = kindsFor({
+    ...application,
+    system: systemWith({ electsLeaders: false, services, needsSurvivor: true }),
+  });
+
+  expect([...kinds].filter((kind) => kind.startsWith("kill"))).toEqual([]);
+});
+
+test("hunts offer the family to an application, and not to a store", () => {
+  const isOffered = (limits: ScheduleLimits) => exploredFamilies(limits).some(({ name }) => name === "last-jobs");
+
+  expect(isOffered(application)).toBe(true);
+  expect(isOffered({ ...application, workload: workloads.get("register") })).toBe(false);
+});
