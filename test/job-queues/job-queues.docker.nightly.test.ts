@@ -1,5 +1,5 @@
-// Checks what docs/client-libraries.md says about four job queues: which promises they keep under faults, and that three
-// lose a job when an answer of their server is lost.
+// Checks what docs/client-libraries.md says about five job queues: which promises they keep under faults, that three
+// lose a job when an answer of their server is lost, and that one forgets the last job of a killed worker.
 import { execFile } from "node:child_process";
 import { cpSync, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -58,6 +58,21 @@ await describeWithCompose("job queues", () => {
     const { code, said } = await runQueue("huey", "at-most-once", [lostAnswers]);
 
     expect(code, said).toBe(0);
+  });
+
+  test("pgqueuer runs the jobs of a killed worker again only when further jobs come", async () => {
+    const lastJobs = [
+      { ...refusals, for_ms: 3_000 },
+      { ...killOfWorkers, at_ms: 4_000, for_ms: 1, glitch: true, stops_load: true },
+    ];
+
+    const { code, said } = await runQueue("pgqueuer", "at-least-once", lastJobs, {
+      rate_per_s: 10,
+      recovery_bound_ms: 8_000,
+    });
+
+    expect(code, said).toBe(1);
+    expect(said.replaceAll(/\s+/g, " ")).toContain("The id had no effect while the load was off");
   });
 
   test.each(["dramatiq", "procrastinate"])("%s runs the jobs of a killed worker again", async (queue) => {

@@ -14,7 +14,7 @@ services:
 
   dramatiq: *valkey
 
-  procrastinate:
+  procrastinate: &postgres
     image: ${IMAGE_PREFIX:-}postgres:15
     restart: unless-stopped
     # PostgreSQL refuses to start if a kill has left its lock file empty. No other server can hold this container's volume.
@@ -25,3 +25,5 @@ services:
       test: ["CMD", "pg_isready", "--host", "127.0.0.1", "--username", "app"]
       interval: 1s
       retries: 60
+
+  pgqueuer: *postgres
