@@ -34,6 +34,8 @@ export interface FaultSpan {
   readonly isBackground?: true;
   /** The fault is meant to meet an idle system, so the load has rested before it. */
   readonly followsRest?: true;
+  /** The load has stopped when the fault took effect, so that no further operation could help the system. */
+  readonly stopsLoad?: true;
   /**
    * This field and the next three are the moments in the picture above. Each is null if the fault never got that far.
    */
@@ -119,6 +121,7 @@ function spanOf(fault: number, stages: readonly FaultEvent[]): FaultSpan {
     ...(first?.spec.may_miss === true ? { mayMiss: true } : {}),
     ...(first?.spec.background === true ? { isBackground: true } : {}),
     ...(first?.spec.idle_ms === undefined ? {} : { followsRest: true }),
+    ...(first?.spec.stops_load === true ? { stopsLoad: true } : {}),
     requested: timeOf("requested"),
     confirmedOn: timeOf("confirmed-on"),
     healRequested: timeOf("heal-requested"),

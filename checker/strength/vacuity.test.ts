@@ -126,6 +126,14 @@ describe("faults", () => {
     expect(skipped({ no_effect: { cause: "no-target", message: "no target" } })).toHaveLength(1);
   });
 
+  test("that stop the load need an operation shortly before them instead", () => {
+    const stopping = (afterNs: number) =>
+      complete.map((event) => ({ ...event, time: event.time + afterNs, spec: { ...event.spec, stops_load: true } }));
+
+    expect(gaps([put("k", 1, 0)], stopping(1e9), { expectedFaults: 1 })).toEqual([]);
+    expect(gaps([put("k", 1, 0)], stopping(9e9), { expectedFaults: 1 })).toEqual(["no operation overlapped a fault"]);
+  });
+
   test("without an operation while they were on show nothing", () => {
     const none = ["no operation overlapped a fault"];
     expect(gaps([put("k", 1, 5)], complete, { expectedFaults: 1 })).toEqual(none);

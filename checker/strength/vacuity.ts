@@ -37,6 +37,9 @@ export function operationGaps(input: VacuityInput): readonly UnknownReason[] {
 
 const vacuous = (cause: Cause, message: string): UnknownReason => unknownReason(cause, message, "vacuous");
 
+/** A fault that stops the load overlaps no operation. It meets the work of those that came within this time before it. */
+const lastJobsNs = 2e9;
+
 /** The gaps that are about the faults. */
 export function faultGaps({ faults, expectedFaults = 0, history, nodes = [] }: VacuityInput): UnknownReason[] {
   if (expectedFaults <= 0) return [];
@@ -67,8 +70,11 @@ export function faultGaps({ faults, expectedFaults = 0, history, nodes = [] }: V
     else gaps.push(vacuous("links-unused", "no fault affected a link that the system uses"));
   }
 
-  const metLoad = ({ confirmedOn, healRequested }: FaultSpan): boolean =>
-    confirmedOn !== null && history.openBetween(confirmedOn, healRequested ?? confirmedOn) > 0;
+  const metLoad = ({ confirmedOn, healRequested, stopsLoad }: FaultSpan): boolean => {
+    if (confirmedOn === null) return false;
+    const fromNs = stopsLoad === true ? confirmedOn - lastJobsNs : confirmedOn;
+    return history.openBetween(fromNs, healRequested ?? confirmedOn) > 0;
+  };
   if (!faults.some(metLoad) && !spansRestartOfAll(history, nodes))
     gaps.push(vacuous("faults-met-no-load", "no operation overlapped a fault"));
   return gaps;
