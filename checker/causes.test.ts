@@ -44,6 +44,7 @@ const cases: Record<Cause, Case> = {
   "out-of-memory": [endingBy("out-of-memory"), /n1 exited/, /memory limit/],
   "killed-from-outside": [endingBy("killed-from-outside"), /n1 exited/, /who sent the signal/],
   "call-interrupted": [endingBy("call-interrupted"), /n1 exited/, /SA_RESTART/],
+  "connection-refused": [endingBy("connection-refused"), /n1 exited/, /--allow host:/],
   "state-not-reset": [
     {
       events: [

@@ -9,10 +9,12 @@
 //    fault can strike just before them (cluster/real/interceptor/). The run is unknown.
 // 5. The node has started with network state that Minos could not reset, such as an old socket at its port. The run is
 //    unknown.
+// 6. The node has given up over a connection that Minos had refused it (kubernetes/firewall/). The run is unknown.
 //
 // `ExpectedExits` (expected-exits.ts) gathers the evidence.
 import { constants } from "node:os";
 import type { Cause } from "../checker/index.js";
+import { describeRefusal, refusalNamedIn, type RefusedConnection } from "../history/index.js";
 import type { ClusterEvent } from "./cluster.js";
 
 /** The exit of a node, or the crash of a process inside it. */
@@ -53,6 +55,8 @@ export interface Evidence {
   readonly interruptedCall?: "recently" | "at-exit" | "not-seen" | undefined;
   /** A clause that names network state of an earlier life, which may trip the node (real/network-leftovers.ts). */
   readonly networkLeftovers?: string | undefined;
+  /** The connections to places outside the run that Minos has refused the node. */
+  readonly refusedConnections?: readonly RefusedConnection[];
   /** The user has declared that the node ends by design. */
   readonly mayExit?: boolean;
   /** The `restart` of the node's service in a compose file. */
@@ -122,6 +126,7 @@ export function judgeEnd(end: NodeEnd, evidence: Evidence): Judgement {
     byDesign(end, evidence) ??
     byInterceptor(end, evidence) ??
     byLeftovers(evidence) ??
+    byRefusal(end, evidence) ??
     violation
   );
 }
@@ -208,6 +213,21 @@ function byInterceptor(end: NodeEnd, evidence: Evidence): Judgement | null {
 /** Judges an end that may follow from network state of the node's earlier life. Returns null if there is none. */
 function byLeftovers({ networkLeftovers }: Evidence): Judgement | null {
   return networkLeftovers === undefined ? null : unknown("state-not-reset", networkLeftovers);
+}
+
+/**
+ * Judges an end whose own message names a place that the node was kept from. Returns null for any other end. A node may
+ * complain of such a place all the time, so an earlier line explains nothing, and no refusal explains a mistake.
+ */
+function byRefusal(end: NodeEnd, { refusedConnections = [] }: Evidence): Judgement | null {
+  const status = end.type === "panic" ? end.process : statusOf(end);
+  const panic = end.type === "panic" ? end : end.panic;
+  if (panic?.cause === "mistake" || (status !== undefined && fatalSignalOf(status) !== undefined)) return null;
+
+  const lastLine = end.type === "panic" ? end.line : (end.panic?.line ?? end.logTail.at(-1) ?? "");
+  const message = (end.lastWords?.lines ?? [lastLine]).join("\n");
+  const refused = refusalNamedIn(message, refusedConnections);
+  return refused === undefined ? null : unknown("connection-refused", describeRefusal(refused));
 }
 
 /**

@@ -71,5 +71,6 @@ export type { Bound, Stall } from "./progress.js";
 export { deliveries, effectIds, isIdempotentMethod, isRefusal, longOutageMs, serviceTroubles } from "./effects.js";
 export type { Delivery, EffectsAwaited, EffectsPromise, ServiceCall, ServiceTrouble } from "./effects.js";
 export { timeOfStop } from "./stops.js";
+export * from "./refused-connections.js";
 export * from "./requests.js";
 export * from "./jobs.js";

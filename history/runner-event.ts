@@ -7,6 +7,7 @@ import type { FlushCounts, NotReset, PowerCutRecord } from "./evidence.js";
 import type { OutsideCause, ProcessStatus } from "./node-event.js";
 import type { JsonValue, TimeNs } from "./operation.js";
 import type { Checkpoint, Stall } from "./progress.js";
+import type { RefusedConnection } from "./refused-connections.js";
 import type { BrokenRequest, SeenRequestKind } from "./requests.js";
 
 /**
@@ -225,6 +226,7 @@ export interface RunnerDetails {
   /** How many messages the nodes sent each other. Only a cluster that carries the messages itself can count them. */
   readonly "message-counts": { readonly sent: number; readonly dropped: number };
   readonly "broken-connection": BrokenConnection;
+  readonly "refused-connection": RefusedConnection;
   readonly "request-kind": SeenRequestKind;
   readonly "broken-request": BrokenRequest;
   readonly "resumed-session": ResumedSession;

@@ -54,7 +54,10 @@ export class Boot {
   constructor(private readonly options: BootOptions) {}
 
   async install(): Promise<void> {
-    const { running, installation, onProgress } = this.options;
+    const { running, installation, signal, onProgress } = this.options;
+    await running.namespace.waitUntilItTakesPods((reason) => this.#goOnWaiting(reason));
+    await running.firewall?.start(signal);
+
     await running.namespace.install(installation.objectsIn(running.namespace.name), {
       allowed: installation.allowed,
       beforeRetry: (reason) => this.#goOnWaiting(reason),

@@ -4,9 +4,12 @@ import type { V1Pod, VersionInfo } from "@kubernetes/client-node";
 import { ClusterError, RealCluster, requireBooted } from "../cluster/index.js";
 import type { Address, BootReport, ClusterEvent, ClusterOptions, Evidence, FilteredLinks } from "../cluster/index.js";
 import type { NodeName, NodeStatus, Packets, Traffic, Pods, Processes, Programs, Relay } from "../cluster/index.js";
-import { allOrFirstError, deferred, messageOf, unlessAborted, UsageError, type Deferred } from "../common/index.js";
+import { allOrFirstError, deferred, messageOf, unlessAborted, UsageError, within } from "../common/index.js";
+import type { Deferred } from "../common/index.js";
+import type { RefusedConnection } from "../history/index.js";
 import { Api } from "./api.js";
 import { Boot, ObstacleWatch } from "./boot.js";
+import { withRefusals } from "./firewall/refusals.js";
 import type { Installation } from "./manifests/types.js";
 import { removeRun, RunNamespace } from "./namespace.js";
 import { admitMinos } from "./network/policies.js";
@@ -28,6 +31,7 @@ export interface KubernetesClusterOptions extends ClusterOptions {
 type Environment = Readonly<Record<string, string>>;
 
 const checkObstaclesEveryMs = 1_000;
+const lastRefusalsWithinMs = 3_000;
 
 export class KubernetesCluster extends RealCluster<PodNode, FilteredLinks> {
   readonly pods: Pods;
@@ -60,8 +64,14 @@ export class KubernetesCluster extends RealCluster<PodNode, FilteredLinks> {
 
   readonly #booted = (): RunningPods => requireBooted(this.#running, "pods");
 
+  get #refusals(): readonly RefusedConnection[] {
+    return this.#running?.firewall?.refusals ?? [];
+  }
+
   override async boot(signal: AbortSignal): Promise<BootReport> {
-    const report = await super.boot(signal);
+    const report = await super.boot(signal).catch((error: unknown) => {
+      throw withRefusals(error, this.#refusals);
+    });
     await this.#booted().takeOver();
 
     const obstacles = new ObstacleWatch();
@@ -116,6 +126,7 @@ export class KubernetesCluster extends RealCluster<PodNode, FilteredLinks> {
       pods: ofEachNode((pod) => `${nameOf(pod)} on ${machineOf(pod)}`),
       node_image: ofEachNode((pod) => mainContainerOf(pod)?.image),
       image_ids: ofEachNode((pod) => mainStatusOf(pod)?.imageID),
+      firewall: running.firewall === null ? "none" : "in the network namespace of each pod",
       links: "a packet filter in the network namespace of each pod",
     };
   }
@@ -178,6 +189,7 @@ export class KubernetesCluster extends RealCluster<PodNode, FilteredLinks> {
     return {
       mayExit: hasOperator || mayExit.includes(node) || super.exitsByDesignOf(node).mayExit === true,
       restartPolicy: "always",
+      refusedConnections: this.#refusals.filter(({ from }) => from === node),
     };
   }
 
@@ -229,6 +241,7 @@ export class KubernetesCluster extends RealCluster<PodNode, FilteredLinks> {
 
   override async readLogs(): Promise<void> {
     this.#running?.reportGapsInLogs();
+    await this.#running?.firewall?.collectRefusals();
     await super.readLogs();
   }
 
@@ -247,6 +260,9 @@ export class KubernetesCluster extends RealCluster<PodNode, FilteredLinks> {
     if (this.#running === null) return [];
 
     const { api, name } = this.#running.namespace;
+    // The error of a failed boot names the refusals, of which the last may be only a moment old.
+    if (this.#obstacleTimer === undefined)
+      await within(lastRefusalsWithinMs, this.#running.firewall?.collectRefusals() ?? Promise.resolve());
     this.#running.close();
     this.#removal ??= removeRun(api, name).catch((error: unknown) => [`the namespace ${name}: ${messageOf(error)}`]);
     return this.#removal;

@@ -75,6 +75,10 @@ const withoutConsent: Readonly<Record<string, readonly ObservedFault[]>> = {
     on("web-0", { kind: "packet-loss", percent: 100 }, cannotReach("web-0", "web-2.web")),
     on("web-1", { kind: "cut-off", from: "dns" }, cannotReach("web-1", "web-2.web")),
   ],
+};
+
+/** These faults end only if the network is open. Otherwise, no pod starts after the death of Minos (firewall/). */
+const replacingPods: typeof withoutConsent = {
   "a deletion and an eviction": [
     on("web-1", { kind: "delete-pod", how: "delete" }, isUnready("web-1")),
     on("web-2", { kind: "delete-pod", how: "evict" }, isUnready("web-2")),
@@ -148,17 +152,20 @@ describeWithKubernetes("the death of Minos", (kubernetes) => {
   });
   afterAll(() => cluster.kubectl("delete", "namespace", bystander));
 
-  test.for(Object.entries(withoutConsent))("%s spare a bystander, and end after SIGKILL", async (row, context) => {
-    const [, faults] = row;
-    const containersOfBystander = () => get(bystander, "{..containerID}", "pods");
-    const before = await containersOfBystander();
-    const command = await runInto(faults);
+  test.for(Object.entries({ ...withoutConsent, ...replacingPods }))(
+    "%s spare a bystander, and end after SIGKILL",
+    async (row, context) => {
+      const [name, faults] = row;
+      const containersOfBystander = () => get(bystander, "{..containerID}", "pods");
+      const before = await containersOfBystander();
+      const command = await runInto(faults, ...(name in replacingPods ? ["--allow", "open-network"] : []));
 
-    expect(await symptomsIn(bystander, faults)).toEqual(faults.map(() => false));
-    await killAndClean(command, faults, context);
+      expect(await symptomsIn(bystander, faults)).toEqual(faults.map(() => false));
+      await killAndClean(command, faults, context);
 
-    expect(await containersOfBystander()).toBe(before);
-  });
+      expect(await containersOfBystander()).toBe(before);
+    },
+  );
 
   test("a killed operator of another namespace returns after SIGKILL, in its old pod", async (context) => {
     const operator = ["--selector", "app=manager"];

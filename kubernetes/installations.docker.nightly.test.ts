@@ -50,7 +50,7 @@ const mistakes = [
   {
     name: "a node in the network of its machine",
     objects: [controllerOf("Deployment", "extra", podWith({}, { hostNetwork: true }))],
-    settings: { nodes: ["web", "extra"], allow: ["host-access"] },
+    settings: { nodes: ["web", "extra"], allow: ["host-access", "open-network"] },
     code: 254,
     message: /shares the network or the processes of its machine/,
   },

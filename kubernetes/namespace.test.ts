@@ -6,7 +6,7 @@ import { inVirtualTime } from "../test/testing/clock.js";
 import { temporaryFolder } from "../test/testing/minos.js";
 import { ApiError, type Api } from "./api.js";
 import type { Consent, ManifestObject } from "./manifests/types.js";
-import { namespaceOfRun, removeRun, RunNamespace } from "./namespace.js";
+import { namespaceOfRun, removeRun, RunNamespace, runLabel, webhooksPath } from "./namespace.js";
 
 const role = { apiVersion: "rbac.authorization.k8s.io/v1", kind: "ClusterRole", metadata: { name: "reader" } };
 const resource = { apiVersion: "example.org/v1", kind: "Web", metadata: { name: "web" } };
@@ -82,6 +82,15 @@ test("a custom resource is removed while its operator still has its rights and i
     "/CustomResourceDefinition/webs",
     namespacePath,
   ]);
+});
+
+test("the webhook of the firewalls is removed only after the namespace", async () => {
+  const { server, remove } = await beginRun();
+  server.objects.set(`${webhooksPath}/minos-1`, { metadata: { labels: { [runLabel]: "minos-1" } } });
+
+  expect(await remove()).toEqual([]);
+
+  expect(server.deleted).toEqual([namespacePath, `${webhooksPath}/minos-1`]);
 });
 
 test("an object for the whole cluster is not made without consent", async () => {

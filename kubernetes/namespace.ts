@@ -20,6 +20,9 @@ export const runLabel = "minos/run";
 /** The label of the agents' pods. */
 export const agentLabel = "minos/agent";
 
+/** The collection that has the admission webhook of a run (firewall/webhook.ts), under the name of the run's namespace. */
+export const webhooksPath = "/apis/admissionregistration.k8s.io/v1/mutatingwebhookconfigurations";
+
 export const annotation = {
   runId: "minos/run-id",
   /** The process of Minos, as `formatOwner` writes it. */
@@ -81,14 +84,16 @@ export class RunNamespace {
     return new RunNamespace(api, name);
   }
 
-  /** Creates the objects in their order. Rejects with UsageError if the cluster finds one of them wrong. */
-  async install(objects: readonly ManifestObject[], options: InstallOptions): Promise<void> {
-    // The API server refuses pods until a controller has made this account.
+  /** The API server refuses pods until a controller has made the namespace's service account. */
+  async waitUntilItTakesPods(beforeRetry: InstallOptions["beforeRetry"]): Promise<void> {
     while ((await this.api.find(`${this.path}/serviceaccounts/default`)) === null) {
-      await options.beforeRetry("the namespace has no service account yet");
+      await beforeRetry("the namespace has no service account yet");
       await elapse(retryMs);
     }
+  }
 
+  /** Creates the objects in their order. Rejects with UsageError if the cluster finds one of them wrong. */
+  async install(objects: readonly ManifestObject[], options: InstallOptions): Promise<void> {
     for (const object of objects) await this.#install(object, options);
   }
 
@@ -210,7 +215,11 @@ export async function removeRun(api: Api, name: string): Promise<readonly string
     await own.waitUntilGone(namespacePath, removedWithinMs);
   }
 
-  const left = await own.remaining([namespacePath, ...paths]);
+  // The webhook goes last, because an operator may make pods until the namespace refuses them.
+  const webhookPath = `${webhooksPath}/${name}`;
+  await unlessStatus([403], own.beginRemoval(webhookPath));
+
+  const left = await own.remaining([namespacePath, webhookPath, ...paths]);
   if (left.length === 0) forgetOpenRun(name);
   return left.map((path) => `${path} in the context ${api.context}`);
 }

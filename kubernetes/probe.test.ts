@@ -37,3 +37,12 @@ test("only a run that may cut off machines must be able to watch them", async ()
   expect(await missingRights(api, database([]))).toEqual([]);
   expect(await missingRights(api, database(["machines"]))).toEqual(["nodes: list, watch"]);
 });
+
+test("only a run with firewalls needs the right to register a webhook", async () => {
+  const api = refusing(({ group }) => group === "admissionregistration.k8s.io");
+
+  expect(await missingRights(api, database([]))).toEqual([
+    "mutatingwebhookconfigurations.admissionregistration.k8s.io: create, get, delete",
+  ]);
+  expect(await missingRights(api, database(["open-network"]))).toEqual([]);
+});

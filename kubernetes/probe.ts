@@ -38,6 +38,13 @@ const rightsOfEveryRun: readonly Right[] = [
   ...["statefulsets.apps", "deployments.apps"].map((resource) => inRun(resource, "get", "patch")),
 ];
 
+const rightsOfFirewall: readonly Right[] = [
+  { resource: "mutatingwebhookconfigurations.admissionregistration.k8s.io", verbs: ["create", "get", "delete"] },
+  inRun("services", "create"),
+  // The endpoints of DNS and of the API server are in other namespaces, and a ClusterRole covers those too.
+  inRun("endpointslices.discovery.k8s.io", "list", "watch"),
+];
+
 /** Each check returns what it has found, or throws. The keys are the names that the user sees. */
 export function checksOf(
   context: string | undefined,
@@ -65,7 +72,11 @@ export function checksOf(
 
 /** Returns a line for each resource on which the user lacks a right. Rejects with ClusterError for an unknown kind. */
 export async function missingRights(api: Reviewer, installation?: Installation): Promise<readonly string[]> {
-  const rights = [...rightsOfEveryRun, ...(installation === undefined ? [] : await rightsFor(api, installation))];
+  const rights = [
+    ...rightsOfEveryRun,
+    ...(installation?.allowed.includes("open-network") === true ? [] : rightsOfFirewall),
+    ...(installation === undefined ? [] : await rightsFor(api, installation)),
+  ];
 
   const verbsByResource = new Map<string, ReadonlySet<string>>();
   for (const right of rights) {
@@ -99,11 +110,15 @@ async function rightsFor(api: Reviewer, installation: Installation): Promise<rea
   if (allowed.includes("machines")) rights.push({ resource: "nodes", verbs: ["list", "watch"] });
 
   const namespace = operator?.namespace ?? null;
-  if (namespace !== null && allowed.includes("operator")) {
-    rights.push({ resource: "pods", verbs: ["list", "watch", "patch"], namespace });
-    for (const resource of ["pods/log", "deployments.apps", "statefulsets.apps"])
-      rights.push({ resource, verbs: ["get"], namespace });
-  }
+  if (namespace === null) return rights;
+
+  const killsOperator = allowed.includes("operator");
+  const hasFirewall = !allowed.includes("open-network");
+  const atOperator = (resource: string, ...verbs: readonly string[]): Right => ({ resource, verbs, namespace });
+  if (killsOperator) rights.push(atOperator("pods", "list", "watch", "patch"), atOperator("pods/log", "get"));
+  if (hasFirewall) rights.push(atOperator("pods", "list"), atOperator("services", "list"));
+  if (killsOperator || hasFirewall)
+    rights.push(atOperator("deployments.apps", "get"), atOperator("statefulsets.apps", "get"));
   return rights;
 }
 

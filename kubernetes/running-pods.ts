@@ -1,11 +1,16 @@
 // Follows what happens in the namespace of a run. Each change of a pod or a Service passes through here, on its way to the
-// nodes, the packet filters, the cuts and the logs.
+// nodes, the firewalls, the packet filters, the cuts and the logs.
 import { setTimeout as elapse } from "node:timers/promises";
-import type { CoreV1Event, KubernetesObject, V1Node, V1Pod, V1Secret, V1Service } from "@kubernetes/client-node";
+import type { CoreV1Event, KubernetesObject, V1EndpointSlice, V1Node } from "@kubernetes/client-node";
+import type { V1Pod, V1Secret, V1Service } from "@kubernetes/client-node";
 import type { ClusterEvent, LogFollower, NodeName, Traffic } from "../cluster/index.js";
 import { allOrFirstError } from "../common/index.js";
+import { describeRefusal, type RefusedConnection } from "../history/index.js";
 import { Agents } from "./agent/agents.js";
+import { gateName } from "./agent/program/protocol.js";
 import type { Watched } from "./api.js";
+import { slicesPath } from "./firewall/allowed-outside.js";
+import { Firewall } from "./firewall/firewall.js";
 import { keepNamesReadable, maskSecret } from "./manifests/secrets.js";
 import type { Installation, PodOwner } from "./manifests/types.js";
 import type { RunNamespace } from "./namespace.js";
@@ -43,6 +48,8 @@ export class RunningPods {
   readonly links: PodLinks;
   readonly traffic: Traffic;
   readonly cuts: Cuts;
+  /** Null if the user has allowed the pods an open network. */
+  readonly firewall: Firewall | null;
   operator: Operator | null = null;
   readonly #agents: Agents;
   readonly #logs: PodLogs;
@@ -52,6 +59,7 @@ export class RunningPods {
   readonly #watches: Watched<unknown>[] = [];
   readonly #pods = new Map<string, V1Pod>();
   readonly #services = new Map<string, V1Service>();
+  readonly #slices = new Map<string, V1EndpointSlice>();
   readonly #machines = new Map<string, V1Node>();
   readonly #secrets = new Map<string, V1Secret>();
   readonly #events = new Map<string, CoreV1Event>();
@@ -82,16 +90,42 @@ export class RunningPods {
     this.#backOffs = new BackOffs({ api, agents, latestOf: this.#latestOf, emit });
     this.#others = new OtherContainers(this.#logs, emit);
     this.identities = new Identities(installation.owners);
-    this.cuts = new Cuts(agents, this.podOf);
+    this.firewall = installation.allowed.includes("open-network") ? null : this.#newFirewall();
+    this.cuts = new Cuts(agents, this.podOf, async (agent, isCut) => this.firewall?.setCutOff(agent, isCut));
     const network = { nodes, agents, probes, podOf: this.podOf, pods: this.pods, services: this.services };
     this.links = new PodLinks(network);
     this.traffic = { containers: () => watchedPods(network) };
 
     const shared = { agents, logs: this.#logs, backOffs: this.#backOffs, probeEvents: this.#probeEvents, emit };
+    const beforeJudging = async () => this.firewall?.collectRefusals();
     for (const node of nodes) {
       const msSinceFault = () => options.msSinceFault(node);
-      this.nodes.set(node, new PodNode({ ...shared, node, follower: followerOf(node), msSinceFault }));
+      this.nodes.set(node, new PodNode({ ...shared, node, follower: followerOf(node), msSinceFault, beforeJudging }));
     }
+  }
+
+  #newFirewall(): Firewall {
+    const { installation, onFailure } = this.options;
+    return new Firewall({
+      namespace: this.namespace,
+      installation,
+      agents: this.#agents,
+      services: this.services,
+      slices: () => [...this.#slices.values()],
+      memberOf: (pod) => this.identities.memberOf(pod),
+      onRefusal: (refused) => this.#seeRefusal(refused),
+      onFailure,
+    });
+  }
+
+  #seeRefusal(refused: RefusedConnection): void {
+    const { emit } = this.options;
+    this.#logs.addRefusal(refused);
+    emit({ type: "refused-connection", refused });
+
+    // A boot that needs the connection may wait for minutes, so the user hears of each new destination at once.
+    const isNew = this.firewall?.refusals.find(({ consent }) => consent === refused.consent) === refused;
+    if (isNew && this.#others.isBooting) emit({ type: "output", line: describeRefusal(refused) });
   }
 
   /** All pods of the namespace but the agents. */
@@ -111,8 +145,11 @@ export class RunningPods {
     await this.#watch(`${path}/events`, this.#events, (event, isGone) => isGone || this.#seeEvent(event));
     await this.#watch(`${path}/services`, this.#services, (service) => {
       keepNamesReadable(service);
+      this.firewall?.update();
       void this.updateNetwork();
     });
+    if (this.firewall !== null)
+      await this.#watch(slicesPath(this.namespace.name), this.#slices, () => this.firewall?.update());
     await this.#watch(`${path}/pods`, this.#pods, (pod, isGone) => this.#seePod(pod, isGone));
     if (this.options.installation.allowed.includes("machines"))
       await this.#watch("/api/v1/nodes", this.#machines, () => undefined);
@@ -200,6 +237,7 @@ export class RunningPods {
     for (const watched of this.#watches) watched.stop();
     for (const node of this.nodes.values()) node.close();
     this.operator?.close();
+    this.firewall?.close();
     this.#logs.close();
     this.#agents.close();
   }
@@ -228,6 +266,7 @@ export class RunningPods {
     if (isAgent(changed)) return;
 
     this.identities.update(this.pods());
+    this.firewall?.seePod(changed, isGone);
     for (const [name, node] of this.nodes) node.update(this.podOf(name), changed);
     this.#followLeader();
     void this.updateNetwork();
@@ -242,7 +281,7 @@ export class RunningPods {
     // A node follows its main container itself. The other pods of an operator may never become nodes.
     const node = nodes.find((name) => name === member) ?? null;
     for (const status of statusesOf(changed)) {
-      if (node !== null && status === mainStatusOf(changed)) continue;
+      if (status.name === gateName || (node !== null && status === mainStatusOf(changed))) continue;
       this.#others
         .see(changed, status, node)
         .then(() => (this.#others.isBooting ? undefined : this.#backOffs.skip(changed, status)))

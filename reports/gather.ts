@@ -114,6 +114,7 @@ const runnerProblems: ReadonlySet<RunnerEvent["what"]> = new Set([
   "proxy-died",
   "interrupted",
   "cluster-error",
+  "refused-connection",
   "dropped-arrivals",
   "not-settled",
   "unreadable-keys",

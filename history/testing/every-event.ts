@@ -110,6 +110,14 @@ const runnerDetails: RunnerDetails = {
   checkpoint: { began_ns: 1, first_read: 0 },
   "resumed-session": { operation: 0, moved_from: "n2" },
   "process-failed": { node: "n1", process: { program: "postgres", code: 1, signal: null } },
+  "refused-connection": {
+    from: "n1",
+    host: "db.example",
+    address: "192.0.2.7",
+    port: 5432,
+    protocol: "tcp",
+    consent: "host:db.example:5432",
+  },
   "exits-unseen": { node: "n1", why: "the kernel has dropped some of its reports" },
   "request-kind": { link: "api>db", kind: "encrypted request 1", moment: "answer", unreadable: "encrypted" },
   "broken-request": {

@@ -3,5 +3,5 @@
 #   docker build -t minos.local/agent:1 kubernetes/agent
 FROM node:26-bookworm-slim
 
-# The base has the other tools already: Perl and nsenter.
+# The base has the other tools already: a shell, Perl and nsenter.
 RUN apt-get update && apt-get install -y --no-install-recommends iptables && rm -rf /var/lib/apt/lists

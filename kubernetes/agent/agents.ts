@@ -11,6 +11,7 @@ import { bundleProgram, ClusterError, requireBooted } from "../../cluster/index.
 import { packageInfo, within } from "../../common/index.js";
 import { agentLabel, runLabel, type RunNamespace } from "../namespace.js";
 import { obstacleOf } from "../pods/obstacles.js";
+import { machineOf } from "../pods/pod-facts.js";
 import { waitFor } from "../wait-for.js";
 import { Multiplexer } from "./program/multiplexer.js";
 import { agentPort, stateFolder } from "./program/protocol.js";
@@ -28,6 +29,8 @@ export class Agent {
 
   constructor(
     readonly machine: string,
+    /** The name of the agent's own pod. */
+    readonly pod: string,
     readonly multiplexer: Multiplexer<Request>,
   ) {}
 
@@ -70,19 +73,20 @@ export class Agent {
   }
 }
 
-function agentPod(name: string, namespace: string, machine: string, image: string): V1Pod {
+/** Without a `machine`, the scheduler chooses one that takes ordinary pods. */
+function agentPod(name: string, namespace: string, machine: string | null, image: string): V1Pod {
   return {
     metadata: {
       name,
       labels: { [runLabel]: namespace, [agentLabel]: "true" },
     },
     spec: {
-      nodeName: machine,
+      ...(machine === null ? { nodeSelector: { "kubernetes.io/os": "linux" } } : { nodeName: machine }),
       hostPID: true,
       // An agent that was killed is started once more, to undo its faults (program/notes.ts).
       restartPolicy: "OnFailure",
       // The agent must stay on a machine that it has cut off, and that Kubernetes has therefore tainted.
-      tolerations: [{ operator: "Exists" }],
+      tolerations: [{ operator: "Exists", effect: "NoExecute" }],
       automountServiceAccountToken: false,
       containers: [
         {
@@ -136,6 +140,13 @@ export class Agents {
     return agent;
   }
 
+  /** Starts an agent on any machine. Call this before `on`, while the run has no other pod. */
+  async startFirst(): Promise<Agent> {
+    const agent = await this.#start(null, `${programName}-1`);
+    this.#byMachine.set(agent.machine, Promise.resolve(agent));
+    return agent;
+  }
+
   /** Ends all faults and all agents. */
   close(): void {
     this.#isClosed = true;
@@ -153,7 +164,7 @@ export class Agents {
     await api.call("POST", `${path}/configmaps`, { metadata, immutable: true, data: { "agent.mjs": program } });
   }
 
-  async #start(machine: string, pod: string): Promise<Agent> {
+  async #start(machine: string | null, pod: string): Promise<Agent> {
     const { namespace, image } = this.options;
     this.#programSent ??= this.#sendProgram();
     await this.#programSent;
@@ -164,12 +175,12 @@ export class Agents {
 
     this.connected.push(agent);
     if (this.#isClosed) agent.multiplexer.close();
-    const lost = `Minos has lost its connection to the agent on ${machine}, which ends its faults by itself`;
+    const lost = `Minos has lost its connection to the agent on ${agent.machine}, which ends its faults by itself`;
     void agent.multiplexer.closed.then(() => this.#fail(new ClusterError(lost)));
     return agent;
   }
 
-  async #tryToConnect(machine: string, name: string): Promise<Agent | null> {
+  async #tryToConnect(machine: string | null, name: string): Promise<Agent | null> {
     const { api, path, name: namespace } = this.options.namespace;
     if (this.#isClosed) throw new ClusterError("the run has ended");
 
@@ -179,17 +190,17 @@ export class Agents {
     if (pod.status?.containerStatuses?.[0]?.state?.running === undefined) return null;
 
     // The agent may not listen yet, and the connection then closes.
-    const agent = new Agent(machine, new Multiplexer(await api.forward(namespace, name, agentPort)));
+    const agent = new Agent(machineOf(pod), name, new Multiplexer(await api.forward(namespace, name, agentPort)));
     if (await agent.greet()) return agent;
     agent.multiplexer.close();
     return null;
   }
 
-  #startError(machine: string, reason: string): ClusterError {
+  #startError(machine: string | null, reason: string): ClusterError {
     const { image } = this.options;
     const folder = join(packageInfo().root, "kubernetes/agent");
     return new ClusterError(
-      `the agent of Minos does not start on ${machine}: ${reason}`,
+      `the agent of Minos does not start on ${machine ?? "its first machine"}: ${reason}`,
       `build its image with \`docker build -t ${image} ${folder}\`, and give it to the cluster, for example with \`kind load docker-image ${image}\` (docs/kubernetes.md#the-agent)`,
     );
   }

@@ -38,3 +38,24 @@ test("--allow adds its hosts to those of x-minos", () => {
 test("the error for a bare name shows how to allow a host", () => {
   expect(() => read([store("db")], { allow: ["db.example.com"] })).toThrow("host:NAME[:PORT]");
 });
+
+test.each(["hostNetwork", "hostPID"])("a pod with %s needs the consent to an open network too", (flag) => {
+  const objects = [store("db", { pod: { [flag]: true } })];
+
+  expect(() => read(objects)).toThrow(
+    expect.objectContaining({ hint: expect.stringContaining("--allow host-access,open-network") }),
+  );
+  expect(() => read(objects, { allow: ["host-access"] })).toThrow("can get no firewall");
+  expect(read(objects, { allow: ["host-access", "open-network"] }).nodes).toHaveLength(3);
+});
+
+test("the note on a host outside says what each consent makes of it", () => {
+  const objects = [store("db", { container: { env: [{ name: "URL", value: "redis://cache.example:6379" }] } })];
+  const noteWith = (...allow: string[]) =>
+    read(objects, { allow }).notes.find((note) => note.includes("cache.example"));
+
+  expect(noteWith()).toContain("cannot reach them without --allow host:NAME[:PORT]: cache.example:6379");
+  expect(noteWith("host:cache.example:6379")).toBeUndefined();
+  expect(noteWith("open-network")).toContain("open to the pods");
+  expect(read(objects).outsideHosts).toEqual(["cache.example"]);
+});

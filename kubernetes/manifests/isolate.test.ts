@@ -149,7 +149,7 @@ test("two different objects cannot share a name, even if their namespaces differ
 test.each([
   ["belongs to the whole cluster", "cluster-objects", object("ClusterRole", "it")],
   ["uses hostPath", "host-access", store("it", { pod: { volumes: [{ hostPath: { path: "/" } }] } })],
-  ["uses hostNetwork", "host-access", resource("Base", "it", { size: 1, pod: { hostNetwork: true } })],
+  ["uses hostProcess", "host-access", resource("Base", "it", { size: 1, pod: { hostProcess: true } })],
   [
     "uses a port of the machines",
     "host-access",
@@ -157,7 +157,7 @@ test.each([
   ],
   ["uses quobyte", "host-access", store("it", { pod: { volumes: [{ name: "old", quobyte: { volume: "real" } }] } })],
   ["uses BPF", "host-access", store("it", { container: { securityContext: { capabilities: { add: ["BPF"] } } } })],
-  ["uses hostPID", "host-access", store("it", { pod: { hostPID: true } })],
+  ["uses hostIPC", "host-access", store("it", { pod: { hostIPC: true } })],
   ["uses hostPort", "host-access", store("it", { container: { ports: [{ hostPort: 80 }] } })],
   [
     "uses privileged",

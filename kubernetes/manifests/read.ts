@@ -21,7 +21,7 @@ import { missingObjectNotes } from "./references.js";
 import { rolesOf, type Roles } from "./roles.js";
 import { assertConsented } from "./safety.js";
 import { learnSecretsOf } from "./secrets.js";
-import type { AllowedHost, Installation, ManifestObject, PodOwner } from "./types.js";
+import type { Installation, ManifestObject, PodOwner } from "./types.js";
 
 export interface Manifests extends Installation, Roles {
   /** All files that were read. */
@@ -90,7 +90,7 @@ function operatorNotes({ operator }: Roles, objects: readonly ManifestObject[]):
 function hostNotes(
   objects: readonly ManifestObject[],
   originals: readonly string[],
-  allowed: readonly AllowedHost[],
+  { allowed, allowedHosts }: Pick<Installation, "allowed" | "allowedHosts">,
 ): readonly string[] {
   const hosts = hostsIn(objects);
   const stated = objects.map(({ metadata }) => metadata.namespace ?? "default");
@@ -104,9 +104,11 @@ function hostNotes(
     });
 
   const outside = hostsOutside(hosts, originals).map(({ name, port }) => ({ host: name, port }));
-  const refused = outside.filter((host) => !allowed.some((consent) => covers(consent, host)));
+  const refused = outside.filter((host) => !allowedHosts.some((consent) => covers(consent, host)));
   const names = new Set(refused.map(describeHost));
   if (names.size === 0) return guessedNotes;
+  if (allowed.includes("open-network"))
+    return [...guessedNotes, `outside the run, and open to the pods: ${[...names].join(", ")}`];
   return [
     ...guessedNotes,
     `outside the run, so the pods cannot reach them without --allow host:NAME[:PORT]: ${[...names].join(", ")}`,
@@ -148,6 +150,7 @@ export function readManifests(paths: readonly string[], choice: RoleChoice = {})
     leader: extension.leader ?? null,
     allowed,
     allowedHosts,
+    outsideHosts: [...new Set(hostsOutside(hostsIn(objects), originals).map(({ name }) => name))],
     agentImage: extension.agent_image,
     clientSecrets: extension.client_secrets,
     files,
@@ -163,7 +166,7 @@ export function readManifests(paths: readonly string[], choice: RoleChoice = {})
       ...screened.notes,
       ...operatorNotes(roles, objects),
       ...missingObjectNotes(objects),
-      ...hostNotes(objects, originals, allowedHosts),
+      ...hostNotes(objects, originals, { allowed, allowedHosts }),
     ],
     stopTimeoutMs: stopTimeoutMsOf(setsOfNodes),
     promises: promisesOf(extension, file),

@@ -81,6 +81,8 @@ export function assertConsented(
       need("cluster-objects", `${place}: ${titleOf(object)} belongs to the whole cluster`);
     const accesses = hostAccessOf(object, all);
     if (accesses.length > 0) need("host-access", `${place}: ${titleOf(object)} uses ${accesses.join(", ")}`);
+    if (accesses.includes("hostNetwork") || accesses.includes("hostPID"))
+      need("open-network", `${place}: the pods of ${titleOf(object)} can get no firewall`);
   }
   for (const { consent, line } of further) need(consent, line);
   if (needs.size === 0) return;

@@ -32,7 +32,7 @@ export interface PodOwner {
 }
 
 /** What a run may do outside its namespace, if the user says so. */
-export const consents = ["cluster-objects", "host-access", "operator", "machines"] as const;
+export const consents = ["cluster-objects", "host-access", "operator", "machines", "open-network"] as const;
 /** The two further forms let a run have a kind or an annotation whose effects Minos does not know. */
 export type Consent = (typeof consents)[number] | `kind:${string}` | `annotation:${string}`;
 
@@ -67,6 +67,8 @@ export interface Installation {
   readonly operator: OperatorName | null;
   readonly allowed: readonly Consent[];
   readonly allowedHosts: readonly AllowedHost[];
+  /** The names and addresses outside the run that the manifests mention. */
+  readonly outsideHosts: readonly string[];
   /** The image of the agents (kubernetes/agent/). */
   readonly agentImage: string;
   /** The variables of a client command whose values are in Secrets of the run, which an operator may have made. */

@@ -80,6 +80,8 @@ export class Cuts {
   constructor(
     private readonly agents: Agents,
     private readonly podOf: (node: NodeName) => V1Pod | null,
+    /** Called before the machine of this agent is cut off, and after it is back. */
+    private readonly onMachineCut: (agent: Agent, isCut: boolean) => Promise<void>,
   ) {}
 
   get hasCutMachine(): boolean {
@@ -140,6 +142,7 @@ export class Cuts {
     const uplink = await agent.ask("interfaceWith", address);
     if (uplink === null) throw new ClusterError(`no network interface of ${machine} has its address ${address}`);
 
+    await this.onMachineCut(agent, true);
     return beginCut(agent, "machine", rulesOfMachine(uplink, kubeletPortOf(description)));
   }
 
@@ -147,6 +150,7 @@ export class Cuts {
     const cut = this.#ofMachines.get(machine);
     this.#ofMachines.delete(machine);
     await undo(cut);
+    if (cut !== undefined) await this.onMachineCut(await this.agents.on(machine), false);
   }
 
   async probeMachine(machine: string): Promise<Reachability> {

@@ -16,6 +16,8 @@ export interface LivesOptions {
   readonly probeEvents: ProbeEvents;
   /** The time since the end of the last fault: 0 during one, and Infinity before the first. */
   readonly msSinceFault: () => number;
+  /** Gathers further evidence before an exit is reported for which nobody has asked. */
+  readonly beforeJudging?: () => Promise<void>;
   readonly emit: (event: ClusterEvent) => void;
 }
 
@@ -77,6 +79,7 @@ export class Lives {
     if (request !== "kill") await logs.follow(pod, containerId, { into: this.log });
     const cause = await this.#causeOf(life, end, isPodGone);
     const expected = cause !== "itself";
+    if (!expected) await this.options.beforeJudging?.();
     if (expected && !follower.isEndRequested) follower.expectEnd();
 
     // A pod that has ended for good was evicted by its kubelet, for example because the machine's disk is full.

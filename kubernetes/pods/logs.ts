@@ -6,6 +6,7 @@ import { setMaxListeners } from "node:events";
 import type { CoreV1Event, V1Pod } from "@kubernetes/client-node";
 import { serviceLog, StreamedLog } from "../../cluster/index.js";
 import { isTrailer, within } from "../../common/index.js";
+import { describeRefusal, type RefusedConnection } from "../../history/index.js";
 import { ContainerOutput, type LineChoice, type OutputSource } from "./container-output.js";
 import { containerWith, nameOf, runningIdOf } from "./pod-facts.js";
 
@@ -68,6 +69,11 @@ export class PodLogs {
 
   addEvent(event: CoreV1Event): void {
     if (!this.#closing.signal.aborted) this.#logNamed("kubernetes-events").note(lineOfEvent(event));
+  }
+
+  addRefusal(refused: RefusedConnection): void {
+    const line = `Warning: ${describeRefusal(refused)}; --allow ${refused.consent} would let it through`;
+    if (!this.#closing.signal.aborted) this.#logNamed("refused-connections").note(line);
   }
 
   close(): void {

@@ -23,7 +23,11 @@ export interface OperatorOptions {
   readonly onFailure: (error: Error) => void;
 }
 
-async function selectorOf({ api, namespace, name }: OperatorOptions): Promise<Labels> {
+export const isPodOfOperator = (pod: V1Pod, name: string, selector: Labels): boolean =>
+  hasLabels(pod, selector) && nameOf(pod).startsWith(name) && !hasEnded(pod);
+
+/** The labels of an operator's pods. Rejects with UsageError if there is no such operator. */
+export async function selectorOfOperator(api: Api, namespace: string, name: string): Promise<Labels> {
   for (const kind of ["deployments", "statefulsets"]) {
     const owner = await api.find<V1Deployment>(`/apis/apps/v1/namespaces/${namespace}/${kind}/${name}`);
     const selector = owner?.spec?.selector.matchLabels;
@@ -48,7 +52,7 @@ export class Operator {
 
   /** Rejects with UsageError if there is no such operator. */
   static async find(options: OperatorOptions): Promise<Operator> {
-    const operator = new Operator(options, await selectorOf(options));
+    const operator = new Operator(options, await selectorOfOperator(options.api, options.namespace, options.name));
     const path = `/api/v1/namespaces/${options.namespace}/pods`;
     operator.#pods = await options.api.watch<V1Pod>(path, options.onFailure, (pod) => operator.#see(pod));
     return operator;
@@ -83,8 +87,7 @@ export class Operator {
     this.#pods?.stop();
   }
 
-  readonly #isOwn = (pod: V1Pod): boolean =>
-    hasLabels(pod, this.selector) && nameOf(pod).startsWith(this.options.name) && !hasEnded(pod);
+  readonly #isOwn = (pod: V1Pod): boolean => isPodOfOperator(pod, this.options.name, this.selector);
 
   get pods(): readonly V1Pod[] {
     return this.#pods?.list().filter(this.#isOwn) ?? [];

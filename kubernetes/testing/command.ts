@@ -89,7 +89,7 @@ export class Command {
 
   async expectNothingLeft(): Promise<void> {
     const { cluster, namespace } = this;
-    const kinds = "namespaces,customresourcedefinitions,clusterroles,clusterrolebindings";
+    const kinds = "namespaces,customresourcedefinitions,clusterroles,clusterrolebindings,mutatingwebhookconfigurations";
     expect(await cluster.kubectl("get", kinds, "--selector", `${runLabel}=${namespace}`)).toBe("");
 
     // The provisioner removes a volume a moment after its claim.

@@ -2,7 +2,7 @@
 //
 //   10.200.0.100    the API server        10.200.0.N      machine-N
 //   10.200.0.53     CoreDNS               10.244.N.0/24   the pods of machine-N
-//   10.96.0.0/16    Services
+//   10.96.0.0/16    Services              10.201.0.2      a server outside the cluster
 import { randomUUID } from "node:crypto";
 import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
@@ -11,6 +11,8 @@ import { outputOf } from "../../docker/testing/swarm.js";
 export const machines: readonly string[] = ["machine-1", "machine-2", "machine-3"];
 export const context = "minos-test";
 export const networkPlugins = "/usr/lib/cni";
+/** scripts/outside.sh runs this server. */
+export const outsideServer = { name: "db.outside.test", address: "10.201.0.2", port: 7000 };
 
 const apiServerAddress = "10.200.0.100";
 const apiServiceAddress = "10.96.0.1";
@@ -108,7 +110,7 @@ function nodeOf(machine: string): object {
   return { apiVersion: "v1", kind: "Node", metadata: { name: machine }, spec: { podCIDR: podRangeOf(machine) } };
 }
 
-/** CoreDNS has no cache here, so a new pod is found at once. No name outside the cluster exists. */
+/** CoreDNS has no cache here, so a new pod is found at once. Only one name outside the cluster exists. */
 function corefileOf(folder: string): string {
   return `cluster.local in-addr.arpa {
   bind ${dnsServerAddress}
@@ -116,6 +118,12 @@ function corefileOf(folder: string): string {
     kubeconfig ${join(folder, "control-plane.kubeconfig")} ${context}
     pods insecure
     ttl 1
+  }
+}
+${outsideServer.name} {
+  bind ${dnsServerAddress}
+  hosts {
+    ${outsideServer.address} ${outsideServer.name}
   }
 }
 . {

@@ -48,9 +48,8 @@ const serverWith = (peers: readonly string[]) => ({
   volumeMounts: [programsMount, { name: "data", mountPath: "/data" }],
 });
 
-const podOnSharedVolume = podWith(serverWith([]), {
-  volumes: [programsVolume, { name: "data", persistentVolumeClaim: { claimName: "data" } }],
-});
+const sharedVolumes = [programsVolume, { name: "data", persistentVolumeClaim: { claimName: "data" } }];
+const podOnSharedVolume = podWith(serverWith([]), { volumes: sharedVolumes });
 
 /** Three pods on three machines, which call each other. Each has its own registers, so only one may get clients. */
 export function webAsStatefulSet(): readonly object[] {
@@ -85,8 +84,15 @@ export function definitionOfWeb(group: string) {
   return objectOf("apiextensions.k8s.io/v1", "CustomResourceDefinition", `webs.${group}`, { spec });
 }
 
-/** One pod that the Deployment `manager` makes for a custom resource of this API group (scripts/web-operator.mjs). */
-export function webWithOperator(group: string): readonly object[] {
+/**
+ * One pod that the Deployment `manager` makes for a custom resource of this API group (scripts/web-operator.mjs).
+ * `more` is added to the `spec` of that pod.
+ */
+export function webWithOperator(
+  group: string,
+  more: { readonly initContainers?: readonly object[]; readonly volumes?: readonly object[] } = {},
+): readonly object[] {
+  const pod = { ...podOnSharedVolume, ...more, volumes: [...sharedVolumes, ...(more.volumes ?? [])] };
   const rbac = "rbac.authorization.k8s.io";
   const rules = [{ apiGroups: ["", group], resources: ["pods", "secrets", "webs"], verbs: ["*"] }];
   const operator = podWith(
@@ -105,6 +111,6 @@ export function webWithOperator(group: string): readonly object[] {
       subjects: [{ kind: "ServiceAccount", name: "manager", namespace: "default" }],
     }),
     controllerOf("Deployment", "manager", operator),
-    objectOf(`${group}/v1`, "Web", "web", { spec: { replicas: 1, pod: podOnSharedVolume } }),
+    objectOf(`${group}/v1`, "Web", "web", { spec: { replicas: 1, pod } }),
   ];
 }

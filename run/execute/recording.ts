@@ -30,10 +30,10 @@ export class Recording {
   /** What showed that the disk of the run's folder is full, or null. */
   diskFull: string | null = null;
   /**
-   * The reports of assertions that came during the boot. A system reports each assertion only once, so these reports
+   * The assertions and the refused connections of the boot. Each of them is reported only once, so these reports
    * must not be dropped. They wait here until the history begins.
    */
-  readonly #assertionsOfBoot: ClusterEvent[] = [];
+  readonly #reportsOfBoot: ClusterEvent[] = [];
 
   constructor(readonly note: (text: string) => void) {
     // All faults may wait on this signal at once, so Node's warning about many listeners is turned off.
@@ -62,7 +62,7 @@ export class Recording {
   begin(recorder: Recorder): void {
     this.#recorder = recorder;
     // `splice(0)` empties the list, and returns what it held.
-    for (const event of this.#assertionsOfBoot.splice(0)) this.see(event);
+    for (const event of this.#reportsOfBoot.splice(0)) this.see(event);
   }
 
   /** Calls `listener` with each later event of the history. Call this after `begin`. */
@@ -126,7 +126,8 @@ export class Recording {
   /** Records an event of the cluster, tells the user of trouble, and ends the run if the event is fatal. */
   see(event: ClusterEvent): void {
     if (event.type === "output") return this.note(event.line);
-    if (event.type === "assertion" && !this.isOn) this.#assertionsOfBoot.push(event);
+    const isReportedOnce = event.type === "assertion" || event.type === "refused-connection";
+    if (isReportedOnce && !this.isOn) this.#reportsOfBoot.push(event);
     this.record(recordOfClusterEvent(event));
 
     if (event.type === "proxy-died") this.cut({ reason: `the proxy died: ${event.detail}`, cause: "infrastructure" });

@@ -8,7 +8,10 @@ import { existsSync, writeFileSync } from "node:fs";
 import { connect, createServer } from "node:net";
 import { join } from "node:path";
 import type { Duplex } from "node:stream";
+import { serveAdmission } from "./admission.js";
+import { addFirewall, forgetFirewall, hasProcesses, openGate, readFirewalls, setReach } from "./firewalls.js";
 import { Multiplexer, splice } from "./multiplexer.js";
+import { addressesOf, nameAt } from "./names.js";
 import { drop, droppedPackets, inNetwork, interfaceWith, reaches } from "./networks.js";
 import { noteFault, undoNotedFaults } from "./notes.js";
 import { listPids, observeContainer, signalContainer, suspend } from "./processes.js";
@@ -34,10 +37,19 @@ const queries: Queries = {
   }),
   observe: async (containerId) => observeContainer(containerId),
   signal: async (containerId, signal) => signalContainer(containerId, signal),
-  removeExited: (containerId) => removeExited(containerId).then(() => null),
+  removeExited,
   interfaceWith,
   reaches,
   droppedPackets,
+  serveAdmission,
+  addFirewall,
+  setReach,
+  openGate: async (gateId) => openGate(gateId),
+  readFirewalls: async () => readFirewalls(),
+  hasProcesses: async (podUid) => hasProcesses(podUid),
+  forgetFirewall: async (podUid) => forgetFirewall(podUid),
+  addressesOf,
+  nameAt,
 };
 
 const faults: Faults = { suspend: async (podUid, containerIds) => suspend(podUid, containerIds), drop };
@@ -50,7 +62,8 @@ async function serve(request: Request, stream: Duplex): Promise<void> {
 
   const ended = new Promise((resolve) => stream.once("end", resolve).once("close", resolve).resume());
   if (request.type === "query") {
-    stream.end(lineOf({ value: await Reflect.apply(queries[request.name], null, request.args) }));
+    const value: unknown = await Reflect.apply(queries[request.name], null, request.args);
+    stream.end(lineOf({ value: value ?? null }));
     return;
   }
 

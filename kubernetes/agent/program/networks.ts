@@ -5,11 +5,13 @@ import { promisify } from "node:util";
 import { processesOf } from "./processes.js";
 import type { DropRules, Network, Undo } from "./protocol.js";
 
-const commandLimitMs = 8_000;
+export const commandLimitMs = 8_000;
 const iptables = ["iptables-nft", "-w", "5", "-t", "mangle"];
 
 /** The file of a network namespace, or null for a pod that has no process. */
 function namespaceOf(network: Network): string | null {
+  if (typeof network !== "string" && "pid" in network) return `/proc/${network.pid}/ns/net`;
+
   // The agent's parent belongs to the container runtime, and so lives in the machine's own namespaces.
   const ownPids = { machine: process.ppid, agent: process.pid };
   const pid = typeof network === "string" ? ownPids[network] : processesOf(network.podUid)[0]?.pid;

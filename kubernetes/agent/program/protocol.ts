@@ -7,11 +7,19 @@
 /** The agent listens on this port of its pod's loopback address, which only a port-forward reaches. */
 export const agentPort = 7070;
 
+/** The agent serves its admission webhook on this port, which the firewalls of managed clusters open to the API server. */
+export const admissionPort = 443;
+
+/** The name of the container that is a pod's gate (../../firewall/firewall.ts). */
+export const gateName = "minos-firewall";
+/** A gate ends as soon as this file has content. The kubelet gives each container a new one. */
+export const gateFile = "/dev/termination-log";
+
 /** The folder of a volume that outlasts the agent's container. */
 export const stateFolder = "/minos-state";
 
-/** A network namespace: that of a pod, of the agent's machine, or of the agent itself. */
-export type Network = { readonly podUid: string } | "machine" | "agent";
+/** A network namespace: that of a pod, of a process, of the agent's machine, or of the agent itself. */
+export type Network = { readonly podUid: string } | { readonly pid: number } | "machine" | "agent";
 
 export interface MachineFacts {
   /** The processor, as Node.js names it. */
@@ -37,6 +45,41 @@ export interface DropRules {
   readonly exceptions: readonly (readonly string[])[];
 }
 
+export interface Destination {
+  /** An address, or a range such as `10.1.0.0/16`. */
+  readonly address: string;
+  /** Null stands for all ports and all protocols. */
+  readonly port: number | null;
+}
+
+/** What the firewall of a pod lets through. It refuses and records all else. */
+export interface Reach {
+  readonly open: readonly Destination[];
+  /** The addresses of pods that are gone. Packets to them are lost, because a refusal would tell a peer of the death. */
+  readonly silent: readonly string[];
+}
+
+export interface Refusal {
+  readonly address: string;
+  readonly port: number;
+  readonly protocol: "tcp" | "udp";
+}
+
+export interface FirewallState {
+  readonly podUid: string;
+  /** False if the rules are gone. A pod with the capability NET_ADMIN can remove them. */
+  readonly isInPlace: boolean;
+  /** All that the firewall has refused so far. */
+  readonly refusals: readonly Refusal[];
+}
+
+export interface AdmissionSettings {
+  readonly certificate: string;
+  readonly key: string;
+  /** The image of the gates. */
+  readonly image: string;
+}
+
 export interface Queries {
   describe(): Promise<MachineFacts>;
   /** Resolves with null if the container has no process. */
@@ -44,12 +87,27 @@ export interface Queries {
   /** Sends SIGKILL to all processes of a container, or another signal to its first one. False if it has none. */
   signal(containerId: string, signal: "SIGKILL" | "SIGTERM" | "SIGINT"): Promise<boolean>;
   /** Removes a container that has exited from the container runtime. */
-  removeExited(containerId: string): Promise<null>;
+  removeExited(containerId: string): Promise<void>;
   /** The name of the machine's network interface that has this address, or null. */
   interfaceWith(address: string): Promise<string | null>;
   /** Whether a TCP connection gets an answer within a second. */
   reaches(network: Network, host: string, port: number): Promise<boolean>;
   droppedPackets(network: Network, chain: string): Promise<number>;
+
+  serveAdmission(settings: AdmissionSettings): Promise<void>;
+  /** Gives the pod in which this gate waits a firewall that lets nothing through. Rejects unless that is seen to work. */
+  addFirewall(podUid: string, gateId: string): Promise<void>;
+  /** Sets what the firewalls of all pods on the machine let through. Calls must not overlap. */
+  setReach(reach: Reach): Promise<void>;
+  /** Lets the pod's own containers start. Rejects if the pod has no firewall. */
+  openGate(gateId: string): Promise<void>;
+  readFirewalls(): Promise<readonly FirewallState[]>;
+  hasProcesses(podUid: string): Promise<boolean>;
+  /** Stops updating and reading the firewall of a pod that has ended. */
+  forgetFirewall(podUid: string): Promise<void>;
+  /** Resolves with an empty list if the name is unknown. */
+  addressesOf(name: string): Promise<readonly string[]>;
+  nameAt(address: string): Promise<string | null>;
 }
 
 export type Undo = () => Promise<void>;

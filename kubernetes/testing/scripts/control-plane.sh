@@ -18,7 +18,7 @@ ip link set lo up
 ip link add switch address 02:00:00:00:00:01 up type bridge
 ip address add 10.200.0.100/24 dev switch
 ip address add 10.200.0.53/24 dev switch
-# As a router, the control plane answers at once that an address outside the cluster cannot be reached.
+# As a router, the control plane answers at once that an unknown address cannot be reached.
 echo 1 >/proc/sys/net/ipv4/ip_forward
 
 # This is the only way into the cluster: each connection to the host's port is handed to a relay in this network.
@@ -42,6 +42,7 @@ for machine in "$@"; do
   nsenter --net="/run/netns/$machine" unshare --uts --ipc --mount --propagation slave --pid --fork --mount-proc \
     sh "$scripts/machine.sh" "$machine" "$@" >"logs/$machine" 2>&1 3<&- &
 done
+sh "$scripts/outside.sh" >logs/outside 2>&1 3<&- &
 
 (
   until kubectl get --raw /readyz >/dev/null 2>&1; do sleep 0.5; done

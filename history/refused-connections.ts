@@ -1,0 +1,47 @@
+// The record of a connection that the firewall of a pod has refused (kubernetes/firewall/), and the words for it.
+import { escapeRegExp } from "./secrets.js";
+
+export type RefusedConnection = {
+  /** The node that has tried to connect, or the name of a pod that is no node. */
+  readonly from: string;
+  /** The name of the destination, or its address if it has no known name. */
+  readonly host: string;
+  readonly address: string;
+  /** Null if the connection went through a Service that states no port. */
+  readonly port: number | null;
+  readonly protocol: "tcp" | "udp";
+  /** The value of `--allow` that would let the connection through. */
+  readonly consent: string;
+};
+
+const maxNamed = 3;
+
+function destinationOf({ host, port }: RefusedConnection): string {
+  const name = host.includes(":") ? `[${host}]` : host;
+  return port === null ? name : `${name}:${port}`;
+}
+
+/** For example "Minos refused a connection from web-1 to db.example.com:5432 (TCP, at 192.0.2.7)". */
+export function describeRefusal(refused: RefusedConnection): string {
+  const { from, host, address, protocol } = refused;
+  const details = [protocol.toUpperCase(), ...(host === address ? [] : [`at ${address}`])];
+  return `Minos refused a connection from ${from} to ${destinationOf(refused)} (${details.join(", ")})`;
+}
+
+/** A brief clause for all refusals of a run. It names no pod, so that it is the same in each run of a hunt. */
+export function describeRefusals(refusals: readonly RefusedConnection[]): string {
+  const destinations = [...new Set(refusals.map(destinationOf))].toSorted();
+  const more = destinations.length > maxNamed ? ` and ${destinations.length - maxNamed} more` : "";
+  return `Minos refused connections to ${destinations.slice(0, maxNamed).join(", ")}${more} outside the run`;
+}
+
+export function adviceOnRefusals(refusals: readonly RefusedConnection[]): string {
+  const consents = [...new Set(refusals.map(({ consent }) => consent))].toSorted().slice(0, maxNamed);
+  return `if the system needs them, add them to the manifests, or let the test use them with --allow ${consents.join(",")}`;
+}
+
+/** The refusal whose destination this part of a log names, if any. A longer name that contains it does not count. */
+export function refusalNamedIn(text: string, refusals: readonly RefusedConnection[]): RefusedConnection | undefined {
+  const isNamed = (host: string) => new RegExp(`(?<![\\w.-])${escapeRegExp(host)}(?![\\w-])`, "i").test(text);
+  return refusals.find(({ host, address }) => isNamed(host) || isNamed(address));
+}
