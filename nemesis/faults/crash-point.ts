@@ -240,11 +240,13 @@ function injectAtPoint(targeted: readonly NodeName[], peers: Peers, planned: Pla
     hasSteps: true,
     callMustSucceed: true,
     confirmOn({ last }): Confirmation {
-      const both = confirmAll(atPoint, confirmStopped(nodes, last));
-      // No later sample can make up for a missed point, so the executor is told to stop waiting in that case.
+      const stopped = confirmStopped(nodes, last);
+      const both = confirmAll(atPoint, stopped);
+      // No later sample can make up for a missed point, so the executor is told to stop waiting in that case. It must
+      // still see the exits, because the end of the fault would not start a node that seems to run.
       return {
         ...both,
-        evaluate: (sample) => ({ ...both.evaluate(sample), isFinal: !atPoint.evaluate(sample).confirmed }),
+        evaluate: (sample) => ({ ...both.evaluate(sample), isFinal: stopped.evaluate(sample).confirmed }),
       };
     },
     confirmOff: ({ last }) => confirmRecovered(nodes, last),
