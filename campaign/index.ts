@@ -69,7 +69,14 @@ export { shrinkSimulation, type ShrinkOptions } from "./repro/shrink/shrink-simu
 export { shrinkRun, type ShrunkRun } from "./repro/shrink/shrink-run.js";
 export { trialsOf } from "./repro/trials/candidate.js";
 export { readFind, type Find, type Symptom } from "./repro/trials/find.js";
-export { fixedConfidence, isExactEnough, lowerBoundsOf, type Measurement } from "./repro/trials/measurement.js";
+export {
+  countTrials,
+  describeLacking,
+  fixedConfidence,
+  isExactEnough,
+  lowerBoundsOf,
+  type Measurement,
+} from "./repro/trials/measurement.js";
 export { inProcesses, type RepeatObserver } from "./repro/trials/repeater.js";
 export { replayFind, type Replayed } from "./repro/trials/replay-find.js";
 export type { Attempt, NextRun } from "./repro/trials/search.js";

@@ -71,4 +71,5 @@ export { artifactPatterns, nodeDataOf } from "./stored-runs/node-data.js";
 export { brokenConnections, describeSuspect, isContinued, isRepeated } from "./judge/broken-connections.js";
 export { parseYaml, readText } from "./user-files.js";
 export { duplicateSignalMs } from "./interrupt.js";
-export { biteNames } from "./judge/bites.js";
+export { isLookOfCheck } from "./judge/looks.js";
+export { biteAtPoint, biteAtRequest, biteNames, isBiteAtRequest } from "./judge/bites.js";

@@ -45,6 +45,8 @@ export interface RunRecord {
   readonly writtenOnce: WrittenOnceRecord | undefined;
   /** The checks between trials that had to be left out. */
   readonly skippedChecks: readonly SkippedCheck[];
+  /** The checks between trials that have looked. */
+  readonly completedChecks: readonly CompletedCheck[];
   /** Checkers of what only the execution has seen: those of the cluster, of the nemesis and of the collectors. */
   readonly checkers: readonly (Checker | undefined)[];
 
@@ -101,6 +103,14 @@ export interface WrittenOnceCoverage {
   readonly isReadEverywhere: boolean;
   /** The values had many sizes, which needs a system that states its `maxValueBytes`. */
   readonly hasLargeValues: boolean;
+}
+
+/** A check that has looked after one trial (execute/between-trials/). */
+export interface CompletedCheck {
+  readonly trial: number;
+  readonly name: string;
+  /** Whether it has seen a violation, or has waited in vain. */
+  readonly hasObjected: boolean;
 }
 
 /** A check that was left out after one trial (execute/between-trials/). */

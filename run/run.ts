@@ -187,7 +187,7 @@ async function executeAndJudge(input: RunInput, aroundJudging: AroundJudging): P
     leftBehind,
     coverage,
     states,
-    reached: reachedBy(verdict, record.history, plan.workload.name, inLogs),
+    reached: reachedBy({ verdict, record, systemChecker: system.checker?.name }, plan.workload.name, inLogs),
     sizes: sizesOf(verdict, record),
     machine,
     frozen,

@@ -149,6 +149,7 @@ function requirementsOf(regression: RegressionFile): readonly string[] {
     // A real run, which must be valid (clean) in enough trials.
     case "repeats": {
       const { classes, measured, clean, effects, known_bad: knownBad, took_ms: tookMs } = regression;
+      const { longer_fault_ms: longerFaultMs } = regression;
       const needed = `${plural(clean.trials, "clean trial")} in at least ${plural(clean.clusters, "cluster")}`;
       const roughRateAdvice =
         "note     the rate is still rough; to need fewer clean trials, remove this regression before you fix the bug, and add the run again with a larger --budget";
@@ -160,6 +161,9 @@ function requirementsOf(regression: RegressionFile): readonly string[] {
         `fixed    after ${needed}, ${confidence}; these runs take about ${formatDuration(tookMs)} together`,
         ...(isExactEnough(measured) ? [] : [roughRateAdvice]),
         ...(effects.length === 0 ? [] : [`a trial  counts only with ${effects.join(", ")}`]),
+        ...(longerFaultMs === undefined
+          ? []
+          : [`longer   a fix must also survive faults of up to ${formatDuration(longerFaultMs)}`]),
       ];
     }
     // A measured cost, which may grow by at most the share `band`.

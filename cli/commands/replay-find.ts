@@ -1,6 +1,15 @@
 // minos replay for the folder of a run on real nodes. campaign/repro/trials/ repeats the find, and this file says what
 // came of that: the failure is still there, it is gone with a stated confidence, or nothing is known yet.
-import { inProcesses, readFind, replayFind, type Find, type Replayed, type StoredRepro } from "../../campaign/index.js";
+import {
+  countTrials,
+  describeLacking,
+  inProcesses,
+  readFind,
+  replayFind,
+  type Find,
+  type Replayed,
+  type StoredRepro,
+} from "../../campaign/index.js";
 import { formatDuration, plural } from "../../common/index.js";
 import { allowingCode, assertNoCode } from "../../plan/index.js";
 import { exitCodeOf, exitCodes, quoted, type ExitCode, type Plan } from "../../run/index.js";
@@ -99,11 +108,13 @@ function answerLines(replayed: Replayed, { folder, plan, symptom }: Pick<Find, "
   if (replayed.valid === true)
     return folded("FIXED", `The bug is gone with ${percentAtLeast(confidence)} confidence, after ${clean}.`);
 
+  if (replayed.doubt !== null) return folded("UNKNOWN", `The failure did not come in ${clean}, but ${replayed.doubt}.`);
+
   const idleTrials = trialsOf(replayed) - counted.trials;
-  const idle =
-    idleTrials <= 0
-      ? ""
-      : ` ${idleTrials} more do not count, for lack of a verdict or of ${withBug?.effects.join(", ")}.`;
+  const effects = withBug?.effects ?? [];
+  const lacksEffects = countTrials(replayed.attempts, []).trials > counted.trials;
+  const reason = lacksEffects ? describeLacking(replayed.attempts, effects) : "they had no verdict";
+  const idle = idleTrials <= 0 ? "" : ` ${idleTrials} more do not count, because ${reason}.`;
   return [
     ...folded("UNKNOWN", `After ${clean}, the bug is gone with only ${percentAtLeast(confidence)} confidence.${idle}`),
     labelled("advice", `raise --budget, or make the failure frequent where the system has the bug: ${shrink}`),

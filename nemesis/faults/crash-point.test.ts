@@ -32,6 +32,8 @@ interface World extends Partial<TrialHooks> {
   readonly atStart?: Readonly<Record<string, number>>;
   readonly services?: Readonly<Record<string, string>>;
   readonly endsAtError?: boolean;
+  /** A killed node seems to run for this long. */
+  readonly exitDelayMs?: number;
   readonly pointMemory?: PointMemory;
 }
 
@@ -52,10 +54,11 @@ async function play(list: readonly Record<string, JsonValue>[], world: World = {
   let killedMs = 0;
   const processes: Cluster["processes"] = {
     ...fake.processes,
-    kill: (node) =>
-      fake.processes.kill(node).then(() => {
-        killedMs = time.nowMs();
-      }),
+    async kill(node) {
+      if (world.exitDelayMs === undefined) await fake.processes.kill(node);
+      else time.at(time.nowMs() + world.exitDelayMs, () => void fake.processes.kill(node));
+      killedMs = time.nowMs();
+    },
     async start(node) {
       await fake.processes.start(node);
       for (const [point, downMs] of Object.entries(world.atStart ?? {}))
@@ -179,6 +182,11 @@ test("a node gets a fault while it catches up, and the only node that knows bett
 test("a named point that never comes is not confirmed, and the node runs again", async () => {
   const { confirmed, isWhole } = await play([{ how: "hang", point: "write misspelt" }]);
   expect([confirmed, isWhole]).toEqual([[], true]);
+});
+
+test("a node whose point never came is started again even if its exit shows late", async () => {
+  const { calls } = await play([{ how: "hang", point: "write misspelt" }], { exitDelayMs: 100 });
+  expect(calls.filter((call) => /^(?:kill|start) /.test(call))).toEqual(["kill n2", "start n2"]);
 });
 
 test("a power cut that loses nothing is not confirmed", async () => {

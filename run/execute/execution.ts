@@ -212,6 +212,7 @@ export class Execution {
       faults: Math.max(executor?.tally?.faults ?? plannedFaults, Math.min(1, plannedFaults)),
       skippedFaults: executor?.tally?.skipped ?? 0,
       skippedChecks: this.#checks?.skipped ?? [],
+      completedChecks: this.#checks?.completed ?? [],
       checkers: [
         this.cluster.checker,
         this.cluster.versions?.checker,

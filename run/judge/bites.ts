@@ -1,16 +1,28 @@
-// Says whether the faults that only delay something have bitten.
+// Says whether the faults have *bitten*: whether they have met the work that they aim at, and made the system react.
 //
 // A call that Minos holds for 3 s makes a caller with a time-out of 1 s try again. If somebody raises that time-out to
 // 5 s, the same fault is still confirmed, and tests nothing any more. The bug of the retry is still there. So a
 // regression requires of each trial what its faults did while they showed the bug (campaign/repro/trials/measurement.ts).
+// A fault that aims at a call or at a request may also hit another one than before, so its bite names what it has hit.
 import { faultSpans } from "../../checker/index.js";
-import { isRefusal, runnerEvents, type History, type TimeNs } from "../../history/index.js";
+import { isRefusal, redacted, runnerEvents, type History, type TimeNs } from "../../history/index.js";
 
 /** Regressions store these names, so they must not be reworded. */
 export const biteNames = ["abandoned call", "call taken over", "abandoned request", "retry awaited"] as const;
 
+const requestPrefix = "broken request ";
+
+/** The name of the bite of a fault that has struck at this crash point. */
+export const biteAtPoint = (point: string): string => `fault at ${point}`;
+
+/** The name of the bite of a fault that has broken this kind of request between two services. */
+export const biteAtRequest = ({ link, kind }: { readonly link: string; readonly kind: string }): string =>
+  `${requestPrefix}${link} ${kind}`;
+
+export const isBiteAtRequest = (name: string): boolean => name.startsWith(requestPrefix);
+
 export interface Bite {
-  readonly name: (typeof biteNames)[number];
+  readonly name: string;
   readonly timeNs: TimeNs;
 }
 
@@ -52,10 +64,30 @@ function awaitedRetriesIn({ others }: History): readonly Bite[] {
   return mayRetryLater ? [] : unanswered.map(({ time }) => ({ name: "retry awaited", timeNs: time }));
 }
 
+/** The crash points and the requests that the faults have hit. */
+function hitsIn({ others }: History): readonly Bite[] {
+  const atPoints = others.flatMap((event) => {
+    if (event.type !== "fault" || event.stage !== "confirmed-on") return [];
+    const points = Object.values(event.evidence.nodes ?? {}).flatMap(({ crash_point: point }) => point ?? []);
+    return points.map((point) => ({ name: biteAtPoint(point), timeNs: event.time }));
+  });
+  const atRequests = runnerEvents(others, "broken-request").map(({ time, detail: { link, kind } }) => ({
+    name: biteAtRequest({ link, kind: redacted(kind) }),
+    timeNs: time,
+  }));
+  return [...atPoints, ...atRequests];
+}
+
 export function bitesIn(history: History): readonly Bite[] {
   const abandonedCalls = runnerEvents(history.others, "abandoned-call").map(({ time }): Bite => ({
     name: "abandoned call",
     timeNs: time,
   }));
-  return [...abandonedCalls, ...takeoversIn(history), ...abandonedRequestsIn(history), ...awaitedRetriesIn(history)];
+  return [
+    ...abandonedCalls,
+    ...takeoversIn(history),
+    ...abandonedRequestsIn(history),
+    ...awaitedRetriesIn(history),
+    ...hitsIn(history),
+  ];
 }

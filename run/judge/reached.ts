@@ -15,6 +15,7 @@ import {
 import { countTransitions, type TransitionCounts } from "../../nemesis/index.js";
 import { behavioursByTrial, type Sighting } from "./behaviours.js";
 import { bitesIn } from "./bites.js";
+import { looksAfterTrial, looksOfRun, type LookInput } from "./looks.js";
 import { itemAt, momentOfBreakage, redacted, requestBreakages } from "../../history/index.js";
 
 /** The trials, the workloads and the transitions of one run. */
@@ -27,11 +28,15 @@ export interface Reached {
     readonly confirmed: boolean;
     /** What the trial has done: the kinds of its confirmed faults, its transitions and its bites (bites.ts). */
     readonly effects?: readonly string[];
+    /** The checks that have looked after the trial (looks.ts). */
+    readonly looks?: readonly string[];
     /** The hashes of what the system first did in this trial (behaviours.ts). Only a run with a `memory` has them. */
     readonly behaviours?: readonly number[];
     /** Set if an overloaded machine has cost the trial much of its load. It then does not show that a bug is gone. */
     readonly shed_load?: true;
   }[];
+  /** What the checks of the whole run have looked at (looks.ts). */
+  readonly looks?: readonly string[];
   /** Each workload of the run. It is `judged` if it is valid or has a violation. */
   readonly workloads: readonly { readonly name: string; readonly judged: boolean }[];
   /** The kinds of the faults that came due. A record of an older version lacks this. */
@@ -66,11 +71,12 @@ const effectTransitions: ReadonlySet<string> = new Set(["election", "snapshot-tr
 
 /** `workloadName` is that of the plan. Without the sightings in the logs, no behaviours are listed. */
 export function reachedBy(
-  verdict: Verdict,
-  history: History,
+  judged: LookInput & { readonly verdict: Verdict },
   workloadName: string,
   inLogs: readonly Sighting[] | null,
 ): Reached {
+  const { verdict } = judged;
+  const { history } = judged.record;
   const events = history.others;
   const begun = trialsOf(events);
   const transitions = runnerEvents(events, "transition").filter(({ detail }) => effectTransitions.has(detail.kind));
@@ -89,6 +95,7 @@ export function reachedBy(
     begin_ns: beginNs,
     confirmed: confirmedKinds.length > 0,
     effects: [...new Set([...confirmedKinds, ...consequencesIn(trial)])],
+    looks: looksAfterTrial(judged, trial),
     ...(behaviours !== null && { behaviours: behaviours.get(trial) ?? [] }),
     ...(shedTrials.includes(trial) && { shed_load: true as const }),
   }));
@@ -98,6 +105,7 @@ export function reachedBy(
   const requests = requestsIn(history);
   return {
     trials,
+    looks: looksOfRun(judged),
     workloads,
     fault_kinds: faultKindsIn(history),
     transitions: countTransitions(events),

@@ -65,7 +65,9 @@ test("a hunt's find shrinks to a regression that is red until its bug is fixed",
   expect(shrunk).toMatchObject({ end: "finished", reproduced: true, faults: [{ fault: { kind: "terminate" } }] });
 
   const added = await project.expectExit(0, "ci", "add", find, "--allow-code", "--name", "skipped-entry");
-  expect(added).toMatchObject({ regression: { kind: "repeats", effects: ["terminate"] } });
+  expect(added).toMatchObject({
+    regression: { kind: "repeats", effects: expect.arrayContaining(["terminate", "check digests with figures"]) },
+  });
 
   const red = await project.expectExit(1, "ci");
   expect(red).toMatchObject({ checks: [{ name: "skipped-entry", outcome: "violated", violation: divergence }] });

@@ -15,6 +15,7 @@ import { journalIn, shrinkJournalOf } from "../trials/journal.js";
 import { cleanTrialsNeeded, passesFor } from "../trials/measurement.js";
 import { inProcesses, measurementIn, Repeater, withPlanFile, type RepeatObserver } from "../trials/repeater.js";
 import { Search } from "../trials/search.js";
+import { longerFaultMsOf } from "../trials/varied-faults.js";
 import { reasonOf } from "./check.js";
 import { runOnCluster, type CiContext } from "./cluster-runs.js";
 import { performOnCurrentBuild } from "./real-regression.js";
@@ -110,21 +111,25 @@ function draftOf(search: Search, path: string) {
   const failure = signature.isSplitBrain === true ? "a split brain" : symptom.class;
   const workloads = symptom.workload === null ? candidate.workloads : [symptom.workload];
   const subject = `The ${workloads.length === 1 ? "workload" : "workloads"} ${workloads.join(", ")}`;
+  const run = planFileFor(find, choice);
+  const longerFaultMs = longerFaultMsOf(run);
+  const longerRunMs = longerFaultMs === undefined ? 0 : search.durationMsOf(choice) + longerFaultMs;
   const file = {
     ...formatFields,
     kind: "repeats" as const,
     // The summary of the failed run would be a poor title, because it names single operations, and each repeat has
     // other ones. So the title names only the workload, the class of the violation, and the kinds of faults.
     title: `${subject} showed ${failure} (faults: ${kindsOf(search)}).`,
-    took_ms: Math.ceil(checkMs),
+    took_ms: Math.ceil(checkMs + longerRunMs),
     classes: [...classesOfSignature(signature)],
     ...(signature.fingerprints !== undefined && { fingerprints: [...signature.fingerprints] }),
     ...(signature.isSplitBrain === true && { split_brain: true as const }),
     measured,
     effects: [...effects],
+    ...(longerFaultMs !== undefined && { longer_fault_ms: longerFaultMs }),
     clean,
   };
-  return { file, run: planFileFor(find, choice) };
+  return { file, run };
 }
 
 const kindsOf = ({ best }: Search): string =>

@@ -15,28 +15,29 @@ interface Behaviour {
   readonly knownBadFailsIn?: number | null;
   readonly effects?: readonly string[];
   readonly fingerprint?: string;
-  readonly isStarved?: boolean;
+  /** The code of the reason for which each run is unknown. */
+  readonly unknown?: string;
 }
 
 const script = `
   const { readFileSync } = require("node:fs");
   const behaviour = JSON.parse(readFileSync(__dirname + "/behaviour.json"));
-  const { effects = ["kill", "election"], fingerprint = "one leader", isStarved = false } = behaviour;
+  const { effects = ["kill", "election"], fingerprint = "one leader", unknown } = behaviour;
   const plan = JSON.parse(readFileSync(process.argv[process.argv.indexOf("--plan") + 1]));
-  const passes = plan.nemesis.trials.at(-1)?.times ?? 0;
+  const passes = (plan.faults ?? plan.nemesis.trials).at(-1)?.times ?? 0;
   const failsIn = (process.argv.includes("M14") ? behaviour.knownBadFailsIn : behaviour.failsIn) ?? Infinity;
   const fails = failsIn <= passes;
 
   const trials = Array.from({ length: Math.min(passes, failsIn) }, (_, index) => ({ trial: index + 1, begin_ns: index, effects }));
   const violation = { class: "assertion", checker: "assertions", fingerprint, message: "Two leaders.", timeNs: failsIn };
   console.log(JSON.stringify({
-    valid: isStarved ? "unknown" : !fails,
+    valid: unknown ? "unknown" : !fails,
     summary: "",
     violations: fails ? [violation] : [],
-    unknown: isStarved ? [{ code: "starved", message: "no time" }] : [],
+    unknown: unknown ? [{ code: unknown, message: "" }] : [],
     reached: { trials },
   }));
-  process.exitCode = isStarved ? 2 : Number(fails);`;
+  process.exitCode = unknown ? 2 : Number(fails);`;
 
 function projectWith(behaviour: Behaviour) {
   const plan = {
@@ -93,11 +94,15 @@ test("a regression whose trials have no election any more is ineffective", async
   const outcome = await perform({ effects: ["kill"] });
 
   expect(outcome).toMatchObject({ kind: "ineffective" });
-  expect(outcome).toHaveProperty("why", expect.stringContaining('"election" took place in only 0 of 8 trials'));
+  expect(outcome).toHaveProperty("why", expect.stringContaining('only 0 of 8 trials had "election"'));
 });
 
 test("trials without a verdict do not count, and three such runs end the regression", async () => {
-  expect(await perform({ isStarved: true })).toMatchObject({ kind: "starved", runs: 3 });
+  expect(await perform({ unknown: "starved" })).toMatchObject({ kind: "starved", runs: 3 });
+});
+
+test("runs that test nothing make a regression ineffective, which --allow-unknown does not tolerate", async () => {
+  expect(await perform({ unknown: "vacuous" })).toMatchObject({ kind: "ineffective" });
 });
 
 test("a known-bad build must fail the assertion that it failed at first", async () => {
@@ -125,6 +130,7 @@ test("a new regression has its measured rate, what its trials did, and a loop th
     fingerprints: ["one leader"],
     measured: { failures: 5, trials: 5, clusters: 5 },
     effects: ["kill", "election"],
+    longer_fault_ms: 30_000,
     clean: { trials: 6, clusters: 6 },
   });
   expect(run).toMatchObject({ nemesis: { trials: [{ composition: "loop", times: 1 }] } });

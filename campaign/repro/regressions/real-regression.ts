@@ -1,16 +1,25 @@
 // Performs a regression of the kind `repeats`, which runs a plan on real clusters, where no run repeats exactly.
 //
 // When the regression was added, Minos measured how often its plan fails, and derived how many clean trials in how many
-// clusters show that the bug is gone (`../trials/measurement.ts`). The current build must pass these. If the regression
-// has a known-bad build, which is a version of the system that still has the bug, that build must also still fail.
-import { join } from "node:path";
+// clusters show that the bug is gone (`../trials/measurement.ts`). The current build must pass these, and then some
+// varied faults (`../trials/varied-faults.ts`). If the regression has a known-bad build, which is a version of the system
+// that still has the bug, that build must also still fail.
+import { createHash } from "node:crypto";
+import { dirname, join } from "node:path";
 import { formatDuration, plural } from "../../../common/index.js";
 import { readPlanFields, readPlanFile, sourceOf } from "../../../plan/index.js";
-import type { Plan } from "../../../run/index.js";
-import { confidenceAfter, countTrials, fixedConfidence, type TrialCounts } from "../trials/measurement.js";
+import { makeFolder, writeJson, type Plan } from "../../../run/index.js";
+import {
+  confidenceAfter,
+  countTrials,
+  describeLacking,
+  fixedConfidence,
+  type TrialCounts,
+} from "../trials/measurement.js";
 import { kindOfEnd, outcomeOf, type Outcome as TrialsOfRun } from "../trials/outcome.js";
+import { effectsToRequire, tryVariedFaults, type VariedPlan } from "../trials/varied-faults.js";
 import { reasonOf, type Outcome } from "./check.js";
-import { runOnClusters, type CiContext } from "./cluster-runs.js";
+import { runOnCluster, runOnClusters, type CiContext } from "./cluster-runs.js";
 import { knownBadBuildOf, type RepeatsRegression } from "./regressions.js";
 import { addUp, countKinds, kindOfRun } from "../../batch/account.js";
 import { roomForRepeats } from "../../batch/machine-room.js";
@@ -22,13 +31,19 @@ const factorForKnownBad = 3;
 /** A check gives up if fewer than `minShare` of its trials count, once it has made `minTrials` in two clusters. */
 const idleTrials = { minShare: 1 / 3, minTrials: 6, minClusters: 2 };
 
+type EndedRun = TrialsOfRun & { readonly outcome: Outcome };
+
 /** What the runs of one build have shown. */
 class Series {
-  readonly runs: (TrialsOfRun & { readonly outcome: Outcome })[] = [];
+  readonly runs: EndedRun[] = [];
 
   readonly beganMs = performance.now();
 
-  constructor(private readonly effects: readonly string[]) {}
+  constructor(private readonly recordedEffects: readonly string[]) {}
+
+  get effects(): readonly string[] {
+    return effectsToRequire(this.recordedEffects, this.runs);
+  }
 
   /** The trials that have done all that the regression requires of them. */
   get counted(): TrialCounts {
@@ -58,27 +73,28 @@ class Series {
     const hasError = this.runs.at(-1)?.outcome.kind === "crashed";
     return hasError || this.isIdle || this.unknownRuns >= Math.max(maxUnknownRuns, this.made.clusters + 1);
   }
-
-  /** Says which effects most trials have lacked, as in "election in 0 of 12 trials". */
-  describeLacking(): string {
-    const counts = this.effects.map((effect) => ({ effect, count: countTrials(this.runs, [effect]).trials }));
-    const lowest = Math.min(...counts.map(({ count }) => count));
-    const lacking = counts.filter(({ count }) => count === lowest).map(({ effect }) => `"${effect}"`);
-    return `${lacking.join(" and ")} took place in only ${lowest} of ${plural(this.made.trials, "trial")}`;
-  }
 }
 
 /** What `performRepeats` needs of a regression. While one is being added, its folder is a temporary one. */
 export type RepeatsToPerform = Pick<
   RepeatsRegression,
-  "name" | "folder" | "known_bad" | "classes" | "fingerprints" | "split_brain" | "measured" | "effects" | "clean"
+  | "name"
+  | "folder"
+  | "known_bad"
+  | "classes"
+  | "fingerprints"
+  | "split_brain"
+  | "measured"
+  | "effects"
+  | "longer_fault_ms"
+  | "clean"
 >;
 
 interface SeriesOptions {
   readonly knownBad: string | null;
   readonly wanted: TrialCounts;
   /** Whether a run ends the series before it has the wanted trials. */
-  readonly endsSeries: (run: Series["runs"][number]) => boolean;
+  readonly endsSeries: (run: EndedRun) => boolean;
 }
 
 async function runSeries(regression: RepeatsToPerform, options: SeriesOptions, context: CiContext): Promise<Series> {
@@ -166,7 +182,7 @@ export async function performRepeats(regression: RepeatsToPerform, context: CiCo
 /** Repeats the plan until enough trials were clean, or a run has a violation. A run without a verdict is made again. */
 export async function performOnCurrentBuild(regression: RepeatsToPerform, context: CiContext): Promise<Outcome> {
   const { folder, clean: wanted, measured } = regression;
-  const endsSeries = ({ outcome }: Series["runs"][number]): boolean => ["violated", "suspect"].includes(outcome.kind);
+  const endsSeries = ({ outcome }: EndedRun): boolean => ["violated", "suspect"].includes(outcome.kind);
   const series = await runSeries(regression, { knownBad: null, wanted, endsSeries }, context);
 
   const { counted, runs } = series;
@@ -188,17 +204,14 @@ export async function performOnCurrentBuild(regression: RepeatsToPerform, contex
     const withBug = `with the bug, ${measured.failures} of ${measured.trials} failed`;
     // A user may have lowered `clean` to save time, so the confidence follows from the trials that were made.
     const confidence = Math.min(fixedConfidence, confidenceAfter(counted, measured));
-    return {
-      kind: "passed",
-      why: `fixed with ${Math.floor(confidence * 100)} % confidence: ${passed}${replaced}; ${withBug}`,
-      runs: runs.length,
-    };
+    const why = `fixed with ${Math.floor(confidence * 100)} % confidence: ${passed}${replaced}; ${withBug}`;
+    return performVariedFaults(regression, { why, runs }, context);
   }
   if (series.isIdle) {
-    const advice = `the fault may no longer bite, so make it longer in ${join(folder, "plan.json")}; if the change is intended, remove it from "effects" in ${join(folder, "regression.json")}`;
+    const advice = `give the check back what it needs, or change the fault in ${join(folder, "plan.json")} until it bites; if the change is intended, remove that from "effects" in ${join(folder, "regression.json")}`;
     return {
       kind: "ineffective",
-      why: `its trials no longer have the effects that they had when the regression was added: ${series.describeLacking()}; ${advice}`,
+      why: `its trials could no longer show the bug: ${describeLacking(runs, series.effects)}; ${advice}`,
     };
   }
 
@@ -206,7 +219,61 @@ export async function performOnCurrentBuild(regression: RepeatsToPerform, contex
     ? "interrupted"
     : `${plural(series.unknownRuns, "run")} had no verdict: ${reasonOf(last)}`;
   const why = `only ${counted.trials} of ${wanted.trials} clean trials; ${reason}`;
-  return { kind: last.kind === "starved" ? "starved" : "undecided", why, runs: runs.length };
+  return withoutVerdict(context.signal.aborted ? undefined : runs.at(-1), why, runs.length);
+}
+
+/** `--allow-unknown` tolerates bad luck and a busy machine, but never a test that has stopped working. */
+function withoutVerdict(last: EndedRun | undefined, why: string, runs: number): Outcome {
+  if (last?.isTestAtFault === true) return { kind: "ineffective", why };
+  return { kind: last?.outcome.kind === "starved" ? "starved" : "undecided", why, runs };
+}
+
+/** Decides a regression whose own plan has passed in `runs`, for the reason `why`. */
+async function performVariedFaults(
+  regression: RepeatsToPerform,
+  { why, runs }: { readonly why: string; readonly runs: readonly EndedRun[] },
+  context: CiContext,
+): Promise<Outcome> {
+  const { name, folder, classes, fingerprints, split_brain: isSplitBrain, measured, effects } = regression;
+  let runCount = runs.length;
+
+  const run = async (varied: VariedPlan): Promise<EndedRun | null> => {
+    context.onProgress?.(`${name}: trying ${varied.name}`);
+    const ended = await runOnCluster({ planFile: storePlan(varied, context), knownBad: null }, context);
+    if (context.signal.aborted && kindOfRun(ended) === "unjudged") return null;
+
+    runCount += 1;
+    return { ...outcomeOf(ended, varied.trials, { classes, fingerprints, isSplitBrain }), outcome: ended.outcome };
+  };
+  const result = await tryVariedFaults({
+    plan: readPlanFields(join(folder, "plan.json")),
+    withBug: { ...measured, effects },
+    cleanRuns: runs,
+    longerFaultMs: regression.longer_fault_ms,
+    run,
+  });
+  if (result.end === "clean") return { kind: "passed", why: [why, ...result.remarks].join("; "), runs: runCount };
+  if (result.end === "ineffective") return { kind: "ineffective", why: result.why };
+
+  const { last } = result;
+  if (last === null) return { kind: "skipped", why: "interrupted" };
+
+  const { outcome } = last;
+  const circumstance = `with ${result.name}, after the recorded faults had passed`;
+  if (outcome.kind === "violated") return { ...outcome, remarks: [circumstance], runs: runCount };
+  if (outcome.kind === "passed") return { kind: "ineffective", why: `no fault took effect ${circumstance}` };
+  if (outcome.kind === "crashed" || outcome.kind === "suspect")
+    return { ...outcome, why: `${circumstance}: ${outcome.why}` };
+  return withoutVerdict(last, `there was no verdict ${circumstance}: ${outcome.why}`, runCount);
+}
+
+/** Keeps a varied plan with the results, because the command that repeats its violation names the file. */
+function storePlan({ plan }: VariedPlan, { resultsFolder }: CiContext): string {
+  const hash = createHash("sha256").update(JSON.stringify(plan)).digest("hex").slice(0, 16);
+  const planFile = join(resultsFolder, "repeats", `plan-${hash}.json`);
+  makeFolder(dirname(planFile));
+  writeJson(planFile, plan);
+  return planFile;
 }
 
 /**

@@ -88,8 +88,10 @@ const repeats = v.object({
   split_brain: v.exactOptional(v.literal(true)),
   /** While the system had the bug, it failed this often in so many trials, which were spread over so many clusters. */
   measured: v.object({ failures: integerFrom(1), trials: integerFrom(1), clusters: integerFrom(1) }),
-  /** What a trial must do in order to count: kinds of faults that must take effect, "election" and "snapshot-transfer". */
+  /** What a trial must do, and what its checks must look at, in order to count (`../trials/measurement.ts`). */
   effects: v.array(text),
+  /** The system must also be valid if the faults are stretched until the longest lasts this long. */
+  longer_fault_ms: v.exactOptional(integerFrom(1)),
   /** The system must be valid in this many trials, which must be spread over at least so many clusters. */
   clean: v.object({ trials: integerFrom(1), clusters: integerFrom(1) }),
 });

@@ -41,6 +41,7 @@ const entrySchema = v.looseObject({
   trials: v.array(strings),
   seenAfterTrials: v.nullable(count),
   symptom: v.nullable(v.object({ class: v.string(), workload: v.nullable(v.string()) })),
+  requests: v.optional(v.array(v.object({ link: v.string(), kind: v.string() }))),
   tookMs: v.number(),
   summary: v.string(),
   report: v.nullable(v.string()),

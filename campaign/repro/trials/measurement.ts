@@ -9,8 +9,10 @@
 //   fixed after    43 clean trials, in at least 5 clusters
 //
 // A trial counts only if it has done what the measured ones did. If the leader is no longer replaced, for example, a
-// clean trial says nothing about a bug in the election.
-import { biteNames } from "../../../run/index.js";
+// clean trial says nothing about a bug in the election. The same holds for the bites of its faults (run/judge/bites.ts),
+// and for what its checks have looked at (run/judge/looks.ts). All three are the effects of a trial.
+import { plural } from "../../../common/index.js";
+import { biteNames, isLookOfCheck } from "../../../run/index.js";
 import { chanceOfMissing, cleanRunsNeeded, rateLowerBound } from "../rates.js";
 import type { Outcome } from "./outcome.js";
 
@@ -38,8 +40,15 @@ const errorChance = (1 - fixedConfidence) / 2;
  * failures if each trial fails, and about ten otherwise. A more exact rate would save only a few clean trials.
  */
 const wantedShareOfRate = 0.45;
-/** An effect is required if at least this share of the measured trials had it. A bite is less likely to be chance. */
-const minShareOf = (effect: string): number => (biteNames.some((name) => name === effect) ? 0.45 : 0.8);
+
+/**
+ * An effect is required if at least this share of the measured trials had it. A bite is less likely to be chance, and
+ * without the check that has found the failure, no trial can show it.
+ */
+function minShareOf(effect: string): number {
+  if (isLookOfCheck(effect)) return 0;
+  return biteNames.some((name) => name === effect) ? 0.45 : 0.8;
+}
 
 /** Whether a run has come to a verdict about the failure. */
 const isConclusive = ({ end }: Outcome): boolean => end === "failed" || end === "clean";
@@ -62,7 +71,7 @@ export function measurementOf(outcomes: readonly Outcome[], passes = Infinity): 
   // An effect without which the failure has come cannot be one that it needs.
   const failing = runs.flatMap(({ end, trials: ofRun }) => (end === "failed" ? ofRun.slice(-1) : []));
   const effects = [...new Set(trials.flat())].filter(
-    (effect) => shareOf(effect) >= minShareOf(effect) && failing.every((trial) => trial.includes(effect)),
+    (effect) => failing.every((trial) => trial.includes(effect)) && shareOf(effect) >= minShareOf(effect),
   );
   return { failures: failing.length, ...countTrials(runs, effects), effects };
 }
@@ -76,6 +85,14 @@ export function countTrials(outcomes: readonly Outcome[], effects: readonly stri
     trials: counts.reduce((sum, count) => sum + count, 0),
     clusters: counts.filter((count) => count > 0).length,
   };
+}
+
+/** Names the effects that the most trials have lacked, as in `only 1 of 12 trials had "election"`. */
+export function describeLacking(outcomes: readonly Outcome[], effects: readonly string[]): string {
+  const counts = effects.map((effect) => ({ effect, count: countTrials(outcomes, [effect]).trials }));
+  const lowest = Math.min(...counts.map(({ count }) => count));
+  const lacking = counts.filter(({ count }) => count === lowest).map(({ effect }) => `"${effect}"`);
+  return `only ${lowest} of ${plural(countTrials(outcomes, []).trials, "trial")} had ${lacking.join(" and ")}`;
 }
 
 /** The lower bounds of the failure's rates, each of which is wrong with the probability `chance`. */

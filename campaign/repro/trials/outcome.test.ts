@@ -73,6 +73,17 @@ test("a crash that another log line reports is another failure", () => {
   expect(outcomeOf(runWith(crash), faults, { classes: ["crash"], crash: "5d41a0" }).end).toBe("other");
 });
 
+test("each trial has the looks of the run, and those of the checks that followed it", () => {
+  const run = runWith();
+  const trials = run.reached?.trials.map((begun) => ({ ...begun, looks: begun.trial <= 2 ? ["check leaks"] : [] }));
+  const reached = { ...run.reached, trials, looks: ["answer to get"] } as never;
+
+  expect(outcomeOf({ ...run, reached }, faults, signature).trials.slice(0, 2)).toEqual([
+    ["earlier kill", "pause", "check leaks", "answer to get"],
+    ["earlier kill", "pause", "answer to get"],
+  ]);
+});
+
 test("a plan without a loop is one trial", () => {
   expect(outcomeOf(runWith(), [{ trial: 1 }], signature).trials).toEqual([["kill", "pause"]]);
 });

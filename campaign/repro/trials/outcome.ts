@@ -5,16 +5,16 @@
 //
 // This run has made three trials, of which one failed. Only the first failure of a run counts, and nothing after it,
 // because the damage that it has done may last and would show again and again. A plan without a loop is one trial.
-import * as v from "valibot";
-import { failuresOf } from "../../../checker/index.js";
+import { failuresOf, ownerOf } from "../../../checker/index.js";
 import type { JsonValue } from "../../../history/index.js";
-import { parseTrials } from "../../../nemesis/index.js";
 import type { Reached } from "../../../run/index.js";
 import { exitCodes } from "../../../run/index.js";
 import { kindOfRun, rulesOutGreen, type RunKind } from "../../batch/account.js";
+import { isStarved } from "../../batch/parallel.js";
 import type { RunSummary } from "../../batch/run-summary.js";
 import { certainByMs, damagedByMs, matches, type Signature } from "../signature.js";
 import { symptomOf, type Symptom } from "./find.js";
+import { hasLoop, loopedTrialsOf } from "./loop.js";
 
 /**
  * The ways in which such a run ends. With `other`, it had only another violation. With `suspect`, it had no verdict, and
@@ -35,8 +35,8 @@ export const kindOfEnd = {
 export interface Outcome {
   readonly end: (typeof ends)[number];
   /**
-   * For each trial up to the first violation, what it has done, such as `["pause", "election"]`. What the earlier
-   * trials have done is listed in each, as in "earlier kill".
+   * For each trial up to the first violation, what it has done and what the checks have looked at, such as
+   * `["pause", "election", "answer to get"]`. What the earlier trials have done is listed in each, as in "earlier kill".
    */
   readonly trials: readonly (readonly string[])[];
   /**
@@ -45,6 +45,10 @@ export interface Outcome {
   readonly seenAfterTrials: number | null;
   /** How the failure has shown. Null unless the run has `failed`. */
   readonly symptom: Symptom | null;
+  /** Set if the run is unknown because of the test itself, as when a fault has missed, and not because of the machine. */
+  readonly isTestAtFault?: true;
+  /** The kinds of requests that the services have sent each other, if any. */
+  readonly requests?: readonly { readonly link: string; readonly kind: string }[];
   readonly tookMs: number;
   readonly summary: string;
   readonly report: string | null;
@@ -56,19 +60,11 @@ interface Loop {
   readonly trialsPerPass: number;
 }
 
-const loopEntry = v.object({
-  composition: v.literal("loop"),
-  faults: v.pipe(v.array(v.unknown()), v.minLength(1)),
-});
-
-/** Finds the loop among the trials of a plan file. Without one, all trials of the plan form a single pass. */
+/** Without a loop, all trials of the plan form a single pass. */
 function loopOf(trials: readonly JsonValue[]): Loop {
-  const index = trials.findIndex((entry) => v.is(loopEntry, entry));
-  const loop = trials[index];
-  if (!v.is(loopEntry, loop)) return { firstTrial: 1, trialsPerPass: Infinity };
-
-  const countOf = (list: JsonValue): number => parseTrials(list, null).length;
-  return { firstTrial: countOf(trials.slice(0, index)) + 1, trialsPerPass: countOf(loop.faults as JsonValue) };
+  const looped = hasLoop(trials) ? loopedTrialsOf(trials) : null;
+  if (looped?.loop == null) return { firstTrial: 1, trialsPerPass: Infinity };
+  return { firstTrial: looped.earlier.length + 1, trialsPerPass: looped.loop.faults.length };
 }
 
 /** `trials` is the list in the plan file of the run. */
@@ -86,15 +82,25 @@ export function outcomeOf(run: RunSummary, trials: readonly JsonValue[], signatu
   const isInFirstPass =
     seenMs < Infinity && run.reached !== undefined && begun.length < loop.firstTrial + loop.trialsPerPass;
 
+  const { looks = [], requests } = run.reached ?? {};
+  const passes = run.valid === undefined ? [] : effectsByPass(begunBy(damagedByMs(decisive)), loop);
+
   return {
     end: failure === undefined ? endWithoutFailure(run) : "failed",
-    trials: run.valid === undefined ? [] : effectsByPass(begunBy(damagedByMs(decisive)), loop),
+    trials: passes.map((effects) => [...effects, ...looks]),
     seenAfterTrials: isInFirstPass ? begun.length : null,
     symptom: failure === undefined ? null : symptomOf(failure),
+    ...(isTestAtFault(run) && { isTestAtFault: true }),
+    ...(requests !== undefined && { requests: requests.map(({ link, kind }) => ({ link, kind })) }),
     tookMs: run.duration_ms,
     summary: run.summary,
     report: run.report ?? null,
   };
+}
+
+function isTestAtFault(run: RunSummary): boolean {
+  const [reason] = run.unknown ?? [];
+  return run.valid === "unknown" && reason !== undefined && ownerOf(reason) === "setup" && !isStarved(run);
 }
 
 function endWithoutFailure(run: RunSummary): Outcome["end"] {
@@ -111,9 +117,9 @@ function effectsByPass(begun: Reached["trials"], { firstTrial, trialsPerPass }: 
     .flatMap(({ effects = [] }) => effects.map((effect) => `earlier ${effect}`));
 
   const passes = new Map([[0, earlierEffects]]);
-  for (const { trial, effects = [] } of begun.filter(({ trial: number }) => number >= firstTrial)) {
+  for (const { trial, effects = [], looks = [] } of begun.filter(({ trial: number }) => number >= firstTrial)) {
     const pass = Math.floor((trial - firstTrial) / trialsPerPass);
-    passes.set(pass, [...(passes.get(pass) ?? earlierEffects), ...effects]);
+    passes.set(pass, [...(passes.get(pass) ?? earlierEffects), ...effects, ...looks]);
   }
   return [...passes.values()].map((effects) => [...new Set(effects)]);
 }

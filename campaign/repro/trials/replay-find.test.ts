@@ -56,6 +56,20 @@ test("after a fix, the replay of a shrunk find ends as soon as it is 95 % sure",
   expect(replayed.counted.clusters).toBeGreaterThan(2);
 });
 
+test("a replay does not call a bug fixed that longer faults still show", async () => {
+  const isLonger = (plan: object): boolean => "faults" in plan;
+  const failure = { valid: false, violations: [{ class: "stale read", checker: "", fingerprint: "", message: "" }] };
+  const runFixed = runsWith(fixed, 1);
+  const outlasts: RunPlan = async (plan) => {
+    const run = await runFixed(plan);
+    return run && isLonger(plan) ? { ...run, ...failure } : run;
+  };
+
+  const replayed = await replay({ ...(await shrunkFind()), build: "with more retries" }, outlasts);
+
+  expect(replayed).toMatchObject({ valid: false, violated: { variation: expect.stringMatching(/^faults of up to/) } });
+});
+
 test("clean trials in which no election takes place give no confidence", async () => {
   const replayed = await replay(await shrunkFind(), runsWith({ ...fixed, effects: ["pause"] }, 1));
 

@@ -11,6 +11,7 @@ import { dirname } from "node:path";
 import type { Validity } from "../../../checker/index.js";
 import { readStoredText } from "../../../run/index.js";
 import { addUp, countKinds } from "../../batch/account.js";
+import { planFileFor, type CandidatePlan, type Choice } from "./candidate.js";
 import type { Find } from "./find.js";
 import { journalIn, shrinkJournalOf, type Entry } from "./journal.js";
 import {
@@ -23,9 +24,10 @@ import {
   type Measurement,
   type TrialCounts,
 } from "./measurement.js";
-import { kindOfEnd } from "./outcome.js";
+import { kindOfEnd, outcomeOf } from "./outcome.js";
 import { measuringAttemptsIn, Repeater, type RepeaterOptions } from "./repeater.js";
 import { isSameCandidate, Search, type Attempt, type NextRun } from "./search.js";
+import { effectsToRequire, longerFaultMsOf, tryVariedFaults, type VariedPlan } from "./varied-faults.js";
 
 export interface Replayed {
   readonly end: Repeater["end"];
@@ -41,6 +43,8 @@ export interface Replayed {
   readonly withBug: Measurement | null;
   /** How sure it is that the bug is gone, from 0 to 1. Null if the failure has come, or its rate is not known. */
   readonly confidence: number | null;
+  /** Why the clean trials do not show that the bug is gone, although they are enough. Null if nothing speaks against it. */
+  readonly doubt: string | null;
 }
 
 export interface ReplayOptions extends RepeaterOptions {
@@ -72,7 +76,7 @@ export async function replayFind(find: Find, options: ReplayOptions): Promise<Re
   if (known === null) for (const attempt of continued) search.add(attempt);
 
   const attempts: Attempt[] = [...continued];
-  const countedSoFar = (): TrialCounts => countTrials(attempts, known?.effects ?? []);
+  const countedSoFar = (): TrialCounts => countTrials(attempts, effectsToRequire(known?.effects ?? [], attempts));
   const confidenceSoFar = (): number | null =>
     known === null || known.failures === 0 ? null : confidenceAfter(countedSoFar(), known);
 
@@ -103,21 +107,76 @@ export async function replayFind(find: Find, options: ReplayOptions): Promise<Re
   progress.begin(earlier.length - continued.length);
   await repeater.makeRuns(nextStep);
 
-  const failed = attempts.find(isFailure);
+  const isFailed = attempts.some(isFailure);
+  const withBug = isFailed ? measureWith(attempts) : known;
+  const hasEnoughClean = !isFailed && (confidenceSoFar() ?? 0) >= fixedConfidence;
+  const validityOf = (runs: readonly Attempt[], isEnough: boolean): Validity =>
+    addUp(countKinds(runs.map(({ end }) => kindOfEnd[end])), {
+      hasEnoughClean: isEnough,
+      isCutShort: repeater.isInterrupted,
+    });
+
+  const { runs: varied, doubt } =
+    known !== null && validityOf(attempts, hasEnoughClean) === true
+      ? await replayVariedFaults(
+          find,
+          { choice: { candidate, passes: knownPasses }, known, attempts, repeater },
+          options,
+        )
+      : { runs: [], doubt: null };
+  const all = [...attempts, ...varied];
+  const failed = all.find(isFailure);
   if (!repeater.isInterrupted || failed !== undefined) progress.finish();
-  const withBug = failed === undefined ? known : measureWith(attempts);
-  const confidence = failed === undefined ? confidenceSoFar() : null;
-  const kinds = countKinds(attempts.map(({ end }) => kindOfEnd[end]));
 
   return {
     end: repeater.end,
-    valid: addUp(kinds, { hasEnoughClean: (confidence ?? 0) >= fixedConfidence, isCutShort: repeater.isInterrupted }),
-    attempts,
-    violated: failed ?? attempts.find(({ end }) => end === "other") ?? null,
+    valid: validityOf(all, hasEnoughClean && doubt === null),
+    attempts: all,
+    violated: failed ?? all.find(({ end }) => end === "other") ?? null,
     counted: countedSoFar(),
     withBug: withBug?.failures === 0 ? null : withBug,
-    confidence,
+    confidence: failed === undefined ? confidenceSoFar() : null,
+    doubt,
   };
+}
+
+interface CleanReplay {
+  readonly choice: Choice;
+  readonly known: Measurement;
+  readonly attempts: readonly Attempt[];
+  /** Knows what is left of the budget. */
+  readonly repeater: Pick<Repeater, "leftMs">;
+}
+
+/** Varies the faults after enough clean trials. These runs have other plans, so they go into no journal and no rate. */
+async function replayVariedFaults(find: Find, replay: CleanReplay, options: ReplayOptions) {
+  const { choice, known, attempts, repeater } = replay;
+  const plan = planFileFor(find, choice);
+  const runs: Attempt[] = [];
+
+  const run = async (varied: VariedPlan): Promise<Attempt | null> => {
+    if (repeater.leftMs <= 0) return null;
+
+    const step: NextRun = { ...choice, stage: "repeating", variation: varied.name };
+    options.onStart?.(step, repeater.leftMs);
+    for await (const [, ended] of options.run([{ step, plan: varied.plan as CandidatePlan }])) {
+      if (options.signal.aborted && ended.valid !== false) return null;
+
+      const attempt = { ...step, ...outcomeOf(ended, varied.trials, find.signature) };
+      runs.push(attempt);
+      options.onAttempt?.(attempt, attempts.length + runs.length);
+      return attempt;
+    }
+    return null;
+  };
+
+  const longerFaultMs = longerFaultMsOf(plan);
+  const result = await tryVariedFaults({ plan, withBug: known, cleanRuns: attempts, longerFaultMs, run });
+  if (result.end === "clean") return { runs, doubt: null };
+  if (result.end === "ineffective") return { runs, doubt: result.why };
+
+  const problem = result.last === null ? "no time was left for a run" : "no run was clean";
+  return { runs, doubt: `${problem} with ${result.name}` };
 }
 
 /**

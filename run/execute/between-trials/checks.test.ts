@@ -128,6 +128,18 @@ describe("any check", () => {
     expect(world.checks.checkers[0]?.check({} as never)).toMatchObject({ valid: false, violations: [violation] });
   });
 
+  test("counts as completed only if it has looked", async () => {
+    const remaining = [undefined, { skippedBecause: "n1 gave no count" }, "stalled" as const];
+    const { checks } = begin(nodes, 1, [checkWith(async () => remaining.shift())]);
+
+    for (const trial of [1, 2, 3]) await checks.afterTrial(trial, ampleTime);
+
+    expect(checks.completed).toEqual([
+      { trial: 1, name: "leaks", hasObjected: false },
+      { trial: 3, name: "leaks", hasObjected: true },
+    ]);
+  });
+
   test("counts as skipped if it says that it could not look", async () => {
     const { checks } = begin(nodes, 1, [checkWith(async () => ({ skippedBecause: "n1 gave no count" }))]);
     await checks.afterTrial(4, ampleTime);

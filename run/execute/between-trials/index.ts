@@ -2,7 +2,7 @@
 import { resultOf, systemViolation, type Checker, type Violation } from "../../../checker/index.js";
 import type { HistoryEvent, TimeNs } from "../../../history/index.js";
 import type { Sequence, TimeForChecks } from "../../../nemesis/index.js";
-import type { SkippedCheck } from "../../run-record.js";
+import type { CompletedCheck, SkippedCheck } from "../../run-record.js";
 import { Aftermath } from "./aftermath.js";
 import { catchUpCheck } from "./catch-up.js";
 import type { CheckContext, CheckHooks, TrialCheck } from "./check.js";
@@ -31,6 +31,8 @@ export const needNotRecover: Obstacle = { because: "the system does not promise 
 export class TrialChecks {
   /** What was left out after each trial. The judge lists it as not tested. */
   readonly skipped: SkippedCheck[] = [];
+  /** The checks that have looked after each trial. A regression requires again the one that has found its bug. */
+  readonly completed: CompletedCheck[] = [];
   /** Whether a check has waited in vain for progress. */
   hasStalled = false;
   /** Whether a check has found a server that does not serve. */
@@ -109,8 +111,14 @@ export class TrialChecks {
     for (const { row, hooks } of this.#checks) {
       if (hooks.afterTrial === undefined || this.hasStalled) continue;
 
+      const hadOutage = this.hasOutage;
       const obstacle = this.#obstacleToAll(time) ?? (await this.#check(row, hooks, time));
-      if (this.#hasSeenViolation || this.hasStalled || time.stopped.aborted) return;
+      const endsChecks = this.#hasSeenViolation || this.hasStalled;
+      const hasObjected = endsChecks || this.hasOutage !== hadOutage;
+      if (hasObjected || (obstacle === null && !time.stopped.aborted))
+        this.completed.push({ trial, name: row.name, hasObjected });
+
+      if (endsChecks || time.stopped.aborted) return;
       if (obstacle !== null) this.skipped.push({ trial, task: row.task, ...obstacle });
     }
   }

@@ -272,6 +272,9 @@ export const entriesOfStatuses = {
   },
 } as const satisfies Record<string, NotTested>;
 
+/** The id of the entry for a run in which a supervisor could have hidden a crash. */
+export const unseenExitsId = "worker-crashes";
+
 /** What remains untested although the run had keys that are written only once. */
 export function gapsOfWrittenOnce(coverage: WrittenOnceCoverage): readonly NotTested[] {
   if (!coverage.hasKeys) return [entriesOfStatuses.noWrittenOnce];

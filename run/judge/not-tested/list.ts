@@ -11,7 +11,7 @@ import { runnerEvents, type Operation } from "../../../history/index.js";
 import { builtInKinds, type TestedByFault } from "../../../nemesis/index.js";
 import type { Workload } from "../../../workloads/index.js";
 import type { SnapshotCounts } from "../../run-record.js";
-import { entriesOfFaults, entriesOfStatuses, entriesWithoutFault } from "./entries.js";
+import { entriesOfFaults, entriesOfStatuses, entriesWithoutFault, unseenExitsId } from "./entries.js";
 import { whyBypassed } from "./fault-rules.js";
 import { warnOfMissingFlushes } from "./flushes.js";
 import { beyondPods } from "./pods.js";
@@ -88,7 +88,7 @@ function unseenExitsIn({ history }: ListInput): readonly NotTested[] {
   if (first === undefined) return [];
 
   const message = `A worker may have crashed unnoticed. Minos could not see how the processes inside a node end, because ${first.detail.why}.`;
-  return [{ id: "worker-crashes", topic: "crashes under a supervisor", isUnknown: true, message }];
+  return [{ id: unseenExitsId, topic: "crashes under a supervisor", isUnknown: true, message }];
 }
 
 /** What no checker of registers can see under a consistency model that allows stale reads. */

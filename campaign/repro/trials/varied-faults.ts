@@ -1,0 +1,290 @@
+// Varies the faults of a failure whose trials have all become clean, in case the bug has only moved out of their reach.
+//
+// A fault may take effect just as before, and yet miss its bug:
+//
+//   what has changed                               what Minos tries
+//   a new call comes first at the crash point      each other call at that point
+//   the request that was broken is reworded        each kind of request on its link
+//   the system tries more often before it gives up  the same faults, but much longer
+//
+// The recorded faults have given the confidence that a regression states. A varied fault gets fewer trials: as many as
+// would show the bug at its measured rate, and not at the lower bound of that rate.
+import { isReadPoint } from "../../../cluster/index.js";
+import { formatDuration, plural } from "../../../common/index.js";
+import { longOutageMs, type JsonValue } from "../../../history/index.js";
+import { builtInKinds, maxNamedRequests, plannedMsOf, type Step, type Trial } from "../../../nemesis/index.js";
+import { planFileOf } from "../../../plan/index.js";
+import { biteAtPoint, biteAtRequest, isBiteAtRequest, noRequirements } from "../../../run/index.js";
+import { cleanRunsNeeded } from "../rates.js";
+import { listOf, loopedTrialsOf, type LoopedTrials } from "./loop.js";
+import { countTrials, fixedConfidence, type Measurement, type TrialCounts } from "./measurement.js";
+import type { Outcome } from "./outcome.js";
+
+/** The content of a plan file. */
+export type PlanFields = Readonly<Record<string, unknown>>;
+
+export interface VariedPlan {
+  /** Says what has changed, as in `call 2 at "read log"`. */
+  readonly name: string;
+  readonly plan: PlanFields;
+  /** The list of trials in that plan. */
+  readonly trials: readonly JsonValue[];
+}
+
+export interface VariedFaultsInput<Run extends Outcome> {
+  readonly plan: PlanFields;
+  /** How often the plan has failed with the bug, and what its trials did then. */
+  readonly withBug: Measurement;
+  /** The runs of the unchanged plan, which had enough clean trials. */
+  readonly cleanRuns: readonly Outcome[];
+  /** How long the longest fault lasts in the run with longer faults. Without it, there is no such run. */
+  readonly longerFaultMs: number | undefined;
+  /** Makes one run. Resolves to null if it was interrupted. */
+  readonly run: (varied: VariedPlan) => Promise<Run | null>;
+}
+
+export type VariedFaultsResult<Run> =
+  /** `remarks` say what was tried, and are empty if there was nothing to vary. */
+  | { readonly end: "clean"; readonly remarks: readonly string[] }
+  /** The runs of this varied plan were not clean. `last` is the last of them, or null after an interruption. */
+  | { readonly end: "stopped"; readonly name: string; readonly last: Run | null }
+  | { readonly end: "ineffective"; readonly why: string };
+
+/** A start makes a fixed series of reads, and this many are tried on each side of the recorded one. */
+const maxOtherReadsOfStart = 32;
+/** Most other calls come again and again, in a short cycle such as the header and the body of a record. */
+const maxOtherCalls = 4;
+/** A varied plan is given up after this many runs that do not count. */
+const maxIdleRuns = 3;
+/** Longer faults last `factor` times as long, within these limits for one fault and for all together. */
+const lengthening = { factor: 10, minFactor: 2, minMs: longOutageMs, maxMs: 120_000, maxTotalMs: 300_000 };
+
+/** Makes the runs of all varied faults, and stops at the first that is not clean. */
+export async function tryVariedFaults<Run extends Outcome>(
+  input: VariedFaultsInput<Run>,
+): Promise<VariedFaultsResult<Run>> {
+  const trials = variableTrialsOf(input.plan);
+  if (trials === null) return { end: "clean", remarks: [] };
+
+  const remarks: string[] = [];
+  for (const tryWay of [tryOtherCalls, tryOtherRequests, tryLongerFaults]) {
+    const result = await tryWay(trials, input);
+    if (result.end !== "clean") return result;
+    remarks.push(...result.remarks);
+  }
+  return { end: "clean", remarks };
+}
+
+/** Null for a plan without faults, and for an overlapping schedule, whose faults depend on each other's times. */
+function variableTrialsOf(plan: PlanFields): LoopedTrials | null {
+  const { faults, isOverlapping = false } = planFileOf(plan, "plan.json");
+  return faults === null || isOverlapping ? null : loopedTrialsOf(faults);
+}
+
+const stepsIn = (trials: readonly Trial[]): readonly Step[] =>
+  trials.flatMap(({ sequences }) => sequences.flatMap(({ steps }) => steps));
+
+const allStepsOf = ({ earlier, loop, later }: LoopedTrials): readonly Step[] =>
+  stepsIn([...earlier, ...(loop?.faults ?? []), ...later]);
+
+function withSteps(trial: Trial, change: (step: Step) => Step): Trial {
+  return {
+    ...trial,
+    sequences: trial.sequences.map((sequence) => ({ ...sequence, steps: sequence.steps.map(change) })),
+  };
+}
+
+function withAllSteps({ earlier, loop, later }: LoopedTrials, change: (step: Step) => Step): LoopedTrials {
+  const changed = (trials: readonly Trial[]) => trials.map((trial) => withSteps(trial, change));
+  return { earlier: changed(earlier), loop: loop && { ...loop, faults: changed(loop.faults) }, later: changed(later) };
+}
+
+function variedPlanOf(name: string, plan: PlanFields, looped: LoopedTrials): VariedPlan {
+  const trials = listOf(looped);
+  return { name, plan: { ...plan, faults: trials }, trials };
+}
+
+/** The trials and the clusters in which a failure with this rate nearly always shows. */
+function trialsForVariedFault({ failures, trials, clusters }: Measurement): TrialCounts {
+  const neededAt = (rate: number): number => Math.max(1, cleanRunsNeeded(rate, 1 - fixedConfidence));
+  return { trials: neededAt(failures / trials), clusters: neededAt(failures / clusters) };
+}
+
+interface Goal {
+  readonly wanted: TrialCounts;
+  /** The effects that show that the varied fault has struck. */
+  readonly effects: readonly string[];
+  /** Whether the fault aims at something that need not exist, such as the call after the last one. */
+  readonly mayMiss: boolean;
+}
+
+/** Repeats one varied plan until it has the wanted trials. */
+async function repeat<Run extends Outcome>(
+  varied: VariedPlan,
+  { wanted, effects, mayMiss }: Goal,
+  { run }: VariedFaultsInput<Run>,
+): Promise<"clean" | "missed" | Extract<VariedFaultsResult<Run>, { end: "stopped" }>> {
+  const runs: Run[] = [];
+  for (;;) {
+    const last = await run(varied);
+    if (last === null || !["clean", "unknown"].includes(last.end)) return { end: "stopped", name: varied.name, last };
+
+    runs.push(last);
+    const { trials, clusters } = countTrials(runs, effects);
+    if (trials >= wanted.trials && clusters >= wanted.clusters) return "clean";
+
+    // On a busy machine, a fault may miss a call that exists.
+    const hasStruck = runs.some((made) => made.trials.some((trial) => effects.every((name) => trial.includes(name))));
+    if (mayMiss && !hasStruck && (last.end === "clean" || last.isTestAtFault === true)) return "missed";
+    if (runs.length - clusters >= Math.max(maxIdleRuns, clusters + 1))
+      return { end: "stopped", name: varied.name, last };
+  }
+}
+
+/** Moves each fault at a crash point to the later calls at that point until there is none, and then to the earlier ones. */
+async function tryOtherCalls<Run extends Outcome>(
+  trials: LoopedTrials,
+  input: VariedFaultsInput<Run>,
+): Promise<VariedFaultsResult<Run>> {
+  const wanted = trialsForVariedFault(input.withBug);
+  const remarks: string[] = [];
+
+  for (const step of allStepsOf(trials)) {
+    // A pattern leaves the point to Minos, so there is no recorded call from which the bug could have moved.
+    if (step.kind !== "crash-point" || !("point" in step) || step.point.includes("*")) continue;
+
+    const { point, skip: recordedSkip = 0 } = step;
+    const maxDistance = step.starting === true && isReadPoint(point) ? maxOtherReadsOfStart : maxOtherCalls;
+    const isEarlier = trials.loop !== null && stepsIn(trials.earlier).includes(step);
+    const goal = { wanted, effects: [`${isEarlier ? "earlier " : ""}${biteAtPoint(point)}`], mayMiss: true };
+
+    let cleanCalls = 0;
+    for (const direction of [1, -1]) {
+      for (let distance = 1; distance <= maxDistance && recordedSkip + direction * distance >= 0; distance += 1) {
+        const skip = recordedSkip + direction * distance;
+        const moved = withAllSteps(trials, (other) => (other === step ? { ...step, skip } : other));
+        const result = await repeat(variedPlanOf(`call ${skip + 1} at "${point}"`, input.plan, moved), goal, input);
+        if (result === "missed") break;
+        if (result !== "clean") return result;
+        cleanCalls += 1;
+      }
+    }
+    if (cleanCalls > 0) remarks.push(`also clean at ${plural(cleanCalls, "other call")} of "${point}"`);
+  }
+  return { end: "clean", remarks };
+}
+
+/** The effects that name a broken request which none of these runs has seen any more. */
+function vanishedRequests(effects: readonly string[], runs: readonly Outcome[]): readonly string[] {
+  const possible = new Set(runs.flatMap(({ requests = [] }) => requests.map(biteAtRequest)));
+  return effects.filter((effect) => isBiteAtRequest(effect) && !possible.has(effect));
+}
+
+/**
+ * The effects that a trial of the unchanged plan must have. A fix often rewords the very request that was broken.
+ * `tryVariedFaults` then breaks all others in its place.
+ */
+export function effectsToRequire(effects: readonly string[], runs: readonly Outcome[]): readonly string[] {
+  const vanished = vanishedRequests(effects, runs);
+  return effects.filter((effect) => !vanished.includes(effect));
+}
+
+const breaksRequests = (step: Step): boolean => step.kind === "kill-caller" || ("of" in step && step.of === "services");
+
+async function tryOtherRequests<Run extends Outcome>(
+  trials: LoopedTrials,
+  input: VariedFaultsInput<Run>,
+): Promise<VariedFaultsResult<Run>> {
+  const { withBug, cleanRuns, plan } = input;
+  const vanished = vanishedRequests(withBug.effects, cleanRuns);
+  if (vanished.length === 0) return { end: "clean", remarks: [] };
+
+  const seen = new Map(cleanRuns.flatMap(({ requests = [] }) => requests.map((seen) => [biteAtRequest(seen), seen])));
+  const others = [...seen.values()].filter(({ link }) =>
+    vanished.some((effect) => effect.startsWith(biteAtRequest({ link, kind: "" }))),
+  );
+  const gone = `"${vanished.join('" and "')}" can no longer take place`;
+  if (others.length > maxNamedRequests)
+    return { end: "ineffective", why: `${gone}, and ${others.length} other kinds of requests are too many to try` };
+
+  let cleanKinds = 0;
+  for (const request of others) {
+    const aimed = withAllSteps(trials, (step) => (breaksRequests(step) ? { ...step, requests: [request.kind] } : step));
+    const goal = { wanted: trialsForVariedFault(withBug), effects: [biteAtRequest(request)], mayMiss: true };
+    const result = await repeat(variedPlanOf(`a broken "${request.kind}"`, plan, aimed), goal, input);
+    if (result === "missed") continue;
+    if (result !== "clean") return result;
+    cleanKinds += 1;
+  }
+
+  if (cleanKinds === 0) return { end: "ineffective", why: `${gone}, and no other request of that link was broken` };
+  return { end: "clean", remarks: [`${gone}, but ${plural(cleanKinds, "other kind")} of requests stayed clean`] };
+}
+
+const longestMsOf = (trials: readonly Trial[]): number => Math.max(0, ...stepsIn(trials).map((step) => step.for_ms));
+const totalMsOf = (trials: readonly Trial[]): number => trials.reduce((sum, trial) => sum + plannedMsOf(trial), 0);
+
+/** Whether the fault ends the processes of all nodes, so that nobody is left who could give up while it lasts. */
+function endsAllNodes(step: Step, plan: PlanFields): boolean {
+  const kinds = builtInKinds.get(step.kind)?.countsAs?.(step) ?? [step.kind];
+  const endsProcess = kinds.some((kind) => ["kill", "terminate", "power-cut"].includes(kind));
+  return endsProcess && (plan["nodes"] === 1 || ("target" in step && step.target.by === "all"));
+}
+
+/** The default of `longerFaultMs`. Undefined if longer faults would show nothing, or could accuse a correct system. */
+export function longerFaultMsOf(plan: PlanFields): number | undefined {
+  const looped = variableTrialsOf(plan)?.loop?.faults ?? [];
+  // A longer fault of clocks could make them more wrong than the system tolerates.
+  const movesClocks = stepsIn(looped).some(({ kind }) => builtInKinds.get(kind)?.layer === "clocks");
+  const canBeOutlasted = stepsIn(looped).some((step) => step.for_ms > 1 && !endsAllNodes(step, plan));
+  if (movesClocks || !canBeOutlasted) return undefined;
+
+  const { factor, minFactor, minMs, maxMs, maxTotalMs } = lengthening;
+  const longestMs = longestMsOf(looped);
+  const affordableMs = Math.min(maxMs, (longestMs * maxTotalMs) / totalMsOf(looped));
+  return Math.round(Math.max(minFactor * longestMs, Math.min(affordableMs, Math.max(minMs, factor * longestMs))));
+}
+
+/** Scales the lengths and the offsets of all steps, so that they keep their order, and postpones the later trials. */
+function stretched(trials: readonly Trial[], factor: number): readonly Trial[] {
+  const scaled = (ms: number): number => Math.round(ms * factor);
+  let addedMs = 0;
+
+  return trials.map((trial) => {
+    const longer = withSteps(trial, (step) => ({
+      ...step,
+      // A fault that ends as soon as it has taken effect has a length of 1 ms, and keeps it.
+      for_ms: step.for_ms > 1 ? scaled(step.for_ms) : step.for_ms,
+      ...(step.start_ms !== undefined && { start_ms: scaled(step.start_ms) }),
+    }));
+    const postponed = trial.at_ms === undefined ? longer : { ...longer, at_ms: trial.at_ms + addedMs };
+    addedMs += plannedMsOf(longer) - plannedMsOf(trial);
+    return postponed;
+  });
+}
+
+/** Passes the loop once, with longer faults. They meet that much more work, so a single run is enough. */
+async function tryLongerFaults<Run extends Outcome>(
+  { earlier, loop }: LoopedTrials,
+  input: VariedFaultsInput<Run>,
+): Promise<VariedFaultsResult<Run>> {
+  const { plan, longerFaultMs = 0 } = input;
+  if (loop === null || longerFaultMs <= longestMsOf(loop.faults)) return { end: "clean", remarks: [] };
+
+  const faults = stretched(loop.faults, longerFaultMs / longestMsOf(loop.faults));
+  const addedMs = Math.ceil(totalMsOf(faults) - totalMsOf(loop.faults));
+  const { options, requirements } = planFileOf(plan, "plan.json");
+  const longerPlan = {
+    ...plan,
+    time_limit_ms: (options.time_limit_ms ?? 0) + addedMs,
+    // The clean trials have shown that the load is strong enough, and most operations of this run may rightly fail.
+    requirements: { ...requirements, ...noRequirements, max_runner_lag_ms: requirements.max_runner_lag_ms },
+  };
+
+  const name = `faults of up to ${formatDuration(longerFaultMs)}`;
+  const varied = variedPlanOf(name, longerPlan, { earlier, loop: { ...loop, times: 1, faults }, later: [] });
+  const kinds = stepsIn(faults).map(({ kind }): string => kind);
+  const effects = input.withBug.effects.filter((effect) => kinds.includes(effect));
+  const result = await repeat(varied, { wanted: { trials: 1, clusters: 1 }, effects, mayMiss: false }, input);
+  return typeof result === "string" ? { end: "clean", remarks: [`also clean with ${name}`] } : result;
+}

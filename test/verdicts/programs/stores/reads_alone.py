@@ -1,0 +1,25 @@
+"""Wrong: a follower that has not heard from the leader for a while answers from its own copy.
+
+VARIANT=blind leaves the bug, and refuses every read. With VARIANT=spared, the follower waits longer before it does so."""
+import time
+from store import VARIANT, Refused, Store
+
+PATIENCE_S = {"spared": 5, "fixed": float("inf")}.get(VARIANT, 0.3)
+
+
+class ReadsAlone(Store):
+    heard = float("inf")
+
+    def take(self, entries):
+        super().take(entries)
+        self.heard = time.monotonic()
+
+    def perform(self, link, function, key, value):
+        if function == "get" and VARIANT == "blind":
+            raise Refused("no such command")
+        if function == "get" and time.monotonic() - self.heard > PATIENCE_S:
+            return self.get(key)
+        return super().perform(link, function, key, value)
+
+
+ReadsAlone().serve()
