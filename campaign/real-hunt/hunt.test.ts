@@ -556,7 +556,7 @@ describe("the end of a summary", () => {
 
     const summary = summaryOfFolders([record.folder]);
     expect(confidenceLines(summary)).toContain(
-      "useless  the fault hold-threads never took effect, in 45 tries: node has no symbols",
+      "missed   the fault hold-threads never took effect, in 45 tries: node has no symbols",
     );
     expect(conclusionLines(summary)).toEqual([
       "result   no new violation after only 9 trials, with no effect of hold-threads",

@@ -247,7 +247,7 @@ export function reachLines(reach: HuntReach): readonly string[] {
 export const ineffectiveLines = ({ ineffective_kinds: kinds }: HuntReach): readonly string[] =>
   kinds.map(
     ({ kind, faults, why }) =>
-      `useless  the fault ${kind} never took effect, in ${plural(faults, "try", "tries")}: ${why}`,
+      `missed   the fault ${kind} never took effect, in ${plural(faults, "try", "tries")}: ${why}`,
   );
 
 /** Says in one clause how much the hunt has tried, and what it has left out. */
