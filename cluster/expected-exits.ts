@@ -4,6 +4,7 @@
 // lets `judgeEnd` (crashes.ts) decide.
 import type { ClusterEvent } from "./cluster.js";
 import { judgeEnd, type Evidence, type NodeEnd, type UnknownEnd } from "./crashes.js";
+import { FaultTimes } from "./fault-times.js";
 import type { NodeName } from "./names.js";
 
 /**
@@ -39,6 +40,8 @@ export const panicAsNotice =
 
 /** The register of expected exits of one cluster. */
 export class ExpectedExits {
+  /** The run reports its faults here, so that their time does not count as a part of any process's life. */
+  readonly faultTimes = new FaultTimes();
   readonly #rules = new Map<NodeName, Partial<Record<ExitRule["cause"], ExitRule>>>();
   /** The functions that `addEvidence` has registered. */
   readonly #evidenceSources: ((node: NodeName) => Evidence)[] = [];

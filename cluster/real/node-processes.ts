@@ -111,7 +111,7 @@ export class NodeProcesses {
     const isWorker = listeningInodes.length > 0 && listeningInodes.every((inode) => keptInodes.includes(inode));
     if (this.haveAllEnded) return;
 
-    const unseen = { code: null, signal: null, startedMs: -Infinity, wasRestarted: false };
+    const unseen = { code: null, signal: null, startedMs: -Infinity, restartedAfterMs: Infinity, heldUpMs: 0 };
     const stage = this.#stageAt(atMs);
     this.listener.onEnded({ ...unseen, program: basename(program), endedMs: atMs, isServer: !isWorker, stage });
 
@@ -147,7 +147,7 @@ export class NodeProcesses {
   }
 
   /** Adds to a failed process what its place in the node was. */
-  endOf({ pid, parentPid, ...failure }: FailedProcess): ProcessEnd {
+  endOf({ pid, parentPid, ...failure }: FailedProcess): Omit<ProcessEnd, "heldUpMs"> {
     const isServer = this.#listenerPids.delete(pid) && !this.#listenerPids.has(parentPid);
     return { ...failure, isServer, stage: this.#stageAt(failure.endedMs) };
   }

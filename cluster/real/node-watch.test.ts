@@ -20,6 +20,7 @@ async function watchPanic({ hasEnded }: { readonly hasEnded: boolean }) {
     directory: temporaryFolder(),
     crashPatterns: [],
     exitFeed: {} as never,
+    faultTimes: {} as never,
     member: () => member as never,
     emit: (event) => events.push(event),
   });

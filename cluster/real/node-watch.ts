@@ -7,6 +7,7 @@
 import { basename, join } from "node:path";
 import type { ClusterEvent } from "../cluster.js";
 import type { Evidence } from "../crashes.js";
+import type { FaultTimes } from "../fault-times.js";
 import type { NodeName } from "../names.js";
 import { MaskedLog, originalLogOf } from "./masked-logs.js";
 import type { System } from "../system.js";
@@ -43,6 +44,7 @@ export interface NodeWatchOptions {
   readonly crashPatterns: readonly RegExp[];
   readonly assertionPatterns?: System["assertionPatterns"];
   readonly exitFeed: ExitFeed;
+  readonly faultTimes: FaultTimes;
   /** Returns the node itself, which does not exist yet when the watch is created. */
   readonly member: () => RealNode;
   readonly emit: (event: ClusterEvent) => void;
@@ -161,13 +163,14 @@ export class NodeWatch {
   }
 
   #followExits(pid: number | null): void {
-    const { exitFeed, member } = this.options;
+    const { exitFeed, faultTimes, member } = this.options;
     this.#isRemote = member().isRemote === true;
     if (this.#isRemote || pid === null) return;
 
-    this.#stopFollowingExits = exitFeed.tree.follow(pid, this.#lastExitMs, (failure) =>
-      this.log.takeEnd(this.#processes.endOf(failure)),
-    );
+    this.#stopFollowingExits = exitFeed.tree.follow(pid, this.#lastExitMs, (failure) => {
+      const heldUpMs = faultTimes.heldUpMs(failure.startedMs, failure.endedMs);
+      this.log.takeEnd({ ...this.#processes.endOf(failure), heldUpMs });
+    });
   }
 
   #whyExitsUnseen(): string | undefined {

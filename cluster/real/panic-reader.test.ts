@@ -48,7 +48,7 @@ test.for<[string, string, Status, Partial<ProcessEnd>, string]>([
   ["a panic of Go over a lost connection", go.replace("bad index", "connection refused"), 2, {}, "warning"],
   ["a panic of Rust with its code", rust, 101, {}, "crash"],
   ["a worker's bare code", "", 3, {}, "warning"],
-  ["a restarted worker's bare code", "", 3, { wasRestarted: true }, "doubtful"],
+  ["a restarted worker's bare code", "", 3, { restartedAfterMs: 100 }, "doubtful"],
   ["a server's bare code", "", 3, server, "crash"],
   ["a shell's code", "", 1, { program: "dash" }, "nothing"],
   ["an exception during a stop", uncaught, 1, { stage: "stopping" }, "warning"],
@@ -67,6 +67,22 @@ test("a short command may answer with an error code, also beside a caught except
 
   expect(outcomeOf("", [command])).toBe("nothing");
   expect(outcomeOf(caught, [command])).toBe("warning");
+});
+
+const refusal = uncaught.replace("KeyError: 3", "RuntimeError: there is no new configuration");
+
+test.for<[string, string, Partial<ProcessEnd>, string]>([
+  ["a command that faults have held up may answer with an exception", refusal, { heldUpMs: 1_500 }, "warning"],
+  ["such a command may answer with a bare code", "", { heldUpMs: 1_500 }, "nothing"],
+  ["such a command may be polled", refusal, { heldUpMs: 1_500, restartedAfterMs: 600 }, "warning"],
+  ["a mistake of such a command is still doubtful", uncaught, { heldUpMs: 1_500 }, "doubtful"],
+  ["a process with a second of its own is a worker", refusal, { heldUpMs: 700 }, "crash"],
+  ["so is one that is restarted at once", refusal, { heldUpMs: 1_500, restartedAfterMs: 50 }, "crash"],
+  ["a server is no command, however long it was held up", refusal, { heldUpMs: 1_800, isServer: true }, "crash"],
+])("%s", ([, log, more, outcome]) => {
+  const end = endOf(1, { startedMs: steadyUnixMs() - 1_800, ...more });
+
+  expect(outcomeOf(log, [end])).toBe(outcome);
 });
 
 test.for([go, rust, uncaught, assertion, "http: panic serving 10.0.0.1:5: bad", 'Exception in thread "pool-1" a.Bad'])(

@@ -110,7 +110,7 @@ export class PanicReader {
   takeStop({ code, signal }: ExitStatus): void {
     if (this.#ends.some((end) => isSameStatus(end, { code, signal }))) return;
 
-    const life = { startedMs: -Infinity, endedMs: steadyUnixMs(), wasRestarted: false };
+    const life = { startedMs: -Infinity, endedMs: steadyUnixMs(), restartedAfterMs: Infinity, heldUpMs: 0 };
     if (code !== null || signal !== null)
       this.takeEnd({ code, signal, ...life, program: "", isServer: true, stage: "stopping" });
   }

@@ -387,9 +387,10 @@ export abstract class RealCluster<Node extends RealNode, Proxies extends LinkPro
     const emit = (event: ClusterEvent): void => this.emit(event);
     const member = () => this.member(node);
     const exitFeed = this.#exitFeed;
+    const { faultTimes } = this.exits;
     const watch =
       this.#watches.get(node) ??
-      new NodeWatch({ node, directory, crashPatterns, assertionPatterns, exitFeed, emit, member });
+      new NodeWatch({ node, directory, crashPatterns, assertionPatterns, exitFeed, faultTimes, emit, member });
     this.#watches.set(node, watch);
     return watch;
   }

@@ -9,7 +9,8 @@
 import { setMaxListeners } from "node:events";
 import { messageOf } from "../../common/index.js";
 import { SinkError, type Recorder, type TimeNs } from "../../history/index.js";
-import { ClientFailed, ExpectedExits, isMachineFailure, type Cluster, type ClusterEvent } from "../../cluster/index.js";
+import { ClientFailed, ExpectedExits, isMachineFailure, steadyUnixMs } from "../../cluster/index.js";
+import type { Cluster, ClusterEvent } from "../../cluster/index.js";
 import type { FaultRecord } from "../../nemesis/index.js";
 import { isDiskFull } from "../disk-full.js";
 import type { CutShort } from "../run-record.js";
@@ -26,6 +27,7 @@ export class Recording {
   /** Aborts when a node's mistake has decided the verdict, so that the run needs neither a heal nor final reads. */
   readonly decided = new AbortController();
   #recorder: Recorder | null = null;
+  #exits: ExpectedExits | null = null;
   #cutShort: CutShort | null = null;
   /** What showed that the disk of the run's folder is full, or null. */
   diskFull: string | null = null;
@@ -95,6 +97,8 @@ export class Recording {
   /** Records a stage of a fault, and tells the user at once of each node that has not come back from it. */
   recordFault(event: FaultRecord): void {
     this.record(event);
+    const isOver = event.stage === "void" || event.stage === "confirmed-off" || event.stage === "unconfirmed";
+    this.#exits?.faultTimes.see(event.fault, !isOver, steadyUnixMs());
     if (event.stage !== "unconfirmed") return;
 
     for (const [node, { not_ready: reason }] of Object.entries(event.evidence.nodes ?? {}))
@@ -108,6 +112,7 @@ export class Recording {
    */
   follow(cluster: Pick<Cluster, "exits" | "onEvent">, isFullNow: () => boolean): void {
     const exits = cluster.exits ?? new ExpectedExits();
+    this.#exits = exits;
     exits.addEvidence(() => {
       if (this.isOn && isFullNow()) this.diskFull ??= "a node ended while the run's disk had no room";
       const fullDisk = this.diskFull !== null && { fullDisk: "the run's disk had no room" };

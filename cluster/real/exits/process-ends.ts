@@ -20,6 +20,8 @@ import type { FailedProcess } from "./process-tree.js";
 export interface ProcessEnd extends Omit<FailedProcess, "pid" | "parentPid"> {
   /** The process listened on a port, and did not inherit that from its parent. */
   readonly isServer: boolean;
+  /** For how long Minos' own faults may have held up the process (cluster/fault-times.ts). */
+  readonly heldUpMs: number;
   /** Whether the node had not been ready yet, was ready, or was being stopped by Minos. */
   readonly stage: "starting" | "running" | "stopping";
 }
@@ -34,15 +36,23 @@ export type Proof = "nothing" | "warning" | "crash" | { readonly doubt: string }
 export const maxDyingMs = 10_000;
 /** The same limit for a worker and a panic that may have been caught. Workers often end for reasons of their own. */
 const maxDyingOfWorkerMs = 2_000;
-/** A process that lives shorter is taken for a command, and not for a worker. */
+/** A process that lives shorter, apart from the time under faults, is taken for a command, and not for a worker. */
 const minLifeOfWorkerMs = 1_000;
 
 export const unseenStatus = { doubt: "Minos cannot see how the processes inside this node end" } as const;
 
 const isUnseen = ({ code, signal }: ProcessEnd): boolean => code === null && signal === null;
 
-/** Whether the process has lived too long for a mere command. */
+/** Whether the process has existed for longer than a mere command does if nothing holds it up. */
 export const isLongLived = ({ startedMs, endedMs }: ProcessEnd): boolean => endedMs - startedMs >= minLifeOfWorkerMs;
+
+/** The part of a life that no fault explains. */
+const ownLifeMsOf = ({ startedMs, endedMs, heldUpMs }: ProcessEnd): number => endedMs - startedMs - heldUpMs;
+
+const livedLikeWorker = (end: ProcessEnd): boolean => ownLifeMsOf(end) >= minLifeOfWorkerMs;
+
+/** A supervisor keeps a worker running with pauses that are shorter than its lives. A poll waits for longer. */
+const wasRestarted = (end: ProcessEnd): boolean => end.restartedAfterMs < ownLifeMsOf(end);
 
 /**
  * Whether a program has reported an error of its own. The codes from 124 to 254 stand for time-outs, handled signals and
@@ -96,7 +106,8 @@ function weighSignal({ abortedBy }: ProcessEnd, lead: Lead | undefined): Proof {
 function weighBareCode(end: ProcessEnd): Proof {
   if (isUnseen(end) || end.stage !== "running" || !isLongLived(end)) return "nothing";
   if (end.isServer) return "crash";
-  return end.wasRestarted ? { doubt: "it has logged no panic, although it fails again and again" } : "warning";
+  if (!livedLikeWorker(end)) return "nothing";
+  return wasRestarted(end) ? { doubt: "it has logged no panic, although it fails again and again" } : "warning";
 }
 
 function weighCodeWithPanic(end: ProcessEnd, lead: Lead): Proof {
@@ -106,7 +117,7 @@ function weighCodeWithPanic(end: ProcessEnd, lead: Lead): Proof {
   if (end.isServer || (hasCodeOfPanic && isUncaught)) return "crash";
 
   const ofAnother = { doubt: "another process may have logged that panic, and survived it" };
-  if (isLongLived(end) || end.wasRestarted) return hasCodeOfPanic || isUncaught ? "crash" : ofAnother;
+  if (livedLikeWorker(end) || wasRestarted(end)) return hasCodeOfPanic || isUncaught ? "crash" : ofAnother;
 
   // A command such as a probe may answer "no" with an exception.
   if (!isUncaught) return "nothing";

@@ -30,12 +30,12 @@ test("a shell that passes on the signal of its child is no further failure", () 
   expect(failuresIn(["fork 11 6 10", "fork 12 7 11", "exit 12 8 11", `exit 11 9 ${139 << 8}`])).toHaveLength(1);
 });
 
-test("a program counts as restarted only if it runs for longer than it has paused", () => {
+test("a failure tells how soon after the previous one its program was started again", () => {
   const life = (atMs: number) => [`fork 11 ${atMs} 10`, `exec 11 ${atMs} /bin/job`, `exit 11 ${atMs + 100} 256`];
 
-  expect(failuresIn([10, 120, 900].flatMap(life)).map(({ wasRestarted }) => wasRestarted)).toEqual([
-    false,
-    true,
-    false,
+  expect(failuresIn([10, 120, 900].flatMap(life)).map(({ restartedAfterMs }) => restartedAfterMs)).toEqual([
+    Infinity,
+    10,
+    680,
   ]);
 });

@@ -16,11 +16,8 @@ export interface FailedProcess extends ProcessStatus {
   readonly endedMs: number;
   /** Who has sent the SIGABRT of which the process died. */
   readonly abortedBy?: "self" | "other" | "unknown" | undefined;
-  /**
-   * The parent had started this program again after a failure, and the pause was shorter than this life. That is how a
-   * supervisor keeps a worker running.
-   */
-  readonly wasRestarted: boolean;
+  /** How soon after the last failure of this program the parent has started it again. Infinity if it had not failed. */
+  readonly restartedAfterMs: number;
   /** The runtime that the program's file shows (runtimes.ts), if it shows one. */
   readonly runtime?: string | undefined;
 }
@@ -111,9 +108,9 @@ export class ProcessTree {
     if (parent === undefined) return;
 
     // All forks of a server have the same program, so nothing shows that one of them replaces another.
-    const pauseMs = startedMs - (parent.failedChildren?.get(program)?.endedMs ?? -Infinity);
-    const wasRestarted = !isFork && pauseMs < endedMs - startedMs;
-    const failure = { ...status, pid, parentPid: parent.pid, program, startedMs, endedMs, abortedBy, wasRestarted };
+    const previous = isFork ? undefined : parent.failedChildren?.get(program);
+    const restartedAfterMs = startedMs - (previous?.endedMs ?? -Infinity);
+    const failure = { ...status, pid, parentPid: parent.pid, program, startedMs, endedMs, abortedBy, restartedAfterMs };
     parent.failedChildren ??= new Map();
     parent.failedChildren.set(program, failure);
     if (passesOnSignal(process, failure)) return;

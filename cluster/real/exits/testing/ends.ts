@@ -10,7 +10,8 @@ export const endOf = (status: number | string | null, more: Partial<ProcessEnd> 
   startedMs: -Infinity,
   endedMs: steadyUnixMs(),
   isServer: false,
-  wasRestarted: false,
+  restartedAfterMs: Infinity,
+  heldUpMs: 0,
   stage: "running",
   ...more,
 });
