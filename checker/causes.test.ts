@@ -41,8 +41,9 @@ const cases: Record<Cause, Case> = {
   ],
   "test-failed": [withEvent(noting("proxy-died", "exit 137")), /proxy died/, /doctor shows which part of the test/],
   "disk-full": [endingBy("disk-full"), /n1 exited .* because of this/, /df -i/],
-  "out-of-memory": [endingBy("out-of-memory"), /n1 exited/, /memory limit/],
+  "out-of-memory": [endingBy("out-of-memory"), /n1 exited/, /free memory/],
   "killed-from-outside": [endingBy("killed-from-outside"), /n1 exited/, /who sent the signal/],
+  "unexplained-end": [endingBy("unexplained-end"), /n1 exited/, /last words/],
   "call-interrupted": [endingBy("call-interrupted"), /n1 exited/, /SA_RESTART/],
   "connection-refused": [endingBy("connection-refused"), /n1 exited/, /--allow host:/],
   "state-not-reset": [
@@ -486,3 +487,13 @@ test.each([true, false])("a stored history knows whether a client cut its run sh
   const run = { interrupted: "a client or something else", interruptedByClient };
   expect(circumstancesIn(findingsOf(judged(run), [], run))).toMatchObject(run);
 });
+
+test.each(["unexplained-end", "may-exit-by-design", "may-be-caught", "may-be-a-job"] as const)(
+  "a run in which a node has ended with the cause %s stays the system's, although Minos has cut it short",
+  (cause) => {
+    const { unknown, owner } = judged({ ...endingBy(cause), interrupted: "n1 has ended" });
+
+    expect(unknown.map((reason) => reason.cause).slice(0, 2)).toEqual([cause, "cut-short"]);
+    expect(owner).toBe("system");
+  },
+);

@@ -81,7 +81,7 @@ export { hasSessions } from "./consistency/has-sessions.js";
 export { implies } from "./transactions/common/levels.js";
 export * from "./transactions/result.js";
 export * from "./check-transactions.js";
-export { adviceOf, causeOf, causes, ownerOf, unknownReason, type Cause, type Owner } from "./common/causes.js";
+export { adviceOf, causeOf, causes, isDeath, ownerOf, unknownReason, type Cause, type Owner } from "./common/causes.js";
 export { withCommonestError } from "./common/errors.js";
 export { withoutSymptoms } from "./strength/diagnosis.js";
 export { unwrittenValuesIn } from "./observation/unwritten-values.js";

@@ -5,7 +5,7 @@ import { CommanderError } from "commander";
 import { resultsOfError, withLogTail } from "../campaign/index.js";
 import { unknownReason } from "../checker/index.js";
 import { messageOf } from "../common/index.js";
-import { failure, failureOf, type ExitCode, type Failure } from "../run/index.js";
+import { failure, failureOf, suspicionOfError, type ExitCode, type Failure } from "../run/index.js";
 import { ClusterError } from "../cluster/index.js";
 import { Interrupted, LeftAtOnce } from "./interrupt.js";
 import type { CommandTerminal } from "./terminal.js";
@@ -46,9 +46,8 @@ export function printError(error: unknown, terminal: CommandTerminal): ExitCode 
 
   // If the user's module, the system or the machine has failed, a test was attempted, and its verdict is unknown.
   const isUnknown = code === "module" || code === "system" || code === "machine";
-  const verdict = isUnknown
-    ? { valid: "unknown", unknown: [{ ...unknownReason("cut-short", message), advice: hint ?? undefined }] }
-    : {};
+  const cutShort = { ...unknownReason("cut-short", message), advice: hint ?? undefined };
+  const verdict = isUnknown ? { valid: "unknown", unknown: [suspicionOfError(error, message) ?? cutShort] } : {};
   terminal.fail({ ...verdict, error: { code, message, hint, ...(logTail.length === 0 ? {} : { log_tail: logTail }) } });
 
   try {

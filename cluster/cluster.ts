@@ -1,6 +1,6 @@
 // The contract of a cluster: the running nodes of one run, and what can be done to them. It takes the place of Jepsen's
 // control connection, `Net` and `OS`. Local processes, containers and the simulation each implement it.
-import type { Checker } from "../checker/index.js";
+import type { Checker, UnknownReason } from "../checker/index.js";
 import type { JsonValue, ProcessStatus, RefusedConnection } from "../history/index.js";
 import type { CapabilityName } from "./capabilities.js";
 import type { Clients } from "./clients.js";
@@ -151,7 +151,7 @@ export type ClusterEvent =
       readonly lastWords?: LastWords | undefined;
       /** A cause outside of Minos and the node, if the container engine has reported one. */
       readonly outside?: "out-of-memory" | "signal" | undefined;
-      /** Present if the exit says nothing about the system, so that it makes the run unknown instead of invalid. */
+      /** Present if the exit need not be a crash, so that it makes the run unknown instead of invalid. */
       readonly unknown?: UnknownEnd;
       /** The node expects a supervisor to restart it after such an exit, so the cluster starts it again. */
       readonly restarts?: true;
@@ -245,6 +245,12 @@ export function requireBooted<T>(resource: T | null | undefined, name: string): 
 
 /** The system under test cannot be tested: a node did not boot, or a client broke its contract. */
 export class SystemFailed extends ClusterError {}
+
+/** A node has ended by itself during the boot. Unlike any other failure of a boot, that makes its run a suspect. */
+export class EndedAtBoot extends SystemFailed {
+  /** The known bug that explains the end, if there is one. */
+  known: UnknownReason["known"];
+}
 
 /** A client broke its contract in a way that leaves the run without an honest history. */
 export class ClientFailed extends SystemFailed {}

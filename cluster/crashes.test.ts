@@ -23,6 +23,10 @@ const worker = { ...line, process: { program: "db", code: 1, signal: null } };
 const segfault = { ...line, process: { program: "db", code: null, signal: "SIGSEGV" } };
 const policy: Evidence = { restartPolicy: "always", isDuringFault: true };
 const job: Evidence = { isDeclaredServer: false, hasListened: false };
+const shortage: Evidence = { lackedMemory: true };
+const suspect = "unexplained-end";
+const portTaken = "OSError: [Errno 98] Address already in use";
+const lastly = (...lines: string[]) => ({ lastWords: { line: lines.at(-1) ?? "", lines, ageMs: 0 } });
 const companion = (code: number) => saying(`minos: companion 1 ended with code ${code}`);
 
 test.for<[string, NodeEnd, Evidence, string]>([
@@ -31,18 +35,26 @@ test.for<[string, NodeEnd, Evidence, string]>([
   ["any end after an injected error", exit("SIGABRT", saying("ENOSPC")), { hasReason: true }, "expected"],
   ["an exit after a disk was full", exit("SIGBUS"), { fullDisk: "no room", mayExit: true }, "disk-full"],
   ["a panic after a disk was full", line, { fullDisk: "no room" }, "disk-full"],
-  ["a full disk that only the log shows", exit(1, saying("write: No space left on device")), {}, "disk-full"],
-  ["a panic just after such a line", line, { recentLog: "ENOSPC\npanic: bad index\n" }, "disk-full"],
+  ["a full disk that only the log shows", exit(1, saying("write: No space left on device")), {}, suspect],
+  ["a panic just after such a line", line, { recentLog: "ENOSPC\npanic: bad index\n" }, suspect],
   ["a warning long before the end", exit("SIGSEGV", saying("mlock: ENOMEM")), { recentLog: "" }, "violation"],
   ["a quote of an error that Minos injected", exit(1, saying("ENOSPC")), { wereErrorsInjected: true }, "violation"],
-  ["an exit after the kernel killed a child", exit(1, { outside: "out-of-memory" }), {}, "out-of-memory"],
-  ["a failed allocation", exit(2, saying("fatal error: runtime: out of memory")), {}, "out-of-memory"],
-  ["SIGKILL", exit("SIGKILL"), { mayExit: true }, "killed-from-outside"],
-  ["SIGTERM behind a shell", exit(143), {}, "killed-from-outside"],
+  ["a kill at the container's own limit", exit(1, { outside: "out-of-memory" }), {}, suspect],
+  ["that kill on a machine without memory", exit(1, { outside: "out-of-memory" }), shortage, "out-of-memory"],
+  ["a failed allocation", exit(2, saying("fatal error: runtime: out of memory")), {}, suspect],
+  ["a failed allocation on a machine without memory", exit(1, saying("mmap: ENOMEM")), shortage, "out-of-memory"],
+  ["SIGKILL on a machine without memory", exit("SIGKILL"), shortage, "out-of-memory"],
+  ["a mistake on a machine without memory", exit(2, panic), shortage, "violation"],
+  ["SIGKILL", exit("SIGKILL"), { mayExit: true }, suspect],
+  ["SIGTERM behind a shell", exit(143), {}, suspect],
+  ["docker kill", exit("SIGKILL", { outside: "signal" }), {}, "killed-from-outside"],
+  ["a port that is taken in the first start", exit(1, lastly(portTaken)), { competesForPorts: true }, "test-failed"],
+  ["the same error after a restart", exit(1, lastly(portTaken)), {}, "violation"],
+  ["a mistake after that error", exit(1, lastly(portTaken, "NameError: x")), { competesForPorts: true }, "violation"],
   ["docker stop", exit(0, { outside: "signal" }), {}, "killed-from-outside"],
-  ["a handled SIGTERM", exit(0, saying("Received SIGTERM scheduling shutdown")), {}, "killed-from-outside"],
+  ["a handled SIGTERM", exit(0, saying("Received SIGTERM scheduling shutdown")), {}, suspect],
   ["the kill by a companion that has failed", exit("SIGKILL", companion(1)), {}, "violation"],
-  ["the kill by a companion that was killed", exit("SIGKILL", companion(137)), {}, "killed-from-outside"],
+  ["the kill by a companion that was killed", exit("SIGKILL", companion(137)), {}, suspect],
   ["an end after a part of the test failed", line, { failure: { cause: "test-failed", why: "x" } }, "test-failed"],
   ["a code under a restart policy during a fault", exit(3), policy, "may-exit-by-design"],
   ["the same without a fault", exit(3), { ...policy, isDuringFault: false }, "violation"],
@@ -75,7 +87,7 @@ test.for<[string, NodeEnd, Evidence, string]>([
   ["a panic after an interrupted call", line, { interruptedCall: "recently" }, "call-interrupted"],
   ["an abort right after an interrupted call", exit("SIGABRT"), { interruptedCall: "at-exit" }, "call-interrupted"],
   ["a panic whose exit interrupts other threads", exit(2, panic), { interruptedCall: "at-exit" }, "violation"],
-  ["EINTR behind an interceptor", exit(1, saying("fsync: EINTR")), { interruptedCall: "not-seen" }, "call-interrupted"],
+  ["EINTR behind an interceptor", exit(1, saying("fsync: EINTR")), { interruptedCall: "not-seen" }, suspect],
   ["EINTR without an interceptor", exit(1, saying("fsync: EINTR")), {}, "violation"],
   ["another exit behind an interceptor", exit(1), { interruptedCall: "not-seen" }, "violation"],
   ["mayExit after an interrupted call", exit(3), { mayExit: true, interruptedCall: "recently" }, "expected"],

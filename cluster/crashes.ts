@@ -2,12 +2,14 @@
 //
 // Such an end is a crash, and so a violation, only if nothing else explains it. `judgeEnd` tries these in turn:
 // 1. Minos gave the node a reason, such as an injected disk error. The end is expected.
-// 2. The machine caused it, for example by a full disk or an OOM kill. The run is unknown.
-// 3. The node ends by design, or is a job: a service that does one task, such as a migration, and then exits. The end
+// 2. Minos has measured that the machine caused it, for example by a full disk. The run is unknown.
+// 3. Only the node's own log, its signal or its own limit points to the machine. The run is a suspect, because a bug
+//    can ask for too much memory, or send its own process a signal.
+// 4. The node ends by design, or is a job: a service that does one task, such as a migration, and then exits. The end
 //    is expected, or unknown if that is only a guess.
-// 4. The interceptor caused it. That is a helper process of Minos, which holds back system calls of the node so that a
+// 5. The interceptor caused it. That is a helper process of Minos, which holds back system calls of the node so that a
 //    fault can strike just before them (cluster/real/interceptor/). The run is unknown.
-// 5. The node has started with network state that Minos could not reset, such as an old socket at its port. The run is
+// 6. The node has started with network state that Minos could not reset, such as an old socket at its port. The run is
 //    unknown.
 // 6. The node has given up over a connection that Minos had refused it (kubernetes/firewall/). The run is unknown.
 //
@@ -25,7 +27,7 @@ export interface ExitStatus {
   readonly signal: string | null;
 }
 
-/** Why an exit or a panic says nothing about the system, and so makes the run unknown. */
+/** Why an exit or a panic need not be a crash, and so makes the run unknown. */
 export type UnknownEnd = {
   readonly cause: Cause;
   /** A clause that completes "… because". */
@@ -38,7 +40,7 @@ export interface Evidence {
   readonly hasReason?: boolean;
   /**
    * Minos has injected errors into disks earlier in the run. A log line about a full disk may then quote such an error,
-   * so it does not show that the machine's disk is full.
+   * so it is no reason to doubt a crash.
    */
   readonly wereErrorsInjected?: boolean;
   /** What the node has logged in its last seconds. Default: its last line. */
@@ -47,6 +49,10 @@ export interface Evidence {
   readonly failure?: UnknownEnd | undefined;
   /** A clause that says which disk of the node has run out of space or inodes, if one has. */
   readonly fullDisk?: string | undefined;
+  /** In the last seconds, the machine had hardly any memory left, and the node had not used it up itself. */
+  readonly lackedMemory?: boolean;
+  /** The node is in its first start, and other programs of the machine can take the ports that it needs. */
+  readonly competesForPorts?: boolean;
   /**
    * Whether a signal has interrupted a system call of the node while the interceptor held that call. The call then
    * fails with EINTR, which it might never do without Minos. Absent if the node's calls cannot fail in this way.
@@ -80,7 +86,7 @@ export type Judgement =
   | { readonly is: "unknown"; readonly unknown: UnknownEnd; readonly restarts?: true }
   | { readonly is: "violation" };
 
-/** Signals that come from outside, and not from a bug in the program. The last two enforce limits of the machine. */
+/** Signals that usually come from outside of the program. The last two enforce limits of the machine. */
 const outsideSignals = ["SIGKILL", "SIGTERM", "SIGINT", "SIGHUP", "SIGQUIT", "SIGXCPU", "SIGXFSZ"] as const;
 /** Signals that a bug in the program raises. */
 const fatalSignals = ["SIGSEGV", "SIGBUS", "SIGILL", "SIGFPE", "SIGABRT", "SIGTRAP", "SIGSYS"] as const;
@@ -95,8 +101,8 @@ export function signalOfExitCode(code: number): string | null {
   return Object.entries(constants.signals).find(([, number]) => number === code - 128)?.[0] ?? null;
 }
 
-// The next four patterns match lines of a node's log. The log is the only evidence of trouble that Minos cannot observe
-// itself, such as a full disk that it does not watch, or a stop signal that the node has caught.
+// The next four patterns match lines of a node's log. They hint at trouble that Minos may not have observed, such as a
+// full disk that it does not watch. Such a hint turns a crash into a suspect, and never excuses it.
 const noSpace = /\b(?:ENOSPC|EDQUOT)\b|no space left on device|dis[ck] quota exceeded/i;
 const noMemory = /\bENOMEM\b|cannot allocate memory|^fatal error: runtime: out of memory/im;
 const handledSignal =
@@ -106,6 +112,8 @@ const handledSignal =
  * notice an interruption if the signal arrives just as it lets the call go on.
  */
 const interrupted = /\bEINTR\b|interrupted system call/i;
+/** Matches the error of a `bind` to a port that is taken. */
+const addressInUse = /\bEADDRINUSE\b|\bAddrInUse\b|address (?:already )?in use/i;
 /** The line that the start script logs when a further program of the node (`Launch.companions`) has ended. */
 const companionEnd = /^minos: companion \d+ ended with code (\d+)$/;
 
@@ -117,12 +125,14 @@ const codesOfPanics: ReadonlySet<number | null> = new Set([1, 2, 101]);
 
 const violation = { is: "violation" } as const;
 const unknown = (cause: Cause, why: string) => ({ is: "unknown", unknown: { cause, why } }) as const;
+const unexplained = (why: string) => unknown("unexplained-end", why);
 
 /** Judges an end that Minos did not ask for. */
 export function judgeEnd(end: NodeEnd, evidence: Evidence): Judgement {
   if (evidence.hasReason === true) return { is: "expected", as: "reason" };
   return (
     byMachine(end, evidence) ??
+    byUnconfirmedHint(end, evidence) ??
     byDesign(end, evidence) ??
     byInterceptor(end, evidence) ??
     byLeftovers(evidence) ??
@@ -138,24 +148,44 @@ export function judgeEnd(end: NodeEnd, evidence: Evidence): Judgement {
 const lastOutputOf = (end: NodeEnd, { recentLog }: Evidence): string =>
   (end.type === "panic" ? [end.line, recentLog] : [end.panic?.line, recentLog ?? end.logTail.at(-1)]).join("\n");
 
-/** Judges an end that the machine or someone outside of Minos has caused. Returns null for any other end. */
+/** Judges an end that the machine or someone outside of Minos is known to have caused. Returns null for any other end. */
 function byMachine(end: NodeEnd, evidence: Evidence): Judgement | null {
-  const { failure, fullDisk, wereErrorsInjected = false } = evidence;
-  const output = lastOutputOf(end, evidence);
+  const { failure, fullDisk, lackedMemory, competesForPorts } = evidence;
+  const exit = end.type === "exited" ? end : undefined;
+  const wasKilled = exit !== undefined && (exit.outside === "out-of-memory" || statusOf(exit).signal === "SIGKILL");
 
   if (fullDisk !== undefined) return unknown("disk-full", fullDisk);
-  if (!wereErrorsInjected && noSpace.test(output)) return unknown("disk-full", "its disk had no room, as its log says");
-  if (end.type === "exited" && end.outside === "out-of-memory")
-    return unknown("out-of-memory", "the kernel killed one of its processes for lack of memory");
-  if (noMemory.test(output)) return unknown("out-of-memory", "the machine gave it no more memory, as its log says");
+  if (lackedMemory === true && (wasKilled || noMemory.test(lastOutputOf(end, evidence))))
+    return unknown("out-of-memory", "the machine had run out of memory");
   if (failure !== undefined) return { is: "unknown", unknown: failure };
+  if (exit === undefined) return null;
+
+  if (exit.outside === "signal")
+    return unknown("killed-from-outside", "its container was stopped by someone else than Minos");
+
+  // A port may be taken only for a moment, as by an outgoing connection, and Minos cannot measure that afterwards. So
+  // this is the one case in which the node's word counts, and only if that error is the very one that has ended it.
+  const isPortTaken = addressInUse.test(exit.lastWords?.line ?? "") && fatalSignalOf(exit) === undefined;
+  return competesForPorts === true && isPortTaken ? unknown("test-failed", "a port that it needs was taken") : null;
+}
+
+/** Judges an end that looks like the machine's doing, although Minos has not measured that. Returns null for any other. */
+function byUnconfirmedHint(end: NodeEnd, evidence: Evidence): Judgement | null {
+  const output = lastOutputOf(end, evidence);
+
+  if (evidence.wereErrorsInjected !== true && noSpace.test(output))
+    return unexplained("its log speaks of a full disk, although Minos has seen none");
+  if (end.type === "exited" && end.outside === "out-of-memory")
+    return unexplained("the kernel killed one of its processes for lack of memory, probably at the node's own limit");
+  if (noMemory.test(output))
+    return unexplained("its log speaks of a lack of memory, although Minos has seen none on the machine");
   if (end.type === "panic") return null;
 
   const { code, signal } = statusOf(end);
   if (outsideSignals.some((outsideSignal) => outsideSignal === signal))
-    return unknown("killed-from-outside", `it got ${signal}, which Minos did not send`);
-  const isStopped = end.outside === "signal" || (code === 0 && handledSignal.test(end.logTail.join("\n")));
-  return isStopped ? unknown("killed-from-outside", "it got a stop signal that Minos did not send") : null;
+    return unexplained(`it got ${signal}, which Minos did not send, and Minos cannot see who did`);
+  const isStopped = code === 0 && handledSignal.test(end.logTail.join("\n"));
+  return isStopped ? unexplained("its log speaks of a stop signal that Minos did not send") : null;
 }
 
 /** Judges an end that is, or may be, part of the node's design. Returns null for any other end. */
@@ -205,9 +235,11 @@ function byInterceptor(end: NodeEnd, evidence: Evidence): Judgement | null {
   // A call that was interrupted at the exit may explain the exit. It cannot explain a panic, which the node had logged
   // before that.
   const isLastCall = interruptedCall === "at-exit" && end.type === "exited" && end.panic === undefined;
-  return interruptedCall === "recently" || isLastCall || interrupted.test(lastOutputOf(end, evidence))
-    ? unknown("call-interrupted", "a signal had interrupted a call of it that waited for the interceptor")
-    : null;
+  if (interruptedCall === "recently" || isLastCall)
+    return unknown("call-interrupted", "a signal had interrupted a call of it that waited for the interceptor");
+
+  if (!interrupted.test(lastOutputOf(end, evidence))) return null;
+  return unexplained("its log speaks of an interrupted call, which the interceptor may have caused without noticing");
 }
 
 /** Judges an end that may follow from network state of the node's earlier life. Returns null if there is none. */

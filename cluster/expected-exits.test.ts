@@ -56,8 +56,10 @@ test("a rule for one life ends with the next start of its node", () => {
 
 test("after a failure of the machine, the end of another node is unknown too", () => {
   const exits = new ExpectedExits();
-  exits.judge({ ...exit, outside: "out-of-memory" });
-  expect(exits.judge({ ...panic, node: nodeName("n2") })).toMatchObject([{ unknown: { cause: "out-of-memory" } }]);
+  exits.judge({ ...exit, outside: "signal" });
+  expect(exits.judge({ ...panic, node: nodeName("n2") })).toMatchObject([
+    { unknown: { cause: "killed-from-outside" } },
+  ]);
 });
 
 test("a job that has finished may fail when Minos starts it again", () => {
@@ -83,6 +85,6 @@ test("a failed assertion is excused where a panic would be no crash, and only th
   expect(judged(failed, rule)).toEqual([excused, { type: "notice", detail: 'n1 after EIO: failed assertion "a"' }]);
   expect(judged({ ...failed, line: "no space left on device" })).toMatchObject([
     { state: "excused" },
-    { type: "panic", unknown: { cause: "disk-full" } },
+    { type: "panic", unknown: { cause: "unexplained-end" } },
   ]);
 });

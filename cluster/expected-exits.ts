@@ -131,8 +131,7 @@ export class ExpectedExits {
     const restarts = judged.restarts && { restarts: judged.restarts };
     if (judged.is === "unknown") {
       const { cause, why } = judged.unknown;
-      if (isMachineFailure(judged.unknown))
-        this.#evidenceOfRun.failure ??= { cause, why: `${node} had ended before: ${why}` };
+      if (spoilsRun(judged.unknown)) this.#evidenceOfRun.failure ??= { cause, why: `${node} had ended before: ${why}` };
       return [{ ...event, ...restarts, unknown: judged.unknown }];
     }
 
@@ -158,6 +157,6 @@ export class ExpectedExits {
   }
 }
 
-/** Whether the machine or the test has failed, so that the rest of the run would say nothing about the system. */
-export const isMachineFailure = ({ cause }: UnknownEnd): boolean =>
+/** Whether the machine or the test may have failed, so that the rest of the run would prove nothing against the system. */
+export const spoilsRun = ({ cause }: UnknownEnd): boolean =>
   cause !== "may-exit-by-design" && cause !== "may-be-a-job" && cause !== "may-be-caught";

@@ -29,7 +29,7 @@ export { leaseImages, leaseOf } from "./image-lease.js";
 export { Images, repository } from "./images.js";
 export { cachedImageLabels, imageLabelsOf, label, labelsOf, nameOf, newIdentity, type RunIdentity } from "./labels.js";
 export { engineLog } from "./limits.js";
-export { ContainerLog } from "./log.js";
+export { ContainerLog, linesBeforeExit } from "./log.js";
 export { createLoopDisks } from "./loop-disks.js";
 export { packetToolFiles } from "./packet-rules.js";
 export { removeCluster } from "./remove.js";

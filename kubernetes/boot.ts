@@ -3,7 +3,7 @@
 import { text } from "node:stream/consumers";
 import { setTimeout as elapse } from "node:timers/promises";
 import type { V1Pod } from "@kubernetes/client-node";
-import { ClusterError, SystemFailed } from "../cluster/index.js";
+import { ClusterError, EndedAtBoot, SystemFailed } from "../cluster/index.js";
 import type { Installation } from "./manifests/types.js";
 import { isLasting } from "./pods/identities.js";
 import { lineOfEvent } from "./pods/logs.js";
@@ -121,11 +121,12 @@ export class Boot {
     onProgress(`waiting for Kubernetes: ${reason}${refusal === undefined ? "" : ` (${refusal.message})`}`);
   }
 
-  async #errorOf(pod: V1Pod, { message, hint, container }: Obstacle): Promise<ClusterError> {
+  async #errorOf(pod: V1Pod, { cause, message, hint, container }: Obstacle): Promise<ClusterError> {
     if (container === undefined) return new ClusterError(message, hint);
 
     const path = `${pathOf(pod)}/log?container=${container}&tailLines=${quotedLines}`;
     const log = await this.options.running.namespace.api.stream(path, AbortSignal.timeout(5_000)).then(text, () => "");
-    return new SystemFailed(message, hint, log.trimEnd().split("\n"));
+    const ErrorClass = cause === "crash" ? EndedAtBoot : SystemFailed;
+    return new ErrorClass(message, hint, log.trimEnd().split("\n"));
   }
 }

@@ -1,7 +1,8 @@
 // Says who is to blame for an error that leaves a command without a verdict, and so which exit code it gets. Only a
 // mistake of Minos itself is a crash.
 import { basename } from "node:path";
-import { BootInterrupted, ClusterError, lacksRoom, SystemFailed } from "../cluster/index.js";
+import { unknownReason, type UnknownReason } from "../checker/index.js";
+import { BootInterrupted, ClusterError, EndedAtBoot, lacksRoom, SystemFailed } from "../cluster/index.js";
 import { messageOf, UsageError } from "../common/index.js";
 import { InputTooLarge } from "../history/index.js";
 import { exitCodes } from "./exit-code.js";
@@ -29,6 +30,14 @@ export interface Failure {
   readonly message: string;
   /** What the user can do about it, if anything. */
   readonly hint: string | null;
+}
+
+/** The reason for which a run without a verdict is a suspect, or null if it is none. `message` describes the error. */
+export function suspicionOfError(error: unknown, message: string): UnknownReason | null {
+  if (!(error instanceof EndedAtBoot)) return null;
+
+  const { hint, known } = error;
+  return { ...unknownReason("unexplained-end", message), ...(hint && { advice: hint }), ...(known && { known }) };
 }
 
 export function failure(code: Failure["code"], message: string, hint: string | null = null): Failure {
@@ -86,9 +95,10 @@ export function explainBootFailure(directory: string, error: unknown, speed = 1)
     const hint = "free some space, or name a folder on another disk with --results";
     return new ClusterError(`the disk is full: ${error.message}`, hint, error.logTail);
   }
-  // The subclasses of `SystemFailed` blame the client or the description, which no speed excuses.
-  if (speed === 1 || Object.getPrototypeOf(error) !== SystemFailed.prototype) return error;
+  // The other subclasses of `SystemFailed` blame the client or the description, which no speed explains.
+  const ErrorClass = [SystemFailed, EndedAtBoot].find((candidate) => error.constructor === candidate);
+  if (speed === 1 || ErrorClass === undefined) return error;
 
   const advice = [`speed ${speed} alone may explain that, so try --speed 1`, error.hint ?? []].flat();
-  return new SystemFailed(error.message, advice.join("; "), error.logTail);
+  return new ErrorClass(error.message, advice.join("; "), error.logTail);
 }

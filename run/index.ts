@@ -65,7 +65,7 @@ export { forgetStates, sizeNames, sizesOf, type Sizes } from "./judge/states.js"
 export { afterFirstWrite } from "./prepare/prepare.js";
 export { verdictOf } from "./judge/verdict.js";
 export { watchPrefix } from "./execute/watch-prefix.js";
-export { failure, failureOf, type Failure } from "./failure.js";
+export { failure, failureOf, suspicionOfError, type Failure } from "./failure.js";
 export { maskLogs, storedLogsOf } from "./stored-runs/mask-logs.js";
 export { artifactPatterns, nodeDataOf } from "./stored-runs/node-data.js";
 export { brokenConnections, describeSuspect, isContinued, isRepeated } from "./judge/broken-connections.js";

@@ -11,7 +11,7 @@
 //
 // For example, a rule that throws at a damaged record in three of nine runs leaves six clean ones. Those three are the
 // very runs that had the bug.
-import { causeOf, type Cause, type Validity } from "../../checker/index.js";
+import { causeOf, isDeath, type Cause, type Validity } from "../../checker/index.js";
 import { suspicionOf, type RunSummary } from "./run-summary.js";
 
 export type RunKind = "clean" | "violation" | "suspect" | "unjudged" | "inconclusive" | "known bug";
@@ -37,11 +37,13 @@ export function kindOfRun(run: AccountedRun): RunKind {
   const isAccepted = findings.length > 0 && findings.every(({ known }) => known?.isAccepted === true);
   if (valid === false && !isAccepted) return "violation";
   if (findings.length > 0 && !isAccepted) return "suspect";
+  // A high speed may explain why a node has ended, but nobody has measured that.
+  if (unknown.some((reason) => reason.withheld !== undefined && isDeath(reason))) return "suspect";
   if (hasFailedChecker(run)) return "unjudged";
   if (isAccepted) return "known bug";
   if (run.cut_off !== undefined) return run.cut_off === "late" ? "inconclusive" : "unjudged";
 
-  // A real system may fail to boot once by chance. It has had no fault by then, so no violation is lost.
+  // A real system may be too slow for its boot once, or find a port taken. If a node has died, the run is a suspect.
   if (valid === undefined || error !== undefined) return error?.code === "system" ? "inconclusive" : "unjudged";
 
   // Only the decisive reason counts here, because a failure of the machine also cuts its run short.

@@ -13,6 +13,7 @@ import {
   exitCodes,
   failureOf,
   moduleErrorOf,
+  suspicionOfError,
   type Coverage,
   type ExitCode,
   type Reached,
@@ -166,5 +167,9 @@ export function summaryOfError(thrown: unknown) {
   const lastLogLines = thrown instanceof ClusterError ? thrown.logTail : [];
   const message =
     code === "crash" && thrown instanceof Error ? (thrown.stack ?? reason) : withLogTail(reason, lastLogLines);
-  return { exit_code: exitCode, summary: message, error: { code, message, ...(hint === null ? {} : { hint }) } };
+  const error = { code, message, ...(hint === null ? {} : { hint }) };
+
+  const suspicion = suspicionOfError(thrown, message);
+  const verdict = suspicion && { valid: "unknown" as const, unknown: [suspicion] };
+  return { exit_code: exitCode, summary: message, error, ...verdict };
 }

@@ -121,7 +121,7 @@ test.each([
   ["killed", timeIsUp, 2],
   ["module", timeIsUp, 2],
 ] as const)("two valid runs and an error of the kind %s, until %s, end with %i", (code, stopped, exitCode) => {
-  const failed = resultOf(2, { error: { code, message: "n1 ended while it booted" } });
+  const failed = resultOf(2, { error: { code, message: "n1 was not ready" } });
   const summary = summarise(tallyOf([resultOf(0), failed, resultOf(0)]), stopped);
   const hasFailedCase = resultsOfSummary(summary, null).cases.some(({ state }) => state === "failed");
   expect([summary.exit_code, hasFailedCase]).toEqual([exitCode, exitCode !== 0]);

@@ -9,11 +9,11 @@
 //
 // The hunt does not pass while such a find is open. A find that does not depend on time, such as a lost write in a system
 // that promises nothing about speed, stays open even after a quiet follow-up, because a rare race need not come again.
-// So does a crash, of which only the wording of a log suggests that it depends on time.
+// So does the death of a node, of which only the wording of a log suggests that it depends on time.
 //
 // A quiet follow-up counts only if the system has grown as old in it as it was at the find. A job that first runs after
 // 30 s does so after 7.5 s at speed 4, and a follow-up of 12 s says nothing about that job.
-import { getOrCreate } from "../../checker/index.js";
+import { getOrCreate, isDeath } from "../../checker/index.js";
 import { plural } from "../../common/index.js";
 import { exitCodes } from "../../run/index.js";
 import { suspicionOf } from "../batch/run-summary.js";
@@ -66,7 +66,7 @@ export function findsAtSpeed(ended: readonly DrawnRun[]): readonly FindAtSpeed[]
       summary: reason.message,
       report: result.report,
       origin,
-      depends_on_time: dependsOnTime && name !== "crash",
+      depends_on_time: dependsOnTime && !isDeath(reason),
       needed_ms: Math.ceil((cell.speed ?? 1) * (bootAllowanceMs + foundAfterMs)),
     }));
     group.runs.push(run + 1);

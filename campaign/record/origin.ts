@@ -1,6 +1,6 @@
 // Says where in a run of a hunt the cause of its failure probably lies: in which trial, of which family, and under which
 // workload. The trials are those of the violation's window (checker/explain/window.ts).
-import { failuresOf, groupBy, type UnknownReason } from "../../checker/index.js";
+import { failuresOf, groupBy, isDeath, type UnknownReason } from "../../checker/index.js";
 import { familiesOf } from "../../nemesis/index.js";
 import { suspicionOf, type RunSummary, type SeenViolation } from "../batch/run-summary.js";
 
@@ -25,6 +25,7 @@ export function decisiveFailureOf(run: Pick<EndedRun, "violations" | "unknown">)
 /** The reason that stands for a find which counts only at normal speed (docs/speed.md), if the run has one. */
 export const findAtSpeedOf = ({ unknown = [] }: Pick<EndedRun, "unknown">): UnknownReason | undefined =>
   unknown.find(({ withheld }) => withheld?.dependsOnTime === false) ??
+  unknown.find((reason) => reason.withheld !== undefined && isDeath(reason)) ??
   unknown.find(({ withheld }) => withheld !== undefined);
 
 /** The origin of a run's violation, suspicion or find at speed. Null if it has none, or has not said what it reached. */

@@ -13,6 +13,7 @@ import { transitionKinds, type TransitionKind } from "../../history/index.js";
 import type { TriedKind, Reached, ReachedRequest } from "../../run/index.js";
 import { familiesOf, familyNames, type TransitionCount, type TransitionCounts } from "../../nemesis/index.js";
 import { isStarved } from "../batch/parallel.js";
+import { suspicionOf } from "../batch/run-summary.js";
 import { requestLines, requestsOf, unfinishedAmong } from "./request-reach.js";
 import type { DrawnRun, Tally } from "./tally.js";
 
@@ -178,7 +179,7 @@ function sumTransitions(runs: readonly Reached[]): TransitionCounts {
 }
 
 function failedBootsOf(endedRuns: readonly DrawnRun[]): HuntReach["failed_boots"] {
-  const failed = endedRuns.filter(({ result }) => result.error?.code === "system");
+  const failed = endedRuns.filter(({ result }) => result.error?.code === "system" && suspicionOf(result) === null);
   return [...groupBy(failed, ({ cell }) => cell.nodes ?? null)].map(([nodes, runs]) => ({
     nodes,
     runs: runs.map(({ run }) => run + 1),
@@ -309,7 +310,8 @@ export function adviceOnTime(reach: HuntReach): readonly string[] {
 }
 
 /**
- * The lines about the runs whose cluster did not start. Such a run tests nothing, and does not fail a hunt by itself.
+ * The lines about the runs whose cluster did not start, although no node died. Such a run tests nothing, and does not fail
+ * a hunt by itself.
  */
 export function failedBootLines({ failed_boots: failedBoots }: HuntReach): readonly string[] {
   return failedBoots.flatMap(({ nodes, runs, summary }) => {

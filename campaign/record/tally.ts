@@ -16,8 +16,9 @@ import { exitCodes, knownBugsIn, sizeNames, type ExitCode, type Sizes } from "..
 import { kindOfRun, type RunKind } from "../batch/account.js";
 import { isStarved } from "../batch/parallel.js";
 import { labelOf, type RunSummary, type Untested } from "../batch/run-summary.js";
-import { cellOf, shardsOf, type Cell, type Header } from "./header.js";
+import { cellOf, isRealHunt, shardsOf, type Cell, type Header } from "./header.js";
 import { maxListed } from "./large-campaign.js";
+import { findAtSpeedOf } from "./origin.js";
 import type { Pair } from "./reach.js";
 import type { Shard } from "./shards.js";
 
@@ -255,7 +256,10 @@ export class Tally {
   /** Adds a result to the counts with a `step` of 1, or takes a replaced one out with -1. */
   #count(result: RunSummary, step: number): void {
     this.counts[result.exit_code] += step;
-    const kind = result.exit_code === exitCodes.valid ? "clean" : kindOfRun(result);
+    const ownKind = result.exit_code === exitCodes.valid ? "clean" : kindOfRun(result);
+    // A hunt follows up its finds at speed, and `summarise` counts those that stay open.
+    const isFollowedUp = ownKind === "suspect" && isRealHunt(this.header) && findAtSpeedOf(result) !== undefined;
+    const kind = isFollowedUp ? "inconclusive" : ownKind;
     this.kinds[kind] = (this.kinds[kind] ?? 0) + step;
 
     const isKnownBug = labelOf(result) === "known bug";

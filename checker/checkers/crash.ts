@@ -1,7 +1,7 @@
 // Reports each node that ended although no fault asked for it.
 //
 // Whether such an end is the node's own doing was decided during the run, by cluster/crashes.ts, and the event holds
-// the answer. An end that something else may have caused, such as the kernel's OOM killer, has a `detail.unknown`,
+// the answer. An end that something else may have caused, such as a full disk, has a `detail.unknown`,
 // and makes the verdict unknown. Any other is a violation of the class "crash". caught-panics.ts judges the panics that
 // ended no process. In a run that is faster than normal, an end that a delay may explain is unknown too (../speed.ts).
 import { isChatter, kindOfCrash, lastWordsIn } from "../../common/index.js";

@@ -61,17 +61,26 @@ export const causes = {
   "out-of-memory": {
     owner: "machine",
     code: "infrastructure",
-    meaning: "A node ended for lack of memory.",
-    advice:
-      "raise the node's memory limit, or free memory on this machine; if the node needs more and more, it has a leak",
+    meaning: "A node ended for lack of memory, while the whole machine had hardly any left.",
+    advice: "free memory on this machine, or run fewer nodes; if the nodes need more and more, they have a leak",
   },
   "killed-from-outside": {
     owner: "machine",
     code: "infrastructure",
-    meaning: "A node was ended by a signal that Minos did not send.",
+    meaning: "Docker or Kubernetes has reported that it stopped a node, and Minos had not asked for that.",
     advice:
-      "find out who sent the signal; dmesg shows whether it was the kernel's OOM killer, and docker events shows " +
-      "whether it was another user of Docker",
+      "find out who sent the signal; docker events shows whether it was another user of Docker, and the events of " +
+      "a pod show why it was evicted",
+  },
+  "unexplained-end": {
+    owner: "system",
+    code: "node-ended",
+    meaning:
+      "A node died while its cluster booted. Or it ended as if the machine had failed, by a stop signal or for lack " +
+      "of memory or space, but Minos has measured no such failure.",
+    advice:
+      "minos logs --errors shows the node's last words; if it has hit its memory limit without a leak, raise that " +
+      "limit; dmesg shows whether the kernel's OOM killer has sent a SIGKILL",
   },
   "call-interrupted": {
     owner: "setup",
@@ -114,7 +123,7 @@ export const causes = {
     advice: "find out what ended the run early, and repeat the run so that it reaches its end",
   },
   "may-be-a-job": {
-    owner: "setup",
+    owner: "system",
     code: "node-ended",
     meaning:
       "A node ended with code 0, and was never seen to listen on a port. It may be a job, such as a migration, that " +
@@ -486,6 +495,12 @@ export const causeOf = ({ cause, code }: Pick<UnknownReason, "cause" | "code">):
 
 /** Who must act on this reason. The owner of a run's first reason is the owner of the run. */
 export const ownerOf = (reason: Pick<UnknownReason, "cause" | "code">): Owner => causes[causeOf(reason)].owner;
+
+/** Whether the reason says that a node may have died by itself, or stands for such a death in a run at speed. */
+export function isDeath(reason: UnknownReason): boolean {
+  const name = reason.withheld?.class ?? causeOf(reason);
+  return name === "crash" || (Object.hasOwn(causes, name) && causes[name as Cause].code === "node-ended");
+}
 
 /** What a user can do so that the next run does not have this reason. */
 export function adviceOf(reason: UnknownReason): string {

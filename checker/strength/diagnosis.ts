@@ -21,7 +21,8 @@ import {
 } from "../../history/index.js";
 import { nodesBehindOutage } from "../checkers/not-back.js";
 import { keysWritten } from "../common/access.js";
-import { adviceOf, causeOf, causesFirst, ownerOf, ranksAbove, unknownReason, type Cause } from "../common/causes.js";
+import { adviceOf, causeOf, causesFirst, isDeath, ownerOf, ranksAbove, unknownReason } from "../common/causes.js";
+import type { Cause } from "../common/causes.js";
 import { commonestError } from "../common/errors.js";
 import { startOfPhase } from "../common/events.js";
 import type { FaultSpan } from "../common/faults.js";
@@ -131,8 +132,12 @@ export function diagnose(
 /**
  * Moves the reason that decides whose problem the run is to the front. That is the deepest cause, unless some reason
  * points to the system. Such a reason then leads, but not if the system never worked, or something else explains it.
+ * The death of a node always leads, because `judgeEnd` (cluster/crashes.ts) has already looked for all that can excuse it.
  */
 function withDecisiveFirst(reasons: readonly UnknownReason[], run: PackedRun): readonly UnknownReason[] {
+  const death = reasons.find(isDeath);
+  if (death !== undefined) return [death, ...reasons.filter((reason) => reason !== death)];
+
   // An upgrade ends when the node names its new version, so a wrong version is enough to keep that fault from ending.
   const hasOldVersion = reasons.some((reason) => causeOf(reason) === "old-version");
   const suspicion = reasons.find(

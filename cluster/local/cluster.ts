@@ -10,6 +10,7 @@ import {
   requireBooted,
   operatingSystem,
   peerPortsOf,
+  SystemFailed,
   RealCluster,
   reportingFailure,
   withoutImage,
@@ -79,6 +80,7 @@ class LocalCluster extends RealCluster<NodeProcess, LinkMesh<NodeName>> {
     onError: (error) => this.emit({ type: "proxy-died", detail: `callers cannot be identified: ${String(error)}` }),
   });
   #ports: PortPlan | null = null;
+  #hasBooted = false;
   /** The record of the run's processes on disk. */
   #registration: RunProcesses | null = null;
   readonly #servers: RunningProxyServer[] = [];
@@ -94,6 +96,26 @@ class LocalCluster extends RealCluster<NodeProcess, LinkMesh<NodeName>> {
     this.#callers = new Callers(this.#os, (lookup) =>
       Promise.all([...this.realNodes].map(async ([node, member]) => [node, await member.pids(lookup)] as const)),
     );
+    this.exits.addEvidence(() => ({ competesForPorts: !this.#hasBooted }));
+  }
+
+  override async boot(signal: AbortSignal): Promise<BootReport> {
+    try {
+      const report = await super.boot(signal);
+      this.#hasBooted = true;
+      return report;
+    } catch (error) {
+      if (error instanceof SystemFailed) await this.#reportTakenPorts();
+      throw error;
+    }
+  }
+
+  /** The teardown has ended all processes of the nodes, so whatever still listens at their ports is another program. */
+  async #reportTakenPorts(): Promise<void> {
+    const ports = this.#ports === null ? [] : this.nodes.flatMap((node) => this.#portsOf(node));
+    const listeners = await this.#os.listeners(ports).catch(() => []);
+    if (listeners.length > 0)
+      this.emit({ type: "notice", detail: "another program listens at a port of a node", cause: "test-failed" });
   }
 
   protected async launch(signal: AbortSignal): Promise<BootReport["details"]> {

@@ -130,6 +130,11 @@ export class NodeProcesses {
     return this.#listeningInodes.some((inode) => !inodes.has(inode));
   }
 
+  /** The memory that the known processes hold. */
+  residentBytes(): number {
+    return [...this.#processes.keys()].reduce((sum, pid) => sum + (readProcess(pid)?.residentBytes ?? 0), 0);
+  }
+
   get haveAllEnded(): boolean {
     return this.#hasFoundAny && this.#processes.size === 0;
   }

@@ -1,7 +1,7 @@
 // Gathers evidence about a real node while it runs, so that cluster/crashes.ts can judge its exit. By the time of the
 // exit the evidence may be gone: a full disk may have room again, and a supervisor may have replaced a process.
 //
-// A `NodeWatch` follows the node's log and assertions, checks its disks, and tracks its processes
+// A `NodeWatch` follows the node's log and assertions, checks its disks and the machine's memory, and tracks its processes
 // (node-processes.ts). Their exit statuses (exits/) reveal the crashes that the node's supervisor would hide.
 // If a node is designed to exit and be restarted from outside, the watch restarts it.
 import { basename, join } from "node:path";
@@ -17,14 +17,17 @@ import { lacksRoom } from "./disk-room.js";
 import type { ExitFeed } from "./exits/exit-feed.js";
 import { LogFollower, poll } from "./log-follower.js";
 import { logFile, LogTimes, logTimesFile, steadyUnixMs } from "./log-times.js";
+import { lacksMemory } from "./memory-room.js";
 import { NetworkLeftovers } from "./network-leftovers.js";
 import { NodeProcesses } from "./node-processes.js";
 import type { RealNode } from "./real-node.js";
 
 /** The delay before Minos restarts a node that is designed to be restarted from outside. */
 const restartAfterMs = 500;
-/** The interval between two checks of the disks and of the known servers. */
+/** The interval between two checks of the disks, the memory and the known servers. */
 const disksEveryMs = 250;
+/** A lack of memory explains an end that is reported within this time. The end itself frees memory again. */
+const shortageCountsForMs = 5_000;
 /**
  * The first interval between two searches for servers. A search is costly, and most servers start early, so the
  * interval doubles after each search.
@@ -64,6 +67,8 @@ export class NodeWatch {
   #hasListened: boolean | undefined;
   /** The message about the first disk that was seen full. */
   #fullDisk: string | undefined;
+  /** When the machine was last seen to be short of memory. */
+  #lackedMemoryAtMs = -Infinity;
   #stopPolling = (): void => undefined;
   #stopFollowingExits = (): void => undefined;
   /** A time before the start of the node's current or next life. */
@@ -107,6 +112,7 @@ export class NodeWatch {
     this.#checkDisks();
     return {
       fullDisk: this.#fullDisk,
+      lackedMemory: steadyUnixMs() - this.#lackedMemoryAtMs < shortageCountsForMs,
       hasListened: this.#hasListened,
       recentLog: this.log.recent,
       networkLeftovers: this.networkLeftovers.excuse,
@@ -199,6 +205,7 @@ export class NodeWatch {
     if (nowMs >= due.disksMs) {
       due.disksMs = nowMs + disksEveryMs;
       this.#checkDisks();
+      if (!this.#isRemote && lacksMemory(() => this.#processes.residentBytes())) this.#lackedMemoryAtMs = nowMs;
       this.#updateProcesses();
     }
 

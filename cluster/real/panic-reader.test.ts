@@ -56,6 +56,7 @@ test.for<[string, string, Status, Partial<ProcessEnd>, string]>([
   ["SIGSEGV in the first start", "", "SIGSEGV", starting, "crash"],
   ["a panic of Go in the first start", go, 2, starting, "crash"],
   ["a server's uncaught exception in the first start", uncaught, 1, starting, "crash"],
+  ["an uncaught mistake in the first start, before any port is open", uncaught, 1, { stage: "starting" }, "crash"],
   ["a server's unseen end after a panic", rust, null, server, "doubtful"],
   ["a fork's unseen end after a caught exception", caught, null, {}, "warning"],
 ])("%s: $4", ([, log, status, more, outcome]) => {

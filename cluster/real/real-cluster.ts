@@ -12,7 +12,7 @@ import { clockRateOf } from "../../history/index.js";
 import { askStatus, Readiness } from "../clients/ask-status.js";
 import { assertCapable, neededForShape, type CapabilityName, type UnsupportedReasons } from "../capabilities.js";
 import type { Clients, ClientSite } from "../clients.js";
-import { BootInterrupted, ClusterError, requireBooted, SystemFailed } from "../cluster.js";
+import { BootInterrupted, ClusterError, EndedAtBoot, requireBooted, SystemFailed } from "../cluster.js";
 import type { BootReport, Cluster, ClusterEvent, ClusterOptions, TeardownReport } from "../cluster.js";
 import type { Evidence } from "../crashes.js";
 import { exitOnDamage, isRewritten, withoutLog, type DiskState } from "../damage.js";
@@ -486,7 +486,7 @@ export abstract class RealCluster<Node extends RealNode, Proxies extends LinkPro
       const { state } = await member.observe();
       if (state === "exited") {
         const ending = await member.ending();
-        throw new SystemFailed(`${node} ended while it booted (${ending})`, hint, await member.log.tail());
+        throw new EndedAtBoot(`${node} ended while it booted (${ending})`, hint, await member.log.tail());
       }
       if (signal.aborted)
         throw readiness.error(node, this.clusterOptions.system.timing.bootTimeoutMs, hint, await member.log.tail());

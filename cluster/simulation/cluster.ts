@@ -7,6 +7,7 @@ import {
   linkName,
   neededForShape,
   unsupportedBySystem,
+  EndedAtBoot,
   SystemFailed,
   SystemMembers,
 } from "../index.js";
@@ -90,7 +91,7 @@ export class SimulatedCluster implements Cluster {
       world.nodes.find(({ node }) => node?.status().ready !== true)?.name;
     while (firstUnready() !== undefined) {
       const dead = world.nodes.find((node) => !node.alive);
-      if (dead !== undefined) throw new SystemFailed(`${dead.name} ended while it booted`, null, world.log(dead.name));
+      if (dead !== undefined) throw new EndedAtBoot(`${dead.name} ended while it booted`, null, world.log(dead.name));
       if (world.queue.nowNs - beganNs > bootLimitNs)
         throw new SystemFailed(`${firstUnready()} was not ready after ${bootLimitNs / 1e9} simulated seconds`);
 

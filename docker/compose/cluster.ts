@@ -9,20 +9,22 @@ import { totalmem } from "node:os";
 import { resolve } from "node:path";
 import { setTimeout as elapse } from "node:timers/promises";
 import type Docker from "dockerode";
-import { allOrFirstError, deferred, unlessAborted, type Deferred } from "../../common/index.js";
+import { allOrFirstError, deferred, messageOf, unlessAborted, type Deferred } from "../../common/index.js";
 import {
+  certainCrashOf,
   ClusterError,
   requireBooted,
   RealCluster,
   RequestKinds,
   RequestTrace,
   serviceLog,
+  signalOfExitCode,
 } from "../../cluster/index.js";
 import type { Address, BootReport, ClusterEvent, ClusterOptions, NodeName, NodeStatus } from "../../cluster/index.js";
 import type { Evidence, Inspection, Packets, Processes, RelayTo, Resources } from "../../cluster/index.js";
 import type { Traffic, WatchedContainer } from "../../cluster/index.js";
 import { connectEngine, ContainerLog, createLoopDisks, endsContainer, EngineEvents, Images } from "../index.js";
-import { inspectContainer, newIdentity, readEngine, removeCluster } from "../index.js";
+import { inspectContainer, linesBeforeExit, newIdentity, readEngine, removeCluster } from "../index.js";
 import type { ContainerEvent, RunIdentity, RunInEngine } from "../index.js";
 import { behindBoots, oldMemoryOf } from "./boots.js";
 import { startIn, argsOf } from "./client-service.js";
@@ -306,6 +308,18 @@ export class ComposeCluster extends RealCluster<ServiceNode, FilteredLinks> {
     if (State.Restarting) await this.#resetNetwork(node);
   }
 
+  /** Reports a mistake or a fatal signal during the boot, which the node's restart policy would hide. */
+  async #reportCrashDuringBoot({ node: name, containerId, exitCode }: ContainerEvent): Promise<void> {
+    const node = this.nodes.find((candidate) => candidate === name);
+    if (node === undefined || exitCode === null || exitCode === 0) return;
+
+    const container = requireBooted(this.#docker, "an engine").getContainer(containerId);
+    const lines = await linesBeforeExit(container, node);
+    const signal = signalOfExitCode(exitCode);
+    const crash = certainCrashOf(node, { program: node, code: signal === null ? exitCode : null, signal }, lines);
+    if (crash !== null) this.emit(crash);
+  }
+
   async #resetNetwork(node: NodeName): ReturnType<typeof resetAfterExit> {
     const result = await resetAfterExit(this.options.project.model, node, this.#filterOf);
     await this.#redirects.restoreAfterReset(node);
@@ -525,9 +539,13 @@ export class ComposeCluster extends RealCluster<ServiceNode, FilteredLinks> {
 
     const hasServiceFailed = action === "die" && role === "service" && exitCode !== 0;
     if (this.stage === "booting" && hasServiceFailed) this.#failBootIfStuck(node ?? "", event).catch(() => undefined);
-    // If this reset fails, the filter has ended, and the boot reports that.
-    if (this.stage === "booting" && action === "die" && role === "node")
+    if (this.stage === "booting" && action === "die" && role === "node") {
+      // If this reset fails, the filter has ended, and the boot reports that.
       this.#resetDuringBoot(event).catch(() => undefined);
+      this.#reportCrashDuringBoot(event).catch((error: unknown) =>
+        this.emit({ type: "output", line: `${node} ended while it booted, and its log is lost: ${messageOf(error)}` }),
+      );
+    }
     // Until all services are ready, `startProject` notices each exit itself.
     if (this.stage === "torn-down" || this.#hosts.size === 0) return;
 

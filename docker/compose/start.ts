@@ -7,7 +7,14 @@ import { join } from "node:path";
 import { setTimeout as elapse } from "node:timers/promises";
 import type Docker from "dockerode";
 import { allOrFirstError, withLimit } from "../../common/index.js";
-import { ClusterError, maskedLines, requireBooted, serviceLog, SystemFailed } from "../../cluster/index.js";
+import {
+  ClusterError,
+  EndedAtBoot,
+  maskedLines,
+  requireBooted,
+  serviceLog,
+  SystemFailed,
+} from "../../cluster/index.js";
 import { callEngine, ContainerLog, inspectContainer, label, type RunInEngine } from "../index.js";
 import type { Model } from "./file/model.js";
 import { allAwaited, keyOf, nextWave } from "./file/order.js";
@@ -39,6 +46,9 @@ interface ProjectContainer {
   readonly isFilter: boolean;
   readonly container: Docker.Container;
 }
+
+/** A service may exit this often while it waits for the others. If it ends more often and never gets ready, it has died. */
+const maxOrdinaryRestarts = 3;
 
 /** Rejects with SystemFailed if a service ends or stays unhealthy, and else with ClusterError. */
 export async function startProject(options: StartOptions): Promise<StartedProject> {
@@ -171,7 +181,11 @@ function waitUntil(
       }
 
       signal.throwIfAborted();
-      if (limited.aborted) throw await failureOf(start, found, `${late} (x-minos.boot_timeout): ${obstacle}`);
+      if (limited.aborted) {
+        const error = await failureOf(start, found, `${late} (x-minos.boot_timeout): ${obstacle}`);
+        const keepsEnding = error instanceof SystemFailed && inspection.RestartCount > maxOrdinaryRestarts;
+        throw keepsEnding ? new EndedAtBoot(error.message, error.hint, error.logTail) : error;
+      }
       await elapse(healthEveryMs);
     }
   });
@@ -200,10 +214,10 @@ async function failureOf(
 }
 
 /** Returns the error for a service that has exited during the boot. `log` is the path of its log. */
-export function endedAtBoot(name: string, code: number, log: string, tail: readonly string[]): SystemFailed {
+export function endedAtBoot(name: string, code: number, log: string, tail: readonly string[]): EndedAtBoot {
   const advice =
     code === 0 ? `if it is a job that ends by design, add --exclude ${name} or list it in x-minos.exclude; ` : "";
-  return new SystemFailed(`${name} ended while it booted (code ${code})`, `${advice}its log is ${log}`, tail);
+  return new EndedAtBoot(`${name} ended while it booted (code ${code})`, `${advice}its log is ${log}`, tail);
 }
 
 /** Finds the cause of a failed `docker compose up`. Compose's own message names no log, and at times no service. */

@@ -44,13 +44,22 @@ test("a kill by Minos is no failure", async () => {
   expect(types).toEqual([]);
 });
 
-test("a failure during the boot is not reported later", async () => {
+test("a fatal signal in a sidecar counts during the boot too", async () => {
   const { others, showExit, types } = setUp();
 
   others.isBooting = true;
   await showExit(139, db);
+
+  expect(types).toEqual(["panic"]);
+});
+
+test("an error code during the boot is ordinary, and is not reported later", async () => {
+  const { others, showExit, types } = setUp();
+
+  others.isBooting = true;
+  await showExit(1, db);
   others.isBooting = false;
-  await showExit(139, db);
+  await showExit(1, db);
 
   expect(types).toEqual([]);
 });

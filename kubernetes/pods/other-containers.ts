@@ -3,8 +3,8 @@
 // A sidecar of a node counts as a process inside that node, and so can crash. A pod that is no node is not under test, so
 // its failure is only a warning.
 import type { V1ContainerStatus, V1Pod } from "@kubernetes/client-node";
-import { fatalSignalOf, PanicReader, type ClusterEvent, type NodeName } from "../../cluster/index.js";
-import { describeProcessEnd, type ProcessStatus } from "../../history/index.js";
+import { certainCrashOf, type ClusterEvent, type NodeName } from "../../cluster/index.js";
+import { describeProcessEnd } from "../../history/index.js";
 import type { LineChoice } from "./container-output.js";
 import type { PodLogs } from "./logs.js";
 import { endsOf, exitStatusOf, isInitStep, isTerminating, latestIdOf, nameOf } from "./pod-facts.js";
@@ -14,7 +14,7 @@ export class OtherContainers {
   readonly #settledIds = new Set<string>();
   /** A container may fail once a second for as long as a fault lasts, so each kind of failure is told only once. */
   readonly #warnings = new Set<string>();
-  /** Failures during the boot are ordinary, because containers wait for each other in that way. */
+  /** Failures during the boot are ordinary, because containers wait for each other in that way. Only crashes count. */
   isBooting = true;
 
   constructor(
@@ -32,14 +32,17 @@ export class OtherContainers {
     const ends = endsOf(status).filter(({ id }) => !this.#settledIds.has(id));
     for (const { id } of ends) this.#settledIds.add(id);
 
-    const failures = this.isBooting || isTerminating(pod) ? [] : ends.filter(({ exitCode }) => exitCode !== 0);
+    const { isBooting } = this;
+    const failures = isTerminating(pod) ? [] : ends.filter(({ exitCode }) => exitCode !== 0);
     for (const end of failures) {
       const lines = await this.logs.follow(pod, end.id, choice);
       const process = { program: status.name, ...exitStatusOf(end) };
-      const crash = node === null || isInitStep(pod, status.name) ? null : crashOf(node, process, lines);
+      const crash = node === null || isInitStep(pod, status.name) ? null : certainCrashOf(node, process, lines);
 
       if (crash !== null) this.emit(crash);
-      else if (node !== null) this.emit({ type: "process-failed", node, process });
+      if (crash !== null || isBooting) continue;
+
+      if (node !== null) this.emit({ type: "process-failed", node, process });
       else this.#warnOnce(`in the pod ${nameOf(pod)}, which is no node, ${describeProcessEnd(process)}`);
     }
 
@@ -50,18 +53,4 @@ export class OtherContainers {
     if (!this.#warnings.has(detail)) this.emit({ type: "error", detail });
     this.#warnings.add(detail);
   }
-}
-
-/** A sidecar often gives up with an exception while its node is down, so only a fatal signal or a mistake is a crash. */
-function crashOf(node: NodeName, process: ProcessStatus, lines: readonly string[]): ClusterEvent | null {
-  const reader = new PanicReader(() => true);
-  for (const line of lines) reader.take(line);
-  const { panic, lastWords } = reader.judgeExit(process);
-
-  if (panic?.cause === "mistake" && process.signal === null && lastWords !== undefined)
-    return { type: "panic", node, process, line: panic.line, cause: panic.cause, lastWords };
-  if (fatalSignalOf(process) === undefined) return null;
-
-  const line = panic?.line ?? describeProcessEnd(process);
-  return { type: "panic", node, process, line, lastWords: { line, lines: [line], ageMs: 0 } };
 }

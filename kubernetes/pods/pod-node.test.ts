@@ -20,7 +20,7 @@ function lived(id: string, code: number, startedMs = 0) {
 }
 
 /** Returns a node whose pod `db` runs the container `first`. */
-async function startNode({ findsProcess = true, msSinceFault = Infinity } = {}) {
+async function startNode({ findsProcess = true, msSinceFault = Infinity, codeInBoot = 2 } = {}) {
   const events: ClusterEvent[] = [];
   const suspendedPods = new Set<string>();
   const killed: string[] = [];
@@ -43,7 +43,12 @@ async function startNode({ findsProcess = true, msSinceFault = Infinity } = {}) 
     expectEnd: nothing,
     endLife: (_status: unknown, report: (findings: object) => void) => report({}),
   };
-  const fakes = { agents: { on: async () => agent }, follower, logs: { follow: nothing }, backOffs: { skip: nothing } };
+  const fakes = {
+    agents: { on: async () => agent },
+    follower,
+    logs: { follow: () => [] },
+    backOffs: { skip: nothing },
+  };
   const node = new PodNode({
     ...(fakes as unknown as PodNodeOptions),
     node: nodeName("db"),
@@ -64,11 +69,17 @@ async function startNode({ findsProcess = true, msSinceFault = Infinity } = {}) 
     probeEvents.add({ metadata: {}, involvedObject, reason, message, lastTimestamp: new Date(5_000) });
   }
 
-  await show({ main: { ...running("first"), lastState: exited("of-the-boot", 2).state } });
+  await show({ main: { ...running("first"), lastState: exited("of-the-boot", codeInBoot).state } });
   await node.takeOver();
   const exits = () => events.filter((event) => event.type === "exited");
   return { node, show, tell, killed, events, exits, suspendedPods, types: () => events.map(({ type }) => type) };
 }
+
+test("a fatal signal during the boot is reported, although the kubelet has restarted the container", async () => {
+  const { events } = await startNode({ codeInBoot: 139 });
+
+  expect(events).toMatchObject([{ type: "panic", process: { signal: "SIGSEGV" } }, { type: "started" }]);
+});
 
 test.each<[string, PodParts, object]>([
   ["an exit for which nobody has asked is unexpected", { main: exited("first", 1) }, { expected: false, code: 1 }],

@@ -9,7 +9,7 @@
 //   container   ---x     new, stopped at once ... goes on ---->
 //   events       exited                           started
 import type { V1Pod } from "@kubernetes/client-node";
-import { ClusterError, StreamedLog } from "../../cluster/index.js";
+import { certainCrashOf, ClusterError, StreamedLog } from "../../cluster/index.js";
 import type { NodeName, ProcessObservation, RealNode } from "../../cluster/index.js";
 import { messageOf } from "../../common/index.js";
 import type { Agents } from "../agent/agents.js";
@@ -18,7 +18,7 @@ import { rejectFileAccess } from "../unsupported.js";
 import { waitFor } from "../wait-for.js";
 import type { BackOffs } from "./back-off.js";
 import { Lives, type Life, type LivesOptions } from "./lives.js";
-import { endsOf, graceSOf, idsOf, isReady, isTerminating, latestIdOf, machineOf } from "./pod-facts.js";
+import { endsOf, exitStatusOf, graceSOf, idsOf, isReady, isTerminating, latestIdOf, machineOf } from "./pod-facts.js";
 import { mainStatusOf, runningIdOf, statusesOf, uidOf } from "./pod-facts.js";
 import { patienceMsOf } from "./probes.js";
 
@@ -110,12 +110,12 @@ export class PodNode implements RealNode {
 
   /** Brings the events and the faults of the node in line with its current pod. */
   async #follow(): Promise<void> {
-    const { logs, backOffs } = this.options;
+    const { backOffs } = this.options;
     const pod = this.#pod;
     const status = mainStatusOf(pod ?? {});
     const runningId = runningIdOf(status);
-    if (this.#stage === "booting" || this.#held !== null) for (const { id } of endsOf(status)) this.#settledIds.add(id);
-    if (this.#stage === "booting" && pod !== null) await logs.follow(pod, latestIdOf(status), { into: this.log });
+    if (this.#stage === "booting" && pod !== null) await this.#followBoot(pod);
+    if (this.#held !== null) for (const { id } of endsOf(status)) this.#settledIds.add(id);
     if (this.#stage !== "running") return;
 
     await this.#followLife(runningId);
@@ -125,6 +125,20 @@ export class PodNode implements RealNode {
     if (this.#held === null) await this.#followNewContainers(pod, runningId);
     if (this.#lives.current !== null && isReady(pod)) this.#lives.current.wasReady = true;
     if (runningId === undefined) void this.log.drained().then(() => backOffs.skip(pod, status));
+  }
+
+  /** Follows the log during the boot, and reports a mistake or a fatal signal that the kubelet's restart would hide. */
+  async #followBoot(pod: V1Pod): Promise<void> {
+    const { node, logs, emit } = this.options;
+    const status = mainStatusOf(pod);
+
+    for (const end of endsOf(status).filter(({ id }) => !this.#settledIds.has(id))) {
+      this.#settledIds.add(end.id);
+      const lines = await logs.follow(pod, end.id, { into: this.log });
+      const crash = end.exitCode === 0 ? null : certainCrashOf(node, { program: node, ...exitStatusOf(end) }, lines);
+      if (crash !== null) emit(crash);
+    }
+    await logs.follow(pod, latestIdOf(status), { into: this.log });
   }
 
   async #followLife(runningId: string | undefined): Promise<void> {

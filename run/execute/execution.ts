@@ -187,7 +187,7 @@ export class Execution {
       // wrote, the mistake is reported as an error of that module.
       if (error instanceof DescriptionError && isLoadedModule(system.name))
         moduleError ??= new ModuleError(system.name, error);
-      throw moduleError ?? error;
+      throw moduleError ?? recording.bootEnds.explain(error);
     } finally {
       await this.#runtime.end?.();
       teardown = await this.cluster.teardown();

@@ -9,11 +9,12 @@
 import { setMaxListeners } from "node:events";
 import { messageOf } from "../../common/index.js";
 import { SinkError, type Recorder, type TimeNs } from "../../history/index.js";
-import { ClientFailed, ExpectedExits, isMachineFailure, steadyUnixMs } from "../../cluster/index.js";
+import { ClientFailed, ExpectedExits, spoilsRun, steadyUnixMs } from "../../cluster/index.js";
 import type { Cluster, ClusterEvent } from "../../cluster/index.js";
 import type { FaultRecord } from "../../nemesis/index.js";
 import { isDiskFull } from "../disk-full.js";
 import type { CutShort } from "../run-record.js";
+import { BootEnds } from "./boot-ends.js";
 import { recordOfClusterEvent } from "./cluster-records.js";
 
 /** For this long after its end, a fault may still be the cause of an exit. */
@@ -36,6 +37,8 @@ export class Recording {
    * must not be dropped. They wait here until the history begins.
    */
   readonly #reportsOfBoot: ClusterEvent[] = [];
+  readonly bootEnds = new BootEnds();
+  #hasBegun = false;
 
   constructor(readonly note: (text: string) => void) {
     // All faults may wait on this signal at once, so Node's warning about many listeners is turned off.
@@ -63,6 +66,8 @@ export class Recording {
 
   begin(recorder: Recorder): void {
     this.#recorder = recorder;
+    this.#hasBegun = true;
+    for (const crash of this.bootEnds.crashes) this.record(recordOfClusterEvent(crash));
     // `splice(0)` empties the list, and returns what it held.
     for (const event of this.#reportsOfBoot.splice(0)) this.see(event);
   }
@@ -133,6 +138,7 @@ export class Recording {
     if (event.type === "output") return this.note(event.line);
     const isReportedOnce = event.type === "assertion" || event.type === "refused-connection";
     if (isReportedOnce && !this.isOn) this.#reportsOfBoot.push(event);
+    if (!this.#hasBegun) this.bootEnds.see(event);
     this.record(recordOfClusterEvent(event));
 
     if (event.type === "proxy-died") this.cut({ reason: `the proxy died: ${event.detail}`, cause: "infrastructure" });
@@ -144,8 +150,8 @@ export class Recording {
     if (event.type === "exited" && !event.expected)
       this.note(`${event.node} exited by itself (${event.signal ?? `code ${event.code}`})`);
 
-    if ("unknown" in event && event.unknown !== undefined && isMachineFailure(event.unknown)) {
-      // The machine has ended this node. After a violation the run would go on to its final reads, and blame the node
+    if ("unknown" in event && event.unknown !== undefined && spoilsRun(event.unknown)) {
+      // The machine may have ended this node. After a violation the run would go on to its final reads, and blame the node
       // for its absence. So the violation is dropped as the reason for the end, and this failure takes its place.
       if (this.endedByViolation) this.#cutShort = null;
       this.cut({ reason: `${event.node} has ended, and ${event.unknown.why}`, cause: "infrastructure" });

@@ -1,7 +1,36 @@
 // Shows on local nodes that no death adds up to green, that a known bug explains only its own failure, and that a
 // command stays a command under faults.
 import { expect, test } from "vitest";
+import type { Summary } from "../../campaign/index.js";
+import { documentOf } from "../testing/minos.js";
 import { onLocalStore, projectOf } from "./project.js";
+
+/** Hunts in a store whose second cluster is unlucky. */
+async function huntIn(name: string, more = ""): Promise<Summary> {
+  const options = "--parallel 1 --speed 1 --nodes 1 --workload read-write --runs 2 --time-limit 6s --nemesis restarts";
+  const ended = await projectOf("stores").minos(onLocalStore("hunt", name, `${options} --json ${more}`));
+  return documentOf(ended) as unknown as Summary;
+}
+
+test.for([
+  ["a recovery that asks for too much memory", "huge_length", "Cannot allocate memory"],
+  ["a mistake in the first start", "first_start_fails", "AttributeError"],
+  ["a mistake in the first start that a supervisor hides", "first_start_retried", "AttributeError"],
+] as const)("%s makes a suspect", async ([, name, words]) => {
+  const { exit_code: exitCode, suspects } = await huntIn(name);
+
+  expect(suspects.groups).toMatchObject([
+    { cause: "unexplained-end", runs: [2], summary: expect.stringContaining(words) },
+  ]);
+  expect(exitCode).toBe(2);
+});
+
+test("a port that is taken in the first start makes no suspect", async () => {
+  const { suspects, reached } = await huntIn("port_is_taken");
+
+  expect(reached?.failed_boots).toMatchObject([{ runs: [2] }]);
+  expect(suspects.runs).toBe(0);
+});
 
 test("a command that a pause has stretched may still answer with an exception", async () => {
   const project = projectOf("stores");

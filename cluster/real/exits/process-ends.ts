@@ -126,12 +126,13 @@ function weighCodeWithPanic(end: ProcessEnd, lead: Lead): Proof {
 
 /**
  * Whether the end may be a normal step of the node's start. A start script runs commands and temporary servers, and some
- * programs try an instruction to learn whether the processor has it.
+ * programs try an instruction to learn whether the processor has it. An uncaught mistake is never such a step.
  */
 export function mayBePartOfStart(end: ProcessEnd, lead: Lead | undefined): boolean {
   if (end.stage !== "starting") return false;
 
   const signal = fatalSignalOf(end);
   if (signal !== undefined) return signal === "SIGILL";
-  return lead?.kind === "catchable" && !(end.isServer && lead.handling === "uncaught");
+  if (lead?.kind !== "catchable") return false;
+  return lead.handling !== "uncaught" || (!end.isServer && lead.cause !== "mistake");
 }
