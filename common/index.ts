@@ -17,4 +17,5 @@ export * from "./script-text.js";
 export * from "./usage-error.js";
 export * from "./worker-file.js";
 export * from "./write-atomically.js";
+export { lastExceptionIn } from "./last-exception.js";
 export { isChatter, isTrailer, kindOfCrash, lastWordsIn, startOfMessage } from "./last-words.js";

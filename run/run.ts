@@ -19,7 +19,7 @@ import { untilInterrupted } from "./interrupt.js";
 import { sightingsInLogs } from "./judge/behaviours.js";
 import type { Coverage } from "./judge/coverage.js";
 import { judgeRun, type AroundJudging } from "./judge/judge-run.js";
-import { withLoggedTimes } from "./judge/known-bugs.js";
+import { withKnownEnd, withLoggedTimes } from "./judge/known-bugs.js";
 import { reachedBy, type Reached } from "./judge/reached.js";
 import { memoryFor, sizesOf, type Sizes } from "./judge/states.js";
 import { measureMachineLoad } from "./machine-load.js";
@@ -146,7 +146,7 @@ async function executeAndJudge(input: RunInput, aroundJudging: AroundJudging): P
   const execution = new Execution({ ...input, pointMemory }, cluster, folder);
   const record = await execution.perform().catch((error: unknown) => {
     removeOriginalLogs(directory.path);
-    throw explainBootFailure(directory.path, error, plan.speed);
+    throw withKnownEnd(explainBootFailure(directory.path, error, plan.speed), input.bugs ?? []);
   });
   // Only a simulated cluster lets Minos look inside its nodes.
   const inside = cluster.runtime?.inside;

@@ -117,8 +117,8 @@ const patterns: readonly Pattern[] = [
   { kind: "catchable", text: /^Exception in thread ".*" .*/m, runtime: /java/, handlingOf: handlingInJava, wrappedIn: wrappedInJava },
   // An uncaught exception of Node.js: the error, which may follow a line of carets, and later the version of Node.js.
   { kind: "catchable", text: /^(?: *\^+\n+|(?=\w*Error\b))(?<line>.+)\n(?:(?! *\^+\n|\w*Error\b).*\n){0,60}?Node\.js v\d+/m, runtime: /node/, handlingOf: alwaysUncaught, wrappedIn: wrappedInNode },
-  // Uncaught exceptions of Ruby and PHP.
-  { kind: "catchable", text: /^\S+:\d+:in [`'].*\([A-Z][\w:]*\)$/m, runtime: /ruby/, handlingOf: alwaysUncaught },
+  // Uncaught exceptions of Ruby and PHP. Below its stack trace, Ruby prints those that were being handled, in the same form.
+  { kind: "catchable", text: /^(?<line>\S+:\d+:in [`'].*\([A-Z][\w:]*\))$(?:(?:(?:\n(?!\tfrom ).*){0,5}?(?:\n\tfrom .*)+)?\n\S+:\d+:in [`'].*\([A-Z][\w:]*\)$)*/m, runtime: /ruby/, handlingOf: alwaysUncaught },
   { kind: "catchable", text: /^(?:PHP )?Fatal error: +Uncaught .*/m, runtime: /php/, handlingOf: alwaysUncaught },
   // The end of Erlang's virtual machine: the reason, and then a line about the dump, which is the same for all reasons.
   { kind: "catchable", text: /^(?<line>(?:Kernel pid terminated|(?:init|Runtime) terminating |Crash dump is being written to).*)(?:\n+Crash dump is being written to.*)?/m, runtime: /beam/, handlingOf: alwaysUncaught },

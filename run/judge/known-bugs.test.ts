@@ -2,12 +2,13 @@
 import { mkdirSync, readdirSync, existsSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, test } from "vitest";
-import type { Verdict, Violation } from "../../checker/index.js";
+import { unknownReason, type Verdict, type Violation } from "../../checker/index.js";
+import { EndedAtBoot, lastWordsOfLog } from "../../cluster/index.js";
 import { folderWith } from "../../cli/testing/perform.js";
 import { History, type HistoryEvent, type JsonValue } from "../../history/index.js";
 import { callsTo } from "../../history/testing/calls-to.js";
 import { knownBugsOf } from "../prepare/known-bugs.js";
-import { withKnownBugs, withLoggedTimes } from "./known-bugs.js";
+import { withKnownBugs, withKnownEnd, withLoggedTimes } from "./known-bugs.js";
 import { runDirectoryAt } from "../stored-runs/results-folder.js";
 
 const link = "https://example.org/7";
@@ -27,9 +28,12 @@ const event = (node: string, what: string, atS: number, detail: JsonValue = null
 const exit = (node: string, atS: number, line: string) => event(node, "exited", atS, { log_tail: [line, "bye"] });
 
 function judged(fields: object, violations: Violation[], events: HistoryEvent[] = [], loggedS: number[] = []) {
-  const bugs = bugsOf(fields).map((bug) => ({ ...bug, loggedNs: loggedS.map((atS) => atS * 1e9) }));
+  const bugs = bugsOf(fields).map((bug) => ({
+    ...bug,
+    logged: loggedS.map((atS) => ({ node: "n1", timeNs: atS * 1e9 })),
+  }));
   return withKnownBugs(
-    { valid: false, summary: "Violation.", violations } as unknown as Verdict,
+    { valid: false, summary: "Violation.", violations, unknown: [] } as unknown as Verdict,
     bugs,
     History.of(events),
   );
@@ -140,6 +144,77 @@ test.each([
   expect(accepted({ classes: ["lost write"] }, [violation("lost write", atS)], [], loggedS)).toEqual([isKnown]);
 });
 
+const traceback = (line: string) => `Traceback (most recent call last):\n  File "a.py", line 1, in <module>\n${line}`;
+const handled = `${traceback(`ValueError: ${said}`)}\n\nDuring handling of the above exception, another exception occurred:\n\n`;
+const goStack = "\n\ngoroutine 1 [running]:\nmain.main()\n\t/main.go:3 +0x1";
+const inMain = 'Exception in thread "main" java.lang';
+const nodeError = (line: string, cause: string) =>
+  `  ^\n\nError: ${line}\n    at f (a.js:1:1) {\n  [cause]: Error: ${cause}\n      at g (a.js:2:1)\n}\n\nNode.js v20.1.0`;
+const rubyError = (line: string) => `a.rb:4:in \`f': ${line} (RuntimeError)\n\tfrom a.rb:1:in \`<main>'`;
+
+// prettier-ignore
+test.for<[string, string, boolean]>([
+  ["Python: a handled exception is survived", handled + traceback("NameError: x"), false],
+  ["Python: so is one that the next names as its cause", handled.replace("During handling of the above", "The above exception was the direct cause of the following") + traceback("OSError: x"), false],
+  ["Python: the last exception of a chain counts", handled.replace(said, "x") + traceback(`OSError: ${said}`), true],
+  ["Go: a recovered panic is survived", `panic: ${said} [recovered]\n\tpanic: x${goStack}`, false],
+  ["Go: the last panic counts", `panic: x [recovered]\n\tpanic: ${said}${goStack}`, true],
+  ["Node.js: the cause of a new error is survived", nodeError("x", said), false],
+  ["Node.js: the error that was thrown counts", nodeError(said, "x"), true],
+  ["Ruby: the exception that was being handled is survived", `${rubyError("x")}\n${rubyError(said)}`, false],
+  ["Ruby: the last exception counts", `${rubyError(said)}\n${rubyError("x")}`, true],
+  ["Rust: a caught panic is survived", `thread 'a' panicked at a.rs:1:1:\n${said}\nthread 'main' panicked at a.rs:2:1:\nx`, false],
+  ["Java: the cause of a new, uncaught exception is survived", `${inMain}.IllegalStateException: x\n\tat A.a(A.java:1)\nCaused by: a.Gap: ${said}`, false],
+  ["Java: a wrapper without a message stands for its cause", `${inMain}.ExceptionInInitializerError\n\tat A.a(A.java:1)\nCaused by: a.Gap: ${said}`, true],
+  ["Java: a suppressed exception is survived", `${inMain}.NullPointerException\n\tat A.a(A.java:1)\n\tSuppressed: a.Gap: x\n\t\tat A.b(A.java:2)\n\tCaused by: a.Gap: ${said}`, false],
+  ["Java: the root cause of a logged failure counts", `ERROR exiting abnormally\njava.lang.RuntimeException: no start\n\tat A.a(A.java:1)\nCaused by: a.Gap: ${said}\n\t... 4 more`, true],
+  ["Java: so do its frames", `ERROR exiting abnormally\njava.lang.RuntimeException: no start\nCaused by: java.io.EOFException\n\tat ${said}`, true],
+])("%s", ([, log, isKnown]) => {
+  const { line = "", lines = [] } = lastWordsOfLog(log.split("\n")) ?? {};
+  const end = event("n1", "exited", 30, { log_tail: [], last_words: { line, lines, ms_ago: 0 } });
+
+  expect(accepted({}, [violation("crash", 30)], [end])).toEqual([isKnown]);
+});
+
+test("a death during the boot is known by its last exception only", () => {
+  const knownOf = (log: string) =>
+    (withKnownEnd(new EndedAtBoot("n1 ended", null, log.split("\n")), bugsOf({})) as EndedAtBoot).known;
+
+  expect(knownOf(traceback(`ValueError: ${said}`))).toEqual({ title: "gap", link, isAccepted: true });
+  expect(knownOf(handled + traceback("NameError: x"))).toBeUndefined();
+});
+
+test("a known crash is not accepted beside a doubtful death that no entry explains", () => {
+  const unknown = [unknownReason("unexplained-end", "n2 exited")];
+  const verdict = { valid: false, summary: "", violations: [violation("crash", 30)], unknown } as unknown as Verdict;
+
+  const { violations, summary } = withKnownBugs(verdict, bugsOf({}), History.of([exit("n1", 30, said)]));
+
+  expect(violations[0]?.known?.isAccepted).toBe(false);
+  expect(summary).toContain("No known bug explains the further cause unexplained-end.");
+});
+
+describe("an outage", () => {
+  const isKnown = (...events: HistoryEvent[]) =>
+    accepted({ classes: ["unavailable"] }, [violation("unavailable", 30)], events, [24])[0];
+
+  test("is known by a line of the node that fails", () => {
+    expect(isKnown(...callsTo("n1", "fail", 29), ...callsTo("n2", "ok", 29.5))).toBe(true);
+  });
+
+  test("is not known by a line of a node that serves", () => {
+    expect(isKnown(...callsTo("n1", "ok", 29), ...callsTo("n2", "fail", 29.5))).toBe(false);
+  });
+
+  test("is not known by a line of an earlier life", () => {
+    expect(isKnown(exit("n1", 25, ""), event("n1", "started", 25.3), ...callsTo("n1", "fail", 29))).toBe(false);
+  });
+
+  test("is known by a line of a node without clients, on which the others may depend", () => {
+    expect(isKnown(...callsTo("api", "fail", 29))).toBe(true);
+  });
+});
+
 test("an entry with only a class labels a violation, and does not accept it", () => {
   const { violations } = judged({ log: undefined, classes: ["lost write"] }, [violation("lost write", 30)]);
   expect(violations[0]?.known).toEqual({ title: "possibly gap", link, isAccepted: false });
@@ -160,7 +235,9 @@ test("the logs of all nodes give the times of a line", async () => {
   mkdirSync(folder, { recursive: true });
   writeFileSync(join(folder, "log.txt"), `${said}\nfine\n${said}\n`);
   writeFileSync(join(folder, "log-times.jsonl"), `[${said.length + 1},0,900]\n[100,900,3000]\n`);
-  expect(await withLoggedTimes(bugsOf({}), directory, 1000)).toMatchObject([{ loggedNs: [-1e8, 2e9] }]);
+  expect(await withLoggedTimes(bugsOf({}), directory, 1000)).toMatchObject([
+    { logged: [-1e8, 2e9].map((timeNs) => ({ node: "n2", timeNs })) },
+  ]);
 });
 
 describe("an entry applies", () => {

@@ -6,19 +6,19 @@
 // of its classes that follows such a sign closely. An entry without a sign only labels violations as "possibly" this
 // bug. ../prepare/known-bugs.ts reads the lists, and docs/campaigns.md#known-bugs has the rules for users.
 //
-// A crash needs more than a line nearby, because a node may survive a known error and then die of another. So each crash
-// is matched by itself, and only against the last words of its own process (common/last-words.ts).
-import { hasSurvivedLastWords, lastWordsOf, type Verdict, type Violation } from "../../checker/index.js";
-import { isReportOfDeath } from "../../cluster/index.js";
-import { isChatter } from "../../common/index.js";
+// A crash or an outage needs more than a line nearby, because a node may survive a known error and then fail over another.
+// known-signs.ts has the rules for those two. Damage to data outlives a node and shows through any, so it has no such rule.
+import { causeOf, isDeath, type Verdict, type Violation } from "../../checker/index.js";
+import { EndedAtBoot, isReportOfDeath, lastWordsOfLog } from "../../cluster/index.js";
 import type { History, HistoryEvent, NodeEvent } from "../../history/index.js";
-import { withKnownCause } from "./known-causes.js";
+import { bugOfSuspicion, withKnownCause } from "./known-causes.js";
+import { hasEndedWith, hasLineOf, isEnd, Outage, readLagNs, type NodeEnd } from "./known-signs.js";
 import { linesOf } from "../stored-runs/node-logs.js";
 import { storedNodes, type RunDirectory } from "../stored-runs/results-folder.js";
-import type { KnownBug } from "../prepare/known-bugs.js";
+import type { KnownBug, Sign } from "../prepare/known-bugs.js";
 
 /**
- * Adds to each bug the times at which any real node logged its line. `zeroMs` is the Unix time at which the run's clock
+ * Adds to each bug which real nodes logged its line, and when. `zeroMs` is the Unix time at which the run's clock
  * started, or null for a simulated run.
  */
 export async function withLoggedTimes(
@@ -28,12 +28,12 @@ export async function withLoggedTimes(
 ): Promise<readonly KnownBug[]> {
   if (zeroMs === null || bugs.every(({ line }) => line === null)) return bugs;
 
-  const bugsWithTimes = bugs.map((bug) => ({ ...bug, loggedNs: [] as number[] }));
+  const bugsWithTimes = bugs.map((bug) => ({ ...bug, logged: [] as Sign[] }));
   const wholeLog = { fromNs: -Infinity, toNs: Infinity, grep: null };
   for (const node of storedNodes(directory)) {
-    for await (const logged of linesOf(directory, node, zeroMs, wholeLog)) {
-      for (const { line, loggedNs } of bugsWithTimes) {
-        if (line?.test(logged.text) === true) loggedNs.push(logged.timeNs);
+    for await (const { text, timeNs } of linesOf(directory, node, zeroMs, wholeLog)) {
+      for (const { line, logged } of bugsWithTimes) {
+        if (line?.test(text) === true) logged.push({ node, timeNs });
       }
     }
   }
@@ -42,7 +42,13 @@ export async function withLoggedTimes(
 
 /** Adds to each violation the first bug that explains it, or else the first without a sign that names its class. */
 export function withKnownBugs(verdict: Verdict, bugs: readonly KnownBug[], history: History): Verdict {
-  if (verdict.valid === "unknown") return withKnownCause(verdict, bugs);
+  if (verdict.valid === "unknown") return withKnownCause(verdict, bugs, history);
+
+  // A violation hides the run's suspicions. So it is accepted only if the list also explains each doubtful death.
+  const death = verdict.unknown.find(
+    (reason) =>
+      isDeath(reason) && reason.withheld === undefined && bugOfSuspicion(reason, bugs, history)?.isAccepted !== true,
+  );
 
   const explainedByBug = bugs.map((bug) => violationsExplainedBy(bug, verdict.violations, history));
   const bugsWithoutSign = bugs.filter(({ log, assertion }) => log === undefined && assertion === undefined);
@@ -50,18 +56,31 @@ export function withKnownBugs(verdict: Verdict, bugs: readonly KnownBug[], histo
   const violations = verdict.violations.map((violation) => {
     const certain = bugs.find((_, index) => explainedByBug[index]?.includes(violation));
     if (certain !== undefined) {
-      return { ...violation, known: { title: certain.title, link: certain.link, isAccepted: certain.isAccepted } };
+      const isAccepted = certain.isAccepted && death === undefined;
+      return { ...violation, known: { title: certain.title, link: certain.link, isAccepted } };
     }
 
     const possible = bugsWithoutSign.find(({ classes }) => classes.includes(violation.class));
     if (possible === undefined) return violation;
     return { ...violation, known: { title: `possibly ${possible.title}`, link: possible.link, isAccepted: false } };
   });
-  return { ...verdict, violations, summary: [...describeKnown(violations), verdict.summary].join(" ") };
+
+  const sentences = describeKnown(violations);
+  const ofDeath = death && sentences.length > 0 ? [`No known bug explains the further cause ${causeOf(death)}.`] : [];
+  return { ...verdict, violations, summary: [...sentences, ...ofDeath, verdict.summary].join(" ") };
 }
 
-/** Minos may read a line, or see a panic, this long after the node has written it. */
-const readLagNs = 1e9;
+/** If the error says that a node has died during the boot, marks it with the bug whose line the node has died with. */
+export function withKnownEnd(error: unknown, bugs: readonly KnownBug[]): unknown {
+  if (!(error instanceof EndedAtBoot)) return error;
+
+  const words = lastWordsOfLog(error.logTail);
+  const bug = bugs
+    .filter(({ classes, causes }) => classes.includes("crash") || causes.includes("unexplained-end"))
+    .find((candidate) => words !== undefined && hasLineOf(candidate, words));
+  error.known = bug && { title: bug.title, link: bug.link, isAccepted: bug.isAccepted };
+  return error;
+}
 
 /** The failures of the bug's assertion, the violations that follow its sign, and the outages that its crashes cause. */
 function violationsExplainedBy(
@@ -69,15 +88,17 @@ function violationsExplainedBy(
   violations: readonly Violation[],
   history: History,
 ): readonly Violation[] {
-  const { assertion, classes, withinNs, loggedNs = [] } = bug;
+  const { assertion, classes, withinNs, logged = [] } = bug;
   const failedAssertions = violations.filter(
     ({ fingerprint }) => assertion !== undefined && fingerprint === `assertion/assertions/${assertion}`,
   );
+  const loggedNs = logged.map(({ timeNs }) => timeNs);
   const signsNs = [...loggedNs, ...timesOf(failedAssertions)];
 
   const caused = violations.filter(({ class: name, checker, timeNs }) => {
     if (!classes.includes(name) || timeNs === null) return false;
     if (checker === "crash") return explainsCrash(bug, timeNs, history);
+    if (name === "unavailable") return explainsOutage(bug, timeNs, history);
     return signsNs.some((signNs) => timeNs - withinNs <= signNs && signNs <= timeNs + readLagNs);
   });
 
@@ -112,6 +133,19 @@ function areAllDown(crashesNs: readonly number[], { timeNs }: Violation, events:
   return lastStartOrExit.size > 0 && [...lastStartOrExit.values()].every(isCrash);
 }
 
+function explainsOutage(bug: KnownBug, atNs: number, history: History): boolean {
+  const { logged = [], withinNs } = bug;
+  const assertions = history.others
+    .filter((event) => event.type === "node")
+    .filter((event) => !event.expected && isFailedAssertionOf(bug, event));
+  const signs = [...logged, ...assertions.map(({ node, time }) => ({ node, timeNs: time }))];
+  const recentSigns = signs.filter(({ timeNs }) => timeNs >= atNs - withinNs);
+  if (recentSigns.length === 0) return false;
+
+  const outage = new Outage(history, atNs);
+  return recentSigns.some((sign) => outage.hasSign(sign, withinNs));
+}
+
 /** Whether the bug explains each end of a node that was recorded at this time. */
 function explainsCrash(bug: KnownBug, timeNs: number, history: History): boolean {
   const nodeEvents = history.others.filter((event) => event.type === "node");
@@ -124,13 +158,9 @@ function explainsCrash(bug: KnownBug, timeNs: number, history: History): boolean
   return ends.every((end) => {
     const ofSameLife = nearby.filter((event) => lifeOf(event) === lifeOf(end));
     if (ofSameLife.some((event) => isFailedAssertionOf(bug, event))) return true;
-    return recordsOfCrash(end, ofSameLife.filter(isEnd)).some((record) => saysLineOf(bug, record, history));
+    return recordsOfCrash(end, ofSameLife.filter(isEnd)).some((record) => hasEndedWith(bug, record, history));
   });
 }
-
-type NodeEnd = NodeEvent<"exited" | "panic">;
-
-const isEnd = (event: NodeEvent): event is NodeEnd => event.what === "exited" || event.what === "panic";
 
 function isFailedAssertionOf({ assertion }: KnownBug, event: NodeEvent): boolean {
   return event.what === "assertion" && event.detail.id === assertion;
@@ -146,31 +176,6 @@ function recordsOfCrash(end: NodeEnd, nearby: readonly NodeEnd[]): readonly Node
   if (end.what === "panic" && isReportOfDeath(end.detail.line)) return [end, ...nearby.filter(isDeclaredLine)];
   if (isDeclaredLine(end)) return [end, ...nearby.filter(({ what }) => what === "exited")];
   return [end];
-}
-
-/** Whether the bug's line is among the last words of a process, and the node has not survived them. */
-function saysLineOf({ line }: KnownBug, end: NodeEnd, history: History): boolean {
-  const words = lastWordsOf(end);
-  if (words === undefined || line === null) return false;
-
-  // Other threads, and a server that a supervisor has started again, go on logging after the last words.
-  const texts = [words.line, ...withoutMessagesInSource(words.lines).filter((text) => !isChatter(text))];
-  return texts.some((text) => line.test(text)) && !hasSurvivedLastWords(end, history);
-}
-
-/** The line of a Python traceback that names a frame. The frame's source code follows it, with a deeper indentation. */
-const pythonFrameLine = /^\s+File ".*", line \d+/;
-const stringLiteral = /"[^"]*"|'[^']*'/g;
-
-/**
- * Empties the messages in the source code that a Python traceback quotes, because the program has not logged them. For
- * example, `assert owners[key], "it has no owner"` may end with a KeyError. A string of one word is a name, and stays.
- */
-function withoutMessagesInSource(lines: readonly string[]): readonly string[] {
-  return lines.map((line, index) => {
-    const isSource = pythonFrameLine.test(lines[index - 1] ?? "") && line.startsWith("    ");
-    return isSource ? line.replaceAll(stringLiteral, (literal) => (literal.includes(" ") ? '""' : literal)) : line;
-  });
 }
 
 /** The known bugs that these violations, or reasons of an unknown run, are marked with, each as "title (link)". */

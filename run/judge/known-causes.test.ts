@@ -1,24 +1,30 @@
 // Shows which unknown runs an entry in a list of known bugs explains.
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { notJudged, unknownReason, type Verdict } from "../../checker/index.js";
+import { notJudged, unknownReason } from "../../checker/index.js";
 import { folderWith } from "../../cli/testing/perform.js";
+import { History, type HistoryEvent } from "../../history/index.js";
+import { callsTo } from "../../history/testing/calls-to.js";
+import { nodeEvent } from "../../history/testing/node-events.js";
 import { knownBugsOf } from "../prepare/known-bugs.js";
 import { withKnownCause } from "./known-causes.js";
 
 const link = "https://example.org/7";
 const tested = { system: { name: "toy", version: "3.9" }, plan: {} } as Parameters<typeof knownBugsOf>[0];
 
-const stuck: Verdict = {
-  ...notJudged(unknownReason("not-settled", "group 0 accepted no write"), {}),
-  errors: [{ outcome: "fail", reason: "error: segment … is full", count: 80 }],
-};
+const stuck = notJudged(unknownReason("not-settled", "group 0 accepted no write"), {});
 
-function marked(fields: object, loggedS: readonly number[] = [], verdict = stuck): Verdict {
+const failing = (node: string, error: string, ...timesS: readonly number[]): readonly HistoryEvent[] =>
+  callsTo(node, "fail", ...timesS).map((event) => (event.type === "fail" ? { ...event, error } : event));
+const isFull = "error: segment 7 is full";
+
+/** By default, n1 refuses its clients until the run ends at 20 s. The bug's line comes from n1. */
+function marked(fields: object, loggedS: readonly number[] = [], verdict = stuck, events = failing("n1", isFull, 20)) {
   const entry = { title: "full", link, system: "toy", versions: ["3.9"], causes: ["not-settled"], ...fields };
   const file = join(folderWith({ "bugs.yaml": JSON.stringify([entry]) }).cwd, "bugs.yaml");
-  const bugs = knownBugsOf(tested, file).map((bug) => ({ ...bug, loggedNs: loggedS.map((atS) => atS * 1e9) }));
-  return withKnownCause(verdict, bugs);
+  const logged = loggedS.map((atS) => ({ node: "n1", timeNs: atS * 1e9 }));
+  const bugs = knownBugsOf(tested, file).map((bug) => ({ ...bug, logged }));
+  return withKnownCause(verdict, bugs, History.of(events));
 }
 
 test("a run with a listed cause names the bug, and stays unknown", () => {
@@ -38,6 +44,39 @@ test.each<[string, object, readonly number[], boolean]>([
   ["a line that also came during the boot", { log: "switching to read-only" }, [-1, 7], false],
 ])("an entry with %s explains the run or not", (_, fields, loggedS, isKnown) => {
   expect(marked(fields, loggedS).unknown[0]?.known !== undefined).toBe(isKnown);
+});
+
+const restart = [nodeEvent("exited", "n1", 19.5e9), nodeEvent("started", "n1", 19.6e9)];
+const deadlock = failing("n1", "deadlock", 20);
+const byError = { error: "segment * is full" };
+const byLine = { log: "switching to read-only" };
+
+test.each<[string, object, readonly HistoryEvent[]]>([
+  ["an error of an earlier life", byError, [...failing("n1", isFull, 19.4), ...restart, ...deadlock]],
+  ["an error that another has replaced", byError, [...failing("n1", isFull, 15), ...deadlock]],
+  [
+    "an error of a node that serves again",
+    byError,
+    [...failing("n2", isFull, 19.5), ...callsTo("n2", "ok", 19.6, 19.7), ...deadlock],
+  ],
+  ["a line of an earlier life", byLine, [...restart, ...deadlock]],
+  ["a line after which the node has served for long", byLine, [...callsTo("n1", "ok", 18), ...deadlock]],
+  ["a line of a node that serves", byLine, [...callsTo("n1", "ok", 8), ...failing("n2", "deadlock", 20)]],
+])("%s does not explain a stall", (_, fields, events) => {
+  expect(marked(fields, [7], stuck, events).unknown[0]?.known).toBeUndefined();
+});
+
+test.each([
+  ["switching to read-only", true],
+  ["mmap: ENOMEM", false],
+])("a doubtful death is explained only by its own last words: %s", (line, isKnown) => {
+  const death = { ...stuck, unknown: [unknownReason("unexplained-end", "n1 exited")] };
+  const detail = { log_tail: [line], unknown: { cause: "unexplained-end", why: "" } };
+  const exit = nodeEvent("exited", "n1", 8e9, { expected: false, detail });
+
+  const { unknown } = marked({ ...byLine, causes: ["unexplained-end"] }, [7], death, [exit]);
+
+  expect(unknown[0]?.known !== undefined).toBe(isKnown);
 });
 
 test("an entry does not explain a run in which its cause is only a further reason", () => {

@@ -62,8 +62,14 @@ export interface KnownBug extends v.InferOutput<typeof entrySchema> {
    * campaign or a hunt fail.
    */
   readonly isAccepted: boolean;
-  /** When any node logged the line. The judge adds this after the run. */
-  readonly loggedNs?: readonly number[];
+  /** Where and when the line was logged. The judge adds this after the run. */
+  readonly logged?: readonly Sign[];
+}
+
+/** One appearance of a bug's line, or one failure of its assertion. */
+export interface Sign {
+  readonly node: string;
+  readonly timeNs: number;
 }
 
 function readBugs(path: string, isAccepted: boolean): KnownBug[] {

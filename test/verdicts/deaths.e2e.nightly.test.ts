@@ -32,6 +32,24 @@ test("a port that is taken in the first start makes no suspect", async () => {
   expect(suspects.runs).toBe(0);
 });
 
+test("a known exception that was handled does not explain the crash of its handler", async () => {
+  const { exit_code: exitCode, finds, known_bugs: knownBugs } = await huntIn("bad_handler", "--known-bugs known.yaml");
+
+  expect(finds).toMatchObject([{ classes: ["crash"], summary: expect.stringContaining("NameError") }]);
+  expect([exitCode, knownBugs]).toEqual([1, []]);
+});
+
+test("a known error of an earlier life does not explain a stall", async () => {
+  const project = projectOf("stores");
+
+  await project.minos(onLocalStore("run", "stalls_later", "--plan kills.yaml --known-bugs known.yaml"));
+
+  const { valid, owner, unknown, summary } = project.verdict();
+  expect([valid, owner], summary).toEqual(["unknown", "system"]);
+  expect(summary).toContain("deadlock");
+  expect(unknown.filter(({ known }) => known !== undefined)).toEqual([]);
+});
+
 test("a command that a pause has stretched may still answer with an exception", async () => {
   const project = projectOf("stores");
 
