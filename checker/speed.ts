@@ -23,11 +23,19 @@ const cause = "needs-normal-speed";
 /** The reason that stands for a violation or a suspicion which the speed may have caused. */
 export function needsNormalSpeed(
   { factor }: RunSpeed,
-  { class: name, message, timeNs }: Pick<Violation, "class" | "message" | "timeNs">,
+  {
+    class: name,
+    message,
+    timeNs,
+    fingerprint,
+  }: Pick<Violation, "class" | "message" | "timeNs"> & { fingerprint?: string },
   { dependsOnTime = true } = {},
 ): UnknownReason {
   const reason = unknownReason(cause, `at speed ${factor}, this need not be the system's fault: ${message}`);
-  return { ...reason, withheld: { class: name, timeNs, dependsOnTime } };
+  return {
+    ...reason,
+    withheld: { class: name, timeNs, dependsOnTime, ...(fingerprint !== undefined && { fingerprint }) },
+  };
 }
 
 /** Turns the violations of a result into reasons for an unknown verdict, if the run's speed may have caused them. */

@@ -32,7 +32,7 @@ function rowsOfHunt({ results, finds, finds_at_speed: atSpeed, reached, counts }
   // Suspects are printed elsewhere, in groups. So are the finds and the failed boots of a hunt on real nodes.
   const ungrouped = results.filter((row) => suspicionOf(row) === null);
   if (finds !== null) {
-    const grouped = new Set([...atSpeed, ...(reached?.failed_boots ?? [])].flatMap(({ runs }) => runs));
+    const grouped = new Set([...finds, ...atSpeed, ...(reached?.failed_boots ?? [])].flatMap(({ runs }) => runs));
     return ungrouped.filter((row) => row.valid !== false && !grouped.has(row.run)).slice(0, maxRowsOfHunt);
   }
 

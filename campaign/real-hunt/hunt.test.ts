@@ -109,7 +109,7 @@ function staleRead(cell: Cell): RunSummary {
 const findAtSpeed =
   (name: string, dependsOnTime: boolean) =>
   (cell: Cell): RunSummary => {
-    const withheld = { class: name, timeNs: 2.5e9, dependsOnTime };
+    const withheld = { class: name, timeNs: 2.5e9, dependsOnTime, fingerprint: `${name}/first` };
     const reason = { ...unknownReason("needs-normal-speed", "too fast"), workload: "set", withheld };
     return resultOf(2, { sizes, unknown: [reason], reached: reachedBy(cell, 3, { judged: false }) });
   };
@@ -373,6 +373,36 @@ describe("a find at speed", () => {
     for (const resultFor of [findAtSpeed("crash", true), validAfter(12), validAfter(12)]) make(resultFor);
 
     expect(summary().exit_code).toBe(2);
+  });
+
+  const crashOf = (kind: string) => ({
+    class: "crash",
+    checker: "crash",
+    fingerprint: `crash/${kind}`,
+    message: "why",
+  });
+
+  test.each([
+    ["is listed only as a find if the same crash comes at normal speed", "first", [2, 1], 0],
+    ["stays in the list if another crash comes at normal speed", "second", [2], 1],
+  ])("that is a crash %s", (_, kind, runs, countAtSpeed) => {
+    const { make, summary } = sessionOf();
+
+    make(findAtSpeed("crash", true));
+    make(() => resultOf(1, { violations: [crashOf(kind)] }));
+
+    expect(summary().finds).toMatchObject([{ runs }]);
+    expect(summary().finds_at_speed).toHaveLength(countAtSpeed);
+  });
+
+  test("is not listed beside a crash of the same run, of which it is only the outage", () => {
+    const { make, summary } = sessionOf();
+
+    make((cell) =>
+      resultOf(1, { violations: [crashOf("first")], unknown: findAtSpeed("unavailable", true)(cell).unknown ?? [] }),
+    );
+
+    expect(summary()).toMatchObject({ finds: [{ runs: [1] }], finds_at_speed: [] });
   });
 
   test("becomes a find of the hunt if the follow-up fails too", () => {

@@ -16,8 +16,8 @@
 import { getOrCreate, isDeath } from "../../checker/index.js";
 import { plural } from "../../common/index.js";
 import { exitCodes } from "../../run/index.js";
-import { suspicionOf } from "../batch/run-summary.js";
-import { describeOrigin, findAtSpeedOf, originOfReason, type Origin } from "./origin.js";
+import { suspicionOf, type RunSummary } from "../batch/run-summary.js";
+import { describeOrigin, findAtSpeedOf, isSameCrashAtSpeed, originOfReason, type Origin } from "./origin.js";
 import type { DrawnRun } from "./tally.js";
 
 /** The runs that have shown the same thing, with the same family and workload. The other fields describe the first. */
@@ -53,9 +53,14 @@ const bootAllowanceMs = 5_000;
 /** The finds at speed in the order in which they came. `ended` has all runs of the hunt. */
 export function findsAtSpeed(ended: readonly DrawnRun[]): readonly FindAtSpeed[] {
   const groups = new Map<string, Omit<FindAtSpeed, keyof FollowUps> & { readonly runs: number[] }>();
+  const violated = ended.map(({ result }) => result).filter(({ valid }) => valid === false);
   for (const { run, cell, result } of ended) {
     const reason = findAtSpeedOf(result);
     if (reason?.withheld === undefined) continue;
+
+    // A crash that is a find of the hunt is listed there. The same holds for the outage that it has brought about.
+    const followsFromCrash = reason.withheld.dependsOnTime && hasNewCrash(result);
+    if (followsFromCrash || violated.some((other) => isSameCrashAtSpeed(result, other))) continue;
 
     const { class: name, timeNs, dependsOnTime } = reason.withheld;
     const foundAfterMs = timeNs === null ? Math.min(result.duration_ms, cell.time_limit_ms ?? Infinity) : timeNs / 1e6;
@@ -77,6 +82,10 @@ export function findsAtSpeed(ended: readonly DrawnRun[]): readonly FindAtSpeed[]
     return { ...group, ...outcomeOf(followUps, group) };
   });
 }
+
+/** A crash that the user has accepted does not count, because the hunt could then pass beside an open find. */
+const hasNewCrash = ({ violations = [] }: RunSummary): boolean =>
+  violations.some(({ class: name, known }) => name === "crash" && known?.isAccepted !== true);
 
 type FollowUps = Pick<FindAtSpeed, "follow_ups" | "has_lasted" | "quiet_trials" | "failed_in" | "is_settled">;
 

@@ -8,7 +8,7 @@ import { plural } from "../../common/index.js";
 import { allowingCode } from "../../plan/index.js";
 import { quoted } from "../../run/index.js";
 import { classesOf, labelOf, suspicionOf } from "../batch/run-summary.js";
-import { decisiveFailureOf, describeOrigin, originOf, type Origin } from "./origin.js";
+import { decisiveFailureOf, describeOrigin, isSameCrashAtSpeed, originOf, type Origin } from "./origin.js";
 import type { SummaryRow } from "./summary.js";
 
 /** One distinct failure. Apart from the classes and `runs`, the fields describe its first run. */
@@ -19,7 +19,7 @@ export interface Find {
   readonly split_brain?: true;
   /** The classes of the further violations in its runs, which may have the same cause or another. */
   readonly other_classes: readonly string[];
-  /** The numbers of the runs that ended in it, counted from 1. */
+  /** The numbers of the runs that ended in it, counted from 1. Those that had the same crash at speed come last. */
   readonly runs: readonly number[];
   /** The story of the violation, as its report tells it. */
   readonly summary: string;
@@ -60,11 +60,13 @@ export function findsOf(rows: readonly SummaryRow[], options: Options): readonly
       ({ documented }) => documented !== undefined && find?.endsWith(documented.message) === true,
     )?.documented?.source;
 
+    const runsAtSpeed = rows.filter((row) => isSameCrashAtSpeed(row, first));
+
     finds.push({
       classes,
       ...(decisiveFailureOf(first)?.splitBrain && { split_brain: true }),
       other_classes: [...new Set(sameRuns.flatMap(classesOf))].filter((name) => !classes.includes(name)),
-      runs: sameRuns.map(({ run }) => run),
+      runs: [...sameRuns, ...runsAtSpeed].map(({ run }) => run),
       summary: source === undefined ? summary : `The system documents this (${source}). ${summary}`,
       note: noteOf(first),
       origin: originOf(first),

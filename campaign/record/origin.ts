@@ -28,6 +28,13 @@ export const findAtSpeedOf = ({ unknown = [] }: Pick<EndedRun, "unknown">): Unkn
   unknown.find((reason) => reason.withheld !== undefined && isDeath(reason)) ??
   unknown.find(({ withheld }) => withheld !== undefined);
 
+/** Whether the find at speed of `run` is the very crash that the run `violated` has as a violation. */
+export function isSameCrashAtSpeed(run: EndedRun, violated: EndedRun): boolean {
+  const { class: name, fingerprint } = findAtSpeedOf(run)?.withheld ?? {};
+  if (name !== "crash" || run.valid === false) return false;
+  return (violated.violations ?? []).some((violation) => violation.fingerprint === fingerprint);
+}
+
 /** The origin of a run's violation, suspicion or find at speed. Null if it has none, or has not said what it reached. */
 export function originOf(run: EndedRun): Origin | null {
   const failure = decisiveFailureOf(run);

@@ -255,6 +255,8 @@ export interface UnknownReason {
     readonly timeNs: number | null;
     /** False if it was withheld only because the system has promised nothing about speed. */
     readonly dependsOnTime: boolean;
+    /** The fingerprint of the violation. A suspicion has none. */
+    readonly fingerprint?: string;
   };
 }
 

@@ -11,7 +11,7 @@ import { freePorts } from "../../cluster/toxiproxy/testing/leased.js";
 import { leftoversOf } from "../testing/leftovers.js";
 import { useOwnRegistry } from "../../cluster/local/testing/own-registry.js";
 import { isNightly } from "../../test/testing/cases.js";
-import { minos, lenientPlan, startMinos, temporaryFolder, type Ended } from "../../test/testing/minos.js";
+import { documentOf, minos, lenientPlan, startMinos, temporaryFolder, type Ended } from "../../test/testing/minos.js";
 import { tinySystem } from "../../test/tiny-system/description.js";
 import { describeWithCompose, nodeImage, writeProject } from "./testing/tiny-project.js";
 
@@ -163,6 +163,18 @@ await describeWithCompose("minos run --compose", () => {
       expect(ended.code, ended.out + ended.err).toBe(code);
       if (code !== 0) expect(ended.err).toContain("n2 ended while it booted (code 3)");
     }
+  });
+
+  test("a mistake during the boot makes a suspect, although the restart policy hides it", async () => {
+    const firstStart = 'if [ -e /data/tried ]; then exec "$$@"; fi; : > /data/tried; exec node -e "null.port"';
+    const entrypoint = ["sh", "-c", firstStart, "sh"];
+    const { cwd, args } = await project({ services: { n2: { entrypoint, restart: "on-failure" } } });
+
+    const ended = await minos([...args([], "1s"), ...onHost, "--json"], { cwd });
+
+    expect(documentOf(ended)["unknown"], ended.err).toMatchObject([
+      { cause: "unexplained-end", message: expect.stringMatching(/^n2 .*TypeError/) },
+    ]);
   });
 
   test("a job that never ends fails the boot, with its name", async () => {
