@@ -72,5 +72,5 @@ function progressOf(statuses: readonly StatusSample[], group: number, members: r
 
 function lagViolation(peers: string, node: string, last: Progress, target: number, boundMs: number): Violation {
   const message = `Node ${node} never caught up with ${peers}: at ${seconds(last.timeNs)} it had ${plural(last.decided, "decision")}, although all faults were healed and a replica had ${target} of them ${boundMs / 1000} s earlier.`;
-  return systemViolation("unavailable", "catch-up", "replica", last.timeNs, message);
+  return { ...systemViolation("unavailable", "catch-up", "replica", last.timeNs, message), replica: node };
 }

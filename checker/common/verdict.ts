@@ -175,6 +175,8 @@ export interface Violation {
    * runs) passes in spite of the violation only if that entry is accepted (docs/campaigns.md#known-bugs).
    */
   readonly known?: { readonly title: string; readonly link: string; readonly isAccepted: boolean };
+  /** For a replica that stays behind: its node. The clients need not notice that, so no operation names it. */
+  readonly replica?: string;
   /** For a crash: the line of the node's log that most likely says why. Absent if the node gave no reason. */
   readonly logLine?: string;
   /** The trial that fits best among those of `window` (docs/faults.md#trials). */

@@ -32,7 +32,7 @@ export function violationOfLaggingReplica(
   if (!replica.is_stuck || replica.group_position <= replica.target) return null;
 
   const message = `Node ${describeLag(replica, timeNs, groups)}. All faults were healed, and the load ran.`;
-  return systemViolation("unavailable", "catch-up", "replica", timeNs, message);
+  return { ...systemViolation("unavailable", "catch-up", "replica", timeNs, message), replica: replica.node };
 }
 
 function describeLag(replica: LaggingReplica, timeNs: TimeNs, groups: readonly unknown[]): string {

@@ -210,6 +210,12 @@ describe("an outage", () => {
     expect(isKnown(exit("n1", 25, ""), event("n1", "started", 25.3), ...callsTo("n1", "fail", 29))).toBe(false);
   });
 
+  test("of a replica that stays behind is known only by a line of that replica", () => {
+    const lagOf = (replica: string) => ({ ...violation("unavailable", 30), replica });
+
+    expect(accepted({ classes: ["unavailable"] }, [lagOf("n1"), lagOf("n3")], [], [24])).toEqual([true, false]);
+  });
+
   test("is known by a line of a node without clients, on which the others may depend", () => {
     expect(isKnown(...callsTo("api", "fail", 29))).toBe(true);
   });

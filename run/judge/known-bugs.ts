@@ -75,9 +75,13 @@ export function withKnownEnd(error: unknown, bugs: readonly KnownBug[]): unknown
   if (!(error instanceof EndedAtBoot)) return error;
 
   const words = lastWordsOfLog(error.logTail);
-  const bug = bugs
-    .filter(({ classes, causes }) => classes.includes("crash") || causes.includes("unexplained-end"))
-    .find((candidate) => words !== undefined && hasLineOf(candidate, words));
+  const bug = bugs.find((entry) => {
+    const namesCause = entry.causes.includes("unexplained-end");
+    // No client has got an error yet, so an entry that asks for one never fits.
+    if (entry.errorPattern !== null) return false;
+    if (entry.line === null) return namesCause;
+    return (namesCause || entry.classes.includes("crash")) && words !== undefined && hasLineOf(entry, words);
+  });
   error.known = bug && { title: bug.title, link: bug.link, isAccepted: bug.isAccepted };
   return error;
 }
@@ -95,10 +99,10 @@ function violationsExplainedBy(
   const loggedNs = logged.map(({ timeNs }) => timeNs);
   const signsNs = [...loggedNs, ...timesOf(failedAssertions)];
 
-  const caused = violations.filter(({ class: name, checker, timeNs }) => {
+  const caused = violations.filter(({ class: name, checker, timeNs, replica }) => {
     if (!classes.includes(name) || timeNs === null) return false;
     if (checker === "crash") return explainsCrash(bug, timeNs, history);
-    if (name === "unavailable") return explainsOutage(bug, timeNs, history);
+    if (name === "unavailable") return explainsOutage(bug, timeNs, history, replica);
     return signsNs.some((signNs) => timeNs - withinNs <= signNs && signNs <= timeNs + readLagNs);
   });
 
@@ -133,7 +137,7 @@ function areAllDown(crashesNs: readonly number[], { timeNs }: Violation, events:
   return lastStartOrExit.size > 0 && [...lastStartOrExit.values()].every(isCrash);
 }
 
-function explainsOutage(bug: KnownBug, atNs: number, history: History): boolean {
+function explainsOutage(bug: KnownBug, atNs: number, history: History, replica?: string): boolean {
   const { logged = [], withinNs } = bug;
   const assertions = history.others
     .filter((event) => event.type === "node")
@@ -142,7 +146,7 @@ function explainsOutage(bug: KnownBug, atNs: number, history: History): boolean 
   const recentSigns = signs.filter(({ timeNs }) => timeNs >= atNs - withinNs);
   if (recentSigns.length === 0) return false;
 
-  const outage = new Outage(history, atNs);
+  const outage = new Outage(history, atNs, replica);
   return recentSigns.some((sign) => outage.hasSign(sign, withinNs));
 }
 

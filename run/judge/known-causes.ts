@@ -74,7 +74,7 @@ function hasSignsOfOutages(bug: KnownBug, suspicion: UnknownReason, history: His
   if (logged.some(({ timeNs }) => timeNs < 0)) return false;
 
   return timesOfFailure(suspicion, history).every((atNs) => {
-    const outage = new Outage(history, atNs);
+    const outage = new Outage(history, atNs, suspicion.suspected?.replica);
     const hasLine = line === null || logged.some((sign) => outage.hasSign(sign, withinNs));
     return hasLine && (errorPattern === null || outage.hasError(errorPattern));
   });

@@ -48,9 +48,11 @@ export class Outage {
   readonly #answersByNode = new Map<string | null, LastAnswers>();
   readonly #nodeEvents: readonly NodeEvent[];
 
+  /** `replica` names the node that fails, if that is a replica which stays behind. */
   constructor(
     private readonly history: History,
     private readonly atNs: TimeNs,
+    private readonly replica?: string,
   ) {
     this.#nodeEvents = history.others.filter((event) => event.type === "node").filter(({ time }) => time <= atNs);
 
@@ -73,12 +75,13 @@ export class Outage {
    */
   hasSign({ node, timeNs }: Sign, withinNs: number): boolean {
     if (timeNs < this.#startOfLife(node) || timeNs > this.atNs + readLagNs) return false;
+    if (this.replica !== undefined) return node === this.replica;
 
     const answers = this.#answersByNode.get(node);
     if (answers === undefined) return true;
     if (answers.errors !== null) return timeNs >= answers.servedNs - withinNs;
 
-    // If all nodes answer, as beside a replica that only lags, the clients cannot tell which of them fails.
+    // If all nodes answer, as beside work that is overdue, the clients cannot tell which of them fails.
     return [...this.#answersByNode.values()].every(({ errors }) => errors === null);
   }
 

@@ -1,5 +1,7 @@
 // Shows on local nodes that no death adds up to green, that a known bug explains only its own failure, and that a
 // command stays a command under faults.
+import { appendFileSync, readFileSync } from "node:fs";
+import { join } from "node:path";
 import { expect, test } from "vitest";
 import type { Summary } from "../../campaign/index.js";
 import { documentOf } from "../testing/minos.js";
@@ -39,15 +41,18 @@ test("a known exception that was handled does not explain the crash of its handl
   expect([exitCode, knownBugs]).toEqual([1, []]);
 });
 
-test("a known error of an earlier life does not explain a stall", async () => {
+test("a stall is explained by its own known error, and not by that of an earlier life", async () => {
   const project = projectOf("stores");
+  const list = join(project.folder, "known.yaml");
+  const warmUp = readFileSync(list, "utf8").split(/^(?=- )/m).at(-1) ?? "";
+  // The first entry that fits is taken, so this one is named only if the entry of the warm-up does not fit.
+  appendFileSync(list, warmUp.replace(/title: .*/, "title: The allocator hangs").replace("warming up", "deadlock"));
 
   await project.minos(onLocalStore("run", "stalls_later", "--plan kills.yaml --known-bugs known.yaml"));
 
   const { valid, owner, unknown, summary } = project.verdict();
   expect([valid, owner], summary).toEqual(["unknown", "system"]);
-  expect(summary).toContain("deadlock");
-  expect(unknown.filter(({ known }) => known !== undefined)).toEqual([]);
+  expect(unknown[0]?.known?.title, summary).toBe("The allocator hangs");
 });
 
 test("a command that a pause has stretched may still answer with an exception", async () => {
