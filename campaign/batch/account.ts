@@ -41,9 +41,11 @@ export function kindOfRun(run: AccountedRun): RunKind {
   if (unknown.some((reason) => reason.withheld !== undefined && isDeath(reason))) return "suspect";
   if (hasFailedChecker(run)) return "unjudged";
   if (isAccepted) return "known bug";
+  // A run in a thread has no verdict at all if its node has died during the boot.
+  if (unknown.some(isDeath)) return "suspect";
   if (run.cut_off !== undefined) return run.cut_off === "late" ? "inconclusive" : "unjudged";
 
-  // A real system may be too slow for its boot once, or find a port taken. If a node has died, the run is a suspect.
+  // A real system may be too slow for its boot once, or find a port taken. It has had no fault by then.
   if (valid === undefined || error !== undefined) return error?.code === "system" ? "inconclusive" : "unjudged";
 
   // Only the decisive reason counts here, because a failure of the machine also cuts its run short.

@@ -170,6 +170,5 @@ export function summaryOfError(thrown: unknown) {
   const error = { code, message, ...(hint === null ? {} : { hint }) };
 
   const suspicion = suspicionOfError(thrown, message);
-  const verdict = suspicion && { valid: "unknown" as const, unknown: [suspicion] };
-  return { exit_code: exitCode, summary: message, error, ...verdict };
+  return { exit_code: exitCode, summary: message, error, ...(suspicion && { unknown: [suspicion] }) };
 }

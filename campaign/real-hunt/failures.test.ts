@@ -2,7 +2,7 @@
 import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { SystemFailed } from "../../cluster/index.js";
+import { EndedAtBoot } from "../../cluster/index.js";
 import type { RunSummary } from "../batch/run-summary.js";
 import { campaignRunner } from "../many-runs/campaign-runs.js";
 import { performSession, timeIsUp } from "../record/session.js";
@@ -55,9 +55,9 @@ test("a violation that the system documents is a find of its own, and hides no o
 test("a hunt goes on after a node has failed to boot, but not after three in a row", async () => {
   const record = newRecord(newResultsFolder(), work);
   const requestOf = (): never => {
-    throw new SystemFailed("n1 ended while it booted");
+    throw new EndedAtBoot("n1 ended while it booted");
   };
-  const session = { record, runner: { requestOf, isFinal: () => false }, workers: 2, untilMs: Infinity };
+  const session = { record, runner: { requestOf, isFinal: () => true }, workers: 2, untilMs: Infinity };
   const stopped = await performSession(session, { signal: new AbortController().signal });
   expect([stopped, summarise(record.tally, stopped).exit_code]).toEqual(["3 runs in a row came to no verdict", 2]);
 });

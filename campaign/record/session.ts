@@ -141,9 +141,9 @@ export async function performRuns(
     if (givesUp) kindGivesVerdicts.set(kindOf(run), false);
     else if (!hasFailed && !isHopeless(result)) kindGivesVerdicts.set(kindOf(run), true);
 
-    // A run was wasted if it failed and has to be repeated. In a hunt on real nodes, a failed run is wasted even if it
-    // is not repeated. The failures of a kind that is given up do not count, because that kind costs no further time.
-    const isWasted = (!final || (isHunt && !isSimulated)) && (hasFailed || isHopeless(result));
+    // A run was wasted if it failed, or if it is hopeless and has to be repeated. A hunt on real nodes repeats nothing, so
+    // there any hopeless run is. The failures of a kind that is given up do not count, because it costs no further time.
+    const isWasted = hasFailed || (isHopeless(result) && (!final || (isHunt && !isSimulated)));
     failuresInARow = isWasted && !isGivenUp(run) ? failuresInARow + 1 : 0;
     if (failuresInARow >= maxFailuresInARow) stopped ??= `${failuresInARow} runs in a row came to no verdict`;
   };

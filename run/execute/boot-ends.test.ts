@@ -19,6 +19,11 @@ test.for<[string, ClusterEvent, boolean]>([
   ["a fatal signal of the node is kept", { ...exit, code: 139 }, true],
   ["a mistake that matches a crash pattern is kept", { type: "panic", node, line: "KeyError: 3" }, true],
   ["an exception with which a program gives up is ordinary", { ...worker, cause: "error" }, false],
+  [
+    "a shell's report of a probe is ordinary",
+    { type: "panic", node, line: "Illegal instruction", cause: "mistake" },
+    false,
+  ],
   ["a bare exit code is ordinary", exit, false],
   ["a mistake on a full disk is excused", { ...mistake, unknown: { cause: "disk-full", why: "no room" } }, false],
 ])("if the boot succeeds, %s", ([, event, isKept]) => {

@@ -17,6 +17,9 @@ type Crash = Extract<NodeEnd, { type: "panic" }>;
 /** A node may crash again and again until the boot gives up, so only the first crashes are kept. */
 const maxCrashes = 10;
 
+/** Some programs try an instruction in each start. Where Minos sees no exit statuses, only such a line tells of that. */
+const illegalInstruction = /Illegal instruction|\bSIGILL\b|\bsignal 4\b/;
+
 const duringBoot = { cause: "unexplained-end", why: "it happened while the cluster booted" } as const;
 
 export class BootEnds {
@@ -65,6 +68,8 @@ export class BootEnds {
 /** The end as the crash of a process, if a mistake or a fatal signal has caused it. Otherwise null. */
 function crashIn(end: NodeEnd): Crash | null {
   if (end.type === "panic") {
+    if (end.process === undefined && illegalInstruction.test(end.line)) return null;
+
     const isBySignal = end.process !== undefined && fatalSignalOf(end.process) !== undefined;
     // A line that matches a crash pattern of the system has no `cause`.
     const isMistake = end.cause === undefined ? showsMistake(end.line) : end.cause === "mistake";

@@ -44,7 +44,10 @@ test("a known exception that was handled does not explain the crash of its handl
 test("a stall is explained by its own known error, and not by that of an earlier life", async () => {
   const project = projectOf("stores");
   const list = join(project.folder, "known.yaml");
-  const warmUp = readFileSync(list, "utf8").split(/^(?=- )/m).at(-1) ?? "";
+  const warmUp =
+    readFileSync(list, "utf8")
+      .split(/^(?=- )/m)
+      .at(-1) ?? "";
   // The first entry that fits is taken, so this one is named only if the entry of the warm-up does not fit.
   appendFileSync(list, warmUp.replace(/title: .*/, "title: The allocator hangs").replace("warming up", "deadlock"));
 
