@@ -13,7 +13,7 @@ import { endsWithoutLoad } from "./faults/load.js";
 import { isMember, isParticipant, groupsDisturbed, namesOf } from "./faults/roles.js";
 import type { Workload } from "../workloads/index.js";
 import { faultsOf, type Schedule } from "./schedule.js";
-import { lengthMsOf, plannedMsOf, type Sequence, type Step, type Trial } from "./trial.js";
+import { comesBeforeFirstSuccess, lengthMsOf, plannedMsOf, type Sequence, type Step, type Trial } from "./trial.js";
 import { isExactStep, type ListedFault } from "./written-list.js";
 
 /** What a nemesis knows of a test, and what the rules for a schedule depend on. */
@@ -81,7 +81,15 @@ export function checkSchedule(schedule: Schedule, limits: ScheduleLimits): reado
       (problem) => `trials[${index}]${problem}`,
     ),
   );
-  return [...problems, ...conflictsAmong(faultsOf(schedule), limits)];
+  return [...problems, ...checkEarlySteps(schedule.trials), ...conflictsAmong(faultsOf(schedule), limits)];
+}
+
+/** After each sequence, the run waits until the system serves, and that needs all functions. */
+function checkEarlySteps(trials: readonly Trial[]): readonly string[] {
+  const laterSequences = trials.flatMap(({ sequences }, index) => (index === 0 ? sequences.slice(1) : sequences));
+  const backgrounds = trials.flatMap(({ background = [] }) => background);
+  const misplaced = comesBeforeFirstSuccess({ background: backgrounds, sequences: laterSequences });
+  return misplaced ? ["only a step of the first sequence of the first trial can have before_first"] : [];
 }
 
 /**
@@ -168,6 +176,8 @@ export function checkStep(fault: Step, limits: ScheduleLimits): readonly string[
     problems.push("write_count is the number of writes that end a step: add until: writes");
   if (fault.until === "machine-missed" && fault.kind !== "isolate-machine")
     problems.push("only the fault isolate-machine can last until its machine is missed");
+  for (const name of fault.before_first?.filter((listed) => !limits.system.functions.includes(listed)) ?? [])
+    problems.push(`before_first names ${name}, but the client has only ${limits.system.functions.join(", ")}`);
 
   for (const name of needsOf(fault, limits.kinds)) {
     const capability = limits.capabilities[name];

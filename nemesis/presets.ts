@@ -8,6 +8,7 @@ import { hasMinority, type ChosenFamily, type Family, type Traits } from "./fami
 import { assertInjectable } from "./families/common/fit.js";
 import { fitsFewElections } from "./families/common/spacing.js";
 import { canTake } from "./draw/trial-drawer.js";
+import { suitsBursts } from "./draw/trial-load.js";
 import { askedClockKinds, wrongClocksOf } from "./families/clocks.js";
 import { allConnectionsBrokenBy, lengthsMs } from "./families/connections.js";
 import * as crashes from "./families/crashes.js";
@@ -178,12 +179,18 @@ export const asInHunt = (family: Family): ChosenFamily => ({ ...family, ...searc
 /** The families with which a run of a hunt begins, if its workload can take them. */
 export const openingFamilies = families.filter(({ opensEachRun }) => opensEachRun).map(asInHunt);
 
+/** The share of the runs of `explore` on real nodes that have their first fault before the first success. */
+const earlyFaultChance = 1 / 3;
+
 /** A run has time for only some families, so on Kubernetes it begins with those that no other cluster can take. */
-function explore(limits: ScheduleLimits): Order {
-  const explored = families.filter((family) => isExplored(family, limits));
+function explore(limits: ScheduleLimits, random: Random): Order {
+  // An application needs its warm-up, which shows whether it works at all. In a hunt, an earlier run has shown that.
+  const mayBeginEarly = suitsBursts(limits) && random.fork("early fault").chance(earlyFaultChance);
+  const early = families.filter(({ beginsRun }) => beginsRun === true && mayBeginEarly);
+  const explored = families.filter((family) => isExplored(family, limits) && family.beginsRun !== true);
   const ofPods = explored.filter((family) => familiesOfPods.includes(family));
   const withConsent = ofPods.filter(({ needsConsent }) => needsConsent);
-  return [openingFamilies, ...[withConsent, ofPods, explored].map((rows) => rows.map(asInHunt))];
+  return [openingFamilies, ...[withConsent, ofPods, explored, early].map((rows) => rows.map(asInHunt))];
 }
 
 /** What a run with families of a hunt has by default. */

@@ -22,6 +22,10 @@ export type Parsed<E extends v.ObjectEntries> = Frozen<v.InferOutput<v.StrictObj
 /** The fields that a step has besides those of its fault. */
 export const stepFields = {
   for_ms: v.pipe(number(1), v.description("How long the fault lasts.")),
+  before_first: optional(
+    v.pipe(v.array(name), v.nonEmpty("expected at least one function")),
+    "The load calls none of these functions until this fault has taken effect, so the fault [comes before their first success](#before-the-first-success). Only the first sequence of a run can have this field.",
+  ),
   series: optional(
     name,
     "Faults with the same name here share their roles, and take the targets of the first unless they name their own.",
@@ -129,6 +133,10 @@ export const plannedMsOf = ({ sequences }: FaultsOfTrial): number =>
 
 /** Whether a trial begins as soon as the one before it has been checked. */
 export const beginsAtOnce = (trial: Trial): boolean => trial.at_ms === undefined && trial.gap_ms === undefined;
+
+/** Whether a trial must come before the first success of some function, and so cannot wait for a warm-up. */
+export const comesBeforeFirstSuccess = (trial: FaultsOfTrial): boolean =>
+  stepsOf(trial).some((step) => step.before_first !== undefined);
 
 /**
  * A trial that disturbs several groups at once has a family for each. Its `family` joins their names with this sign.

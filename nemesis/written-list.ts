@@ -35,6 +35,7 @@ export const listedFields = {
     flag,
     "This fault begins with its trial, `for_ms` before the trial's other faults, and lasts until they have ended.",
   ),
+  before_first: stepFields.before_first,
   series: stepFields.series,
   start_ms: optional(
     number(0),

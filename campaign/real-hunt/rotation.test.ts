@@ -330,3 +330,12 @@ test("a family that opens a hunt begins its first two runs, even before favourit
 
   expect(runs.map((run) => run.families[0] === "f")).toEqual([true, true, false]);
 });
+
+test("a family that needs a new cluster joins every second run, once a run has shown that the test works", () => {
+  const choices = [{ nodes: 3, weight: 1, pairs: pairsOf(keyValue, [...families, "early"]) }];
+  const given = { runs: 5, choices, families: [{ name: "early", weight: 1, beginsRun: true } as const] };
+  const withEarly = (runs: readonly Turn[]) => runs.map((run) => run.families.includes("early"));
+
+  expect(withEarly(hunt(given))).toEqual([false, true, false, true, false]);
+  expect(withEarly(hunt({ ...given, end: (turn) => after(turn, 0) }))).not.toContain(true);
+});

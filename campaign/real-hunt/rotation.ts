@@ -58,7 +58,15 @@ export interface EndedTurn extends Turn {
 
 export type Family = Pick<
   FaultFamily,
-  "name" | "weight" | "slowsRun" | "interceptsFiles" | "hasLongTrials" | "opensHunt" | "needsConsent" | "bestSeenBy"
+  | "name"
+  | "weight"
+  | "slowsRun"
+  | "interceptsFiles"
+  | "hasLongTrials"
+  | "opensHunt"
+  | "beginsRun"
+  | "needsConsent"
+  | "bestSeenBy"
 >;
 
 export interface Rotation<C extends Choice> {
@@ -105,7 +113,30 @@ const includesPair = (pairs: readonly Pair[], { workload, family }: Pair): boole
 
 /** The turn of the next run, with the choice from which it comes. `seed` is that run's own. */
 export function nextTurn<C extends Choice>(rotation: Rotation<C>, seed: number): Turn & { readonly choice: C } {
-  const circle = circleOf(rotation);
+  const turn = queuedTurn(rotation, seed);
+  return { ...turn, families: distinct([...turn.families, ...openersOf(turn, rotation)]) };
+}
+
+/**
+ * The families with `beginsRun` that join a run. They take no place of another family, and so stand outside of the
+ * queue. Such a run has no warm-up, so they wait until some run has shown that the test works.
+ */
+function openersOf(turn: Turn & { readonly choice: Choice }, rotation: Rotation<Choice>): readonly string[] {
+  const previous = rotation.underWay.at(-1) ?? rotation.ended.at(-1);
+  if (!rotation.ended.some(({ triedPairs }) => triedPairs.length > 0)) return [];
+
+  const isDue = (pair: Pair): boolean =>
+    beginsRun(pair, rotation) && previous?.families.includes(pair.family) !== true && !isLeftOut(pair, rotation.ended);
+  return familiesIn(turn.choice.pairs.filter((pair) => turn.workloads.includes(pair.workload) && isDue(pair)));
+}
+
+const beginsRun = ({ family }: Pair, rotation: Rotation<Choice>): boolean =>
+  familyNamed(family, rotation).beginsRun === true;
+
+function queuedTurn<C extends Choice>(rotation: Rotation<C>, seed: number): Turn & { readonly choice: C } {
+  const allPairs = circleOf(rotation);
+  const queued = allPairs.filter((pair) => !beginsRun(pair, rotation));
+  const circle = queued.length > 0 ? queued : allPairs;
   const allowed = circle.filter((pair) => !isLeftOut(pair, rotation.ended));
   const lastBlamed = rotation.ended.at(-1)?.blamed?.workload;
   const hasFailedOften =

@@ -52,11 +52,15 @@ export function drawTrials(
   for (const family of families.filter(({ isSearch }) => isSearch !== true)) drawer.reserveKindsOf(family);
 
   const isAllSpaced = families.every(({ isSpaced }) => isSpaced);
-  const { main, closing } = (isAllSpaced ? drawSpacedRun : drawOpenRun)(families, drawer, limits, random);
+  const later = families.filter(({ beginsRun }) => beginsRun !== true);
+  const { main, closing } = (isAllSpaced ? drawSpacedRun : drawOpenRun)(later, drawer, limits, random);
+  const openingFamilies = families.filter(({ beginsRun }) => beginsRun);
+  const opening = new Rotation(openingFamilies, drawer, limits).nextTrial();
 
-  const all = [...main, closing].filter((parts) => parts.length > 0).map(withOwnSeries);
+  const beforeClosing = opening.length > 0 ? [opening, ...main] : main;
+  const all = [...beforeClosing, closing].filter((parts) => parts.length > 0).map(withOwnSeries);
   const trials = all.map((parts, index) => trialOf(parts, index === 0, limits, random.fork(`times ${index}`)));
-  return withDuties(trials, all, (index) => isAllSpaced || index >= main.length);
+  return withDuties(trials, all, (index) => isAllSpaced || index >= beforeClosing.length);
 }
 
 interface DrawnRun {

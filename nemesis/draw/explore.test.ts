@@ -187,7 +187,13 @@ test("the first faults of short runs differ, and some are at log lines", () => {
 });
 
 const offers = new Map(
-  [takingAll, election, application, { ...limits, hasPods: true }].map((other) => [other, namesFor(other)]),
+  [
+    takingAll,
+    election,
+    application,
+    { ...limits, hasPods: true },
+    { ...limits, workload: workloads.get("register") },
+  ].map((other) => [other, namesFor(other)]),
 );
 
 test("each family is offered to some test", () => {

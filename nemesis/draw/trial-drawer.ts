@@ -121,6 +121,9 @@ export class TrialDrawer {
   #drawBackground(family: ChosenFamily, sequences: readonly Sequence[], group: GroupLayout, random: Random): Step[] {
     const scope = wholeGroup(this.limits, group);
     const background: Step[] = [];
+    // A background would delay the faults, and may call the functions that they must precede.
+    if (family.beginsRun === true) return background;
+
     const add = (steps: readonly Step[], context: TrialContext): void => {
       background.push(...stepsOf({ sequences: this.#fitted(steps.map(single), family, context) }));
     };

@@ -9,7 +9,16 @@
 // then drops the trials that are not `required`. A trial with a fixed time does not wait. It cuts the checks before it
 // short, and the verdict lists those as not tested.
 import type { TrialMark } from "../../history/index.js";
-import { beginsAtOnce, plannedMsOf, spanMsOf, stepsOf, type Sequence, type Trial, type TrialLoad } from "../trial.js";
+import {
+  beginsAtOnce,
+  comesBeforeFirstSuccess,
+  plannedMsOf,
+  spanMsOf,
+  stepsOf,
+  type Sequence,
+  type Trial,
+  type TrialLoad,
+} from "../trial.js";
 import type { Backgrounds } from "./background.js";
 import { runConfirmedSequence, shareGroup, type ConfirmedSequenceOptions } from "./confirmed-sequence.js";
 import type { ExactSequences } from "./exact-sequence.js";
@@ -124,9 +133,10 @@ export async function runTrials(trials: readonly NumberedTrial[], options: Trial
       if (isDroppable(trial) && nowMs() >= timeLimitMs) continue;
     }
 
-    const waitsForFirstService = previous === null && trial.at_ms === undefined;
+    const followsWarmUp = previous === null && !comesBeforeFirstSuccess(trial);
+    const waitsForFirstService = followsWarmUp && trial.at_ms === undefined;
     if (waitsForFirstService && !(await hooks.untilServed(stopped))) return;
-    if (previous === null && hooks.beforeFirstTrial !== undefined && !(await hooks.beforeFirstTrial(stopped))) return;
+    if (followsWarmUp && hooks.beforeFirstTrial !== undefined && !(await hooks.beforeFirstTrial(stopped))) return;
     if (stopped.aborted) return;
 
     hooks.beginTrial?.(mark, trial.load ?? "steady");
@@ -152,7 +162,8 @@ const isDroppable = (trial: Trial): boolean => trial.required !== true && trial.
  */
 function dueMsOf(trial: Trial, previous: EndedTrial | null, { gapMs, groupsOf }: TrialLoopOptions): number {
   const { at_ms: atMs = 0, gap_ms: ownGapMs = 0 } = trial;
-  if (previous === null) return beginsAtOnce(trial) ? warmUpMs : Math.max(atMs, ownGapMs);
+  const needsWarmUp = beginsAtOnce(trial) && !comesBeforeFirstSuccess(trial);
+  if (previous === null) return needsWarmUp ? warmUpMs : Math.max(atMs, ownGapMs);
 
   const dueMs = Math.max(atMs, previous.endedMs + ownGapMs);
   if (trial.at_ms === undefined || previous.trial.at_ms === undefined) return dueMs;

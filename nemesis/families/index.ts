@@ -16,6 +16,7 @@ import {
 } from "./crashes.js";
 import { damagedFiles, lastingDamage } from "./damage.js";
 import { failedChange, failedRead } from "./disk-errors.js";
+import { earlyRestart } from "./early-restarts.js";
 import { flappingNodes } from "./flapping.js";
 import { lastJobs } from "./last-jobs.js";
 import { lastingChange } from "./lasting-changes.js";
@@ -179,6 +180,7 @@ export const families: readonly Family[] = [
   },
   { name: "outside-outages", weight: 20, needsSteadyLoad: true, draw: outageOfOutsideService },
   { name: "own-faults", weight: 3, needsSteadyLoad: true, draw: faultOfUser },
+  { name: "early-restarts", weight: 1, beginsRun: true, needsSteadyLoad: true, draw: earlyRestart },
   { name: "damaged-files", weight: 8, endsRun: true, draw: damagedFiles },
   { name: "lasting-damage", weight: 1, slowsRun: true, endsRun: true, draw: lastingDamage },
   ...familiesOfPods,

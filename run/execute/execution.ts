@@ -60,6 +60,7 @@ import { createTransitionWatch } from "./transitions.js";
 import { watchPrefix } from "./watch-prefix.js";
 import type { WrittenOnce } from "./between-trials/written-once.js";
 import { BurstLoad } from "./load/burst-load.js";
+import { WithheldCalls } from "./load/withheld-calls.js";
 import { Bursts } from "./load/bursts.js";
 import { limitEndAfterViolation } from "./end-after-violation.js";
 import { questionsOnWork } from "./between-trials/progress.js";
@@ -325,8 +326,10 @@ export class Execution {
 
     this.#workload = createLoad(this.input, groups, recording.note, this.cluster.clients);
     const workloads = workloadsOfRun(this.input.workload, workloadOptionsOf(this.input, groups), this.#workload);
+    const withheld = new WithheldCalls(this.input, runtime);
+    if (withheld.isOn) recorder.subscribe((event) => withheld.see(event));
     const burstLoad = new BurstLoad(
-      this.#workload.load,
+      withheld.appliedTo(this.#workload.load),
       bursts,
       workloads,
       nodes.length,
@@ -348,6 +351,7 @@ export class Execution {
       firstThread: threadCount,
       changes,
       bursts,
+      withheld,
       isCongested: runtime.isCongested,
       onViolation: (violation) => {
         if (this.input.live !== false) this.#onViolation(violation, driver);
@@ -363,9 +367,11 @@ export class Execution {
 
     const stopChecks = this.input.live === false ? null : this.#checkPrefixes(recorder, driver, run, workloads);
     const stopProgress = this.#reportProgress(recorder, driver, loop, nemesis);
-    const readerOptions = { plan, driver, recorder, nodes, clientsRoute, workloads, changes, bursts };
+    const readerOptions = { plan, driver, recorder, nodes, clientsRoute, workloads, changes, bursts, withheld };
     const readInBackground = (signal: AbortSignal) => runBackgroundReaders(readerOptions, signal);
-    const waitForFirstWrite = () => untilFirstWrite(this.input, recorder, recording, runtime);
+    const waitForFirstWrite = async (): Promise<boolean> =>
+      (withheld.isOn && (await withheld.untilSystemAnswers(recording.stop.signal))) ||
+      untilFirstWrite(this.input, recorder, recording, runtime);
     this.#collectors.beforeLoad();
 
     const { electionTimeoutMs } = system.timing;

@@ -1,6 +1,6 @@
 // A fault that comes before the first acknowledged write has nothing to damage, and real systems can take seconds after
 // their boot to accept one. So in a real run, the faults that were drawn from the seed wait for that write, and their
-// times count from it.
+// times count from it. Only a fault that is meant to come before a first success does not (load/withheld-calls.ts).
 import type { Runtime } from "../../cluster/index.js";
 import type { Recorder } from "../../history/index.js";
 import { afterFirstWrite } from "../prepare/prepare.js";
@@ -10,6 +10,9 @@ import { hasWrites, keysChanged } from "../../workloads/index.js";
 
 /** The longest wait for the first write, unless the plan's `recovery_bound_ms` is longer. */
 const maxWaitMs = 60_000;
+
+export const firstWriteWithinMs = (plan: PreparedTest["plan"]): number =>
+  Math.max(plan.recovery_bound_ms, Math.min(plan.time_limit_ms, maxWaitMs));
 
 /** Whether the faults of this test wait for the first acknowledged write. */
 export const waitsForWrite = ({ plan, workload, on }: PreparedTest): boolean =>
@@ -32,7 +35,7 @@ export async function untilFirstWrite(
     if (event.type === "ok" && keysChanged({ ...event, input: event.output }, workload).length > 0) written.abort();
   });
 
-  const boundMs = Math.max(plan.recovery_bound_ms, Math.min(plan.time_limit_ms, maxWaitMs));
+  const boundMs = firstWriteWithinMs(plan);
   await runtime.delay(boundMs, AbortSignal.any([written.signal, recording.stop.signal])).finally(unsubscribe);
 
   if (written.signal.aborted || recording.stop.signal.aborted) return true;

@@ -91,12 +91,12 @@ function splitAtLoop(injected: readonly InjectedFault[], loopsAll: boolean) {
 
 /**
  * Whether the suspected faults can come again in the same cluster. A second upgrade has nothing to do, and damage or
- * lasting changes would add up to more than the system promises to survive.
+ * lasting changes would add up to more than the system promises to survive. A cluster has only one first success.
  */
 export function canLoop(find: Find, { injected, loopsAll }: Candidate): boolean {
   const faults = splitAtLoop(injected, loopsAll).looped.map(({ fault }) => fault);
   if (faults.length === 0 || find.hasFixedTimes || hasUpgrade(faults)) return false;
-  return !faults.some((fault) => fault.kind === "damage-file" || "for_trials" in fault);
+  return !faults.some((fault) => fault.kind === "damage-file" || "for_trials" in fault || "before_first" in fault);
 }
 
 /** The trials of a candidate: those that come once, and those of the loop. */

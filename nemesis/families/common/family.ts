@@ -61,6 +61,11 @@ export interface FaultFamily {
    * trial comes even after the time limit.
    */
   readonly endsRun?: true;
+  /**
+   * The family needs a new cluster, so it gets one trial, which is the first of its run. A hunt adds it to every second
+   * run, whatever the other families are.
+   */
+  readonly beginsRun?: true;
 }
 
 export interface Family extends FaultFamily {

@@ -18,6 +18,7 @@ import { writeOnce, type WrittenOnce, type WrittenOnceOptions } from "./written-
 import type { StatusWatch } from "../status-watch.js";
 import { SweptLoad, type SweptWorkload } from "./swept-load.js";
 import type { Bursts } from "../load/bursts.js";
+import type { WithheldCalls } from "../load/withheld-calls.js";
 import { notServing } from "../phases.js";
 import { worksInBackground } from "./progress.js";
 import { aroundDiskError } from "./disk-errors.js";
@@ -26,6 +27,7 @@ import { Questions } from "./questions.js";
 interface RunContext extends Omit<WrittenOnceOptions, "writesRest"> {
   readonly changes: Pick<LoadChanges, "pause" | "paused">;
   readonly bursts: Bursts;
+  readonly withheld: Pick<WithheldCalls, "untilFirstWrite">;
   readonly isCongested?: Runtime["isCongested"] | undefined;
   readonly driver: Driver;
   readonly workloads: readonly RunningWorkload[];
@@ -137,6 +139,7 @@ export function betweenTrials(test: PreparedTest, run: WorkloadRun, context: Run
     ...(waitsForWrite(test) && { beforeFirstTrial }),
     async untilServed(signal) {
       await checks.afterSequence(signal);
+      await context.withheld.untilFirstWrite(signal);
       const service = (await load?.untilServed(signal)) ?? "served";
       waits.wasUnasked ||= service === "unasked";
       waits.wasCutShort = signal.aborted;

@@ -14,6 +14,7 @@ import type { Plan } from "../../prepare/plan.js";
 import { servingIn } from "../../prepare/prepare.js";
 import type { RunningWorkload } from "../../prepare/sharing.js";
 import { idleWhilePaused } from "../load/changed-load.js";
+import type { WithheldCalls } from "../load/withheld-calls.js";
 import type { LoadChanges } from "../load/load-changes.js";
 import { RunLoop } from "../run-loop.js";
 import type { PreparedTest } from "../../prepare/test.js";
@@ -165,6 +166,8 @@ export interface BackgroundReaderOptions {
   readonly workloads: readonly Pick<RunningWorkload, "workload" | "keys" | "setup" | "ownsKey">[];
   /** Tells when a fault has paused these readers too. Default: none does. */
   readonly changes?: Pick<LoadChanges, "paused">;
+  /** Keeps these readers from the functions whose first success a fault must precede. Default: nothing does. */
+  readonly withheld?: Pick<WithheldCalls, "appliedTo">;
   /** Default: the load never rests. */
   readonly bursts?: ReaderBursts;
 }
@@ -178,7 +181,8 @@ function readsOf({ keys, setup }: BackgroundReaderOptions["workloads"][number]):
 /** Runs the clients until `signal` aborts. Open reads then get one ordinary time-out. */
 export async function runBackgroundReaders(options: BackgroundReaderOptions, signal: AbortSignal): Promise<void> {
   const { plan, driver, recorder, nodes, clientsRoute = false, workloads, changes = { paused: null } } = options;
-  const { bursts = noBursts } = options;
+  const { bursts = noBursts, withheld } = options;
+  const restrained = (load: Generator): Generator => idleWhilePaused(withheld?.appliedTo(load) ?? load, changes);
   // A stale answer lasts only moments, so the readers do not spread over several workloads, but stay with the first.
   const served = workloads.find(
     (part) => hasReads(part.workload) && (part.setup?.declared === undefined || readsOf(part).length > 0),
@@ -221,11 +225,11 @@ export async function runBackgroundReaders(options: BackgroundReaderOptions, sig
     const loop = loopOf(nodes.length, steadyCount, limitMs);
     bursts.onChange(loop.wake);
 
-    const generator = idleWhilePaused(withBursts(load, nextRead, nodes.length, bursts), changes);
+    const generator = restrained(withBursts(load, nextRead, nodes.length, bursts));
     await loop.drive(generator, signal).finally(unsubscribe);
   };
 
-  const patientReading = patientLoop.drive(idleWhilePaused(patientReads(reads, limitMs, bursts), changes), signal);
+  const patientReading = patientLoop.drive(restrained(patientReads(reads, limitMs, bursts)), signal);
   await Promise.all([patientReading, steadyCount > 0 && readSteadily()]);
   cancelHangUp();
 }

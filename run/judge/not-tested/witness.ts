@@ -45,13 +45,17 @@ export function findProof(candidate: Candidate, entry?: FaultEntry): Proof | Rej
 
 /**
  * Rejects a fault that came before the first acknowledged write. If its node kept running and a write was acknowledged
- * before the heal, the fault may still have tested something, so the rejection then lacks `testedNothing`.
+ * before the heal, the fault may still have tested something, so the rejection then lacks `testedNothing`. So does that
+ * of a fault that was meant to come so early.
  */
 function rejectEarlyFault({ fault, node, facts }: Candidate): Rejection {
   const why = "it came before the first acknowledged write";
   const { healNs } = facts.timesOf(fault);
   const hasMetWrites = !facts.hasNodeEvent(node, "exited", fault) && facts.operations.lastWrite(healNs) !== undefined;
-  return hasMetWrites ? { why } : testedNothing(why);
+  const isMeantToBeEarly = facts.input.history.others.some(
+    (event) => event.type === "fault" && event.fault === fault.fault && "before_first" in event.spec,
+  );
+  return hasMetWrites || isMeantToBeEarly ? { why } : testedNothing(why);
 }
 
 /** Finds a write that the fault could have taken from the node, and a read that would have shown that. */
