@@ -18,7 +18,7 @@ import { listPids, observeContainer, signalContainer, suspend } from "./processe
 import { agentPort, stateFolder } from "./protocol.js";
 import type { Answer, Faults, Network, Queries, Request, Undo } from "./protocol.js";
 import { removeExited } from "./runtime.js";
-import { locallyDialledPorts } from "./sockets.js";
+import { locallyDialledPorts, readNetworkTables } from "./sockets.js";
 
 const awaitMinosMs = 60_000;
 /** A client may also close its half of a connection at once, and still want the answer. */
@@ -37,6 +37,7 @@ const queries: Queries = {
   }),
   observe: async (containerId) => observeContainer(containerId),
   signal: async (containerId, signal) => signalContainer(containerId, signal),
+  readNetworkTables,
   removeExited,
   interfaceWith,
   reaches,

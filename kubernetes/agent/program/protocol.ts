@@ -86,6 +86,8 @@ export interface Queries {
   observe(containerId: string): Promise<ContainerFacts | null>;
   /** Sends SIGKILL to all processes of a container, or another signal to its first one. False if it has none. */
   signal(containerId: string, signal: "SIGKILL" | "SIGTERM" | "SIGINT"): Promise<boolean>;
+  /** The joined texts of these files in /proc/net of a pod. The text is empty if the pod has no process. */
+  readNetworkTables(podUid: string, tables: readonly string[]): Promise<string>;
   /** Removes a container that has exited from the container runtime. */
   removeExited(containerId: string): Promise<void>;
   /** The name of the machine's network interface that has this address, or null. */
