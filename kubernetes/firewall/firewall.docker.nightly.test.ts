@@ -4,9 +4,10 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { lenientPlan } from "../../test/testing/minos.js";
+import { gateName } from "../agent/program/protocol.js";
 import { Command, createObjects, only, patiently, webOptions } from "../testing/command.js";
 import { outsideServer } from "../testing/configuration.js";
-import { controllerOf, objectOf, podWith, webAsDeployment, webWithOperator } from "../testing/web.js";
+import { controllerOf, objectOf, podWith, webAsDeployment, webAsStatefulSet, webWithOperator } from "../testing/web.js";
 import { agentImage, describeWithKubernetes } from "../testing/with-kubernetes.js";
 
 const { port } = outsideServer;
@@ -41,10 +42,14 @@ const callerFiles = objectOf("v1", "ConfigMap", "caller", { data: { "caller.mjs"
 /** The server outside has no name in the reverse DNS, so Minos knows its name only from a setting such as this. */
 const setting = objectOf("v1", "ConfigMap", "setting", { data: { DB_HOST: outsideServer.name } });
 
+const barePod = objectOf("v1", "Pod", "bare", {
+  spec: podWith(caller("pod", "sleep 1000d"), { volumes: [callerVolume] }),
+});
+
 /** The operator makes the pod web-0, and makes it again after the fault. So its init container calls twice. */
 const system = [
   callerFiles,
-  objectOf("v1", "Pod", "bare", { spec: podWith(caller("pod", "sleep 1000d"), { volumes: [callerVolume] }) }),
+  barePod,
   objectOf("batch/v1", "Job", "migration", {
     spec: { template: { spec: podWith(caller("job"), { restartPolicy: "Never", volumes: [callerVolume] }) } },
   }),
@@ -89,7 +94,9 @@ describeWithKubernetes("the firewalls of pods", (kubernetes) => {
 
   function run(objects: readonly object[], fields: object, fault: object, ...allowed: readonly string[]): Command {
     const faults = [{ paced: true, glitch: true, at_ms: 0, for_ms: 500, ...fault }];
-    const plan = [...lenientPlan({ faults }), "--time-limit", "10s", "--keys", "1", "--operation-timeout", "5s"];
+    // A fault with its own length lasts until the test ends the run.
+    const timeLimit = "for_ms" in fault ? "10m" : "10s";
+    const plan = [...lenientPlan({ faults }), "--time-limit", timeLimit, "--keys", "1", "--operation-timeout", "5s"];
     const consents = ["cluster-objects", ...allowed].join(",");
     return new Command(kubernetes(), ["run", ...webOptions(objects, fields), ...plan, "--allow", consents]);
   }
@@ -135,6 +142,43 @@ describeWithKubernetes("the firewalls of pods", (kubernetes) => {
 
   const behindService = { nodes: ["web"], serve: ["service/front"] };
   const pause = { kind: "pause", target: only("web-1") };
+
+  test("a pod reaches the operator that x-minos names in another namespace, and nothing else", async () => {
+    const seen = await watchServers();
+    const command = run(
+      [...webAsDeployment(), callerFiles, barePod],
+      { ...behindService, operator: `${neighbours}/queue` },
+      pause,
+    );
+
+    const { code, out } = await command.started.ended;
+
+    expect(code, out).toBe(0);
+    expect(await seen()).toEqual({ neighbour: ["tcp pod", "udp pod"], outside: [] });
+  });
+
+  test("the cut of a machine does not hold up new pods, although its agent has served the webhook", async () => {
+    const cut = {
+      kind: "isolate-machine",
+      target: only("web-1"),
+      paced: undefined,
+      glitch: undefined,
+      at_ms: 1_000,
+      for_ms: 400_000,
+    };
+    const command = run(webAsStatefulSet(), { nodes: ["web"], serve: ["web-0"] }, cut, "machines");
+    await command.waitForFaults(1);
+    const kubectl = (...args: readonly string[]) => kubernetes().kubectl("--namespace", command.namespace, ...args);
+    const servers = () => kubectl("get", "endpoints", "admission-by-minos", "--output", "jsonpath={..addresses[*].ip}");
+
+    await expect.poll(async () => (await servers()).split(" ").length, patiently).toBe(2);
+
+    expect(await kubectl("run", "new", "--image", agentImage, "--dry-run=server", "--output", "yaml")).toContain(
+      gateName,
+    );
+    command.started.child.kill("SIGINT");
+    await command.started.ended;
+  });
 
   test("a boot that fails over a refused connection names the consent", async () => {
     const needy = controllerOf("Deployment", "needy", podWith(caller("needy", "exit 1"), { volumes: [callerVolume] }));
