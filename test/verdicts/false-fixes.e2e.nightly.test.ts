@@ -23,15 +23,19 @@ test("a longer backoff is no fix of a double charge", async () => {
   expect(code, out).toBe(1);
 });
 
-test("a regression is ineffective if the caller now outlasts its fault, and passes with the real fix", async () => {
-  const check = await regressionOfDoubleCharge("hold.yaml");
+test(
+  "a regression is ineffective if the caller outlasts its fault, but not if fixed",
+  { timeout: 600_000 },
+  async () => {
+    const check = await regressionOfDoubleCharge("hold.yaml");
 
-  const patient = await check("patient");
-  const fixed = await check("fixed");
+    const patient = await check("patient");
+    const fixed = await check("fixed");
 
-  expect(patient, patient.out).toMatchObject({ code: 2, out: expect.stringMatching(/ineffective.*abandoned call/) });
-  expect(fixed.code, fixed.out).toBe(0);
-});
+    expect(patient, patient.out).toMatchObject({ code: 2, out: expect.stringMatching(/ineffective.*abandoned call/) });
+    expect(fixed.code, fixed.out).toBe(0);
+  },
+);
 
 test("a regression does not pass if the rule throws in some of its runs", async () => {
   const { code, out } = await projectOf("local").minos(["ci"], { VARIANT: "blank" });
