@@ -21,7 +21,10 @@ export interface Caller {
   readonly takesRequests: boolean;
   /** Whether it is open to requests from outside: by a published port, an Ingress, or the type of its Service. */
   readonly isExposed: boolean;
+  readonly isReplicated: boolean;
   readonly isDatastore: boolean;
+  /** Whether it is told the address of a database that is none of the services. Charts often leave theirs to the user. */
+  readonly usesDataOutside: boolean;
   readonly isNamedLike: (...kinds: readonly ServiceKind[]) => boolean;
 }
 
@@ -35,13 +38,39 @@ export const isInnerProxy = (service: Caller, all: readonly Caller[]): boolean =
 /** Whether the service is a datastore, or an inner proxy that leads only to datastores. */
 function standsForData(service: Caller, all: readonly Caller[]): boolean {
   const called = all.filter((other) => calls(service, other));
-  const isPool = isInnerProxy(service, all) && called.length > 0 && called.every(({ isDatastore }) => isDatastore);
+  const callsAnything = called.length > 0 || service.usesDataOutside;
+  const isPool = isInnerProxy(service, all) && callsAnything && called.every(({ isDatastore }) => isDatastore);
   return service.isDatastore || isPool;
 }
 
 /** Whether the service works on a datastore, directly or through a pool. */
-export const usesData = (service: Caller, all: readonly Caller[]): boolean =>
-  !standsForData(service, all) && all.some((other) => service.uses.includes(other.name) && standsForData(other, all));
+export function usesData(service: Caller, all: readonly Caller[]): boolean {
+  if (standsForData(service, all)) return false;
+  return service.usesDataOutside || all.some((other) => service.uses.includes(other.name) && standsForData(other, all));
+}
+
+/**
+ * Whether the calls and the exposure show that a service is a part of an application, even if it has a word of a tool in
+ * its name, as `alerts`, `shop-admin` and `payment-router` have.
+ */
+export function isPartOfApplication(service: Caller, all: readonly Caller[]): boolean {
+  const workers = all.filter((other) => usesData(other, all) && !other.isNamedLike("plainTool"));
+  if (!workers.includes(service)) return false;
+
+  // Nobody runs several replicas of a console, and a console does not come in the image of the application.
+  const others = workers.filter((other) => other !== service);
+  const isOwnProgram = service.isReplicated || others.some(({ image }) => image !== "" && image === service.image);
+  const isWorker = isOwnProgram || service.isNamedLike("background") || others.some((other) => calls(other, service));
+  if (service.isExposed ? service.isReplicated : isWorker) return true;
+
+  const isEntrance = (worker: Caller): boolean =>
+    worker.isExposed || all.some((front) => front.isExposed && !workers.includes(front) && calls(front, worker));
+  if (!isEntrance(service) || others.some(isEntrance)) return false;
+
+  // The only entrance may still be the console of a replicated store that is itself the system under test.
+  const isBesideReplicas = others.length === 0 && all.some((other) => other.isReplicated && calls(service, other));
+  return isOwnProgram || !(isBesideReplicas || service.isNamedLike("viewer"));
+}
 
 /** Returns the service, and all that it calls directly or through others. */
 export function reachableFrom<Service extends Caller>(start: Service, all: readonly Service[]): readonly Service[] {
@@ -65,7 +94,8 @@ export function preferByCalls<Service extends Caller>(
     service.isNamedLike("pages", "website", "console", "viewer") && !usesData(service, all);
 
   if (hasApplication) {
-    const leadsToData = (service: Service) => reachableFrom(service, all).some(({ isDatastore }) => isDatastore);
+    const leadsToData = (service: Service) =>
+      reachableFrom(service, all).some(({ isDatastore, usesDataOutside }) => isDatastore || usesDataOutside);
     const isPool = (service: Service) => !service.isDatastore && standsForData(service, all);
     prefer((service) => !isPool(service), "in front of a pool", "a pool or a proxy in front of a database");
     prefer((service) => !service.isDatastore, "in front of the databases and queues", "a database or a queue");
@@ -75,6 +105,19 @@ export function preferByCalls<Service extends Caller>(
       "not the exposed service in front of the data",
     );
   }
+
+  // An exposed service at the head of a chain of calls is the entrance, whatever it is called.
+  const isHead = (service: Service): boolean =>
+    service.isExposed &&
+    !service.isDatastore &&
+    !onlyShowsPages(service) &&
+    all.some((other) => !other.isDatastore && calls(service, other)) &&
+    !all.some((other) => calls(other, service));
+  prefer(
+    (service, remaining) => service.isExposed || !remaining.some(isHead),
+    "exposed, and in front of the services that it calls",
+    "not open to requests from outside",
+  );
 
   // A standby or a sentinel calls the service that it supports, without being its entrance.
   const isFront = (service: Service): boolean =>

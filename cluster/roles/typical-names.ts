@@ -7,13 +7,23 @@ export function anyOf(list: string): RegExp {
   return new RegExp(`\\b(?:${alternatives})\\b`);
 }
 
+const datastoreProducts = `postgres postgresql postgis pgvector pgvecto-rs pgautoupgrade timescaledb mysql mariadb percona
+  mssql cockroach mongo mongodb couchdb cassandra scylla neo4j clickhouse influxdb redis redis-stack valkey keydb dragonfly
+  memcached rabbitmq kafka redpanda nats pulsar activemq mosquitto eclipse-mosquitto elasticsearch opensearch solr
+  meilisearch typesense qdrant weaviate minio localstack azurite`;
+const monitorProducts = `adminer *exporter *insight pushgateway prometheus grafana kibana jaeger zipkin loki promtail tempo
+  otel opentelemetry cadvisor flower kafdrop akhq kowl pgweb pghero dbgate cloudbeaver asynqmon portainer karma dozzle swagger`;
+const balancerProducts = "lb *balancer *bouncer pooler haproxy nginx traefik envoy caddy";
+
 /** The words that are typical of the name of each kind of service. */
 const typicalWords = {
   job: anyOf(`*init initiali[sz]er? setup bootstrap seed(?:er)? migrat* creat* configur* provision* gen tests?$
     client cli mc shell tools? toolbox bench* workload loadgen`),
   monitor: anyOf(`dashboards? (?:web|g)?ui console *admin adminer *explorer *navigator *insight browser viewer studio
-    monitor* metrics *exporter alert* pushgateway tracing prometheus grafana kibana jaeger zipkin loki promtail tempo otel
-    opentelemetry cadvisor flower kafdrop akhq kowl pgweb pghero dbgate cloudbeaver asynqmon portainer karma dozzle swagger`),
+    monitor* metrics alert* tracing ${monitorProducts}`),
+  // An application may be called `alerts` or `car-pool`. These words are those of tools only, or say for which database one is.
+  plainTool: anyOf(`${monitorProducts} ${balancerProducts} ${datastoreProducts} alertmanager *proxy* db database sql pg*
+    php*admin`),
   // These words also occur in the names of servers, so they mean a console only if the service is placed like one.
   console: anyOf("manager management commander express board center web"),
   // A system under test may itself be a monitor. These words tell the pages in front of it from that system.
@@ -32,7 +42,7 @@ const typicalWords = {
   website: anyOf("webapp web www site client"),
   background: anyOf(`*workers? *consumers? *scheduler cron* beat clock housekeeping sidekiq celery* queue jobs? tasks?
     async relay runner processor`),
-  balancer: anyOf("lb *balancer routers? *bouncer *pool pooler haproxy nginx traefik envoy caddy"),
+  balancer: anyOf(`routers? *pool ${balancerProducts}`),
   proxy: anyOf("*proxy*"),
   gateway: anyOf("gateway gw *proxy* api s3* front*"),
   coordinator: anyOf(`zk zoo (?:zoo)?keeper etcd consul pd controller *coord coordinator manager meta* config*
@@ -45,12 +55,7 @@ const typicalWords = {
 export type ServiceKind = keyof typeof typicalWords;
 
 /** Matches the bare name of the image of a well-known database, queue, cache or object store. */
-const datastoreImages = new RegExp(
-  `^(?:cp-)?(?:${`postgres postgresql postgis pgvector pgvecto-rs pgautoupgrade timescaledb mysql mariadb percona mssql
-    cockroach mongo mongodb couchdb cassandra scylla neo4j clickhouse influxdb redis redis-stack valkey keydb dragonfly
-    memcached rabbitmq kafka redpanda nats pulsar activemq mosquitto eclipse-mosquitto elasticsearch opensearch solr
-    meilisearch typesense qdrant weaviate minio localstack azurite`.replaceAll(/\s+/g, "|")})(?:-server|-oss|-ha)?$`,
-);
+const datastoreImages = new RegExp(`^(?:cp-)?(?:${datastoreProducts.replaceAll(/\s+/g, "|")})(?:-server|-oss|-ha)?$`);
 /** Matches the name of a service that is a database, whatever its image is. */
 const databaseNames = /^(?:db|database|postgres(?:ql)?|mysql|mariadb|mongo(?:db)?|redis|rabbitmq)$/;
 
@@ -70,6 +75,13 @@ export const isImageNamedAfter = (image: string, other: string): boolean =>
 /** Whether a service is a well-known database, queue, cache or object store. */
 export const isDatastore = (name: string, image: string | undefined): boolean =>
   datastoreImages.test(bareImageOf(image)) || databaseNames.test(name);
+
+const datastoreUrl =
+  /\b(?:postgres(?:ql)?|mysql|mongodb|rediss?|amqps?)(?:\+\w+)?:\/\/|\.[a-z]+:(?:3306|5432|6379|27017)\b/;
+const datastoreVariable = /(?:\b|_)(?:DATABASE|DB|POSTGRES(?:QL)?|PG|MYSQL|MONGO(?:DB)?|REDIS)_?(?:HOST|UR[LI]|DSN)/;
+
+/** Whether a text has the address of a well-known database or queue, or the name of a variable for one. */
+export const mentionsDatastore = (text: string): boolean => datastoreUrl.test(text) || datastoreVariable.test(text);
 
 /** Whether a name has a word that is typical of one of these kinds. */
 export const isNamedLike = (name: string, ...kinds: readonly ServiceKind[]): boolean =>

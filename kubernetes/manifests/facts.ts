@@ -1,6 +1,6 @@
 // Collects the evidence about each pod set (pod-sets.ts) from which guess.ts guesses the roles: which Services lead to
 // it, whose configuration mentions those, what it may do in the cluster, where its data is, and the words in its names.
-import { bareImageOf, isDatastore, isNamedLike, type ServiceKind } from "../../cluster/roles/index.js";
+import { bareImageOf, isDatastore, isNamedLike, mentionsDatastore, type Caller } from "../../cluster/roles/index.js";
 import { asksForLastingVolume } from "./custom-resources.js";
 import { listAt, mapsIn, textAt, textsAt, textsIn, valueAt } from "./fields.js";
 import {
@@ -14,10 +14,10 @@ import {
   podTemplateOf,
 } from "./kinds.js";
 import type { PodSet } from "./pod-sets.js";
-import type { ManifestObject } from "./types.js";
+import type { Labels, ManifestObject } from "./types.js";
 
-export interface SetFacts extends PodSet {
-  /** The image of the first container. It is empty for a custom resource. */
+export interface SetFacts extends PodSet, Caller {
+  /** The image of the first container, or of the program behind it if that is a proxy. It is empty for a custom resource. */
   readonly image: string;
   /** The name that the set shares with those that do the same job, such as the StatefulSets of other zones. */
   readonly tier: string;
@@ -41,12 +41,18 @@ export interface SetFacts extends PodSet {
   readonly hasTransientData: boolean;
   /** Whether it may watch the custom resources of the manifests and create pods. */
   readonly hasOperatorRights: boolean;
-  readonly isNamedLike: (...kinds: readonly ServiceKind[]) => boolean;
 }
 
 type Objects = readonly ManifestObject[];
 
-const imageOf = ({ object }: PodSet): string => textAt(containersOf(object)[0], "image");
+function imageOf({ object }: PodSet): string {
+  const images = containersOf(object).map((container) => textAt(container, "image"));
+  const [first = ""] = images;
+  if (!isNamedLike(bareImageOf(first), "balancer", "proxy")) return first;
+  return images.find((image) => !isNamedLike(bareImageOf(image), "balancer", "proxy", "monitor")) ?? first;
+}
+
+const lastWordOf = ({ name }: PodSet): string => name.replace(/.*-/, "");
 const podLabelsOf = ({ object }: PodSet) => textsAt(podTemplateOf(object), "metadata.labels");
 
 function servicesOf(set: PodSet, objects: Objects): Objects {
@@ -94,10 +100,25 @@ function routeRankOf(services: Objects, objects: Objects): number {
   return paths.some((path) => /^\/api\/?$/.test(path)) ? 2 : Number(paths.includes("/"));
 }
 
-/** Returns the words that may be host names in a set's commands and variables, and in the ConfigMaps and Secrets it names. */
-function wordsToldTo({ object, spec }: PodSet, objects: Objects): readonly string[] {
+/** Returns the entries of the ConfigMaps and Secrets that a set names. */
+function contentsNamedBy({ spec }: PodSet, objects: Objects): readonly Labels[] {
   const mentioned = textsIn(spec);
-  const contents = objects.filter(({ metadata }) => mentioned.includes(metadata.name)).map(contentOf);
+  return objects.filter(({ metadata }) => mentioned.includes(metadata.name)).map(contentOf);
+}
+
+/** Whether a set that keeps no data itself is told the address of a database. The value may be in a Secret elsewhere. */
+function isToldOfDatastore(set: PodSet, objects: Objects): boolean {
+  const entries = contentsNamedBy(set, objects).flatMap((content) => Object.entries(content));
+  return !mayBeStore(set) && textsIn([set.spec, entries]).some(mentionsDatastore);
+}
+
+const mayBeStore = (set: PodSet): boolean =>
+  isCustom(set.object) || set.object.kind === "StatefulSet" || isDatastore(lastWordOf(set), imageOf(set));
+
+/** Returns the words that may be host names in a set's commands and variables, and in the ConfigMaps and Secrets it names. */
+function wordsToldTo(set: PodSet, objects: Objects): readonly string[] {
+  const { object, spec } = set;
+  const contents = contentsNamedBy(set, objects);
   // The address of an operator's database often comes from a Secret that is named after that database.
   const given = mapsIn(spec).map((map) => [
     map["command"],
@@ -211,11 +232,10 @@ export function factsOf(sets: readonly PodSet[], objects: Objects): readonly Set
       : servicesOf(set, objects).some(({ metadata }) => words.includes(metadata.name));
 
   return sets.map((set) => {
-    const { name, object } = set;
+    const { object } = set;
     const services = servicesOf(set, objects);
     const words = wordsToldTo(set, objects);
     const tellingName = tellingNameOf(set, sets);
-    const lastWord = name.replace(/.*-/, "");
     const tier = tierOf(set, sets);
     const used = sets.filter(
       (other) => other.object !== object && tierOf(other, sets) !== tier && isMentioned(other, words),
@@ -234,7 +254,9 @@ export function factsOf(sets: readonly PodSet[], objects: Objects): readonly Set
       uses: used.map((other) => other.name),
       isDatastore: isCustom(object)
         ? !isNamedLike(tellingName, "balancer", "gateway")
-        : isDatastore(lastWord, imageOf(set)),
+        : isDatastore(lastWordOf(set), imageOf(set)),
+      isReplicated: set.members.length > 1,
+      usesDataOutside: !used.some(mayBeStore) && isToldOfDatastore(set, objects),
       hasOperatorRights: hasOperatorRights(set, objects),
       isNamedLike: (...kinds) => isNamedLike(tellingName, ...kinds),
     };

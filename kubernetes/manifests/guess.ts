@@ -7,6 +7,7 @@
 import {
   isImageNamedAfter,
   isInnerProxy,
+  isPartOfApplication,
   narrowing,
   preferByCalls,
   reachableFrom,
@@ -18,7 +19,8 @@ import { isCustom } from "./kinds.js";
 
 /** Returns the sets that seem to be operators, the most likely one first. */
 export function operatorsAmong(sets: readonly SetFacts[]): readonly SetFacts[] {
-  const scoreOf = (set: SetFacts): number => 2 * Number(set.hasOperatorRights) + Number(set.isNamedLike("operator"));
+  const isNamedSo = (set: SetFacts): boolean => set.isNamedLike("operator") && !(set.isExposed && usesData(set, sets));
+  const scoreOf = (set: SetFacts): number => 2 * Number(set.hasOperatorRights) + Number(isNamedSo(set));
   const operators = sets.filter((set) => !isCustom(set.object) && !set.hasLastingVolume && scoreOf(set) > 0);
   return operators.toSorted((a, b) => scoreOf(b) - scoreOf(a));
 }
@@ -27,10 +29,12 @@ export function operatorsAmong(sets: readonly SetFacts[]): readonly SetFacts[] {
 function whyOutsideSystem(set: SetFacts, all: readonly SetFacts[]): string | null {
   if (set.hasLastingVolume && set.members.length > 1) return null;
 
-  // Nobody runs several replicas of a tool and exposes them, so these are an application, whatever they are called.
-  if (set.isExposed && set.members.length > 1 && usesData(set, all)) return null;
-
   if (set.isIdle) return "only waits for commands";
+
+  // A toolbox or a backup often has the application's image, so only requests from outside show that it is more.
+  const mayBeTool = !set.isExposed && set.isNamedLike("tool", "backup");
+  if (!mayBeTool && isPartOfApplication(set, all)) return null;
+
   if (set.isNamedLike("tool")) return "named like a tool";
   if (set.isNamedLike("monitor")) return "named like a dashboard or a monitor";
   if (set.extendsKubernetes && !usesData(set, all)) return "an extension of Kubernetes";
@@ -56,12 +60,19 @@ function chooseServers(sets: readonly SetFacts[], reasons: Map<string, string>):
     set.isNamedLike("frontEnd", "website") &&
     !usesData(set, sets) &&
     sets.some((api) => api.isExposed && usesData(api, sets));
+  // Unlike a published port of a compose file, an Ingress is seldom there only for debugging. So it outweighs names.
+  const isEntrance = (set: SetFacts): boolean => set.isExposed && !set.isDatastore && !isFrontEnd(set);
 
   const choice = narrowing(sets, reasons);
   const { prefer, winners } = choice;
   prefer((set) => set.takesRequests, "behind a Service", "behind no Service");
   preferByCalls(choice, sets, hasApplication(sets));
   prefer((set) => !set.isNamedLike("coordinator"), "in front of the coordinators", "named like a coordinator");
+  prefer(
+    (set, remaining) => set.isExposed || !remaining.some(isEntrance),
+    "open to requests from outside",
+    "not open to requests from outside",
+  );
   prefer((set) => !set.isNamedLike("storage", "follower"), "in front of the backends", "named like a backend");
   prefer((set) => !set.isNamedLike("background"), "in front of the workers", "named like a worker");
   prefer((set) => !set.isDatastore, "in front of the databases and queues", "a database or a queue");
@@ -94,7 +105,9 @@ export function guessRoles(sets: readonly SetFacts[]): ExplainedRoles {
   const servers = chooseServers(system, reasons);
 
   // A load balancer gets no faults. Clients reach the system through it, so it must reach both sides of a partition.
-  const withoutBalancers = system.filter((set) => !set.isNamedLike("balancer") || set.hasLastingVolume);
+  const withoutBalancers = system.filter(
+    (set) => !set.isNamedLike("balancer") || set.hasLastingVolume || isPartOfApplication(set, system),
+  );
   const nodes = withoutBalancers.length > 0 ? withoutBalancers : system;
   return { nodes: nodes.map(({ name }) => name), servers: servers.map(({ name }) => name), reasons };
 }

@@ -67,6 +67,41 @@ test.each([
   expect(read(documents).stated.serve).toEqual([server]);
 });
 
+const withImage = (name: string, image: string, host: string) =>
+  workload("Deployment", name, 1, { container: { ...dialling(host).container, image } });
+const withDatabaseOutside = { container: { env: [{ name: "DATABASE_URL", valueFrom: { secretKeyRef: {} } }] } };
+const thumbnails = [workload("Deployment", "thumbnails", 1), service("thumbnails")];
+const proxyFirst = { pod: { containers: [{ image: "nginx" }, { image: "shop", ...dialling("postgres").container }] } };
+
+// prettier-ignore
+test.each([
+  ["a monitor", "alerts", [...database, calling("alerts", "postgres"), calling("search", "postgres"), service("search")]],
+  ["a console", "shop-ui", [...database, withImage("shop-ui", "shop", "postgres"), withImage("mailer", "shop", "postgres")]],
+  ["a balancer", "payment-router", [...database, calling("payment-router", "postgres", 2)]],
+  ["an operator", "tour-operator", [...database, calling("tour-operator", "postgres", 2)]],
+  ["a worker, with its database outside", "tasks", [workload("Deployment", "tasks", 1, withDatabaseOutside), ...thumbnails]],
+  ["a backend, without a database", "data-entry", [calling("data-entry", "thumbnails"), ...thumbnails]],
+  ["a worker, and calls nothing", "task-api", [workload("Deployment", "task-api", 1), ...thumbnails]],
+  ["its sidecar", "shop", [...database, workload("Deployment", "shop", 2, proxyFirst)]],
+])("the only entrance gets clients and faults, although it is named like %s", (_, name, documents) => {
+  const { stated } = read([...documents, exposed(name)]);
+
+  expect(stated).toMatchObject({ serve: [name], exclude: [] });
+});
+
+test.each(["alert-worker", "provisioner"])("the replicas of %s get faults, because they work on the data", (name) => {
+  expect(read([...application, calling(name, "postgres", 2)]).stated.nodes).toContain(name);
+});
+
+test.each(["pgadmin", "postgres-ui", "studio"])(
+  "the exposed console %s of a replicated store is left alone",
+  (name) => {
+    const { stated } = read([...database, calling(name, "postgres"), exposed(name)]);
+
+    expect(stated).toMatchObject({ serve: ["postgres"], exclude: [name] });
+  },
+);
+
 test("a pod that the API server calls gets no faults, whatever it is called", () => {
   const webhooks = [{ clientConfig: { service: { name: "guard" } } }];
   const guard = [

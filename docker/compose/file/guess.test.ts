@@ -68,6 +68,10 @@ test.each<[string, Services, servers: string, nodes: string]>([
     { ...three("db", after("monitor")), monitor: { image: "x", ...data } }, dbs, `${dbs} monitor`],
   ["a service that the file ties to no other gets faults", { ...three("db"), cache: { image: "x" } }, dbs, `${dbs} cache`],
   ["a server in another network is another system", { ...three("db"), solo: { image: "db", command: ["x"], networks: { other: null } } }, dbs, dbs],
+  ["an exposed service with a database outside gets the clients, although it is named like a worker",
+    { tasks: { image: "a", ...published, environment: { DB_HOST: "pg.example" } }, thumbnails: { image: "b", ...published } }, "tasks", "tasks thumbnails"],
+  ["a database inside the file is none outside",
+    { ...three("db", published), lens: { image: "lens", ...published, environment: { DB_HOST: "db1" } } }, dbs, dbs],
   ["a monitor alone is the system", { prometheus: { image: "prometheus" } }, "prometheus", "prometheus"],
 ])("%s", (_, services, servers, nodes) => {
   expect(rolesIn(services)).toMatchObject({ servers: servers.split(" "), nodes: nodes.split(" ") });
@@ -103,6 +107,11 @@ test.each<[string, Services, servers: string, nodes: string]>([
   ["the only exposed service gets the clients, although it is named like a backend",
     { storage: api, thumbnails: { image: "shop/thumbnails", expose: [80], ...after("queue") } }, "storage", "storage thumbnails"],
   ["an exposed service gets the clients, although it is named like a coordinator", { "link-manager": api }, "link-manager", "link-manager"],
+  ["the only entrance is no tool, although it is named like a monitor", { alerts: api }, "alerts", "alerts"],
+  ["the only entrance gets faults, although it is named like a balancer", { "car-pool": api }, "car-pool", "car-pool"],
+  ["a worker gets faults, although it is named like a monitor",
+    { api, "alert-worker": { image: "shop/alerts", ...after("queue") } }, "api", "api alert-worker"],
+  ["a second entrance that is named like a console is left alone", { api, admin: { ...api, image: "x" } }, "api", "api"],
   ["a job that seeds the data is left alone", { api, seed: { image: "curl" } }, "api", "api"],
   ["a mail catcher is left alone", { api, mail: { image: "axllent/mailpit", ...published } }, "api", "api"],
   ["a front end is left alone, and its API gets the clients",

@@ -18,6 +18,7 @@
 import {
   isImageNamedAfter,
   isInnerProxy,
+  isPartOfApplication,
   narrowing,
   preferByCalls,
   usesData,
@@ -84,7 +85,9 @@ export function guessRoles(
 
   // A load balancer gets no faults. Clients reach the system through it, so it must reach both sides of a partition.
   const eligible = remaining.filter((facts) => system.has(facts) && names.includes(facts.name));
-  const withoutBalancers = eligible.filter((facts) => !facts.isNamedLike("balancer"));
+  const withoutBalancers = eligible.filter(
+    (facts) => !facts.isNamedLike("balancer") || isPartOfApplication(facts, remaining),
+  );
   const nodes = withoutBalancers.length > 0 ? withoutBalancers : eligible;
   return { nodes: namesOf(nodes), servers: statedServers ?? namesOf(servers), reasons };
 }
@@ -96,9 +99,12 @@ function whyOutsideSystem(facts: ServiceFacts, all: readonly ServiceFacts[]): st
 
   // Some systems, such as Ceph, call their coordinator a monitor. A service that behaves like one is kept.
   const looksLikeCoordinator = facts.isBehindReplicas && keepsData && !isExposed;
-  if (isNamedLike("monitor") && !looksLikeCoordinator) return "named like a dashboard or a monitor";
+  const mayBeTool = !isPartOfApplication(facts, all);
+  if (mayBeTool && isNamedLike("monitor") && !looksLikeCoordinator) return "named like a dashboard or a monitor";
   if (isConsole(facts, all)) return "named like a console of the service that it uses";
-  if (isNamedLike("backup") && !facts.isUsed && !facts.isDatastore && peers.length === 1) return "named like a backup";
+
+  const mayBeBackup = (mayBeTool || !isExposed) && !facts.isUsed && !facts.isDatastore && peers.length === 1;
+  if (mayBeBackup && isNamedLike("backup")) return "named like a backup";
 
   const isBesideData = facts.hasOwnImage && !facts.isDatastore && !usesData(facts, all);
   if (isBesideData && isNamedLike("helper", "mock")) return "named like a helper or a stand-in";
@@ -150,6 +156,8 @@ function hasApplication(services: readonly ServiceFacts[]): boolean {
 
   return services.some((facts) => {
     if (facts.isDatastore || facts.isNamedLike("balancer") || !facts.takesRequests) return false;
+    if (facts.usesDataOutside) return true;
+
     const used = datastoresUsedBy(facts, services);
     const isOwnProgram =
       used.length > 0 && !used.some(({ imageName }) => isImageNamedAfter(facts.imageName, imageName));

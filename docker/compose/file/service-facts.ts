@@ -5,7 +5,15 @@
 // `minos init` also boots the project once, and adds what it observes.
 //
 // In this file, a "program" is a set of services that run the same image and command, such as the replicas of a store.
-import { anyOf, bareImageOf, isDatastore, isNamedLike, wordsIn, type Caller } from "../../../cluster/roles/index.js";
+import {
+  anyOf,
+  bareImageOf,
+  isDatastore,
+  isNamedLike,
+  mentionsDatastore,
+  wordsIn,
+  type Caller,
+} from "../../../cluster/roles/index.js";
 import { addressHint, tiersOf, type Model, type Service } from "./model.js";
 
 /** What a boot has shown about one service. */
@@ -59,6 +67,8 @@ const optionsAndAddresses = /(?:^| )(?:-|\S*[:=]).*/s;
 const dataPathHint = /data|^\/var/;
 
 const commandOf = ({ entrypoint, command }: Service): string => [entrypoint ?? [], command ?? []].flat().join(" ");
+const variablesOf = ({ environment }: Service): readonly string[] =>
+  Object.entries(environment ?? {}).map((pair) => pair.join(" "));
 const imageOf = ({ image, build }: Service): string => JSON.stringify([image, build]);
 
 export const hasSetupCommand = (service: Service): boolean => setupCommandWords.test(wordsIn(commandOf(service)));
@@ -74,8 +84,7 @@ function programKeyOf(name: string, service: Service): string {
 
 /** Returns the words that may be host names in the command, in the variables, and in what a boot has shown. */
 function hostsMentionedBy(service: Service, observed: ObservedService | undefined): readonly string[] {
-  const variables = Object.entries(service.environment ?? {}).map((pair) => pair.join(" "));
-  const addresses = variables.filter((text) => addressHint.test(text));
+  const addresses = variablesOf(service).filter((text) => addressHint.test(text));
   return [commandOf(service), ...addresses, ...(observed?.dials ?? [])].join().split(/[^\w.-]+/);
 }
 
@@ -121,6 +130,10 @@ export function factsOf(
   });
   const peersOf = (name: string) => names.filter((_, index) => programKeys[index] === programKeys[names.indexOf(name)]);
 
+  const innerHosts = ["localhost", "127.0.0.1", ...names.flatMap((name) => hostNamesOf(name, serviceNamed(name)))];
+  const isOfDataOutside = (variable: string): boolean =>
+    mentionsDatastore(variable) && !variable.split(/[^\w.-]+/).some((word) => innerHosts.includes(word));
+
   return names.map((name) => {
     const service = serviceNamed(name);
     const { ports = [] } = service;
@@ -145,7 +158,9 @@ export function factsOf(
       isExposed: ports.length > 0,
       takesRequests: [ports, users, service.expose, observations[name]?.ports].some((list) => Boolean(list?.length)),
       publishesOnlyUdp: ports.length > 0 && ports.every(({ protocol }) => protocol === "udp"),
+      isReplicated: peers.length > 1,
       isDatastore: datastores.includes(name),
+      usesDataOutside: datastores.length === 0 && variablesOf(service).some(isOfDataOutside),
       peers,
       uses: others.filter((other) => uses(name, other)),
       isInFront: users.length === 0 && nonPeers.some((other) => uses(name, other)),
