@@ -4,7 +4,16 @@ import { isDeepStrictEqual } from "node:util";
 import { UsageError } from "../../common/index.js";
 import type { LocatedObject } from "./documents.js";
 import { isFields, mapsIn, textAt, textsAt, withMapsChanged, withoutKeys, type Fields } from "./fields.js";
-import { definitionKind, groupOf, isCustom, isEntrance, isOfKind, podTemplateOf, titleOf } from "./kinds.js";
+import {
+  definitionKind,
+  groupOf,
+  isCustom,
+  isEntrance,
+  isForOperatorOf,
+  isOfKind,
+  podTemplateOf,
+  titleOf,
+} from "./kinds.js";
 import type { Consent, ManifestObject } from "./types.js";
 
 /** Matches what `kubectl get` adds to `metadata`. A finalizer or an owner from elsewhere would spoil the cleanup. */
@@ -66,10 +75,9 @@ function annotationTest(object: ManifestObject, allowed: readonly Consent[]): (n
 
   return (name) => {
     const domain = name.replace(/\/.*/, "");
-    const isForOwnOperator = isCustom(object) && `.${groupOf(object)}`.endsWith(`.${domain}`);
     const isReadByPod = paths.includes(`metadata.annotations['${name}']`);
     const isAllowed = allowed.includes(`annotation:${name}`) || allowed.includes(`annotation:${domain}`);
-    return confinedAnnotation.test(name) || isForOwnOperator || isReadByPod || isAllowed;
+    return confinedAnnotation.test(name) || isForOperatorOf(object, name) || isReadByPod || isAllowed;
   };
 }
 

@@ -37,6 +37,10 @@ export const isCustom = (object: ManifestObject): boolean =>
 export const isOfKind = (object: ManifestObject, ...kinds: readonly string[]): boolean =>
   kinds.includes(object.kind) && !isCustom(object);
 
+/** Whether the domain in the name of a label or an annotation is that of the resource's own operator. */
+export const isForOperatorOf = (object: ManifestObject, name: string): boolean =>
+  isCustom(object) && `.${groupOf(object)}`.endsWith(`.${name.replace(/\/.*/, "")}`);
+
 /** Whether the object lets requests from outside the cluster in. */
 export const isEntrance = ({ kind }: ManifestObject): boolean =>
   /^(?:Ingress(?:Route\w*)?|(?:HTTP|GRPC|TCP|TLS|UDP)?Route|Gateway|HTTPProxy|VirtualService)$/.test(kind);

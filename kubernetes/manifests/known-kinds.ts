@@ -10,10 +10,10 @@
 //
 // Any other object is left out. If the system would plainly be another one without it, the run is refused instead.
 import type { LocatedObject } from "./documents.js";
-import { isFields, mapsIn, namedTextsIn, textAt, textsIn, valueAt, type Fields } from "./fields.js";
+import { fieldsAt, isFields, mapsIn, namedTextsIn, textAt, textsIn, valueAt, type Fields } from "./fields.js";
 import type { Extension } from "./extension.js";
 import { hostsIn, hostsOutside } from "./hosts.js";
-import { groupOf, isClusterWide, isCustom, isOfKind, titleOf } from "./kinds.js";
+import { groupOf, isClusterWide, isCustom, isForOperatorOf, isOfKind, titleOf } from "./kinds.js";
 import { originalNamespacesOf } from "./move.js";
 import type { PodSet } from "./pod-sets.js";
 import type { Need } from "./safety.js";
@@ -74,6 +74,17 @@ function describesPods(map: Fields): boolean {
   return hasImage || hasVolume || [...paths, ...amounts].some((path) => valueAt(map, path) !== undefined);
 }
 
+/** Matches the fields that choose a cloud or other clusters. A database or a machine there has a disk and an image too. */
+const placeField =
+  /^(?:region|location|cloud(?:Name|Provider)?|provider(?:Config)?Ref|composition(?:Ref|Selector)|writeConnectionSecretToRef|(?:instance|machine)(?:Class|Type)|clusters|clusterSelector)$/;
+
+/** Whether an unknown resource plainly asks for pods in its own namespace. */
+function asksForPods(resource: ManifestObject): boolean {
+  const sections = ["spec", "spec.parameters", "spec.placement"].map((path) => fieldsAt(resource, path));
+  const namesPlace = sections.flatMap((section) => Object.keys(section)).some((field) => placeField.test(field));
+  return !namesPlace && mapsIn(resource["spec"]).some(describesPods);
+}
+
 /** Endpoints with addresses would lead a Service, and so the clients, to servers outside the run. */
 const isEmptyEndpoints = (object: ManifestObject): boolean =>
   isOfKind(object, "Endpoints", "EndpointSlice") && textsIn([object["subsets"], object["endpoints"]]).length === 0;
@@ -86,13 +97,24 @@ function isSelfMadeCertificate(object: ManifestObject, all: Objects): boolean {
   const isItsIssuer = ({ kind, metadata }: ManifestObject): boolean =>
     kind === "Issuer" &&
     metadata.name === textAt(object, "spec.issuerRef.name") &&
-    ["", "Issuer"].includes(textAt(object, "spec.issuerRef.kind"));
+    ["", "Issuer"].includes(textAt(object, "spec.issuerRef.kind")) &&
+    ["", groupOf(object)].includes(textAt(object, "spec.issuerRef.group"));
   return object.kind === "Certificate" && all.some((other) => isItsIssuer(other) && isSelfMadeCertificate(other, all));
 }
 
+/**
+ * Whether the object tells its operator that it belongs to `owner`. A chart gives the name of its release to many things,
+ * so that name proves nothing in a label of Helm, or as the name of a Secret, which may hold the address of any server.
+ */
 function refersTo(object: ManifestObject, owner: ManifestObject): boolean {
-  const fields = mapsIn([object.metadata.labels, object["spec"]]).flatMap((map) => Object.entries(map));
-  return fields.some(([key, value]) => referenceField.test(key) && textsIn(value).includes(owner.metadata.name));
+  const labels = Object.entries(object.metadata.labels ?? {}).filter(([name]) => isForOperatorOf(object, name));
+  const fields = [...labels, ...Object.entries(fieldsAt(object, "spec"))];
+  const references = fields.filter(([name]) => referenceField.test(name) && !/secret|configMap/i.test(name));
+
+  return references.some(([, reference]) => {
+    const isOfOwnersKind = ["", owner.kind].includes(textAt(reference, "kind"));
+    return isOfOwnersKind && [reference, textAt(reference, "name")].includes(owner.metadata.name);
+  });
 }
 
 /** Says which field of a custom resource asks its operator for something outside the namespace, or returns null. */
@@ -137,7 +159,7 @@ export function screenKinds(
   const whyOwnerIsInDoubt = (owner: ManifestObject): string | null => {
     const statements = setsOf(owner).map(({ name }) => statedPods[name]);
     const isStated = statements.some((stated) => (stated?.count ?? stated?.names ?? stated?.selector) !== undefined);
-    const hasPods = isKnownOwner(owner) || isStated || mapsIn(owner["spec"]).some(describesPods);
+    const hasPods = isKnownOwner(owner) || isStated || asksForPods(owner);
     return (
       whyReachesOut(owner, originals) ??
       (hasPods ? null : "may count something else than pods; if they are pods, count them in x-minos.pods")

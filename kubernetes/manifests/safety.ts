@@ -45,6 +45,10 @@ function hostAccessIn(map: Fields, all: readonly ManifestObject[]): readonly str
   // isolate.ts closes the Services that it understands. An operator may have words of its own for their types.
   if (/^(?:loadbalancer|nodeport)$/i.test(textAt(map, "type"))) found.push("a port of the machines");
   if (numberAt(map, "hostPort")) found.push("hostPort");
+  // The kubelet makes the calls of probes and hooks from its machine, where no firewall of a pod applies.
+  const calledHosts = textsIn([valueAt(map, "httpGet.host"), valueAt(map, "tcpSocket.host")]);
+  for (const host of calledHosts.filter((name) => !/^(?:|localhost|127\.0\.0\.1)$/.test(name)))
+    found.push(`a call of its machine to ${host}`);
   if (textAt(map, "csi.driver") !== "") found.push("a volume of a CSI driver");
 
   const isClaim = listAt(map, "accessModes").length > 0 || valueAt(map, "resources.requests.storage") !== undefined;
