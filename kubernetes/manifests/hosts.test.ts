@@ -11,8 +11,10 @@ function readWith(variables: Variables, allow: readonly string[] = []) {
   return read([service("db"), store("db"), object("Pod", "it", { spec: { containers: [{ env }] } })], { allow });
 }
 
-function movedValues(variables: Variables): readonly unknown[] {
-  const [container] = valueAt(readWith(variables).objectsIn("run").at(-1), "spec.containers") as { env: object[] }[];
+function movedValues(variables: Variables, allow: readonly string[] = []): readonly unknown[] {
+  const [container] = valueAt(readWith(variables, allow).objectsIn("run").at(-1), "spec.containers") as {
+    env: object[];
+  }[];
   return container?.env.map((variable) => valueAt(variable, "value")) ?? [];
 }
 
@@ -98,4 +100,19 @@ test("a host is no longer named once it is allowed, unless the consent is for an
   ]);
 
   expect(outsideHostsIn(manifests)).toBe("b.example:80");
+});
+
+test("a name that moves to a Service which the manifests lack is named", () => {
+  expect(readWith({ A: "pg.default.svc:5432", B: "db.default.svc" }).notes.at(-1)).toMatch(
+    /no such Service .*: pg\.default\.svc$/,
+  );
+});
+
+test("the name of an allowed host stays, and the other names of its namespace move", () => {
+  const variables = { A: "pg.live.svc.cluster.local:5432", B: "db-0.db.live:80,db.internal:5432,old-pg.live.svc" };
+
+  expect(movedValues(variables, ["host:pg.live.svc", "host:db.internal:5432"])).toEqual([
+    "pg.live.svc.cluster.local:5432",
+    "db-0.db.run:80,db.internal:5432,old-pg.run.svc",
+  ]);
 });

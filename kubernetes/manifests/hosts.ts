@@ -16,7 +16,7 @@ import { escapeRegExp, isSecretName } from "../../history/index.js";
 import { listAt, mapsIn, namedTextsIn, textAt, withMapsChanged, withoutKeys } from "./fields.js";
 import type { NamedText } from "./fields.js";
 import { contentOf, definitionKind, isCustom, isOfKind } from "./kinds.js";
-import type { ManifestObject } from "./types.js";
+import type { AllowedHost, ManifestObject } from "./types.js";
 
 type Objects = readonly ManifestObject[];
 type Variables = ReadonlyMap<string, string>;
@@ -171,6 +171,12 @@ export function hostsIn(objects: Objects, all: Objects = objects): readonly Host
     const isPodOfRun = rest.length === 0 && podOrPort.test(pod) && ownService.test(service);
     return !isPodOfRun && !platformHosts.includes(`${inCluster?.service}.${inCluster?.namespace}`);
   });
+}
+
+/** Returns a pattern for these hosts. The name of a Service matches with and without the domain of the cluster. */
+export function patternOfHosts(hosts: readonly AllowedHost[]): RegExp {
+  const stems = hosts.map(({ host }) => escapeRegExp(host.replace(/(?:\.svc(?:\..*)?|\.)$/, "")));
+  return new RegExp(String.raw`(?<![\w.*-])(?:${stems.join("|") || "(?!)"})(?=\.svc\b|\.?(?![\w.-]))`, "g");
 }
 
 export const isInNamespaces = ({ inCluster }: Host, namespaces: readonly string[]): boolean =>

@@ -17,9 +17,9 @@ import {
   withMapsChanged,
   type Fields,
 } from "./fields.js";
-import { hostsIn, isInNamespaces, ownServicePattern, platformHosts } from "./hosts.js";
+import { hostsIn, isInNamespaces, ownServicePattern, patternOfHosts, platformHosts, type Host } from "./hosts.js";
 import { definitionKind, encodedFieldOf, isClusterWide, isCustom, isOfKind, podTemplateOf, titleOf } from "./kinds.js";
-import type { Labels, ManifestObject } from "./types.js";
+import type { AllowedHost, Labels, ManifestObject } from "./types.js";
 
 type Objects = readonly ManifestObject[];
 
@@ -52,10 +52,22 @@ export function originalNamespacesOf(objects: Objects): readonly string[] {
   return [...new Set([...stated, ...inHosts, ...inReferences, ...namesOfKind(objects, "Namespace")])].filter(Boolean);
 }
 
+/** The namespaces that the objects leave, and the hosts whose names stay as they are, because the user has allowed them. */
+export interface Move {
+  readonly originals: readonly string[];
+  readonly allowedHosts: readonly AllowedHost[];
+}
+
+/** Returns the hosts in the original namespaces that must lead to the run's namespace instead. */
+export function hostsToMove(objects: Objects, { originals, allowedHosts }: Move): readonly Host[] {
+  const allowed = patternOfHosts(allowedHosts);
+  return hostsIn(objects).filter((host) => isInNamespaces(host, originals) && host.name.search(allowed) !== 0);
+}
+
 /** Moves the references in a text. `key` is the name of the field, variable or option whose value the text is. */
 type MoveText = (text: string, key: string) => string;
 
-function textMover(objects: Objects, originals: readonly string[], namespace: string): MoveText {
+function textMover(objects: Objects, { originals, allowedHosts }: Move, namespace: string): MoveText {
   const name = `(?:${originals.map(escapeRegExp).join("|") || "(?!)"})`;
   const notOfPlatform = String.raw`(?<!(?<![\w-])(?:${platformHosts.map(escapeRegExp).join("|")}))`;
   // A Service of the original namespace that the manifests lack must not be reached either.
@@ -78,12 +90,17 @@ function textMover(objects: Objects, originals: readonly string[], namespace: st
   ];
   const inText = new RegExp(forms.join("|"), "g");
   const inList = new RegExp(`(?<=^|, ?)${name}(?=$|,)`, "g");
+  const allowed = patternOfHosts(allowedHosts);
   const beforeName = new RegExp(`^${name}(?=/)`);
 
   return (text, key) => {
     if (key === "image") return text;
     if (key.includes("/inject-ca-from")) return text.replace(beforeName, namespace);
-    const moved = text.replaceAll(inText, namespace);
+
+    const endsOfAllowed = [...text.matchAll(allowed)].map(({ 0: host, index }) => index + host.length);
+    const moved = text.replaceAll(inText, (found, index: number) =>
+      endsOfAllowed.includes(index + found.length) ? found : namespace,
+    );
     return namespaceKey.test(key) ? moved.replaceAll(inList, namespace) : moved;
   };
 }
@@ -123,9 +140,9 @@ function confinedWebhook(webhook: Fields, namespace: string): Fields {
   };
 }
 
-/** Returns the objects as they are created in `namespace`. `originals` is the result of `originalNamespacesOf`. */
-export function movedTo(namespace: string, objects: Objects, originals: readonly string[]): Objects {
-  const moveText = textMover(objects, originals, namespace);
+/** Returns the objects as they are created in `namespace`. */
+export function movedTo(namespace: string, objects: Objects, plannedMove: Move): Objects {
+  const moveText = textMover(objects, plannedMove, namespace);
   const move = <Value>(value: Value): Value => withMapsChanged(value, (map) => withTextsMoved(map, moveText));
 
   const withReferencesMoved = (object: ManifestObject): ManifestObject => {
@@ -155,9 +172,8 @@ export function movedTo(namespace: string, objects: Objects, originals: readonly
 }
 
 /** Throws UsageError if the move would leave a name that leads to an original namespace, as `db.$(STAGE)` may. */
-export function assertMovable(objects: Objects, originals: readonly string[]): void {
-  const moved = movedTo("minos-run", objects, originals);
-  const left = hostsIn(moved).filter((host) => isInNamespaces(host, originals));
+export function assertMovable(objects: Objects, move: Move): void {
+  const left = hostsToMove(movedTo("minos-run", objects, move), move);
   if (left.length === 0) return;
 
   const lines = new Set(left.map(({ name, object }) => `${titleOf(object)} calls ${name}`));

@@ -15,9 +15,9 @@ import { hostsIn, hostsOutside } from "./hosts.js";
 import { isolate } from "./isolate.js";
 import { definitionKind, isCustom, isOfKind, titleOf } from "./kinds.js";
 import { screenKinds } from "./known-kinds.js";
-import { assertMovable, movedTo, originalNamespacesOf } from "./move.js";
+import { assertMovable, hostsToMove, movedTo, originalNamespacesOf } from "./move.js";
 import { podSetsOf } from "./pod-sets.js";
-import { missingObjectNotes } from "./references.js";
+import { missingObjectNotes, missingServiceNotes } from "./references.js";
 import { rolesOf, type Roles } from "./roles.js";
 import { assertConsented } from "./safety.js";
 import { learnSecretsOf } from "./secrets.js";
@@ -92,25 +92,27 @@ function hostNotes(
   originals: readonly string[],
   { allowed, allowedHosts }: Pick<Installation, "allowed" | "allowedHosts">,
 ): readonly string[] {
-  const hosts = hostsIn(objects);
+  const moved = hostsToMove(objects, { originals, allowedHosts }).filter(({ mayBeSecret }) => !mayBeSecret);
   const stated = objects.map(({ metadata }) => metadata.namespace ?? "default");
   const guessedNotes = originals
     .filter((namespace) => !stated.includes(namespace))
     .flatMap((namespace) => {
-      const example = hosts.find(({ inCluster }) => inCluster?.namespace === namespace);
+      const example = moved.find(({ inCluster }) => inCluster?.namespace === namespace);
       return example === undefined
         ? []
         : `names in the namespace ${namespace}, such as ${example.name}, lead to the run's namespace instead`;
     });
 
-  const outside = hostsOutside(hosts, originals).map(({ name, port }) => ({ host: name, port }));
+  const movedNotes = [...guessedNotes, ...missingServiceNotes(objects, moved)];
+
+  const outside = hostsOutside(hostsIn(objects), originals).map(({ name, port }) => ({ host: name, port }));
   const refused = outside.filter((host) => !allowedHosts.some((consent) => covers(consent, host)));
   const names = new Set(refused.map(describeHost));
-  if (names.size === 0) return guessedNotes;
+  if (names.size === 0) return movedNotes;
   if (allowed.includes("open-network"))
-    return [...guessedNotes, `outside the run, and open to the pods: ${[...names].join(", ")}`];
+    return [...movedNotes, `outside the run, and open to the pods: ${[...names].join(", ")}`];
   return [
-    ...guessedNotes,
+    ...movedNotes,
     `outside the run, so the pods cannot reach them without --allow host:NAME[:PORT]: ${[...names].join(", ")}`,
   ];
 }
@@ -141,11 +143,11 @@ export function readManifests(paths: readonly string[], choice: RoleChoice = {})
   learnSecretsOf(given, [...roles.reasons.keys(), ...references]);
 
   const originals = originalNamespacesOf([...objects, ...given.filter((object) => isOfKind(object, "Namespace"))]);
-  assertMovable(objects, originals);
+  assertMovable(objects, { originals, allowedHosts });
 
   return {
     ...roles,
-    objectsIn: (namespace) => movedTo(namespace, objects, originals),
+    objectsIn: (namespace) => movedTo(namespace, objects, { originals, allowedHosts }),
     owners: sets.map((set) => ownerOf(set, extension)),
     leader: extension.leader ?? null,
     allowed,

@@ -1,6 +1,7 @@
 // Finds the objects that pods need and that the manifests lack. Such an object often exists in the original namespace,
 // but the run's namespace is fresh. This is no error, because a job or an operator may make the object.
 import { isFields, mapsIn, textAt, valueAt } from "./fields.js";
+import { ownServicePattern, type Host } from "./hosts.js";
 import { definitionKind, isOfKind, titleOf } from "./kinds.js";
 import type { ManifestObject } from "./types.js";
 
@@ -42,4 +43,18 @@ export function missingObjectNotes(objects: readonly ManifestObject[]): readonly
   const missing = new Set(objects.flatMap(titlesNeededBy).filter((title) => !present.has(title)));
   if (missing.size === 0) return [];
   return [`needed by pods, but missing unless a job or an operator makes it: ${[...missing].join(", ")}`];
+}
+
+/** Names the hosts among `moved` that lead nowhere in the run, such as a database that lives beside the original. */
+export function missingServiceNotes(objects: readonly ManifestObject[], moved: readonly Host[]): readonly string[] {
+  const ownService = new RegExp(`^(?:${ownServicePattern(objects)})$`);
+  const titles = objects.map(titleOf);
+  const isMissing = (service: string): boolean =>
+    /^[\w-]+$/.test(service) && !ownService.test(service) && !titles.includes(`Service ${service}`);
+
+  const names = new Set(moved.filter(({ inCluster }) => isMissing(inCluster?.service ?? "")).map(({ name }) => name));
+  if (names.size === 0) return [];
+  return [
+    `moved to the run's namespace, for which the manifests have no such Service (--allow host:NAME keeps a name): ${[...names].join(", ")}`,
+  ];
 }
