@@ -21,6 +21,8 @@ const bareValueAtLineEnd = String.raw`${bareValue}(?=[,;}\]"'<]|[ \t]*(?:[#\\\r-
 const stringContent = String.raw`(?![\s+,)])([^"'\n]+)`;
 /** What stands between a name and a literal: an operator such as `=`, perhaps a type or a YAML anchor, and a quote. */
 const assignment = String.raw`["'\]]{0,2}(?::? \w+(?= =))?\s*(?::=|=>|[:=]|\?\?|\|\||value=)\s*(?:&\w+ )?b?["']`;
+/** What may stand between the name of a program and one of its options. */
+const earlierOptions = String.raw`(?:[^\n|;&]{0,200} )?`;
 
 /**
  * The forms of secrets in source code, where only a literal can be one. Each pattern has two capturing groups: the text
@@ -43,8 +45,12 @@ const formsInConfiguration = [
   ...formsInCode,
   // PASSWORD=…, ${PASSWORD:-…} and <password>…
   String.raw`(${secretName}(?:=|:-|>|[ \t]+["']))${bareValue}`,
-  // "password: …" or "password …" at the end of a line, and a user of a Redis ACL
-  String.raw`(${secretName}[ \t]*[:=][ \t]*(?:&\w+ )?|^[ \t]*${secretName}[ \t]+|^user .* >)${bareValueAtLineEnd}`,
+  // "password: …" or "password …" at the end of a line
+  String.raw`(${secretName}[ \t]*[:=][ \t]*(?:&\w+ )?|^[ \t]*${secretName}[ \t]+)${bareValueAtLineEnd}`,
+  // A user of a Redis ACL, whose rights may follow the password
+  String.raw`(^user .* >)${bareValue}`,
+  // mysql -p…, redis-cli -a … and curl -u user:…, as in the command of a health check
+  String.raw`(\b(?:mysql|mariadb)[\w-]* ${earlierOptions}-p(?!\d)["']?|\b(?:redis|valkey)-cli ${earlierOptions}-a ["']?|\bcurl ${earlierOptions}(?:-u|--user) ["']?[\w.-]+:)${bareValue}`,
   // --password …, also as two items of a list
   String.raw`((?=--)${secretName}["']?,?\s+(?:- )?["']?)${bareValue}`,
 ];
@@ -79,7 +85,7 @@ const patterns = { code: compiled(formsInCode), configuration: compiled(formsInC
 
 /** Each form has one of these pieces. The forms are slow, so they are tried only on the lines that have one. */
 const signOfSecret =
-  /pass|pwd|secret|token|credential|auth|(?:api|access|private|[_-])key|[_-]pw|cookie|encrypt|identified by|bearer |gh[opsu]_|github_pat_|xox[bp]-|sk_live_|eyJhbGci|:\/\/[^\s/@]*@|^user /im;
+  /pass|pwd|secret|token|credential|auth|(?:api|access|private|[_-])key|[_-]pw|cookie|encrypt|identified by|bearer |gh[opsu]_|github_pat_|xox[bp]-|sk_live_|eyJhbGci|:\/\/[^\s/@]*@|^user |(?:mysql|mariadb).* -p|-cli.* -a |curl .*-u/im;
 
 /** The secrets of a file that have a telling name or a known form. */
 export function recognisedSecretsIn(text: string, isCode: boolean): readonly RecognisedSecret[] {

@@ -6,6 +6,8 @@ import { keepNamesReadable, maskSecret } from "./secrets.js";
 import { withMadeUpSecrets } from "./stand-ins.js";
 import { object, read, resource, service, store } from "./testing/objects.js";
 
+const probing = (...command: readonly string[]) => store("it", { container: { livenessProbe: { exec: { command } } } });
+
 test.each([
   ["the data of a Secret", "walrus", object("Secret", "it", { data: { a: btoa("walrus\n") } })],
   ["the Base64 of a Secret", btoa("otter"), object("Secret", "it", { data: { a: btoa("otter") } })],
@@ -44,6 +46,20 @@ test.each([
     "sealion",
     object("ConfigMap", "it", { binaryData: { a: btoa("password = sealion") } }),
   ],
+  ["the value of a secret field", "bottlenose", resource("Base", "it", { password: { value: "bottlenose" } })],
+  ["Base64 in a resource", "spinner", resource("Base", "it", { config: btoa("password = spinner\n") })],
+  ["the login of a registry", "striped", resource("Base", "it", { file: `{"auth":"${btoa("a:striped")}"}` })],
+  ["a key", "dusky", resource("Base", "it", { weights: { "sql://root:dusky@db": 1 } })],
+  ["a field that is called name", "rissos", resource("Base", "it", { name: "sql://root:rissos@db" })],
+  [
+    "a wrapped Secret",
+    "hectors",
+    resource("Base", "it", { of: object("Secret", "a", { data: { a: btoa("hectors") } }) }),
+  ],
+  ["an ACL", "frasers", resource("Base", "it", { config: "user app on >frasers ~* +@all" })],
+  ["a probe of MySQL", "clymene", probing("mysqladmin", "ping", "-pclymene")],
+  ["a probe of Redis", "peales", probing("redis-cli", "-a", "peales", "ping")],
+  ["a probe with curl", "tucuxi", probing("sh", "-c", "curl -f -u admin:tucuxi http://localhost")],
 ])("a secret in %s is masked", (_, secret, given) => {
   expect(redacted(`got ${secret} here`)).toContain(secret);
 

@@ -23,6 +23,7 @@ import {
   withMapsChanged,
   withoutKeys,
   type Fields,
+  type NamedText,
 } from "./fields.js";
 import { contentOf, definitionKind, isOfKind } from "./kinds.js";
 import { titlesNeededBy } from "./references.js";
@@ -103,23 +104,43 @@ const hyphenatedName = /^[a-z][a-z\d]*(?:[./-][a-z\d]+)+$/;
 const embeddedIn = (text: string): unknown =>
   /^\s*[[{]/.test(text) ? orElse(null, (): unknown => JSON.parse(text)) : null;
 
+/** Returns the printable text that this one holds in Base64, also as the value of a header, or null. */
+function decodedFrom(text: string): string | null {
+  const encoded = text.replace(/^Basic /, "").trim();
+  const decoded = Buffer.from(encoded, "base64").toString("latin1");
+  return /^[ -~\t\r\n]{4,}$/.test(decoded) && btoa(decoded) === encoded ? decoded.trim() : null;
+}
+
+function withholdPasswordsInText({ name, text }: NamedText): void {
+  const isName = (name === "name" && !/[\s=@]/.test(text)) || hyphenatedName.test(text);
+  if (isName) withholdRandomWords(text);
+  // Without the first line, a text of one word would be taken for a file that holds only a password.
+  else withholdSecretsOfFile(name, `#\n${text}`);
+
+  withholdPasswordsIn(embeddedIn(text));
+  if (isSecretName(name) && !readableValues.has(text) && !text.includes("$(")) withholdRecognised(text);
+
+  const decoded = decodedFrom(text);
+  if (decoded === null) return;
+  withholdPasswordsInText({ name, text: decoded });
+  // The login of a registry or of HTTP has the form `user:password`.
+  if (/^auth(?:orization)?$/i.test(name)) withholdPasswordsInText({ name, text: decoded.replace(/^[^:]*:/, "") });
+}
+
 /** Searches each text in a value for passwords, whatever its field is called, and however deep it lies. */
 function withholdPasswordsIn(value: unknown): void {
+  // A resource may wrap a whole Secret, and an annotation may keep an earlier version of one.
+  for (const map of mapsIn(value)) if (map["kind"] === "Secret") maskSecret(map);
+
   const searched = withMapsChanged(value, (map) => withoutKeys(map, identifyingField));
-
-  for (const { name, text } of namedTextsIn(searched)) {
-    if (name === "name" || hyphenatedName.test(text)) withholdRandomWords(text);
-    // Without the first line, a text of one word would be taken for a file that holds only a password.
-    else withholdSecretsOfFile(name, `#\n${text}`);
-
-    withholdPasswordsIn(embeddedIn(text));
-    if (isSecretName(name) && !readableValues.has(text) && !text.includes("$(")) withholdRecognised(text);
-  }
+  for (const text of namedTextsIn(searched)) withholdPasswordsInText(text);
 
   for (const [name, inner] of mapsIn(searched).flatMap((map) => Object.entries(map))) {
     // A password of digits needs no quotes in YAML, and a map of passwords has the users as its keys.
     const isNumber = typeof inner === "number" && /pass(?:word|wd)?$/i.test(name);
     if (isNumber) withholdRecognised(String(inner));
+    if (name.includes("@")) withholdPasswordsInText({ name: "", text: name });
+    if (isSecretName(name)) withholdPasswordsInText({ name, text: textAt(inner, "value") });
     if (/passwords$/i.test(name)) for (const text of textsIn(inner)) withholdRecognised(text);
   }
 }
@@ -142,12 +163,9 @@ export function learnSecretsOf(given: readonly ManifestObject[], publicNames: re
   for (const text of objects.flatMap((object) => textsIn(object["spec"]))) keepHostsReadable(text);
 
   for (const map of maps) withholdGivenValues(map);
-  for (const secret of objects.filter((object) => isOfKind(object, "Secret"))) {
-    maskSecret(secret);
-    replaceSecretInFiles(secret);
-  }
+  for (const secret of objects.filter((object) => isOfKind(object, "Secret"))) replaceSecretInFiles(secret);
 
-  // A password may also stand openly anywhere else. The schemas of a definition only describe fields.
+  // A password may stand in a Secret, or openly anywhere else. The schemas of a definition only describe fields.
   for (const object of given) withholdPasswordsIn(isOfKind(object, definitionKind) ? object.metadata : object);
   const files = objects
     .filter((object) => isOfKind(object, "ConfigMap"))
