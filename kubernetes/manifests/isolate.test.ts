@@ -157,6 +157,11 @@ test.each([
   ],
   ["uses quobyte", "host-access", store("it", { pod: { volumes: [{ name: "old", quobyte: { volume: "real" } }] } })],
   ["uses BPF", "host-access", store("it", { container: { securityContext: { capabilities: { add: ["BPF"] } } } })],
+  [
+    "uses NET_ADMIN",
+    "host-access",
+    store("it", { container: { securityContext: { capabilities: { add: ["NET_ADMIN"] } } } }),
+  ],
   ["uses hostIPC", "host-access", store("it", { pod: { hostIPC: true } })],
   ["uses hostPort", "host-access", store("it", { container: { ports: [{ hostPort: 80 }] } })],
   [

@@ -12,10 +12,13 @@ const confinedVolumeTypes =
   "configMap secret projected downwardAPI emptyDir ephemeral image persistentVolumeClaim".split(" ");
 /** Operators take these types also outside a list of volumes. */
 const embeddedVolumeTypes = ["hostPath", "nfs"];
-/** The capabilities that runtimes give by default, and those that concern only the pod's own processes and network. */
+/**
+ * The capabilities that runtimes give by default, and those that concern only the pod's own processes. NET_ADMIN is none
+ * of them, because a program that sets up its own packet filter may replace the pod's firewall.
+ */
 const confinedCapabilities =
   `AUDIT_WRITE CHOWN DAC_OVERRIDE FOWNER FSETID KILL MKNOD NET_BIND_SERVICE NET_RAW SETFCAP SETGID SETPCAP SETUID
-  SYS_CHROOT IPC_LOCK IPC_OWNER LEASE NET_ADMIN NET_BROADCAST SYS_NICE SYS_PTRACE SYS_RESOURCE`.split(/\s+/);
+  SYS_CHROOT IPC_LOCK IPC_OWNER LEASE NET_BROADCAST SYS_NICE SYS_PTRACE SYS_RESOURCE`.split(/\s+/);
 const maxListed = 8;
 
 /** A consent that the manifests need, and the line that tells the user why. */
