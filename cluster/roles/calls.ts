@@ -21,6 +21,8 @@ export interface Caller {
   readonly takesRequests: boolean;
   /** Whether it is open to requests from outside: by a published port, an Ingress, or the type of its Service. */
   readonly isExposed: boolean;
+  /** How central its route from outside is, if there are routes. */
+  readonly routeRank?: number;
   readonly isReplicated: boolean;
   readonly isDatastore: boolean;
   /** Whether it is told the address of a database that is none of the services. Charts often leave theirs to the user. */
@@ -63,8 +65,11 @@ export function isPartOfApplication(service: Caller, all: readonly Caller[]): bo
   const isWorker = isOwnProgram || service.isNamedLike("background") || others.some((other) => calls(other, service));
   if (service.isExposed ? service.isReplicated : isWorker) return true;
 
+  // Many charts expose nothing until the user asks for it.
+  const exposesNothing = all.every(({ isExposed }) => !isExposed);
   const isEntrance = (worker: Caller): boolean =>
-    worker.isExposed || all.some((front) => front.isExposed && !workers.includes(front) && calls(front, worker));
+    (exposesNothing ? worker.takesRequests : worker.isExposed) ||
+    all.some((front) => front.isExposed && !workers.includes(front) && calls(front, worker));
   if (!isEntrance(service) || others.some(isEntrance)) return false;
 
   // The only entrance may still be the console of a replicated store that is itself the system under test.
@@ -119,14 +124,24 @@ export function preferByCalls<Service extends Caller>(
     "not open to requests from outside",
   );
 
-  // A standby or a sentinel calls the service that it supports, without being its entrance.
+  // A standby or a sentinel calls the service that it supports, without being its entrance. So does a worker, which may
+  // have a port for its health. Any other service that works on the data is in front of those that it calls.
+  const isWorker = (service: Service): boolean => service.isNamedLike("background") && !service.isNamedLike("gateway");
+  const isApplication = (service: Service): boolean =>
+    usesData(service, all) && !service.isNamedLike("plainTool") && !isWorker(service);
   const isFront = (service: Service): boolean =>
     service.takesRequests &&
     !service.isDatastore &&
     !onlyShowsPages(service) &&
-    !service.isNamedLike("coordinator", "storage", "follower", "background");
+    (isApplication(service) || !service.isNamedLike("coordinator", "storage", "follower", "background"));
+
+  // A developer often publishes the ports of inner services too.
+  const isAsExposed = (caller: Service, called: Service): boolean =>
+    !called.isExposed ||
+    (caller.isExposed && isApplication(caller) && (caller.routeRank ?? 0) >= (called.routeRank ?? 0));
   prefer(
-    (service, remaining) => service.isExposed || !remaining.some((other) => isFront(other) && calls(other, service)),
+    (service, remaining) =>
+      !remaining.some((other) => isFront(other) && calls(other, service) && isAsExposed(other, service)),
     "in front of the services that it calls",
     "called by another service",
   );

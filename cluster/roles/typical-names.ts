@@ -13,7 +13,7 @@ const datastoreProducts = `postgres postgresql postgis pgvector pgvecto-rs pgaut
   meilisearch typesense qdrant weaviate minio localstack azurite`;
 const monitorProducts = `adminer *exporter *insight pushgateway prometheus grafana kibana jaeger zipkin loki promtail tempo
   otel opentelemetry cadvisor flower kafdrop akhq kowl pgweb pghero dbgate cloudbeaver asynqmon portainer karma dozzle swagger`;
-const balancerProducts = "lb *balancer *bouncer pooler haproxy nginx traefik envoy caddy";
+const balancerProducts = "lb *balancer *bouncer pooler pgcat odyssey maxscale haproxy nginx traefik envoy caddy";
 
 /** The words that are typical of the name of each kind of service. */
 const typicalWords = {

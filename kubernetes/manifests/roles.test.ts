@@ -34,6 +34,7 @@ test("in an application, the API gets the clients, and tools get no faults", () 
 
 const exposed = (name: string) => service(name, { type: "LoadBalancer" });
 const calling = (name: string, host: string, replicas = 1) => workload("Deployment", name, replicas, dialling(host));
+const callingBoth = (name: string, host: string) => calling(name, `postgres:80,${host}`);
 const database = [store("postgres"), service("postgres")];
 const routes = (paths: Readonly<Record<string, string>>) =>
   object("Ingress", "door", {
@@ -58,6 +59,12 @@ test.each([
     [calling("web", "pgbouncer"), service("web"), calling("pgbouncer", "db.corp.example"), service("pgbouncer")]],
   ["the service on the main route", "site",
     [calling("stream", "x"), service("stream"), calling("site", "x"), service("site"), routes({ "/live": "stream", "/": "site" })]],
+  ["the caller, although it is named like a coordinator", "order-manager",
+    [...database, callingBoth("order-manager", "users"), service("order-manager"), calling("users", "postgres"), service("users")]],
+  ["the service on the main route, although one on a side route calls it", "site",
+    [...database, callingBoth("live", "site"), service("live"), calling("site", "postgres"), service("site"), routes({ "/live": "live", "/": "site" })]],
+  ["the only user of a database if nothing is exposed, although it is named like a monitor", "alerts",
+    [workload("StatefulSet", "postgres", 1), service("postgres"), calling("alerts", "postgres"), service("alerts")]],
   ["a proxy that nothing calls", "haproxy", [...database, calling("haproxy", "postgres"), service("haproxy")]],
   ["a store, and not the sentinels that call it", "redis",
     [store("redis"), service("redis"), calling("redis-sentinel", "redis", 3), service("redis-sentinel")]],
