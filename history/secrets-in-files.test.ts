@@ -1,7 +1,7 @@
 // Secrets in files get stand-ins, and all else stays as it is. Each case has its own made-up value, because a process
 // never forgets a secret.
 import { expect, test } from "vitest";
-import { hideInFile, privateKey, secretsInFile } from "./secrets-in-files.js";
+import { hideInFile, privateKey, recognisedSecretsIn, secretsInFile } from "./secrets-in-files.js";
 import { withStandIns } from "./stand-ins.js";
 
 function shared(text: string, isCode = false): string {
@@ -99,4 +99,10 @@ test("a short name of data in Python's bytes is no secret, so code that uses the
   const code = 'field_key = b"handlers"\nserve(handlers=all)';
 
   expect(shared(code, true)).toBe(code);
+});
+
+test("the option -p announces a password only for a client of MySQL", () => {
+  const script = "/usr/bin/mysqladmin ping -P3306 -pmarmot\nfind /var/lib/mysql -print";
+
+  expect(recognisedSecretsIn(script, false).map(({ value }) => value)).toEqual(["marmot"]);
 });

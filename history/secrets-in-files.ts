@@ -49,8 +49,10 @@ const formsInConfiguration = [
   String.raw`(${secretName}[ \t]*[:=][ \t]*(?:&\w+ )?|^[ \t]*${secretName}[ \t]+)${bareValueAtLineEnd}`,
   // A user of a Redis ACL, whose rights may follow the password
   String.raw`(^user .* >)${bareValue}`,
-  // mysql -p…, redis-cli -a … and curl -u user:…, as in the command of a health check
-  String.raw`(\b(?:mysql|mariadb)[\w-]* ${earlierOptions}-p(?!\d)["']?|\b(?:redis|valkey)-cli ${earlierOptions}-a ["']?|\bcurl ${earlierOptions}(?:-u|--user) ["']?[\w.-]+:)${bareValue}`,
+  // mysql -p…, as in the command of a health check, but not `find /var/lib/mysql -print`
+  String.raw`((?<![\w/.-](?<!bin/))(?:mysql|mariadb)[\w-]* ${earlierOptions}-p(?!\d)["']?)${bareValue}`,
+  // redis-cli -a … and curl -u user:…
+  String.raw`(\b(?:redis|valkey)-cli ${earlierOptions}-a ["']?|\bcurl ${earlierOptions}(?:-u|--user) ["']?[\w.-]+:)${bareValue}`,
   // --password …, also as two items of a list
   String.raw`((?=--)${secretName}["']?,?\s+(?:- )?["']?)${bareValue}`,
 ];
