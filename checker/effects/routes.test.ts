@@ -2,6 +2,7 @@
 import { expect, test } from "vitest";
 import type { EffectsPromise, HistoryEvent, ServiceCall } from "../../history/index.js";
 import { operation } from "../testing/builders.js";
+import { earlyTrial } from "../testing/small-run.js";
 import { effectsModel } from "./checker.js";
 
 type Calls = readonly Partial<ServiceCall>[];
@@ -12,7 +13,12 @@ const refusedCharge = { ...charge, result: "refused", trouble: "throttle" } as c
 const fallBack = { route: "POST /invoices" };
 
 /** Judges a run that submits one id each second. Twelve ids make the `usual` calls, and then one makes the `last`. */
-function judge(usual: Calls | ((index: number) => Calls), last: Calls, promise: Partial<EffectsPromise> = {}) {
+function judge(
+  usual: Calls | ((index: number) => Calls),
+  last: Calls,
+  promise: Partial<EffectsPromise> = {},
+  faults: readonly HistoryEvent[] = [],
+) {
   const callsOfIds = [
     ...Array.from({ length: 12 }, (_, index) => (typeof usual === "function" ? usual(index) : usual)),
     last,
@@ -41,6 +47,7 @@ function judge(usual: Calls | ((index: number) => Calls), last: Calls, promise: 
   const detail = { delivery: "exactly-once", ordered: false, source: "service", ...promise } as const;
   const events: HistoryEvent[] = [
     { type: "runner", time: 0, what: "effects-promise", detail },
+    ...faults,
     ...calls,
     { type: "runner", time: 60e9, what: "effects-awaited", detail: { outcome: "stopped", bound_ms: 30_000 } },
   ];
@@ -106,4 +113,11 @@ test.each<[string, Calls, string]>([
   ],
 ])("if without a fault each id %s", (_, calls, verdict) => {
   expect(judge(calls, calls)).toBe(verdict);
+});
+
+test("a run that began with an early restart learns the usual routes from its late warm-up", () => {
+  const kill = { type: "fault", fault: 1, stage: "requested", kind: "kill", spec: { kind: "kill" } } as const;
+  const faults = [...earlyTrial(1e6), { ...kill, time: 11.9e9, targets: ["n1"], evidence: {} }];
+
+  expect(judge([authorise, charge], [authorise], {}, faults)).toBe("overdue");
 });

@@ -5,7 +5,7 @@
 //
 //   stated      The user has listed the route with `effect: true`. Only such routes are owed then.
 //   attempted   A fault has refused its call on the route, and no call on another route has taken that one's place.
-//   usual       Each id before the first fault took the route. That is only a habit, so its absence is only suspicious.
+//   usual       Each id of the warm-up took the route. That is only a habit, so its absence is only suspicious.
 import type { ServiceCall } from "../../history/index.js";
 import { getOrCreate } from "../common/values.js";
 import type { Effects, Submission, TimedCall } from "./submissions.js";
@@ -28,12 +28,12 @@ const carriedOutRoutesOf = (calls: readonly TimedCall[]): readonly string[] =>
 
 /** Returns the function that names the first route which an id owes. */
 export function owedRoutes(effects: Effects): (submission: Submission) => OwedRoute | undefined {
-  const { promise, submissions, firstFaultNs } = effects;
+  const { promise, submissions, warmUp } = effects;
   const callsById = new Map<string, TimedCall[]>();
   for (const call of effects.calls) for (const id of call.ids) getOrCreate(callsById, String(id), () => []).push(call);
 
-  // The later half of the ids before the first fault may still have been under way when it came.
-  const early = submissions.all.filter(({ submits }) => submits[0].callNs < firstFaultNs);
+  // The later half of the ids of the warm-up may still have been under way when the next fault came.
+  const early = submissions.all.filter(({ submits: [{ callNs }] }) => callNs >= warmUp.fromNs && callNs < warmUp.toNs);
   const healthy = early
     .slice(0, Math.ceil(early.length / 2))
     .map(({ id }) => carriedOutRoutesOf(callsById.get(id) ?? []))

@@ -15,6 +15,7 @@ import {
   type TimeNs,
 } from "../../history/index.js";
 import { arrayOrEmpty, canonical, getOrCreate } from "../common/values.js";
+import { warmUpOf, type WarmUp } from "../common/warm-up.js";
 import { owedRoutes, type OwedRoute } from "./routes.js";
 
 /** All submits of one id. */
@@ -95,6 +96,7 @@ export interface Effects {
   readonly failedListings: readonly Operation[];
   /** When the first fault was requested, or Infinity if there was none. */
   readonly firstFaultNs: TimeNs;
+  readonly warmUp: WarmUp;
 }
 
 /** A history that states no promise is judged by the strongest one that needs no order. */
@@ -118,6 +120,7 @@ export function effectsIn(operations: Iterable<Operation>, others: readonly Hist
   }
 
   const sequences = promise.source === "client" ? listings : [sequenceOfCalls(calls, submissions)];
+  const firstFaultNs = others.find((event) => event.type === "fault")?.time ?? Infinity;
   return {
     promise,
     submissions,
@@ -125,7 +128,8 @@ export function effectsIn(operations: Iterable<Operation>, others: readonly Hist
     calls,
     brokenRequests: runnerEvents(others, "broken-request"),
     failedListings,
-    firstFaultNs: others.find((event) => event.type === "fault")?.time ?? Infinity,
+    firstFaultNs,
+    warmUp: warmUpOf(others, firstFaultNs),
   };
 }
 

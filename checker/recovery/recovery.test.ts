@@ -6,7 +6,7 @@ import { nodeEvent } from "../../history/testing/node-events.js";
 import type { Effect } from "../common/effect.js";
 import { judgeRecoveringRun, restartNs } from "../testing/recovering-run.js";
 import type { MadeRequest, RecoveringRunOptions } from "../testing/recovering-run.js";
-import { runnerEvent } from "../testing/small-run.js";
+import { earlyTrial, runnerEvent } from "../testing/small-run.js";
 
 /** What the checker `availability` has found: the last part of each fingerprint, and each cause. */
 function findingsIn(options: RecoveringRunOptions): readonly string[] {
@@ -125,6 +125,16 @@ describe("writes", () => {
     const isTaken = ({ age }: MadeRequest): boolean => age >= 0 || age === -2.5;
     const errorOf = (request: MadeRequest) => (isWrite(request) && isTaken(request) ? textOf(request) : null);
     expect(findingsIn({ errorOf, write: "acquire" })).toEqual(["unknown: stopped-working"]);
+  });
+
+  test.for([
+    ["in the late warm-up is no violation", 0.3e9, "unknown: stopped-working"],
+    ["only during that trial excuses nothing", 1e9, "violation: writes"],
+  ] as const)("after an early restart, a refusal that came %s", ([, trialEndNs, finding]) => {
+    const isTaken = ({ age }: MadeRequest): boolean => age >= 0 || age === -2.5;
+    const errorOf = (request: MadeRequest) => (isWrite(request) && isTaken(request) ? "the lock is taken" : null);
+
+    expect(findingsIn({ errorOf, write: "acquire", furtherEvents: earlyTrial(trialEndNs) })).toEqual([finding]);
   });
 
   test.for([

@@ -23,6 +23,7 @@ import { withCommonestError } from "../common/errors.js";
 import type { PackedRun } from "../common/packed-run.js";
 import { groupBy, show } from "../common/values.js";
 import { systemViolation, type UnknownReason, type Violation } from "../common/verdict.js";
+import { warmUpOf } from "../common/warm-up.js";
 import { seconds } from "../explain/moments.js";
 import { firstTryNs, type RecoveryWindow, type Streak } from "./streaks.js";
 
@@ -157,9 +158,10 @@ export function whyRefusalsMayBeUsual(tries: readonly number[], run: RecoveringR
 
   const [kind, operations] = commonest;
   const functions = new Set(operations.map((operation) => operation.function));
-  const faultNs = firstFaultNs(run);
+  const { fromNs, toNs } = warmUpOf(history.others, firstFaultNs(run));
   const earlyRefusals = history.where(
-    (index) => history.completedNs(index) < faultNs && history.outcome(index) === "fail",
+    (index) =>
+      history.callNs(index) >= fromNs && history.completedNs(index) < toNs && history.outcome(index) === "fail",
   );
   const isUsual = some(earlyRefusals, (refusal) => functions.has(refusal.function) && kindOf(refusal) === kind);
   return isUsual ? "the system also refused such requests in this way before the first fault" : null;

@@ -85,3 +85,14 @@ export function runnerEvent<What extends keyof RunnerDetails>(
 ): RunnerEvent<What> {
   return { type: "runner", time, what, detail };
 }
+
+/** The events of a first trial whose restart comes before the first success. That trial ends at `endNs`. */
+export function earlyTrial(endNs: number) {
+  const spec = { kind: "kill", before_first: ["put"] };
+  const fault = { type: "fault", fault: 99, kind: spec.kind, targets: ["n1"], spec, evidence: {} } as const;
+  const stages = ["requested", "confirmed-on", "heal-requested", "confirmed-off"] as const;
+  return [
+    ...stages.map((stage, time) => ({ ...fault, stage, time })),
+    runnerEvent(endNs, "trial-end", { trial: 0, family: "early-restarts" }),
+  ];
+}

@@ -182,6 +182,14 @@ describe("the start of a trial", () => {
     });
   });
 
+  test("follows a late warm-up, if the first trial has come before the first success", async () => {
+    const step = { kind: "kill", target: { by: "all" }, for_ms: faultMs, before_first: ["get"] } as const;
+
+    const { begunMs } = await timesOf([{ sequences: [{ steps: [step] }] }, {}, {}], { checksMs: 7_000 });
+
+    expect(begunMs).toEqual([0, 8_000 + warmUpMs, 16_000 + warmUpMs]);
+  });
+
   test.for([{ checksMs: 7_000 }, { recoveryMs: 7_000 }])(
     "keeps a fixed time with %j, and cuts the checks short",
     async (slow) => {

@@ -115,6 +115,8 @@ const maxOvertime = { ms: 10_000, shareOfLimit: 0.25 } as const;
 interface EndedTrial {
   readonly trial: Trial;
   readonly endedMs: number;
+  /** When its checks ended. Absent while they go on. */
+  readonly checkedMs?: number;
 }
 
 /** Carries out the trials in the order of their list, until the time is up or the system stops serving. */
@@ -150,6 +152,7 @@ export async function runTrials(trials: readonly NumberedTrial[], options: Trial
     const next = trials[position + 1]?.trial;
     const deadlineMs = next?.at_ms === undefined ? null : dueMsOf(next, previous, options);
     if (!(await recoverAndCheck(mark, deadlineMs, options))) return;
+    previous = { trial, endedMs: previous.endedMs, checkedMs: nowMs() };
   }
 }
 
@@ -164,6 +167,10 @@ function dueMsOf(trial: Trial, previous: EndedTrial | null, { gapMs, groupsOf }:
   const { at_ms: atMs = 0, gap_ms: ownGapMs = 0 } = trial;
   const needsWarmUp = beginsAtOnce(trial) && !comesBeforeFirstSuccess(trial);
   if (previous === null) return needsWarmUp ? warmUpMs : Math.max(atMs, ownGapMs);
+
+  // A trial before the first success has only postponed the warm-up.
+  if (needsWarmUp && comesBeforeFirstSuccess(previous.trial))
+    return (previous.checkedMs ?? previous.endedMs) + warmUpMs;
 
   const dueMs = Math.max(atMs, previous.endedMs + ownGapMs);
   if (trial.at_ms === undefined || previous.trial.at_ms === undefined) return dueMs;

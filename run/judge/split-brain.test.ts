@@ -2,7 +2,14 @@
 import { expect, test } from "vitest";
 import { systemViolation } from "../../checker/index.js";
 import { judged } from "../../checker/testing/judged.js";
-import { runnerEvent, smallGet, smallPut, smallRun, type SmallOperation } from "../../checker/testing/small-run.js";
+import {
+  earlyTrial,
+  runnerEvent,
+  smallGet,
+  smallPut,
+  smallRun,
+  type SmallOperation,
+} from "../../checker/testing/small-run.js";
 import { History, type FaultEvent } from "../../history/index.js";
 import { decodeReport, sentencesOf } from "../../reports/index.js";
 import { sampleRun } from "../../reports/testing/sample-run.js";
@@ -78,6 +85,16 @@ test("a follower that got no writes before the faults counts only if the system 
 
   expect(judgedRun(operations).violation).not.toHaveProperty("splitBrain");
   expect(judgedRun(operations, { onlyLeaderServes: true }).violation).toHaveProperty("splitBrain");
+});
+
+test("a run that began with an early restart learns from its late warm-up that followers refuse", () => {
+  const { input } = judgedRun([]);
+  const faults = [...earlyTrial(1e6), ...trialOf(2, 10_000, 90_000)];
+  const events = smallRun([...splitRun, ...firstStaleRead], faults, 1e6);
+
+  const { violations } = withSplitBrains(judged(events), { ...input, history: History.of(events) });
+
+  expect(violations.find(({ key }) => key === "k")).toHaveProperty("splitBrain");
 });
 
 /** The lead changes every two seconds. `idle` gives the writes of the node that does not lead. */

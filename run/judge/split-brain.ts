@@ -14,8 +14,8 @@
 // - The lead may go back and forth. A node then refuses writes in between, or lets them wait. So the other node must
 //   have done neither, and the two must have taken turns many times.
 // - Each key may have a leader of its own. So the two must have written a common key.
-import { CauseWindows, faultSpans, groupBy } from "../../checker/index.js";
-import type { FaultSpan, SplitBrain, Verdict, Violation } from "../../checker/index.js";
+import { CauseWindows, faultSpans, groupBy, warmUpOf } from "../../checker/index.js";
+import type { FaultSpan, SplitBrain, Verdict, Violation, WarmUp } from "../../checker/index.js";
 import { countWhile } from "../../common/index.js";
 import { canonical, type History, type JsonValue, type TimeNs } from "../../history/index.js";
 import { keysChanged, mayWrite, onlyReads, type Functions } from "../../workloads/index.js";
@@ -58,7 +58,7 @@ export function withSplitBrains(verdict: Verdict, input: SplitBrainInput): Verdi
   const { history } = input;
   const allFaults = faultSpans(history.others);
   const faults = allFaults.filter((fault) => fault.isBackground !== true && fault.trouble?.stage !== "void");
-  const splitBrains = splitBrainsIn(input, Math.min(...faults.map(startOf)));
+  const splitBrains = splitBrainsIn(input, warmUpOf(history.others, Math.min(...faults.map(startOf))));
   const { place } = new CauseWindows(history, allFaults);
 
   const violations = verdict.violations.map((violation) => {
@@ -112,8 +112,8 @@ function fits(splitBrain: SplitBrain, violation: Violation, faults: readonly Fau
 }
 
 /** All split brains of a run, in order of time. */
-function splitBrainsIn(input: SplitBrainInput, firstFaultNs: TimeNs): readonly SplitBrain[] {
-  const nodes = firstFaultNs === Infinity ? [] : nodesThatDoNotForward(input, firstFaultNs);
+function splitBrainsIn(input: SplitBrainInput, warmUp: WarmUp): readonly SplitBrain[] {
+  const nodes = warmUp.toNs === Infinity ? [] : nodesThatDoNotForward(input, warmUp);
   if (nodes.length < 2) return [];
 
   const writes = writesUntil(Infinity, input);
@@ -140,8 +140,8 @@ function writesUntil(untilNs: TimeNs, { history, workload, nodes }: SplitBrainIn
 }
 
 /** The nodes that acknowledge a write only while they lead. What the history shows outranks what the system declares. */
-function nodesThatDoNotForward(input: SplitBrainInput, firstFaultNs: TimeNs): readonly string[] {
-  const writes = writesUntil(firstFaultNs, input);
+function nodesThatDoNotForward(input: SplitBrainInput, warmUp: WarmUp): readonly string[] {
+  const writes = writesUntil(warmUp.toNs, input).filter(({ fromNs }) => fromNs >= warmUp.fromNs);
   const writers = new Set(writes.filter(({ isAcknowledged }) => isAcknowledged).map(({ node }) => node));
   if (writers.size > 1) return [];
   if (input.onlyLeaderServes) return input.nodes;
