@@ -273,6 +273,9 @@ const invoice = { method: "PUT", target: `/invoices/${id}.pdf`, body: "%PDF" };
 const signed = (signature: string) => ({
   target: `${invoice.target}?X-Amz-Date=${signature}&X-Amz-Signature=${signature}`,
 });
+const inChunks = (signature: string) => ({
+  body: `4;chunk-signature=${signature}\r\n%PDF\r\n0;chunk-signature=${signature}\r\n\r\n`,
+});
 
 test.each<[claim: string, first: Partial<ServiceRequest>, second: Partial<ServiceRequest>, result: string]>([
   ["the same PUT is a repeat, also from another node", {}, { caller: "n2" }, "repeat"],
@@ -283,6 +286,13 @@ test.each<[claim: string, first: Partial<ServiceRequest>, second: Partial<Servic
     "a PUT is a repeat although its fields have another order",
     { body: '{"a":1,"b":2}' },
     { body: '{"b":2,"a":1}' },
+    "repeat",
+  ],
+  ["a PUT is a repeat although its chunks are signed anew", inChunks("a1"), inChunks("b2"), "repeat"],
+  [
+    "a PUT is a repeat although it has a new access token",
+    { target: `${invoice.target}?access_token=a` },
+    { target: `${invoice.target}?access_token=b` },
     "repeat",
   ],
   ["a PUT with another body is a second effect", {}, { body: "%PDF at noon" }, "carried-out"],

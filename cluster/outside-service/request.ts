@@ -111,11 +111,19 @@ export function digestOf(fields: readonly Field[]): string {
 }
 
 /** Matches the parameters of a presigned URL at S3, Google Cloud Storage or Azure. A client may sign each try anew. */
-const signatureParameter = /^(?:x-amz-.*|x-goog-.*|awsaccesskeyid|googleaccessid|signature|expires|sig|se|st)$/i;
+const signatureParameter =
+  /^(?:x-amz-.*|x-goog-.*|awsaccesskeyid|googleaccessid|signature|expires|sig|se|st|ske|skt)$/i;
+/** Matches the parameters of OAuth. Each try has a new nonce, and a worker that has restarted has a new token. */
+const oauthParameter = /^(?:oauth_.*|access_token)$/i;
+/** Over plain HTTP, several clients of S3 sign each chunk of an upload within its body. */
+const chunkSignature = /(?:;chunk-signature=|x-amz-trailer-signature:)[\da-f]+/g;
 
-/** A text that two calls share if they have the same method, address and body. */
+/** A text that two calls share if they have the same method, address and body, apart from their credentials. */
 export function identityOf(request: ServiceRequest): string {
   const [path, query = ""] = request.target.split(/\?(.*)/);
-  const parameters = fieldsOfForm(query).filter(({ name }) => !signatureParameter.test(name));
-  return JSON.stringify([request.service, request.method, path, digestOf(parameters), digestOf(fieldsOfBody(request))]);
+  const parameters = fieldsOfForm(query).filter(
+    ({ name }) => !signatureParameter.test(name) && !oauthParameter.test(name),
+  );
+  const fields = fieldsOfBody({ ...request, body: request.body?.replaceAll(chunkSignature, "") ?? null });
+  return JSON.stringify([request.service, request.method, path, digestOf(parameters), digestOf(fields)]);
 }
