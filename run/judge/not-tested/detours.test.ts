@@ -24,3 +24,12 @@ test("a partition of other nodes, which have no detour, still counts", () => {
   expect(tested).toContain("partitions");
   expect(warnings).toEqual([]);
 });
+
+test("a partition that cuts the detour too counts, although another one was bypassed", () => {
+  const steps = [put, cutOf("n1>n2"), throughProxy, cutOf("n1>n2", "n1>proxy"), get];
+
+  const { tested, warnings } = judgeRecord(steps, { nodes: [...nodes, "proxy"] });
+
+  expect(tested).toContain("partitions");
+  expect(warnings).toEqual([]);
+});

@@ -59,12 +59,18 @@ function leadersIn({ status }: WitnessInput["samples"][number]): readonly string
 
 /**
  * A partition must have left the nodes no other way to each other. A detour that was seen during any partition counts
- * for all that cut the same nodes, because a short cut may not have seen its traffic.
+ * for all that cut the same nodes, because a short cut may not have seen its traffic. But a partition that cuts
+ * the detour too has closed it.
  */
 export function whyBypassed({ fault, facts }: Pick<Candidate, "fault" | "facts">): Rejection | null {
   const cutPairs = new Set(fault.targets.map((link) => nodesOfTarget(link).toSorted().join()));
   const detours = runnerEvents(facts.input.history.others, "detour").map(({ detail }) => detail);
-  const detour = detours.find(({ between }) => cutPairs.has(between.toSorted().join()));
+  const isCut = (pair: readonly string[]): boolean => cutPairs.has(pair.toSorted().join());
+  const detour = detours.find(({ between, through }) => {
+    const way = [...between.slice(0, 1), ...through, ...between.slice(1)];
+    const hops = way.slice(1).map((_, index) => way.slice(index, index + 2));
+    return isCut(between) && !hops.some(isCut);
+  });
   if (detour === undefined) return null;
 
   const { between, through } = detour;
