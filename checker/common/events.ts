@@ -70,10 +70,15 @@ interface ForeignFault {
   readonly until: TimeNs;
 }
 
+/**
+ * Minos can write its own run as a history.edn. The nemesis entries there have a `:stage` in their value, and are
+ * skipped, because their names do not follow Jepsen's conventions.
+ */
+const foreignEntries = (events: readonly HistoryEvent[]) =>
+  runnerEvents(events, "nemesis").filter(({ detail }) => !canonical(detail.value).includes(":stage"));
+
 function foreignFaults(events: readonly HistoryEvent[]): readonly ForeignFault[] {
-  // Minos can write its own run as a history.edn. The nemesis entries there have a `:stage` in their value, and are
-  // skipped, because their names do not follow Jepsen's conventions.
-  const entries = runnerEvents(events, "nemesis").filter(({ detail }) => !canonical(detail.value).includes(":stage"));
+  const entries = foreignEntries(events);
   const hasOnlyStartAndStop = entries.every(({ detail }) => detail.function === "start" || detail.function === "stop");
 
   const faults: ForeignFault[] = [];
@@ -92,9 +97,16 @@ function foreignFaults(events: readonly HistoryEvent[]): readonly ForeignFault[]
   return faults;
 }
 
-/** When the partitions, kills and pauses in another tool's file began and ended. */
+/**
+ * When the partitions, kills and pauses in another tool's file began and ended. If its nemesis has other names for them,
+ * they lie somewhere between its first entry and its last.
+ */
 export function foreignFaultPeriods(events: readonly HistoryEvent[]): readonly (readonly [TimeNs, TimeNs])[] {
-  return foreignFaults(events).map(({ from, until }) => [from, until]);
+  const faults = foreignFaults(events);
+  if (faults.length > 0) return faults.map(({ from, until }) => [from, until]);
+
+  const [first, ...later] = foreignEntries(events);
+  return first === undefined ? [] : [[first.time, (later.at(-1) ?? first).time]];
 }
 
 /** Says which fault another tool's file begins and never ends. Null if there is none. */

@@ -22,8 +22,8 @@ type Period = readonly [from: TimeNs, until: TimeNs];
 
 /** Almost nothing has succeeded if the successes are at most this share of the operations. */
 const maxShareOfSuccesses = 0.1;
-/** Fewer operations than these may all fail by chance. */
-const minOperations = 10;
+/** Fewer operations than these may all fail by chance. Clients that hang make only one call each during a fault. */
+const minOperations = 3;
 /** A function is named as one that always failed only if it was called at least this often. */
 const minCallsOfFunction = 3;
 

@@ -85,6 +85,20 @@ describe.each([
     expect(answer).toMatchObject(saying("valid", "all 20 that were called during the faults"));
   });
 
+  test("so do those of a fault whose name Minos does not know", () => {
+    const answer = checked(nemesis("crash"), writes("info"), nemesis("boot"), reads(5));
+
+    expect(answer).toMatchObject(saying("valid", "all 20 that were called during the faults"));
+  });
+
+  test("so do those of a few clients that hang until the fault is over", () => {
+    const hanging = [1, 2, 3, 4].map((process) => operation(write(process + 1), "info", process));
+
+    const answer = checked(nemesis("pause"), ...hanging, nemesis("resume"), reads(5));
+
+    expect(answer).toMatchObject(saying("valid", "all 4 that were called during the faults"));
+  });
+
   test("failures beside successes under a fault get no warning", () => {
     const answer = checked(nemesis("kill"), writes("fail"), reads(5), nemesis("start"));
 
