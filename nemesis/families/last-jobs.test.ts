@@ -47,11 +47,29 @@ test("an application without an outside service or visible requests is still kil
   );
 });
 
-test("a system that needs survivors loses no tier", () => {
-  const kinds = kindsFor({
-    ...application,
-    system: systemWith({ electsLeaders: false, services, needsSurvivor: true }),
-  });
+const link = (from: string, to: string) => ({ from: nodeName(from), to: nodeName(to) });
+
+test.for([
+  ["Minos does not see who calls whom", [], ["n1", "n2", "n3"]],
+  ["the API calls the worker", [link("n3", "n2"), link("n2", "n1")], ["n2", "n3"]],
+] as const)("each tier that may run the jobs is killed if %s", ([, callingLinks, victims]) => {
+  const threeTiers = { n1: "db", n2: "worker", n3: "api" };
+  const system = systemWith({ electsLeaders: false, services: threeTiers, servers: [nodeName("n3")] });
+
+  const steps = trialsFor({ ...application, system, callingLinks }).flatMap(stepsOf);
+
+  const killed = steps.flatMap((step) => (step.kind === "kill" && step.target.by === "name" ? step.target.nodes : []));
+  expect(new Set(killed)).toEqual(new Set(victims));
+});
+
+test.for([
+  ["needs survivors", { needsSurvivor: true }],
+  [
+    "keeps its data only in memory",
+    { documentedWeaknesses: [{ classes: ["lost write"], message: "so", source: "its manual" }] },
+  ],
+] as const)("a system that %s loses no tier", ([, traits]) => {
+  const kinds = kindsFor({ ...application, system: systemWith({ electsLeaders: false, services, ...traits }) });
 
   expect([...kinds].filter((kind) => kind.startsWith("kill"))).toEqual([]);
 });

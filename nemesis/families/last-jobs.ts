@@ -9,6 +9,7 @@ import { inTurn, single, type TrialContext } from "./common/family.js";
 import { isAllowed } from "./common/fit.js";
 import { brokenServiceConnections, killedCallers } from "./connections.js";
 import { faultOfOutsideService } from "./outside-service.js";
+import { survivesRestart } from "./restarts.js";
 
 /** A worker has taken a job after this much of a refusal, and no usual lease has run out yet. */
 const killAfterMs = 300;
@@ -24,12 +25,22 @@ function hasJobs({ workload, system, callingLinks = [] }: ScheduleLimits): boole
   return parts.some(({ awaitsEffects, asksRule }) => awaitsEffects === true || (asksRule === true && ruleCoversJobs));
 }
 
-/** The tiers that most likely run the jobs: those that neither other nodes nor the clients call, as far as there are such. */
-function tiersOfWorkers({ limits: { system, callingLinks = [] }, group }: TrialContext): readonly GroupLayout[] {
+/**
+ * The tiers that may run the jobs, with the likeliest first. One that neither other nodes nor the clients call is a worker.
+ * Without such a tier, the jobs may run in any that is not only called, as a database is.
+ */
+function tiersOfWorkers({ limits, group, random }: TrialContext): readonly GroupLayout[] {
+  const { system, callingLinks = [] } = limits;
+  const isCalled = ({ members }: GroupLayout): boolean => callingLinks.some(({ to }) => members.includes(to));
+  const calls = ({ members }: GroupLayout): boolean => callingLinks.some(({ from }) => members.includes(from));
+  const hasClients = ({ members }: GroupLayout): boolean => members.some((node) => system.servers?.includes(node));
+
   const all = tiersOf(group, system.services);
-  const uncalled = all.filter(({ members }) => !callingLinks.some(({ to }) => members.includes(to)));
-  const withoutClients = uncalled.filter(({ members }) => !members.some((node) => system.servers?.includes(node)));
-  return [withoutClients, uncalled].find(({ length }) => length > 0) ?? all;
+  const workers = all.filter((tier) => !isCalled(tier) && !hasClients(tier));
+  if (workers.length > 0 && callingLinks.length > 0) return random.shuffle(workers);
+
+  const possible = random.shuffle(all.filter((tier) => calls(tier) || !isCalled(tier)));
+  return possible.toSorted((one, other) => Number(hasClients(one)) - Number(hasClients(other)));
 }
 
 /**
@@ -66,9 +77,9 @@ const stoppingLoad = ({ steps }: Sequence): Sequence => ({
 export function lastJobs(context: TrialContext): readonly Sequence[] {
   if (!hasJobs(context.limits)) return [];
 
-  // These kills may take a whole tier, which a system that needs survivors does not promise to outlive.
-  const mayKill = context.limits.system.needsSurvivor !== true;
-  const tiers = mayKill ? context.random.shuffle(tiersOfWorkers(context)).slice(0, maxTiers) : [];
+  // These kills may take a whole tier, which not every system promises to outlive.
+  const mayKill = survivesRestart(context.limits.system, "kill");
+  const tiers = mayKill ? tiersOfWorkers(context).slice(0, maxTiers) : [];
   const kills = tiers.flatMap((tier) => [killWithJobsInHand(tier, context), ...killAfterAnswer(tier, context)]);
   return [...kills, ...setback(context)].map(stoppingLoad);
 }
