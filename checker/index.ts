@@ -43,7 +43,7 @@ export { Agreement } from "./checkers/agreement.js";
 export { endsUnsettled } from "./checkers/not-settled.js";
 export { bootsPerRestart } from "./recovery/hung-start.js";
 export { violationOfLaggingReplica } from "./recovery/lagging-replicas.js";
-export { WriteStalls } from "./recovery/write-stalls.js";
+export { WriteStalls, type WriteStallsOptions, type Written as WrittenSubject } from "./recovery/write-stalls.js";
 export { checkCounter } from "./checkers/counter.js";
 export { validateDeliveryOperation } from "./checkers/delivery.js";
 export { checkMonotonic, validateMonotonicOperation } from "./checkers/monotonic.js";

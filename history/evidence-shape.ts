@@ -178,6 +178,7 @@ export const runnerDetailShapes: ShapesOf<RunnerDetails> = {
   "not-settled": object<RunnerDetails["not-settled"]>({
     nodes: listOf(isString),
     groups: listOf(isInteger),
+    keys: optional(listOf(isString)),
     waited_ms: isNumber,
   }),
   "unreadable-keys": object<RunnerDetails["unreadable-keys"]>({

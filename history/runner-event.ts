@@ -167,6 +167,8 @@ export interface RunnerDetails {
   readonly "not-settled": {
     readonly nodes: readonly string[];
     readonly groups: readonly number[];
+    /** The keys, as JSON, that accepted no write although others of their groups did. */
+    readonly keys?: readonly string[];
     readonly waited_ms: number;
   };
   /**

@@ -12,15 +12,18 @@ export function endsUnsettled({ others }: History): boolean {
   return lastTimeout > finalHeal;
 }
 
+const maxNamedKeys = 3;
+
 /** Why the system had not settled, or null if the run saw no such problem. */
 export function whyNotSettled(history: History): UnknownReason | null {
   const [event] = runnerEvents(history.others, "not-settled");
   if (event === undefined) return null;
 
-  const { nodes, groups, waited_ms: waitedMs } = event.detail;
+  const { nodes, groups, keys = [], waited_ms: waitedMs } = event.detail;
   const problems = [
     ...nodes.map((node) => `${node} had not recovered`),
     ...groups.map((group) => `group ${group} accepted no write`),
+    ...keys.slice(0, maxNamedKeys).map((key) => `key ${key} accepted no write`),
   ];
   const callsDuringWait = history.where(
     (index) => history.callNs(index) <= event.time && history.callNs(index) >= event.time - waitedMs * 1e6,

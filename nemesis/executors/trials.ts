@@ -63,6 +63,8 @@ export interface TrialHooks {
   untilMachineHasTime?(signal: AbortSignal): Promise<void>;
   /** Checks that the system works at all, when the first trial is due. Returns false if no fault shall begin. */
   beforeFirstTrial?(signal: AbortSignal): Promise<boolean>;
+  /** Looks at the system once more when any other trial is due. Returns false if no further fault shall begin. */
+  beforeLaterTrial?(signal: AbortSignal): Promise<boolean>;
   /** Called before the first fault of a trial. */
   beginTrial?(trial: TrialMark, load: TrialLoad): void;
   /** Called before a fault is injected or healed, which waits for the result. The run may send operations first. */
@@ -139,6 +141,7 @@ export async function runTrials(trials: readonly NumberedTrial[], options: Trial
     const waitsForFirstService = followsWarmUp && trial.at_ms === undefined;
     if (waitsForFirstService && !(await hooks.untilServed(stopped))) return;
     if (followsWarmUp && hooks.beforeFirstTrial !== undefined && !(await hooks.beforeFirstTrial(stopped))) return;
+    if (previous !== null && hooks.beforeLaterTrial !== undefined && !(await hooks.beforeLaterTrial(stopped))) return;
     if (stopped.aborted) return;
 
     hooks.beginTrial?.(mark, trial.load ?? "steady");

@@ -29,3 +29,11 @@ test.each(["one-kill.yaml", "two-kills.yaml"])(
 test("the correct store serves again after both faults", async () => {
   expect(await judge("store", "cut-then-kill.yaml")).toEqual({ code: 0, finding: undefined });
 }, 120_000);
+
+test.each(["one-kill.yaml", "two-kills.yaml"])(
+  "a key that accepts no write after a restart is found with %s",
+  async (plan) => {
+    expect(await judge("keeps_key_locked", plan)).toEqual({ code: 1, finding: "unavailable/availability/key-writes" });
+  },
+  120_000,
+);

@@ -6,7 +6,8 @@
 // last:
 //
 //   beforeIdleSequence ─► faults ─► afterSequence ─► the system serves ─► whenServed ─► … ─► afterTrial
-import type { Checker, Violation } from "../../../checker/index.js";
+//   ─► the gap between the trials ─► beforeLaterTrial
+import type { Checker, Violation, WriteStallsOptions, WrittenSubject } from "../../../checker/index.js";
 import type { Cluster, NodeName, Runtime, Serving } from "../../../cluster/index.js";
 import type { History, HistoryEvent, TimeNs } from "../../../history/index.js";
 import type { Paused, Sequence, TimeForChecks } from "../../../nemesis/index.js";
@@ -37,6 +38,11 @@ export interface CheckHooks {
   afterTrial?(time: TimeForChecks): Promise<CheckOutcome | undefined>;
   /** The first fault is due, and waits for this hook. A plan that keeps its own times does not call it. */
   beforeFirstTrial?(signal: AbortSignal): Promise<"done" | "stalled">;
+  /**
+   * The next trial is due, and waits for this hook. The load may have run for seconds since `afterTrial`, and may have
+   * met a new failure. The hook must return at once if it has not.
+   */
+  beforeLaterTrial?(signal: AbortSignal): Promise<Outage | undefined>;
   /** The clients have rested, and this sequence is about to begin. */
   beforeIdleSequence?(sequence: Sequence, signal: AbortSignal): Promise<void>;
   /**
@@ -56,13 +62,18 @@ export interface CheckHooks {
   readonly checker?: Checker | undefined;
 }
 
+/** What has missed the recovery bound. No further fault begins, and the end of the run judges it. */
+export type Outage =
+  | { readonly notServing: readonly NodeName[] }
+  /** These keys or whole groups have accepted no write. */
+  | { readonly notWriting: readonly WrittenSubject[] };
+
 export type CheckOutcome =
   /** The check has looked and all is well, even if that took longer than `time.signal` allowed. */
   | "done"
   /** The check has recorded a wait that was in vain. No further fault begins, because it could repair the system. */
   | "stalled"
-  /** These servers have missed the recovery bound. No further fault begins, and the end of the run judges them. */
-  | { readonly notServing: readonly NodeName[] }
+  | Outage
   /** The run ends, and its verdict has this violation. */
   | { readonly violation: Pick<Violation, "class" | "message"> }
   /** The check could not look. The text completes "because …" in the list of what was not tested. */
@@ -81,6 +92,8 @@ export interface CheckContext extends Pick<PreparedTest, "plan" | "system"> {
   readonly serving: Serving;
   /** Lets the load finish its latest sweep through each server. Absent if the load makes no sweeps. */
   readonly resumeSweep?: (() => ResumedSweep) | undefined;
+  /** Says which of the load's operations are writes, and what counts as their effects. */
+  readonly writes: Pick<WriteStallsOptions, "reads" | "effectOf">;
   /** How long the first boot of the cluster took. */
   readonly bootMs: number;
   /** The keys that are written only once, if the run has any. */
@@ -96,8 +109,8 @@ export interface CheckContext extends Pick<PreparedTest, "plan" | "system"> {
   readonly pauseLoad: (of: Paused) => () => void;
   /** Ends the run because of a violation that a checker will report, such as the check's own `checker`. */
   readonly onViolation: (violation: Violation) => void;
-  /** Records that these servers have not served within the recovery bound. */
-  readonly onOutage: (servers: readonly NodeName[]) => void;
+  /** Records an outage in the history. */
+  readonly onOutage: (outage: Outage) => void;
 }
 
 /** A wait that has taken this long may well have met something that is stuck. */

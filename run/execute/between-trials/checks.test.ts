@@ -32,7 +32,7 @@ function begin(members: readonly NodeName[] = nodes, groupCount = 1, rows = [cat
     /** The keys that each node had to read again in the last sweep. */
     reread: {} as Record<string, readonly string[]>,
     unreadable: [] as { readonly node: string; readonly tried_ms: number }[],
-    outages: [] as (readonly string[])[],
+    outages: [] as unknown[],
     records: [] as OtherRecord[],
     violations: [] as Violation[],
   };
@@ -47,7 +47,7 @@ function begin(members: readonly NodeName[] = nodes, groupCount = 1, rows = [cat
       },
       bootMs: 100,
       serving: { servers: members },
-      onOutage: (servers: readonly string[]) => world.outages.push(servers),
+      onOutage: (outage: unknown) => world.outages.push(outage),
       cluster: {
         nodes: members,
         clientAddress: () => null,
@@ -434,8 +434,8 @@ describe("the keys that were written once", () => {
   });
 });
 
-test.for<[string, number, string, readonly (readonly string[])[]]>([
-  ["for the bound are an outage", boundMs, "kill", [["n2"]]],
+test.for<[string, number, string, readonly object[]]>([
+  ["for the bound are an outage", boundMs, "kill", [{ notServing: ["n2"] }]],
   ["for a shorter time are none", boundMs - 1, "kill", []],
   ["on a damaged node are none", boundMs, "damage-file", []],
 ])("after a trial, keys that were written once and fail %s", async ([, triedMs, kind, outages]) => {

@@ -3,7 +3,7 @@ import { describe, expect, test } from "vitest";
 import { nodeNames, servingOf, type NodeName, type System } from "../../../cluster/index.js";
 import { noProcess, type FaultStage, type HistoryEvent } from "../../../history/index.js";
 import { getsOf, type Generator } from "../../../workloads/index.js";
-import type { CheckContext } from "./check.js";
+import type { CheckContext, Outage } from "./check.js";
 import { eachServesCheck } from "./each-serves.js";
 import { TrialChecks } from "./index.js";
 import { SweptLoad } from "./swept-load.js";
@@ -23,6 +23,8 @@ interface Circumstances {
   readonly members?: readonly NodeName[];
   /** The threads that the workload uses. */
   readonly threads?: readonly number[];
+  /** How long the load runs between the check and the next trial. */
+  readonly gapMs?: number;
 }
 
 /** Runs a load for a moment, then one fault, the wait for the system, and the check. */
@@ -33,11 +35,12 @@ async function afterTrial(errorOf: ErrorOf, circumstances: Circumstances = {}) {
     kind = "partition",
     members = nodes,
     threads = [0, 1, 2],
+    gapMs = 0,
   } = circumstances;
   const { signal } = new AbortController();
   const healMs = 100;
   let nowMs = 0;
-  const outages: (readonly NodeName[])[] = [];
+  const outages: Outage[] = [];
   const puts: Generator = {
     next: ({ freeThreads: [thread = 0] }) =>
       threads.includes(thread)
@@ -92,7 +95,7 @@ async function afterTrial(errorOf: ErrorOf, circumstances: Circumstances = {}) {
     recording: { nowNs: () => nowMs * 1e6 },
     resumeSweep: () => load.resumeSweep(),
     requestBurst: () => undefined,
-    onOutage: (servers: readonly NodeName[]) => outages.push(servers),
+    onOutage: (outage: Outage) => outages.push(outage),
   };
   const checks = new TrialChecks(context as unknown as CheckContext, [eachServesCheck]);
 
@@ -104,6 +107,8 @@ async function afterTrial(errorOf: ErrorOf, circumstances: Circumstances = {}) {
   await checks.afterSequence(signal);
   await load.untilServed(signal);
   await checks.afterTrial(0, { signal, stopped: signal });
+  for (let passedMs = 0; passedMs < gapMs; passedMs += 10) await delay(10);
+  if (!checks.hasOutage) await checks.beforeLaterTrial(signal);
   return { outages, skipped: checks.skipped.map(({ because }) => because), waitedMs: nowMs - healMs };
 }
 
@@ -119,10 +124,17 @@ describe("a node that was never restarted misses the bound", () => {
     ["if it cannot read one key", failing("n3 get b"), {}, "n3"],
     ["if the fault had another target", failing("n2"), {}, "n2"],
     ["if the workload has no reads", failing("n3"), { keys: [] }, "n3"],
+    ["if it has refused since its boot", (operation) => (operation.startsWith("n3") ? "no leader" : null), {}, "n3"],
+    [
+      "if it gives up in the gap before the next trial",
+      (operation, sinceHealMs) => (operation.startsWith("n3") && sinceHealMs > 500 ? "no leader" : null),
+      { gapMs: 1_000 },
+      "n3",
+    ],
   ])("%s", async ([, errorOf, circumstances, node]) => {
     const { outages, waitedMs } = await afterTrial(errorOf, circumstances);
 
-    expect(outages).toEqual([[node]]);
+    expect(outages).toEqual([{ notServing: [node] }]);
     expect(waitedMs).toBeGreaterThanOrEqual(boundMs);
   });
 });
@@ -154,12 +166,6 @@ describe("the check accuses nobody, and is listed as left out,", () => {
   const tooFew = "the load made too few requests";
 
   test.for<[string, ErrorOf, Circumstances, string]>([
-    [
-      "if a follower has always redirected its clients",
-      (operation) => (operation.startsWith("n3") ? "ask n1" : null),
-      {},
-      "n3 did not serve before the first fault either",
-    ],
     ["if the load does not reach a node", () => null, { keys: [], threads: [0, 1] }, tooFew],
     ["if the requests never left the client", failing("n3", noProcess), {}, tooFew],
   ])("%s", async ([, errorOf, circumstances, because]) => {

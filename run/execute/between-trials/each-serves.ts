@@ -6,7 +6,8 @@
 //   cut n3 ─► heal ─► n1 and n2 serve, and n3 refuses all clients ··· ─► kill n3 ─► all serve
 //
 // So this check requires of each server what the end of a run requires: an answer, and a read of each key. If a server
-// misses the bound, no further fault begins, and the run ends as if that trial had been its last.
+// misses the bound, no further fault begins, and the run ends as if that trial had been its last. A server may also
+// answer at first and give up a moment later, so one that keeps failing is waited for again when the next trial is due.
 import type { NodeName } from "../../../cluster/index.js";
 import { lackedProcess, type HistoryEvent, type InvokeEvent, type TimeNs } from "../../../history/index.js";
 import { signalOfWait, type CheckContext, type CheckOutcome, type TrialCheck } from "./check.js";
@@ -21,15 +22,25 @@ export const eachServesCheck: TrialCheck = {
     if (resumeSweep === undefined || serving.onlyLeaderServes || serving.answering.length < 2) return null;
 
     const answers = new Answers();
+    function wait(signal: AbortSignal, sweep: ResumedSweep): Promise<CheckOutcome | undefined> {
+      return untilEachServes(context, answers, sweep, signal).finally(sweep.end);
+    }
+
+    let hasEachServed = false;
     return {
       see: (event) => answers.see(event),
-      afterSequence: async () => answers.countFrom(recording.nowNs()),
+      async afterSequence() {
+        hasEachServed = false;
+        answers.countFrom(recording.nowNs());
+      },
       async afterTrial(time) {
-        const standby = answers.standby();
-        if (standby !== undefined) return { skippedBecause: `${standby} did not serve before the first fault either` };
-
-        const sweep = resumeSweep();
-        return untilEachServes(context, answers, sweep, signalOfWait(time, context)).finally(sweep.end);
+        const outcome = await wait(signalOfWait(time, context), resumeSweep());
+        hasEachServed = outcome === "done";
+        return outcome;
+      },
+      async beforeLaterTrial(signal) {
+        const outcome = hasEachServed ? await wait(signal, resumeSweep()) : undefined;
+        return typeof outcome === "object" && "notServing" in outcome ? outcome : undefined;
       },
     };
   },
@@ -40,6 +51,8 @@ const pollMs = 10;
 const burstEveryMs = 150;
 /** A slow load may not reach every server. The wait ends after this time if the missing ones have had no request. */
 const unaskedMs = 1_000;
+/** After this many failures in a row, a server's earlier answers no longer show that it serves. */
+const failuresOfRelapse = 5;
 
 async function untilEachServes(
   context: CheckContext,
@@ -85,8 +98,8 @@ class Answers {
   readonly #answeredCallNs = new Map<string | null, TimeNs>();
   /** For each server, when its latest operation failed. */
   readonly #failedNs = new Map<string | null, TimeNs>();
-  readonly #failedBeforeFaults = new Set<string | null>();
-  #hasHadFault = false;
+  /** For each server, how many operations have failed since its latest success. */
+  readonly #failuresInRow = new Map<string | null, number>();
   #fromNs: TimeNs = 0;
 
   countFrom(timeNs: TimeNs): void {
@@ -94,7 +107,6 @@ class Answers {
   }
 
   see(event: HistoryEvent): void {
-    if (event.type === "fault") this.#hasHadFault = true;
     if (event.type === "invoke") this.#calls.set(event.process, event);
     if (event.type !== "ok" && event.type !== "fail" && event.type !== "info") return;
 
@@ -104,25 +116,19 @@ class Answers {
 
     if (event.type === "ok") {
       this.#answeredCallNs.set(call.node, Math.max(call.time, this.#answeredCallNs.get(call.node) ?? 0));
+      this.#failuresInRow.delete(call.node);
       return;
     }
 
     // A request that may never have left its client says nothing about the server.
     if (lackedProcess(event.error ?? "")) return;
     this.#failedNs.set(call.node, event.time);
-    if (!this.#hasHadFault) this.#failedBeforeFaults.add(call.node);
-  }
-
-  /**
-   * Names a server that has only ever refused, also without a fault. The system then has standbys that it does not
-   * declare, and any node may rightly have become one.
-   */
-  standby(): string | undefined {
-    return [...this.#failedBeforeFaults].find((server) => !this.#answeredCallNs.has(server)) ?? undefined;
+    this.#failuresInRow.set(call.node, (this.#failuresInRow.get(call.node) ?? 0) + 1);
   }
 
   hasAnswered(server: NodeName): boolean {
-    return (this.#answeredCallNs.get(server) ?? -1) >= this.#fromNs;
+    const hasRelapsed = (this.#failuresInRow.get(server) ?? 0) >= failuresOfRelapse;
+    return (this.#answeredCallNs.get(server) ?? -1) >= this.#fromNs && !hasRelapsed;
   }
 
   /** Whether an operation of this server has failed since that time, or has been open since then. */

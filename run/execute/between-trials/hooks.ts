@@ -1,14 +1,15 @@
 // Connects the loop of trials (nemesis/executors/trials.ts) to the rest of a run. After each sequence of faults, the
 // load reads all keys and shows that the system serves (swept-load.ts). After each trial, the checks follow (index.ts).
-import { allowsStaleReads, isCrash } from "../../../checker/index.js";
+import { allowsStaleReads, canonical, isCrash } from "../../../checker/index.js";
 import type { ClientRequest, Cluster, Driver, NodeName, Runtime } from "../../../cluster/index.js";
 import type { InvokeEvent, JsonValue, Recorder } from "../../../history/index.js";
 import { hasBursts, isBackToBack, trialsIn, type TrialHooks } from "../../../nemesis/index.js";
-import { getsOf, keysChanged, readsOfLoad, type WorkloadRun } from "../../../workloads/index.js";
+import { getsOf, keysChanged, readsOfLoad, signaturesOf, type WorkloadRun } from "../../../workloads/index.js";
 import { waitsForWrite } from "../first-write.js";
 import { listOption, withLoad } from "../listed-load.js";
 import type { LoadChanges } from "../load/load-changes.js";
 import { StoppedLoad } from "../load/stopped-load.js";
+import type { Outage } from "./check.js";
 import { needNotRecover, nextFaultWasDue, TrialChecks, type Obstacle } from "./index.js";
 import { servingIn } from "../../prepare/prepare.js";
 import type { RunningWorkload } from "../../prepare/sharing.js";
@@ -103,11 +104,13 @@ export function betweenTrials(test: PreparedTest, run: WorkloadRun, context: Run
   const questions =
     noSweeps === null && context.workloads.some(worksInBackground) ? questionsOf(test, context) : undefined;
   const load = noSweeps === null ? sweptLoadOf(test, run, () => checks.holdsSweep, context) : null;
+  const signatures = signaturesOf(test.workload);
   const checks: TrialChecks = new TrialChecks({
     ...context,
     serving: servingIn(test),
     resumeSweep: load === null ? undefined : () => load.resumeSweep(),
-    onOutage: (servers) => recordOutage(test, context, servers),
+    onOutage: (outage) => recordOutage(test, context, outage),
+    writes: { reads: run.setup?.declared?.reads, effectOf: (name) => signatures.get(name)?.effect },
     history: recorder.history,
     questions,
     requestBurst: () => bursts.request("workload"),
@@ -133,10 +136,17 @@ export function betweenTrials(test: PreparedTest, run: WorkloadRun, context: Run
     return !checks.hasStalled;
   }
 
+  async function beforeLaterTrial(signal: AbortSignal): Promise<boolean> {
+    await checks.beforeLaterTrial(signal);
+    return !checks.hasOutage;
+  }
+
   const isWrite = (call: InvokeEvent, output: JsonValue): boolean =>
     keysChanged({ ...call, output }, test.workload).length > 0;
   const hooks: TrialHooks = {
     ...(waitsForWrite(test) && { beforeFirstTrial }),
+    // A wait would alter the history of a simulation, whose hash a replay file holds.
+    ...(on.isVirtual !== true && { beforeLaterTrial }),
     async untilServed(signal) {
       await checks.afterSequence(signal);
       await context.withheld.untilFirstWrite(signal);
@@ -214,19 +224,22 @@ export async function untilMachineHasTime(context: YieldContext, signal: AbortSi
     await runtime.delay(yieldPollMs, signal);
 }
 
-/** Records that these nodes have not served within the bound. Without nodes, no group has accepted a write. */
-function recordOutage({ plan }: PreparedTest, { leaders, recording }: RunContext, nodes: readonly NodeName[]): void {
+function recordOutage({ plan }: PreparedTest, { recording }: RunContext, outage: Outage): void {
   const boundMs = plan.recovery_bound_ms;
+  const nodes = "notServing" in outage ? outage.notServing : [];
   const subject = nodes.length > 0 ? nodes.join(", ") : "the system";
   recording.note(`${subject} did not serve again within ${boundMs / 1000} s, so no further fault begins`);
 
-  const groups = nodes.length > 0 ? [] : leaders.groups().map(({ group }) => group);
-  recording.record({ type: "runner", what: "not-settled", detail: { nodes, groups, waited_ms: boundMs } });
+  const unwritten = "notWriting" in outage ? outage.notWriting : [];
+  const groups = unwritten.flatMap(({ group, key }) => (key === undefined ? [group] : []));
+  const keys = unwritten.flatMap(({ key }) => (key === undefined ? [] : [canonical(key)]));
+  const detail = { nodes, groups, ...(keys.length > 0 && { keys }), waited_ms: boundMs };
+  recording.record({ type: "runner", what: "not-settled", detail });
 }
 
 function sweptLoadOf(test: PreparedTest, run: WorkloadRun, isSweepHeld: () => boolean, context: RunContext): SweptLoad {
   const { plan, on } = test;
-  const { workloads, runtime, recorder, recording, removedNodes, changes } = context;
+  const { workloads, leaders, runtime, recorder, recording, removedNodes, changes } = context;
 
   const load = new SweptLoad({
     load: run.load,
@@ -242,7 +255,10 @@ function sweptLoadOf(test: PreparedTest, run: WorkloadRun, isSweepHeld: () => bo
     boundMs: plan.recovery_bound_ms,
     paused: () => changes.paused,
     bursts: context.bursts,
-    onStall: (nodes) => recordOutage(test, context, nodes),
+    onStall(nodes) {
+      const notWriting = leaders.groups().map(({ group }) => ({ group }));
+      recordOutage(test, context, nodes.length > 0 ? { notServing: nodes } : { notWriting });
+    },
   });
 
   recorder.subscribe((event) => {

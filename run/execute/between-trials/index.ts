@@ -5,17 +5,25 @@ import type { Sequence, TimeForChecks } from "../../../nemesis/index.js";
 import type { CompletedCheck, SkippedCheck } from "../../run-record.js";
 import { Aftermath } from "./aftermath.js";
 import { catchUpCheck } from "./catch-up.js";
-import type { CheckContext, CheckHooks, TrialCheck } from "./check.js";
+import type { CheckContext, CheckHooks, Outage, TrialCheck } from "./check.js";
 import { digestCheck } from "./digests.js";
 import { eachServesCheck } from "./each-serves.js";
 import { progressCheck } from "./progress.js";
 import { rereadCheck } from "./rereads.js";
+import { stuckWritesCheck } from "./stuck-writes.js";
 
 /**
  * Each hook is called in this order, and for one check at a time. The wait for catch-ups needs the load, so it comes
  * before any check that lets the load rest. The wait for progress comes before further requests could help the system.
  */
-const allChecks: readonly TrialCheck[] = [catchUpCheck, progressCheck, eachServesCheck, digestCheck, rereadCheck];
+const allChecks: readonly TrialCheck[] = [
+  catchUpCheck,
+  progressCheck,
+  eachServesCheck,
+  stuckWritesCheck,
+  digestCheck,
+  rereadCheck,
+];
 
 /** Why a check was left out, and what would make room for it. */
 export type Obstacle = Pick<SkippedCheck, "because" | "advice">;
@@ -35,7 +43,7 @@ export class TrialChecks {
   readonly completed: CompletedCheck[] = [];
   /** Whether a check has waited in vain for progress. */
   hasStalled = false;
-  /** Whether a check has found a server that does not serve. */
+  /** Whether a check has found a server that does not serve, or a key that accepts no write. */
   hasOutage = false;
   readonly #context: CheckContext;
   readonly #checks: readonly { readonly row: TrialCheck; readonly hooks: CheckHooks }[];
@@ -79,6 +87,15 @@ export class TrialChecks {
 
   async beforeFirstTrial(signal: AbortSignal): Promise<void> {
     for (const { hooks } of this.#checks) this.hasStalled ||= (await hooks.beforeFirstTrial?.(signal)) === "stalled";
+  }
+
+  async beforeLaterTrial(signal: AbortSignal): Promise<void> {
+    if (this.#obstacleToAll({ signal, stopped: signal }) !== null) return;
+
+    for (const { hooks } of this.#checks) {
+      const outage = await hooks.beforeLaterTrial?.(signal);
+      if (outage !== undefined) return this.#noteOutage(outage);
+    }
   }
 
   async beforeIdleSequence(sequence: Sequence, signal: AbortSignal): Promise<void> {
@@ -132,16 +149,15 @@ export class TrialChecks {
 
   /** Makes one check. Returns what has kept it from looking, or null. */
   async #check({ name }: TrialCheck, hooks: CheckHooks, time: TimeForChecks): Promise<Obstacle | null> {
-    const { recording, onViolation, onOutage } = this.#context;
+    const { recording, onViolation } = this.#context;
     const outcome = await hooks.afterTrial?.(time);
     if (outcome === undefined) return time.signal.aborted ? nextFaultWasDue : null;
     this.hasStalled ||= outcome === "stalled";
     if (typeof outcome === "string") return null;
     if ("skippedBecause" in outcome) return { because: outcome.skippedBecause };
-    if ("notServing" in outcome) {
+    if (!("violation" in outcome)) {
       // The later checks still look, because they may find the certain cause, such as a stuck replica.
-      if (!this.hasOutage) onOutage(outcome.notServing);
-      this.hasOutage = true;
+      this.#noteOutage(outcome);
       return null;
     }
 
@@ -150,5 +166,10 @@ export class TrialChecks {
     if (!this.#violations.has(name)) this.#violations.set(name, violation);
     onViolation(violation);
     return null;
+  }
+
+  #noteOutage(outage: Outage): void {
+    if (!this.hasOutage) this.#context.onOutage(outage);
+    this.hasOutage = true;
   }
 }

@@ -1,0 +1,72 @@
+// Keeps a fault waiting while the writes of some key keep failing, because that fault could free the key.
+//
+// The wait after a trial is content with one acknowledged write (swept-load.ts). So a key that has stayed locked would be
+// an outage at the end of a run (../stall-watch.ts), and go unnoticed if any restart came after it:
+//
+//   writes of k3   ok  ok │ fault │ x  x  x  x  x │ the next fault is due, and waits ··· the bound ···
+//
+// This check sends no writes of its own, and so costs a healthy system nothing. It sees only what the load has tried
+// since the system served.
+import { WriteStalls } from "../../../checker/index.js";
+import type { JsonValue, TimeNs } from "../../../history/index.js";
+import type { CheckContext, Outage, TrialCheck } from "./check.js";
+
+export const stuckWritesCheck: TrialCheck = {
+  name: "stuck-writes",
+  task: "wait until each key had accepted a write",
+  create(context) {
+    const { recording, resumeSweep } = context;
+    // Without sweeps, nothing says when the system has served.
+    if (resumeSweep === undefined) return null;
+
+    /** When the system has served, unless a fault has come since. */
+    let servedNs: TimeNs | null = null;
+    return {
+      see(event) {
+        if (event.type === "fault") servedNs = null;
+      },
+      async whenServed() {
+        servedNs = recording.nowNs();
+      },
+      beforeLaterTrial: async (signal) => (servedNs === null ? undefined : untilWritable(context, servedNs, signal)),
+    };
+  },
+};
+
+/** A few failed writes in a row are usual, and must not delay a fault. */
+const minTries = 5;
+/** The check reads this many events before those of the calm period, to learn which keys had worked. */
+const earlierEvents = 5_000;
+/** A key whose next write has not ended this long after its time-out is taken to have been left by the workload. */
+const nextTryWithinMs = 1_000;
+/** A slow load may never have enough tries for a proof, so the fault waits for at most this many bounds. */
+const maxBounds = 2;
+const pollMs = 50;
+
+async function untilWritable(
+  context: CheckContext,
+  servedNs: TimeNs,
+  signal: AbortSignal,
+): Promise<Outage | undefined> {
+  const { plan, system, history, runtime, recording, watch, writes, requestBurst } = context;
+  const boundMs = plan.recovery_bound_ms;
+  const groups = watch.groups();
+  const groupOfKey = (key: JsonValue): number => system.groupOfKey(key, groups);
+  // Each operation has two events.
+  const calmEvents = 2 * (history.length - history.calledBy(servedNs));
+  const fromPosition = Math.max(0, history.events.length - calmEvents - earlierEvents);
+  const stalls = new WriteStalls({ ...writes, history, groupOfKey, quietSinceNs: servedNs, boundMs, fromPosition });
+
+  const patienceMs = plan.operation_timeout_ms + nextTryWithinMs;
+  const giveUpMs = runtime.nowMs() + maxBounds * boundMs;
+  while (!signal.aborted && runtime.nowMs() < giveUpMs) {
+    const lasting = stalls.suspects().filter(({ hadWorked, tries }) => hadWorked && tries.length >= minTries);
+    const proved = lasting.filter((stall) => stalls.isProved(stall));
+    if (proved.length > 0) return { notWriting: proved.map(({ subject }) => subject) };
+    if (lasting.length === 0 || !stalls.isUndecided(recording.nowNs(), patienceMs)) return undefined;
+
+    requestBurst();
+    await runtime.delay(pollMs, signal);
+  }
+  return undefined;
+}
