@@ -114,7 +114,7 @@ const rows: readonly Row[] = [
     program: "reads_alone",
     nodes: 2,
     fault: isolation,
-    withoutCheck: ["blind", "ineffective", ""],
+    withoutCheck: ["blind", "ineffective", "no get returned a value"],
     withoutFault: outlasted("15 s"),
   },
 ];

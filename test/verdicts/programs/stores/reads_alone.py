@@ -1,6 +1,7 @@
 """Wrong: a follower that has not heard from the leader for a while answers from its own copy.
 
-VARIANT=blind leaves the bug, and refuses every read. With VARIANT=spared, the follower waits longer before it does so."""
+VARIANT=blind leaves the bug, and takes no writes, so that no read can be stale. With VARIANT=spared, the follower waits
+longer before it answers alone."""
 import time
 from store import VARIANT, Refused, Store
 
@@ -14,9 +15,12 @@ class ReadsAlone(Store):
         super().take(entries)
         self.heard = time.monotonic()
 
+    def append(self, entry):
+        if VARIANT == "blind":
+            raise Refused("the store is read-only")
+        super().append(entry)
+
     def perform(self, link, function, key, value):
-        if function == "get" and VARIANT == "blind":
-            raise Refused("no such command")
         if function == "get" and time.monotonic() - self.heard > PATIENCE_S:
             return self.get(key)
         return super().perform(link, function, key, value)
