@@ -73,6 +73,7 @@ const fields = {
     whole(1, 5_000),
     "After an error, the node runs on for at least this long, and then until it comes to the same point again.",
   ),
+  retries: optional(whole(1, 10_000), "With `EIO` or `ENOSPC`: so many later calls at the point fail too."),
   stop: optional(
     oneOf(["kill", "terminate"]),
     "How the target stops before and after a failed read. A start reads other things after an orderly stop. Default: `kill`.",
@@ -113,6 +114,8 @@ export const crashPoint = defineKind("crash-point", {
     const { how, point: pattern = "write *", starting, operation, target, power_cut: cutsPower } = spec;
     if ("live_ms" in spec && !isCallError(how))
       return [`live_ms works only if the call fails with an error; set the field how to ${callErrors.join(", ")}`];
+    if ("retries" in spec && how !== "EIO" && how !== "ENOSPC")
+      return ["retries works only if the whole call fails; set the field how to EIO or ENOSPC"];
     if (isShortWrite(how) && !pattern.startsWith("write "))
       return ['only a write can be short; name a point such as "write *"'];
     if (isReadPoint(pattern) && how !== "EIO")

@@ -78,9 +78,14 @@ test("a regression is ineffective if no node gives a digest any more", { timeout
   expect(await check("")).toEqual({ code: 1, text: expect.stringContaining("Replicas differ") });
 });
 
-test("a regression goes through all reads of its crash point", { timeout: 600_000 }, async () => {
-  const check = await regressionOfStore("error_is_empty", "failed-read.yaml");
+test(
+  "a regression goes through all reads of its crash point, and through their retries",
+  { timeout: 600_000 },
+  async () => {
+    const check = await regressionOfStore("error_is_empty", "failed-read.yaml");
 
-  expect(await check("header")).toEqual({ code: 1, text: expect.stringContaining('with call 2 at "read log"') });
-  expect(await check("fixed")).toEqual({ code: 0, text: expect.stringContaining("fixed with 95 % confidence") });
-});
+    expect(await check("header")).toEqual({ code: 1, text: expect.stringContaining('with call 2 at "read log"') });
+    expect(await check("retries")).toEqual({ code: 1, text: expect.stringContaining("with a lasting error") });
+    expect(await check("fixed")).toEqual({ code: 0, text: expect.stringContaining("fixed with 95 % confidence") });
+  },
+);

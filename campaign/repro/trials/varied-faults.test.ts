@@ -72,7 +72,7 @@ async function vary(plan: PlanFields, system: (fault: Fault) => Outcome, options
 /** A start that reads its log `count` times, and loses its data if the read with the index `guilty` fails. */
 const startWithReads =
   (count: number, guilty = -1) =>
-  ({ skip }: Fault): Outcome =>
+  ({ skip = 0 }: Fault): Outcome =>
     Number(skip) >= count ? miss : runOf(skip === guilty ? "failed" : "clean", ["fault at read log"]);
 
 test.each([
@@ -87,14 +87,17 @@ test.each([
 test("a fixed start passes after each of its other reads, and one try beyond the last", async () => {
   const { result, skips } = await vary(planWith({ ...failedRead, skip: 1 }), startWithReads(3));
 
-  expect(result).toEqual({ end: "clean", remarks: ['also clean at 2 other calls of "read log"'] });
-  expect(skips).toEqual([2, 3, 0]);
+  expect(result).toEqual({
+    end: "clean",
+    remarks: ['also clean at 2 other calls of "read log"', 'also clean with a lasting error at "read log"'],
+  });
+  expect(skips).toEqual([2, 3, 0, 1]);
 });
 
 test("a rare bug gets more trials at each call", async () => {
   const { skips } = await vary(planWith(failedRead), startWithReads(2), { trialsPerFailure: 2 });
 
-  expect(skips).toEqual([1, 1, 1, 1, 1, 2]);
+  expect(skips.slice(0, 6)).toEqual([1, 1, 1, 1, 1, 2]);
 });
 
 test("a call that comes for ever is tried in four further places", async () => {
@@ -117,6 +120,15 @@ test("more retries do not outlast the longer outage", async () => {
   const { result } = await vary(planWith(refusal), givesUp);
 
   expect(result).toMatchObject({ end: "stopped", name: "faults of up to 12 s", last: { end: "failed" } });
+});
+
+test("retries do not outlast the error of a disk", async () => {
+  const triesThrice = ({ retries = 0 }: Fault) =>
+    runOf(Number(retries) >= 2 ? "failed" : "clean", ["fault at read log"]);
+
+  const { result } = await vary(planWith(failedRead), triesThrice);
+
+  expect(result).toMatchObject({ end: "stopped", name: 'a lasting error at "read log"', last: { end: "failed" } });
 });
 
 test("longer faults come once, and postpone the later trials and the end of the load", async () => {

@@ -5,6 +5,7 @@
 //   what has changed                               what Minos tries
 //   a new call comes first at the crash point      each other call at that point
 //   the request that was broken is reworded        each kind of request on its link
+//   a call that has failed is now tried again      the same error, also for the retries
 //   the system tries more often before it gives up  the same faults, but much longer
 //
 // The recorded faults have given the confidence that a regression states. A varied fault gets fewer trials: as many as
@@ -54,6 +55,8 @@ export type VariedFaultsResult<Run> =
 const maxOtherReadsOfStart = 32;
 /** Most other calls come again and again, in a short cycle such as the header and the body of a record. */
 const maxOtherCalls = 4;
+/** A lasting error fails this many retries, which a program makes only if it never gives up. */
+const failedRetries = 10_000;
 /** A varied plan is given up after this many runs that do not count. */
 const maxIdleRuns = 3;
 /** Longer faults last `factor` times as long, within these limits for one fault and for all together. */
@@ -67,7 +70,7 @@ export async function tryVariedFaults<Run extends Outcome>(
   if (trials === null) return { end: "clean", remarks: [] };
 
   const remarks: string[] = [];
-  for (const tryWay of [tryOtherCalls, tryOtherRequests, tryLongerFaults]) {
+  for (const tryWay of [tryOtherCalls, tryLastingErrors, tryOtherRequests, tryLongerFaults]) {
     const result = await tryWay(trials, input);
     if (result.end !== "clean") return result;
     remarks.push(...result.remarks);
@@ -141,6 +144,12 @@ async function repeat<Run extends Outcome>(
   }
 }
 
+/** The effect of a trial in which this step has struck at its crash point. */
+function effectAtPoint(trials: LoopedTrials, step: Step, point: string): string {
+  const isEarlier = trials.loop !== null && stepsIn(trials.earlier).includes(step);
+  return `${isEarlier ? "earlier " : ""}${biteAtPoint(point)}`;
+}
+
 /** Moves each fault at a crash point to the later calls at that point until there is none, and then to the earlier ones. */
 async function tryOtherCalls<Run extends Outcome>(
   trials: LoopedTrials,
@@ -155,8 +164,7 @@ async function tryOtherCalls<Run extends Outcome>(
 
     const { point, skip: recordedSkip = 0 } = step;
     const maxDistance = step.starting === true && isReadPoint(point) ? maxOtherReadsOfStart : maxOtherCalls;
-    const isEarlier = trials.loop !== null && stepsIn(trials.earlier).includes(step);
-    const goal = { wanted, effects: [`${isEarlier ? "earlier " : ""}${biteAtPoint(point)}`], mayMiss: true };
+    const goal = { wanted, effects: [effectAtPoint(trials, step, point)], mayMiss: true };
 
     let cleanCalls = 0;
     for (const direction of [1, -1]) {
@@ -170,6 +178,28 @@ async function tryOtherCalls<Run extends Outcome>(
       }
     }
     if (cleanCalls > 0) remarks.push(`also clean at ${plural(cleanCalls, "other call")} of "${point}"`);
+  }
+  return { end: "clean", remarks };
+}
+
+/** Lets each error at a crash point last. A single one is outlasted by a single retry, whatever comes after the last. */
+async function tryLastingErrors<Run extends Outcome>(
+  trials: LoopedTrials,
+  input: VariedFaultsInput<Run>,
+): Promise<VariedFaultsResult<Run>> {
+  const wanted = trialsForVariedFault(input.withBug);
+  const remarks: string[] = [];
+
+  for (const step of allStepsOf(trials)) {
+    if (step.kind !== "crash-point" || !("point" in step) || !["EIO", "ENOSPC"].includes(step.how)) continue;
+
+    const { point } = step;
+    const name = `a lasting error at "${point}"`;
+    const lasting = withAllSteps(trials, (other) => (other === step ? { ...step, retries: failedRetries } : other));
+    const effects = point.includes("*") ? [] : [effectAtPoint(trials, step, point)];
+    const result = await repeat(variedPlanOf(name, input.plan, lasting), { wanted, effects, mayMiss: false }, input);
+    if (typeof result !== "string") return result;
+    remarks.push(`also clean with ${name}`);
   }
   return { end: "clean", remarks };
 }

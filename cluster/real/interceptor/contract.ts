@@ -104,9 +104,10 @@ export interface Interceptors {
   /**
    * Ends the order, and makes the held call fail with `error`. If the node then ends or panics, that is not counted as
    * a crash. A short write needs an order with `hang-write`. With `losesData`, a failed sync also drops the data that
-   * its file has not synced; this needs an order with `hang`, and a disk that can lose power.
+   * its file has not synced; this needs an order with `hang`, and a disk that can lose power. The next `retries` calls
+   * at the point fail too, unless the error is a short write.
    */
-  fail(node: NodeName, error: CallError, losesData: boolean): Promise<readonly FailedBytes[]>;
+  fail(node: NodeName, error: CallError, losesData: boolean, retries?: number): Promise<readonly FailedBytes[]>;
 
   /** Ends the order, and lets all waiting calls go on. No `reached` of that order comes afterwards. */
   release(node: NodeName): Promise<void>;

@@ -189,7 +189,7 @@ export class NodeInterceptor {
   }
 
   /** See `Interceptors.fail`. With `disk`, a failed sync loses its data. */
-  async fail(error: CallError, disk?: Pick<LoopDisk, "loseUnsynced">): Promise<readonly FailedBytes[]> {
+  async fail(error: CallError, disk?: Pick<LoopDisk, "loseUnsynced">, retries = 0): Promise<readonly FailedBytes[]> {
     const session = this.#session;
     const point = session?.order?.reached;
     if (session === null || point === undefined) return [];
@@ -205,7 +205,7 @@ export class NodeInterceptor {
     const lost = inode === false || inode === "" ? undefined : await disk?.loseUnsynced(inode);
 
     const { request, what } = requestsByError[error];
-    const answer = await ask(request);
+    const answer = await ask(what === "short" ? request : `${request} ${retries}`);
     const [, offset, bytes, file] = failedBytesAnswer.exec(String(answer)) ?? [];
 
     if (file === undefined) return [];

@@ -114,6 +114,17 @@ describe.skipIf(whyNoInterceptors() !== null)("the interceptor", () => {
     expect((await ended).stdout).toBe("failed\nx1\n");
   });
 
+  test("fails the retries of a call too, if it is told to", async () => {
+    const script = "echo x >file; for try in 1 2 3 4; do head file || echo failed; done";
+    const order = { point: "read file", skip: 0, act: "hold" } as const;
+    const { interceptor, ended, reached } = await behindInterceptor(script, order);
+    await until("the point is reached", () => reached.size > 0);
+
+    await interceptor.fail("EIO", undefined, 2);
+
+    expect((await ended).stdout).toBe("failed\nfailed\nfailed\nx\n");
+  });
+
   test("stops no read and no listing in a life that began without an order for one", async () => {
     expect(await pointsOf("echo >x; head x >/dev/null; ls >/dev/null")).toEqual(["create x", "write x"]);
   });

@@ -57,9 +57,9 @@ export class RealInterceptors implements Interceptors {
     await requireBooted(this.of(node), `an interceptor for ${node}`).arm(order);
   }
 
-  async fail(node: NodeName, error: CallError, losesData: boolean): Promise<readonly FailedBytes[]> {
+  async fail(node: NodeName, error: CallError, losesData: boolean, retries = 0): Promise<readonly FailedBytes[]> {
     const disk = losesData ? requireBooted(this.disks.get(node), "disks that can lose power") : undefined;
-    return requireBooted(this.of(node), `an interceptor for ${node}`).fail(error, disk);
+    return requireBooted(this.of(node), `an interceptor for ${node}`).fail(error, disk, retries);
   }
 
   async release(node: NodeName): Promise<void> {

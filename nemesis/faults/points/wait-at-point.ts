@@ -34,6 +34,7 @@ export interface PointSpec {
   readonly operation?: string | undefined;
   readonly release_ms?: number;
   readonly live_ms?: number;
+  readonly retries?: number;
   readonly behind_ms?: number;
   readonly absent_ms?: number;
   readonly stop?: "kill" | "terminate";
@@ -303,13 +304,13 @@ export class PointWait {
    */
   async #failCall(error: CallError, point: Point): Promise<boolean> {
     const { control, node } = this;
-    const { live_ms: liveMs, power_cut: cutsPower = false } = this.spec;
+    const { live_ms: liveMs, power_cut: cutsPower = false, retries } = this.spec;
     const interceptors = partOf(this.cluster, "interceptors");
 
     const failedAtMs = control.nowMs();
     this.writesAfterError = await control.aroundDiskError(async () => {
       // A failed sync drops the unsynced data only if a power cut follows. A plain kill must not lose any data.
-      this.files = await interceptors.fail(node, error, cutsPower);
+      this.files = await interceptors.fail(node, error, cutsPower, retries);
       if (cutsPower && liveMs === undefined) {
         // A later sync would save the data that the power cut is to drop, so all further syncs are held.
         await interceptors.arm(node, { point: "sync *", skip: 0, act: "hold" });

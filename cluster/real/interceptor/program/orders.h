@@ -7,7 +7,7 @@
 //   hang SKIP PATTERNS           the same, but once the point is reached, hold every change of a file
 //   hang-write SKIP PATTERNS     like hang, but only a write that can be cut short reaches the point
 //   release                      ends the order, and lets the held calls go on
-//   fail ERRNO                   ends the order, and fails the reached call
+//   fail ERRNO RETRIES           ends the order, and fails the reached call and the next RETRIES calls at its point
 //   shorten ERRNO                ends the order with a short write. If ERRNO is not 0, the next call at that point
 //                                fails with it
 //   mark                         prepares the reached sync to lose its data
@@ -95,10 +95,11 @@ static bool awaits_read(void) {
   return order.stage == ARMED && (skip_prefix(pattern, kind_names[READ]) || skip_prefix(pattern, kind_names[LIST]));
 }
 
-// The next call at this point gets this error, if that is not 0.
+// The next call at this point gets this error, if that is not 0, and so do `retries` calls after it.
 static struct {
   Text point;
   int error;
+  long retries;
 } pending_error;
 
 // The calls that are being held, in the order of their arrival. During a hang, not all of them are at the point.
@@ -149,11 +150,11 @@ static bool still_waits(__u64 id) {
 }
 
 // Answers a call at a crash point with `error`, or lets it go on with 0. `is_due` says that the call is at the point of
-// `pending_error`, whose error is then used instead, once.
+// `pending_error`, whose error is then used instead.
 static void finish_call(const Request *call, PointKind kind, bool is_due, int error) {
   if (is_due && pending_error.error) {
     error = pending_error.error;
-    pending_error.error = 0;
+    if (pending_error.retries-- == 0) pending_error.error = 0;
   }
 
   if (!error && !is_reading(kind)) note_busy(call);
@@ -218,9 +219,10 @@ static void describe_call(Text *result, long from, long to) {
 
 // Ends the order, and makes the next call at its point fail with this error. That call is the reached one, unless the
 // reached one has already been let through as a short write.
-static void fail_reached_call(int error) {
+static void fail_reached_call(int error, long retries) {
   set_text(&pending_error.point, order.pattern.bytes);
   pending_error.error = error;
+  pending_error.retries = retries;
   if (failed_sync.error) failed_sync.error = error ?: EIO;
   release_held_calls();
 }
@@ -260,7 +262,7 @@ static void shorten_reached_write(Text *result, int next_error) {
   // Remove the reached call, which is the first of the held ones.
   for (int index = 1; index < held_count; index++) held[index - 1] = held[index];
   held_count--;
-  fail_reached_call(next_error);
+  fail_reached_call(next_error, 0);
 }
 
 // Makes sure that the reached sync will fail, so that Minos may drop the data of its file. Answers "DEVICE INODE".
@@ -289,7 +291,8 @@ static void handle_request(const char *line) {
   } else if ((details = skip_prefix(line, "fail ")) && order.stage == REACHED) {
     Write write = measure_write(&order.call);
     if (!skip_prefix(order.pattern.bytes, kind_names[LOG])) describe_call(&result, write.start, write.end);
-    fail_reached_call(parse_number(&details));
+    int error = parse_number(&details);
+    fail_reached_call(error, parse_number(&details));
   } else if ((details = skip_prefix(line, "shorten "))) shorten_reached_write(&result, parse_number(&details));
   else if (strings_equal(line, "mark")) mark_reached_sync(&result);
   else if (strings_equal(line, "release")) {
