@@ -202,6 +202,8 @@ export const runnerDetailShapes: ShapesOf<RunnerDetails> = {
   "replicas-compared": object<RunnerDetails["replicas-compared"]>({
     nodes: listOf(isString),
     incomplete: optional(isString),
+    fields: optional(listOf(isString)),
+    differing_fields: optional(listOf(isString)),
   }),
   transition: object<RunnerDetails["transition"]>({
     kind: oneOf(transitionKinds),

@@ -211,6 +211,10 @@ export interface RunnerDetails {
     readonly nodes: readonly string[];
     /** Why some replicas were not compared. The field is absent if all were. */
     readonly incomplete?: string | undefined;
+    /** The keys without a digit that all compared replicas have, such as `count`. Other keys come and go with the load. */
+    readonly fields?: readonly string[] | undefined;
+    /** Those of the `fields` in which the replicas differ. */
+    readonly differing_fields?: readonly string[] | undefined;
   };
 
   /** An election, a catch-up, a transfer of a snapshot, a start or a shutdown is over. */

@@ -71,5 +71,5 @@ export { artifactPatterns, nodeDataOf } from "./stored-runs/node-data.js";
 export { brokenConnections, describeSuspect, isContinued, isRepeated } from "./judge/broken-connections.js";
 export { parseYaml, readText } from "./user-files.js";
 export { duplicateSignalMs } from "./interrupt.js";
-export { isLookOfCheck } from "./judge/looks.js";
-export { biteAtPoint, biteAtRequest, biteNames, isBiteAtRequest } from "./judge/bites.js";
+export { isLookOfCheck, lookAtRoute, routesAmong } from "./judge/looks.js";
+export { biteAtPoint, biteAtRequest, biteAtRoute, biteNames, isBiteAtRequest } from "./judge/bites.js";

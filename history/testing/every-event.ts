@@ -49,7 +49,12 @@ const runnerDetails: RunnerDetails = {
     waited_ms: 5_000,
     is_stuck: true,
   },
-  "replicas-compared": { nodes: ["n1", "n2"], incomplete: "n3 gave no digest" },
+  "replicas-compared": {
+    nodes: ["n1", "n2"],
+    incomplete: "n3 gave no digest",
+    fields: ["count"],
+    differing_fields: ["count"],
+  },
   transition: {
     kind: "catch-up",
     node: "n2",

@@ -59,6 +59,8 @@ export interface Comparison {
 export interface Difference {
   /** Which nodes hold which value under the first key that differs. This also identifies the difference. */
   readonly summary: string;
+  /** All keys that differ. */
+  readonly keys: readonly string[];
   /** The position in the log that the differing digests state, or null if they state none. */
   readonly position: NonNullable<Digest["position"]> | null;
   /** How long the difference must stay to be a violation. */
@@ -131,7 +133,7 @@ export async function compareReplicas(
         warnings: differencesIn(round.setsWithDamaged, options, 0).map(
           ({ summary }) => `a node runs on damaged files, and its data differs: ${summary}`,
         ),
-        coverage: coverageOf(round, doubts),
+        coverage: coverageOf(round, doubts, lasting),
         spansRestart: round.sets.flat().some(({ isBeforeRestart }) => isBeforeRestart),
       };
     }
@@ -139,13 +141,36 @@ export async function compareReplicas(
   }
 }
 
-function coverageOf({ sets }: Round, doubts: readonly string[]): Comparison["coverage"] {
+function coverageOf(
+  { sets }: Round,
+  doubts: readonly string[],
+  differences: readonly Difference[],
+): Comparison["coverage"] {
   // Digests that are all empty would agree whatever the nodes hold, so their nodes do not count as compared.
   const compared = sets.filter((set) => keysOf(set).length > 0).flatMap((set) => set.map(({ node }) => node));
   const gaps = compared.length < sets.flat().length ? [...doubts, "the digests are empty"] : doubts;
   if (compared.length === 0 && gaps.length === 0) return null;
 
-  return { nodes: [...new Set(compared)], incomplete: gaps.length > 0 ? gaps.join("; ") : undefined };
+  const fields = fieldsIn(sets);
+  const differingFields = fields.filter((field) => differences.some(({ keys }) => keys.includes(field)));
+  return {
+    nodes: [...new Set(compared)],
+    incomplete: gaps.length > 0 ? gaps.join("; ") : undefined,
+    ...(fields.length > 0 && { fields }),
+    ...(differingFields.length > 0 && { differing_fields: differingFields }),
+  };
+}
+
+const fieldName = /^\D{1,40}$/;
+/** If more keys look like fields, most of them are data, and the history lists only the shortest. */
+const maxFields = 32;
+
+/** A key that only some replicas have is left out, because it may be the very damage, which a fix takes away. */
+function fieldsIn(sets: Round["sets"]): readonly string[] {
+  const fields = sets.flatMap((set) =>
+    keysOf(set).filter((key) => fieldName.test(key) && set.every(({ data }) => key in data)),
+  );
+  return [...new Set(fields)].toSorted((left, right) => left.length - right.length).slice(0, maxFields);
 }
 
 /** Equal for two replicas that must hold the same data. */
@@ -235,7 +260,7 @@ function differenceIn(set: readonly Replica[], options: ComparisonOptions, recov
   const mustLastMs = position === null ? recoveryBoundMs : (options.confirmMs ?? defaultConfirmMs);
   const atPosition = position === null ? "" : ` at position ${position}`;
   const message = `Replicas differ in ${plural(differingKeys.length, "key")}${atPosition}, and still did after ${mustLastMs / 1000} s without faults and load: ${summary}.`;
-  return { summary, position, mustLastMs, message };
+  return { summary, keys: differingKeys, position, mustLastMs, message };
 }
 
 /** For example "on n1 and n3", or "on n1 and before the restart on n1 and n2". */

@@ -21,6 +21,9 @@ export const biteAtRequest = ({ link, kind }: { readonly link: string; readonly 
 
 export const isBiteAtRequest = (name: string): boolean => name.startsWith(requestPrefix);
 
+/** The name of the bite of a fault that has disturbed a call to this route of the outside service. */
+export const biteAtRoute = (route: string): string => `disturbed call ${route}`;
+
 export interface Bite {
   readonly name: string;
   readonly timeNs: TimeNs;
@@ -64,8 +67,21 @@ function awaitedRetriesIn({ others }: History): readonly Bite[] {
   return mayRetryLater ? [] : unanswered.map(({ time }) => ({ name: "retry awaited", timeNs: time }));
 }
 
-/** The crash points and the requests that the faults have hit. */
-function hitsIn({ others }: History): readonly Bite[] {
+/** The calls to the outside service that ask for an effect. Lookups are left out, because a fix often changes them. */
+function callsWithEffectsIn({ others }: History) {
+  return runnerEvents(others, "service-call").flatMap(({ time, detail: { route, result, trouble } }) => {
+    if (route === undefined || result === "lookup" || result === "misaddressed") return [];
+    return { route: redacted(route), timeNs: time, isDisturbed: trouble !== undefined };
+  });
+}
+
+export const routesCalledIn = (history: History): readonly string[] => [
+  ...new Set(callsWithEffectsIn(history).map(({ route }) => route)),
+];
+
+/** The crash points, the requests and the routes that the faults have hit. */
+function hitsIn(history: History): readonly Bite[] {
+  const { others } = history;
   const atPoints = others.flatMap((event) => {
     if (event.type !== "fault" || event.stage !== "confirmed-on") return [];
     const points = Object.values(event.evidence.nodes ?? {}).flatMap(({ crash_point: point }) => point ?? []);
@@ -75,7 +91,10 @@ function hitsIn({ others }: History): readonly Bite[] {
     name: biteAtRequest({ link, kind: redacted(kind) }),
     timeNs: time,
   }));
-  return [...atPoints, ...atRequests];
+  const atRoutes = callsWithEffectsIn(history)
+    .filter(({ isDisturbed }) => isDisturbed)
+    .map(({ route, timeNs }) => ({ name: biteAtRoute(route), timeNs }));
+  return [...atPoints, ...atRequests, ...atRoutes];
 }
 
 export function bitesIn(history: History): readonly Bite[] {

@@ -2,9 +2,10 @@
 import { expect, test } from "vitest";
 import { resultOf, systemViolation, type CheckerResult, type Violation } from "../../checker/index.js";
 import type { GroupStatus, StatusSample } from "../../cluster/index.js";
-import { History, type HistoryEvent, type NodeDetails } from "../../history/index.js";
+import { History, type HistoryEvent, type NodeDetails, type RunnerDetails } from "../../history/index.js";
 import type { CompletedCheck } from "../run-record.js";
-import { looksAfterTrial, looksOfRun, type LookInput } from "./looks.js";
+import { bitesIn } from "./bites.js";
+import { isLookOfCheck, looksAfterTrial, looksOfRun, type LookInput } from "./looks.js";
 
 interface Run {
   readonly checkers?: readonly CheckerResult[];
@@ -69,6 +70,20 @@ const cut: HistoryEvent = {
   evidence: {},
 };
 
+const divergence = found("digests", { class: "replica divergence" });
+const compared = (detail: Partial<RunnerDetails["replicas-compared"]>): HistoryEvent => ({
+  type: "runner",
+  time: 1,
+  what: "replicas-compared",
+  detail: { nodes: ["n1", "n2", "n3"], ...detail },
+});
+const call = (route: string, more: Partial<RunnerDetails["service-call"]> = {}): HistoryEvent => ({
+  type: "runner",
+  time: 1,
+  what: "service-call",
+  detail: { caller: "n1", method: "POST", path: "/", ids: [1], route, result: "refused", ...more },
+});
+
 test.each<[claim: string, failed: Run, valid: Run, lacking: readonly string[]]>([
   [
     "a new check between trials must look again",
@@ -127,6 +142,24 @@ test.each<[claim: string, failed: Run, valid: Run, lacking: readonly string[]]>(
     [],
   ],
   [
+    "each node must still give a digest",
+    { checkers: [divergence], events: [compared({})] },
+    { events: [compared({ nodes: ["n1", "n3"] })] },
+    ["check digest of n2"],
+  ],
+  [
+    "the digests must still have the field that differed, and need no other",
+    { checkers: [divergence], events: [compared({ fields: ["count", "size"], differing_fields: ["count"] })] },
+    { events: [compared({})] },
+    ["check digest with count"],
+  ],
+  [
+    "the application must still call each route that has effects",
+    { checkers: [found("effects")], events: [call("POST /charges"), call("GET /charges", { result: "lookup" })] },
+    { events: [call("POST /mails")] },
+    ["call to POST /charges"],
+  ],
+  [
     "a stale read needs no digests, no statuses and no other check",
     {
       checkers: [staleRead, counting(resultOf("digests", []), 1)],
@@ -140,4 +173,16 @@ test.each<[claim: string, failed: Run, valid: Run, lacking: readonly string[]]>(
   const looks = looksOf(valid);
 
   expect(looksOf(failed).filter((look) => !looks.includes(look))).toEqual(lacking);
+});
+
+test("a failed assertion is required like a check, however seldom the clean trials have evaluated it", () => {
+  const looks = looksOf({ checkers: [found("assertions")], events: [assertion("unmet"), assertion("failed")] });
+
+  expect(looks.filter(isLookOfCheck)).toContain("assertion balanced");
+});
+
+test("a fault of the outside service has bitten only at the routes whose calls it has disturbed", () => {
+  const history = History.of([header, call("POST /holds", { trouble: "refuse" }), call("POST /charges")]);
+
+  expect(bitesIn(history).map(({ name }) => name)).toEqual(["disturbed call POST /holds"]);
 });

@@ -11,8 +11,9 @@
 import { assertionsIn, failuresOf, faultSpans, reachedAssertions } from "../../checker/index.js";
 import type { CheckerResult, Verdict, Violation } from "../../checker/index.js";
 import type { StatusSample } from "../../cluster/index.js";
-import type { History, HistoryEvent } from "../../history/index.js";
+import { redacted, runnerEvents, type History, type HistoryEvent } from "../../history/index.js";
 import type { RunRecord } from "../run-record.js";
+import { routesCalledIn } from "./bites.js";
 import { entriesOfStatuses, unseenExitsId } from "./not-tested/entries.js";
 
 export interface LookInput {
@@ -23,9 +24,20 @@ export interface LookInput {
 }
 
 const checkPrefix = "check ";
+const assertionPrefix = "assertion ";
 
 /** Whether the look says that a certain check has done its work. A failed run has such looks only for its violations. */
-export const isLookOfCheck = (look: string): boolean => look.startsWith(checkPrefix);
+export const isLookOfCheck = (look: string): boolean =>
+  look.startsWith(checkPrefix) || look.startsWith(assertionPrefix);
+
+const routePrefix = "call to ";
+
+/** The name of the look at the calls that an application has made to this route of the outside service. */
+export const lookAtRoute = (route: string): string => `${routePrefix}${route}`;
+
+/** The routes that these looks name. */
+export const routesAmong = (looks: readonly string[]): readonly string[] =>
+  looks.filter((look) => look.startsWith(routePrefix)).map((look) => look.slice(routePrefix.length));
 
 /** The looks that hold for every trial of the run. */
 export function looksOfRun(input: LookInput): readonly string[] {
@@ -37,7 +49,9 @@ export function looksOfRun(input: LookInput): readonly string[] {
   const looks = [
     ...looksOfCheckers(input, failures),
     ...looksOfAssertions(record.history.others, failures),
+    ...looksOfDigests(record.history.others, failures),
     ...answeredFunctions(record.history).map((name) => `answer to ${name}`),
+    ...routesCalledIn(record.history).map(lookAtRoute),
     ...witnessedKinds(input).map((kind) => `witness of ${kind}`),
     ...coveredEntries(verdict, restsOnOperations).map((id) => `no gap in ${id}`),
     ...(restsOnOperations ? [] : fieldsOfAllStatuses(record.samples).map((field) => `status with ${field}`)),
@@ -78,7 +92,21 @@ function looksOfAssertions(events: readonly HistoryEvent[], failures: readonly V
 
   const usesSdk = assertionsIn(events, "reached", "unmet", "declared").length > 0;
   const matters = failures.length === 0 || failed.length > 0;
-  return [...(usesSdk && matters ? ["assertions"] : []), ...ids.map((id) => `assertion ${id}`)];
+  return [...(usesSdk && matters ? ["assertions"] : []), ...ids.map((id) => `${assertionPrefix}${id}`)];
+}
+
+/** Replicas also agree if the wrong one gives no digest, or if the digests no longer have the field that was wrong. */
+function looksOfDigests(events: readonly HistoryEvent[], failures: readonly Violation[]): readonly string[] {
+  const hasFailed = failures.length > 0;
+  if (hasFailed && !failures.some((failure) => failure.class === "replica divergence")) return [];
+
+  return runnerEvents(events, "replicas-compared").flatMap(({ detail }) => {
+    const fields = (hasFailed ? detail.differing_fields : detail.fields) ?? [];
+    return [
+      ...detail.nodes.map((node) => `${checkPrefix}digest of ${node}`),
+      ...fields.map((field) => `${checkPrefix}digest with ${redacted(field)}`),
+    ];
+  });
 }
 
 function answeredFunctions(history: History): readonly string[] {

@@ -112,7 +112,7 @@ function draftOf(search: Search, path: string) {
   const workloads = symptom.workload === null ? candidate.workloads : [symptom.workload];
   const subject = `The ${workloads.length === 1 ? "workload" : "workloads"} ${workloads.join(", ")}`;
   const run = planFileFor(find, choice);
-  const longerFaultMs = longerFaultMsOf(run);
+  const longerFaultMs = find.hasFixedTimes ? undefined : longerFaultMsOf(run);
   const longerRunMs = longerFaultMs === undefined ? 0 : search.durationMsOf(choice) + longerFaultMs;
   const file = {
     ...formatFields,

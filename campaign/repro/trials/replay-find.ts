@@ -170,7 +170,7 @@ async function replayVariedFaults(find: Find, replay: CleanReplay, options: Repl
     return null;
   };
 
-  const longerFaultMs = longerFaultMsOf(plan);
+  const longerFaultMs = find.hasFixedTimes ? undefined : longerFaultMsOf(plan);
   const result = await tryVariedFaults({ plan, withBug: known, cleanRuns: attempts, longerFaultMs, run });
   if (result.end === "clean") return { runs, doubt: null };
   if (result.end === "ineffective") return { runs, doubt: result.why };

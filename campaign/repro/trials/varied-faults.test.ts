@@ -181,3 +181,30 @@ test.each([
   expect(result).toMatchObject(expected);
   expect(plans).toHaveLength(2);
 });
+
+test("a trial that cannot loop gets longer faults too", async () => {
+  const trial = { family: "listed", at_ms: 1_000, sequences: [{ steps: [refusal] }] };
+  const plan = { time_limit_ms: 20_000, nemesis: { name: "listed", trials: [trial] } };
+
+  const { result } = await vary(plan, (fault) => runOf(Number(fault["for_ms"]) > 10_000 ? "failed" : "clean", []));
+
+  expect(result).toMatchObject({ end: "stopped", name: "faults of up to 12 s" });
+});
+
+test("a start with more reads than are tried says so", async () => {
+  const { result } = await vary(planWith(failedRead), startWithReads(50));
+
+  expect(result).toMatchObject({ remarks: expect.arrayContaining([expect.stringContaining("were not tried")]) });
+});
+
+const heldCharge = ["call to POST /mails", "call to POST /charges", "disturbed call POST /charges"];
+
+test.each([
+  ["is required behind a new, earlier call", ["POST /holds", "POST /charges"], heldCharge],
+  ["is required if it is no longer made", [], heldCharge],
+  ["is not required if another has replaced it", ["PUT /charges/*"], ["call to POST /mails"]],
+])("a disturbed call to the outside service %s", (_, routes, required) => {
+  const looks = ["POST /mails", ...routes].map((route) => `call to ${route}`);
+
+  expect(effectsToRequire(heldCharge, [runOf("clean", looks)])).toEqual(required);
+});

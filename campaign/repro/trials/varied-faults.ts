@@ -15,7 +15,8 @@ import { formatDuration, plural } from "../../../common/index.js";
 import { longOutageMs, type JsonValue } from "../../../history/index.js";
 import { builtInKinds, maxNamedRequests, plannedMsOf, type Step, type Trial } from "../../../nemesis/index.js";
 import { planFileOf } from "../../../plan/index.js";
-import { biteAtPoint, biteAtRequest, isBiteAtRequest, noRequirements } from "../../../run/index.js";
+import { biteAtPoint, biteAtRequest, biteAtRoute, isBiteAtRequest } from "../../../run/index.js";
+import { lookAtRoute, noRequirements, routesAmong } from "../../../run/index.js";
 import { cleanRunsNeeded } from "../rates.js";
 import { listOf, loopedTrialsOf, type LoopedTrials } from "./loop.js";
 import { countTrials, fixedConfidence, type Measurement, type TrialCounts } from "./measurement.js";
@@ -167,6 +168,7 @@ async function tryOtherCalls<Run extends Outcome>(
     const goal = { wanted, effects: [effectAtPoint(trials, step, point)], mayMiss: true };
 
     let cleanCalls = 0;
+    let hasUntriedReads = false;
     for (const direction of [1, -1]) {
       for (let distance = 1; distance <= maxDistance && recordedSkip + direction * distance >= 0; distance += 1) {
         const skip = recordedSkip + direction * distance;
@@ -175,9 +177,11 @@ async function tryOtherCalls<Run extends Outcome>(
         if (result === "missed") break;
         if (result !== "clean") return result;
         cleanCalls += 1;
+        hasUntriedReads ||= distance === maxOtherReadsOfStart && skip > 0;
       }
     }
     if (cleanCalls > 0) remarks.push(`also clean at ${plural(cleanCalls, "other call")} of "${point}"`);
+    if (hasUntriedReads) remarks.push("the start may make further such calls, which were not tried");
   }
   return { end: "clean", remarks };
 }
@@ -211,11 +215,24 @@ function vanishedRequests(effects: readonly string[], runs: readonly Outcome[]):
 }
 
 /**
+ * The effects that name a route of the outside service whose place a new route has taken, as when a fix turns a POST into
+ * a PUT. A route that is merely gone stays required, because the code with the bug may only have been switched off.
+ */
+function replacedRoutes(effects: readonly string[], runs: readonly Outcome[]): readonly string[] {
+  const recorded = routesAmong(effects);
+  const called = routesAmong(runs.flatMap(({ trials }) => trials.flat()));
+  if (called.every((route) => recorded.includes(route))) return [];
+
+  const gone = recorded.filter((route) => !called.includes(route));
+  return gone.flatMap((route) => [lookAtRoute(route), biteAtRoute(route), `earlier ${biteAtRoute(route)}`]);
+}
+
+/**
  * The effects that a trial of the unchanged plan must have. A fix often rewords the very request that was broken.
  * `tryVariedFaults` then breaks all others in its place.
  */
 export function effectsToRequire(effects: readonly string[], runs: readonly Outcome[]): readonly string[] {
-  const vanished = vanishedRequests(effects, runs);
+  const vanished = [...vanishedRequests(effects, runs), ...replacedRoutes(effects, runs)];
   return effects.filter((effect) => !vanished.includes(effect));
 }
 
@@ -261,9 +278,13 @@ function endsAllNodes(step: Step, plan: PlanFields): boolean {
   return endsProcess && (plan["nodes"] === 1 || ("target" in step && step.target.by === "all"));
 }
 
+/** The trials of the loop, or else the last one, which is then the suspected trial and cannot come twice in a cluster. */
+const suspectedOf = ({ earlier, loop }: LoopedTrials): readonly Trial[] => loop?.faults ?? earlier.slice(-1);
+
 /** The default of `longerFaultMs`. Undefined if longer faults would show nothing, or could accuse a correct system. */
 export function longerFaultMsOf(plan: PlanFields): number | undefined {
-  const looped = variableTrialsOf(plan)?.loop?.faults ?? [];
+  const trials = variableTrialsOf(plan);
+  const looped = trials === null ? [] : suspectedOf(trials);
   // A longer fault of clocks could make them more wrong than the system tolerates.
   const movesClocks = stepsIn(looped).some(({ kind }) => builtInKinds.get(kind)?.layer === "clocks");
   const canBeOutlasted = stepsIn(looped).some((step) => step.for_ms > 1 && !endsAllNodes(step, plan));
@@ -293,16 +314,17 @@ function stretched(trials: readonly Trial[], factor: number): readonly Trial[] {
   });
 }
 
-/** Passes the loop once, with longer faults. They meet that much more work, so a single run is enough. */
+/** Makes the suspected trials once, with longer faults. They meet that much more work, so a single run is enough. */
 async function tryLongerFaults<Run extends Outcome>(
-  { earlier, loop }: LoopedTrials,
+  trials: LoopedTrials,
   input: VariedFaultsInput<Run>,
 ): Promise<VariedFaultsResult<Run>> {
   const { plan, longerFaultMs = 0 } = input;
-  if (loop === null || longerFaultMs <= longestMsOf(loop.faults)) return { end: "clean", remarks: [] };
+  const suspected = suspectedOf(trials);
+  if (suspected.length === 0 || longerFaultMs <= longestMsOf(suspected)) return { end: "clean", remarks: [] };
 
-  const faults = stretched(loop.faults, longerFaultMs / longestMsOf(loop.faults));
-  const addedMs = Math.ceil(totalMsOf(faults) - totalMsOf(loop.faults));
+  const faults = stretched(suspected, longerFaultMs / longestMsOf(suspected));
+  const addedMs = Math.ceil(totalMsOf(faults) - totalMsOf(suspected));
   const { options, requirements } = planFileOf(plan, "plan.json");
   const longerPlan = {
     ...plan,
@@ -312,7 +334,12 @@ async function tryLongerFaults<Run extends Outcome>(
   };
 
   const name = `faults of up to ${formatDuration(longerFaultMs)}`;
-  const varied = variedPlanOf(name, longerPlan, { earlier, loop: { ...loop, times: 1, faults }, later: [] });
+  const { earlier, loop } = trials;
+  const longer =
+    loop === null
+      ? { earlier: [...earlier.slice(0, -1), ...faults], loop }
+      : { earlier, loop: { ...loop, times: 1, faults } };
+  const varied = variedPlanOf(name, longerPlan, { ...longer, later: [] });
   const kinds = stepsIn(faults).map(({ kind }): string => kind);
   const effects = input.withBug.effects.filter((effect) => kinds.includes(effect));
   const result = await repeat(varied, { wanted: { trials: 1, clusters: 1 }, effects, mayMiss: false }, input);

@@ -138,3 +138,12 @@ test("a replica that stays at another position for the whole bound is a suspect"
     tookS: 20,
   });
 });
+
+test("the run notes the fields that all replicas have, and in which of them they differ", async () => {
+  const digestOf = (node: string) => ({ data: { k1: 1, size: 4, count: node === "n2" ? 2 : 1 } });
+  const withLeftover = (node: string) => ({ data: { ...digestOf(node).data, ...(node === "n2" && { leftover: 1 }) } });
+
+  const { notes } = await compare(withLeftover);
+
+  expect(notes).toEqual([{ nodes, fields: ["size", "count"], differing_fields: ["count"] }]);
+});
