@@ -186,7 +186,7 @@ export type ClusterEvent =
       readonly unknown?: UnknownEnd;
     }
   /** The node's log shows a panic, and no process has ended with it. */
-  | { readonly type: "caught-panic"; readonly node: NodeName; readonly line: string }
+  | { readonly type: "caught-panic"; readonly node: NodeName; readonly line: string; readonly lastWords?: LastWords }
   /** A process inside the node has failed in a way that proves no crash. */
   | { readonly type: "process-failed"; readonly node: NodeName; readonly process: ProcessStatus }
   /** Minos cannot see the exit statuses of the processes inside the node. `why` is a clause. */

@@ -221,7 +221,7 @@ export class PanicReader {
 
     const claimsDeath = (kind === "fatal" || kind === "report") && !isRepeated && cause !== "lost-connection";
     if (claimsDeath && !this.seesExits()) return { ...crash, ...unseenStatus };
-    return kind === "report" ? undefined : { type: "caught-panic", line };
+    return kind === "report" ? undefined : { type: "caught-panic", line, lastWords: crash.lastWords };
   }
 
   /**

@@ -60,8 +60,10 @@ export function recordOfClusterEvent(event: ClusterEvent): OtherRecord {
       const detail: NodeDetails["panic"] = { line, process, last_words: storedLastWords(lastWords), unknown };
       return { type: "node", node, what: "panic", expected: false, detail };
     }
-    case "caught-panic":
-      return { type: "node", node: event.node, what: "panic", expected: true, detail: { line: event.line } };
+    case "caught-panic": {
+      const detail: NodeDetails["panic"] = { line: event.line, last_words: storedLastWords(event.lastWords) };
+      return { type: "node", node: event.node, what: "panic", expected: true, detail };
+    }
     case "protocol-error": {
       const { node, mistake, message, thread } = event;
       return { type: "node", node, what: "protocol-error", expected: false, detail: { mistake, message, thread } };

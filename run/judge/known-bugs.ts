@@ -146,8 +146,7 @@ function explainsOutage(bug: KnownBug, atNs: number, history: History, replica?:
   const recentSigns = signs.filter(({ timeNs }) => timeNs >= atNs - withinNs);
   if (recentSigns.length === 0) return false;
 
-  const outage = new Outage(history, atNs, replica);
-  return recentSigns.some((sign) => outage.hasSign(sign, withinNs));
+  return new Outage(history, atNs, replica).hasSigns(bug, recentSigns);
 }
 
 /** Whether the bug explains each end of a node that was recorded at this time. */

@@ -48,8 +48,26 @@ test.each<[string, object, readonly number[], boolean]>([
 
 const restart = [nodeEvent("exited", "n1", 19.5e9), nodeEvent("started", "n1", 19.6e9)];
 const deadlock = failing("n1", "deadlock", 20);
+const firstFault: HistoryEvent = {
+  type: "fault",
+  time: 2e9,
+  fault: 0,
+  stage: "requested",
+  kind: "kill",
+  spec: { kind: "kill" },
+  targets: ["n1"],
+  evidence: {},
+};
 const byError = { error: "segment * is full" };
 const byLine = { log: "switching to read-only" };
+
+const handled = ["ValueError: switching to read-only", "During handling of the above exception, another one occurred:"];
+
+/** An exception that has ended a thread of n1, and not its process. */
+function caught(atS: number, line: string, earlierLines: readonly string[] = []): HistoryEvent {
+  const words = { line, lines: [...earlierLines, line], ms_ago: 0 };
+  return nodeEvent("panic", "n1", atS * 1e9, { detail: { line, last_words: words } });
+}
 
 test.each<[string, object, readonly HistoryEvent[]]>([
   ["an error of an earlier life", byError, [...failing("n1", isFull, 19.4), ...restart, ...deadlock]],
@@ -62,8 +80,38 @@ test.each<[string, object, readonly HistoryEvent[]]>([
   ["a line of an earlier life", byLine, [...restart, ...deadlock]],
   ["a line after which the node has served for long", byLine, [...callsTo("n1", "ok", 18), ...deadlock]],
   ["a line of a node that serves", byLine, [...callsTo("n1", "ok", 8), ...failing("n2", "deadlock", 20)]],
+  [
+    "an error of one failing node, beside another error and a node that serves,",
+    byError,
+    [...failing("n2", isFull, 19.5), ...callsTo("n3", "ok", 19.7), ...deadlock],
+  ],
+  [
+    "a line of one failing node, beside another one and a node that serves,",
+    byLine,
+    [...failing("n2", "deadlock", 19.5), ...callsTo("n3", "ok", 19.7), ...deadlock],
+  ],
+  [
+    "a line of a node without clients, after which the others have served for long,",
+    byLine,
+    [...callsTo("api", "ok", 18), ...failing("api", "deadlock", 20)],
+  ],
+  ["a line that another exception has followed", byLine, [caught(12, "RuntimeError: deadlock"), ...deadlock]],
+  ["a line that a mistake has followed at once", byLine, [caught(7.3, "NameError: repair"), ...deadlock]],
+  ["an exception whose handler has failed", byLine, [caught(7.3, "RuntimeError: no repair", handled), ...deadlock]],
 ])("%s does not explain a stall", (_, fields, events) => {
   expect(marked(fields, [7], stuck, events).unknown[0]?.known).toBeUndefined();
+});
+
+test.each<[string, readonly HistoryEvent[]]>([
+  ["its own stack trace follows", [caught(7.3, "OSError: read-only")]],
+  ["a lost connection follows", [caught(12, "ConnectionResetError: Connection reset by peer")]],
+  ["all other nodes fail with its node", failing("n2", "no leader", 19.5)],
+  [
+    "a follower refuses as it did before the faults",
+    [...failing("n2", "follower", 1), firstFault, ...failing("n2", "follower", 19.5), ...callsTo("n3", "ok", 19.7)],
+  ],
+])("a line still explains a stall if %s", (_, events) => {
+  expect(marked(byLine, [7], stuck, [...events, ...deadlock]).unknown[0]?.known).toBeDefined();
 });
 
 test.each([

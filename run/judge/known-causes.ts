@@ -59,6 +59,8 @@ function hasSignsOfDeaths(bug: KnownBug, suspicion: UnknownReason, history: Hist
     .filter((event) => event.type === "node")
     .filter(isEnd)
     .filter(({ detail }) => detail.unknown?.cause === causeOf(suspicion));
+  // A checker of the user's may report a death that no event shows, and then no sign is known to belong to it.
+  if (ends.length === 0) return line === null && errorPattern === null;
 
   return ends.every(
     (end) =>
@@ -68,14 +70,14 @@ function hasSignsOfDeaths(bug: KnownBug, suspicion: UnknownReason, history: Hist
 }
 
 function hasSignsOfOutages(bug: KnownBug, suspicion: UnknownReason, history: History): boolean {
-  const { line, logged = [], withinNs, errorPattern } = bug;
+  const { line, logged = [], errorPattern } = bug;
   if (line === null && errorPattern === null) return true;
   // A healthy system writes a line that also came during the boot, which has negative times.
   if (logged.some(({ timeNs }) => timeNs < 0)) return false;
 
   return timesOfFailure(suspicion, history).every((atNs) => {
     const outage = new Outage(history, atNs, suspicion.suspected?.replica);
-    const hasLine = line === null || logged.some((sign) => outage.hasSign(sign, withinNs));
+    const hasLine = line === null || outage.hasSigns(bug, logged);
     return hasLine && (errorPattern === null || outage.hasError(errorPattern));
   });
 }

@@ -5,10 +5,12 @@
 //   n1   |- life 1 ---x  |- life 2: "warming up", then serves --x  |- life 3: "deadlock" ... ✗ not recovered
 //
 // So the sign must come from the node that fails, in the life in which it fails. For an end, it must be a part of the
-// last exception (common/last-exception.ts). For an outage, an error must be among the last that the clients got.
+// last exception (common/last-exception.ts). For an outage, no other exception may have followed it, and an error must
+// be among the last that the clients got.
 import { groupBy, hasSurvivedLastWords, lastWordsOf } from "../../checker/index.js";
+import { isAboutLostConnection, showsMistake } from "../../cluster/index.js";
 import { isChatter, lastExceptionIn } from "../../common/index.js";
-import type { History, NodeEvent, TimeNs } from "../../history/index.js";
+import { kindOfReason, type History, type NodeEvent, type TimeNs } from "../../history/index.js";
 import type { KnownBug, Sign } from "../prepare/known-bugs.js";
 
 export type NodeEnd = NodeEvent<"exited" | "panic">;
@@ -29,6 +31,18 @@ export function hasLineOf({ line }: KnownBug, words: Parameters<typeof lastExcep
 export function hasEndedWith(bug: KnownBug, end: NodeEnd, history: History): boolean {
   const words = lastWordsOf(end);
   return words !== undefined && hasLineOf(bug, words) && !hasSurvivedLastWords(end, history);
+}
+
+/** Whether an exception that the node has survived is another one than the bug's, whose sign came at `signNs`. */
+function isOtherException(bug: KnownBug, panic: NodeEvent<"panic">, signNs: TimeNs): boolean {
+  const words = lastWordsOf(panic);
+  // An outage breaks connections, whatever its cause is.
+  if (words === undefined || hasLineOf(bug, words) || isAboutLostConnection(words.line, [])) return false;
+
+  // A line that reports an error is often followed at once by the stack trace of that error.
+  const followsAtOnce = panic.time - words.ms_ago * 1e6 <= signNs + readLagNs;
+  const hasHandledBug = words.lines.some((text) => bug.line?.test(text) === true);
+  return !followsAtOnce || hasHandledBug || showsMistake(words.line);
 }
 
 /** The calls to a node within this time before its last one show in which state it is. */
@@ -64,25 +78,61 @@ export class Outage {
     }
   }
 
-  /** Whether the clients of a failing node have lately got such an error. */
+  /** Whether the clients of the failing nodes have lately got such an error. */
   hasError(pattern: RegExp): boolean {
-    return [...this.#answersByNode.values()].some(({ errors }) => errors?.some((error) => pattern.test(error)));
+    const withError = [...this.#answersByNode].filter(([, { errors }]) => errors?.some((error) => pattern.test(error)));
+    return this.#standForAll(withError.map(([node]) => node));
+  }
+
+  /** Whether these signs of the bug show it in the nodes that fail. */
+  hasSigns(bug: KnownBug, signs: readonly Sign[]): boolean {
+    const fresh = signs.filter((sign) => this.#isOfFailingNode(sign, bug.withinNs) && !this.#isOutdated(sign, bug));
+    if (this.replica !== undefined) return fresh.length > 0;
+
+    // A node without clients may be behind any outage, as a database is behind that of its application.
+    const nodes = fresh.map(({ node }) => node);
+    return nodes.some((node) => !this.#answersByNode.has(node)) || this.#standForAll(nodes);
   }
 
   /**
-   * Whether the sign comes from the present life of a node that fails, at most `withinNs` before that node last served.
-   * A node without clients may be behind any outage, as a database is behind that of its application.
+   * Whether a bug in these nodes explains the whole outage. One node may bring all others down. But if some node still
+   * serves, each of the others fails for a reason of its own.
    */
-  hasSign({ node, timeNs }: Sign, withinNs: number): boolean {
+  #standForAll(nodes: readonly (string | null)[]): boolean {
+    const failing = [...this.#answersByNode].filter(([, { errors }]) => errors !== null);
+    if (nodes.length === 0) return false;
+    if (failing.length === this.#answersByNode.size) return true;
+
+    return failing.every(([node, { errors }]) => nodes.includes(node) || this.#areUsual(errors ?? []));
+  }
+
+  /** Whether the system has also given these errors before any fault, as a follower does that serves nobody. */
+  #areUsual(errors: readonly string[]): boolean {
+    const { history } = this;
+    const faultNs = history.others.find((event) => event.type === "fault")?.time ?? -Infinity;
+    const early = history.where((index) => history.completedNs(index) < faultNs && history.outcome(index) === "fail");
+    const usualKinds = new Set(Array.from(early, ({ error }) => kindOfReason(error ?? "")));
+    return errors.length > 0 && errors.every((error) => usualKinds.has(kindOfReason(error)));
+  }
+
+  /** Whether the sign comes from the present life of a node that may fail, at most `withinNs` before the outage began. */
+  #isOfFailingNode({ node, timeNs }: Sign, withinNs: number): boolean {
     if (timeNs < this.#startOfLife(node) || timeNs > this.atNs + readLagNs) return false;
     if (this.replica !== undefined) return node === this.replica;
 
-    const answers = this.#answersByNode.get(node);
-    if (answers === undefined) return true;
-    if (answers.errors !== null) return timeNs >= answers.servedNs - withinNs;
-
     // If all nodes answer, as beside work that is overdue, the clients cannot tell which of them fails.
-    return [...this.#answersByNode.values()].every(({ errors }) => errors === null);
+    const failing = [...this.#answersByNode.values()].filter(({ errors }) => errors !== null);
+    if (failing.length === 0) return true;
+
+    const own = this.#answersByNode.get(node);
+    return failing.some((answers) => (own ?? answers) === answers && timeNs >= answers.servedNs - withinNs);
+  }
+
+  /** Whether the node has logged another exception than the bug's since the sign. */
+  #isOutdated({ node, timeNs }: Sign, bug: KnownBug): boolean {
+    const panics = this.#nodeEvents.filter((event) => event.what === "panic");
+    const later = panics.filter((panic) => panic.node === node && panic.expected && panic.time >= timeNs);
+    return later.some((panic) => isOtherException(bug, panic, timeNs));
   }
 
   /**
