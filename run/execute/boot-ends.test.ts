@@ -24,6 +24,11 @@ test.for<[string, ClusterEvent, boolean]>([
     { type: "panic", node, line: "Illegal instruction", cause: "mistake" },
     false,
   ],
+  [
+    "an exception about a lack of memory that Minos has not seen is kept",
+    { ...worker, cause: "error", unknown: { cause: "unexplained-end", why: "its log speaks of a lack of memory" } },
+    true,
+  ],
   ["a bare exit code is ordinary", exit, false],
   ["a mistake on a full disk is excused", { ...mistake, unknown: { cause: "disk-full", why: "no room" } }, false],
 ])("if the boot succeeds, %s", ([, event, isKept]) => {

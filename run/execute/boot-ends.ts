@@ -65,7 +65,7 @@ export class BootEnds {
   }
 }
 
-/** The end as the crash of a process, if a mistake or a fatal signal has caused it. Otherwise null. */
+/** The end as the crash of a process, if a mistake, a fatal signal or an unmeasured shortage has caused it. Otherwise null. */
 function crashIn(end: NodeEnd): Crash | null {
   if (end.type === "panic") {
     if (end.process === undefined && illegalInstruction.test(end.line)) return null;
@@ -73,7 +73,9 @@ function crashIn(end: NodeEnd): Crash | null {
     const isBySignal = end.process !== undefined && fatalSignalOf(end.process) !== undefined;
     // A line that matches a crash pattern of the system has no `cause`.
     const isMistake = end.cause === undefined ? showsMistake(end.line) : end.cause === "mistake";
-    return isBySignal || isMistake ? end : null;
+    // No program waits for another one by running out of memory or space.
+    const blamesMachine = end.unknown?.cause === "unexplained-end";
+    return isBySignal || isMistake || blamesMachine ? end : null;
   }
 
   const { node, code, signal, panic, lastWords } = end;
