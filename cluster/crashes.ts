@@ -10,8 +10,8 @@
 // 5. The interceptor caused it. That is a helper process of Minos, which holds back system calls of the node so that a
 //    fault can strike just before them (cluster/real/interceptor/). The run is unknown.
 // 6. The node has started with network state that Minos could not reset, such as an old socket at its port. The run is
-//    unknown.
-// 6. The node has given up over a connection that Minos had refused it (kubernetes/firewall/). The run is unknown.
+//    unknown, and a suspect unless the node's last words name such an obstacle.
+// 7. The node has given up over a connection that Minos had refused it (kubernetes/firewall/). The run is unknown.
 //
 // `ExpectedExits` (expected-exits.ts) gathers the evidence.
 import { constants } from "node:os";
@@ -114,6 +114,8 @@ const handledSignal =
 const interrupted = /\bEINTR\b|interrupted system call/i;
 /** Matches the error of a `bind` to a port that is taken. */
 const addressInUse = /\bEADDRINUSE\b|\bAddrInUse\b|address (?:already )?in use/i;
+/** Matches the error of adding an address, a route or a packet rule that is still there. */
+const existsAlready = /\bEEXIST\b|file exists|already (?:exists|assigned)/i;
 /** The line that the start script logs when a further program of the node (`Launch.companions`) has ended. */
 const companionEnd = /^minos: companion \d+ ended with code (\d+)$/;
 
@@ -135,7 +137,7 @@ export function judgeEnd(end: NodeEnd, evidence: Evidence): Judgement {
     byUnconfirmedHint(end, evidence) ??
     byDesign(end, evidence) ??
     byInterceptor(end, evidence) ??
-    byLeftovers(evidence) ??
+    byLeftovers(end, evidence) ??
     byRefusal(end, evidence) ??
     violation
   );
@@ -243,8 +245,14 @@ function byInterceptor(end: NodeEnd, evidence: Evidence): Judgement | null {
 }
 
 /** Judges an end that may follow from network state of the node's earlier life. Returns null if there is none. */
-function byLeftovers({ networkLeftovers }: Evidence): Judgement | null {
-  return networkLeftovers === undefined ? null : unknown("state-not-reset", networkLeftovers);
+function byLeftovers(end: NodeEnd, evidence: Evidence): Judgement | null {
+  const { networkLeftovers } = evidence;
+  if (networkLeftovers === undefined) return null;
+
+  // A recovery runs before the node listens again, so an old socket is still there whenever a bug of the recovery strikes.
+  const output = lastOutputOf(end, evidence);
+  const hasMetLeftover = addressInUse.test(output) || existsAlready.test(output);
+  return hasMetLeftover ? unknown("state-not-reset", networkLeftovers) : unexplained(networkLeftovers);
 }
 
 /**

@@ -77,7 +77,8 @@ export const causes = {
     code: "node-ended",
     meaning:
       "A node died while its cluster booted. Or it ended as if the machine had failed, by a stop signal or for lack " +
-      "of memory or space, but Minos has measured no such failure.",
+      "of memory or space, but Minos has measured no such failure. Or it ended beside network state that Minos could " +
+      "not reset, without naming that state.",
     advice:
       "minos logs --errors shows the node's last words; if it has hit its memory limit without a leak, raise that " +
       "limit; dmesg shows whether the kernel's OOM killer has sent a SIGKILL",
