@@ -49,7 +49,7 @@ export interface Evidence {
   readonly failure?: UnknownEnd | undefined;
   /** A clause that says which disk of the node has run out of space or inodes, if one has. */
   readonly fullDisk?: string | undefined;
-  /** In the last seconds, the machine had hardly any memory left, and the node had not used it up itself. */
+  /** In the last seconds, the machine had hardly any memory left, and the nodes had not used it up themselves. */
   readonly lackedMemory?: boolean;
   /** The node is in its first start, and other programs of the machine can take the ports that it needs. */
   readonly competesForPorts?: boolean;

@@ -6,13 +6,14 @@ import { freemem, totalmem } from "node:os";
 const shortBelowShare = 0.03;
 
 /**
- * Whether the machine's memory is nearly used up, and not mostly by the node itself. `bytesOfNode` is called only in a
- * shortage. Only Linux counts its caches as available, so the answer is false elsewhere.
+ * Whether the machine's memory is nearly used up, and not mostly by the nodes. All nodes count, because the kernel may
+ * kill one for the leak of another. `bytesOfNodes` is called only in a shortage. Only Linux counts its caches as
+ * available, so the answer is false elsewhere.
  */
 export function lacksMemory(
-  bytesOfNode: () => number,
+  bytesOfNodes: () => number,
   { availableBytes, totalBytes } = { availableBytes: freemem(), totalBytes: totalmem() },
 ): boolean {
   if (process.platform !== "linux") return false;
-  return availableBytes < shortBelowShare * totalBytes && bytesOfNode() < totalBytes / 2;
+  return availableBytes < shortBelowShare * totalBytes && bytesOfNodes() < totalBytes / 2;
 }

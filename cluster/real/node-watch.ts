@@ -50,6 +50,8 @@ export interface NodeWatchOptions {
   readonly faultTimes: FaultTimes;
   /** Returns the node itself, which does not exist yet when the watch is created. */
   readonly member: () => RealNode;
+  /** Returns the memory that all nodes of the cluster use together. */
+  readonly bytesOfNodes: () => number;
   readonly emit: (event: ClusterEvent) => void;
 }
 
@@ -105,6 +107,11 @@ export class NodeWatch {
     );
     this.#loggedAssertions = new LoggedAssertions(node, options.assertionPatterns, emit);
     this.log.lineListeners.add((line) => this.#loggedAssertions.see(line, steadyUnixMs()));
+  }
+
+  /** The memory that the node's processes use now. */
+  residentBytes(): number {
+    return this.#processes.residentBytes();
   }
 
   /** What the watch knows that may explain an exit of the node now. */
@@ -205,7 +212,7 @@ export class NodeWatch {
     if (nowMs >= due.disksMs) {
       due.disksMs = nowMs + disksEveryMs;
       this.#checkDisks();
-      if (!this.#isRemote && lacksMemory(() => this.#processes.residentBytes())) this.#lackedMemoryAtMs = nowMs;
+      if (!this.#isRemote && lacksMemory(this.options.bytesOfNodes)) this.#lackedMemoryAtMs = nowMs;
       this.#updateProcesses();
     }
 

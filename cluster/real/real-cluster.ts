@@ -388,9 +388,10 @@ export abstract class RealCluster<Node extends RealNode, Proxies extends LinkPro
     const member = () => this.member(node);
     const exitFeed = this.#exitFeed;
     const { faultTimes } = this.exits;
-    const watch =
-      this.#watches.get(node) ??
-      new NodeWatch({ node, directory, crashPatterns, assertionPatterns, exitFeed, faultTimes, emit, member });
+    const bytesOfNodes = () => [...this.#watches.values()].reduce((sum, other) => sum + other.residentBytes(), 0);
+    const options = { node, directory, crashPatterns, assertionPatterns, exitFeed, faultTimes, emit, member };
+
+    const watch = this.#watches.get(node) ?? new NodeWatch({ ...options, bytesOfNodes });
     this.#watches.set(node, watch);
     return watch;
   }
