@@ -69,7 +69,7 @@ function remedyOf(first: TimedCall, second: TimedCall): string {
   const secondKey = second.idempotency_key;
   const lacksKey = firstKey === undefined || secondKey === undefined;
   if (lacksKey && isIdempotentMethod(first.method) && (first.path !== second.path || first.digest !== second.digest))
-    return `A ${first.method} is a repeat only if it has the same address and the same body, but these two differed in their ${first.path === second.path ? "queries or bodies" : "paths"}. Build the request once and send it with each try, or send the same header Idempotency-Key.`;
+    return `A ${first.method} is a repeat only if it has the same address and the same body, but these two differed in their ${first.path === second.path ? "queries or bodies" : "paths"}. Build the request once and send it with each try, or send the same header Idempotency-Key. If a new body only replaces the old one, give the route \`idempotent: true\`.`;
   if (lacksKey && first.trouble === undefined)
     return "Minos did not disturb the first call, so look for what made the application repeat its work, such as a crash or a failed commit. If a repeat cannot be ruled out, exactly once needs an idempotency key: send the same header Idempotency-Key with each try.";
   if (lacksKey)

@@ -322,6 +322,16 @@ test("the rule of a route decides whether it is idempotent, whatever its method"
   expect(results()).toEqual(["carried-out", "carried-out", "carried-out", "repeat"]);
 });
 
+test("on a route that is stated to be idempotent, a retry with another body is a repeat", async () => {
+  const { call, results } = openDesk({ routes: { PUT: { idempotent: true } } });
+
+  await call(invoice);
+  await call({ ...invoice, body: "%PDF at noon" });
+  await call({ ...invoice, target: `${invoice.target}?version=2` });
+
+  expect(results()).toEqual(["carried-out", "repeat", "carried-out"]);
+});
+
 test("each PUT reaches the mock, and one that the mock has rejected makes no later one a repeat", async () => {
   const { call, results, statuses } = openDesk();
 

@@ -9,9 +9,10 @@ import { dueMsIn, type ServiceCall } from "../../history/index.js";
 import { jsonAnswer, ownAnswer, statesAnswer } from "./answers.js";
 import { idempotencyKeyOf } from "./idempotency-keys.js";
 import {
+  addressOf,
   digestOf,
+  digestOfBody,
   fieldsOf,
-  identityOf,
   idsOf,
   mailMethod,
   type ServiceAnswer,
@@ -130,7 +131,9 @@ export class Ledger {
     if (!isSuccess(answer)) return { call: { ...record, result: "rejected" }, answer };
 
     if (route.isIdempotent) {
-      const identity = `${route.name}\n${record.ids.join()}\n${identityOf(request)}`;
+      // A user who calls a route idempotent vouches for its retries, even if each of them renders its body anew.
+      const body = route.rule.idempotent === true ? "" : digestOfBody(request);
+      const identity = JSON.stringify([route.name, record.ids, addressOf(request), body]);
       const firstAnswer = this.#answersByRequest.get(identity);
       if (firstAnswer !== undefined)
         return { call: { ...record, result: "repeat" }, answer: request.forward === undefined ? firstAnswer : answer };

@@ -118,12 +118,17 @@ const oauthParameter = /^(?:oauth_.*|access_token)$/i;
 /** Over plain HTTP, several clients of S3 sign each chunk of an upload within its body. */
 const chunkSignature = /(?:;chunk-signature=|x-amz-trailer-signature:)[\da-f]+/g;
 
-/** A text that two calls share if they have the same method, address and body, apart from their credentials. */
-export function identityOf(request: ServiceRequest): string {
+/** A text that two calls share if they have the same method and address, apart from their credentials. */
+export function addressOf(request: ServiceRequest): string {
   const [path, query = ""] = request.target.split(/\?(.*)/);
   const parameters = fieldsOfForm(query).filter(
     ({ name }) => !signatureParameter.test(name) && !oauthParameter.test(name),
   );
-  const fields = fieldsOfBody({ ...request, body: request.body?.replaceAll(chunkSignature, "") ?? null });
-  return JSON.stringify([request.service, request.method, path, digestOf(parameters), digestOf(fields)]);
+  return JSON.stringify([request.service, request.method, path, digestOf(parameters)]);
+}
+
+/** A digest that two calls share if they have the same body, apart from its signatures. */
+export function digestOfBody(request: ServiceRequest): string {
+  const body = request.body?.replaceAll(chunkSignature, "") ?? null;
+  return digestOf(fieldsOfBody({ ...request, body }));
 }
