@@ -53,11 +53,19 @@ test.each([
   ["may belong to a system outside", labelledQueue("app.kubernetes.io/instance")],
   ["refers to the namespace hub", custom("rabbitmq.com", "Queue", { rabbitmqClusterReference: { name: "mq", namespace: "hub" } })],
   ["refers to the namespace logs", custom("kibana.k8s.elastic.co", "Kibana", { count: 1, elasticsearchRef: { namespace: "logs" } })],
+  ["may act on other namespaces", custom("example.org", "Base", { size: 1, image: "a:1", watchAllNamespaces: true })],
+  ["may act on other namespaces", custom("example.org", "Base", { size: 1, image: "a:1", ruleNamespaceSelector: {} })],
   ["refers to the host mq.corp.example", custom("rabbitmq.com", "User", { cluster: "mq", url: "https://mq.corp.example" })],
   ["asks its operator to let requests in", custom("example.org", "Base", { size: 1, image: "a:1", ingress: { enabled: true } })],
 ])("a resource that %s is refused, because the system would be another one without it", (doubt, given) => {
   expect(() => isMade(given)).toThrow(`${given.kind} it ${doubt}`);
   expect(isMade(given, [`kind:${given.kind}`])).toBe(true);
+});
+
+test("a resource whose affinity selects namespaces needs no consent", () => {
+  const affinity = { podAntiAffinity: [{ topologyKey: "zone", namespaceSelector: {} }] };
+
+  expect(isMade(custom("example.org", "Base", { size: 1, image: "a:1", affinity }))).toBe(true);
 });
 
 test("the user's statement that a resource has pods counts as evidence", () => {

@@ -117,12 +117,27 @@ function refersTo(object: ManifestObject, owner: ManifestObject): boolean {
   });
 }
 
+/** The fields of a map that select namespaces, or switch all of them on. An empty selector selects them all. */
+function fieldsForOtherNamespaces(map: Fields): readonly string[] {
+  // The selector of an affinity or of a network policy only says beside whom a pod runs, or who may call it.
+  const isAboutPeers = map["topologyKey"] !== undefined || map["podSelector"] !== undefined;
+  const selectsNamespaces = (name: string): boolean =>
+    /namespaceSelector$/i.test(name) && isFields(map[name]) && !isAboutPeers;
+  const switchesAllOn = (name: string): boolean =>
+    /(?:all|any)Namespaces?$|cluster(?:Wide|Scoped)$/i.test(name) && map[name] === true;
+
+  return Object.keys(map).filter((name) => selectsNamespaces(name) || switchesAllOn(name));
+}
+
 /** Says which field of a custom resource asks its operator for something outside the namespace, or returns null. */
 function whyReachesOut(resource: ManifestObject, originals: readonly string[]): string | null {
   const lists = namedTextsIn(resource["spec"]).filter(({ name }) => /namespaces?$/i.test(name));
   const namespaces = lists.flatMap(({ text }) => text.split(/, ?/)).filter((text) => /^[a-z\d*-]+$/.test(text));
   const foreign = namespaces.find((namespace) => !originals.includes(namespace));
   if (foreign !== undefined) return `refers to the namespace ${foreign}`;
+
+  const [wideField] = mapsIn(resource["spec"]).flatMap((map) => fieldsForOtherNamespaces(map));
+  if (wideField !== undefined) return `may act on other namespaces, because of its field ${wideField}`;
 
   const isSwitchedOn = (value: unknown): boolean =>
     value === true || (isFields(value) && Object.keys(value).length > 0 && value["enabled"] !== false);
