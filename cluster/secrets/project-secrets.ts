@@ -53,9 +53,24 @@ function withholdSecretSettings(text: string): void {
     if (isSecretVariable({ name, value })) withholdRecognised(value.trim());
 }
 
+/**
+ * In the password file of PostgreSQL and the user list of PgBouncer, no name announces a password. These patterns
+ * capture it by its place in the line.
+ */
+const loginFiles = [
+  { name: /pgpass/i, login: /^(?:[^:\n]+:){4}(.+)$/gm },
+  { name: /userlist/i, login: /^"[^"\n]*"[ \t]+"(.+)"/gm },
+];
+
+function passwordsInLoginFile(path: string, text: string): readonly string[] {
+  const formats = loginFiles.filter(({ name }) => name.test(basename(path)));
+  return formats.flatMap(({ login }) => Array.from(text.matchAll(login), ([, password = ""]) => password));
+}
+
 /** Withholds what may be a secret in a file of configuration or of code. */
 export function withholdSecretsOfFile(path: string, text: string): void {
   for (const { value } of recognisedSecretsIn(text, !isConfiguration(path))) withholdRecognised(value);
+  for (const password of passwordsInLoginFile(path, text)) withholdRecognised(password);
   if (isConfiguration(path)) withholdSecretSettings(text);
   // A manifest is full of the checksums of public packages.
   if (!isManifest(path)) withholdUnusualWords(text, isConfiguration(path));

@@ -16,6 +16,8 @@ test.each([
   ["an option", "dugong", store("it", { container: { args: ["--password=dugong"] } })],
   ["a script", "porpoise", store("it", { container: { command: ["sh", "-c", "serve --requirepass porpoise"] } })],
   ["a ConfigMap", "manatee", object("ConfigMap", "it", { data: { "a.conf": "password = manatee" } })],
+  ["a password file", "baiji", object("ConfigMap", "it", { data: { ".pgpass": "db:5432:*:app:baiji\n" } })],
+  ["a list of users", "boto-river", object("ConfigMap", "it", { data: { "userlist.txt": '"app" "boto-river"\n' } })],
   ["a custom resource", "orca-whale", resource("Base", "it", { rootPassword: "orca-whale" })],
   [
     "a URL deep in a resource",
