@@ -28,8 +28,19 @@ test("a plain hunt finds the loss, and the find shrinks to the early restart", {
   });
 });
 
-test("the same hunt stays green when the queue is fixed", { timeout: 120_000 }, async () => {
-  const { code, out } = await projectOf("local").minos(hunt, { VARIANT: "fixed" });
+test("the early restart loses messages with the bug, and none with the fix", async () => {
+  const run = onLocalNode("run", "forgets_position", "--workload queue --plan early-restart.yaml");
 
-  expect(code, out).toBe(0);
+  const withBug = await projectOf("local").minos(run);
+  const withFix = await projectOf("local").minos(run, { VARIANT: "fixed" });
+
+  expect(withBug.code, withBug.out).toBe(1);
+  expect(withFix.code, withFix.out).toBe(0);
+});
+
+// A drawn kill may take the answer of a dequeue with it. Its run is rightly unknown then, so this hunt need not be green.
+test("the same hunt neither accuses nor suspects the fixed queue", { timeout: 120_000 }, async () => {
+  const hunted = await projectOf("local").minos(hunt, { VARIANT: "fixed" });
+
+  expect(documentOf(hunted)).toMatchObject({ finds: [], suspects: { runs: 0 } });
 });
