@@ -199,16 +199,25 @@ function describeSequel(decisive: Step, { steps: allSteps, healthyRest }: Accoun
       step.effect === undefined;
     return `${subject}${actionOf(step)}${original === step ? "" : " again"}${isNews ? ` (${step.answer})` : ""}`;
   });
-  const sequel = deeds.length === 0 ? describeSilence(decisive, steps) : `Then ${listed(deeds)}`;
-  return `${sequel}${describeMissing(steps, healthyRest)}.`;
+  const silence = "Minos saw no further request that named the id";
+  const end = endOfRetries(decisive, steps);
+  const missing = describeMissing(steps, healthyRest);
+  if (end === undefined) return `${deeds.length === 0 ? silence : `Then ${listed(deeds)}`}${missing}.`;
+
+  const afterEnd = deeds.length === 0 ? silence : "the call never came again";
+  return `At ${seconds(end.timeNs)}, ${end.text}, and after that ${afterEnd}${missing}.`;
 }
 
-/** A worker that tries a refused call again stops only when it goes down, so that belongs to the story. */
-function describeSilence(decisive: Step, steps: readonly Step[]): string {
-  const later = decisive.type === "call" ? steps.slice(steps.indexOf(decisive) + 1) : [];
-  const end = later.find(({ type, from = decisive.from }) => type === "event" && from === decisive.from);
-  const silence = "Minos saw no further request that named the id";
-  return end === undefined ? silence : `At ${seconds(end.timeNs)}, ${end.text}, and after that ${silence}`;
+/**
+ * A worker that tries a refused call again stops only when it goes down, so that event belongs to the story. It says more
+ * than the requests with which the worker has kept its job until then.
+ */
+function endOfRetries(decisive: Step, steps: readonly Step[]): Step | undefined {
+  const later = steps.slice(steps.indexOf(decisive) + 1);
+  const isRetried = later.some(({ type, kind }) => type === "call" && kind === decisive.kind);
+  if (decisive.type !== "call" || isRetried) return undefined;
+
+  return later.find(({ type, from = decisive.from }) => type === "event" && from === decisive.from);
 }
 
 function describeMissing(steps: readonly Step[], healthyRest: readonly Step[]): string {

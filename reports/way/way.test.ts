@@ -295,3 +295,15 @@ test("an effect that came only after the wait is told as that, and the steps aft
     "The id had no effect while the load was off, but only at 41.000 s, when further ids had come.",
   ]);
 });
+
+test("the story names the end of a worker that was to retry, although it had looked for further jobs before", () => {
+  const poll = request(2110, "SELECT FROM jobs");
+  const detail = { code: null, signal: "SIGKILL", log_tail: [] };
+  const death = { type: "node", time: 2300e6, node: "worker", what: "exited", expected: true, detail } as const;
+
+  const { sentences } = told(
+    sampleApplication([...take(2100, [failedId]), call(2105, failedId, refused), poll, death]),
+  );
+
+  expect(sentences[2]).toMatch(/^At 2\.300 s, worker .*, and after that the call never came again/);
+});
