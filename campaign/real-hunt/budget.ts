@@ -56,7 +56,8 @@ export function withLateness(run: RunSummary, expectedMs: number, recoveryBoundM
 
   const lateMs = Math.max(0, run.duration_ms - expectedMs);
   const isOnlyLate = run.error === undefined && lateMs <= stages.lateRun.minMs + boundsOfSoundRun * recoveryBoundMs;
-  const message = `the budget was used up, so Minos ended the run, ${formatDuration(lateMs)} after it should have ended`;
+  const lateness = lateMs === 0 ? "" : `, ${formatDuration(lateMs)} after it should have ended`;
+  const message = `the budget was used up, so Minos ended the run${lateness}`;
   const unknown = run.unknown?.map((reason) => (reason.code === "interrupted" ? { ...reason, message } : reason));
   return { ...run, cut_off: isOnlyLate ? "late" : "stuck", summary: message, ...(unknown && { unknown }) };
 }

@@ -170,6 +170,11 @@ function describeFailure({ call_error: callError, ...seen }: FaultEvidence): str
   if (callError === undefined && seen.no_effect !== undefined) return seen.no_effect.message.slice(0, maxQuotedLength);
   if (notReady.length > 0) return notReady.map(([name, node]) => `${name} was not ready: ${node.not_ready}`).join("; ");
 
+  const nodes = Object.entries(seen.nodes ?? {});
+  const isBlank = Object.keys(seen).length === 1 && nodes.every(([, node]) => Object.keys(node).length === 0);
+  if (callError === undefined && nodes.length > 0 && isBlank)
+    return `Minos saw no sign of it on ${nodes.map(([name]) => name).join(", ")}`;
+
   return (callError ?? seen.missing ?? JSON.stringify(seen)).slice(0, maxQuotedLength);
 }
 

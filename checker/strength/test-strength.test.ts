@@ -280,6 +280,11 @@ describe("the span of a fault", () => {
     expect(span?.trouble).toEqual({ stage: "void", why: "x".repeat(200) });
   });
 
+  test("says in words that its targets have shown nothing", () => {
+    const [span] = faultSpans([fault(1, 0, "unconfirmed", "slow-call", ["n1"], { nodes: { n1: {} } })]);
+    expect(span?.trouble?.why).toBe("Minos saw no sign of it on n1");
+  });
+
   test.each([
     [{ links: { "n1>n2": { offered_bytes: 200 }, "n2>n1": { offered_bytes: 30, delivered_bytes: 4 } } }, 230],
     [{ links: { "n1>n2": { refused: true } } }, null],
