@@ -34,7 +34,10 @@ test("a store that never accepts a write again is unavailable", async () => {
 });
 
 test("a store that never accepts a write of one key again is unavailable", async () => {
-  expect(await violationsOf([...asLocalProcess("stuck_key"), ...killing("n1")])).toEqual([
+  // On a busy machine, each of many keys gets so few writes that their failures could be chance.
+  const fewKeys = ["--keys", "2"];
+
+  expect(await violationsOf([...asLocalProcess("stuck_key"), ...killing("n1"), ...fewKeys])).toEqual([
     expect.stringMatching(/^unavailable\/availability\/key-writes: .* of key .*the key is locked/),
   ]);
 });

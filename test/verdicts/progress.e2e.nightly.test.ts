@@ -50,7 +50,12 @@ test.each<readonly [string, Case]>([
   ],
   [
     "a lock that a client has leaked is not freed before the verdict",
-    { run: ["client_keeps_lock", "--plan pause.yaml --recovery-bound 6s --keys 4"], code: 1, failure: "unavailable" },
+    // The bug needs a put during the pause. Two clients may both be waiting in a get, but hardly ten.
+    {
+      run: ["client_keeps_lock", "--plan pause.yaml --recovery-bound 6s --keys 4 --concurrency 10"],
+      code: 1,
+      failure: "unavailable",
+    },
   ],
   [
     "workers that leak one by one lose their effects",
