@@ -177,6 +177,8 @@ export interface RecoveryExemptions {
   readonly needsOperator?: string | undefined;
   /** Why a node may refuse some requests until it is restarted. */
   readonly needsRestart?: string | undefined;
+  /** Why the peers of `nodes` may be held up. A replica in another group has no such excuse. */
+  readonly doubtOfPeers?: string | undefined;
   /** What else may keep a correct system from recovering in full. */
   readonly doubt?: string | undefined;
 }

@@ -62,6 +62,12 @@ describe("a stuck replica gets the same verdict between trials as at the end", (
     ["if the system may need an operator", { exemptions: { needsOperator: "so" } }, "recovery-not-promised"],
     ["after a full disk", { exemptions: { needsRestart: "the disk of n2 was full" } }, "recovery-not-promised"],
     ["after a wrong clock", { exemptions: { doubt: "a clock was off" } }, "stopped-working"],
+    ["after damage to a peer", { exemptions: { nodes: ["n3"], doubtOfPeers: "so" } }, "stopped-working"],
+    [
+      "after damage in another group",
+      { exemptions: { nodes: ["n4"], doubtOfPeers: "so" } },
+      "unavailable/catch-up/replica",
+    ],
     ["if nobody has stated the bound", { isBoundAssumed: true }, "overdue"],
   ])("%s", ([, options, finding]) => {
     const findingOf = (evidence: Partial<RecoveringRunOptions>) => {

@@ -68,7 +68,7 @@ export function excuseStuckReplicas(result: CheckerResult, run: PackedRun): Chec
     // A reason is a clause, without the capital letter and the full stop of a violation's message.
     const seen = violation.message.charAt(0).toLowerCase() + violation.message.slice(1, -1);
     const ofUnstatedBound = run.isBoundAssumed === true ? overdueReason(violation, seen) : [];
-    return whyNoViolation({ seen, doubt: null }, run) ?? ofUnstatedBound;
+    return whyNoViolation({ seen, doubt: null }, run, violation.replica) ?? ofUnstatedBound;
   });
   return reasons.length === 0 ? result : { ...result, valid: "unknown", violations: [], unknown: reasons };
 }

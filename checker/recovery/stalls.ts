@@ -58,7 +58,7 @@ function judgeStall({ time, detail }: RunnerEvent<"stalled">, run: PackedRun): V
   const hasHadFault = run.faults.some(({ confirmedOn }) => confirmedOn !== null);
   const doubt =
     hasHadFault || row.advice !== undefined ? whySettledFailed(detail, time, run) : "no fault came before it";
-  const excuse = whyNoViolation({ seen, doubt }, run);
+  const excuse = whyNoViolation({ seen, doubt }, run, of === "replica" ? detail.node : undefined);
   if (excuse !== null) return excuse;
 
   const isPromised = detail.is_bound_assumed !== true && row.advice === undefined;

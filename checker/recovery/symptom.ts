@@ -60,10 +60,14 @@ export function judgeSymptom(symptom: Symptom, run: RecoveringRun): Violation | 
   return { ...violation, key, operations: tries.slice(0, maxListedOperations) };
 }
 
-/** The reason why a symptom makes the run only unknown. Null if the symptom is a violation. */
+/**
+ * The reason why a symptom makes the run only unknown. Null if the symptom is a violation. `replica` is given if the
+ * symptom concerns only that node's copies.
+ */
 export function whyNoViolation(
   symptom: Pick<Symptom, "seen" | "doubt"> & Partial<Pick<Symptom, "shape">>,
   run: PackedRun,
+  replica?: string,
 ): UnknownReason | null {
   const { shape, seen } = symptom;
   const { needsOperator, needsRestart, doubt: doubtOfRun } = run.exemptions ?? {};
@@ -72,9 +76,18 @@ export function whyNoViolation(
   const exemption = needsOperator ?? (shape === "start" ? undefined : needsRestart);
   if (exemption !== undefined) return unknownReason("recovery-not-promised", `${seen}, but ${exemption}`);
 
-  const doubt = symptom.doubt ?? doubtOfRun ?? whyNodeIsMissing(run);
+  const doubt = symptom.doubt ?? whyPeersMayHoldUp(run, replica) ?? doubtOfRun ?? whyNodeIsMissing(run);
   const cause: Cause = shape === "start" ? "node-not-back" : "stopped-working";
   return doubt === null ? null : unknownReason(cause, `${seen}, which is no certain violation, because ${doubt}`);
+}
+
+/** A damaged or removed node may hold up anything that clients ask for, but only the replicas of its own groups. */
+function whyPeersMayHoldUp({ exemptions = {}, groups = [] }: PackedRun, replica?: string): string | undefined {
+  const { nodes = [], doubtOfPeers } = exemptions;
+  if (replica === undefined) return doubtOfPeers;
+
+  const peers = groups.flatMap(({ members }) => (members.includes(replica) ? members : []));
+  return [replica, ...peers].some((node) => nodes.includes(node)) ? doubtOfPeers : undefined;
 }
 
 /** The latest start or exit of each node that has had one. */

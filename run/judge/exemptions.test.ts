@@ -33,7 +33,10 @@ test("kills, power cuts and finished membership changes exempt nothing", () => {
 test.for([faultOfN1("damage-file"), faultOfN1("wipe-disk"), faultOfN1("member-remove", { confirmedOff: null })])(
   "$kind exempts its node, and casts doubt on the others",
   (fault) => {
-    expect(exemptions({ faults: [fault] })).toEqual({ nodes: ["n1"], doubt: "a fault has damaged or removed n1" });
+    expect(exemptions({ faults: [fault] })).toEqual({
+      nodes: ["n1"],
+      doubtOfPeers: "a fault has damaged or removed n1",
+    });
   },
 );
 

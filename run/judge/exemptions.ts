@@ -31,7 +31,9 @@ export function exemptionsOf(input: ExemptionsInput): RecoveryExemptions {
     nodes,
     needsOperator: whyMajorityNeedsOperator(input) ?? whyOutageIsDocumented(input),
     needsRestart: whyRestartIsNeeded(input),
-    doubt: whyOthersMayBeHeldUp(nodes, faults),
+    // Intact nodes should serve without the exempt ones, and whatever their clocks said. But not every system says so.
+    doubtOfPeers: nodes.length > 0 ? `a fault has damaged or removed ${nodes.join(", ")}` : undefined,
+    doubt: faults.some(isBeyondClockTolerance) ? "a clock was off by more than the system tolerates" : undefined,
   };
 }
 
@@ -78,12 +80,6 @@ function whyRestartIsNeeded({ events, faults, isVirtual }: ExemptionsInput): str
     if (node !== undefined) return `the disk of ${node} was full, and a node may refuse to work until it is restarted`;
   }
   return undefined;
-}
-
-/** Intact nodes should serve without the exempt ones, and whatever their clocks said. But not every system says so. */
-function whyOthersMayBeHeldUp(exemptNodes: readonly string[], faults: readonly FaultSpan[]): string | undefined {
-  if (exemptNodes.length > 0) return `a fault has damaged or removed ${exemptNodes.join(", ")}`;
-  return faults.some(isBeyondClockTolerance) ? "a clock was off by more than the system tolerates" : undefined;
 }
 
 export const isBeyondClockTolerance = ({ kind, isTolerated }: FaultSpan): boolean =>
