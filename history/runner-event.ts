@@ -213,7 +213,7 @@ export interface RunnerDetails {
     readonly incomplete?: string | undefined;
     /** The keys without a digit that all compared replicas have, such as `count`. Other keys come and go with the load. */
     readonly fields?: readonly string[] | undefined;
-    /** Those of the `fields` in which the replicas differ. */
+    /** The keys among `fields` whose values differ between the replicas. */
     readonly differing_fields?: readonly string[] | undefined;
   };
 

@@ -77,7 +77,10 @@ const withoutConsent: Readonly<Record<string, readonly ObservedFault[]>> = {
   ],
 };
 
-/** These faults end only if the network is open. Otherwise, no pod starts after the death of Minos (firewall/). */
+/**
+ * A fault that replaces a pod ends only if the run has the consent `open-network`. Without it, a new pod needs its
+ * firewall, and so does not start after the death of Minos (firewall/).
+ */
 const replacingPods: typeof withoutConsent = {
   "a deletion and an eviction": [
     on("web-1", { kind: "delete-pod", how: "delete" }, isUnready("web-1")),

@@ -129,7 +129,10 @@ function witnessedKinds({ verdict: { tested = [] }, record }: LookInput): readon
 /** Each trial has its own elections and transfers of snapshots as effects (reached.ts). */
 const idsOfTransitions: readonly string[] = [entriesOfStatuses.noElection.id, entriesOfStatuses.noTransfer.id];
 
-/** These entries say which code has run or whom the clients have reached, so they matter for every violation. */
+/**
+ * The entries of the list of what was not tested that say which code has run, or whom the clients have reached. Any
+ * violation may depend on that, even one that the operations alone prove.
+ */
 const idsAboutLoad: readonly string[] = [
   entriesOfStatuses.noSnapshot.id,
   entriesOfStatuses.otherCopy.id,

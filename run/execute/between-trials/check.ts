@@ -65,7 +65,7 @@ export interface CheckHooks {
 /** What has missed the recovery bound. No further fault begins, and the end of the run judges it. */
 export type Outage =
   | { readonly notServing: readonly NodeName[] }
-  /** These keys or whole groups have accepted no write. */
+  /** The keys, or the whole groups, that have accepted no write within the bound. */
   | { readonly notWriting: readonly WrittenSubject[] };
 
 export type CheckOutcome =
