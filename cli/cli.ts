@@ -11,7 +11,7 @@ import { addExamples } from "./examples.js";
 import { printError } from "./print-error.js";
 import { addShortHelp } from "./short-help.js";
 import { createTerminal, jsonHelp, type CommandTerminal } from "./terminal.js";
-import { extensions } from "../plan/index.js";
+import { assertNotRetired, extensions } from "../plan/index.js";
 
 /** The terminal of a command, and its exit code. The code stays 0 unless the command sets it. */
 export interface Session {
@@ -39,10 +39,22 @@ To see Minos work on the key-value store that comes with it: minos run
 Exit codes: 0 valid, 1 violation, 2 unknown, 254 bad usage, 255 crash.
 Durations need a unit, as in 500ms, 60s or 2m. Progress goes to standard error.`;
 
-/** Looks for --json in the raw arguments, so that it also works when they do not parse. */
-export function wantsJson(args: readonly string[]): boolean {
+/** The arguments before `--`. Those after it are passed on, and mean nothing to this command. */
+function ownArguments(args: readonly string[]): readonly string[] {
   const end = args.indexOf("--");
-  return (end < 0 ? args : args.slice(0, end)).includes("--json");
+  return end < 0 ? args : args.slice(0, end);
+}
+
+/** Looks for --json in the raw arguments, so that it also works when they do not parse. */
+export const wantsJson = (args: readonly string[]): boolean => ownArguments(args).includes("--json");
+
+/** Throws UsageError if the arguments name a command or an option that was removed. */
+function assertNothingRetired(args: readonly string[]): void {
+  const name = args.find((arg) => !arg.startsWith("-") && arg !== "help");
+  if (name !== undefined) assertNotRetired(`minos ${name}`);
+
+  const flags = ownArguments(args).filter((arg) => arg.startsWith("--"));
+  for (const flag of flags) assertNotRetired(flag.replace(/=.*/s, ""));
 }
 
 /** Runs one command. With --json it prints exactly one document, however the command ends. */
@@ -54,6 +66,7 @@ export async function runCli(
   const session: Session = { terminal, exitCode: exitCodes.valid };
 
   try {
+    assertNothingRetired(args);
     const program = programOf(commands, session);
     await program.parseAsync(["node", "minos", ...withHelpAsOption(program, args)]);
     return session.exitCode;

@@ -43,8 +43,6 @@ export function flagOf(name: OptionName): Option {
     byDefault === undefined ? "" : ` (default: ${type.format(byDefault)})`,
   ].join("");
 
-  // A flag whose type has `bare` may be given without a value, and then has that value.
-  if (type.bare !== undefined) return new Option(`--${flag} [${type.placeholder}]`, description).preset(type.bare);
   const option = new Option(`--${flag} <${type.placeholder}>`, description);
   return repeatableOptions.includes(name) ? option.argParser(joinRepeated) : option;
 }

@@ -6,7 +6,6 @@ import { canaryOf } from "../run/canary/index.js";
 import type { Run } from "../run/index.js";
 import { describeMeasure, type MeasureBound, type MeasureId, type Verdict, type Violation } from "../checker/index.js";
 import { isolationOf, meaningOf, ownerSentences, stillHolding } from "../reports/index.js";
-import { syncedCopiesOf } from "../run/synced-copies/index.js";
 import { counterexampleLines, levelLines } from "./isolation-text.js";
 import type { Terminal } from "./terminal.js";
 
@@ -122,7 +121,6 @@ function requirementText(bound: MeasureBound | null): string {
 /** The --json document of a run. Paths are absolute. */
 export function resultDocument(result: Run, seed: number): Readonly<Record<string, unknown>> {
   const { verdict, directory } = result;
-  const copies = syncedCopiesOf(verdict);
   const canary = canaryOf(verdict);
   const isolation = isolationOf(verdict);
   return {
@@ -156,6 +154,5 @@ export function resultDocument(result: Run, seed: number): Readonly<Record<strin
     reached: result.reached,
     ...(result.frozen == null ? {} : { frozen: result.frozen }),
     ...(canary === null ? {} : { canary }),
-    ...(copies === null ? {} : { synced_copies: copies }),
   };
 }

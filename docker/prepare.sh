@@ -266,8 +266,6 @@ have lsof || install_packages lsof
 have python3 || install_packages python3
 # `npm run image` puts tini into the image of Minos.
 have tini || install_packages tini
-# Only --synced-copies needs strace.
-have strace || install_packages strace
 if [ "$browser" = yes ] && ! have chromium && ! have chromium-browser && ! have google-chrome; then
   install_packages chromium
 fi

@@ -24,6 +24,7 @@ export {
   type ClusterSettings,
 } from "./names.js";
 export { parsePlanFile, planFileOf, readPlanFields, readPlanFile } from "./plan-file.js";
+export { assertNotRetired } from "./retired.js";
 export {
   flagsOfKnownBad,
   knownBadOf,

@@ -17,6 +17,7 @@ import {
 } from "../run/index.js";
 import { requirementNames } from "../checker/index.js";
 import type { PlanFile } from "./request.js";
+import { assertNotRetired } from "./retired.js";
 
 type Fields = Readonly<Record<string, unknown>>;
 
@@ -88,6 +89,8 @@ export const parsePlanFile = (text: string, path: string): PlanFile => planFileO
 /** Like `parsePlanFile`, for a value that is already parsed. */
 export function planFileOf(value: unknown, path: string): PlanFile {
   assertNotOutdated(value, path, planVersion);
+  for (const field of Object.keys(value ?? {})) assertNotRetired(`--${flagOf(field)}`, `${path}: `);
+
   const result = v.safeParse(planFileSchema, value, { abortEarly: true });
   if (!result.success) throw errorOfIssue(result.issues[0], path);
   const { workload, nemesis, requirements, checker } = result.output;
@@ -131,9 +134,12 @@ function errorOfIssue(issue: v.BaseIssue<unknown>, path: string): UsageError {
   return new UsageError(`${location}: ${issue.message}`, isUnknownField ? hintForField(field ?? "") : null);
 }
 
+/** A field of a plan, spelt as a flag without its dashes. */
+const flagOf = (field: string): string => field.replaceAll("_", "-");
+
 /** Suggests the field that was meant. Users often write the flag's name, such as `time_limit` for `time_limit_ms`. */
 function hintForField(field: string): string {
-  const meant = runOptions.find(({ flag }) => flag === field.replaceAll("_", "-"));
+  const meant = runOptions.find(({ flag }) => flag === flagOf(field));
   return meant === undefined
     ? "docs/plans.md lists the fields of a plan"
     : `did you mean ${meant.field ?? meant.name}? See docs/plans.md`;

@@ -23,7 +23,6 @@ import {
   type SystemWithParts,
   type CompleteTest,
 } from "../run/index.js";
-import { withSyncedCopies } from "../run/synced-copies/index.js";
 import { formOf, hasTransactions, withDefaultOptions, type Workload } from "../workloads/index.js";
 import { backendNamed, defaultWorkloadOf, workloadNamed, nemesisNamed, type ClusterSettings } from "./names.js";
 import { givenOptions, type PlanRequest } from "./request.js";
@@ -112,7 +111,7 @@ export async function testOf(
   const leavesTransactionsUnused = !hasTransactions(workload) && system.functions.includes(transactionFunction);
   const ignoresLevelOfFile = leavesTransactionsUnused && consistency !== "linearizable" && !isWeaker(consistency);
 
-  const test: CompleteTest = {
+  return {
     system: canary === undefined ? system : withCanary(system, canary),
     on: backendNamed(options.on ?? "auto", system, cluster, "--on: "),
     workload,
@@ -141,29 +140,17 @@ export async function testOf(
     knownBugs: options.known_bugs,
     labels: copiedOptions(options),
   };
-  // `--synced-copies` checks that a write is synced to enough disks before it is acknowledged (run/synced-copies/).
-  if (options.synced_copies !== "on") return test;
-
-  if (test.on.name !== "local")
-    throw new UsageError(
-      `--synced-copies traces the system calls of local processes, so it does not work on ${test.on.name}`,
-      "use --system with --on local",
-    );
-  if ((request.file?.faults?.length ?? 0) > 0)
-    throw new UsageError("--synced-copies needs a run without faults", "remove the faults from the plan");
-  return withSyncedCopies(test);
 }
 
 /**
  * Chooses the workload and its *form*. Some workloads, such as `set`, can use a system's native sets, or build them
- * from registers with compare-and-set. Canaries and `--synced-copies` change the values of registers, so they need
- * the second form.
+ * from registers with compare-and-set. Canaries change the values of registers, so they need the second form.
  */
 function chooseWorkload(request: PlanRequest, system: SystemWithParts) {
   const options = givenOptions(request);
   const workload = workloadNamed(options.workload ?? defaultWorkloadOf(system, options.consistency), system);
 
-  const changesRegisters = options.canary !== undefined || options.synced_copies === "on";
+  const changesRegisters = options.canary !== undefined;
   const requiredForm = ({ native }: Workload) => (native !== undefined && changesRegisters ? { form: "cas" } : {});
   const workloadOptions = withDefaultOptions(workload, request.file?.workloadOptions ?? {}, requiredForm);
   return { workload: formOf(workload, system, workloadOptions), workloadOptions };

@@ -22,7 +22,6 @@ export {
   nameOf,
   ownerSentences,
   stillHolding,
-  verdictNames,
   systemOfPlan,
 } from "./verdict-labels.js";
 export { reportOfHistory } from "./recorded-history.js";

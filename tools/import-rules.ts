@@ -32,7 +32,6 @@ const belowPlan = [
   "reports",
   "run",
   "run/canary",
-  "run/synced-copies",
 ];
 
 /** Every module may import this one, so no row names it. */
@@ -65,7 +64,6 @@ export const modules: Readonly<Record<string, Module>> = {
   run: {
     may: value("history", "checker", "cluster", "cluster/simulation", "workloads", "nemesis", "reports", "run/canary"),
   },
-  "run/synced-copies": { may: { ...value("history", "checker", "cluster", "nemesis"), ...type("run") } },
   maelstrom: {
     may: value("history", "checker", "cluster", "cluster/simulation", "cluster/local", "workloads", "nemesis", "run"),
   },

@@ -128,7 +128,7 @@ function argsOf({ listen, dataDirectory, thresholds }: NodeContext): readonly st
     "--nounixsocket",
     "--noscripting",
     "--wiredTigerCacheSizeGB=0.25",
-    // The journal is not compressed, because Minos' option `--synced-copies` searches it for the written values.
+    // The journal is not compressed, so that the written values can be found in the files of a failed run.
     "--wiredTigerJournalCompressor=none",
     // By default, each member reserves two journal files of 100 MB.
     "--wiredTigerEngineConfigString=log=(file_max=4MB)",

@@ -4,7 +4,7 @@ import { UsageError } from "../../common/index.js";
 import { docker } from "../../docker/backend.js";
 import { describeWithDocker } from "../../docker/testing/require-docker.js";
 import { local } from "../../cluster/local/backend.js";
-import { changeClock, python, validAndConfirmed, wrapped } from "./one-node.js";
+import { changeClock, python, validAndConfirmed, traced, wrapped } from "./one-node.js";
 
 for (const on of [local(), docker()])
   await describeWithDocker(`clocks on ${on.name}`, () => {
@@ -19,9 +19,9 @@ for (const on of [local(), docker()])
 await describeWithDocker("wrappers", () => {
   const jump = { kind: "clock-jump", offset_ms: 1_000 } as const;
 
-  test("a node under strace is refused, not accused", async () => {
-    const running = changeClock(wrapped(python(), 'exec strace -o /dev/null "$@"'), local(), jump);
-    await expect(running).rejects.toThrow("faults of clocks are refused: on n1, strace starts a tracer");
+  test("a node under a tracer is refused, not accused", async () => {
+    const running = changeClock(traced(python()), local(), jump);
+    await expect(running).rejects.toThrow("faults of clocks are refused: on n1, tracer.py starts a tracer");
     await expect(running).rejects.toBeInstanceOf(UsageError);
   });
 

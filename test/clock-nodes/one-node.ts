@@ -30,6 +30,12 @@ export const wrapped = ({ args, needs }: Command, script = '"$@"; exit'): Comman
   needs: [args[0], ...needs],
 });
 
+/** A program that runs its arguments under ptrace. */
+export const tracer = join(here, "tracer.py");
+
+/** Starts the command under a tracer. */
+export const traced = (command: Command): Command => wrapped(command, `exec "${tracer}" "$@"`);
+
 async function ask({ host, port }: Address, path: string, signal: AbortSignal): Promise<unknown> {
   const answer = await fetch(`http://${host}:${port}/${path}`, { signal, headers: { connection: "close" } });
   return JSON.parse(decodeURIComponent(await answer.text()));

@@ -13,7 +13,7 @@ import { highestSpeed, prepare, run } from "../../run/index.js";
 import { builtInWorkloads } from "../../workloads/index.js";
 import { lenientRequirements, temporaryFolder } from "../testing/minos.js";
 import { tinySystem } from "../tiny-system/description.js";
-import { changeClock, python, systemOf, validAndConfirmed, wrapped } from "./one-node.js";
+import { changeClock, python, systemOf, validAndConfirmed, traced } from "./one-node.js";
 
 const speed = 4;
 const n1 = nodeName("n1");
@@ -94,9 +94,8 @@ await describeWithCompose("a faster clock", () => {
   });
 
   test("a node that cannot follow it is refused with the reason", async () => {
-    const traced = wrapped(python(), 'exec strace -o /dev/null "$@"');
-    const running = changeClock(traced, local(), { kind: "pause" }, speed);
-    await expect(running).rejects.toThrow("the highest speed is 1: on n1, strace starts a tracer");
+    const running = changeClock(traced(python()), local(), { kind: "pause" }, speed);
+    await expect(running).rejects.toThrow("the highest speed is 1: on n1, tracer.py starts a tracer");
   });
 
   test("a correct store of leases is valid, although its leases end after a quarter of their time", async () => {

@@ -8,6 +8,7 @@ import { describe, expect, test } from "vitest";
 import { hasCapability, type ClockTrouble } from "../../cluster/index.js";
 import { temporaryFolder } from "../testing/minos.js";
 import { probe, withClock, withFastClock } from "./behind-clock.js";
+import { tracer } from "./one-node.js";
 
 const hourMs = 3_600_000;
 
@@ -166,7 +167,7 @@ describe("the reason is named", () => {
 
   test("for a program that starts a tracer, or is under one", async () => {
     expect(await obstacleOf(changes("tracer"))).toContain("probe starts a tracer");
-    expect(await obstacleOf(["true"], ["strace", "-f", "-o", "/dev/null"])).toContain("has a tracer already");
+    expect(await obstacleOf(["true"], [tracer])).toContain("has a tracer already");
   });
 
   test("for a program that cannot do without io_uring", async () => {

@@ -4,7 +4,7 @@ import { experimentsOf } from "./experiments.js";
 
 test.each(await catalogue())("$name has experiments with settings that exist", (entry) => {
   const known = Object.entries(entry.settings).flatMap(([name, { values }]) => values.map((one) => `${name}=${one}`));
-  const { experiments, durability, syncedCopies = [] } = experimentsOf(entry);
-  for (const { settings } of [...experiments, ...durability, ...syncedCopies])
+  const { experiments, durability } = experimentsOf(entry);
+  for (const { settings } of [...experiments, ...durability])
     for (const pair of settings.split(",").filter(Boolean)) expect(known).toContain(pair);
 });

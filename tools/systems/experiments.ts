@@ -22,8 +22,6 @@ interface Experiments {
   readonly upgrades?: readonly (readonly [string, string, ...string[]])[];
   /** The rows of the table of power cuts. The safest comes first, and also gets the long runs if the system can take them. */
   readonly durability: readonly Experiment[];
-  /** The rows of the table of synced copies. Default: those of `durability`. */
-  readonly syncedCopies?: readonly Experiment[];
 }
 
 const newestEtcd = etcd.server.pinnedVersion;
@@ -70,7 +68,6 @@ const bySystem: Readonly<Record<string, Experiments>> = {
       { settings: "innodb_snapshot_isolation=on", claim: "a bank keeps its total", flags: ["--workload", "bank"] },
     ],
     durability: [{ settings: "", claim: "durable if one node at a time loses power" }],
-    syncedCopies: [{ settings: "innodb_snapshot_isolation=on", claim: "the other nodes apply a commit later" }],
   },
   kafka: {
     experiments: [

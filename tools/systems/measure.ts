@@ -8,7 +8,6 @@ import { systemNamed } from "../../plan/index.js";
 import type { Plan } from "../../run/index.js";
 import type { Verdict } from "../../checker/index.js";
 import { messageOf } from "../../common/index.js";
-import type { SyncedCopies } from "../../run/synced-copies/index.js";
 import { adviceToInstall, catalogue, installedReleases, type CatalogueEntry } from "../../system/index.js";
 import { machineName } from "../real-rates.js";
 import { experimentsOf, type Experiment } from "./experiments.js";
@@ -18,8 +17,7 @@ import type { PowerCutRow } from "./power-cuts.js";
 import { keepResult, nameOf, readResults, argsOf, type RunFigures, type Subject } from "./results.js";
 
 /** Twelve long runs make an hour. Each seed draws another schedule. */
-const defaultSeeds = { runs: "1..10", docker: "1..3", upgrades: "1..3", long: "1..12", power: "1", synced: "1" };
-const syncedFlags = ["--synced-copies", "--time-limit 6s"];
+const defaultSeeds = { runs: "1..10", docker: "1..3", upgrades: "1..3", long: "1..12", power: "1" };
 const longFlags = ["--nemesis all", "--time-limit 5m", "--rate 40"];
 
 async function subjectsOf(entry: CatalogueEntry): Promise<readonly Subject[]> {
@@ -39,7 +37,7 @@ async function subjectsOf(entry: CatalogueEntry): Promise<readonly Subject[]> {
       .filter(isInstalled)
       .map((version): Subject => ({ table, system: entry.name, version, flags: [], ...rest }));
   if (installed.length === 0) console.error(`left out: ${entry.name} is not installed`);
-  const { experiments, upgrades = [], durability, syncedCopies = durability } = experimentsOf(entry);
+  const { experiments, upgrades = [], durability } = experimentsOf(entry);
   const [strongest] = experiments;
   const safest = durability.slice(0, 1);
   const lossy = durability.slice(1);
@@ -65,7 +63,6 @@ async function subjectsOf(entry: CatalogueEntry): Promise<readonly Subject[]> {
     // Where a loss is expected, few cuts show it. The control shows whether they were its cause.
     ...lossy.flatMap((one) => rows("power", newest, { ...one, flags: ["--cuts 5"] })),
     ...lossy.flatMap((one) => rows("power", newest, { ...one, ...control })),
-    ...syncedCopies.flatMap((one) => rows("synced", newest, { ...one, flags: [...syncedFlags, ...(one.flags ?? [])] })),
   ];
 }
 
@@ -88,8 +85,8 @@ function lastFaultS(directory: string): number {
 async function measureRun(args: readonly string[]): Promise<RunFigures> {
   const beganMs = performance.now();
   const command = ["dist/cli/main.js", "run", ...args, "--json"];
-  const { valid, violations, unknown, counts, strength, directory, synced_copies } = await documentOf<
-    Verdict & { readonly directory: string; readonly synced_copies?: SyncedCopies }
+  const { valid, violations, unknown, counts, strength, directory } = await documentOf<
+    Verdict & { readonly directory: string }
   >(command);
   const plan = JSON.parse(readFileSync(join(directory, "plan.json"), "utf8")) as Plan;
   const found = violations.map((one) => ({
@@ -105,7 +102,6 @@ async function measureRun(args: readonly string[]): Promise<RunFigures> {
     confirmedFaults: strength.find(({ id }) => id === "confirmed_faults")?.value ?? 0,
     found: [...new Map(found.map((one) => [JSON.stringify(one), one])).values()],
     message: violations[0]?.message ?? unknown[0]?.message ?? null,
-    copies: synced_copies,
   };
 }
 
@@ -153,8 +149,7 @@ const store: Subject = {
   claim: "durable",
   flags: [`--cuts ${options.cuts}`],
 };
-const syncedStore: Subject = { ...store, table: "synced", flags: [...syncedFlags, "--nodes 3"] };
-const all = [store, syncedStore, ...(await Promise.all((await catalogue()).map(subjectsOf))).flat()];
+const all = [store, ...(await Promise.all((await catalogue()).map(subjectsOf))).flat()];
 const subjects = all.filter((one) => new RegExp(program.args[0] ?? "").test(nameOf(one)));
 if (subjects.length === 0) program.error("no row matches; --list prints all rows");
 

@@ -1,5 +1,4 @@
 // Fills the tables of docs/systems.md, bench/SYSTEMS.md and each system's README. People write the text around them.
-import { verdictNames } from "../../reports/index.js";
 import type { CatalogueEntry } from "../../system/index.js";
 import { filled } from "../filled.js";
 import { table } from "../table.js";
@@ -63,16 +62,6 @@ function powerTable(results: readonly Result[]): string {
   return table(["system", "settings", "claim", "cuts", "acknowledged", "lost", "unreadable", "broken clusters"], rows);
 }
 
-function syncedTable(results: readonly Result[]): string {
-  const disks = [0, 1, 2, 3];
-  const rows = results.map(({ run, ...subject }) => {
-    const { counted = [], not_found: notFound = "no trace" } = run?.copies ?? {};
-    const writes = disks.map((wanted) => counted.find(({ copies }) => copies === wanted)?.writes ?? "");
-    return [...subjectCells(subject), ...[...writes, notFound].map(String), verdictNames[`${run?.valid ?? "unknown"}`]];
-  });
-  return table(["system", "settings", "claim", ...disks.map((one) => `on ${one}`), "not found", "verdict"], rows);
-}
-
 export const systemsPage = (): string => filled("docs/systems.md", { faults: faultsBySystem() });
 
 export function resultsPage(): string {
@@ -90,7 +79,6 @@ export function resultsPage(): string {
     upgrades: runsTable(of("upgrades")),
     long: runsTable(of("long")),
     power: powerTable(of("power")),
-    synced: syncedTable(of("synced")),
     unknown: unknown.length === 0 ? "No run was unknown." : table(["run", "seed", "reason"], unknown),
   });
 }

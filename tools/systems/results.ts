@@ -1,7 +1,6 @@
 // The measurements behind bench/SYSTEMS.md. `npm run systems` adds to them, one run at a time.
 import { readFileSync, renameSync, writeFileSync } from "node:fs";
 import type { Validity } from "../../checker/index.js";
-import type { SyncedCopies } from "../../run/synced-copies/index.js";
 import type { PowerCutRow } from "./power-cuts.js";
 
 const file = "tools/systems/results.jsonl";
@@ -9,7 +8,7 @@ const file = "tools/systems/results.jsonl";
 /** One row of a table. */
 export interface Subject {
   /** `runs`: the experiments. `docker`: the defaults in containers. `long`: the preset `all`. */
-  readonly table: "runs" | "docker" | "upgrades" | "long" | "power" | "synced";
+  readonly table: "runs" | "docker" | "upgrades" | "long" | "power";
   readonly system: string;
   readonly version: string;
   readonly settings: string;
@@ -30,7 +29,6 @@ export interface RunFigures {
   readonly found: readonly { readonly class: string; readonly source: string | null }[];
   /** The first violation, or the first reason for unknown. */
   readonly message: string | null;
-  readonly copies?: SyncedCopies | undefined;
 }
 
 export type Result = Subject & {

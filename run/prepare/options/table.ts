@@ -4,18 +4,7 @@ import * as v from "valibot";
 import { consistencyModels, consistencyNamed, whyNoLevel } from "../../../checker/index.js";
 import { thresholdsPattern, versionsPattern } from "../../../cluster/index.js";
 import { canaryNames } from "../../canary/index.js";
-import {
-  choice,
-  duration,
-  number,
-  onOrOff,
-  orMax,
-  orPerNode,
-  text,
-  whole,
-  wholeUpTo,
-  type OptionType,
-} from "./types.js";
+import { choice, duration, number, orMax, orPerNode, text, whole, wholeUpTo, type OptionType } from "./types.js";
 
 /** The headings in `--help-all`, in order. */
 export const optionGroups = [
@@ -205,10 +194,6 @@ export const optionTable = {
   canary: {
     type: choice(canaryNames), group: "Self-test",
     help: "Falsify some answers in this way, to prove that the test can fail. The checker must then report a violation. See docs/test-strength.md.",
-  },
-  synced_copies: {
-    type: onOrOff, default: "off", group: "Checks and results",
-    help: "Count how many nodes have synced each write to disk by the time it is acknowledged. This makes a short run of local nodes without faults, and needs strace. See docs/durability.md.",
   },
   on_violation: {
     type: choice(["end", "continue", "freeze"]), default: "end", group: "Checks and results", inPlan: "sometimes",

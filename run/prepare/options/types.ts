@@ -8,8 +8,6 @@ export interface OptionType<Given, Stored = Given> {
   readonly placeholder: string;
   /** The limits, for people. */
   readonly allowed: string;
-  /** What the flag means without a value. If this is absent, the flag needs a value. */
-  readonly bare?: Given;
   /** Checks a value that a user gives. */
   readonly schema: v.GenericSchema<Given>;
   /**
@@ -101,9 +99,6 @@ export const choice = <const T extends string>(choices: readonly T[]): OptionTyp
   read: (input) => input,
   format: String,
 });
-
-/** `on` or `off`. The flag alone means `on`. */
-export const onOrOff: OptionType<"on" | "off"> = { ...choice(["on", "off"]), bare: "on" };
 
 const unchanged = (text: string): string => text;
 

@@ -1,0 +1,25 @@
+// A command or an option that was removed says in one line what replaces it.
+import { expect, test } from "vitest";
+import { folderWith, perform } from "./testing/perform.js";
+
+const powerCuts =
+  "--synced-copies was removed: use --nemesis power-cut, which also checks the trace of flushes (docs/durability.md)";
+
+test.each([
+  ["run --system etcd --synced-copies", powerCuts],
+  ["campaign --synced-copies=on", powerCuts],
+])("minos %s is refused with its substitute", async (line, message) => {
+  expect(await perform(line.split(" "))).toEqual({ code: 254, out: "", err: `minos: ${message}\n` });
+});
+
+test("a plan with the field of a removed option is refused with its substitute", async () => {
+  const { minos } = folderWith({ "old.yaml": "synced_copies: on" });
+
+  const { code, err } = await minos("run", "--plan", "old.yaml");
+
+  expect([code, err]).toEqual([254, `minos: old.yaml: ${powerCuts}\n`]);
+});
+
+test("the help names nothing that was removed", async () => {
+  expect((await perform(["run", "--help-all"])).out).not.toContain("synced");
+});

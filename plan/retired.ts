@@ -1,0 +1,14 @@
+// The commands and options that Minos no longer has. A script or a plan that still uses one is told in one line what
+// replaces it. The help does not list them.
+import { UsageError } from "../common/index.js";
+
+/** What to do instead, by the name as the user writes it. */
+const substitutes: ReadonlyMap<string, string> = new Map([
+  ["--synced-copies", "use --nemesis power-cut, which also checks the trace of flushes (docs/durability.md)"],
+]);
+
+/** Throws UsageError if `name` is a retired command, such as `minos serve`, or a retired flag. */
+export function assertNotRetired(name: string, messagePrefix = ""): void {
+  const substitute = substitutes.get(name);
+  if (substitute !== undefined) throw new UsageError(`${messagePrefix}${name} was removed: ${substitute}`);
+}
