@@ -4,6 +4,7 @@ import { appendFileSync, existsSync, mkdirSync, readFileSync } from "node:fs";
 import { dirname, join, resolve } from "node:path";
 import { parseArgs } from "node:util";
 import { messageOf, packageInfo } from "../common/index.js";
+import type * as Simulation from "../extensions/simulation/run/simulate-and-judge.js";
 import type * as Plans from "../plan/index.js";
 
 const help = `Usage: npm run bench -- presets --before DIR [options]
@@ -46,6 +47,8 @@ interface Result {
 
 async function simulate(checkout: string, mutant: string, seed: number): Promise<Omit<Result, "key">> {
   const plans = (await import(join(checkout, "plan", "index.ts"))) as typeof Plans;
+  const simulation = join(checkout, "extensions/simulation/run/simulate-and-judge.ts");
+  const { simulateAndJudge } = (await import(simulation)) as typeof Simulation;
   const load = { time_limit_ms: 30_000, rate_per_s: 50 };
   const options = { on: "simulation", nemesis: flags.nemesis, nodes: Number(flags.nodes), seed, ...load };
   const { plan, system } = await plans.prepareRun({
@@ -53,7 +56,7 @@ async function simulate(checkout: string, mutant: string, seed: number): Promise
     file: null,
   });
 
-  return plans.simulateAndJudge(plan, system).then(
+  return simulateAndJudge(plan, system).then(
     ({ verdict: { valid, summary } }) => ({ valid, summary }),
     (error: unknown) => ({ valid: null, summary: messageOf(error) }),
   );

@@ -4,8 +4,10 @@
 import { existsSync, readdirSync } from "node:fs";
 import { join, resolve, sep } from "node:path";
 import { parseArgs } from "node:util";
-import { checkTransactions, type IsolationLevel } from "../checker/index.js";
-import { holdsCobraLogs, readTransactions, type TransactionHistory } from "../history/index.js";
+import { checkTransactions } from "../extensions/transactions/check-transactions.js";
+import type { IsolationLevel } from "../checker/index.js";
+import { holdsCobraLogs, readTransactions } from "../extensions/formats/read-transactions.js";
+import type { TransactionHistory } from "../extensions/transactions/history/transaction-history.js";
 import { progress, table } from "./checker-text.js";
 import { registerHistory } from "./transaction-histories.js";
 import { machine, quantile, writePart } from "./results.js";

@@ -4,14 +4,18 @@ import { execFileSync } from "node:child_process";
 import { cpus } from "node:os";
 import { parseArgs } from "node:util";
 import { build } from "esbuild";
-import type { HuntBase } from "../campaign/index.js";
+import type { HuntBase } from "../extensions/simulation/hunt/hunt-plan.js";
 import type { Plan } from "../run/index.js";
 import { packageInfo } from "../common/index.js";
 import { machine, writePart } from "./results.js";
 
 // Measure the built code that users run, not the loader's version of the sources.
 const built = `${packageInfo().root}/dist/chunks/bench-simulation.js`;
-const parts = `export * from "./campaign/index.js"; export * from "./plan/index.js"; export * from "./run/index.js";`;
+const parts = `
+  export * from "./plan/index.js";
+  export * from "./extensions/simulation/hunt/hunt-plan.js";
+  export * from "./extensions/simulation/run/simulate.js";
+  export * from "./extensions/simulation/run/simulate-and-judge.js";`;
 await build({
   stdin: { contents: parts, resolveDir: packageInfo().root },
   outfile: built,
@@ -22,7 +26,10 @@ await build({
 });
 const { deterministicOf, huntPlan, simulate, simulateAndJudge, storedTest, systemNamed } = (await import(
   built
-)) as typeof import("../campaign/index.js") & typeof import("../plan/index.js") & typeof import("../run/index.js");
+)) as typeof import("../plan/index.js") &
+  typeof import("../extensions/simulation/hunt/hunt-plan.js") &
+  typeof import("../extensions/simulation/run/simulate.js") &
+  typeof import("../extensions/simulation/run/simulate-and-judge.js");
 
 const { values: flags } = parseArgs({
   options: {

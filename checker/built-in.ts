@@ -2,11 +2,11 @@
 // reads. Each wraps an algorithm from another folder in the `Checker` interface, and declares the name of its model, so
 // that `minos check` can judge the stored history of a run in the same way.
 import { transactionFunction, transactionModels, type TransactionModel } from "../history/index.js";
-import { checkDelivery } from "./checkers/delivery.js";
-import { checkDurability } from "./checkers/durability.js";
+import { checkDelivery } from "../extensions/objects/checkers/delivery.js";
+import { checkDurability } from "../extensions/transactions/durability.js";
 import { checkFailedButSeen } from "./checkers/failed-but-seen.js";
-import { checkFinalReads, checkIsolation } from "./checkers/isolation.js";
-import { checkMonotonicReads } from "./checkers/monotonic.js";
+import { checkFinalReads, checkIsolation } from "../extensions/transactions/isolation.js";
+import { checkMonotonicReads } from "../extensions/objects/checkers/monotonic.js";
 import { attemptsOf, leaderChanges, startOfPhase } from "./common/events.js";
 import { composeResults, resultsOf, type Checker } from "./common/checker.js";
 import { isWeaker } from "./common/consistency.js";
@@ -22,7 +22,7 @@ import { GrowingHistory } from "./linearizability/growing-history.js";
 import { checkLinearizability, type LinearizabilityResult } from "./linearizability/linearizability.js";
 import * as models from "./models/index.js";
 import { measureCorruptions } from "./strength/corruptions.js";
-import { checkWeaker, withModelsThatHold } from "./consistency/check-weaker.js";
+import { checkWeaker, withModelsThatHold } from "../extensions/weaker-models/checker/check-weaker.js";
 
 /**
  * Returns a checker which requires that each key behaves like a single copy of the model, and that each operation takes

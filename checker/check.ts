@@ -42,7 +42,7 @@ import { declarationOf, modelNamed, resolveModel } from "./models/index.js";
 import { problemOfInitial } from "./common/model-traits.js";
 import type { AnyModel } from "./common/model.js";
 import { withWarnings } from "./common/verdict.js";
-import { checkWeaker, withModelsThatHold } from "./consistency/check-weaker.js";
+import { checkWeaker, withModelsThatHold } from "../extensions/weaker-models/checker/check-weaker.js";
 
 export type { RecordedOperation };
 

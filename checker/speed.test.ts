@@ -5,7 +5,7 @@ import { nodeEvent } from "../history/testing/node-events.js";
 import { checkCrashes } from "./checkers/crash.js";
 import type { Verdict } from "./common/verdict.js";
 import { judge } from "./judge.js";
-import { lease } from "./objects/lease.js";
+import { lease } from "../extensions/objects/checkers/lease.js";
 import { endingBy, endNs, judged, noting, run, servingNothing, speeding, waitedOut } from "./testing/changed-runs.js";
 import { withEvent } from "./testing/changed-runs.js";
 import { wholeRun } from "./testing/run-events.js";

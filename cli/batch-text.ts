@@ -1,8 +1,7 @@
 // Prints the summary of a campaign or a hunt, and writes it to files. `minos merge` uses this too.
 import { join, resolve } from "node:path";
+import { canaryLines, canaryViolationLines } from "../extensions/canaries/canary-summary.js";
 import {
-  canaryLines,
-  canaryViolationLines,
   conclusionLines,
   confidenceLines,
   describeMissingShards,

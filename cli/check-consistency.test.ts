@@ -1,6 +1,7 @@
 // `minos check --consistency` and the library, on small histories whose verdict under each model is known.
 import { expect, test } from "vitest";
-import { check, checkTransactions, weakerModels } from "../checker/index.js";
+import { check, weakerModels } from "../checker/index.js";
+import { checkTransactions } from "../extensions/transactions/check-transactions.js";
 import { readHistory } from "../history/index.js";
 import { judgeDocument } from "../plan/index.js";
 import { exitCodeOf } from "../run/index.js";

@@ -12,10 +12,9 @@ import {
   openSource,
   OutOfMemory,
   readHistory,
-  readTransactions,
   readWithin,
-  holdsCobraLogs,
 } from "../history/index.js";
+import { readTransactions, holdsCobraLogs } from "../extensions/formats/read-transactions.js";
 import type { JudgeSettings } from "./judge-options.js";
 
 /** The result for one file. `judged` is null if the file is not a readable history. */

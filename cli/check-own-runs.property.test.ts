@@ -13,7 +13,7 @@ import {
   type Backend,
   type Test,
 } from "../library/index.js";
-import { canaryNames, withCanary, whyNotApplicable } from "../run/canary/index.js";
+import { canaryNames, withCanary, whyNotApplicable } from "../extensions/canaries/index.js";
 import { isNightly } from "../test/testing/cases.js";
 import { workloads } from "../workloads/index.js";
 import { workloadMutants } from "../workloads/testing/mutants.js";

@@ -5,7 +5,7 @@
 // here and becomes one of the documented exit codes. process.ts handles what belongs to the process, such as signals.
 import { Command, CommanderError } from "commander";
 import { packageInfo, unknownName } from "../common/index.js";
-import { contextVariable } from "../kubernetes/index.js";
+import { contextVariable } from "../extensions/kubernetes/index.js";
 import { exitCodes, moduleErrorOf, type ExitCode } from "../run/index.js";
 import { addExamples } from "./examples.js";
 import { printError } from "./print-error.js";

@@ -2,11 +2,11 @@
 // run-end.ts has the shorter form with which a run ends.
 import { asWritten } from "../history/index.js";
 import { plural } from "../common/index.js";
-import { canaryOf } from "../run/canary/index.js";
+import { canaryOf } from "../extensions/canaries/index.js";
 import type { Run } from "../run/index.js";
 import { describeMeasure, type MeasureBound, type MeasureId, type Verdict, type Violation } from "../checker/index.js";
 import { isolationOf, meaningOf, ownerSentences, stillHolding } from "../reports/index.js";
-import { counterexampleLines, levelLines } from "./isolation-text.js";
+import { counterexampleLines, levelLines } from "../extensions/transactions/isolation-text.js";
 import type { Terminal } from "./terminal.js";
 
 const maxViolations = 5;

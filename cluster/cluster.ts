@@ -9,7 +9,7 @@ import type { Interceptors, Threads } from "./real/interceptor/contract.js";
 import type { ExpectedExits } from "./expected-exits.js";
 import type { Address, NodeName } from "./names.js";
 import type { AdminActions } from "./admin-actions.js";
-import type { OutsideService } from "./outside-service/service.js";
+import type { OutsideService } from "../extensions/applications/outside-service/service.js";
 import type { Traffic } from "./traffic.js";
 import type * as parts from "./parts.js";
 import type { ClusterPlan } from "./plan.js";

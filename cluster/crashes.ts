@@ -11,7 +11,7 @@
 //    fault can strike just before them (cluster/real/interceptor/). The run is unknown.
 // 6. The node has started with network state that Minos could not reset, such as an old socket at its port. The run is
 //    unknown, and a suspect unless the node's last words name such an obstacle.
-// 7. The node has given up over a connection that Minos had refused it (kubernetes/firewall/). The run is unknown.
+// 7. The node has given up over a connection that Minos had refused it (extensions/kubernetes/firewall/). The run is unknown.
 //
 // `ExpectedExits` (expected-exits.ts) gathers the evidence.
 import { constants } from "node:os";

@@ -130,7 +130,7 @@ export interface NodeOutput {
   readonly answers: readonly { readonly connection: number; readonly response: unknown }[];
 }
 
-/** A node's protocol state, for the invariants that a simulation checks (cluster/simulation/invariants.ts). */
+/** A node's protocol state, for the invariants that a simulation checks (extensions/simulation/cluster/invariants.ts). */
 export interface NodeInspection {
   readonly group: number;
   /** Grows with each change of the group's members. */

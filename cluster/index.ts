@@ -1,7 +1,7 @@
 // The contracts between Minos and what it tests. `System` and `Client` describe a system.
 // `Cluster` says where it runs and which faults are possible there.
 //
-// cluster/simulation/, cluster/local/ and docker/ implement `Cluster` and pass the suites in `cluster/testing`.
+// extensions/simulation/cluster/, cluster/local/ and docker/ implement `Cluster` and pass the suites in `cluster/testing`.
 // This folder also holds the helpers that they share.
 export * from "./clients/ask-status.js";
 export * from "./clients/asking/pooled-requester.js";
@@ -65,10 +65,8 @@ export * from "./real/own-files.js";
 export * from "./real/ownership.js";
 export * from "./relay/operation.js";
 export * from "./relay/relay.js";
-export { isHitOfRequest, RequestKinds } from "./requests/kinds.js";
-export * from "./requests/segments.js";
-export * from "./requests/service-relay.js";
-export { RequestTrace } from "./requests/trace.js";
+export * from "../extensions/applications/requests/segments.js";
+export * from "../extensions/applications/requests/service-relay.js";
 export * from "./runtime.js";
 export * from "./real/status-sampler.js";
 export * from "./secret-options.js";
@@ -87,14 +85,9 @@ export * from "./clients/large-values.js";
 export * from "./clients/rule.js";
 export * from "./clients/signature.js";
 export * from "./clients/stored-value.js";
-export * from "./clients/watching.js";
+export * from "../extensions/streams/watch/watching.js";
 export { Turns, turns } from "./turns.js";
 export * from "./unsupported-fault.js";
-export type { ServiceFault } from "./outside-service/desk.js";
-export type { Entrance } from "./outside-service/entrance.js";
-export type { ProviderSettings } from "./outside-service/ledger.js";
-export { problemOfRoutes, type RouteRules } from "./outside-service/routes.js";
-export { needsOutsideService, serviceUrlVariable, type OutsideService } from "./outside-service/service.js";
 export * from "./pods.js";
 export * from "./traffic.js";
 export * from "./packet-filter/filter.js";

@@ -7,10 +7,10 @@ import type { Client } from "./client.js";
 import type { DamagedFile } from "./damage.js";
 import type { MemberChange, RemovedNode } from "./membership.js";
 import type { DirectedLink, NodeName } from "./names.js";
-import type { ServiceRelay } from "./requests/service-relay.js";
+import type { ServiceRelay } from "../extensions/applications/requests/service-relay.js";
 import type { DiskFile } from "./system.js";
 import type { NotReset, PowerCutRecord } from "../history/index.js";
-import type { RequestTrace } from "./requests/trace.js";
+import type { RequestTrace } from "../extensions/applications/requests/trace.js";
 
 export interface Processes {
   start(node: NodeName): Promise<void>;

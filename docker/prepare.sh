@@ -10,7 +10,7 @@
 #                 binaries, and kubernetes-validate. Debian lacks Kafka and MongoDB: after `npm ci`,
 #                 `minos systems NAME --install` installs them
 #   --system      also the packages for this one system, such as etcd; it may be repeated
-#   --kubernetes  also the programs of the Kubernetes that tests and `npx tsx kubernetes/testing/main.ts` start;
+#   --kubernetes  also the programs of the Kubernetes that tests and `npx tsx extensions/kubernetes/testing/main.ts` start;
 #                 it starts nothing, and needs micromamba
 #   --shellcheck  also ShellCheck, for tools/check-scripts.sh
 #   --bin-dir     where toxiproxy-server, kubelet and kubernetes-validate go (default: ~/.local/bin)

@@ -2,7 +2,8 @@
 import { expect, test } from "vitest";
 import { createRandom } from "../common/index.js";
 import { cases } from "../test/testing/cases.js";
-import { MalformedHistory, readHistory, readTransactions } from "./index.js";
+import { MalformedHistory, readHistory } from "./index.js";
+import { readTransactions } from "../extensions/formats/read-transactions.js";
 
 const call = '{"type":"invoke","process":0,"f":"txn","value":[["r","x",null],["w","y",1]]}';
 const answer = (value: string): string => `{"type":"ok","process":0,"f":"txn","value":${value}}`;

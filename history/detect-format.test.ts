@@ -1,7 +1,8 @@
 // The format of a file follows from its events, whatever their strings, stack traces and comments quote.
 import { expect, test } from "vitest";
 import { detectFormat } from "./detect-format.js";
-import { readHistory, readTransactions } from "./index.js";
+import { readHistory } from "./index.js";
+import { readTransactions } from "../extensions/formats/read-transactions.js";
 import { memorySource } from "./source.js";
 
 /** For each format, a file with one operation, in which `quote` stands as the text of an error or a note. */

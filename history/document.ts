@@ -5,7 +5,7 @@ import type { FieldMeaning } from "./meaning/fields.js";
 import type { MalformedHistory } from "./malformed.js";
 import type { JsonValue, Operation } from "./operation.js";
 import type { History } from "./table/history.js";
-import type { TransactionHistory } from "./transactions/transaction-history.js";
+import type { TransactionHistory } from "../extensions/transactions/history/transaction-history.js";
 
 /**
  * The formats that Minos reads.

@@ -36,7 +36,7 @@ export const callResults = ["carried-out", "repeat", "refused", "lookup", "rejec
 /** Whether HTTP defines that the same request with this method may be repeated (RFC 9110, section 9.2.2). */
 export const isIdempotentMethod = (method: string): boolean => method === "PUT" || method === "DELETE";
 
-/** The ways in which a fault disturbs the calls to the outside service. cluster/outside-service/desk.ts explains them. */
+/** The ways in which a fault disturbs the calls to the outside service. extensions/applications/outside-service/desk.ts explains them. */
 export const serviceTroubles = ["lose-answer", "refuse", "hold", "throttle", "fail-after"] as const;
 export type ServiceTrouble = (typeof serviceTroubles)[number];
 

@@ -7,7 +7,7 @@ import { gzipSync } from "node:zlib";
 import { expect, onTestFinished, test } from "vitest";
 import { openSource, gunzipIfPacked } from "./open-source.js";
 import { readHistory } from "./read-history.js";
-import { readTransactions } from "./read-transactions.js";
+import { readTransactions } from "../extensions/formats/read-transactions.js";
 import { bytesOf, memorySource, partsOf } from "./source.js";
 
 const history = (f: string, value: string) =>

@@ -4,7 +4,7 @@ import type { TextPlace } from "./document.js";
 import { MalformedHistory } from "./malformed.js";
 import type { Operation, TimeNs } from "./operation.js";
 import { guardLimits } from "./read-file.js";
-import { transactionFunction } from "./transactions/micro-operation.js";
+import { transactionFunction } from "./micro-operation.js";
 
 interface OpenCall {
   readonly event: InvokeEvent;

@@ -2,11 +2,11 @@
 import { assertUtf8 } from "./decode.js";
 import { detectFormat } from "./detect-format.js";
 import { historyFormats, type HistoryDocument, type ReadOptions } from "./document.js";
-import { readJepsen } from "./jepsen/read-jepsen.js";
+import { readJepsen } from "../extensions/formats/jepsen/read-jepsen.js";
 import { readJsonLines } from "./jsonl.js";
 import { MalformedHistory, orMalformed } from "./malformed.js";
 import { gunzipIfPacked } from "./open-source.js";
-import { readPorcupine } from "./porcupine/read-porcupine.js";
+import { readPorcupine } from "../extensions/formats/porcupine/read-porcupine.js";
 import { bytesOf, memorySource, type Source } from "./source.js";
 import { assertOptionsUsed } from "./unused-options.js";
 

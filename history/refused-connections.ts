@@ -1,4 +1,4 @@
-// The record of a connection that the firewall of a pod has refused (kubernetes/firewall/), and the words for it.
+// The record of a connection that the firewall of a pod has refused (extensions/kubernetes/firewall/), and the words for it.
 import { escapeRegExp } from "./secrets.js";
 
 export type RefusedConnection = {

@@ -1,6 +1,6 @@
 // In a run with several workloads, the keys of each begin with a prefix of its own, which the header names.
 import type { JsonValue, Operation } from "./operation.js";
-import { transactionFunction } from "./transactions/micro-operation.js";
+import { transactionFunction } from "./micro-operation.js";
 
 type Request = Pick<Operation, "function" | "key" | "input">;
 

@@ -2,7 +2,13 @@
 //
 // The suite exports this same file as `minos-suite/checker`, so a project needs only one of the two packages. With both,
 // it would hold two copies of classes such as `MalformedHistory`, and `instanceof` would tell them apart.
-export { check, checkSet, checkTransactions } from "../checker/index.js";
+export { check } from "../checker/index.js";
+export { checkSet } from "../extensions/objects/checkers/set.js";
+export {
+  checkTransactions,
+  type CheckTransactionsOptions,
+  type RecordedTransaction,
+} from "../extensions/transactions/check-transactions.js";
 export type {
   Checker,
   CheckOptions,
@@ -10,6 +16,7 @@ export type {
   LinearizabilityResult,
   RecordedOperation,
 } from "../checker/index.js";
-export type { CheckTransactionsOptions, RecordedTransaction, TransactionResult } from "../checker/index.js";
+export type { TransactionResult } from "../extensions/transactions/checker/result.js";
 export { defineModel, replay, type AnyModel, type ModelDefinition, type OperationOf } from "../checker/index.js";
-export { MalformedHistory, readHistory, readTransactions } from "../history/index.js";
+export { MalformedHistory, readHistory } from "../history/index.js";
+export { readTransactions } from "../extensions/formats/read-transactions.js";

@@ -12,7 +12,7 @@ export type { AdminActionSite, AdminAction, UpgradeStep } from "../cluster/index
 export type { Client, ClientAnswer, ClientHooks, ClientInvocation } from "../cluster/index.js";
 export { describeClient, runningSystem, withClient, type DescribedClient } from "../cluster/clients/command/index.js";
 export { compose, type ComposeOptions } from "../docker/compose/index.js";
-export { kubernetes, type KubernetesOptions } from "../kubernetes/index.js";
+export { kubernetes, type KubernetesOptions } from "../extensions/kubernetes/index.js";
 export { docker } from "../docker/backend.js";
 export { local } from "../cluster/local/backend.js";
 export {
@@ -24,7 +24,7 @@ export {
   type Schedule,
   type Trial,
 } from "../nemesis/index.js";
-export { simulatedSystem, simulation } from "../cluster/simulation/index.js";
+export { simulatedSystem, simulation } from "../extensions/simulation/cluster/index.js";
 export { store } from "../system/index.js";
 export { builtInWorkloads as workloads, combineWorkloads, defineWorkload } from "../workloads/index.js";
 export type { Workload, WorkloadDefinition } from "../workloads/index.js";

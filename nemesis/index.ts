@@ -16,7 +16,6 @@ export * from "./executors/confirming.js";
 export * from "./generators/index.js";
 export { toleratedKinds } from "./faults/clocks.js";
 export { ampleTimeLimitMs, drawSchedule, whyNoFaults, type HuntNemesis, type Nemesis } from "./generators/nemesis.js";
-export { timeForElectionMs } from "./families/candidates.js";
 export { isFavourite } from "./families/common/favourites.js";
 export { familyNames } from "./families/index.js";
 export type { FaultFamily } from "./families/common/family.js";
@@ -24,8 +23,6 @@ export { nodesRestartedBy } from "./families/restarts.js";
 export { tiersOf } from "./faults/view.js";
 export { exploredFamilies } from "./draw/mix.js";
 export { whyUnable } from "./families/common/fit.js";
-export { outlineOfHunt, type HuntShape } from "./generators/hunt/nemesis.js";
-export { programKinds } from "./generators/alternating.js";
 export * from "./schedule.js";
 export { warmUpMs, type BurstOf, type TimeForChecks, type TrialHooks } from "./executors/trials.js";
 export * from "./parse.js";
@@ -42,8 +39,6 @@ export { damageKinds } from "./faults/disk-damage.js";
 export * from "./scenes.js";
 export { TransitionWatch } from "./transitions/watch.js";
 export { countTransitions, type TransitionCount, type TransitionCounts } from "./transitions/counts.js";
-export { electionsPerRound, roughOptions, defaultElectionMs, type RoughOptions } from "./generators/rough/rounds.js";
-export { WorldHost } from "./executors/simulated/world-host.js";
 export {
   observationOfLinks,
   observationOfNodes,

@@ -11,7 +11,7 @@
 // or killed, and the previous target returns. Its variant `leads-twice` continues until the first leader leads again.
 //
 // No scene is written for one particular bug. This file defines their fields in a plan, and
-// `nemesis/generators/hunt/scenes.ts` draws them.
+// `extensions/simulation/nemesis/scenes.ts` draws them.
 import * as v from "valibot";
 import type { JsonValue } from "../history/index.js";
 import * as fields from "./faults/fields.js";

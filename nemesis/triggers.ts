@@ -2,8 +2,8 @@
 // kills a node right after it has sent a Paxos promise, to see whether the promise was on disk. Such a window lasts
 // about a millisecond, so a fault at a random time would miss it.
 //
-// No trigger is written for one particular bug. `nemesis/generators/hunt/triggers.ts` draws them for the simulation,
-// and `nemesis/generators/rough/patterns.ts` for Maelstrom programs.
+// No trigger is written for one particular bug. `extensions/simulation/nemesis/triggers.ts` draws them for the simulation,
+// and `extensions/maelstrom/rough/patterns.ts` for Maelstrom programs.
 import * as v from "valibot";
 import { diskFaults, type DirectedLink, type NodeName } from "../cluster/index.js";
 import type { JsonValue } from "../history/index.js";

@@ -8,10 +8,10 @@ import {
   linearizable,
   modelNames,
   monotonicReads,
-  objectModels,
-  validateMonotonicOperation,
   type Checker,
 } from "../checker/index.js";
+import { objectModels } from "../extensions/objects/checkers/index.js";
+import { validateMonotonicOperation } from "../extensions/objects/checkers/monotonic.js";
 import { transactionModels, type HeaderWorkload } from "../history/index.js";
 import { workloads } from "../workloads/index.js";
 import * as extensionExports from "./extensions.js";

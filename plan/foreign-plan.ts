@@ -3,9 +3,9 @@
 // rights. So Minos validates such a file as strictly as a handwritten plan file, and runs code that it names only with
 // `--allow-code` (docs/security.md).
 import * as v from "valibot";
-import { namedContext } from "../kubernetes/index.js";
+import { namedContext } from "../extensions/kubernetes/index.js";
 import { parseSchedule } from "../nemesis/index.js";
-import { parseSettings, settingsOption } from "../cluster/simulation/index.js";
+import { parseSettings, settingsOption } from "../extensions/simulation/cluster/index.js";
 import { bugOf } from "../system/index.js";
 import { UsageError, orUsageError } from "../common/index.js";
 import {

@@ -40,7 +40,6 @@ export { entryNamed, installClient, installDebian } from "./sources/catalogue.js
 export { givenOptions, needsOf, assertKnownNames, type PlanRequest } from "./request.js";
 export { rerunLine, rerunOfStored, withRelativePaths } from "./rerun.js";
 export { parseSettingPairs } from "./settings.js";
-export { historyHash, simulateAndJudge, type JudgedSimulation } from "./simulate-and-judge.js";
 export { moduleAdvice } from "./sources/advice.js";
 export { huntsInSimulation, sourceOf } from "./sources/index.js";
 export { isModule, isPath } from "./sources/paths.js";

@@ -5,14 +5,8 @@ import { isWeaker } from "../checker/index.js";
 import type { Backend } from "../cluster/index.js";
 import { unknownName } from "../common/index.js";
 import { type SystemWithParts } from "../run/index.js";
-import {
-  combineWorkloads,
-  fittingWorkload,
-  ruleName,
-  ruleWorkload,
-  workloads,
-  type Workload,
-} from "../workloads/index.js";
+import { combineWorkloads, fittingWorkload, workloads, type Workload } from "../workloads/index.js";
+import { ruleName, ruleWorkload } from "../extensions/applications/rule/workload.js";
 import { familyNames, faults, kindsWith, presetNames, type Nemesis } from "../nemesis/index.js";
 import * as backends from "./backends.js";
 

@@ -7,7 +7,7 @@ import { nameInMessages } from "../cluster/index.js";
 import { isWeaker } from "../checker/index.js";
 import type { System } from "../cluster/index.js";
 import { transactionFunction } from "../history/index.js";
-import { withCanary, onViolationOf, whyNotApplicable } from "../run/canary/index.js";
+import { withCanary, onViolationOf, whyNotApplicable } from "../extensions/canaries/index.js";
 import { faults, schedule, huntNemesisName, parseFaults, triggersAndScenesOf, type Nemesis } from "../nemesis/index.js";
 import { UsageError } from "../common/index.js";
 import {
@@ -23,7 +23,8 @@ import {
   type SystemWithParts,
   type CompleteTest,
 } from "../run/index.js";
-import { formOf, hasTransactions, withDefaultOptions, type Workload } from "../workloads/index.js";
+import { formOf } from "../extensions/objects/workloads/native/form.js";
+import { hasTransactions, withDefaultOptions, type Workload } from "../workloads/index.js";
 import { backendNamed, defaultWorkloadOf, workloadNamed, nemesisNamed, type ClusterSettings } from "./names.js";
 import { givenOptions, type PlanRequest } from "./request.js";
 import { controlRunOf, provenanceOf } from "./rerun.js";

@@ -1,5 +1,7 @@
 // Decodes what a report shows, so that Node.js can tell the same story and show the same log as the page.
-import { effectsIn, effectsModel, oncePerPeriod } from "../checker/index.js";
+import { effectsIn } from "../extensions/applications/effects/submissions.js";
+import { effectsModel } from "../extensions/applications/effects/checker.js";
+import { oncePerPeriod } from "../extensions/applications/schedule/schedule.js";
 import { filter, History } from "../history/index.js";
 import { encodePayload, type StreamedReport } from "./encode-payload.js";
 import { PackedHistory } from "./encoding/pack-events.js";
@@ -8,9 +10,9 @@ import type { LogTable } from "./logs/entries.js";
 import { logTableOf } from "./logs/table.js";
 import { decodeRun, type Run } from "./viewer/src/run.js";
 import { sceneOf } from "./story/scene.js";
-import { withStoppedRequests } from "./way/stopped-requests.js";
+import { withStoppedRequests } from "../extensions/applications/way/stopped-requests.js";
 import { storyOf, type Story } from "./story/story.js";
-import { withWayOfId } from "./way/follow.js";
+import { withWayOfId } from "../extensions/applications/way/follow.js";
 
 export interface DecodedReport {
   readonly run: Run;

@@ -20,7 +20,7 @@ import { gatherNodes, sinceLoad, type ReportStatusSample } from "./nodes.js";
 import { EventPacker, PackedHistory, type PackedEvents } from "./encoding/pack-events.js";
 import { payloadVersion, type ExactTimes, type ReportSubject } from "./payload.js";
 import type { Payload, PayloadVerdict, RecordedFile, ReportPlan } from "./payload.js";
-import { buildDiagram } from "./trace/diagram.js";
+import { buildDiagram } from "../extensions/simulation/trace/diagram.js";
 
 /** Everything that a report shows. */
 export interface ReportInput<Events = ReadonlyList<HistoryEvent>> {

@@ -10,10 +10,6 @@ export type { CanaryRow } from "./campaign-sections.js";
 export { issueParagraphs, markdownList } from "./issue.js";
 export { drawPicture } from "./picture/picture.js";
 export { findChromium, writePng } from "./picture/png.js";
-export { findBreaches } from "./trace/breaches.js";
-export { buildDiagram } from "./trace/diagram.js";
-export { filterTrace, type TraceFilter } from "./trace/filter.js";
-export { traceText } from "./trace/text.js";
 export {
   describeFurtherViolations,
   figuresOf,

@@ -17,7 +17,7 @@ import { faultsDuring, targetText, type Span } from "./viewer/src/faults.js";
 import { letter, plural, seconds } from "./viewer/src/format.js";
 import { describeOperation } from "./viewer/src/describe-operation.js";
 import { badgeOf, coreOf, operationOf, describeClient, type Run } from "./viewer/src/run.js";
-import { mermaidOf } from "./way/mermaid.js";
+import { mermaidOf } from "../extensions/applications/way/mermaid.js";
 
 /** The description of each kind of fault, by its name. */
 type FaultKinds = ReadonlyMap<string, { readonly description: string }>;

@@ -17,7 +17,7 @@ import type { Measure, MeasureDescription, Verdict } from "../checker/index.js";
 import type { StoredSchedule } from "../nemesis/index.js";
 import type { Dictionaries } from "./encoding/columns.js";
 import type { NodeSeries } from "./nodes.js";
-import type { Diagram } from "./trace/diagram.js";
+import type { Diagram } from "../extensions/simulation/trace/diagram.js";
 
 export const payloadVersion = 6;
 /**

@@ -46,7 +46,6 @@ export type { RunAddresses } from "./execute/real/runtime.js";
 export { runIdOf } from "./run-folder.js";
 export type { RunOptions } from "./run-options.js";
 export { run, runWith, type Run } from "./run.js";
-export { simulate, type SimulatedRun } from "./simulated/simulate.js";
 export {
   assertNotOutdated,
   codeOfDamage,

@@ -30,7 +30,7 @@ import { isPrepared, type PreparedTest, type Test } from "./prepare/test.js";
 import { noProgress, silentObserver, type RunObserver } from "./progress.js";
 import { RunFolder } from "./run-folder.js";
 import type { RunInput, RunOptions } from "./run-options.js";
-import { describeSpeed, storeSimulatedFiles } from "./simulated/node-files.js";
+import { describeSpeed, storeSimulatedFiles } from "../extensions/simulation/run/node-files.js";
 import { trimData, writeJson, type RunDirectory } from "./stored-runs/results-folder.js";
 
 /** What `run` resolves to. */

@@ -1,7 +1,7 @@
 // Every checker that a run can use can be asked of a file, under the name of its workload.
 import { expect, test } from "vitest";
 import { folderWith, perform } from "../cli/testing/perform.js";
-import { programWorkloads } from "../maelstrom/workloads/registry.js";
+import { programWorkloads } from "../extensions/maelstrom/workloads/registry.js";
 import { checkerOfModel, checkerOfWorkload, modelChoices, modelOfChoice } from "../plan/index.js";
 import { workloads } from "../workloads/index.js";
 

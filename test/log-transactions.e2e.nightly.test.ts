@@ -6,7 +6,7 @@ import { join, resolve } from "node:path";
 import { createInterface } from "node:readline";
 import { expect, onTestFinished, test } from "vitest";
 import { createRandom, messageOf } from "../common/index.js";
-import { TransactionalLog, type Bug } from "../workloads/log/testing/transactional-log.js";
+import { TransactionalLog, type Bug } from "../extensions/streams/log/testing/transactional-log.js";
 import { lenientPlan, lenientRequirements, minos, temporaryFolder } from "./testing/minos.js";
 
 const { operations_per_node: _, ...requirements } = lenientRequirements;
@@ -35,7 +35,7 @@ async function serve(bug?: Bug): Promise<number> {
 
 async function runAgainst(port: number, ...flags: readonly string[]) {
   const cwd = temporaryFolder();
-  const client = `python3 ${resolve("workloads/log/testing/transactional-client.py")} ${port}`;
+  const client = `python3 ${resolve("extensions/streams/log/testing/transactional-client.py")} ${port}`;
   const size = ["--concurrency", "4", "--keys", "2", "--time-limit", "3s", "--operation-timeout", "10s"];
   const args = ["run", "--client", client, "--nemesis", "none", ...size, ...lenientPlan({ requirements }), ...flags];
   const { code, out, err } = await minos(args, { cwd });

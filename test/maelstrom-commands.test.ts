@@ -2,7 +2,7 @@
 import { Command, Option } from "commander";
 import { expect, test } from "vitest";
 import { optionsFrom } from "../cli/run-options.js";
-import { register } from "../maelstrom/command.js";
+import { register } from "../extensions/maelstrom/command.js";
 import { prepareRun } from "../plan/index.js";
 import { exitCodes, type CommandHost, type Plan } from "../run/index.js";
 import { flatFaultsOf } from "./testing/schedules.js";

@@ -4,8 +4,8 @@ import { readFileSync } from "node:fs";
 import { expect, test } from "vitest";
 import { judge } from "../checker/index.js";
 import type { HistoryEvent } from "../history/index.js";
-import { recordedMistakes } from "../maelstrom/checkers/checkers.js";
-import { programWorkloads } from "../maelstrom/workloads/registry.js";
+import { recordedMistakes } from "../extensions/maelstrom/checkers/checkers.js";
+import { programWorkloads } from "../extensions/maelstrom/workloads/registry.js";
 import { mistakes } from "./testing/maelstrom-mistakes.js";
 
 test.each(mistakes)("%s: the verdict on a recorded history names the node's mistake", (workload, message) => {

@@ -29,7 +29,7 @@ test("the other workflows, the templates and the image name the release of the n
 
   expect(files.filter((path) => releasesIn(path).length > 0)).toEqual(
     expect.arrayContaining([
-      "campaign/jobs/github.ts",
+      "extensions/jobs/github.ts",
       "docker/minos/Dockerfile",
       "examples/workflows/pull-request.yml",
     ]),

@@ -20,7 +20,7 @@ function folder(): string {
 test.each([
   ["the built-in proxy is bundled", "cluster/toxiproxy/build.ts", "bundleProxyServer()"],
   ["a module in TypeScript is loaded", "plan/load-module.ts", "exportsOf(file, file)"],
-  ["a Maelstrom node in TypeScript is read", "maelstrom/guest/code/source.ts", "readSource(file)"],
+  ["a Maelstrom node in TypeScript is read", "extensions/maelstrom/guest/code/source.ts", "readSource(file)"],
 ])("%s after the first working folder is removed", async (_, source, call) => {
   const first = folder();
   const second = folder();

@@ -26,5 +26,5 @@ build() {
 build cluster/real/boot/program/boot
 build cluster/real/exits/program/exits
 build cluster/real/os/program/sockets
-build cluster/requests/program/capture
+build extensions/applications/requests/program/capture
 build docker/compose/links/program/late

@@ -172,7 +172,7 @@ test.each([
   ["const isOwn = ({ client }: Plan) => client !== undefined", "client"],
   ["kinds.some(({ compose }) => compose)", "compose"],
 ])("only a source may say %s", (code, name) => {
-  const sources = { "plan/sources/a.ts": code, "maelstrom/source.ts": code };
+  const sources = { "plan/sources/a.ts": code, "extensions/maelstrom/source.ts": code };
   const root = tree({ ...sources, "cli/a.ts": `\n${code}`, "cli/a.test.ts": code });
   expect(checkTree(root, names).problems).toEqual([`cli/a.ts:2: only a source may read "${name}": ask sourceOf(plan)`]);
 });
@@ -185,8 +185,8 @@ test.each(["lane.client", "const { client } = ports", "run({ program, compose })
 test("only one line outside of a removable folder may import it", () => {
   const root = tree({
     "plan/a.ts": values("../maelstrom/index.js"),
-    "plan/b.ts": 'import type { X } from "../maelstrom/index.js";\n',
-    "maelstrom/index.ts": values("./parts.js"),
+    "plan/b.ts": 'import type { X } from "../extensions/maelstrom/index.js";\n',
+    "extensions/maelstrom/index.ts": values("./parts.js"),
   });
   expect(checkTree(root, names).problems).toEqual([
     "plan/b.ts:1: only one line may import maelstrom/, and plan/a.ts:1 does",

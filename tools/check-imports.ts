@@ -12,6 +12,10 @@ import { parseSync, Visitor, type ParseResult } from "oxc-parser";
 import { comparedNames, sourceOptionsRead, type Names } from "./compared-names.js";
 import {
   asksSource,
+  extensionOf,
+  isEntry,
+  isList,
+  stillImported,
   isTest,
   knowsNames,
   pureFolders,
@@ -73,7 +77,8 @@ const targetOf = (path: string, { specifier }: ImportFound): string =>
 const isOfViewer = (path: string): boolean => path.startsWith("reports/viewer/");
 
 const innermostFirst = Object.keys(modules).toSorted((one, other) => other.length - one.length);
-const moduleOf = (path: string): string => innermostFirst.find((module) => path.startsWith(`${module}/`)) ?? "";
+const moduleOf = (path: string): string =>
+  /^extensions\/[^/]+(?=\/)/.exec(path)?.[0] ?? innermostFirst.find((module) => path.startsWith(`${module}/`)) ?? "";
 
 const stageOf = (path: string): string | undefined => Object.keys(stages).find((stage) => path.startsWith(stage));
 
@@ -99,6 +104,15 @@ function problemWith(path: string, found: ImportFound): string | null {
   const target = targetOf(path, found);
   if (pure !== undefined && !target.startsWith(pure))
     return `${pure} is pure and may import nothing outside itself ("${target}")`;
+  if (isList(target))
+    return isEntry(path) || module === "bench" ? null : "only an entry may import the lists of extensions";
+
+  const extension = extensionOf(target);
+  if (extension !== undefined && extension !== extensionOf(path)) {
+    const isAllowed = module === "bench" || extensionOf(path) !== undefined || stillImported.includes(extension);
+    return isAllowed ? null : `the base may not import the extension ${extension}`;
+  }
+
   const targetModule = moduleOf(target);
   if (targetModule === module) return problemBetweenStages(path, target);
   if (modules[targetModule] === undefined) return `"${target}" is in no module`;
@@ -127,7 +141,7 @@ export function checkTree(
   names: Names,
 ): { readonly files: number; readonly problems: readonly string[] } {
   const present = new Set(readdirSync(root));
-  const files = Object.keys(modules)
+  const files = [...Object.keys(modules), "extensions"]
     .filter((module) => present.has(module))
     .flatMap((module) => sourceFiles(root, module));
   const problems: string[] = [];
@@ -172,7 +186,7 @@ interface Edge {
 /** The imports between the folders of one module. The files that these folders share do not count. */
 function betweenFolders(edges: readonly Edge[]): readonly Edge[] {
   return edges.flatMap((edge) => {
-    if (isOfViewer(edge.from)) return [];
+    if (isOfViewer(edge.from) || edge.from.startsWith("extensions/")) return [];
     const module = moduleOf(edge.from);
     if (module !== moduleOf(edge.to)) return [];
     const [from, to] = [edge.from, edge.to].map((path) => new RegExp(`^${module}/[^/]+(?=/)`).exec(path)?.[0]);

@@ -6,7 +6,7 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { fieldOf, type JsonValue } from "../history/index.js";
-import { verdictOfSteps, type OperationRow } from "../workloads/watch/testing/listed.js";
+import { verdictOfSteps, type OperationRow } from "../extensions/streams/watch/testing/listed.js";
 
 /** A literal becomes an object or a list, a call becomes the list of its name and arguments, and a name a text. */
 function parse(tokens: string[]): JsonValue {

@@ -4,7 +4,7 @@ import { capabilitiesOf, nodeNames } from "../cluster/index.js";
 import { createDockerCluster } from "../docker/index.js";
 import { createLocalCluster } from "../cluster/local/index.js";
 import { builtInKinds } from "../nemesis/index.js";
-import { SimulatedCluster } from "../cluster/simulation/index.js";
+import { SimulatedCluster } from "../extensions/simulation/cluster/index.js";
 import { tinySystem } from "../test/tiny-system/description.js";
 
 /** A stand-in that has the same capabilities as the store. */

@@ -19,8 +19,8 @@ import { tmpdir } from "node:os";
 import { basename, dirname, join, resolve } from "node:path";
 import { parse } from "yaml";
 import { messageOf } from "../common/index.js";
-import { readManifests } from "../kubernetes/manifests/read.js";
-import { consents } from "../kubernetes/manifests/types.js";
+import { readManifests } from "../extensions/kubernetes/manifests/read.js";
+import { consents } from "../extensions/kubernetes/manifests/types.js";
 import { table } from "./table.js";
 
 interface Expected {

@@ -20,7 +20,6 @@ const belowPlan = [
   "checker",
   "cluster",
   "cluster/toxiproxy",
-  "cluster/simulation",
   "cluster/local",
   "cluster/clients/command",
   "workloads",
@@ -28,10 +27,8 @@ const belowPlan = [
   "system",
   "docker",
   "docker/compose",
-  "kubernetes",
   "reports",
   "run",
-  "run/canary",
 ];
 
 /** Every module may import this one, so no row names it. */
@@ -44,30 +41,43 @@ export const modules: Readonly<Record<string, Module>> = {
   checker: { may: value("history") },
   cluster: { may: { ...value("history"), ...type("checker") } },
   "cluster/toxiproxy": { may: value("cluster") },
-  "cluster/simulation": { may: value("history", "checker", "cluster") },
   "cluster/local": { may: value("cluster", "cluster/toxiproxy") },
   "cluster/clients/command": { may: value("history", "cluster", "cluster/local") },
   "cluster/roles": { may: value("cluster", "cluster/clients/command") },
   workloads: { may: value("history", "checker", "cluster") },
-  nemesis: { may: value("history", "checker", "cluster", "cluster/simulation", "workloads") },
+  nemesis: { may: value("history", "checker", "cluster", "workloads") },
   system: { may: value("history", "cluster") },
   docker: { may: value("cluster", "cluster/toxiproxy") },
   "docker/compose": {
     may: value("history", "cluster", "cluster/roles", "cluster/clients/command", "nemesis", "docker"),
   },
   "docker/beside": { may: value("cluster", "docker", "docker/compose") },
-  kubernetes: {
-    may: value("history", "cluster", "cluster/roles", "cluster/clients/command", "nemesis", "docker/compose"),
-  },
   reports: { may: { ...value("history", "checker"), ...type("cluster", "nemesis") } },
-  "run/canary": { may: value("history", "checker", "cluster") },
   run: {
-    may: value("history", "checker", "cluster", "cluster/simulation", "workloads", "nemesis", "reports", "run/canary"),
+    may: value(
+      "history",
+      "checker",
+      "cluster",
+      "extensions/simulation/cluster",
+      "workloads",
+      "nemesis",
+      "reports",
+      "extensions/canaries",
+    ),
   },
   maelstrom: {
-    may: value("history", "checker", "cluster", "cluster/simulation", "cluster/local", "workloads", "nemesis", "run"),
+    may: value(
+      "history",
+      "checker",
+      "cluster",
+      "extensions/simulation/cluster",
+      "cluster/local",
+      "workloads",
+      "nemesis",
+      "run",
+    ),
   },
-  plan: { may: value(...belowPlan, "maelstrom") },
+  plan: { may: value(...belowPlan) },
   campaign: { may: value(...belowPlan, "plan") },
   cli: { may: value(...belowPlan, "docker/beside", "plan", "campaign") },
   library: { may: value(...belowPlan, "plan", "campaign") },
@@ -87,8 +97,54 @@ export const stages: Readonly<Record<string, readonly string[]>> = {
 /** Folders that import nothing from outside, which keeps out I/O, time and randomness. */
 export const pureFolders: readonly string[] = ["system/store/core/"];
 
+/** The extensions that stay outside of `extensions/`, by their folders. */
+const extensionsElsewhere = { "system/": "system", "docker/compose/": "compose" };
+
+/** The name of the extension to which a file belongs, or undefined for a file of the base. */
+export function extensionOf(path: string): string | undefined {
+  const elsewhere = Object.entries(extensionsElsewhere).find(([folder]) => path.startsWith(folder));
+  return elsewhere?.[1] ?? /^extensions\/([^/]+)\//.exec(path)?.[1];
+}
+
+/** The files that list the extensions lie at the top of `extensions/`. */
+export const isList = (path: string): boolean => /^extensions\/[^/]+$/.test(path);
+
+/** A program or a package begins in one of these files. Only they import the lists of extensions. */
+export const isEntry = (path: string): boolean =>
+  path.startsWith("library/") ||
+  ["cli/all-commands.ts", "cli/only-check.ts", "campaign/batch/batch-worker.ts"].includes(path);
+
+/** The extensions that the base still imports. This list may only shrink. */
+export const stillImported: readonly string[] = [
+  "applications",
+
+  "canaries",
+
+  "compose",
+
+  "formats",
+
+  "jobs",
+
+  "kubernetes",
+
+  "maelstrom",
+
+  "objects",
+
+  "simulation",
+
+  "streams",
+
+  "system",
+
+  "transactions",
+
+  "weaker-models",
+];
+
 /** One line imports each of these folders, so that deleting the folder breaks nothing else. */
-export const removableFolders: readonly string[] = ["maelstrom/", "system/store/mutants/"];
+export const removableFolders: readonly string[] = ["system/store/mutants/"];
 
 /** Tests may import any module, because they are not part of the product. */
 export function isTest(path: string): boolean {
@@ -96,7 +152,8 @@ export function isTest(path: string): boolean {
 }
 
 /** The implementations of `SystemSource`. */
-const isSource = (path: string): boolean => path.startsWith("plan/sources/") || path === "maelstrom/source.ts";
+const isSource = (path: string): boolean =>
+  path.startsWith("plan/sources/") || (extensionOf(path) !== undefined && path.endsWith("/source.ts"));
 
 /** `minos init` writes files for a compose file, and `minos doctor` looks for Docker Compose. Neither has a system. */
 const hasNoSystem = (path: string): boolean => /^cli\/commands\/(?:init|doctor)/.test(path);
@@ -106,7 +163,8 @@ export const asksSource = (path: string): boolean =>
   /^(?:campaign|cli|plan|run|reports|library)\//.test(path) && !isSource(path) && !hasNoSystem(path);
 
 /** These folders turn a user's arguments into values. bench/ is not part of the product. */
-export const knowsNames = (path: string): boolean => /^(?:plan|cli|bench)\//.test(path) || isSource(path);
+export const knowsNames = (path: string): boolean =>
+  /^(?:plan|cli|bench)\//.test(path) || isSource(path) || /^extensions\/.*\/command\.ts$/.test(path);
 
 /** These files read the messages of other programs, such as databases, Docker and Node.js, which give no values. */
 export const readsOtherPrograms = (path: string): boolean =>
@@ -114,7 +172,7 @@ export const readsOtherPrograms = (path: string): boolean =>
   [
     "cli/print-error.ts",
     "cluster/toxiproxy/remote.ts",
-    "maelstrom/guest/node/process.ts",
+    "extensions/maelstrom/guest/node/process.ts",
     "run/module-errors.ts",
   ].includes(path);
 

@@ -64,7 +64,7 @@ export const launchables: Readonly<Record<string, Readonly<Record<string, Launch
     formats: { file: "checker/testing/fuzz-formats.ts", description: "the readers, with damaged history files" },
     live: { file: "checker/testing/fuzz-live.ts", description: "the check of a growing history" },
     transactions: {
-      file: "checker/testing/transactions/fuzz.ts",
+      file: "extensions/transactions/testing/fuzz.ts",
       description: "isolation levels, against every order",
     },
   },

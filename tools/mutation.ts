@@ -22,7 +22,7 @@ const parts: Readonly<Record<string, Part>> = {
     mutate: ["checker/verifier/verifier.ts", "checker/verifier/verifier-core.ts"],
     tests: ["checker/verifier/verifier.test.ts", "checker/verifier/verifier.property.test.ts"],
   },
-  consistency: { mutate: ["checker/consistency/"], tests: ["checker/consistency/*.test.ts"] },
+  consistency: { mutate: ["extensions/weaker-models/checker/"], tests: ["extensions/weaker-models/checker/*.test.ts"] },
   checkers: { mutate: ["checker/checkers/"], tests: ["checker/checkers/*.test.ts"] },
   models: {
     mutate: ["checker/models/", "checker/common/model.ts"],

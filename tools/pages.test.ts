@@ -125,7 +125,7 @@ function anchorsOf(page: string): ReadonlySet<string> {
 }
 
 const folderPages =
-  "campaign checker cluster cluster/requests docker history kubernetes maelstrom nemesis reports run system/store workloads"
+  "campaign checker cluster extensions/applications/requests docker history kubernetes maelstrom nemesis reports run system/store workloads"
     .split(" ")
     .map((folder) => `${folder}/README.md`);
 const allPages = [...pages, "ARCHITECTURE.md", "CHANGELOG.md", "CONTRIBUTING.md", ...folderPages];

@@ -1,7 +1,7 @@
 // The pure parts of the scoreboard: seeds, rows and the table. `tools/mutants.ts` runs the hunts.
 import { isDeepStrictEqual } from "node:util";
 import { distributionOf } from "../campaign/index.js";
-import type { JudgedSimulation } from "../plan/index.js";
+import type { JudgedSimulation } from "../extensions/simulation/run/simulate-and-judge.js";
 import type { Mutant } from "../system/store/mutants/index.js";
 
 /** Where the latest full scoreboard is kept; `bench/MUTANTS.md` shows it. */

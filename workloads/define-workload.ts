@@ -9,7 +9,7 @@ import { generatedWorkload, nextStep, withoutStaleReads, type LoadContext } from
 import type { Generator, GeneratorUpdate } from "./generator.js";
 import { arrivalsOf, burstOption, pickerOf, shapeOptions } from "./load-shape.js";
 import { builtInSignatures } from "./registry.js";
-import { limitsOfTransactions } from "./transactions.js";
+import { limitsOfTransactions } from "../extensions/transactions/workloads.js";
 import type { MissedBugs, Workload } from "./workload.js";
 
 /** What a client may look at when it chooses its next operation. */

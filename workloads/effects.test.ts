@@ -3,7 +3,7 @@ import { expect, test } from "vitest";
 import { functionsWithoutEffect } from "../checker/strength/effects.js";
 import { smallPut, smallRun, type SmallOperation } from "../checker/testing/small-run.js";
 import { History, type JsonValue } from "../history/index.js";
-import { programWorkloads } from "../maelstrom/workloads/registry.js";
+import { programWorkloads } from "../extensions/maelstrom/workloads/registry.js";
 import { defineWorkload } from "./define-workload.js";
 import { signaturesOf, workloads } from "./registry.js";
 import type { Workload } from "./workload.js";

@@ -9,8 +9,6 @@ export * from "./generator.js";
 export { generatedWorkload, type LoadContext } from "./generated-workload.js";
 export { defaultKeyPrefix } from "./keys.js";
 export { burstOption, shapeOptions } from "./load-shape.js";
-export { checkOffsetLog, offsetLog } from "./log/checker.js";
-export { formOf } from "./native/form.js";
 export { wholeNumber, type OptionDeclaration } from "./options.js";
 export {
   functionsOfRun,
@@ -21,9 +19,6 @@ export {
   readsOfLoad,
   type Functions,
 } from "./reads-and-writes.js";
-export { ruleName, ruleWorkload } from "./rule/workload.js";
 export { once, TaskLoad, type Task, type TaskSource } from "./task-load.js";
-export { limitsOfTransactions, stepOptions, Transactions } from "./transactions.js";
 export * from "./workload.js";
 export * from "./registry.js";
-export { effectsSettingsOf } from "./submissions/effects.js";

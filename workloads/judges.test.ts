@@ -2,12 +2,12 @@
 import { describe, expect, test } from "vitest";
 import { resultsOf } from "../checker/index.js";
 import { ownResult } from "./testing/own-result.js";
-import { counter, counterHistory } from "./counter.js";
-import { monotonic } from "./monotonic.js";
-import { mutex } from "./mutex.js";
+import { counter, counterHistory } from "../extensions/objects/workloads/counter.js";
+import { monotonic } from "../extensions/objects/workloads/monotonic.js";
+import { mutex } from "../extensions/objects/workloads/mutex.js";
 import { cas, get, handMade, mismatch, put, type Row } from "./testing/histories.js";
 import { testOptions } from "./testing/options.js";
-import { uniqueIds } from "./unique-ids.js";
+import { uniqueIds } from "../extensions/objects/workloads/unique-ids.js";
 import type { Workload } from "./workload.js";
 
 const judgeOf = (workload: Workload) => (rows: readonly Row[]) => {

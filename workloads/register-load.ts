@@ -19,7 +19,7 @@ import { keySuccessors } from "./keys.js";
 import { arrivalsOf, pickerOf, type Picker } from "./load-shape.js";
 import { answerOf } from "./objects.js";
 import type { OptionDeclaration } from "./options.js";
-import { SecondSteps } from "./second-steps.js";
+import { SecondSteps } from "../extensions/weaker-models/second-steps.js";
 import type { WorkloadOptions } from "./workload.js";
 
 /** The parameters in which register workloads differ. */

@@ -1,25 +1,25 @@
 // Lists the built-in workloads, and finds one that fits a system. A new workload needs one line in `builtInWorkloads`.
 import type { Signatures, System } from "../cluster/index.js";
 import { UsageError } from "../common/index.js";
-import { counter } from "./counter.js";
-import { election } from "./election.js";
-import { lifecycle } from "./lifecycle/workload.js";
-import { logTransactions } from "./log/transaction-workload.js";
-import { log } from "./log/workload.js";
-import { monotonic } from "./monotonic.js";
-import { mutex } from "./mutex.js";
-import { bank } from "./native/bank.js";
-import { formOf } from "./native/form.js";
-import { queue } from "./queue.js";
+import { counter } from "../extensions/objects/workloads/counter.js";
+import { election } from "../extensions/applications/election/workload.js";
+import { lifecycle } from "../extensions/objects/workloads/lifecycle/workload.js";
+import { logTransactions } from "../extensions/streams/log/transaction-workload.js";
+import { log } from "../extensions/streams/log/workload.js";
+import { monotonic } from "../extensions/objects/workloads/monotonic.js";
+import { mutex } from "../extensions/objects/workloads/mutex.js";
+import { bank } from "../extensions/objects/workloads/native/bank.js";
+import { formOf } from "../extensions/objects/workloads/native/form.js";
+import { queue } from "../extensions/objects/workloads/queue.js";
 import { casContention, deletes, failover, mixed, readWrite, register, registerSmall } from "./register.js";
 import { scenario1, scenario2, scenario3 } from "./scenarios.js";
-import { schedule } from "./schedule.js";
-import { set } from "./set.js";
+import { schedule } from "../extensions/applications/schedule/workload.js";
+import { set } from "../extensions/objects/workloads/set.js";
 import { sharedSignatures } from "./signatures.js";
-import { effects } from "./submissions/effects.js";
-import { listAppend, rwRegister } from "./transactions.js";
-import { uniqueIds } from "./unique-ids.js";
-import { watch } from "./watch/index.js";
+import { effects } from "../extensions/applications/effects/workload.js";
+import { listAppend, rwRegister } from "../extensions/transactions/workloads.js";
+import { uniqueIds } from "../extensions/objects/workloads/unique-ids.js";
+import { watch } from "../extensions/streams/watch/index.js";
 import type { Workload } from "./workload.js";
 
 /** The workloads that come with Minos, by their names in camel case. docs/workloads.md describes each. */

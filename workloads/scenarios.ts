@@ -5,7 +5,7 @@
 // No two steps on a key overlap, so linearizability allows only the expected answers. The checkers here add that each
 // step was answered at all.
 import { plural } from "../common/index.js";
-import { overRegisters } from "./derived.js";
+import { overRegisters } from "../extensions/objects/workloads/derived.js";
 import {
   canonical,
   faultSpans,

@@ -1,7 +1,8 @@
 // Whether a seed of a hunt gives the same history in a new process. A further argument gives the number of seeds.
 import { join } from "node:path";
-import { huntOf, replayOf } from "../../campaign/index.js";
-import { simulateAndJudge } from "../../plan/index.js";
+import { huntOf } from "../../extensions/simulation/hunt/hunt.js";
+import { replayOf } from "../../campaign/index.js";
+import { simulateAndJudge } from "../../extensions/simulation/run/simulate-and-judge.js";
 import { writeJson } from "../../run/index.js";
 import { minos, raftMutant, table, type Part } from "./part.js";
 

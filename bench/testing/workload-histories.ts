@@ -1,10 +1,10 @@
 // Long histories of workloads, on the correct systems that their tests use.
 import { History } from "../../history/index.js";
 import { builtInWorkloads, type Workload } from "../../workloads/index.js";
-import { broker } from "../../workloads/log/testing/broker.js";
+import { broker } from "../../extensions/streams/log/testing/broker.js";
 import { testOptions } from "../../workloads/testing/options.js";
 import { simulate, type StoreBehaviour } from "../../workloads/testing/simulated-store.js";
-import { Server } from "../../workloads/watch/testing/histories.js";
+import { Server } from "../../extensions/streams/watch/testing/histories.js";
 
 /** Each workload, with a correct system for it. The first is the measure. */
 export const rows: readonly (readonly [Workload, Pick<StoreBehaviour, "perform">])[] = [

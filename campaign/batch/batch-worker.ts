@@ -3,26 +3,14 @@
 import { parentPort } from "node:worker_threads";
 import type { Verdict } from "../../checker/index.js";
 import { removeFolderOfRuns, scratchFolder, SystemFailed, turns, type System } from "../../cluster/index.js";
+import { backendNamed, inRealTime, loadBuild, sourceOf, storedTest } from "../../plan/index.js";
 import {
-  backendNamed,
   historyHash,
-  inRealTime,
-  loadBuild,
   simulateAndJudge,
-  sourceOf,
-  storedTest,
   type JudgedSimulation,
-} from "../../plan/index.js";
-import {
-  exitCodeOf,
-  keepModuleErrors,
-  knownBugsOf,
-  run,
-  sizesOf,
-  withKnownBugs,
-  type Plan,
-  type SimulatedRun,
-} from "../../run/index.js";
+} from "../../extensions/simulation/run/simulate-and-judge.js";
+import { exitCodeOf, keepModuleErrors, knownBugsOf, run, sizesOf, withKnownBugs, type Plan } from "../../run/index.js";
+import type { SimulatedRun } from "../../extensions/simulation/run/simulate.js";
 import { withoutProof, summaryOfError, type RunSummary } from "./run-summary.js";
 import type { ThreadRequest, ToThread } from "./threads.js";
 

@@ -4,7 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 import { deterministicOf } from "../../plan/systems.js";
-import { huntPlan } from "../hunt/hunt-plan.js";
+import { huntPlan } from "../../extensions/simulation/hunt/hunt-plan.js";
 import { batch, type BatchOptions, type RunRequest } from "./batch.js";
 import { loadBuild } from "../../plan/index.js";
 import { runInProcess } from "./process.js";

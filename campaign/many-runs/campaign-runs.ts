@@ -32,7 +32,7 @@ import { hasFailedChecker } from "../batch/account.js";
 import { runMinosCommand, type ProcessOptions } from "../batch/process.js";
 import { suspicionOf, type RunSummary } from "../batch/run-summary.js";
 import { failureKeyOf } from "../real-hunt/failure-key.js";
-import { canaryResult, whyUnfinished } from "../record/canary-summary.js";
+import { canaryResult, whyUnfinished } from "../../extensions/canaries/canary-summary.js";
 import { cellFlags, cellOf, isJob, isCanaryRun, runNameOf, runsOf, type CampaignWork } from "../record/header.js";
 import { withPathsIn, runSchema, type BatchRecord } from "../record/record.js";
 import type { Runner } from "../record/session.js";

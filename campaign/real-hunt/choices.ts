@@ -2,16 +2,17 @@
 // one, the families of faults that each workload allows at each size, and the highest speed. Every combination is
 // prepared once here, so one that the system refuses is dropped before it can cost a run. `rotation.ts` then takes
 // them in turn.
-import { defaultIsolation, implies, isolationLevelNamed } from "../../checker/index.js";
+import { defaultIsolation, isolationLevelNamed } from "../../checker/index.js";
+import { implies } from "../../extensions/transactions/checker/common/levels.js";
 import { overheadMsOn, type System } from "../../cluster/index.js";
 import {
   exploredFamilies,
-  timeForElectionMs,
   familiesOf as familiesOfTrial,
   isBackToBack,
   isFavourite,
   trialsIn,
 } from "../../nemesis/index.js";
+import { timeForElectionMs } from "../../extensions/applications/election/family.js";
 import { sourceOf, testOf, workloadsOf, type ClusterSettings } from "../../plan/index.js";
 import {
   hasOwnRule,
@@ -23,7 +24,8 @@ import {
   type PreparedTest,
   type Test,
 } from "../../run/index.js";
-import { formOf, partsOf, weightsOf, type Workload } from "../../workloads/index.js";
+import { formOf } from "../../extensions/objects/workloads/native/form.js";
+import { partsOf, weightsOf, type Workload } from "../../workloads/index.js";
 import type { Pair } from "../record/reach.js";
 import type { Choice, Family } from "./rotation.js";
 import { codeUnderTest } from "../repro/code-under-test.js";

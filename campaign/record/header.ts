@@ -6,7 +6,7 @@
 import { createHash } from "node:crypto";
 import * as v from "valibot";
 import { placeholder } from "../../history/index.js";
-import { canaryNames } from "../../run/canary/index.js";
+import { canaryNames } from "../../extensions/canaries/index.js";
 import { optionNamed } from "../../run/index.js";
 import { shardAt, maxShards, type Shard } from "./shards.js";
 

@@ -37,7 +37,7 @@ const untested = v.optional(
     v.looseObject({ id: text, topic: v.optional(text), advice: v.optional(text), services: v.optional(v.array(text)) }),
   ),
 );
-/** What the canary `stale-read` has measured (see `run/canary/staleness.ts`). */
+/** What the canary `stale-read` has measured (see `extensions/canaries/staleness.ts`). */
 const staleness = v.object({ bins: v.array(v.object({ falsified: number, caught: number })) });
 
 /** What a run has reached (see `run/judge/reached.ts`). */

@@ -6,7 +6,7 @@ import { transitionKinds } from "../../history/index.js";
 import { campaignPage, type CampaignPageRun, type Growth, type PairCell } from "../../reports/index.js";
 import { asTyped } from "../../run/index.js";
 import { exitLabels } from "../batch/run-summary.js";
-import { canaryRows } from "./canary-summary.js";
+import { canaryRows } from "../../extensions/canaries/canary-summary.js";
 import { findCardsOf } from "./find-cards.js";
 import { blamesOf } from "./origin.js";
 import { adviceOnTime, transitionTitles, type HuntReach } from "./reach.js";

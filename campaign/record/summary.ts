@@ -12,7 +12,7 @@ import {
   summariseCanary,
   type CanaryResult,
   type CanarySummary,
-} from "./canary-summary.js";
+} from "../../extensions/canaries/canary-summary.js";
 import { sumCoverage, type CampaignCoverage } from "./coverage.js";
 import { findsAtSpeed, type FindAtSpeed } from "./finds-at-speed.js";
 import { findsOf, suspectGroupsOf, type Find, type SuspectGroup } from "./finds.js";

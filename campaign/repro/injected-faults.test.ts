@@ -3,7 +3,7 @@
 import { expect, test } from "vitest";
 import type { HistoryEvent } from "../../history/index.js";
 import type { Plan } from "../../run/index.js";
-import { huntPlan } from "../hunt/hunt-plan.js";
+import { huntPlan } from "../../extensions/simulation/hunt/hunt-plan.js";
 import { realPlan } from "./injected-faults.js";
 import { systemNamed } from "../../plan/systems.js";
 import { faultsOf, trialsIn, trialsOfList, type ListedFault } from "../../nemesis/index.js";

@@ -19,14 +19,13 @@ import {
 import {
   allowingCode,
   checkedPlan,
-  historyHash,
   isVirtualBackend,
   parseContent,
   patchFileOf,
   sourceOf,
   withKnownBad,
-  type JudgedSimulation,
 } from "../../plan/index.js";
+import { historyHash, type JudgedSimulation } from "../../extensions/simulation/run/simulate-and-judge.js";
 import { classesOf } from "../batch/run-summary.js";
 import { loadSchema } from "../record/header.js";
 

@@ -5,7 +5,7 @@ import { formatDuration } from "../../common/index.js";
 import { sourceOf } from "../../plan/index.js";
 import { kindOfRun } from "../batch/account.js";
 import { exitLabels, labelOf, suspicionOf } from "../batch/run-summary.js";
-import { canaryLines } from "../record/canary-summary.js";
+import { canaryLines } from "../../extensions/canaries/canary-summary.js";
 import { describeMissingShards } from "../record/shards.js";
 import { confidenceLines, describeSummary, headingOf } from "../record/summary-text.js";
 import type { Summary, SummaryRow } from "../record/summary.js";

@@ -12,7 +12,7 @@ import type {
   NodeOutput,
   System,
 } from "../../cluster/index.js";
-import { simulatedSystem } from "../../cluster/simulation/index.js";
+import { simulatedSystem } from "../../extensions/simulation/cluster/index.js";
 
 type Values = Readonly<Record<string, JsonValue>>;
 interface Request {

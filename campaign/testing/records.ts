@@ -6,7 +6,7 @@ import { onTestFinished } from "vitest";
 import type { UnknownReason } from "../../checker/index.js";
 import type { ExitCode } from "../../run/exit-code.js";
 import type { RunSummary } from "../batch/run-summary.js";
-import { defaultLoad } from "../hunt/hunt-plan.js";
+import { defaultLoad } from "../../extensions/simulation/hunt/hunt-plan.js";
 import { campaignOf } from "../many-runs/campaign-file.js";
 import { BatchFolder } from "../record/folder.js";
 import type { CampaignWork, Header, HuntWork } from "../record/header.js";

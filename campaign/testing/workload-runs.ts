@@ -1,6 +1,6 @@
 // Runs and judges a workload as `minos run --workload NAME --on simulation` does.
 import type { CheckerResult } from "../../checker/index.js";
-import { simulateAndJudge, type JudgedSimulation } from "../../plan/simulate-and-judge.js";
+import { simulateAndJudge, type JudgedSimulation } from "../../extensions/simulation/run/simulate-and-judge.js";
 import { prepareRun } from "../../plan/prepare.js";
 import type { OptionValues } from "../../run/index.js";
 import { deterministicOf } from "../../plan/systems.js";

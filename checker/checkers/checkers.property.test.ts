@@ -8,10 +8,10 @@ import { judgeOperations } from "../engines/engine.js";
 import { modelNamed } from "../models/index.js";
 import { operation } from "../testing/builders.js";
 import type { CheckerResult } from "../common/verdict.js";
-import { checkCounter } from "./counter.js";
+import { checkCounter } from "../../extensions/objects/checkers/counter.js";
 import { checkFailedButSeen } from "./failed-but-seen.js";
-import { checkMonotonic } from "./monotonic.js";
-import { checkSet } from "./set.js";
+import { checkMonotonic } from "../../extensions/objects/checkers/monotonic.js";
+import { checkSet } from "../../extensions/objects/checkers/set.js";
 import { cases } from "../../test/testing/cases.js";
 import { splitByKey } from "../common/keys.js";
 

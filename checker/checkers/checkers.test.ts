@@ -8,10 +8,10 @@ import { cas, get, operation, operations, put } from "../testing/builders.js";
 import type { CheckerResult } from "../common/verdict.js";
 import { checkAvailability } from "./availability.js";
 import { checkBallots } from "./ballots.js";
-import { checkCounter } from "./counter.js";
+import { checkCounter } from "../../extensions/objects/checkers/counter.js";
 import { checkFailedButSeen } from "./failed-but-seen.js";
-import { checkMonotonic } from "./monotonic.js";
-import { checkSet } from "./set.js";
+import { checkMonotonic } from "../../extensions/objects/checkers/monotonic.js";
+import { checkSet } from "../../extensions/objects/checkers/set.js";
 import { historyOf } from "../testing/events-of.js";
 import { splitByKey } from "../common/keys.js";
 

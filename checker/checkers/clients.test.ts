@@ -5,7 +5,7 @@ import { failed, timedHistory as history, type Row } from "../testing/timed-hist
 import { withoutClaims } from "../testing/without-claims.js";
 import { checkAcknowledged } from "./acknowledged.js";
 import { checkFailedButSeen } from "./failed-but-seen.js";
-import { checkMonotonic } from "./monotonic.js";
+import { checkMonotonic } from "../../extensions/objects/checkers/monotonic.js";
 import { checkStats } from "./stats.js";
 import { splitByKey } from "../common/keys.js";
 import { historyOf } from "../testing/events-of.js";

@@ -53,7 +53,7 @@ export interface AnyModel {
   readonly register: boolean;
   /** Whether the model's keys hold strings, with get, put and append. */
   readonly appends?: boolean;
-  /** For sets, counters and queues: which check of checker/engines/direct/ may judge them. */
+  /** For sets, counters and queues: which check of extensions/objects/engines/ may judge them. */
   readonly collection?: Collection;
   /** Names the part of the history to which an operation belongs. Parts are judged separately. Default: its key. */
   readonly partition?: (operation: Operation) => JsonValue;

@@ -5,7 +5,8 @@
 // of its own, that looks like a harmless stale read by somebody else. A violation still counts, because the checkers
 // order only those operations whose session is known.
 import { History, outcomes, sessionOf } from "../../history/index.js";
-import type { Operation, Outcome, ReadonlyList, TransactionHistory } from "../../history/index.js";
+import type { Operation, Outcome, ReadonlyList } from "../../history/index.js";
+import type { TransactionHistory } from "../../extensions/transactions/history/transaction-history.js";
 import type { Result, UnknownReason } from "./verdict.js";
 
 const unnamedSessions: UnknownReason = {

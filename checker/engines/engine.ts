@@ -16,9 +16,9 @@ import { toArray, type JsonValue, type Operation, type ReadonlyList } from "../.
 import { BudgetExhausted, withinBudget, type Budget } from "../common/budget.js";
 import { selectOperations } from "../common/keys.js";
 import type { AnyModel, Collection } from "../common/model.js";
-import type { Found } from "./direct/answer.js";
-import { judgeDirectly } from "./direct/index.js";
-import type { JudgeRegister } from "./direct/set.js";
+import type { Found } from "../../extensions/objects/engines/answer.js";
+import { judgeDirectly } from "../../extensions/objects/engines/index.js";
+import type { JudgeRegister } from "../../extensions/objects/engines/set.js";
 import { judgeWithoutSearch, type Conflict } from "./no-search/index.js";
 import { judgeAppendedStrings } from "./no-search/appended-strings.js";
 import { bytesPerOperation, columnsOf, type Contradiction, type RegisterColumns } from "./register/columns.js";

@@ -3,7 +3,7 @@
 // write the message again for a history that has no times.
 import { find, filter, type Operation, type ReadonlyList } from "../../history/index.js";
 import { violationAt, type CheckerResult, type Violation, type ViolationClass } from "../common/verdict.js";
-import type { Found } from "../engines/direct/answer.js";
+import type { Found } from "../../extensions/objects/engines/answer.js";
 import { denial, type Claim } from "./claims.js";
 import { withMoments, withoutMoments, type Clock } from "./moments.js";
 import { line, describeClaims } from "./describe-claims.js";

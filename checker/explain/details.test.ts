@@ -4,7 +4,7 @@ import { casRegister } from "../models/index.js";
 import { normaliseRegister } from "../engines/register/normalise.js";
 import { get, operations, put } from "../testing/builders.js";
 import type { Violation } from "../common/verdict.js";
-import { judgeWeaker } from "../consistency/judge-weaker.js";
+import { judgeWeaker } from "../../extensions/weaker-models/checker/judge-weaker.js";
 import { withDetails } from "./explain-violation.js";
 
 const given = operations(

@@ -12,7 +12,7 @@ import { verifyCore } from "../verifier/verifier-core.js";
 import { registerSpecification } from "../verifier/verifier.js";
 import type { Violation } from "../common/verdict.js";
 import type { ExplainInput } from "./explain-register.js";
-import { judgeWeaker } from "../consistency/judge-weaker.js";
+import { judgeWeaker } from "../../extensions/weaker-models/checker/judge-weaker.js";
 import { explainViolation } from "./explain-violation.js";
 
 function explained(initial: JsonValue, operations: readonly Operation[], more: Partial<ExplainInput> = {}): Violation {

@@ -5,7 +5,7 @@
 // legend of all operations that these mention.
 import { toArray, type JsonValue, type Operation, type ReadonlyList } from "../../history/index.js";
 import type { EngineAnswer } from "../engines/engine.js";
-import type { Found } from "../engines/direct/answer.js";
+import type { Found } from "../../extensions/objects/engines/answer.js";
 import type { AnyModel } from "../common/model.js";
 import type { Contradiction } from "../engines/register/columns.js";
 import {
@@ -23,7 +23,7 @@ import { partialLinearizations, type ViolatedKey } from "./partials.js";
 
 /**
  * Finds the consistency models below linearizability that a key still satisfies. The caller supplies this function,
- * because its implementation in `checker/consistency/` imports this folder, which therefore must not import it.
+ * because its implementation in `extensions/weaker-models/checker/` imports this folder, which therefore must not import it.
  */
 export type WeakerModelsJudge = (
   model: AnyModel,

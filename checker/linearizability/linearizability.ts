@@ -6,7 +6,7 @@ import { toArray, ListView, type JsonValue, type Operation, type ReadonlyList } 
 import { Budget, BudgetExhausted, withinBudget, type WatchedLimits } from "../common/budget.js";
 import { CertificateMismatch } from "../common/certificate.js";
 import { Deadline, timeLeftMs } from "../common/deadline.js";
-import { judgeWeakerIfSessionsKnown as judgeWeaker } from "../consistency/judge-weaker.js";
+import { judgeWeakerIfSessionsKnown as judgeWeaker } from "../../extensions/weaker-models/checker/judge-weaker.js";
 import {
   EngineDoesNotApply,
   firstEngine,
@@ -23,7 +23,11 @@ import type { AnyModel, Model } from "../common/model.js";
 import { casRegister, resolveModel } from "../models/index.js";
 import { unknownUnlessObserved } from "../observation/observation.js";
 import { withOneKey, type OneKey } from "./one-key.js";
-import { queueSpecification, setSpecification, unorderedQueueSpecification } from "../verifier/collections.js";
+import {
+  queueSpecification,
+  setSpecification,
+  unorderedQueueSpecification,
+} from "../../extensions/objects/engines/verify-collections.js";
 import { verifyCore } from "../verifier/verifier-core.js";
 import { registerSpecification, verifyLinearization, type Specification } from "../verifier/verifier.js";
 import {

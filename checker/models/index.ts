@@ -2,13 +2,13 @@
 // answer an operation may give in a state, and which state follows (see common/model.ts).
 import { anyValue, listOfElements, type InitialValues } from "../common/model-traits.js";
 import type { AnyModel } from "../common/model.js";
-import { counter } from "./counter.js";
+import { counter } from "../../extensions/objects/models/counter.js";
 import { kvAppend } from "./kv-append.js";
 import { kv } from "./kv.js";
-import { mutex } from "./mutex.js";
-import { queue, unorderedQueue } from "./queue.js";
+import { mutex } from "../../extensions/objects/models/mutex.js";
+import { queue, unorderedQueue } from "../../extensions/objects/models/queue.js";
 import { casRegister, register } from "./register.js";
-import { set } from "./set.js";
+import { set } from "../../extensions/objects/models/set.js";
 
 /** The initial values and functions that a model accepts. A history can be compared with them before it is judged. */
 interface Declaration {

@@ -6,8 +6,8 @@
 // docs/test-strength.md all follow from these rows.
 import type { Cause } from "../common/causes.js";
 import { roundedRatio } from "../common/values.js";
-import * as onLogs from "./log-transactions.js";
-import { dependentReads } from "./dependent-reads.js";
+import * as onLogs from "../../extensions/streams/log/strength.js";
+import { dependentReads } from "../../extensions/weaker-models/dependent-reads.js";
 import * as measure from "./measurements.js";
 import { runnerLag } from "./runner-lag.js";
 

@@ -16,7 +16,7 @@ import {
   meant,
   saw,
   isOver,
-} from "./object-history.js";
+} from "../../extensions/objects/testing/object-history.js";
 
 /** What is untrue about a violation, or null. */
 export function untruthOf(violation: Violation, reported: JudgedHistory): string | null {

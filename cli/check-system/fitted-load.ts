@@ -3,7 +3,7 @@
 // Such an application accepts ids much faster than it works them off, so its answers do not slow the clients down. At a
 // fixed rate, the check would mostly wait for a backlog. So a short run without faults first submits a few ids, and
 // measures how fast their effects arrive.
-import { effectsIn } from "../../checker/index.js";
+import { effectsIn } from "../../extensions/applications/effects/submissions.js";
 import { operationsOf, type HistoryEvent, type TimeNs } from "../../history/index.js";
 import type { PlanRequest } from "../../plan/index.js";
 import { noRequirements } from "../../run/index.js";

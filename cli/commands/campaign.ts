@@ -16,7 +16,6 @@ import {
   BatchFolder,
   BatchRecord,
   campaignRunner,
-  canaryCellsOf,
   cellTitle,
   folderToResume,
   isJob,
@@ -38,6 +37,7 @@ import {
   type CampaignWork,
   type Cell,
 } from "../../campaign/index.js";
+import { canaryCellsOf } from "../../extensions/canaries/canary-campaign.js";
 import { UsageError, parseDuration, plural } from "../../common/index.js";
 import { exitCodes, ModuleError, onModuleError, parseOption, type ExitCode, type Plan } from "../../run/index.js";
 import {

@@ -6,7 +6,7 @@ import { UsageError, parseDuration } from "../../common/index.js";
 import { exitCodes } from "../../run/index.js";
 import { ClusterError, privateFolders, removeDeadTraces, type CleanReport } from "../../cluster/index.js";
 import { cleanLocal, removeDeadDrafts } from "../../cluster/local/index.js";
-import { cleanKubernetes, namedContext } from "../../kubernetes/index.js";
+import { cleanKubernetes, namedContext } from "../../extensions/kubernetes/index.js";
 import { documentFromImage } from "../beside/hand-over.js";
 import type { Session } from "../cli.js";
 import { assertResultsFolder, resultsOption } from "../options.js";

@@ -4,8 +4,9 @@
 // tests Minos itself: that the simulation is deterministic, and that the checker accepts a correct history and rejects
 // one with a falsified answer.
 import { Option, type Command } from "commander";
-import { huntPlan } from "../../campaign/index.js";
-import { backendNamed, simulateAndJudge, systemNamed } from "../../plan/index.js";
+import { huntPlan } from "../../extensions/simulation/hunt/hunt-plan.js";
+import { backendNamed, systemNamed } from "../../plan/index.js";
+import { simulateAndJudge } from "../../extensions/simulation/run/simulate-and-judge.js";
 import { exitCodes, jsonLines, type ExitCode } from "../../run/index.js";
 import { judge, linearizable } from "../../checker/index.js";
 import { formatDuration } from "../../common/index.js";
@@ -14,7 +15,7 @@ import { whyNoDiskHolder, whyNoInterceptors } from "../../cluster/index.js";
 import { composeFileIn, probeCompose } from "../../docker/compose/index.js";
 import type { HistoryEvent, JsonValue } from "../../history/index.js";
 import type { Finding as ProbeFinding } from "../../docker/index.js";
-import { kubernetesChecks, namedContext } from "../../kubernetes/index.js";
+import { kubernetesChecks, namedContext } from "../../extensions/kubernetes/index.js";
 import type { Session } from "../cli.js";
 import { flagOf, joinRepeated } from "../run-options.js";
 import type { Terminal } from "../terminal.js";

@@ -8,7 +8,6 @@ import { basename, join, resolve } from "node:path";
 import {
   measureVariations,
   needsWatchdog,
-  notRepeatable,
   replayOf,
   rerunOfReplay,
   shrinkSimulation,
@@ -16,16 +15,12 @@ import {
   type ShrinkOptions,
   type TryRun,
 } from "../../campaign/index.js";
+import { notRepeatable } from "../../extensions/simulation/hunt/hunt.js";
 import { plural } from "../../common/index.js";
-import {
-  allowingCode,
-  knownBadOf,
-  simulateAndJudge,
-  sourceOf,
-  storedTest,
-  type JudgedSimulation,
-} from "../../plan/index.js";
-import { makeResultsFolder, quoted, run, silentObserver, writeJson, type SimulatedRun } from "../../run/index.js";
+import { allowingCode, knownBadOf, sourceOf, storedTest } from "../../plan/index.js";
+import { simulateAndJudge, type JudgedSimulation } from "../../extensions/simulation/run/simulate-and-judge.js";
+import { makeResultsFolder, quoted, run, silentObserver, writeJson } from "../../run/index.js";
+import type { SimulatedRun } from "../../extensions/simulation/run/simulate.js";
 import { fromHere, runReplay } from "../perform-run.js";
 import type { Terminal } from "../terminal.js";
 import { faultSpans, type Cause } from "../../checker/index.js";

@@ -9,21 +9,17 @@ import { Option, type Command } from "commander";
 import {
   BatchFolder,
   BatchRecord,
-  assertRepeatable,
   assertSameBuild,
-  fittedLoad,
   folderToResume,
-  huntOf,
-  huntRunner,
   labelOf,
   parseShard,
   recordWorkerError,
   withWatchdog,
-  argsOfLoad,
   type HuntWork,
   type Summary,
   type TryRun,
 } from "../../campaign/index.js";
+import { assertRepeatable, fittedLoad, huntOf, huntRunner, argsOfLoad } from "../../extensions/simulation/hunt/hunt.js";
 import { givenOptions, huntsInSimulation, sourceOf } from "../../plan/index.js";
 import { UsageError, parseDuration } from "../../common/index.js";
 import type { ExitCode } from "../../run/index.js";

@@ -3,7 +3,7 @@
 import { existsSync, statSync } from "node:fs";
 import { join, relative, resolve } from "node:path";
 import { composeFileIn } from "../../docker/compose/index.js";
-import { namedContext, planPodRoles } from "../../kubernetes/index.js";
+import { namedContext, planPodRoles } from "../../extensions/kubernetes/index.js";
 import { isInstalledInImage, packageInfo, UsageError } from "../../common/index.js";
 import { artifactPatterns, isInstalledFor, quoted, throughNpx } from "../../run/index.js";
 import { subjects, type ClientChoice, type LanguageName } from "./init-questions.js";

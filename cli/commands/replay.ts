@@ -11,7 +11,6 @@ import { Option, type Command } from "commander";
 import {
   addUp,
   allRuns,
-  argsOfLoad,
   assertTerminates,
   countKinds,
   kindOfRun,
@@ -29,6 +28,7 @@ import {
   type RunKind,
   type StoredRepro,
 } from "../../campaign/index.js";
+import { argsOfLoad } from "../../extensions/simulation/hunt/hunt.js";
 import { UsageError, plural } from "../../common/index.js";
 import {
   assertFaultsSupported,
@@ -44,16 +44,15 @@ import {
 import {
   assertNoCode,
   buildOf,
-  historyHash,
   inRealTime,
   isModule,
   isSimulated,
   loadBuild,
   patchFileOf,
-  simulateAndJudge,
   sourceOf,
   storedTest,
 } from "../../plan/index.js";
+import { historyHash, simulateAndJudge } from "../../extensions/simulation/run/simulate-and-judge.js";
 import type { Session } from "../cli.js";
 import { optionsFrom, joinRepeated } from "../run-options.js";
 import {
@@ -67,7 +66,7 @@ import {
 import { performRun, runReplay } from "../perform-run.js";
 import type { Terminal } from "../terminal.js";
 import { replayOnRealNodes, type ReplayFindFlags } from "./replay-find.js";
-import { addTraceOptions, printTrace, type TraceOptions } from "./trace.js";
+import { addTraceOptions, printTrace, type TraceOptions } from "../../extensions/simulation/trace/command.js";
 import { printVerdict } from "../verdict-text.js";
 import type { Verdict } from "../../checker/index.js";
 import type { System } from "../../cluster/index.js";

@@ -26,7 +26,7 @@ import { programsOf } from "./node-programs.js";
 import { NodeWatch } from "./node-watch.js";
 import type { DiskUser, LoopDisk } from "./loop-disk.js";
 import type { Address, NodeName } from "../names.js";
-import { needsOutsideService, OutsideService } from "../outside-service/service.js";
+import { needsOutsideService, OutsideService } from "../../extensions/applications/outside-service/service.js";
 import { adminActionsOf, type AdminActions } from "../admin-actions.js";
 import type { Clocks, Disks, Links, Power, Processes } from "../parts.js";
 import { assertValidOptions } from "./unsupported.js";

@@ -15,11 +15,11 @@ import {
   ClusterError,
   requireBooted,
   RealCluster,
-  RequestKinds,
-  RequestTrace,
   serviceLog,
   signalOfExitCode,
 } from "../../cluster/index.js";
+import { RequestKinds } from "../../extensions/applications/requests/kinds.js";
+import { RequestTrace } from "../../extensions/applications/requests/trace.js";
 import type { Address, BootReport, ClusterEvent, ClusterOptions, NodeName, NodeStatus } from "../../cluster/index.js";
 import type { Evidence, Inspection, Packets, Processes, RelayTo, Resources } from "../../cluster/index.js";
 import type { Traffic, WatchedContainer } from "../../cluster/index.js";

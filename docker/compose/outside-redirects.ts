@@ -10,7 +10,9 @@
 import { setTimeout as elapse } from "node:timers/promises";
 import type Docker from "dockerode";
 import { allOrFirstError } from "../../common/index.js";
-import { requireBooted, SystemFailed, type Entrance, type OutsideService } from "../../cluster/index.js";
+import { requireBooted, SystemFailed } from "../../cluster/index.js";
+import type { Entrance } from "../../extensions/applications/outside-service/entrance.js";
+import type { OutsideService } from "../../extensions/applications/outside-service/service.js";
 import { inspectContainer } from "../index.js";
 import { callersOfOutside, filterNameOf, servicesWithLinks } from "./file/derive.js";
 import type { Model } from "./file/model.js";

@@ -1,10 +1,11 @@
-// Gives the services of a compose file their addresses of the outside service (cluster/outside-service/).
+// Gives the services of a compose file their addresses of the outside service (extensions/applications/outside-service/).
 //
 // Each service gets the variable MINOS_SERVICE_URL. The file may also pass the address under a name that the application
 // already knows, as in `STRIPE_API_BASE: ${MINOS_SERVICE_URL:-https://api.stripe.com}`. Compose fills that in long
 // before a run has its addresses, so the project is read with a placeholder, which each run replaces.
 import type Docker from "dockerode";
-import { ClusterError, serviceUrlVariable, type OutsideService } from "../../cluster/index.js";
+import { ClusterError } from "../../cluster/index.js";
+import { serviceUrlVariable, type OutsideService } from "../../extensions/applications/outside-service/service.js";
 import { label, type RunInEngine } from "../index.js";
 import { callersOfOutside } from "./file/derive.js";
 import { serviceUrlPlaceholder, type Model, type Service } from "./file/model.js";

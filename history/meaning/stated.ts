@@ -2,7 +2,7 @@
 // into a `StatedOperation`, which is what the file says about it, and gets back a `Meaning`, which is what goes into
 // the history. This file also has the errors with which an unclear operation is refused.
 import type { HistoryDocument, ReadOptions, TextPlace } from "../document.js";
-import { jsonToEdn } from "../edn/values.js";
+import { jsonToEdn } from "../../extensions/formats/edn/values.js";
 import { MalformedHistory } from "../malformed.js";
 import type { JsonValue, Outcome } from "../operation.js";
 import { isBlank } from "./answers.js";

@@ -10,7 +10,7 @@
 // history.edn.
 import { canonical, isSameJson } from "../canonical.js";
 import type { Ambiguity } from "../document.js";
-import { answeringFunctions } from "../edn/values.js";
+import { answeringFunctions } from "../../extensions/formats/edn/values.js";
 import { fieldOf } from "../field-of.js";
 import { MalformedHistory } from "../malformed.js";
 import type { JsonValue } from "../operation.js";

@@ -1,6 +1,7 @@
 import { expect, test } from "vitest";
 import { nodeName, nodeNames } from "../../cluster/index.js";
-import { ruleWorkload, workloads } from "../../workloads/index.js";
+import { ruleWorkload } from "../../extensions/applications/rule/workload.js";
+import { workloads } from "../../workloads/index.js";
 import type { ScheduleLimits } from "../check-schedule.js";
 import { kindsWith } from "../faults/index.js";
 import { namesOf } from "../faults/roles.js";

@@ -46,7 +46,7 @@ import { mayOverlay } from "../faults/overlay.js";
 import { ExactSequences, type RequestedStep, type StepRequest } from "./exact-sequence.js";
 import { isExactStep, overlapsOthers } from "../written-list.js";
 import { beginsAtOnce } from "../trial.js";
-import { graceMsOf, reactionMs } from "../faults/pods/common.js";
+import { graceMsOf, reactionMs } from "../../extensions/kubernetes/faults/common.js";
 import { noCrashPointEvidence, pointsChecker } from "../faults/points/checker.js";
 import { numbered, numberedStepsOf, type NumberedStep, type NumberedTrial, type RecordedFault } from "./numbering.js";
 import { confirmFlowing, type Observation, type Confirmation } from "../faults/confirmation.js";

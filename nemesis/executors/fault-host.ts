@@ -2,7 +2,7 @@
 //
 // That executor acts within a millisecond, so it cannot poll. A "fault host" is a cluster whose messages pass through
 // Minos and whose state can be read at once. There are two: the simulation (`simulated/world-host.ts`), and the network
-// of Maelstrom programs (`maelstrom/rough/fault-host.ts`).
+// of Maelstrom programs (`extensions/maelstrom/rough/fault-host.ts`).
 import type { NodeName, Cluster } from "../../cluster/index.js";
 import type { FaultAction } from "../faults/actions.js";
 import type { Executor, ExecutorRun } from "./contract.js";

@@ -1,7 +1,7 @@
 // The table of all families of faults. `--nemesis` takes each by its name, and hunts and the preset `explore` go
 // through them all. `common/family.ts` says what a row has, and `../draw/draw.ts` how the families take turns.
 import { hasAppointedLeader, type ScheduleLimits } from "../check-schedule.js";
-import { faultsOfCandidates } from "./candidates.js";
+import { faultsOfCandidates } from "../../extensions/applications/election/family.js";
 import { wrongClocks } from "./clocks.js";
 import type { Family } from "./common/family.js";
 import { brokenConnections, brokenServiceConnections, killedCallers } from "./connections.js";
@@ -26,9 +26,19 @@ import { backlogOfFollower, longStallOfLeader } from "./long-outages.js";
 import { lostMessages } from "./lost-messages.js";
 import { changeOfMembers } from "./members.js";
 import { churn, isolatedLeader, staleLeader, stalledLeader, withMinority } from "./outages.js";
-import { failingCalls, outageOfOutsideService, troubleOfOutsideService } from "./outside-service.js";
+import {
+  failingCalls,
+  outageOfOutsideService,
+  troubleOfOutsideService,
+} from "../../extensions/applications/outside-service/families.js";
 import { overtakenMessages } from "./overtaken-messages.js";
-import { cutOffPods, killedOperator, lostMachine, replacedPods, unlessPods } from "./pods.js";
+import {
+  cutOffPods,
+  killedOperator,
+  lostMachine,
+  replacedPods,
+  unlessPods,
+} from "../../extensions/kubernetes/faults/families.js";
 import { restartOfAll } from "./restarts.js";
 import {
   faultOfClients,

@@ -8,7 +8,7 @@ import type { Sequence, Step } from "../trial.js";
 import { inTurn, single, type TrialContext } from "./common/family.js";
 import { isAllowed } from "./common/fit.js";
 import { brokenServiceConnections, killedCallers } from "./connections.js";
-import { faultOfOutsideService } from "./outside-service.js";
+import { faultOfOutsideService } from "../../extensions/applications/outside-service/families.js";
 import { survivesRestart } from "./restarts.js";
 
 /** A worker has taken a job after this much of a refusal, and no usual lease has run out yet. */

@@ -1,4 +1,4 @@
-// Pauses one candidate of an election (workloads/election.ts), as a long garbage collection or a frozen virtual machine
+// Pauses one candidate of an election (extensions/applications/election/workload.ts), as a long garbage collection or a frozen virtual machine
 // would. Its lease runs out meanwhile. When it wakes up, it may lead on for a moment, but must then notice.
 import type { NodeName } from "../../cluster/index.js";
 import type { Action } from "./actions.js";

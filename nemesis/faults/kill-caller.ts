@@ -5,7 +5,7 @@
 //
 // A worker that has taken a job, and has not done it yet, is in that state for a millisecond, so a kill at a random time
 // seldom meets it. These are the crash points of a service that keeps its data elsewhere. Successive faults go through
-// the kinds of its requests (cluster/requests/chooser.ts).
+// the kinds of its requests (extensions/applications/requests/chooser.ts).
 import type { NodeName } from "../../cluster/index.js";
 import { allOrFirstError, type Random } from "../../common/index.js";
 import type { Action } from "./actions.js";

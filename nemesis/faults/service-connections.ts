@@ -1,11 +1,12 @@
 // The faults of the requests that one node sends to another, as an application does to its database. These are the faults
 // of connections (connections.ts) with `of: services`, and `kill-caller` (kill-caller.ts).
 //
-// While the fault lasts, each such link leads through a relay (cluster/requests/service-relay.ts). The connections that
+// While the fault lasts, each such link leads through a relay (extensions/applications/requests/service-relay.ts). The connections that
 // exist at its start are reset, so that a pool opens them again through the relay. At its end, the relay closes them
 // in a pause. So no relay stands between two nodes while a fault of their link is on.
-import { linkName, partOf, ServiceRelay } from "../../cluster/index.js";
-import type { Cluster, DirectedLink, NodeName, RelayOptions } from "../../cluster/index.js";
+import { linkName, partOf } from "../../cluster/index.js";
+import { ServiceRelay, type RelayOptions } from "../../extensions/applications/requests/service-relay.js";
+import type { Cluster, DirectedLink, NodeName } from "../../cluster/index.js";
 import { allOrFirstError, type Random } from "../../common/index.js";
 import type { BrokenRequests, RequestBreakage } from "../../history/index.js";
 import type { Action } from "./actions.js";

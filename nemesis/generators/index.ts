@@ -6,10 +6,10 @@
 import type { JsonValue } from "../../history/index.js";
 import type { FaultDefinition } from "../faults/index.js";
 import { mixOf } from "../draw/mix.js";
-import { alternating } from "./alternating.js";
-import { hunt } from "./hunt/nemesis.js";
+import { alternating } from "../../extensions/maelstrom/alternating.js";
+import { hunt } from "../../extensions/simulation/nemesis/nemesis.js";
 import { scheduleOfList, type Nemesis } from "./nemesis.js";
-import { rough } from "./rough/rounds.js";
+import { rough } from "../../extensions/maelstrom/rough/rounds.js";
 
 /**
  * Returns a nemesis that injects exactly the faults or trials in `list` (docs/faults.md). To repeat the faults of a

@@ -2,7 +2,8 @@
 // named as not judged, and no harmless value accuses a correct system.
 import { readFileSync } from "node:fs";
 import { describe, expect, test } from "vitest";
-import { check, checkTransactions } from "../../checker/index.js";
+import { check } from "../../checker/index.js";
+import { checkTransactions } from "../../extensions/transactions/check-transactions.js";
 import { readHistory, type JsonValue } from "../../history/index.js";
 import { modelFunctions } from "../checkers.js";
 import { judgeDocument } from "./judge-document.js";

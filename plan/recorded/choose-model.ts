@@ -13,7 +13,9 @@ import {
   type Checker,
   type ModelOption,
 } from "../../checker/index.js";
-import { flagOfOption, jsonToEdn, logTransaction, transactFunction } from "../../history/index.js";
+import { flagOfOption, transactFunction } from "../../history/index.js";
+import { jsonToEdn } from "../../extensions/formats/edn/values.js";
+import { logTransaction } from "../../extensions/formats/jepsen/log.js";
 import type { HistoryDocument, JsonValue, Operation } from "../../history/index.js";
 import { checkerOfModel, fileModelNamed, traitsOf } from "../checkers.js";
 import { formatOptions, type Asked } from "./check-command.js";

@@ -5,13 +5,13 @@
 import {
   composeResults,
   FinalReadRule,
-  lastWriteNs,
   marksFinalReads,
   reasonOfDoubt,
   resultsOf,
   type Checker,
   type Doubt,
 } from "../../checker/index.js";
+import { lastWriteNs } from "../../extensions/objects/checkers/common.js";
 import { filter, historyDocument, type HistoryDocument } from "../../history/index.js";
 
 const unmarkedWarning = "no read is marked as final, so only the last read of each replica had to be right";

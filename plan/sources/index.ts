@@ -15,7 +15,7 @@ import { extensions } from "../checkers.js";
 import { clientSource, meansRunningSystem, runningSource } from "./client.js";
 import { composeSource } from "./compose.js";
 import { assertOptionsFitFiles } from "./deployed.js";
-import { kubernetesSource } from "./kubernetes.js";
+import { kubernetesSource } from "../../extensions/kubernetes/source.js";
 import { namedSource } from "./named.js";
 import { isPath } from "./paths.js";
 import { withWorkloadModules } from "./workload-module.js";

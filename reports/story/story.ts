@@ -12,7 +12,7 @@ import { logEntriesOf, type LogTable } from "../logs/entries.js";
 import { outageOf } from "../viewer/src/facts.js";
 import type { Span } from "../viewer/src/faults.js";
 import type { Run } from "../viewer/src/run.js";
-import type { Ways } from "../way/way.js";
+import type { Ways } from "../../extensions/applications/way/way.js";
 import {
   describeFailedWrites,
   describeIndeterminate,

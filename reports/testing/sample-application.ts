@@ -1,6 +1,7 @@
 // A made-up run of an application for tests: an API stores jobs in a database, and a worker charges them. The ids that are
 // submitted at 1 s and at 9 s are healthy. A test says what happens to the one that is submitted at 2 s.
-import { effectsModel, type Violation } from "../../checker/index.js";
+import { effectsModel } from "../../extensions/applications/effects/checker.js";
+import type { Violation } from "../../checker/index.js";
 import { operation } from "../../checker/testing/builders.js";
 import { historyOf } from "../../checker/testing/events-of.js";
 import type { EffectsPromise, HistoryEvent, Operation, ServiceCall, TracedRequest } from "../../history/index.js";

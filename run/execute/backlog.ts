@@ -1,5 +1,6 @@
 // Reads from a growing history what an application still owes: effects that are missing, and retries that may yet come.
-import { effectsIn, firstSeriesOf, missingEffects, restNsOf, whyRestless, type Effects } from "../../checker/index.js";
+import { effectsIn, missingEffects, type Effects } from "../../extensions/applications/effects/submissions.js";
+import { firstSeriesOf, restNsOf, whyRestless } from "../../extensions/applications/effects/first-id.js";
 import { settledFunction } from "../../cluster/index.js";
 import { isRefusal, runnerEvents, type History, type TimeNs } from "../../history/index.js";
 

@@ -1,19 +1,19 @@
 // Chooses the executor of a run: the part of the nemesis that carries out the schedule of faults.
 import type { Cluster, System } from "../../cluster/index.js";
-import { SimulatedCluster } from "../../cluster/simulation/index.js";
+import { SimulatedCluster } from "../../extensions/simulation/cluster/index.js";
 import {
   createExecutor,
   hasFaultHost,
   OverlappingExecutor,
   trialsOfList,
   triggersAndScenesOf,
-  WorldHost,
   type Executor,
   type ExecutorRun,
   type StoredSchedule,
   type Trial,
   type TrialHooks,
 } from "../../nemesis/index.js";
+import { WorldHost } from "../../extensions/simulation/executor/world-host.js";
 
 /**
  * A schedule with overlapping faults gets the overlapping executor, if the cluster has a `FaultHost`: a means to inject

@@ -14,7 +14,7 @@ import {
 } from "../../nemesis/index.js";
 import { onlyReads } from "../../workloads/index.js";
 import { getOrCreate } from "../../checker/index.js";
-import { Candidates, type CandidatesContext } from "./candidates.js";
+import { Candidates, type CandidatesContext } from "../../extensions/applications/election/candidates.js";
 import { Breaker, type BreakerMemory } from "./connection-breaker.js";
 import { RetryBreaks } from "./retry-breaks.js";
 

@@ -7,7 +7,8 @@
 // (between-trials/), further clients that only read (real/background-readers.ts), the checks of the growing history,
 // and the freeze of all nodes at a violation (real/freeze.ts). What only gathers evidence is in collectors/. Time and
 // clients come from the cluster's runtime, so a real and a simulated run differ mostly there.
-import { assertionChecker, bootsPerRestart, hasSessions, type Violation } from "../../checker/index.js";
+import { assertionChecker, bootsPerRestart, type Violation } from "../../checker/index.js";
+import { hasSessions } from "../../extensions/weaker-models/checker/has-sessions.js";
 import {
   capabilitiesOf,
   lacksRoom,
@@ -32,7 +33,7 @@ import {
   type TrialHooks,
 } from "../../nemesis/index.js";
 import { mayWrite, signaturesOf, type WorkloadRun } from "../../workloads/index.js";
-import { electionOf, limitsOfElection } from "./candidates.js";
+import { electionOf, limitsOfElection } from "../../extensions/applications/election/candidates.js";
 import { chooseExecutor } from "./choose-executor.js";
 import { historyHeader } from "./cluster-records.js";
 import { Collectors } from "./collectors/index.js";

@@ -13,7 +13,7 @@
 //
 // An application that is quiet need not be finished. After a call without an answer, Minos therefore waits up to the
 // bound for the retry, which may cause a duplicate. A client that answers `settled` can end all of these waits early.
-import { longestOutageMs } from "../../checker/index.js";
+import { longestOutageMs } from "../../extensions/applications/effects/calls.js";
 import { formatDuration } from "../../common/index.js";
 import {
   longOutageMs,

@@ -3,7 +3,8 @@
 //
 // Each new tick that is needed, and each period that is made up for, starts the bound anew. At the end of a run, the wait
 // also leaves time for the work that may come a second time: that of a killed worker, and that of a disturbed call.
-import { missingPeriodsIn, progressOf, scheduleIn, ticksOfRecovery } from "../../checker/index.js";
+import { missingPeriodsIn, progressOf, scheduleIn } from "../../extensions/applications/schedule/ticks.js";
+import { ticksOfRecovery } from "../../extensions/applications/schedule/schedule.js";
 import { nodeEvents, runnerEvents, type TimeNs } from "../../history/index.js";
 import type { LateEffectsOptions } from "./late-effects.js";
 

@@ -3,8 +3,8 @@
 // earlier than that thread is free.
 import { expect, test } from "vitest";
 import type { JsonValue } from "../../history/index.js";
-import { huntPlan } from "../../campaign/hunt/hunt-plan.js";
-import { simulateAndJudge } from "../../plan/simulate-and-judge.js";
+import { huntPlan } from "../../extensions/simulation/hunt/hunt-plan.js";
+import { simulateAndJudge } from "../../extensions/simulation/run/simulate-and-judge.js";
 import { listedLoad, listOperations, parseOperations } from "./listed-load.js";
 import { deterministicOf, systemNamed } from "../../plan/systems.js";
 

@@ -2,8 +2,8 @@
 // a slow but correct system passes.
 import { expect, test } from "vitest";
 import type { ListedFault } from "../../nemesis/index.js";
-import { huntPlan } from "../../campaign/hunt/hunt-plan.js";
-import { simulateAndJudge } from "../../plan/simulate-and-judge.js";
+import { huntPlan } from "../../extensions/simulation/hunt/hunt-plan.js";
+import { simulateAndJudge } from "../../extensions/simulation/run/simulate-and-judge.js";
 import { deterministicOf } from "../../plan/systems.js";
 import { lateSystem, type Lateness } from "../../campaign/testing/late-systems.js";
 import type { Plan } from "../prepare/plan.js";

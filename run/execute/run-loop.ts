@@ -11,10 +11,10 @@ import { ClientFailed, neverCalled, type Driver, type NodeName } from "../../clu
 import { countWhile } from "../../common/index.js";
 import type { CallRecord, OtherRecord, Recorder, ReceiveTime, BrokenConnection } from "../../history/index.js";
 import { type Generator, type PlannedOperation, onlyReads } from "../../workloads/index.js";
-import type { CandidatesOptions } from "./candidates.js";
+import type { CandidatesOptions } from "../../extensions/applications/election/candidates.js";
 import { ClientFaults, deathAfterNs } from "./client-faults.js";
 import { LoadChanges } from "./load/load-changes.js";
-import { ThreadSession } from "./thread-session.js";
+import { ThreadSession } from "../../extensions/weaker-models/thread-session.js";
 
 export interface RunLoopOptions {
   readonly driver: Driver;

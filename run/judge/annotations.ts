@@ -1,9 +1,10 @@
 // Adds to a verdict what helps a person to understand its violations: possible causes, advice, and whether a violation
 // is documented or known. An annotation never changes whether a run is valid, and never removes a violation.
-import { hasSessions, withWarnings, type FaultSpan, type Verdict } from "../../checker/index.js";
+import { hasSessions } from "../../extensions/weaker-models/checker/has-sessions.js";
+import { withWarnings, type FaultSpan, type Verdict } from "../../checker/index.js";
 import type { GroupLayout } from "../../cluster/index.js";
 import type { History } from "../../history/index.js";
-import { canaryOf } from "../canary/index.js";
+import { canaryOf } from "../../extensions/canaries/index.js";
 import { servingIn } from "../prepare/prepare.js";
 import type { PreparedTest } from "../prepare/test.js";
 import { withClientCauses, withLibraryFlaws } from "./client-causes.js";
@@ -12,7 +13,7 @@ import { isBeyondClockTolerance } from "./exemptions.js";
 import { withFileCauses } from "./file-changes.js";
 import { withHeldThreads } from "./held-threads.js";
 import { withKnownBugs } from "./known-bugs.js";
-import { withResumedSessions } from "./resumed-sessions.js";
+import { withResumedSessions } from "../../extensions/weaker-models/resumed-sessions.js";
 import { withSplitBrains, type SplitBrainInput } from "./split-brain.js";
 
 /** What an annotation may know of the run. */

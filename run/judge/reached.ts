@@ -2,7 +2,8 @@
 //
 // A hunt claims that a workload has met a family of faults. That claim needs two facts from the same run: a fault of the
 // family's trial was seen to take effect, and the workload's checker came to a verdict with enough strength.
-import { faultSpans, groupBy, longestOutageMs, type Verdict } from "../../checker/index.js";
+import { faultSpans, groupBy, type Verdict } from "../../checker/index.js";
+import { longestOutageMs } from "../../extensions/applications/effects/calls.js";
 import {
   runnerEvents,
   trialAt,

@@ -12,7 +12,7 @@ import type { Plan } from "../prepare/plan.js";
 import { DamagedFile, orDamage, withStoredFile } from "../stored-runs/damage.js";
 import { limitsOfLog, logSizeIn, readNodeLog } from "../stored-runs/report-logs.js";
 import { readJsonLines, storedLogSources, type RunDirectory } from "../stored-runs/results-folder.js";
-import { readTracedRequests } from "../stored-runs/traced-requests.js";
+import { readTracedRequests } from "../../extensions/applications/requests/traced-requests.js";
 
 /** Reads the history file of a run. Throws DamagedFile. */
 export function readStoredHistory({ historyFile }: RunDirectory): HistoryDocument {

@@ -21,7 +21,7 @@ import {
   type Serving,
   type System,
 } from "../../cluster/index.js";
-import { simulation } from "../../cluster/simulation/index.js";
+import { simulation } from "../../extensions/simulation/cluster/index.js";
 import { messageOf, UsageError } from "../../common/index.js";
 import {
   faultsOf,
@@ -34,7 +34,6 @@ import {
   needsOf,
   parseSchedule,
   schedule,
-  timeForElectionMs,
   storedSchedule,
   whyNoFaults,
   type HuntNemesis,
@@ -42,9 +41,9 @@ import {
   type Schedule,
   type ScheduleLimits,
 } from "../../nemesis/index.js";
+import { timeForElectionMs } from "../../extensions/applications/election/family.js";
 import {
   defaultThreadsPerNode,
-  formOf,
   partsOf,
   withDefaultOptions,
   type Workload,
@@ -54,6 +53,7 @@ import {
   noWorkloadFits,
   workloads,
 } from "../../workloads/index.js";
+import { formOf } from "../../extensions/objects/workloads/native/form.js";
 import { consistencyOf, convergenceOf } from "./consistency.js";
 import type { Plan } from "./plan.js";
 import { requirementsOf } from "./requirements.js";

@@ -1,6 +1,6 @@
 // Shows which workloads may share a cluster, and what the plan of such a run gives to each of them.
 import { expect, test } from "vitest";
-import { simulation } from "../../cluster/simulation/index.js";
+import { simulation } from "../../extensions/simulation/cluster/index.js";
 import { local } from "../../cluster/local/backend.js";
 import type { System } from "../../cluster/index.js";
 import { store } from "../../system/index.js";

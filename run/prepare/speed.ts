@@ -1,5 +1,5 @@
 // Decides how fast a test may run. cluster/speed.ts explains what speed is, and which systems can have it.
-import { leadsFunction } from "../../checker/index.js";
+import { leadsFunction } from "../../extensions/applications/election/tenures.js";
 import { capabilitiesOf, nodesOn, speedLimitOf, speedOf, type SpeedLimit } from "../../cluster/index.js";
 import { UsageError } from "../../common/index.js";
 import type { RunSpeed } from "../../history/index.js";

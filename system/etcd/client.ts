@@ -3,13 +3,12 @@
 import {
   libraryClient,
   storedValue,
-  watchReads,
-  withWatches,
   type Address,
   type Client,
   type ClientInvocation,
   type JsonValue,
 } from "../../cluster/index.js";
+import { watchReads, withWatches } from "../../extensions/streams/watch/watching.js";
 import { harmlessFunctions } from "../common/lifecycle.js";
 import { errors } from "./errors.js";
 import type { Channel } from "./grpc/channel.js";

@@ -1,11 +1,6 @@
 // How Minos starts etcd, and what it may expect of it.
-import {
-  watchFunctions,
-  type DocumentedWeakness,
-  type LibraryFlaw,
-  type NodeContext,
-  type SystemDescription,
-} from "../../cluster/index.js";
+import { watchFunctions } from "../../extensions/streams/watch/watching.js";
+import type { DocumentedWeakness, LibraryFlaw, NodeContext, SystemDescription } from "../../cluster/index.js";
 import { etcdLogTooLarge, lossClasses, defaultFields, type CatalogueEntry, type Release } from "../common/entry.js";
 import { Housekeeping, housekeepingThreshold } from "../common/housekeeping.js";
 import { programOf } from "../common/releases.js";

@@ -4,14 +4,13 @@ import { Etcd3, type IOptions } from "etcd3";
 import {
   libraryClient,
   storedValue,
-  watchReads,
-  withWatches,
   type Address,
   type Client,
   type ClientInvocation,
   type Connection,
   type JsonValue,
 } from "../../cluster/index.js";
+import { watchReads, withWatches } from "../../extensions/streams/watch/watching.js";
 import { sessionTokenOf } from "./client.js";
 import { errors } from "./errors.js";
 import { etcd3Directories } from "./etcd3-watch.js";

@@ -7,14 +7,12 @@ import { connect, type NatsConnection } from "@nats-io/transport-node";
 import {
   libraryClient,
   storedValue,
-  watchReads,
-  withWatches,
   type Address,
   type Client,
   type Connection,
-  type Directories,
   type JsonValue,
 } from "../../cluster/index.js";
+import { watchReads, withWatches, type Directories } from "../../extensions/streams/watch/watching.js";
 import { harmlessFunctions } from "../common/lifecycle.js";
 import { password } from "../common/password.js";
 import { errors } from "./errors.js";

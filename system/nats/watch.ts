@@ -1,9 +1,10 @@
-// The workload `watch` on the bucket (cluster/clients/watching.ts). A directory is a prefix of subjects, and a revision
+// The workload `watch` on the bucket (extensions/streams/watch/watching.ts). A directory is a prefix of subjects, and a revision
 // is a sequence number of the stream. Each watcher is a JetStream consumer, as in the library's own `watch`. Unlike the
 // library, this file never resumes a watcher after a break, so any gap in its events is the server's doing.
 import { AckPolicy, DeliverPolicy, type JetStreamClient } from "@nats-io/jetstream";
 import { createInbox, headers, nanos, type Msg, type NatsConnection } from "@nats-io/transport-node";
-import { eventOf, type Directories, type EventSink, type JsonValue } from "../../cluster/index.js";
+import { eventOf, type Directories, type EventSink } from "../../extensions/streams/watch/watching.js";
+import type { JsonValue } from "../../cluster/index.js";
 import { tokenOf } from "./stream.js";
 
 const heartbeatMs = 1_000;

@@ -4,7 +4,7 @@
 import { expect, test } from "vitest";
 import type { CutMode, NodeName } from "../../cluster/index.js";
 import { createRandom, type Random } from "../../common/index.js";
-import { createSimulatedDriver, World } from "../../cluster/simulation/index.js";
+import { createSimulatedDriver, World } from "../../extensions/simulation/cluster/index.js";
 import { deterministicSystem } from "./runtime/deterministic.js";
 import { tickMs, timing } from "./runtime/timing.js";
 import { isNightly } from "../../test/testing/cases.js";

@@ -1,9 +1,10 @@
 // Applies each rule to each model of `minos check`, to the library, and to the checker of each workload.
 import { readFileSync } from "node:fs";
 import { describe, expect, test, vi } from "vitest";
-import { check, checkTransactions, judge, modelNames } from "../../checker/index.js";
+import { check, judge, modelNames } from "../../checker/index.js";
+import { checkTransactions } from "../../extensions/transactions/check-transactions.js";
 import { History, isTransactionModel } from "../../history/index.js";
-import { programWorkloads } from "../../maelstrom/workloads/registry.js";
+import { programWorkloads } from "../../extensions/maelstrom/workloads/registry.js";
 import { allModels, checkerOfModel, modelChoices, modelOfChoice } from "../../plan/checkers.js";
 import { conformanceDocument } from "../../tools/conformance-document.js";
 import { workloads } from "../../workloads/index.js";

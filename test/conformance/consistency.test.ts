@@ -1,8 +1,8 @@
 // Applies the rules for every model to each value of `--consistency`. The subjects come from the list of models, so a
 // new consistency model or isolation level is covered without a change here.
 import { describe, expect, test } from "vitest";
+import { allowsDirtyReads } from "../../extensions/transactions/checker/common/levels.js";
 import {
-  allowsDirtyReads,
   consistencyModels,
   isolationLevelNamed,
   weakerModels,

@@ -16,7 +16,7 @@ function withFailedCall(steps: readonly SampleOperation[]): readonly (readonly S
 
 /**
  * A failed question to the candidate of an election tells something: the candidate may have restarted, and begun to
- * count its tenures from 1 again (checker/election/tenures.ts). So it may excuse an overlap, but must not make one.
+ * count its tenures from 1 again (extensions/applications/election/tenures.ts). So it may excuse an overlap, but must not make one.
  */
 const { election, ...samplesOfOthers } = samples;
 

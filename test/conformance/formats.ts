@@ -1,17 +1,17 @@
 // Writes one history in each format, and judges it as `minos check` does.
 import type { Verdict, WatchedLimits } from "../../checker/index.js";
+import { formatEdn } from "../../extensions/formats/edn/write-edn.js";
 import {
-  formatEdn,
   formatEvent,
   historyFormats,
   isMicroOperation,
-  jsonToEdn,
   readHistory,
-  readTransactions,
   transactionFunction,
   type HistoryEvent,
   type JsonValue,
 } from "../../history/index.js";
+import { jsonToEdn } from "../../extensions/formats/edn/values.js";
+import { readTransactions } from "../../extensions/formats/read-transactions.js";
 import { judgeDocument, judgeTransactionDocument, type Asked } from "../../plan/index.js";
 import type { SampleOperation } from "./samples.js";
 

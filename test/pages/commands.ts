@@ -8,8 +8,8 @@ export const notRun: readonly (readonly [command: RegExp, why: string])[] = [
   [/ shrink /, "takes many real runs: shrink test"],
   [/ bisect /, "needs a history of commits: bisect-command tests"],
   [/ --compose docker-compose\.yml/, "needs the reader's compose file and client: tests of init and of the examples"],
-  [/ --kubernetes deploy/, "needs the reader's manifests and cluster: plan/sources/kubernetes.test.ts"],
-  [/ --context kind-test/, "needs a cluster: kubernetes/examples.docker.nightly.test.ts"],
+  [/ --kubernetes deploy/, "needs the reader's manifests and cluster: extensions/kubernetes/source.test.ts"],
+  [/ --context kind-test/, "needs a cluster: extensions/kubernetes/examples.docker.nightly.test.ts"],
   [
     / --compose compose\.yaml| store\/hunts\/latest\//,
     "needs Docker and images: compose-examples and only-docker tests",

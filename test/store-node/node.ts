@@ -15,7 +15,7 @@ import type {
 } from "../../cluster/index.js";
 import type { JsonValue } from "../../history/index.js";
 import { OrderedLinks, type LinkMessage } from "./ordered-links.js";
-import { errorCodes, parseMessage, type ErrorName } from "../../maelstrom/cluster/protocol.js";
+import { errorCodes, parseMessage, type ErrorName } from "../../extensions/maelstrom/cluster/protocol.js";
 
 export interface MaelstromMessage {
   readonly src: string;

@@ -2,7 +2,7 @@
 import { resolve } from "node:path";
 import { expect, test, vi } from "vitest";
 import { folderWith } from "../../cli/testing/perform.js";
-import { readManifests } from "../../kubernetes/manifests/read.js";
+import { readManifests } from "../../extensions/kubernetes/manifests/read.js";
 
 const pathOf = (name: string): string => resolve("test/verdicts/programs/manifests", name);
 

@@ -18,7 +18,7 @@ import {
 import { exitCodes, writeJson, noRequirements, scheduleLimits, type Plan } from "../../../run/index.js";
 import { batch } from "../../batch/batch.js";
 import type { RunSummary } from "../../batch/run-summary.js";
-import { huntPlan, loadOf, defaultLoad } from "../../hunt/hunt-plan.js";
+import { huntPlan, loadOf, defaultLoad } from "../../../extensions/simulation/hunt/hunt-plan.js";
 import { huntNemesisName, storedSchedule, trialsIn } from "../../../nemesis/index.js";
 import { Untestable, type AtCommit, type CommitRunner } from "./bisect.js";
 import { withSystemAt, type Checkout, type SystemAtCommitInput } from "./system-at-commit.js";

@@ -2,9 +2,10 @@
 // The user fixes such a program by editing it, so Minos has no build with the bug that could show that the case still
 // detects it. To make up for the missing build, the case also runs with other timings, called its variations
 // (`../variations.ts`). A case can be added before or after the fix.
-import { buildOf, loadBuild, simulateAndJudge, sourceOf } from "../../../plan/index.js";
+import { buildOf, loadBuild, sourceOf } from "../../../plan/index.js";
+import { simulateAndJudge } from "../../../extensions/simulation/run/simulate-and-judge.js";
 import { withWatchdog } from "../../batch/guard.js";
-import { notRepeatable } from "../../hunt/hunt.js";
+import { notRepeatable } from "../../../extensions/simulation/hunt/hunt.js";
 import { withSource, type ReplayFile } from "../replay-file.js";
 import { retryCase } from "../variations.js";
 import { formatFields, processorMsSince, type RegressionDraft } from "./regressions.js";

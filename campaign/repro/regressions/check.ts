@@ -6,7 +6,7 @@
 // or as starved if only the machine's slowness is to blame.
 import { failureOf, moduleErrorOf, type ExitCode, type Plan } from "../../../run/index.js";
 import type { Violation } from "../../../checker/index.js";
-import type { JudgedSimulation } from "../../../plan/index.js";
+import type { JudgedSimulation } from "../../../extensions/simulation/run/simulate-and-judge.js";
 
 /** The groups of checks, as the summary names them. */
 export const parts = ["regressions", "canary", "fixed seeds", "seeds of this commit"] as const;

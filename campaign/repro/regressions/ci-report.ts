@@ -4,7 +4,8 @@
 import { dirname } from "node:path";
 import { combineExitCodes, exitCodes, quoted, type ExitCode, type Plan } from "../../../run/index.js";
 import { plural } from "../../../common/index.js";
-import { allowingCode, sourceOf, type JudgedSimulation } from "../../../plan/index.js";
+import { allowingCode, sourceOf } from "../../../plan/index.js";
+import type { JudgedSimulation } from "../../../extensions/simulation/run/simulate-and-judge.js";
 import type { HistoryEvent } from "../../../history/index.js";
 import { scenesIn, triggersIn } from "../shrink/plan-lists.js";
 import { adviceForSuspects, oneLine, type Case, type Results } from "../../results/results.js";

@@ -13,7 +13,8 @@ import { basename, join } from "node:path";
 import { operationsOf, readHistory } from "../../../history/index.js";
 import { UsageError } from "../../../common/index.js";
 import { readJson, type Plan } from "../../../run/index.js";
-import { deterministicOf, isSimulated, simulateAndJudge, systemNamed, withKnownBad } from "../../../plan/index.js";
+import { deterministicOf, isSimulated, systemNamed, withKnownBad } from "../../../plan/index.js";
+import { simulateAndJudge } from "../../../extensions/simulation/run/simulate-and-judge.js";
 import { outcomeOfCurrent, runOnCluster, type CiContext, type ClusterRun } from "./cluster-runs.js";
 import { figureOf, measures, type MeasuredRun, type MeasureName } from "./measures.js";
 import {

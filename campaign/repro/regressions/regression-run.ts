@@ -3,9 +3,10 @@
 // from the commit. A system, unlike a program, gets canaries too: runs in which Minos falsifies answers, to show that
 // the checker would notice a bug.
 import { join } from "node:path";
-import { simulateAndJudge, subjectOf, systemNamed, workloadNamed } from "../../../plan/index.js";
-import { defaultLoad, huntPlan, type HuntBase } from "../../hunt/hunt-plan.js";
-import { huntFromBase, huntOf, argsOfLoad, type Hunt } from "../../hunt/hunt.js";
+import { simulateAndJudge } from "../../../extensions/simulation/run/simulate-and-judge.js";
+import { subjectOf, systemNamed, workloadNamed } from "../../../plan/index.js";
+import { defaultLoad, huntPlan, type HuntBase } from "../../../extensions/simulation/hunt/hunt-plan.js";
+import { huntFromBase, huntOf, argsOfLoad, type Hunt } from "../../../extensions/simulation/hunt/hunt.js";
 import { performCase } from "./case-regression.js";
 import type { CiContext } from "./cluster-runs.js";
 import { performPerformance } from "./performance-regression.js";
@@ -14,11 +15,17 @@ import { performRepeats } from "./real-regression.js";
 import { performSchedule } from "./schedule-regression.js";
 import { commitSeedsCheck, fixedSeedsCheck } from "./seed-checks.js";
 import type { Check, Outcome, Part } from "./check.js";
-import { canaryOf, canaryKinds, canaryNames, withCanary, whyNotApplicable } from "../../../run/canary/index.js";
-import type { CanaryName } from "../../../run/canary/index.js";
+import {
+  canaryOf,
+  canaryKinds,
+  canaryNames,
+  withCanary,
+  whyNotApplicable,
+} from "../../../extensions/canaries/index.js";
+import type { CanaryName } from "../../../extensions/canaries/index.js";
 import { huntNemesisName } from "../../../nemesis/index.js";
 import type { Plan } from "../../../run/index.js";
-import { formOf } from "../../../workloads/index.js";
+import { formOf } from "../../../extensions/objects/workloads/native/form.js";
 
 export function regressionCheck(regression: Regression, context: CiContext): Check {
   const { name, title, folder, took_ms: needMs } = regression;

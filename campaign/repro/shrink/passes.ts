@@ -16,9 +16,10 @@ import {
   type Plan,
   type SystemWithParts,
 } from "../../../run/index.js";
-import { settingsOption } from "../../../cluster/simulation/index.js";
+import { settingsOption } from "../../../extensions/simulation/cluster/index.js";
 import { isConnectivity } from "../../../nemesis/index.js";
-import { workloadNamed, type JudgedSimulation } from "../../../plan/index.js";
+import { workloadNamed } from "../../../plan/index.js";
+import type { JudgedSimulation } from "../../../extensions/simulation/run/simulate-and-judge.js";
 import type { Repro } from "../repro.js";
 import {
   faultsIn,

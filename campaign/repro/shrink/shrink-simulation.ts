@@ -3,7 +3,8 @@
 // Removing anything from a plan shifts the random choices after it, so a smaller plan may pass only by chance. Each
 // candidate therefore gets several seeds, and is kept with the first seed that reproduces the failure.
 import { createHash } from "node:crypto";
-import { simulateAndJudge, sourceOf, type JudgedSimulation } from "../../../plan/index.js";
+import { simulateAndJudge, type JudgedSimulation } from "../../../extensions/simulation/run/simulate-and-judge.js";
+import { sourceOf } from "../../../plan/index.js";
 import type { Plan, SystemWithParts } from "../../../run/index.js";
 import { needsWatchdog, withWatchdog, type TryRun } from "../../batch/guard.js";
 import { oneByOne, repeat, reproductionIn, type Result } from "../repeat.js";

@@ -6,7 +6,8 @@
 // that the file lacks, and that Minos plays by itself. ../outside-redirects.ts leads the calls to Minos.
 import { isIP } from "node:net";
 import { UsageError } from "../../../common/index.js";
-import type { Entrance, NodeName } from "../../../cluster/index.js";
+import type { Entrance } from "../../../extensions/applications/outside-service/entrance.js";
+import type { NodeName } from "../../../cluster/index.js";
 import type { Model } from "./model.js";
 
 /** A host that Minos plays. */

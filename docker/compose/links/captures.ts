@@ -5,7 +5,9 @@
 // output waits until then.
 import type Docker from "dockerode";
 import { messageOf } from "../../../common/index.js";
-import { captureProgram, SegmentReader, type DirectedLink, type RequestTrace } from "../../../cluster/index.js";
+import { captureProgram, SegmentReader } from "../../../extensions/applications/requests/segments.js";
+import type { DirectedLink } from "../../../cluster/index.js";
+import type { RequestTrace } from "../../../extensions/applications/requests/trace.js";
 import { startInteractive } from "../../index.js";
 import type { StartedProject } from "../start.js";
 

@@ -5,7 +5,9 @@
 // setting, and its check of a certificate still succeeds.
 import { allOrFirstError } from "../../../common/index.js";
 import { ClusterError, linkName, nodeName } from "../../../cluster/index.js";
-import type { DirectedLink, RequestTrace, ServiceConnections, ServiceRelay } from "../../../cluster/index.js";
+import type { DirectedLink, ServiceConnections } from "../../../cluster/index.js";
+import type { RequestTrace } from "../../../extensions/applications/requests/trace.js";
+import type { ServiceRelay } from "../../../extensions/applications/requests/service-relay.js";
 import type { Project } from "../file/project.js";
 import { factsOf, type ServiceFacts } from "../file/service-facts.js";
 import { openPorts } from "../relays.js";

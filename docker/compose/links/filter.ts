@@ -2,7 +2,8 @@
 import { join } from "node:path";
 import { PassThrough, type Duplex } from "node:stream";
 import type Docker from "dockerode";
-import { captureProgram, ClusterError, findProgram } from "../../../cluster/index.js";
+import { captureProgram } from "../../../extensions/applications/requests/segments.js";
+import { ClusterError, findProgram } from "../../../cluster/index.js";
 import { callEngine, packetToolFiles, type Images } from "../../index.js";
 import { filterOver, filterPrograms, isFilterable, type Filter } from "../../../cluster/index.js";
 import { packageInfo } from "../../../common/index.js";

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Builds minos.local/agent:1 from this machine's programs, for a machine that reaches no registry. Anywhere else, build
-# kubernetes/agent/Dockerfile. It needs Docker, and Debian or Ubuntu. A second run builds only if an input changed.
+# extensions/kubernetes/agent/Dockerfile. It needs Docker, and Debian or Ubuntu. A second run builds only if an input changed.
 set -euo pipefail
 # shellcheck source=examples/compose/stand-ins/functions.sh
 . "$(dirname "${BASH_SOURCE[0]}")/../../compose/stand-ins/functions.sh"

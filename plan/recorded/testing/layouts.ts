@@ -1,7 +1,8 @@
 // Writes small histories as records of each format, and states what such records can mean after a
 // change. A list of no meanings says that the records must be refused.
 import type { Random } from "../../../common/index.js";
-import { fieldOf, jsonToEdn, outcomes, type JsonValue, type Outcome } from "../../../history/index.js";
+import { fieldOf, outcomes, type JsonValue, type Outcome } from "../../../history/index.js";
+import { jsonToEdn } from "../../../extensions/formats/edn/values.js";
 import { functionsOf, isRead, type Kind, type HistoryRow } from "./small-history.js";
 
 /** One line. A name such as `Input.Key` stands for a field of a field. */

@@ -3,11 +3,11 @@
 // `{"status":"mismatch","observed":4}` for its answer. Any other value is shown as it is.
 import { fieldOf } from "../../../history/field-of.js";
 import type { JsonValue } from "../../../history/index.js";
-import { transactionFunction } from "../../../history/transactions/micro-operation.js";
+import { transactionFunction } from "../../../history/micro-operation.js";
 import { outcomeOk, outcomes } from "../../encoding/columns.js";
 import { abridgedOutput } from "./long-lists.js";
 import { operationOf, type Run } from "./run.js";
-import { transactionText } from "./transactions/steps.js";
+import { transactionText } from "../../../extensions/transactions/viewer/steps.js";
 
 /** What was asked and what was answered. */
 export interface Description {

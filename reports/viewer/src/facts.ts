@@ -7,7 +7,7 @@ import { isRecorded, type Payload } from "../../payload.js";
 import { isolationOf, stillHolding, systemOfPlan } from "../../verdict-labels.js";
 import { count, duration, plural, seconds } from "./format.js";
 import { operationOf, type Run } from "./run.js";
-import { levelMeanings } from "./transactions/levels.js";
+import { levelMeanings } from "../../../extensions/transactions/viewer/levels.js";
 import type { StoredSchedule } from "../../../nemesis/index.js";
 
 /** The plan of a run in short phrases. For a history that was read from a file, the assumptions behind its verdict. */

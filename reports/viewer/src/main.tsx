@@ -11,9 +11,9 @@ import "./style/top.css";
 import "./style/why.css";
 import "./style/timeline.css";
 import "./style/logs.css";
-import "./style/messages.css";
+import "../../../extensions/simulation/viewer/messages.css";
 import "./style/media.css";
-import "./style/ways.css";
+import "../../../extensions/applications/viewer/ways.css";
 import { followAddress } from "./deep-link.js";
 import { watchScrollers } from "./keyboard-scroll.js";
 import { dataElements, isRecorded, pageClock } from "../../payload.js";
@@ -23,7 +23,7 @@ import { hasStatus, decodeRun, isVirtual, type Run } from "./run.js";
 import { watchPageScroll } from "./navigate.js";
 import { watchPalette } from "./palette.js";
 import { Logs } from "./logs/logs.js";
-import { Messages } from "./messages/messages.js";
+import { Messages } from "../../../extensions/simulation/viewer/messages.js";
 import { Nodes } from "./nodes/nodes.js";
 import { Performance } from "./performance/performance.js";
 import { Faults } from "./sections/faults.js";
@@ -38,7 +38,7 @@ import { timeline } from "./timeline/controller.js";
 import { Timeline } from "./timeline/timeline.js";
 import { inflated, showUnreadable, takeData } from "./unpack.js";
 import { ViewModel, type SectionProperties } from "./view.js";
-import { Isolation } from "./transactions/isolation.js";
+import { Isolation } from "../../../extensions/transactions/viewer/isolation.js";
 
 /** What the page offers as `window.minos`, for the benchmark and the browser tests. */
 export interface PageHandle {

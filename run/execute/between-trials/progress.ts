@@ -8,8 +8,9 @@
 //
 // The load could repair it too, so after some faults the same wait takes place without any load (../load/stopped-load.ts).
 //
-// This file only waits and records. checker/effects/, checker/recovery/stalls.ts and the user's rule judge.
-import { canonical, leadsFunction } from "../../../checker/index.js";
+// This file only waits and records. extensions/applications/effects/, checker/recovery/stalls.ts and the user's rule judge.
+import { canonical } from "../../../checker/index.js";
+import { leadsFunction } from "../../../extensions/applications/election/tenures.js";
 import { settledFunction, type ClientRequest } from "../../../cluster/index.js";
 import { runnerEvents, type Operation, type RuleJudgement, type Stall, type TimeNs } from "../../../history/index.js";
 import { boundOf } from "../../prepare/plan.js";
@@ -129,7 +130,7 @@ class ProgressWaits {
   }
 
   /**
-   * Faults say nothing about an application that does not finish its work without them (checker/effects/first-id.ts).
+   * Faults say nothing about an application that does not finish its work without them (extensions/applications/effects/first-id.ts).
    * The load has run for a while by now, so a healthy application passes at the first look.
    */
   async untilFirstIdRests(signal: AbortSignal): Promise<void> {

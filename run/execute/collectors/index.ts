@@ -7,9 +7,9 @@ import { collectDetours } from "./detours.js";
 import { collectFlushes } from "./flushes.js";
 import { collectPowerCuts } from "./power-cuts.js";
 import { collectReplicaDigests } from "./replica-digests.js";
-import { collectRequests } from "./requests.js";
-import { collectServiceCalls } from "./service-calls.js";
-import { collectRuleJudgement } from "./rule-judgement.js";
+import { collectRequests } from "../../../extensions/applications/requests/collector.js";
+import { collectServiceCalls } from "../../../extensions/applications/outside-service/service-calls.js";
+import { collectRuleJudgement } from "../../../extensions/applications/rule/rule-judgement.js";
 import { collectSnapshotCounts } from "./snapshot-counts.js";
 import { collectUsedLinks } from "./used-links.js";
 

@@ -3,14 +3,14 @@
 import { describe, expect, test } from "vitest";
 import { adviceLines, type NotTested } from "../../../checker/index.js";
 import type { System } from "../../../cluster/index.js";
-import { simulation } from "../../../cluster/simulation/index.js";
+import { simulation } from "../../../extensions/simulation/cluster/index.js";
 import { parseDuration } from "../../../common/index.js";
 import { builtInKinds, drawSchedule, faults, faultsOf, type ScheduleLimits } from "../../../nemesis/index.js";
 import { limitsOf, systemWith, unable } from "../../../nemesis/testing/schedule-limits.js";
 import { store } from "../../../system/index.js";
 import { builtInWorkloads } from "../../../workloads/index.js";
 import { deterministicOf } from "../../../plan/systems.js";
-import { simulate } from "../../simulated/simulate.js";
+import { simulate } from "../../../extensions/simulation/run/simulate.js";
 import { prepare } from "../../prepare/prepare.js";
 import type { Test } from "../../prepare/test.js";
 import { verdictOf } from "../verdict.js";

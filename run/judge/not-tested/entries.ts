@@ -25,7 +25,7 @@ import {
   whyNoLateMessage,
   whyNotLeader,
 } from "./fault-rules.js";
-import { entriesOfPods } from "./pods.js";
+import { entriesOfPods } from "../../../extensions/kubernetes/not-tested.js";
 import {
   lossOfUnsyncedData,
   whyFsyncNotTested,

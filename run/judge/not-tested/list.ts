@@ -14,7 +14,7 @@ import type { SnapshotCounts } from "../../run-record.js";
 import { entriesOfFaults, entriesOfStatuses, entriesWithoutFault, unseenExitsId } from "./entries.js";
 import { whyBypassed } from "./fault-rules.js";
 import { warnOfMissingFlushes } from "./flushes.js";
-import { beyondPods } from "./pods.js";
+import { beyondPods } from "../../../extensions/kubernetes/not-tested.js";
 import { hasDataOnDisk } from "./power-cuts.js";
 import type { Candidate, Rejection } from "./rule.js";
 import { nodesOf, RunFacts, serviceOf, type WitnessInput } from "./run-facts.js";

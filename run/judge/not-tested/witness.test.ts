@@ -3,7 +3,8 @@ import { describe, expect, test } from "vitest";
 import { nodeName } from "../../../cluster/index.js";
 import type { FileChange, JsonValue } from "../../../history/index.js";
 import { builtInKinds } from "../../../nemesis/index.js";
-import { builtInWorkloads, defineWorkload, formOf, functionsOfRun } from "../../../workloads/index.js";
+import { builtInWorkloads, defineWorkload, functionsOfRun } from "../../../workloads/index.js";
+import { formOf } from "../../../extensions/objects/workloads/native/form.js";
 import { entriesOfFaults, entriesWithoutFault } from "./entries.js";
 import {
   fault,

@@ -3,7 +3,7 @@
 import * as v from "valibot";
 import { consistencyModels, consistencyNamed, whyNoLevel } from "../../../checker/index.js";
 import { thresholdsPattern, versionsPattern } from "../../../cluster/index.js";
-import { canaryNames } from "../../canary/index.js";
+import { canaryNames } from "../../../extensions/canaries/index.js";
 import { choice, duration, number, orMax, orPerNode, text, whole, wholeUpTo, type OptionType } from "./types.js";
 
 /** The headings in `--help-all`, in order. */

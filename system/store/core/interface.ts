@@ -1,6 +1,6 @@
 // The inputs and outputs of the store's pure core.
 //
-// The runtime calls the core in turns, as the simulator does (cluster/simulation/node.ts). Each takes a list of events
+// The runtime calls the core in turns, as the simulator does (extensions/simulation/cluster/node.ts). Each takes a list of events
 // (`CoreEvent`): messages, clients' requests, timer ticks, finished writes. It returns effects (`CoreEffects`):
 // messages to send, answers, and at most one atomic write. A *guarded* message is one that vouches for durable state,
 // such as a promise. The runtime must hold it back until the write that it depends on is on disk.

@@ -1,8 +1,10 @@
 // Shows that a hunt finds the bugs that need settings, load, clocks or a large group. Each has the
 // settings that it needs, and a seed that shows it.
 import { expect, test } from "vitest";
-import { huntPlan, replayOf } from "../../../campaign/index.js";
-import { deterministicOf, simulateAndJudge, systemNamed } from "../../../plan/index.js";
+import { huntPlan } from "../../../extensions/simulation/hunt/hunt-plan.js";
+import { replayOf } from "../../../campaign/index.js";
+import { deterministicOf, systemNamed } from "../../../plan/index.js";
+import { simulateAndJudge } from "../../../extensions/simulation/run/simulate-and-judge.js";
 import { withBug } from "../../index.js";
 import { expectedOf } from "./testing/expected.js";
 

@@ -1,4 +1,4 @@
-// The store's disk in a simulation, for the two modes of `cluster/simulation/disk.ts`. Without files, the disk is just
+// The store's disk in a simulation, for the two modes of `extensions/simulation/cluster/disk.ts`. Without files, the disk is just
 // the state that its batches add up to, which is fast. With files, the store's real log and snapshot code
 // (`storage.ts`) runs on simulated files.
 import type { DeterministicStorage } from "../../../cluster/index.js";

@@ -1,5 +1,5 @@
 // The store as a `DeterministicSystem`, which the simulator runs (docs/simulation.md). A simulated node has the same
-// core and the same engine as a real one (`node.ts`). The simulator calls it in turns (cluster/simulation/node.ts).
+// core and the same engine as a real one (`node.ts`). The simulator calls it in turns (extensions/simulation/cluster/node.ts).
 // Only the engine's ports differ from a real node's: instead of writing to sockets and files, they collect the output
 // of a turn, which the simulator then carries out.
 import type {

@@ -2,7 +2,7 @@
 // is done. All that happens is written down as readable lines, which the golden transcripts compare
 // exactly. Heartbeats are delivered but not written down.
 import { nodeName } from "../../../cluster/index.js";
-import type { WatchedNode } from "../../../cluster/simulation/index.js";
+import type { WatchedNode } from "../../../extensions/simulation/cluster/index.js";
 import {
   createCore,
   nodeId,

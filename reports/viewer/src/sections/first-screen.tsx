@@ -18,7 +18,7 @@ import { storyDrawingOf } from "../story-drawing.js";
 import type { RunViewProperties, SectionProperties } from "../view.js";
 import { SourcedStatement } from "./sourced.js";
 import { SummaryOfRun } from "./summary.js";
-import { WayDiagrams } from "./ways.js";
+import { WayDiagrams } from "../../../../extensions/applications/viewer/ways.js";
 
 export function VerdictSign({ valid, size }: { readonly valid: Validity; readonly size: number }) {
   const { shape, mark } = signPaths[`${valid}`];

@@ -8,7 +8,7 @@ import { planPhrases, versionsOf } from "../facts.js";
 import { isConfirmed } from "../faults.js";
 import { count, duration, plural } from "../format.js";
 import { isVirtual, type Run } from "../run.js";
-import { levelName } from "../transactions/levels.js";
+import { levelName } from "../../../../extensions/transactions/viewer/levels.js";
 import { notTestedSentences } from "./not-tested.js";
 
 function CopyButton({ text }: { readonly text: string }) {

@@ -14,7 +14,7 @@ import { coreHeight, coreShapes } from "../core-drawing.js";
 import { Orders, Guarantees } from "./partial-orders.js";
 import { keysOf } from "../../../encoding/columns.js";
 import { isLoss, nameOf } from "../../../verdict-labels.js";
-import { Anomaly, LevelSets } from "../transactions/isolation.js";
+import { Anomaly, LevelSets } from "../../../../extensions/transactions/viewer/isolation.js";
 import { badgeOf, coreOf } from "../run.js";
 import { promiseOf } from "../facts.js";
 import { SourcedStatement } from "./sourced.js";

@@ -4,7 +4,7 @@
 // client can see.
 import { judge, linearizable, type Decided, type StatusSample, type Violation } from "../../../../checker/index.js";
 import type { HistoryEvent, JsonValue } from "../../../../history/index.js";
-import { Invariants, type WatchedNode } from "../../../../cluster/simulation/index.js";
+import { Invariants, type WatchedNode } from "../../../../extensions/simulation/cluster/index.js";
 import { type ClientResponse, type Core, type KvOperation, type KvResult, type PeerMessage } from "../../core/index.js";
 import { deterministicSystem } from "../../runtime/deterministic.js";
 import { timing } from "../../testing/lone-core.js";

@@ -1,0 +1,376 @@
+// Judges whether an application has caused the effects that it promised, such as one charge for each payment.
+//
+//   rule                                                              holds under
+//   Each effect follows a submit of its id that was not refused.      every promise
+//   No id has two effects.                                            at most once, exactly once
+//   Each accepted id has an effect in the end.                        at least once, exactly once
+//   If one id was accepted before another was first submitted,        `ordered`, for two ids of one key
+//   its first effect comes first. Refused submits do not count.
+//
+// At the outside service, each route has its own effects, so these rules hold for each by itself (routes.ts).
+//
+// An id whose submit was indeterminate may have an effect or none. Effects may take any time, so an id counts as lost
+// only if the run has waited for it on a healed system (run/execute/late-effects.ts), and either for a bound that the
+// user has stated, or until the client said that no work was left. After any other wait, it is only overdue.
+import { formatDuration, plural } from "../../../common/index.js";
+import {
+  filter,
+  runnerEvents,
+  type HistoryEvent,
+  type Operation,
+  type RunnerEvent,
+  type TimeNs,
+} from "../../../history/index.js";
+import { unknownReason } from "../../../checker/common/causes.js";
+import { startOfPhase } from "../../../checker/common/events.js";
+import { FinalReadRule, isMarkedAsFinal } from "../../../checker/common/final-reads.js";
+import type { Recorded } from "../../../checker/common/judge-input.js";
+import { listsOf } from "../../../checker/common/packed-run.js";
+import { answers, isNotNull, shapedModel, takes } from "../../../checker/common/shapes.js";
+import { canonical, getOrCreate, groupBy } from "../../../checker/common/values.js";
+import {
+  overdueReason,
+  resultOf,
+  withWarnings,
+  type CheckerResult,
+  type UnknownReason,
+  type Violation,
+} from "../../../checker/common/verdict.js";
+import { judgeOverlaps, overlapsSoFar } from "../schedule/overlaps.js";
+import { maxShown } from "../../objects/checkers/common.js";
+import {
+  describeOutage,
+  longestOutageMs,
+  unseenReason,
+  warningsOfCalls,
+  whyNoEffect,
+  whyRouteFails,
+  whyTurnedAway,
+  whyUnread,
+} from "./calls.js";
+import { Explainer, isOnlyOverdue, modelName, type FirstEffect } from "./explain.js";
+import { calmUntilNs, firstSeriesOf, whyNoFaultBegan, whyRestless } from "./first-id.js";
+import { routeOf } from "./routes.js";
+import {
+  effectsIn,
+  firstPossibleSubmit,
+  missingEffects,
+  type Effects,
+  type EffectSequence,
+  type MissingEffect,
+  type Occurrence,
+  type Submission,
+} from "./submissions.js";
+import { lateEffectNsOf } from "./windows.js";
+
+/** Keeps the first few violations of each class, one for each id, because many listings may show the same one. */
+class Findings {
+  readonly violations: Violation[] = [];
+  /** The ids that would break a rule, if the calls that name them do not hold them by chance. */
+  readonly doubtfulIds = new Set<string>();
+  readonly #idsByClass = new Map<string, Set<string>>();
+
+  add(name: string, id: string, explain: () => Violation): void {
+    const ids = getOrCreate(this.#idsByClass, name, () => new Set<string>());
+    if (ids.has(id)) return;
+
+    ids.add(id);
+    if (ids.size <= maxShown) this.violations.push(explain());
+  }
+
+  /** Adds a violation that rests on these effects, unless one of them may be none. */
+  addIfCertain(name: string, id: string, evidence: readonly Occurrence[], explain: () => Violation): void {
+    if (evidence.some(({ mayBeChance }) => mayBeChance === true)) this.doubtfulIds.add(id);
+    else this.add(name, id, explain);
+  }
+
+  count(name: string): number {
+    return this.#idsByClass.get(name)?.size ?? 0;
+  }
+}
+
+/** Whether each submit that had begun by this time was refused. */
+const isRefusedUntil = ({ submits }: Submission, timeNs: TimeNs): boolean =>
+  submits.every(({ outcome, callNs }) => outcome === "fail" || callNs > timeNs);
+
+/** Applies the rules that no later event can undo to one sequence of effects. */
+function judgeSequence(sequence: EffectSequence, effects: Effects, explainer: Explainer, findings: Findings): void {
+  const { promise, submissions } = effects;
+  const firstById = new Map<string, Occurrence>();
+  const firstEffects: FirstEffect[] = [];
+
+  for (const occurrence of sequence.occurrences) {
+    const { id } = occurrence;
+    const submission = submissions.find(id, sequence.listing);
+    if (submission === undefined || submission.submits[0].callNs > (sequence.listing?.returnNs ?? Infinity)) {
+      findings.add("value from nowhere", id, () => explainer.neverSubmitted(sequence, occurrence));
+      continue;
+    }
+
+    const first = firstById.get(id);
+    if (first !== undefined) {
+      if (promise.delivery !== "at-least-once")
+        findings.addIfCertain("duplicate effect", id, [first, occurrence], () =>
+          explainer.duplicate(sequence, submission, first, occurrence),
+        );
+      continue;
+    }
+    firstById.set(id, occurrence);
+
+    // The effect of a refused submit has no right place in the order, so the other ids are not compared with it.
+    const seenNs = occurrence.call?.timeNs ?? sequence.listing?.returnNs ?? Infinity;
+    if (isRefusedUntil(submission, seenNs))
+      findings.addIfCertain("effect of a refused submit", id, [occurrence], () =>
+        explainer.refused(sequence, submission, occurrence),
+      );
+    else firstEffects.push({ submission, occurrence });
+  }
+
+  if (promise.ordered) judgeOrder(sequence, firstEffects, explainer, findings);
+}
+
+function judgeOrder(
+  sequence: EffectSequence,
+  firstEffects: readonly FirstEffect[],
+  explainer: Explainer,
+  findings: Findings,
+): void {
+  /** For each key, the id that was submitted last among those that have had an effect so far. */
+  const latestByKey = new Map<string, FirstEffect>();
+
+  for (const effect of firstEffects) {
+    const { submission, occurrence } = effect;
+    const latest = latestByKey.get(submission.key);
+    const latestCallNs = latest === undefined ? -Infinity : firstPossibleSubmit(latest.submission).callNs;
+    if (latest !== undefined && (submission.accepted?.returnNs ?? Infinity) < latestCallNs)
+      findings.addIfCertain("reordered effect", submission.id, [occurrence, latest.occurrence], () =>
+        explainer.reordered(sequence, effect, latest),
+      );
+    if (firstPossibleSubmit(submission).callNs > latestCallNs) latestByKey.set(submission.key, effect);
+  }
+}
+
+const othersOf = (run: Recorded): readonly HistoryEvent[] => listsOf(run).others;
+
+function judgeSequences(run: Recorded) {
+  const effects = effectsIn(listsOf(run).operations, othersOf(run));
+  const explainer = new Explainer(effects, run.clock, othersOf(run));
+  const findings = new Findings();
+  for (const { occurrences, listing } of effects.sequences) {
+    for (const ofRoute of groupBy(occurrences, ({ call }) => routeOf(call)).values())
+      judgeSequence({ occurrences: ofRoute, listing }, effects, explainer, findings);
+  }
+
+  for (const repeat of effects.calls.filter((call) => call.other_body === "forbidden")) {
+    const [submission] = repeat.ids.flatMap((id) => effects.submissions.find(String(id), null) ?? []);
+    if (submission !== undefined)
+      findings.add("key with two bodies", submission.id, () => explainer.otherBody(submission, repeat));
+  }
+  return { effects, findings };
+}
+
+/** Says that a violation may rest on a random number, or returns null. */
+function whyChance({ doubtfulIds: [id] }: Findings): UnknownReason | null {
+  if (id === undefined) return null;
+  return unseenReason(
+    `the calls that name ${id} would break the promise, but the application's calls also hold many other numbers of ten digits, and one of those may equal that id by chance`,
+    "leave such numbers, for example checksums, out of the calls",
+  );
+}
+
+/** Whether the listing that lacks an id was followed only by listings that failed, so that the effect may have come since. */
+function isLastAnswerOutdated({ listing }: MissingEffect, effects: Effects): boolean {
+  if (listing === null) return false;
+  return effects.failedListings.some(
+    ({ index, node, key }) =>
+      index > listing.index && node === listing.node && canonical(key) === canonical(listing.key),
+  );
+}
+
+type Awaited = RunnerEvent<"effects-awaited"> | undefined;
+
+/** The first wait that was in vain, or else the one after the final reads. What Minos did later may have freed the work. */
+function decisiveWaitOf(others: readonly HistoryEvent[]): Awaited {
+  const waits = runnerEvents(others, "effects-awaited");
+  const finalReadsNs = startOfPhase(others, "final-read") ?? Infinity;
+  return waits.find(({ detail }) => detail.outcome !== "arrived") ?? waits.findLast(({ time }) => time >= finalReadsNs);
+}
+
+/** The effects as they were at the end of a wait. */
+function effectsAt(run: Recorded, timeNs: TimeNs): Effects {
+  const operations = filter(listsOf(run).operations, ({ callNs }) => callNs <= timeNs);
+  return effectsIn(
+    operations,
+    othersOf(run).filter((event) => event.type === "header" || event.time <= timeNs),
+  );
+}
+
+/** Why the accepted ids without an effect may still get one, or null if the wait for them was complete. */
+function doubtOfLoss(run: Recorded, awaited: Awaited): string | null {
+  const isRunOfMinos = othersOf(run).some(({ type }) => type === "phase");
+  const outcome = awaited?.detail.outcome ?? "arrived";
+
+  if (run.isUnsettled === true) return "the system had not recovered from its faults";
+  if (outcome === "still-arriving") return "effects were still arriving, so a lower --rate may leave less of a backlog";
+  return isRunOfMinos && outcome === "arrived" ? "the run ended before it had waited for them" : null;
+}
+
+function unmarkedReason(run: Recorded, finding: string): UnknownReason {
+  const { advice } = new FinalReadRule({ format: run.format, others: othersOf(run), hasMarks: false });
+  return { ...unknownReason("final-reads-missing", `${finding}, but no later listing is marked as final`), advice };
+}
+
+/** How the count of each class continues "18 of 405 effects". */
+const countPhrases: Readonly<Record<string, string>> = {
+  "lost effect": "were lost",
+  "overdue effect": "are overdue",
+  "duplicate effect": "happened more than once",
+  "reordered effect": "came out of order",
+  "key with two bodies": "were tried again with another body",
+};
+
+const describeCount = (name: string, count: number, total: number): string =>
+  `${count} of ${plural(Math.max(count, total), "effect")} ${countPhrases[name] ?? "had no accepted submit"}`;
+
+/** A verdict lists only the first few ids, so each of its violations says how many there are. */
+function withCount(violation: Violation, count: number, total: number): Violation {
+  if (count < 2) return violation;
+  return { ...violation, count, message: `${describeCount(violation.class, count, total)}. ${violation.message}` };
+}
+
+/** The total of each count of effects, in a verdict and in its story. Pass the effects of the whole run. */
+export const acceptedCountOf = ({ submissions }: Effects): number =>
+  submissions.all.filter(({ accepted }) => accepted !== null).length;
+
+interface Losses {
+  readonly violations?: readonly Violation[];
+  readonly unknown?: readonly UnknownReason[];
+}
+
+/** The accepted ids that had no effect when the wait for them ended, and whether some listing had to be complete. */
+function missingAfter(awaited: Awaited, run: Recorded, effects: Effects) {
+  const isFinal = (listing: Operation): boolean =>
+    isMarkedAsFinal(listsOf(run), listing) || listing.callNs >= (awaited?.detail.began_ns ?? Infinity);
+  const hasMarks = effects.sequences.some(({ listing }) => listing !== null && isFinal(listing));
+  return { hasMarks, missing: missingEffects(effects, (listing) => !hasMarks || isFinal(listing)) };
+}
+
+const habitReason = (suspected: Violation, finding: string, route = ""): UnknownReason => ({
+  ...overdueReason(suspected, `${finding} on ${route}, which each of the first ids took`),
+  advice:
+    "list the routes that each id must take, with effect: true in the workload's option routes (docs/outside-service.md#routes)",
+});
+
+/** `ofWholeRun` may have effects that came after the decisive wait, and so too late. */
+function judgeLosses(run: Recorded, ofWholeRun: Effects, awaited: Awaited, total: number): Losses {
+  const isBetweenTrials = awaited !== undefined && awaited.time < (startOfPhase(othersOf(run), "heal") ?? 0);
+  const effects = isBetweenTrials ? effectsAt(run, awaited.time) : ofWholeRun;
+  const { missing, hasMarks } = missingAfter(awaited, run, effects);
+  if (missing.length === 0) return {};
+
+  const finding = `${plural(missing.length, "accepted id")} had no effect`;
+  const provable = missing.filter(
+    ({ listing }) => effects.promise.source === "service" || (listing !== null && hasMarks),
+  );
+  const lost = provable.filter((loss) => !isLastAnswerOutdated(loss, effects));
+  const doubt =
+    doubtOfLoss(run, awaited) ?? (provable.length > 0 && lost.length === 0 ? "the last listings failed" : null);
+  if (doubt !== null) return { unknown: [unknownReason("not-settled", `${finding}, but ${doubt}`)] };
+
+  // No application can cause an effect that the mock does not accept, and the ids behind that one may wait for it.
+  const attempts = effects.calls.filter(({ result }) => result !== "lookup");
+  const lastCalls = new Map(attempts.flatMap((call) => call.ids.map((id) => [String(id), call] as const)));
+  const lastCallOf = ({ submission }: MissingEffect) => lastCalls.get(submission.id) ?? [];
+  const turnedAway = whyTurnedAway(lost.flatMap(lastCallOf));
+  if (turnedAway !== null) return { unknown: [{ ...turnedAway, message: `${finding}, but ${turnedAway.message}` }] };
+
+  const explainer = new Explainer(effects, run.clock, othersOf(run));
+  const certain = lost.filter(({ route }) => route?.because !== "usual");
+  const shown = certain.length > 0 ? certain : lost;
+  const lateNsOf = (loss: MissingEffect): TimeNs | undefined =>
+    isBetweenTrials ? lateEffectNsOf(ofWholeRun, loss, awaited.time) : undefined;
+  const violations = shown
+    .slice(0, maxShown)
+    .map((loss) => withCount(explainer.lost(loss, awaited, lateNsOf(loss)), shown.length, total));
+
+  const [first] = violations;
+  if (first === undefined) return { unknown: [unmarkedReason(run, finding)] };
+  if (certain.length === 0) return { unknown: [habitReason(first, finding, lost[0]?.route?.name)] };
+  if (!isOnlyOverdue(awaited?.detail)) return { violations };
+  return { unknown: [overdueReason(first, `${finding}, and no bound says that they are lost`)] };
+}
+
+function warningsOfWaits(run: Recorded): readonly string[] {
+  const waits = runnerEvents(othersOf(run), "effects-awaited").map(({ detail }) => detail);
+  const open = waits.find((wait) => wait.is_retry_unseen === true && wait.is_bound_assumed === true);
+  if (open === undefined) return [];
+  return [
+    `a call without an answer was not tried again within ${formatDuration(open.bound_ms)}, so a later retry, which could cause a duplicate, is not tested; state --recovery-bound, or give the client the function settled`,
+  ];
+}
+
+function check(run: Recorded): CheckerResult {
+  const { effects, findings } = judgeSequences(run);
+  const restless = whyRestless(effects, calmUntilNs(effects, othersOf(run)));
+  if (restless !== null) return resultOf(modelName, [], undefined, [restless]);
+
+  const { promise } = effects;
+  const accepted = acceptedCountOf(effects);
+  const violations = findings.violations.map((violation) =>
+    withCount(violation, findings.count(violation.class), accepted),
+  );
+
+  const noEffect = whyNoEffect(effects);
+  const unseen = whyNoFaultBegan(othersOf(run), noEffect) ?? noEffect ?? whyUnread(effects) ?? whyRouteFails(effects);
+  const unknown = [unseen, whyChance(findings)].filter((reason) => reason !== null);
+
+  const awaited = decisiveWaitOf(othersOf(run));
+  if (unseen === null && promise.delivery !== "at-most-once") {
+    const losses = judgeLosses(run, effects, awaited, accepted);
+    violations.push(...(losses.violations ?? []));
+    unknown.push(...(losses.unknown ?? []));
+  }
+
+  const overlaps = promise.exclusive === true ? judgeOverlaps(effects.submissions, othersOf(run)) : null;
+  violations.push(...(overlaps?.violations ?? []));
+  unknown.push(...(overlaps?.unknown ?? []));
+
+  const { missing } = missingAfter(awaited, run, effects);
+  const outageMs = effects.calls.length > 0 ? longestOutageMs(othersOf(run)) : null;
+  const counts = {
+    accepted,
+    without_effect: missing.length,
+    duplicated: findings.count("duplicate effect"),
+    reordered: findings.count("reordered effect"),
+    ...(outageMs !== null && { longest_outage_ms: outageMs }),
+  };
+  const promised = `${promise.delivery.replaceAll("-", " ")}${promise.ordered ? " and in order" : ""}${overlaps === null ? "" : ", with one job of a key at a time"}`;
+  const message = `The promise was ${promised}. Of ${plural(accepted, "accepted id")}, ${accepted - missing.length} had an effect.${outageMs === null ? "" : ` ${describeOutage(outageMs)}`}`;
+  const warnings = [...warningsOfCalls(effects), ...warningsOfWaits(run), ...(overlaps?.warnings ?? [])];
+  return withWarnings({ ...resultOf(modelName, violations, counts, unknown), message }, warnings);
+}
+
+/** If the first ids are repeated without any fault, only the end of the run can tell a bug from a broken set-up. */
+function checkPrefix(run: Recorded): CheckerResult {
+  const { effects, findings } = judgeSequences(run);
+  const mayBeRestless = firstSeriesOf(effects).some((series) => series.length > 1);
+  const isUndecided =
+    effects.firstFaultNs === Infinity ? mayBeRestless : whyRestless(effects, effects.firstFaultNs) !== null;
+  const overlaps = effects.promise.exclusive === true ? overlapsSoFar(effects.submissions, othersOf(run)) : [];
+  return resultOf(modelName, isUndecided ? [] : [...findings.violations, ...overlaps]);
+}
+
+export const effectsModel = shapedModel(
+  {
+    name: modelName,
+    question: "whether each submitted id had its effect as often as promised",
+    check,
+    checkPrefix,
+    traits: { provesWrite: ({ function: name }) => name === "submit" },
+  },
+  {
+    submit: takes(isNotNull, "an id"),
+    effects: answers((ids) => ids === null || Array.isArray(ids), "a list of ids"),
+    settled: answers((answer) => typeof answer === "boolean", "true or false"),
+  },
+);

@@ -1,0 +1,213 @@
+// Gathers what a history says about each submitted id and its effects. `checker.ts` judges that, and a run uses it to
+// decide whether it must wait for more effects.
+//
+// The effects come from one of two sources. The outside service gives one sequence for the whole run: the calls that it
+// has carried out. A client that lists the effects gives one sequence with each answer. Such a listing may be stale, so
+// each is judged by itself, and only the last ones must be complete.
+import {
+  runnerEvents,
+  type EffectsPromise,
+  type HistoryEvent,
+  type JsonValue,
+  type Operation,
+  type RunnerEvent,
+  type ServiceCall,
+  type TimeNs,
+} from "../../../history/index.js";
+import { arrayOrEmpty, canonical, getOrCreate } from "../../../checker/common/values.js";
+import { warmUpOf, type WarmUp } from "../../../checker/common/warm-up.js";
+import { owedRoutes, type OwedRoute } from "./routes.js";
+
+/** All submits of one id. */
+export interface Submission {
+  /** The id as text, so that a client may list 7 as "7". */
+  readonly id: string;
+  /** The canonical text of its key. */
+  readonly key: string;
+  /** In the order of their calls. There is at least one. */
+  readonly submits: [Operation, ...Operation[]];
+  /** The submit that was acknowledged first, or null if none was. */
+  accepted: Operation | null;
+}
+
+/**
+ * The first submit that may have stored an id. A refused submit stores nothing, so it gives the id no place in the order
+ * and explains no effect. If all submits were refused, this returns the first of them.
+ */
+export const firstPossibleSubmit = ({ submits }: Submission): Operation =>
+  submits.find(({ outcome }) => outcome !== "fail") ?? submits[0];
+
+/** A call to the outside service, with its time. */
+export type TimedCall = ServiceCall & { readonly timeNs: TimeNs };
+
+/** One effect of an id. It has a `call` if it arrived at the outside service. */
+export interface Occurrence {
+  readonly id: string;
+  readonly call?: TimedCall;
+  /** Set if the call may hold the id only as a random number, such as a checksum. It then proves no violation. */
+  readonly mayBeChance?: boolean;
+}
+
+/** Effects in the order in which they happened. */
+export interface EffectSequence {
+  readonly occurrences: readonly Occurrence[];
+  /** The operation that has listed them, or null if they are the calls to the outside service. */
+  readonly listing: Operation | null;
+}
+
+/** The submissions of a history. A run never uses an id on two keys, but the file of another tool may. */
+export class Submissions {
+  readonly all: Submission[] = [];
+  readonly #byId = new Map<string, Submission[]>();
+
+  add(submit: Operation): void {
+    const id = textOf(submit.input);
+    const key = canonical(submit.key);
+    const withId = getOrCreate(this.#byId, id, (): Submission[] => []);
+
+    const known = withId.find((candidate) => candidate.key === key);
+    const submission: Submission = known ?? { id, key, submits: [submit], accepted: null };
+    if (known === undefined) {
+      withId.push(submission);
+      this.all.push(submission);
+    } else known.submits.push(submit);
+
+    const acceptedNs = submission.accepted?.returnNs ?? Infinity;
+    if (submit.outcome === "ok" && (submit.returnNs ?? Infinity) < acceptedNs) submission.accepted = submit;
+  }
+
+  /** The submission that an effect belongs to. A client may ignore keys, so a listing may have the ids of any key. */
+  find(id: string, listing: Operation | null): Submission | undefined {
+    const withId = this.#byId.get(id) ?? [];
+    if (withId.length <= 1 || listing === null) return withId[0];
+    return withId.find(({ key }) => key === canonical(listing.key)) ?? withId[0];
+  }
+}
+
+export interface Effects {
+  readonly promise: EffectsPromise;
+  readonly submissions: Submissions;
+  readonly sequences: readonly EffectSequence[];
+  /** All calls to the outside service, also those without an effect. */
+  readonly calls: readonly TimedCall[];
+  /** The requests between services that faults have broken. */
+  readonly brokenRequests: readonly RunnerEvent<"broken-request">[];
+  /** The listings that got no answer. */
+  readonly failedListings: readonly Operation[];
+  /** When the first fault was requested, or Infinity if there was none. */
+  readonly firstFaultNs: TimeNs;
+  readonly warmUp: WarmUp;
+}
+
+/** A history that states no promise is judged by the strongest one that needs no order. */
+const defaultPromise: EffectsPromise = { delivery: "exactly-once", ordered: false, source: "client" };
+
+const textOf = (id: JsonValue): string => (typeof id === "string" ? id : canonical(id));
+
+/** `others` are the events that are neither calls nor completions. */
+export function effectsIn(operations: Iterable<Operation>, others: readonly HistoryEvent[]): Effects {
+  const promise = runnerEvents(others, "effects-promise")[0]?.detail ?? defaultPromise;
+  const calls = runnerEvents(others, "service-call").map(({ time, detail }) => ({ ...detail, timeNs: time }));
+  const submissions = new Submissions();
+  const listings: EffectSequence[] = [];
+  const failedListings: Operation[] = [];
+
+  for (const operation of operations) {
+    if (operation.function === "settled") continue;
+    if (operation.function === "submit") submissions.add(operation);
+    else if (operation.outcome === "ok") listings.push(sequenceOfListing(operation));
+    else failedListings.push(operation);
+  }
+
+  const sequences = promise.source === "client" ? listings : [sequenceOfCalls(calls, submissions)];
+  const firstFaultNs = others.find((event) => event.type === "fault")?.time ?? Infinity;
+  return {
+    promise,
+    submissions,
+    sequences,
+    calls,
+    brokenRequests: runnerEvents(others, "broken-request"),
+    failedListings,
+    firstFaultNs,
+    warmUp: warmUpOf(others, firstFaultNs),
+  };
+}
+
+const sequenceOfListing = (listing: Operation): EffectSequence => ({
+  occurrences: arrayOrEmpty(listing.output).map((id) => ({ id: textOf(id) })),
+  listing,
+});
+
+/** Up to this many numbers that nobody submitted are taken for constants, such as the number of an account. */
+const maxConstants = 5;
+
+/**
+ * A call may hold other numbers that look like ids, so only those count that were submitted before it. If the calls
+ * have many such numbers, one of them may equal a submitted id. It then stands beside the id that its call is about.
+ */
+function sequenceOfCalls(calls: readonly TimedCall[], submissions: Submissions): EffectSequence {
+  const carriedOut = calls.filter(({ result }) => result === "carried-out");
+  const submittedNsOf = (id: number): TimeNs => submissions.find(String(id), null)?.submits[0].callNs ?? Infinity;
+  const earliestStoredNsOf = (id: number): TimeNs => {
+    const submission = submissions.find(String(id), null);
+    return submission === undefined ? Infinity : firstPossibleSubmit(submission).callNs;
+  };
+
+  const strangers = new Set(carriedOut.flatMap(({ ids }) => ids.filter((id) => submittedNsOf(id) === Infinity)));
+  const hasRandomNumbers = strangers.size > maxConstants;
+
+  const occurrences = carriedOut.flatMap((call) => {
+    const ids = call.ids.filter((id) => submittedNsOf(id) < call.timeNs);
+    // The ids of one call have their effects at once. Where they stand in a format that Minos does not know means nothing.
+    ids.sort((one, other) => earliestStoredNsOf(one) - earliestStoredNsOf(other));
+    return ids.map((id) => ({ id: String(id), call, mayBeChance: hasRandomNumbers && ids.length > 1 }));
+  });
+  return { occurrences, listing: null };
+}
+
+/** An accepted id that has no effect so far. */
+export interface MissingEffect {
+  readonly submission: Submission;
+  readonly accepted: Operation;
+  /** A last listing that began after the id was accepted, and lacks it. Null if there is no such listing. */
+  readonly listing: Operation | null;
+  /** Set if the id has had effects on other routes, and lacks one on this. */
+  readonly route?: OwedRoute;
+}
+
+/**
+ * The accepted ids without an effect. If the client lists the effects, an id must be in the last listing of its key
+ * through each node, among the listings for which `isLate` holds.
+ */
+export function missingEffects(effects: Effects, isLate: (listing: Operation) => boolean): readonly MissingEffect[] {
+  const lastByKey = new Map<string | null, Map<string | null, EffectSequence>>();
+  for (const sequence of effects.sequences) {
+    const { listing } = sequence;
+    if (listing !== null && !isLate(listing)) continue;
+    const key = listing === null ? null : canonical(listing.key);
+    getOrCreate(lastByKey, key, () => new Map()).set(listing?.node ?? null, sequence);
+  }
+
+  const idsBySequence = new Map<EffectSequence, ReadonlySet<string>>();
+  const idsOf = (sequence: EffectSequence) =>
+    getOrCreate(idsBySequence, sequence, () => new Set(sequence.occurrences.map(({ id }) => id)));
+
+  const owedRouteOf = effects.promise.source === "service" ? owedRoutes(effects) : () => undefined;
+  const missing: MissingEffect[] = [];
+  for (const submission of effects.submissions.all) {
+    const { id, key, accepted } = submission;
+    if (accepted === null) continue;
+
+    const last = [...((lastByKey.get(null) ?? lastByKey.get(key))?.values() ?? [])];
+    const lacking = last.filter((sequence) => !idsOf(sequence).has(id));
+    if (last.length > 0 && lacking.length === 0) {
+      const route = owedRouteOf(submission);
+      if (route !== undefined) missing.push({ submission, accepted, listing: null, route });
+      continue;
+    }
+
+    const later = lacking.find(({ listing }) => listing !== null && listing.callNs > (accepted.returnNs ?? Infinity));
+    missing.push({ submission, accepted, listing: later?.listing ?? null });
+  }
+  return missing;
+}

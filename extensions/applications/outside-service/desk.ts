@@ -1,0 +1,142 @@
+// Takes the calls to the outside service, and disturbs them while a fault is on. This file has no sockets and no clock.
+//
+// Each trouble leaves the caller in a different doubt:
+//
+//   lose-answer   The call is carried out, and its connection is closed. The caller cannot know that it succeeded.
+//   fail-after    The call is carried out, and gets 500. The caller may wrongly conclude that it has failed.
+//   refuse        The call gets 503, and has no effect. The caller must try again.
+//   throttle      The call gets 429, and has no effect. The caller must try again, although the status blames it.
+//   hold          The call gets no answer until the fault ends, which can outlast the lease of the calling worker.
+import { isRefusal, type ServiceCall, type ServiceTrouble } from "../../../history/index.js";
+import { errorAnswer } from "./answers.js";
+import { Ledger, type Decision, type ReadCall } from "./ledger.js";
+import { OpenCalls } from "./open-calls.js";
+import { mailMethod, type ServiceAnswer, type ServiceRequest } from "./request.js";
+
+/** A fault of the outside service that has begun. */
+export interface ServiceFault {
+  /** How many calls it has disturbed so far. */
+  readonly disturbedCount: number;
+  /** Ends the fault, and lets the calls that it holds go on. */
+  end(): void;
+}
+
+interface ActiveFault {
+  readonly trouble: ServiceTrouble;
+  /** How many calls it has seen on each route. */
+  readonly seenCounts: Map<string, number>;
+  disturbedCount: number;
+  /** `hold` hits only the first caller, so that another worker is free to take its work over. */
+  heldCaller: string | null;
+  /** For each call that is held, the function that lets it go on. */
+  readonly releases: (() => void)[];
+}
+
+export class Desk {
+  readonly ledger = new Ledger();
+  readonly openCalls = new OpenCalls();
+  /** Gets each call when its result is decided. */
+  onCall: (call: ServiceCall) => void = () => undefined;
+  /** Gets each held call whose caller has given up. */
+  onAbandoned: (call: Pick<ServiceCall, "caller" | "ids">) => void = () => undefined;
+
+  readonly #faults = new Set<ActiveFault>();
+  readonly #held = new Map<ServiceRequest, ReadCall>();
+  /** How many calls all faults together have held. */
+  #heldCount = 0;
+
+  /** Begins to disturb calls. If faults overlap, the one that began first decides. */
+  disturb(trouble: ServiceTrouble): ServiceFault {
+    const fault: ActiveFault = { trouble, seenCounts: new Map(), disturbedCount: 0, heldCaller: null, releases: [] };
+    this.#faults.add(fault);
+    return {
+      get disturbedCount() {
+        return fault.disturbedCount;
+      },
+      end: () => this.#end(fault),
+    };
+  }
+
+  endAllFaults(): void {
+    for (const fault of this.#faults) this.#end(fault);
+  }
+
+  /** Resolves to the answer of a call, or to null if its connection must be closed without one. */
+  take(request: ServiceRequest): Promise<ServiceAnswer | null> {
+    const read = this.ledger.read(request);
+    return this.openCalls.measure(read, this.#answer(read));
+  }
+
+  async #answer(read: ReadCall): Promise<ServiceAnswer | null> {
+    const { request } = read;
+    const [fault] = this.#faults;
+    if (fault === undefined || !this.#hits(fault, read)) return this.#record(await this.ledger.accept(read));
+
+    const { trouble } = fault;
+    fault.disturbedCount += 1;
+    if (trouble === "hold") return this.#hold(fault, read);
+    if (isRefusal(trouble)) {
+      const call: ServiceCall = { ...read.record, result: read.route.hasEffects ? "refused" : "lookup" };
+      return this.#record({ call, answer: errorAnswer(request, trouble) }, trouble);
+    }
+
+    const { call } = await this.ledger.accept(read);
+    // In SMTP, an error promises that the mail was not accepted. A server that fails after its work can only fall silent.
+    if (trouble === "fail-after" && request.method !== mailMethod)
+      return this.#record({ call, answer: errorAnswer(request, trouble) }, trouble);
+
+    this.onCall({ ...call, trouble: "lose-answer" });
+    return null;
+  }
+
+  /** Records a call that was not meant for this address, and that gets this answer without any effect. */
+  turnAway(request: ServiceRequest, answer: ServiceAnswer): ServiceAnswer {
+    return this.#record({ call: { ...this.ledger.read(request).record, result: "misaddressed" }, answer });
+  }
+
+  /** Notes that the connection of a call has closed. That matters only while the call waits for its answer. */
+  noteClosed(request: ServiceRequest): void {
+    this.openCalls.close(request, { isAbandoned: true });
+    const record = this.#held.get(request)?.record;
+    if (record !== undefined) this.onAbandoned({ caller: record.caller, ids: record.ids });
+  }
+
+  #hits(fault: ActiveFault, { request, route }: ReadCall): boolean {
+    if (isRefusal(fault.trouble)) return true;
+    if (!route.hasEffects) return false;
+    if (fault.trouble === "hold") {
+      fault.heldCaller ??= request.caller;
+      return request.caller === fault.heldCaller;
+    }
+
+    // Every second answer of a route gets through, so that a caller who tries again comes to its next piece of work.
+    const seenCount = (fault.seenCounts.get(route.name) ?? 0) + 1;
+    fault.seenCounts.set(route.name, seenCount);
+    return seenCount % 2 === 1;
+  }
+
+  /**
+   * A real service may be slow before or after it does its work, so the held calls take turns at both. A call that is
+   * carried out late exposes an application that looks an id up, finds nothing, and sends it again.
+   */
+  async #hold(fault: ActiveFault, read: ReadCall): Promise<ServiceAnswer> {
+    this.#heldCount += 1;
+    this.#held.set(read.request, read);
+    const decide = async (): Promise<ServiceAnswer> => this.#record(await this.ledger.accept(read), "hold");
+    const earlyAnswer = this.#heldCount % 2 === 1 ? decide() : null;
+
+    await new Promise<void>((resolve) => fault.releases.push(resolve));
+    this.#held.delete(read.request);
+    return earlyAnswer ?? decide();
+  }
+
+  #end(fault: ActiveFault): void {
+    this.#faults.delete(fault);
+    for (const release of fault.releases.splice(0)) release();
+  }
+
+  #record({ call, answer }: Decision, trouble?: ServiceTrouble): ServiceAnswer {
+    this.onCall({ ...call, status: answer.status, ...(trouble !== undefined && { trouble }) });
+    return answer;
+  }
+}

@@ -1,0 +1,63 @@
+// The fault of the outside service, which Minos plays for an application (extensions/applications/outside-service/). The service itself
+// counts the calls that it has disturbed, and that confirms the fault.
+import { partOf } from "../../../cluster/index.js";
+import type { ServiceFault } from "./desk.js";
+import { serviceTroubles, type ServiceTrouble } from "../../../history/index.js";
+import type { Action } from "../../../nemesis/faults/actions.js";
+import { notYet, type Confirmation, type Observation } from "../../../nemesis/faults/confirmation.js";
+import { defineKind } from "../../../nemesis/faults/definition.js";
+import { oneOf } from "../../../nemesis/faults/fields.js";
+
+const descriptions: Readonly<Record<ServiceTrouble, { readonly title: string; readonly begins: string }>> = {
+  "lose-answer": { title: "lost answers of the service", begins: "The outside service loses every second answer" },
+  refuse: { title: "service unavailable", begins: "The outside service refuses all calls" },
+  hold: { title: "held calls to the service", begins: "The outside service holds the calls of one caller" },
+  throttle: { title: "rate limit of the service", begins: "The outside service limits the rate of all calls" },
+  "fail-after": {
+    title: "errors after the work",
+    begins: "The outside service fails after every second call that it carries out",
+  },
+};
+
+const confirmBy = (observe: () => Observation): Confirmation => ({ probes: () => ({}), evaluate: observe });
+
+function disturbCalls(trouble: ServiceTrouble): Action {
+  let fault: ServiceFault | undefined;
+  const evidence = () => ({ extra: { calls_disturbed: fault?.disturbedCount ?? 0 } });
+  const observeStart = (): Observation =>
+    fault !== undefined && fault.disturbedCount > 0
+      ? { confirmed: true, evidence: evidence() }
+      : notYet({ missing: "the application made no call to the outside service" });
+
+  return {
+    async begin(cluster) {
+      fault = partOf(cluster, "outsideService").desk.disturb(trouble);
+    },
+    end: async () => fault?.end(),
+    callMustSucceed: true,
+    confirmOn: () => confirmBy(observeStart),
+    confirmOff: () => confirmBy(() => ({ confirmed: true, evidence: evidence() })),
+  };
+}
+
+export const outsideServiceFault = defineKind("outside-service", {
+  fields: { how: oneOf(serviceTroubles) },
+  description:
+    "Disturbs the calls to [the outside service](outside-service.md#faults). With `how: lose-answer`, every other " +
+    "call is carried out and gets no answer, and with `fail-after` it then gets 500. With `refuse`, each call gets " +
+    "503, and with `throttle` 429. With `hold`, the calls of one caller get no answer until the fault ends.",
+  confirmedOn: "the service has disturbed a call",
+  confirmedOff: "the service has answered the calls that it held",
+  title: ({ how }) => descriptions[how].title,
+  begins: ({ how }) => descriptions[how].begins,
+  ends: () => "The outside service answers again",
+  layer: "clients",
+  needs: ["outside-service"],
+  needsOfSystem: "a client with the function `submit`",
+  onlyByName: true,
+  problems: ({ target }) =>
+    target.by === "all" ? [] : ['all nodes share the service, so give it the target { by: "all" }'],
+  // The fault claims no node, so it keeps no other fault from one.
+  plan: ({ how }) => ({ type: "planned", targets: [], action: { ...disturbCalls(how), nodes: [] } }),
+  draw: ({ random }) => ({ target: { by: "all" as const }, how: random.pick(serviceTroubles) }),
+});

@@ -1,0 +1,31 @@
+// Records what the application promises of its effects, and each call that it makes to the outside service
+// (history/effects.ts). Calls during the boot are left out, because no id has been submitted by then.
+import { effectsSettingsOf } from "../effects/workload.js";
+import { ownOptionsOf, partsOf } from "../../../workloads/index.js";
+import type { Collector, CollectorContext } from "../../../run/execute/collectors/collector.js";
+
+export function collectServiceCalls({ test, cluster, recording }: CollectorContext): Collector | null {
+  const { workload, plan, system } = test;
+  const desk = cluster.outsideService?.desk;
+  const calling = partsOf(workload).find(({ awaitsEffects, awaitsTicks }) => awaitsEffects ?? awaitsTicks);
+  if (desk === undefined && calling === undefined) return null;
+
+  const { options } = plan.workload;
+  const own = calling && (workload === calling ? options : ownOptionsOf(calling, options));
+  const settings = own && effectsSettingsOf({ own, functions: system.functions });
+  // An application may need a stated answer while it boots, for example to log in.
+  if (desk !== undefined && settings !== undefined) desk.ledger.settings = settings.provider;
+
+  return {
+    beforeLoad() {
+      if (desk !== undefined) {
+        desk.onCall = (detail) => recording.record({ type: "runner", what: "service-call", detail });
+        desk.onAbandoned = (detail) => recording.record({ type: "runner", what: "abandoned-call", detail });
+        if (settings?.promise.exclusive === true)
+          desk.openCalls.onClosed = (detail) => recording.record({ type: "runner", what: "call-closed", detail });
+      }
+      if (settings !== undefined && calling?.awaitsEffects === true)
+        recording.record({ type: "runner", what: "effects-promise", detail: settings.promise });
+    },
+  };
+}

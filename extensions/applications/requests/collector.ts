@@ -1,0 +1,49 @@
+// Records the requests between the services of an application (history/requests.ts). All of them go into a file for the
+// report. The history gets only each new kind, and each request that a fault has broken.
+import { createWriteStream, type WriteStream } from "node:fs";
+import { join } from "node:path";
+import { redacted, requestsFileName, type TracedRequest } from "../../../history/index.js";
+import type { Collector, CollectorContext } from "../../../run/execute/collectors/collector.js";
+
+const maxStoredRequests = 200_000;
+
+export function collectRequests({ cluster, recording, directory }: CollectorContext): Collector | null {
+  const trace = cluster.serviceConnections?.trace;
+  if (trace === undefined || directory === undefined) return null;
+
+  const path = join(directory, requestsFileName);
+  let file: WriteStream | undefined;
+  let count = 0;
+
+  function store(request: TracedRequest): void {
+    count += 1;
+    if (count === maxStoredRequests + 1)
+      recording.note(`${requestsFileName} keeps only the first ${maxStoredRequests} requests, and the broken ones`);
+    if (count > maxStoredRequests && request.broken === undefined) return;
+
+    file ??= createWriteStream(path).on("error", ({ message }) => recording.note(`${path} is incomplete: ${message}`));
+    file.write(`${JSON.stringify({ ...request, kind: redacted(request.kind) })}\n`);
+  }
+
+  return {
+    beforeLoad() {
+      recording.subscribe((event) => {
+        if (event.type === "invoke" && event.function === "submit" && typeof event.input === "number")
+          trace.ids.add(event.input);
+      });
+      trace.listener = {
+        nowNs: () => recording.nowNs(),
+        // After the end of the history there is no clock. Only a request that has waited in vain is still of interest.
+        onRequest(request) {
+          if (recording.isOn || (request.time > 0 && request.answer === undefined)) store(request);
+        },
+        onNewKind: (detail) => recording.record({ type: "runner", what: "request-kind", detail }),
+        onBreak: (detail) => recording.record({ type: "runner", what: "broken-request", detail }),
+      };
+    },
+    async afterTeardown() {
+      trace.listener = null;
+      if (file !== undefined) await new Promise((resolve) => file?.end(resolve));
+    },
+  };
+}

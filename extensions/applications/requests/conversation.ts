@@ -1,0 +1,187 @@
+// Follows one connection between two services: it cuts the bytes into requests, and pairs these with their answers.
+//
+// The bytes come from a capture of packets, or from the relay of a fault. The relay also learns where each request and
+// each answer lies in the bytes that it has just read, so it can break the connection at exactly that place.
+import type { TracedRequest, Unreadable } from "../../../history/index.js";
+import type { DirectedLink } from "../../../cluster/names.js";
+import type { Sighting } from "./kinds.js";
+import { protocolOf } from "./protocols/index.js";
+import { beginsTls, type Decoder, type Frame, type Message, type Side } from "./protocols/protocol.js";
+import { UnreadableDecoder } from "./protocols/unreadable.js";
+import type { RequestTrace } from "./trace.js";
+
+/** A longer frame probably means that the decoder has lost its place. */
+const maxFrameBytes = 8 * 1024 * 1024;
+const maxUnanswered = 1_000;
+const maxIdsOfRequest = 200;
+
+/** A request whose record is not complete yet. */
+export type OpenRequest = { -readonly [Field in keyof TracedRequest]: TracedRequest[Field] };
+
+/** A request or an answer whose last byte has just arrived. */
+export interface Passage extends Sighting {
+  readonly request: OpenRequest;
+  /** Where it lies in the bytes that were given to `read`. `start` is 0 if it began in earlier ones. */
+  readonly start: number;
+  readonly end: number;
+}
+
+interface Unanswered {
+  readonly request: OpenRequest;
+  readonly correlation: number | string | undefined;
+}
+
+const union = (first: readonly number[], second: readonly number[]): readonly number[] =>
+  second.length === 0 ? first : [...new Set([...first, ...second])].slice(0, maxIdsOfRequest);
+
+export class Conversation {
+  /** The number of the connection. A connection that is opened later has a greater one. */
+  readonly number: number;
+  #decoder: Decoder | undefined;
+  #unreadable: Unreadable | undefined;
+  /** For each side, the bytes of its incomplete frame, and the ids in the earlier frames of its incomplete message. */
+  readonly #unread: Record<Side, { bytes: Buffer; ids: readonly number[] }> = {
+    caller: { bytes: Buffer.alloc(0), ids: [] },
+    server: { bytes: Buffer.alloc(0), ids: [] },
+  };
+  readonly #unanswered: Unanswered[] = [];
+  #transaction: { readonly number: number; ids: readonly number[]; hasData: boolean } | null = null;
+
+  /**
+   * With `isJoinedLate`, the start of the connection was not seen. Its requests are then recorded, but faults do not learn
+   * their kinds, which may lack the text of a prepared statement.
+   */
+  constructor(
+    private readonly trace: RequestTrace,
+    private readonly link: DirectedLink,
+    private readonly isJoinedLate = false,
+  ) {
+    this.number = trace.nextNumber();
+  }
+
+  /** Whether no request and no transaction is under way. */
+  get isIdle(): boolean {
+    return this.#unanswered.length === 0 && this.#transaction === null;
+  }
+
+  /**
+   * Takes the next bytes of one side, which were sent `ageMs` ago. Calls `onPassage` for each request and each answer
+   * that they complete. That function may mark the request as broken.
+   */
+  read(side: Side, bytes: Buffer, ageMs = 0, onPassage?: (passage: Passage) => void): void {
+    this.#decoder ??= protocolOf(bytes, side)?.createDecoder();
+    if (this.#decoder === undefined && this.isJoinedLate) return;
+
+    const unread = this.#unread[side];
+    unread.bytes = unread.bytes.length === 0 ? bytes : Buffer.concat([unread.bytes, bytes]);
+    const time = this.trace.nowNs() - Math.round(ageMs * 1e6);
+
+    let start = 0;
+    while (unread.bytes.length > 0) {
+      const frame = this.#nextFrame(side, performance.now() - ageMs);
+      if (frame === null) return;
+
+      if (this.#unreadable !== "encrypted")
+        unread.ids = union(unread.ids, this.trace.ids.namedIn(unread.bytes.subarray(0, frame.length)));
+      unread.bytes = unread.bytes.subarray(frame.length);
+      if (frame.message === undefined) continue;
+
+      const { ids } = unread;
+      unread.ids = [];
+      const place = { start, end: Math.max(0, bytes.length - unread.bytes.length) };
+      start = place.end;
+      this.#take(frame.message, ids, time, (sighting, request) => onPassage?.({ ...sighting, ...place, request }));
+    }
+  }
+
+  /** Records the requests that will get no answer any more. */
+  giveUpUnanswered(): void {
+    for (const { request } of this.#unanswered.splice(0)) this.trace.record(request);
+  }
+
+  #nextFrame(side: Side, timeMs: number): Frame | null {
+    const { bytes } = this.#unread[side];
+    try {
+      const frame = this.#decoder?.[side](bytes, timeMs);
+      if (frame === null && bytes.length < maxFrameBytes) return null;
+      if (frame != null && frame.length > 0) return frame;
+    } catch {
+      // A decoder throws if it cannot go on, and the one for unreadable connections takes over below.
+    }
+
+    this.giveUpUnanswered();
+    this.#unreadable = beginsTls(bytes) ? "encrypted" : "unknown";
+    this.#decoder = new UnreadableDecoder(this.#unreadable);
+    return this.#decoder[side](bytes, timeMs);
+  }
+
+  /** Handles a complete message. `pass` sees its request before that is recorded. */
+  #take(
+    message: Message,
+    ids: readonly number[],
+    time: number,
+    pass: (sighting: Sighting, request: OpenRequest) => void,
+  ): void {
+    if (message.type === "ignored") return;
+
+    const request = message.type === "answer" ? this.#answer(message, ids, time) : this.#begin(message, ids, time);
+    if (request === undefined) return;
+
+    const sighting = this.#sightingOf(request, message);
+    if (!this.isJoinedLate) this.trace.learn(this.link, sighting);
+    pass(sighting, request);
+
+    if (message.type === "answer" && message.isInTransaction !== true) this.#transaction = null;
+    const awaitsAnswer = message.type === "request" && message.isOneWay !== true;
+    if (awaitsAnswer && this.#unanswered.length < maxUnanswered)
+      this.#unanswered.push({ request, correlation: message.correlation });
+    else this.trace.record(request);
+  }
+
+  #begin(message: Extract<Message, { kind: string }>, ids: readonly number[], time: number): OpenRequest {
+    const { from: caller, to: server } = this.link;
+    const request = {
+      time,
+      caller,
+      server,
+      connection: this.number,
+      kind: this.trace.kinds.of(this.link).bounded(message.kind),
+      ids,
+    };
+    return message.type === "push"
+      ? { ...request, pushed: true }
+      : { ...request, transaction: this.#transaction?.number };
+  }
+
+  /** Completes the request to which an answer belongs. Returns undefined if that request was not seen. */
+  #answer(answer: Extract<Message, { type: "answer" }>, ids: readonly number[], time: number): OpenRequest | undefined {
+    const position = this.#unanswered.findIndex(({ correlation }) => correlation === answer.correlation);
+    const request = position < 0 ? undefined : this.#unanswered.splice(position, 1)[0]?.request;
+    if (request === undefined) return undefined;
+
+    request.ids = union(request.ids, ids);
+    request.answer = { time, summary: answer.summary };
+
+    if (answer.isInTransaction === true)
+      this.#transaction ??= { number: this.trace.nextNumber(), ids: [], hasData: false };
+    if (this.#transaction === null) return request;
+
+    request.transaction = this.#transaction.number;
+    this.#transaction.ids = union(this.#transaction.ids, request.ids);
+    this.#transaction.hasData ||= answer.hasData;
+    return request;
+  }
+
+  #sightingOf({ kind, ids }: OpenRequest, message: Message): Sighting {
+    const moment = message.type === "request" ? "request" : "answer";
+    const hasOwnData = message.type === "push" || (message.type === "answer" && message.hasData);
+    return {
+      kind,
+      moment,
+      connection: this.number,
+      ids: union(ids, this.#transaction?.ids ?? []),
+      hasData: hasOwnData || this.#transaction?.hasData === true,
+      unreadable: this.#unreadable,
+    };
+  }
+}

@@ -1,0 +1,22 @@
+// Reads the requests between services that a run has recorded (history/requests.ts). The file may be absent, or end in
+// the middle of a line if the run was killed. A report then shows what there is.
+import { join } from "node:path";
+import * as v from "valibot";
+import { requestBreakages, requestsFileName, type TracedRequest } from "../../../history/index.js";
+import { readJsonLines, type RunDirectory } from "../../../run/stored-runs/results-folder.js";
+
+const requestSchema: v.GenericSchema<TracedRequest> = v.object({
+  time: v.number(),
+  caller: v.string(),
+  server: v.string(),
+  connection: v.number(),
+  kind: v.string(),
+  ids: v.array(v.number()),
+  transaction: v.optional(v.number()),
+  pushed: v.optional(v.literal(true)),
+  answer: v.optional(v.object({ time: v.number(), summary: v.string() })),
+  broken: v.optional(v.picklist(requestBreakages)),
+});
+
+export const readTracedRequests = ({ path }: Pick<RunDirectory, "path">): readonly TracedRequest[] =>
+  readJsonLines(join(path, requestsFileName), requestSchema) as readonly TracedRequest[];

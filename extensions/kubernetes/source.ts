@@ -1,0 +1,30 @@
+// The `SystemSource` (`run/prepare/source.ts`) for `--kubernetes PATH`. The pods of the manifests are the nodes.
+import { kubernetes, kubernetesName, manifestInputs, manifestsOf } from "./index.js";
+import type { SystemChoice, SystemSource } from "../../run/index.js";
+import { kubernetesAdvice } from "../../plan/sources/advice.js";
+import { deployedSource, roleOptionsOf } from "../../plan/sources/deployed.js";
+
+/** `paths` are files or folders, with commas between them. */
+export function kubernetesSource(paths: string, choice: SystemChoice): SystemSource {
+  const manifests = paths.split(",");
+
+  return {
+    ...deployedSource(choice, {
+      option: kubernetesName,
+      paths: manifests,
+      whyNoOtherBackend: "the pods of manifests always run in the cluster of --context",
+      build: (options) => kubernetes({ ...options, manifests }),
+      needs: [`the manifests ${paths}`],
+      advice: kubernetesAdvice,
+    }),
+    inputs: () => manifestInputs({ ...roleOptionsOf(choice), manifests }),
+    // A run would take another run's cut of a machine, or its kill of the operator, for a failure of its own system.
+    // Objects of the whole cluster and the ports of a machine exist only once, and so does a database outside.
+    async whyRunsAlone() {
+      const { allowed, allowedHosts } = await manifestsOf({ ...roleOptionsOf(choice), manifests });
+      const names = [...allowed, ...allowedHosts.map(({ host }) => host)];
+      return names.length === 0 ? null : `each run may reach beyond its namespace (allow: ${names.join(", ")})`;
+    },
+    needsContext: true,
+  };
+}

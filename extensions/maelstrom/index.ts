@@ -1,0 +1,19 @@
+// Tests programs that speak Maelstrom's protocol on standard input and output (docs/maelstrom.md). To the rest of
+// Minos, a program is a system under test that brings its own backends (real processes, and a simulation), workloads
+// and nemesis. README.md follows one run through this folder.
+//
+// This file is all that Minos loads at its start. The code that runs a program is in parts.ts, and is loaded on demand.
+import type { Extension } from "../../run/index.js";
+import { recordedMistakes } from "./checkers/checkers.js";
+import { modelsOfWorkloads, programModels } from "./checkers/models.js";
+import { programSource } from "./source.js";
+
+export const maelstrom: Extension = {
+  command: "maelstrom",
+  summary: "test a node that was written for Maelstrom",
+  sourceOf: programSource,
+  models: programModels,
+  modelsOfWorkloads,
+  ofEvents: recordedMistakes,
+  load: () => import("./parts.js"),
+};

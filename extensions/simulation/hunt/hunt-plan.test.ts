@@ -1,0 +1,68 @@
+import { writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { expect, test } from "vitest";
+import { processFolder } from "../../../cluster/index.js";
+import { UsageError } from "../../../common/index.js";
+import { deterministicOf, systemNamed } from "../../../plan/systems.js";
+import type { Plan } from "../../../run/index.js";
+import { huntPlan, defaultLoad } from "./hunt-plan.js";
+import { withBug } from "../../../system/index.js";
+import { faultsOf } from "../../../nemesis/index.js";
+
+async function plans(count: number, settings?: string): Promise<readonly Plan[]> {
+  const system = await systemNamed("store");
+  const base = { system, deterministic: await deterministicOf(system), settings, ...defaultLoad };
+  return Array.from({ length: count }, (_, seed) => huntPlan(seed, base));
+}
+
+test("seeds draw all kinds of reads, small and default limits, large groups and heavy load", async () => {
+  const drawn = await plans(300);
+  const descriptions = drawn.flatMap((plan) => [
+    ...(plan.settings ?? "").split(","),
+    `group of ${plan.replication}`,
+    `rate ${plan.rate_per_s}`,
+  ]);
+  const wanted = ["reads=log", "reads=index", "reads=lease", "snapshot-every=4", "snapshot-every=25000", "sessions=4"];
+  expect(descriptions).toEqual(
+    expect.arrayContaining([...wanted, "group of 5", "group of 7", "rate 500", "rate 1250"]),
+  );
+});
+
+test("more than one seed in thirty keeps splitting a group of seven, and as many have slow and flaky links", async () => {
+  const drawn = await plans(600);
+  const splits = drawn.filter(
+    ({ replication, nemesis }) =>
+      replication === 7 &&
+      faultsOf(nemesis).filter((fault) => "shape" in fault && fault.shape === "halves").length >= 5,
+  );
+  const flaky = drawn.filter(
+    ({ nemesis }) =>
+      faultsOf(nemesis).some(({ kind }) => kind === "latency") &&
+      JSON.stringify(nemesis.options).includes("resetEveryMs"),
+  );
+  expect(splits.length).toBeGreaterThan(20);
+  expect(flaky.length).toBeGreaterThan(20);
+});
+
+test("a pinned setting is in every plan, and with leases no clock leaves its bound", async () => {
+  const drawn = await plans(100, "reads=lease,clock-bound-ms=150");
+  const errorsMs = drawn.flatMap(({ nemesis }) =>
+    faultsOf(nemesis).flatMap((fault) => {
+      if ("ms_per_s" in fault) return [Math.abs(fault.ms_per_s * fault.for_ms) / 1000];
+      return "offset_ms" in fault ? [Math.abs(fault.offset_ms)] : [];
+    }),
+  );
+  expect(Math.max(...errorsMs)).toBe(150);
+  for (const { settings } of drawn) expect(settings).toMatch(/^reads=lease,.*clock-bound-ms=150/);
+});
+
+test("a patch that changes nothing in the simulated code is not simulated", async () => {
+  const path = join(processFolder(), "unsimulated.json");
+  writeFileSync(
+    path,
+    JSON.stringify({ file: "runtime/admin-server.ts", find: "response, 404", replace: "response, 410" }),
+  );
+  const refused = deterministicOf(await systemNamed("store", { settings: withBug("", path) }));
+  await expect(refused).rejects.toThrow(UsageError);
+  await expect(refused).rejects.toThrow("changes nothing in the simulated code");
+});
