@@ -3,6 +3,7 @@
 // millions need not fit in memory.
 import { createRandom } from "../common/index.js";
 import { type HistoryEvent, type JsonValue } from "../history/index.js";
+import { builtInKinds } from "../nemesis/index.js";
 import type { StreamedReport } from "../reports/index.js";
 
 const threads = 18;
@@ -179,6 +180,7 @@ export function madeUpRun(wanted: number): StreamedReport {
       limitations: [],
       counts: { operations: 0, ok: 0, fail: 0, info: 0 },
     },
+    faultKinds: builtInKinds,
     rerun: "npm run bench -- report",
   };
 }

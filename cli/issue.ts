@@ -12,7 +12,6 @@ import { archivedPlan, archiveOf, replayOf, type Archive, type StoredReport } fr
 import { envFileLine, packageInfo, writeAtomically, UsageError } from "../common/index.js";
 import { processFolder } from "../cluster/index.js";
 import { hideInFile, keepReadable, privatePartsOf } from "../history/index.js";
-import { builtInKinds } from "../nemesis/index.js";
 import {
   allowingCode,
   checkCommand,
@@ -159,7 +158,7 @@ export async function writeIssue(
   const publicInput = isHistory ? input : { ...input, subject: { ...input.subject, title: publicTitleOf(subject) } };
   const configuration = configurationOf(packed.named);
   const paragraphs = [
-    ...issueParagraphs(publicInput, builtInKinds),
+    ...issueParagraphs(publicInput),
     ...configuration.paragraphs,
     "## How to repeat it",
     `You need the attached archive and Node.js 20.19 or later.${isHistory ? "" : needsOf(subject)}`,

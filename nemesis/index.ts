@@ -6,6 +6,7 @@ export * from "./faults/client-control.js";
 export { compositions } from "./compositions.js";
 export * as fields from "./faults/fields.js";
 export * from "./faults/index.js";
+export { alternatives, type PhraseParts } from "./faults/phrase.js";
 export type { TestedByFault } from "./faults/definition.js";
 export * from "./executors/contract.js";
 export { defineFault, type Active } from "./faults/user-defined.js";

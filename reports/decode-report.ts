@@ -25,13 +25,14 @@ export interface DecodedReport {
 export function decodeReport(input: StreamedReport, payload = encodePayload(input)): DecodedReport {
   const run = decodeRun(unpackSections(payload));
   const logs = logTableOf(input.logs ?? []);
-  const story = storyOf(run, logs);
+  const story = storyOf(run, logs, input.faultKinds);
 
   return { run, logs, story: story && withTraffic(story, run, logs, input) };
 }
 
 /** Adds to a story what the page does not carry: the requests between services, and the calls to the outside service. */
-function withTraffic(story: Story, run: Run, logs: LogTable, { verdict, events, readRequests }: StreamedReport): Story {
+function withTraffic(story: Story, run: Run, logs: LogTable, input: StreamedReport): Story {
+  const { verdict, events, faultKinds, readRequests } = input;
   const [violation] = verdict.violations;
   const requests = readRequests?.() ?? [];
   const isAboutEffects = violation?.checker === effectsModel.checker.name;
@@ -40,8 +41,9 @@ function withTraffic(story: Story, run: Run, logs: LogTable, { verdict, events, 
 
   const history = events instanceof PackedHistory ? events.history : History.of([...events]);
   const operations = filter(history, ({ function: name }) => name === "submit" || name === "effects");
+  const scene = sceneOf(run, violation, faultKinds);
   const told = isAboutEffects
-    ? withWayOfId(story, run, logs, { effects: effectsIn(operations, history.others), requests })
+    ? withWayOfId(story, scene, logs, { effects: effectsIn(operations, history.others), requests })
     : story;
-  return withStoppedRequests(told, sceneOf(run, violation), history, requests);
+  return withStoppedRequests(told, scene, history, requests);
 }

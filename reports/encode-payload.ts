@@ -11,6 +11,7 @@ import {
 } from "../history/index.js";
 import { keepsBound, describeMeasure, type Verdict } from "../checker/index.js";
 import type { TraceDocument } from "../cluster/index.js";
+import type { FaultDefinition } from "../nemesis/index.js";
 import { ByteWriter } from "./encoding/bytes.js";
 import { pairEvents, type OperationEvents } from "./encoding/columns.js";
 import { gatherFaults, gatherGroups, gatherMarks, gatherPhases } from "./gather.js";
@@ -22,6 +23,9 @@ import { payloadVersion, type ExactTimes, type ReportSubject } from "./payload.j
 import type { Payload, PayloadVerdict, RecordedFile, ReportPlan } from "./payload.js";
 import { buildDiagram } from "../extensions/simulation/trace/diagram.js";
 
+/** What a report asks of each kind of fault, by the kind's name. */
+export type ReportedKinds = ReadonlyMap<string, Pick<FaultDefinition, "description" | "phrase" | "strikesLater">>;
+
 /** Everything that a report shows. */
 export interface ReportInput<Events = ReadonlyList<HistoryEvent>> {
   /** The plan of the run, or a description of the file if the history was read from one. */
@@ -31,6 +35,8 @@ export interface ReportInput<Events = ReadonlyList<HistoryEvent>> {
   readonly environment: unknown;
   readonly events: Events;
   readonly verdict: Verdict;
+  /** The kinds give the story its words. A fault of any other kind is told by its title. */
+  readonly faultKinds: ReportedKinds;
   /** The statuses that Minos polled from the nodes. They tell who led which replica group, and who gave no answer. */
   readonly status?: readonly ReportStatusSample[];
   readonly logs?: readonly NodeLog[];

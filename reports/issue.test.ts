@@ -5,6 +5,7 @@ import { systemViolation } from "../checker/index.js";
 import { judged, second } from "../checker/testing/judged.js";
 import { smallGet as get, smallPut as put, smallRun, type SmallOperation } from "../checker/testing/small-run.js";
 import { withhold, type FaultEvent } from "../history/index.js";
+import { builtInKinds } from "../nemesis/index.js";
 import { fillViewer } from "./build.js";
 import { issueParagraphs } from "./issue.js";
 import { payloadOf } from "./testing/payload-of.js";
@@ -15,9 +16,8 @@ import { forgetSecrets } from "../history/testing/forget-secrets.js";
 afterEach(forgetSecrets);
 
 const { plan } = sampleRun({ outcome: "valid", loadSeconds: 30, ratePerSecond: 1 });
-const kinds = new Map([
-  ["kill", { description: "Kills the target with `SIGKILL`. It waits for `down_ms`. See [more](faults.md)." }],
-]);
+const description = "Kills the target with `SIGKILL`. It waits for `down_ms`. See [more](faults.md).";
+const kinds = new Map([["kill", { ...builtInKinds.get("kill"), description }]]);
 const words = { title: "kill", begins: "kill n1", ends: "Started again: n1" };
 const kill = (fault: number, from: number, to: number): readonly FaultEvent[] =>
   (["requested", "confirmed-on", "heal-requested", "confirmed-off"] as const).map((stage, at) => {
@@ -38,8 +38,16 @@ const kill = (fault: number, from: number, to: number): readonly FaultEvent[] =>
 function textOf(operations: readonly SmallOperation[], faults: readonly FaultEvent[], own?: Violation, more = {}) {
   const events = smallRun(operations, faults, second);
   const verdict = { ...judged(events), ...(own && { violations: [own] }) };
-  const input = { plan: { ...plan, nodes: 3 }, environment: null, events, verdict, rerun: "", ...more };
-  return issueParagraphs(input, kinds).join("\n");
+  const input = {
+    plan: { ...plan, nodes: 3 },
+    environment: null,
+    events,
+    verdict,
+    faultKinds: kinds,
+    rerun: "",
+    ...more,
+  };
+  return issueParagraphs(input).join("\n");
 }
 
 test("it names the promise, the last fault, the images, and the unacknowledged write that explains the violation", () => {
@@ -134,7 +142,7 @@ test.each([
 });
 
 test("transactions come with the reason for each edge of their cycle", () => {
-  const text = issueParagraphs(sampleTransactions(ring(2)), kinds).join("\n");
+  const text = issueParagraphs({ ...sampleTransactions(ring(2)), faultKinds: kinds }).join("\n");
   expect(text).toMatch(/^\| A \|.*\n\| B \|/m);
   expect(text).toMatch(/^- A comes before B: .*\n- B comes before A: /m);
 });
@@ -148,9 +156,17 @@ test("a withheld value leaves the logs and errors of the Markdown and the page, 
   );
   const withError = events.map((event) => (event.type === "fail" ? { ...event, error: "code 73519824" } : event));
   const logs = [{ node: "n1", lines: ["unlocked with 73519824"], timesNs: [0] }];
-  const input = { plan, environment: null, events: withError, verdict: judged(events), rerun: "", logs };
+  const input = {
+    plan,
+    environment: null,
+    events: withError,
+    verdict: judged(events),
+    faultKinds: kinds,
+    rerun: "",
+    logs,
+  };
 
-  const text = issueParagraphs(input, kinds).join("\n");
+  const text = issueParagraphs(input).join("\n");
   const { payload, logs: table } = payloadOf(fillViewer("<title></title></body>", input));
 
   expect(text).toMatch(/\| put 73519824 \|[^]*unlocked with \*\*\*/);

@@ -4,7 +4,7 @@
 import type { Violation } from "../checker/index.js";
 import { masked, redacted } from "../history/index.js";
 import { decodeReport, type DecodedReport } from "./decode-report.js";
-import type { ReportInput } from "./encode-payload.js";
+import type { ReportedKinds, ReportInput } from "./encode-payload.js";
 import type { FoldedEntry } from "./logs/entries.js";
 import { foldedLogOf, repeatsText } from "./logs/excerpt.js";
 import { withoutTimestamp } from "./logs/line.js";
@@ -18,9 +18,6 @@ import { letter, plural, seconds } from "./viewer/src/format.js";
 import { describeOperation } from "./viewer/src/describe-operation.js";
 import { badgeOf, coreOf, operationOf, describeClient, type Run } from "./viewer/src/run.js";
 import { mermaidOf } from "../extensions/applications/way/mermaid.js";
-
-/** The description of each kind of fault, by its name. */
-type FaultKinds = ReadonlyMap<string, { readonly description: string }>;
 
 /** The issue lists at most this many operations, faults and dependencies. */
 const maxListed = 12;
@@ -60,8 +57,8 @@ const section = (title: string, parts: readonly string[]) => (parts.some(Boolean
 export const markdownList = (items: readonly string[]): string =>
   items.map((item) => `- ${escapeMarkdown(item)}`).join("\n");
 
-/** The paragraphs about the run's first violation, or none if it has no violation. `kinds` describes each kind of fault. */
-export function issueParagraphs(input: ReportInput, kinds: FaultKinds): readonly string[] {
+/** The paragraphs about the run's first violation, or none if it has no violation. */
+export function issueParagraphs(input: ReportInput): readonly string[] {
   const report = decodeReport(input);
   const { run, story } = report;
   const { verdict } = run.payload;
@@ -97,7 +94,7 @@ export function issueParagraphs(input: ReportInput, kinds: FaultKinds): readonly
       told.includes(violation.message) ? "" : escapeMarkdown(violation.message),
       ...(rows.length === 0 ? [] : describeOperations(run, violation, rows, indeterminateRows)),
     ]),
-    ...section("Faults", describeFaults(run, [story.toNs, outage?.fromNs ?? [], callsNs].flat(), kinds)),
+    ...section("Faults", describeFaults(run, [story.toNs, outage?.fromNs ?? [], callsNs].flat(), input.faultKinds)),
     ...section("Set-up", [markdownList([...planPhrases(run.payload), ...versionsOf(run)])]),
     ...section("Logs", describeLogs(report, story, Math.min(story.fromNs, ...callsNs))),
   ].filter(Boolean);
@@ -141,7 +138,7 @@ const doubtsByState = {
  * Lists the faults that came closest to `momentsNs`, the times of the violation and of its operations, and says what
  * each kind of fault does.
  */
-function describeFaults(run: Run, momentsNs: readonly number[], kinds: FaultKinds): readonly string[] {
+function describeFaults(run: Run, momentsNs: readonly number[], kinds: ReportedKinds): readonly string[] {
   const distance = ({ fromNs, toNs }: Span) => Math.min(...momentsNs.map((ns) => Math.max(0, fromNs - ns, ns - toNs)));
   const earlierFaults = faultsDuring(run.faults, -Infinity, Math.max(...momentsNs));
   // A history that was read from a file may omit its faults, so the issue must not claim that there were none.

@@ -94,7 +94,7 @@ export interface FaultRecord {
   readonly begins: string;
   /** A clause that tells what happened when the fault ended. */
   readonly ends: string;
-  /** The fault as it was planned. `story/specs.ts` gives it the fields of its kind. */
+  /** The fault as it was planned. */
   readonly spec: FaultSpec;
   /** Nodes, such as `n1`, or directed links, such as `n2>n1`. */
   readonly targets: readonly string[];

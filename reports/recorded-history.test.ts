@@ -3,6 +3,7 @@
 import { expect, test } from "vitest";
 import { judge, linearizable, type Verdict } from "../checker/index.js";
 import { readHistory, type HistoryDocument } from "../history/index.js";
+import { builtInKinds } from "../nemesis/index.js";
 import { encodePayload } from "./encode-payload.js";
 import { unpackSections } from "./encoding/pack-sections.js";
 import { reportOfHistory } from "./recorded-history.js";
@@ -56,6 +57,7 @@ test.each([
     initial,
     keyed: false,
     verdict,
+    faultKinds: builtInKinds,
     rerun: "minos check some.edn",
   });
   const picture = drawPicture(input).svg;

@@ -11,7 +11,7 @@ import {
   type TimeNs,
 } from "../history/index.js";
 import type { CauseWindow, Verdict } from "../checker/index.js";
-import type { ReportInput } from "./encode-payload.js";
+import type { ReportedKinds, ReportInput } from "./encode-payload.js";
 import type { PageClock, RecordedFile } from "./payload.js";
 
 export interface RecordedHistory {
@@ -29,6 +29,7 @@ export interface RecordedHistory {
   /** Whether operations carry keys that are judged independently. */
   readonly keyed: boolean;
   readonly verdict: Verdict;
+  readonly faultKinds: ReportedKinds;
   /** The command that checks the file again. */
   readonly rerun: string;
 }
@@ -61,7 +62,7 @@ function clockOf(unit: Reading["clock"], events: ReadonlyList<HistoryEvent>): Pa
 
 /** Makes the input of a report. The events are converted while they are read, and not copied. */
 export function reportOfHistory(history: RecordedHistory): ReportInput {
-  const { name, assumed, events, model, initial, keyed, verdict, rerun } = history;
+  const { name, assumed, events, model, initial, keyed, verdict, faultKinds, rerun } = history;
   const clock = clockOf(history.clock, events);
   const toPageNs = (time: TimeNs): TimeNs => Math.round((time - clock.origin) * clock.scale);
 
@@ -107,6 +108,7 @@ export function reportOfHistory(history: RecordedHistory): ReportInput {
         ...(violation.window && { window: onPage(violation.window) }),
       })),
     },
+    faultKinds,
     rerun,
   };
 }

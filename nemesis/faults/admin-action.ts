@@ -14,6 +14,7 @@ import { planOnNodes } from "./planning.js";
 import { confirmGathered, confirmNodes, noted, seenAtNode } from "./confirmation.js";
 import { defineKind } from "./definition.js";
 import { name, type Target } from "./fields.js";
+import { alternatives } from "./phrase.js";
 
 export const adminAction = defineKind("operation", {
   fields: { name },
@@ -29,6 +30,8 @@ export const adminAction = defineKind("operation", {
   needsOfSystem: "[admin actions](deep.md#admin-actions), listed in `adminActions`",
   onlyByName: true,
   problems: (fault, limits) => problemsOfAdminAction(fault.name, fault.target, limits),
+  phrase: (faults, { nodes }) =>
+    `asked ${nodes} for the admin action ${alternatives(faults.map((fault) => fault.name))}`,
   plan: planOnNodes((nodes, fault) => performAdminAction(fault.name, nodes)),
   draw({ adminActions, members, random, target }) {
     const action = random.pick(adminActions);

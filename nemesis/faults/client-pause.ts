@@ -3,7 +3,7 @@
 import type { NodeName } from "../../cluster/index.js";
 import type { Action } from "./actions.js";
 import type { CandidateRole } from "./client-control.js";
-import { candidateField, counterIncrease } from "./clients.js";
+import { candidateField, counterIncrease, describeCandidate } from "./clients.js";
 import { defineKind } from "./definition.js";
 import type { Sample } from "./observe.js";
 import { planOnNodes } from "./planning.js";
@@ -44,6 +44,10 @@ export const clientPause = defineKind("client-pause", {
   needsOfSystem: "a client command that runs on this machine",
   onlyByName: true,
   problems: (_fault, { leaseMs }) => (leaseMs === undefined ? ["only the workload election has candidates"] : []),
+  phrase(faults, { lasting }) {
+    const candidate = describeCandidate(faults);
+    return candidate === undefined ? undefined : `paused ${candidate} ${lasting}`;
+  },
   plan: planOnNodes((nodes, { candidate }) => pauseCandidate(nodes, candidate)),
   draw: ({ members }) => ({ target: { by: "name" as const, nodes: members } }),
 });

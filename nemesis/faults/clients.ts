@@ -8,7 +8,13 @@
 // The run's clients carry these faults out themselves (`client-control.ts`), and their counters confirm them.
 import type { NodeName } from "../../cluster/index.js";
 import type { Action } from "./actions.js";
-import { candidateRoles, type CandidateTrouble, type ClientCounts, type ClientTrouble } from "./client-control.js";
+import {
+  candidateRoles,
+  type CandidateTrouble,
+  type ClientCounts,
+  type ClientTrouble,
+  type CandidateRole,
+} from "./client-control.js";
 import type { Sample } from "./observe.js";
 import { planOnNodes } from "./planning.js";
 import { confirmNodes, seenAtNode, type Confirmation } from "./confirmation.js";
@@ -28,6 +34,13 @@ export const candidateField = {
   ),
 };
 
+/** What the story calls the candidate that the faults have hit. Undefined if they name none. */
+export function describeCandidate(faults: readonly { readonly candidate?: CandidateRole }[]): string | undefined {
+  const roles = faults.flatMap(({ candidate }) => candidate ?? []);
+  if (roles.length === 0) return undefined;
+  return roles.every((role) => role === "leader") ? "the leading candidate" : "a candidate that did not lead";
+}
+
 export const clientFaults = [
   defineKind("client-death", {
     fields: {
@@ -43,6 +56,7 @@ export const clientFaults = [
       "a new client has got an answer, and so has each other one that has made a call. With `within_ms`, Minos does not wait for that",
     layer: "clients",
     needs: ["client-death"],
+    phrase: (_, { nodes }) => `let clients of ${nodes} die in the middle of their requests`,
     plan: planOnNodes((nodes, { within_ms }) => troubleClients(nodes, { how: "die", withinMs: within_ms })),
     draw: ({ target }) => ({ target: target(singleNodeRoles) }),
   }),

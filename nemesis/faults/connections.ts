@@ -13,13 +13,14 @@ import type { NodeName } from "../../cluster/index.js";
 import type { ScheduleLimits } from "../check-schedule.js";
 import type { Action } from "./actions.js";
 import { cannotUseRelays, minBypassing, type CandidateRole, type ConnectionFault } from "./client-control.js";
-import { candidateField, confirmQuiet, counterIncrease } from "./clients.js";
+import { candidateField, confirmQuiet, counterIncrease, describeCandidate } from "./clients.js";
 import { notYet, type Confirmation } from "./confirmation.js";
 import { defineKind } from "./definition.js";
 import { oneOf, optional, type Target } from "./fields.js";
 import type { Sample } from "./observe.js";
 import { planProcessFault } from "./planning.js";
-import { breakServiceConnections, requestsField } from "./service-connections.js";
+import { breakServiceConnections, requestsField, describeBrokenRequests } from "./service-connections.js";
+import type { PhraseParts } from "./phrase.js";
 
 const bypassedMessage =
   "the client's operations succeed without the addresses that Minos gave it, so its library dials others that it has learned";
@@ -75,7 +76,20 @@ function uncalledTargets(target: Target, { callingLinks = [] }: ScheduleLimits):
   return uncalled.map((node) => `no other node calls ${node}; with "of: services", target ${calledNodes.join(", ")}`);
 }
 
-const defineConnectionFault = <const K extends ConnectionFault>(kind: K, description: string, confirmedOn: string) =>
+/** The texts in which the faults of connections differ. The last three are phrases for the story. */
+interface ConnectionTexts {
+  readonly description: string;
+  readonly confirmedOn: string;
+  readonly ofClients?: (parts: PhraseParts) => string;
+  readonly ofCandidate: (candidate: string, parts: PhraseParts) => string;
+  /** What the fault has done a number of times between services. The phrase ends in the word "connections". */
+  readonly ofServices: (count: number, parts: PhraseParts) => string;
+}
+
+const defineConnectionFault = <const K extends ConnectionFault>(
+  kind: K,
+  { description, confirmedOn, ...phrases }: ConnectionTexts,
+) =>
   defineKind(kind, {
     fields: {
       of: optional(
@@ -103,6 +117,12 @@ const defineConnectionFault = <const K extends ConnectionFault>(kind: K, descrip
     },
     needsOfSystem: "a client that connects over TCP to the addresses that Minos gives it",
     onlyByName: true,
+    phrase(faults, parts) {
+      if (faults.every(({ of }) => of === "services")) return describeBrokenRequests(parts, phrases.ofServices);
+
+      const candidate = describeCandidate(faults);
+      return candidate === undefined ? phrases.ofClients?.(parts) : phrases.ofCandidate(candidate, parts);
+    },
     plan({ of, candidate, requests }, nodes, view, random) {
       const action =
         of === "services"
@@ -114,24 +134,35 @@ const defineConnectionFault = <const K extends ConnectionFault>(kind: K, descrip
   });
 
 export const faultsOfConnections = [
-  defineConnectionFault(
-    "lost-answers",
-    "Lets a request reach the server, but drops the answer and closes the connection. A client that retries gets through, so the server may see the request twice. See [faults of the client's connection](client-libraries.md#the-faults).",
-    "a target has answered a request, and the client's connection has ended without that answer",
-  ),
-  defineConnectionFault(
-    "closed-connections",
-    "Closes the connections of the target's clients. That happens between two requests of one operation, at the moment of a request, or while a connection is idle.",
-    "Minos has closed a connection that a client was using",
-  ),
-  defineConnectionFault(
-    "late-requests",
-    "Holds a request back, and closes the client's side of the connection. The client goes on over a new connection. The server gets the old request after that client's next write, or between two requests of that write.",
-    "a target has answered a late request, or had closed that connection before",
-  ),
-  defineConnectionFault(
-    "silent-connections",
-    "Makes all connections of a client go silent during an operation, without closing them. After the client has given the operation up, everything that was held back arrives.",
-    "a request or an answer has been held back until its operation had ended",
-  ),
+  defineConnectionFault("lost-answers", {
+    description:
+      "Lets a request reach the server, but drops the answer and closes the connection. A client that retries gets through, so the server may see the request twice. See [faults of the client's connection](client-libraries.md#the-faults).",
+    confirmedOn: "a target has answered a request, and the client's connection has ended without that answer",
+    ofClients: ({ nodes, lasting }) => `dropped some answers of ${nodes} to its clients ${lasting}`,
+    ofCandidate: (candidate) => `dropped answers to ${candidate}`,
+    ofServices: (count, { plural }) => `dropped ${plural(count, "answer")} on the connections`,
+  }),
+  defineConnectionFault("closed-connections", {
+    description:
+      "Closes the connections of the target's clients. That happens between two requests of one operation, at the moment of a request, or while a connection is idle.",
+    confirmedOn: "Minos has closed a connection that a client was using",
+    ofClients: ({ nodes, lasting }) => `closed some connections of the clients of ${nodes} ${lasting}`,
+    ofCandidate: (candidate) => `closed the connections of ${candidate}`,
+    ofServices: (count) => `closed ${count} of the connections`,
+  }),
+  defineConnectionFault("late-requests", {
+    description:
+      "Holds a request back, and closes the client's side of the connection. The client goes on over a new connection. The server gets the old request after that client's next write, or between two requests of that write.",
+    confirmedOn: "a target has answered a late request, or had closed that connection before",
+    ofClients: ({ nodes, lasting }) => `let some requests to ${nodes} arrive late ${lasting}`,
+    ofCandidate: (candidate) => `let requests of ${candidate} arrive late`,
+    ofServices: (count, { plural }) => `let ${plural(count, "request")} arrive late on the connections`,
+  }),
+  defineConnectionFault("silent-connections", {
+    description:
+      "Makes all connections of a client go silent during an operation, without closing them. After the client has given the operation up, everything that was held back arrives.",
+    confirmedOn: "a request or an answer has been held back until its operation had ended",
+    ofCandidate: (candidate, { lasting }) => `stalled the connections of ${candidate} ${lasting}`,
+    ofServices: (count, { plural }) => `let ${plural(count, "request")} meet a silence on the connections`,
+  }),
 ] as const;

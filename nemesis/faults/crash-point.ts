@@ -34,11 +34,12 @@ import {
 } from "./points/wait-at-point.js";
 import { confirmAll, confirmNodes, seenAtNode, type Confirmation } from "./confirmation.js";
 import { defineKind, listTargets, singleNodeRoles } from "./definition.js";
-import { flag, name, oneOf, optional, whole } from "./fields.js";
+import { flag, name, oneOf, optional, whole, type Frozen } from "./fields.js";
 import { problemsOfAdminAction } from "./admin-action.js";
 import { endsWithRestart, confirmRecovered, confirmStopped } from "./processes.js";
-import { killAll, startUpToDateLast, peersOf, type Peers } from "./peers.js";
+import { killAll, startUpToDateLast, peersOf, type Peers, phraseWithPeers } from "./peers.js";
 import { seedOfCut, unsynced } from "./power-cut.js";
+import { alternatives, fileCallOf } from "./phrase.js";
 
 /** A resting load writes heavily for at most this much of `behind_ms`. */
 const maxHeavyLoadMs = 600;
@@ -136,6 +137,9 @@ export const crashPoint = defineKind("crash-point", {
       ];
     return problemsOfAdminAction(operation, target, limits);
   },
+  phrase: (faults, parts) =>
+    phraseWithPeers(faults, parts, (victims) => describeCrash(faults, victims, fileCallOf(parts))),
+  strikesLater: true,
   plan(spec, targeted, view, random) {
     const peers = peersOf(spec.behind_ms === undefined ? [] : targeted, view, random);
     const nodes = [...targeted, ...peers.behind, ...peers.upToDate];
@@ -254,4 +258,34 @@ function injectAtPoint(targeted: readonly NodeName[], peers: Peers, planned: Pla
     },
     confirmOff: ({ last }) => confirmRecovered(nodes, last),
   };
+}
+
+type CrashFields = Frozen<v.InferOutput<v.StrictObjectSchema<typeof fields, undefined>>>;
+
+/** What has happened to a file call at a crash point, by the field `how`. Any other value names an error. */
+const fatesOfCalls: { readonly [How in CrashFields["how"]]?: string } = {
+  hang: "blocked",
+  hold: "held",
+  release: "let pass",
+  any: "disturbed",
+};
+
+/** Words the story's phrase. `point` is the file call at which the victims were stopped. */
+function describeCrash(faults: readonly CrashFields[], victims: string, point: string | undefined): string {
+  const cutsPower = faults.every((fault) => fault.power_cut === true);
+  // A node that never comes to its crash point is stopped all the same.
+  if (point === undefined) return `${cutsPower ? "cut the power of" : "killed"} ${victims}`;
+
+  const modes = faults.map((fault) => fault.how);
+  const fates = modes.map((mode) => fatesOfCalls[mode]);
+  const call = `the call "${point}" of ${victims}`;
+  const failure = fates.includes(undefined)
+    ? `made ${call} fail with ${alternatives(modes)}`
+    : `${alternatives(fates)} ${call}`;
+
+  const adminAction = alternatives(faults.map((fault) => fault.operation));
+  const during = adminAction === "" ? "" : ` during the admin action ${adminAction}`;
+  const atStart = faults.every((fault) => fault.starting === true) ? " while it restarted" : "";
+  const stop = faults.some((fault) => fault.stop === "terminate") ? "stopped it" : "killed it";
+  return `${failure}${during}${atStart}, and then ${cutsPower ? "cut its power" : stop}`;
 }

@@ -5,7 +5,7 @@
 //   action       injects, confirms and heals the fault at concrete nodes or links (`actions.ts`)
 //
 // The definition is the only place that knows a kind. The fault's type, parser and JSON Schema, its entry in
-// docs/fault-kinds.md, its random draws and its title in the report all follow from it. `packet-loss.ts` is a short
+// docs/fault-kinds.md, its random draws and its words in the report all follow from it. `packet-loss.ts` is a short
 // example, and `index.ts` lists all kinds.
 import * as v from "valibot";
 import type { CapabilityName, ClockTolerance, CutMode, NodeName, AdminActions } from "../../cluster/index.js";
@@ -16,6 +16,7 @@ import { resolveTarget } from "./targets.js";
 import type { ClusterView } from "./view.js";
 import type { PartitionShape } from "./partition-shapes.js";
 import { object, target, type Frozen, type Target } from "./fields.js";
+import type { PhraseParts } from "./phrase.js";
 
 /** The first few targets, for a sentence about a fault. */
 export const listTargets = (targets: readonly string[]): string => targets.slice(0, 4).join(", ");
@@ -73,6 +74,16 @@ export interface FaultDefinition<F extends { readonly kind: string } = { readonl
   begins?(fault: F, targets: readonly string[]): string;
   /** Describes the fault's end in the account of a violation. Default: "The KIND ends". */
   ends?(fault: F, targets: readonly string[]): string;
+  /**
+   * What follows "Minos" in the story of a violation, as in "paused n1 for 500 ms". `faults` are those of this kind that
+   * are told as one. Default, also for the result undefined: "injected", with the title, the nodes and the length.
+   */
+  phrase?(faults: readonly F[], parts: PhraseParts): string | undefined;
+  /**
+   * The fault does not strike when it is requested. A crash point, for example, waits until its node makes a certain
+   * call. So the story gives a range of time, from the request to the exit of the nodes.
+   */
+  readonly strikesLater?: true;
   /**
    * The weaknesses that such a fault can expose. The verdict calls a weakness tested only if the run also had the
    * situation in which it would show.

@@ -16,6 +16,7 @@ import { confirmGathered, notYet, type Observation } from "./confirmation.js";
 import { defineKind, singleNodeRoles } from "./definition.js";
 import { listOf, optional, whole } from "./fields.js";
 import type { NodeControl } from "./node-control.js";
+import { alternatives } from "./phrase.js";
 
 /** A longer hold would be a pause of the node, because its other threads soon wait for the held one. */
 const maxHoldMs = 200;
@@ -50,6 +51,8 @@ export const holdThreads = defineKind("hold-threads", {
   onlySlows: true,
   problems: ({ seed, functions = [] }) =>
     seed === undefined && functions.length === 0 ? ["it would hold no function, so give it `seed` or `functions`"] : [],
+  phrase: (faults, { lasting }) =>
+    `held single threads ${lasting} (${alternatives(faults.map((fault) => fault.hold_ms))} ms at a time)`,
   plan({ hold_ms: holdMs, seed, functions }, nodes, { threads }) {
     const reasons = nodes.map((node) => threads?.whyImpossible(node) ?? null);
     if (nodes.length > 0 && !reasons.includes(null))

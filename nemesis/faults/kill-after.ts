@@ -18,6 +18,7 @@ import { name } from "./fields.js";
 import { problemsOfAdminAction } from "./admin-action.js";
 import { endsWithRestart, confirmRecovered, confirmStopped } from "./processes.js";
 import { killAll } from "./peers.js";
+import { alternatives } from "./phrase.js";
 
 /** The writes count as paused if none is open at two polls in a row, which are this far apart. */
 const quietMs = 20;
@@ -37,6 +38,9 @@ export const killAfter = defineKind("kill-after", {
   needsOfSystem: "[admin actions](deep.md#admin-actions), listed in `adminActions`",
   onlyByName: true,
   problems: ({ operation }, limits) => problemsOfAdminAction(operation, { by: "leader", group: 0 }, limits),
+  phrase: (faults, { nodes }) =>
+    `killed ${nodes} just after the admin action ${alternatives(faults.map((fault) => fault.operation))}`,
+  strikesLater: true,
   plan({ operation }, nodes, view) {
     const group = view.groups.find(({ members }) => nodes.some((node) => members.includes(node)));
     const performer = view.leaders.get(group?.group ?? 0) ?? nodes[0];

@@ -34,6 +34,7 @@ export const killAgain = defineKind("kill-again", {
   begins: ({ times }, targets) => `Killed ${times + 1} times in a row: ${listTargets(targets)}`,
   countsAs: () => ["kill-again", "kill"],
   needs: ["kill"],
+  phrase: (_, { nodes }) => `killed ${nodes} several times in a row`,
   plan: planOnNodes((nodes, { times, up_ms: upMs }) => killRepeatedly(nodes, times, upMs)),
   draw: ({ members, between }) => ({
     target: { by: "name", nodes: members },

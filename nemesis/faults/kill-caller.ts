@@ -39,6 +39,9 @@ export const killCaller = defineKind("kill-caller", {
     const idle = named.filter((node) => !callingLinks.some(({ from }) => from === node));
     return idle.map((node) => `${node} calls no other node, so it gets no answer after which it could be killed`);
   },
+  phrase: (faults, { nodes, listed }) =>
+    `killed ${nodes} just after the answer to ${listed(faults.flatMap(({ requests }) => requests ?? "a request"))}`,
+  strikesLater: true,
   plan: (fault, nodes, view, random) => planProcessFault(nodes, view, killAfterAnswer(nodes, fault, random)),
 });
 

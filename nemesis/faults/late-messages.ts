@@ -41,6 +41,12 @@ export const lateMessages: FaultDefinition<Frozen<v.InferOutput<typeof schema>>>
   layer: "links",
   needs: ["late-messages"],
   onlyByName: true,
+  phrase(_, { messages, lasting, records, plural }) {
+    const ends = records.flatMap(({ evidence }) => evidence.filter(({ stage }) => stage === "confirmed-off"));
+    const links = ends.flatMap(({ evidence }) => Object.values(evidence.links ?? {}));
+    const lateBytes = links.reduce((sum, link) => sum + (link.late_bytes ?? 0), 0);
+    return `held ${messages} on their old connections ${lasting} while new connections could pass (${plural(lateBytes, "byte")} arrived late)`;
+  },
   plan(fault, view) {
     const links = customLinks(fault.links);
     return planLinkFault(links, view, deliverLate(links, fault.collect_ms));

@@ -29,6 +29,7 @@ import { defineKind, singleNodeRoles, type FaultDefinition } from "./definition.
 import { object, whole, type Frozen } from "./fields.js";
 import { hasCarried, latestWindow, LinkReadings, shaping, waitingBefore, type LinkReading } from "./shaping.js";
 import { confirmConnectionsKeepEnding, confirmConnectionsLast } from "./short-connections.js";
+import { alternatives, type PhraseParts } from "./phrase.js";
 
 /** The delay that a fault adds, and the links that get it. */
 interface Delay {
@@ -54,6 +55,7 @@ export const latency = defineKind("latency", {
   problems: ({ latency_ms, jitter_ms }) =>
     jitter_ms < latency_ms ? [] : [`jitter ${jitter_ms} ms is not less than latency ${latency_ms} ms`],
   title: ({ latency_ms, jitter_ms }) => `latency ${latency_ms} ± ${jitter_ms} ms`,
+  phrase: describeDelay,
   plan: planOnLinks(linksAround, (links, { latency_ms, jitter_ms, sent_limit_bytes: limitBytes }, nodes) => {
     const shape = { latencyMs: latency_ms, jitterMs: jitter_ms };
     if (limitBytes === undefined) return delayLinks({ shape, links });
@@ -87,6 +89,7 @@ export const linkLatency: FaultDefinition<Frozen<v.InferOutput<typeof linkLatenc
   onlySlows: true,
   needs: ["shape-latency"],
   title: ({ latency_ms }) => `latency ${latency_ms} ms`,
+  phrase: describeDelay,
   plan(fault, view) {
     const links = customLinks(fault.links);
     const action = delayLinks({ links, shape: { latencyMs: fault.latency_ms, jitterMs: 0 } });
@@ -230,4 +233,9 @@ function confirmNoLongerDelayed(delay: Delay, before: readonly Sample[]): Confir
     });
   };
   return confirmLinks(delay.links, stayConfirmed(observeLink));
+}
+
+/** The story's phrase for both kinds of latency. */
+function describeDelay(faults: readonly { readonly latency_ms: number }[], { messages, lasting }: PhraseParts): string {
+  return `delayed ${messages} by ${alternatives(faults.map((fault) => fault.latency_ms))} ms ${lasting}`;
 }

@@ -22,6 +22,7 @@ import { defineKind, type TargetedFault } from "./definition.js";
 import { oneOf, whole } from "./fields.js";
 import type { Sample } from "./observe.js";
 import type { PlannedFault } from "./planning.js";
+import { alternatives } from "./phrase.js";
 
 /** A slower client would get less than one byte at a time. */
 export const minBytesPerS = 20;
@@ -139,6 +140,7 @@ const slowClients = defineKind("slow-clients", {
   needsOfSystem: "a client that connects over TCP to the addresses that Minos gives it",
   onlyByName: true,
   problems: (_fault, limits) => problemsOfWorkload(limits),
+  phrase: (_, { lasting }) => `let half of the clients read slowly ${lasting}`,
   plan: ({ bytes_per_s }, nodes) =>
     planLoadFault(nodes, {
       begin: (load) => load.slowDown(nodes, bytes_per_s),
@@ -187,6 +189,8 @@ const largeValues = defineKind("large-values", {
     ...problemsOfWorkload(limits),
     ...problemsOfSize(fault.bytes, limits),
   ],
+  phrase: (faults, { lasting }) =>
+    `wrote values of up to ${alternatives(faults.map(({ bytes }) => bytes))} bytes ${lasting}`,
   plan: ({ bytes }, nodes) =>
     planLoadFault(nodes, {
       begin: (load) => load.enlargeValues(bytes),
@@ -221,6 +225,7 @@ const bulkLoad = defineKind("bulk-load", {
   excludes: excludesSmallDisks,
   onlyByName: true,
   problems: ({ bytes }, limits) => [...problemsOfBulkWrites(limits), ...problemsOfSize(bytes, limits)],
+  phrase: (_, { lasting }) => `wrote much data to further keys ${lasting}`,
   plan: ({ writes, keys, bytes }, nodes) =>
     planLoadFault(nodes, {
       begin: (load) => load.writeInBulk(itemAt(nodes, 0), { writes, keys, bytes }),
@@ -249,6 +254,8 @@ const loadPause = defineKind("load-pause", {
   needs: [],
   onlyByName: true,
   problems: (fault, limits) => [...problemsOfTarget(fault), ...problemsOfWorkload(limits)],
+  phrase: (faults, { lasting }) =>
+    `sent no ${faults.every(({ of }) => of === "writes") ? "writes" : "requests"} ${lasting}`,
   plan: ({ of }, nodes) =>
     planLoadFault(nodes, {
       begin: (load) => load.pause(of),

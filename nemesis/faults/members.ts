@@ -26,6 +26,7 @@ import {
 import { defineKind, singleNodeRoles, type Draw } from "./definition.js";
 import { optional, whole } from "./fields.js";
 import { confirmNewProcess } from "./processes.js";
+import { alternatives } from "./phrase.js";
 
 /** A membership change to be planned, with the fields of the kill or partition that may come during it. */
 interface WantedChange extends AmidFields {
@@ -101,6 +102,12 @@ const withNestedFault = (kind: string, ...needs: readonly CapabilityName[]) => (
   },
 });
 
+/** What the story adds to the phrase of a change with a nested fault. Empty for any other change. */
+function describeNestedFault(faults: readonly AmidFields[]): string {
+  const nestedFault = alternatives(faults.map(({ amid }) => amid));
+  return nestedFault === "" ? "" : ` (with a ${nestedFault} during the change)`;
+}
+
 const problemsOfRemoval = (fault: AmidFields, limits: ScheduleLimits): readonly string[] => [
   ...problemsOfAmid(fault),
   ...problemsUnlessThreeMembers(limits, "at least two members must stay in the group"),
@@ -133,6 +140,7 @@ export const memberFaults = [
       target.by === "spare" || target.by === "name"
         ? problemsOfAmid(amid)
         : ['only a spare can be added: use the target { by: "spare" }'],
+    phrase: (faults, { nodes }) => `added ${nodes} to its group${describeNestedFault(faults)}`,
     plan: (fault, ...rest) => planMembers({ ...fault, how: "add" }, ...rest),
     draw: ({ target }) => ({ target: target(["spare"]) }),
   }),
@@ -144,6 +152,7 @@ export const memberFaults = [
     confirmedOn: listedWithoutTarget,
     ...withNestedFault("member-remove", "change-members"),
     problems: problemsOfRemoval,
+    phrase: (faults, { nodes }) => `removed ${nodes} from its group${describeNestedFault(faults)}`,
     plan: (fault, ...rest) => planMembers({ ...fault, how: "remove" }, ...rest),
   }),
   defineKind("member-replace", {
@@ -155,6 +164,8 @@ export const memberFaults = [
     confirmedOff: `${listedWithTarget}, and a new process runs`,
     ...withNestedFault("member-replace", "change-members", "replace-member"),
     problems: problemsOfRemoval,
+    phrase: (faults, { nodes }) =>
+      `removed and killed ${nodes} in order to add it again with an empty disk${describeNestedFault(faults)}`,
     plan: (fault, ...rest) => planMembers({ ...fault, how: "replace" }, ...rest),
   }),
   defineKind("member-shrink", {

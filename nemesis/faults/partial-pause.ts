@@ -19,6 +19,7 @@ import { optional, whole } from "./fields.js";
 import type { NodeControl } from "./node-control.js";
 import { planOnNodes } from "./planning.js";
 import { onAnyDisk } from "./simulated-disks.js";
+import { alternatives, fileCallOf } from "./phrase.js";
 
 /** The longest wait for a program to be seen paused, or resumed. */
 const signalTimeoutMs = 2_000;
@@ -37,6 +38,7 @@ export const partialPauseFaults = [
     confirmedOff: "none of its processes is stopped",
     needs: ["pause-program"],
     onlyByName: true,
+    phrase: (_, { nodes, lasting }) => `paused one program of ${nodes} ${lasting}`,
     plan: planOnNodes((nodes, { program = 0 }) => pauseProgram(nodes, program)),
     draw: ({ target, members, random }) => ({
       // A group of one has no follower, so the slice leaves it only the role "leader".
@@ -59,6 +61,13 @@ export const partialPauseFaults = [
       point === allSyncs && latency_ms === undefined ? ["hold-syncs"] : ["crash-points"],
     onlyByName: true,
     onlySlows: true,
+    phrase(faults, parts) {
+      const { nodes, lasting } = parts;
+      const call = fileCallOf(parts);
+      const calls = `${call === undefined ? "file calls" : `the call "${call}"`} of ${nodes}`;
+      const latency = alternatives(faults.map((fault) => fault.latency_ms));
+      return latency === "" ? `held ${calls} ${lasting}` : `slowed ${calls} by ${latency} ms ${lasting}`;
+    },
     plan: planOnNodes((nodes, spec) =>
       onAnyDisk(nodes, "slow-call", holdCalls(nodes, spec.point ?? allSyncs, spec.latency_ms)),
     ),

@@ -110,6 +110,8 @@ export const partition: FaultDefinition<Partition> = {
   needs: ["cut-reset", "cut-drop", "cut-stall"],
   needsOf: ({ mode }) => [`cut-${mode}`],
   title: ({ shape, mode }) => `partition ${shape}, ${mode}`,
+  phrase: (faults, { messages, lasting }) =>
+    `${faults.every(({ mode }) => mode === "stall") ? "held back" : "blocked"} ${messages} ${lasting}`,
   plan: (fault, view, random) =>
     fault.shape === "custom" ? planCut(customLinks(fault.links), fault.mode, view) : planShaped(fault, view, random),
   canFlap: true,

@@ -12,6 +12,7 @@ import { allOrFirstError, type Random } from "../../common/index.js";
 import { type Cluster, type NodeName } from "../../cluster/index.js";
 import type { NodeControl } from "./node-control.js";
 import { majoritySize, tiersOf, type ClusterView } from "./view.js";
+import { evidenceByNode, type PhraseParts, type ToldFault } from "./phrase.js";
 
 /** The other members of the target nodes' groups. */
 export interface Peers {
@@ -64,4 +65,26 @@ export async function startUpToDateLast(
   await start(first);
   if (upToDate.length > 0 && canElect) await control.waitForLeaderAmong(first);
   await start(upToDate);
+}
+
+/**
+ * The phrase of faults that may have `behind_ms`. Such a fault also has the peers of its victim as targets, which it only
+ * kills. So `phraseFor` gets only the victims, and the peers follow in brackets.
+ */
+export function phraseWithPeers(
+  faults: readonly { readonly behind_ms?: number }[],
+  { records, listed, listedByName }: PhraseParts,
+  phraseFor: (victims: string) => string,
+): string {
+  const peers = records.flatMap((record, index) => (faults[index]?.behind_ms === undefined ? [] : peersIn(record)));
+  const victims = records.flatMap(({ targets }) => targets).filter((node) => !peers.includes(node));
+
+  const phrase = phraseFor(listedByName(victims));
+  return peers.length === 0 ? phrase : `${phrase} (and killed ${listed(peers)} around that time)`;
+}
+
+/** The targets that were only killed. The evidence lists files for a victim, and for no other node. */
+function peersIn(record: ToldFault): readonly string[] {
+  const victims = record.targets.filter((node) => evidenceByNode(record)[node]?.files !== undefined);
+  return victims.length === 0 ? [] : record.targets.filter((node) => !victims.includes(node));
 }

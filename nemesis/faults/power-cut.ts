@@ -15,7 +15,7 @@ import { confirmAll, confirmGathered, confirmNodes, seenAtNode } from "./confirm
 import { defineKind, listTargets } from "./definition.js";
 import { flag, oneOf, optional, whole } from "./fields.js";
 import { endsWithRestart, confirmRestarted, confirmStopped } from "./processes.js";
-import { killAll, startUpToDateLast, peersOf, type Peers } from "./peers.js";
+import { killAll, startUpToDateLast, peersOf, type Peers, phraseWithPeers } from "./peers.js";
 
 /** The field `unsynced`, which a crash point with a power cut has too. */
 export const unsynced = optional(
@@ -55,6 +55,11 @@ export const powerCut = defineKind("power-cut", {
   needs: ["power-cut"],
   needsOf: ({ hang_ms }) => (hang_ms === undefined ? ["power-cut"] : ["power-cut", "disk-hang"]),
   excludes,
+  phrase(faults, parts) {
+    const afterFlush = faults.every(({ flush }) => flush === true) ? " after a flush" : "";
+    return phraseWithPeers(faults, parts, (victims) => `cut the power of ${victims}${afterFlush}`);
+  },
+  strikesLater: true,
   plan(fault, targeted, view, random) {
     const { behind_ms: behindMs = 0, hang_ms: hangMs = 0, flush = false } = fault;
     const peers = peersOf(behindMs === 0 ? [] : targeted, view, random);

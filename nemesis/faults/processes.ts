@@ -46,6 +46,7 @@ export const processFaults = [
     ...sharedByOutages,
     description: "Kills the target with SIGKILL. When the fault ends, the node starts again on the same disk.",
     needs: ["kill"],
+    phrase: (_, { nodes, lasting }) => `took ${nodes} down with SIGKILL ${lasting}`,
     plan: planOnNodes((nodes) => stop(nodes, "kill")),
   }),
   defineKind("terminate", {
@@ -54,6 +55,7 @@ export const processFaults = [
     description:
       "Stops the target in an orderly way, with the system's own stop signal. When the fault ends, the node starts again on the same disk.",
     needs: ["terminate"],
+    phrase: (_, { nodes, lasting }) => `shut ${nodes} down ${lasting}`,
     plan: planOnNodes((nodes) => stop(nodes, "terminate")),
   }),
   defineKind("restart", {
@@ -64,6 +66,7 @@ export const processFaults = [
     confirmedOn: "the old process exited before the start, and a new one runs",
     needs: ["kill", "terminate"],
     needsOf: ({ how }) => [how],
+    phrase: (_, { nodes }) => `restarted ${nodes}`,
     plan: planOnNodes((nodes, { how }) => ({
       begin: (_, control) => Promise.all(nodes.map((node) => control.restart(node, how))),
       end: (_, control) => Promise.all(nodes.map((node) => control.startIfDown(node))),
@@ -82,6 +85,7 @@ export const processFaults = [
     ends: (_, targets) => `Resumed: ${listTargets(targets)}`,
     tests: ["paused-leaders"],
     needs: ["pause"],
+    phrase: (_, { nodes, lasting }) => `paused ${nodes} ${lasting}`,
     plan: planOnNodes((nodes) => ({
       begin: (cluster) => Promise.all(nodes.map((node) => cluster.processes.pause(node))),
       end: (cluster) => Promise.all(nodes.map((node) => cluster.processes.resume(node))),

@@ -14,6 +14,7 @@ import type { ConnectionFault } from "./client-control.js";
 import { confirmGathered, notYet, type Observation } from "./confirmation.js";
 import { listOf, name, optional } from "./fields.js";
 import type { NodeControl } from "./node-control.js";
+import type { PhraseParts } from "./phrase.js";
 
 const breakagesOf: Readonly<Record<ConnectionFault, readonly RequestBreakage[]>> = {
   "lost-answers": ["answer-lost"],
@@ -163,4 +164,32 @@ export function breakServiceConnections(
         evidence: { broken_requests: links.brokenRequests() },
       })),
   };
+}
+
+/** The verb of a statement or a command. A login has none, and neither has a request that Minos cannot read. */
+const commandOf = (kind: string): string | undefined => /^(?:[A-Z]+|\w+\.\w+)\b/.exec(kind)?.[0];
+
+/**
+ * The story's phrase for a fault with `of: services`, as in "dropped 9 answers on the connections from api and worker to
+ * db for 2.00 s (at INSERT and COMMIT, among others)". `describeBreaks` words its beginning.
+ */
+export function describeBrokenRequests(
+  parts: PhraseParts,
+  describeBreaks: (count: number, parts: PhraseParts) => string,
+): string {
+  const { nodes, lasting, records, listedByName } = parts;
+  const listsOfBreaks = records[0]?.evidence.map(({ evidence }) => evidence.broken_requests);
+  const breaks = listsOfBreaks?.findLast((list) => list !== undefined) ?? [];
+  const count = breaks.reduce((sum, alike) => sum + alike.count, 0);
+  if (count === 0) return `reset the connections of the other services to ${nodes}`;
+
+  const ends = breaks.map(({ link }) => link.split(">"));
+  const callers = listedByName(ends.map(([from = ""]) => from));
+  const callees = listedByName(ends.map(([, to = ""]) => to));
+  const phrase = `${describeBreaks(count, parts)} from ${callers} to ${callees} ${lasting}`;
+
+  const commands = breaks.flatMap(({ kind = "" }) => commandOf(kind) ?? []);
+  if (commands.length === 0) return phrase;
+  const hasOthers = commands.length < breaks.length;
+  return `${phrase} (at ${listedByName(commands)}${hasOthers ? ", among others" : ""})`;
 }

@@ -1,6 +1,7 @@
 // Prepares the HTML report of a history that was read from a file, for `minos report FILE`.
 import { basename } from "node:path";
 import type { ReadOptions } from "../../history/index.js";
+import { builtInKinds } from "../../nemesis/index.js";
 import { reportOfHistory, type ReportInput } from "../../reports/index.js";
 import { asTyped } from "../../run/index.js";
 import type { JudgedDocument } from "./judge-document.js";
@@ -19,6 +20,7 @@ export function documentReport(file: string, asked: ReadOptions, judged: JudgedD
     initial: assumed.initial,
     keyed: assumed.keys !== null,
     verdict,
+    faultKinds: builtInKinds,
     rerun: asTyped(checkCommand(file, asked)),
   });
 }

@@ -11,6 +11,7 @@
 // The steps of a sequence overlap and belong together. So the unit here is a single fault, or all faults of one series.
 // But if the damage was done long before it showed, the first faults matter most, and so each counts by itself.
 import { groupBy, type Violation } from "../../checker/index.js";
+import type { ReportedKinds } from "../encode-payload.js";
 import { windowOf } from "../viewer/src/facts.js";
 import { faultsDuring, type FaultSpan, type Span } from "../viewer/src/faults.js";
 import { operationOf, type NamedOperation, type Run } from "../viewer/src/run.js";
@@ -20,6 +21,7 @@ export type Disturbance = readonly FaultSpan[];
 /** The span reaches from the first fault that is told to the moment by which the violation had happened. */
 export interface Scene extends Span {
   readonly run: Run;
+  readonly faultKinds: ReportedKinds;
   readonly violation: Violation;
   /** The operation whose answer is wrong, or null if the violation is not about an answer. */
   readonly culprit: NamedOperation | null;
@@ -46,7 +48,7 @@ export const endOf = (disturbance: Disturbance): number => Math.max(...disturban
 
 const isBackground = ({ record }: FaultSpan): boolean => record.spec.background === true;
 
-export function sceneOf(run: Run, violation: Violation): Scene {
+export function sceneOf(run: Run, violation: Violation, faultKinds: ReportedKinds): Scene {
   const { likelyNs, toNs } = windowOf(run, violation);
   const hasShownLate = toNs < (violation.timeNs ?? 0);
   const isAboutAnswer = violation.class !== "unavailable" && !hasShownLate;
@@ -71,6 +73,7 @@ export function sceneOf(run: Run, violation: Violation): Scene {
   const fromNs = disturbances.length === 0 ? Math.max(0, span.fromNs - leadInNs) : startOf(disturbances[0] ?? []);
   return {
     run,
+    faultKinds,
     violation,
     culprit,
     keyIndex,

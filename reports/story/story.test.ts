@@ -4,6 +4,7 @@ import type { Verdict, Violation } from "../../checker/index.js";
 import { judged, second } from "../../checker/testing/judged.js";
 import { runnerEvent, smallGet as get, smallPut as put, smallRun } from "../../checker/testing/small-run.js";
 import type { FaultEvent, HistoryEvent, NodeEvent } from "../../history/index.js";
+import { builtInKinds } from "../../nemesis/index.js";
 import { decodeReport } from "../decode-report.js";
 import type { NodeLog } from "../logs/table.js";
 import type { ReportStatusSample } from "../nodes.js";
@@ -56,7 +57,16 @@ function storyOfStaleRead({ others = [], status = [], logs = [], violation }: Sc
   const plain = judged(events);
   const verdict: Verdict = { ...plain, violations: plain.violations.map((found) => ({ ...found, ...violation })) };
 
-  const { run, story } = decodeReport({ plan, environment: null, events, verdict, rerun: "", status, logs });
+  const { run, story } = decodeReport({
+    plan,
+    environment: null,
+    events,
+    verdict,
+    faultKinds: builtInKinds,
+    rerun: "",
+    status,
+    logs,
+  });
   if (story === null) throw new Error("the run has no violation");
   const picture = JSON.stringify(storyDrawingOf(run, story)?.shapes(600) ?? null);
   return { ...story, text: sentencesOf(story).join(" "), picture };

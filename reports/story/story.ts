@@ -8,6 +8,7 @@
 // was recorded, and never says that one thing has caused another. A violation of effects is told as the way of its id
 // (../way/sentences.ts).
 import type { Violation } from "../../checker/index.js";
+import type { ReportedKinds } from "../encode-payload.js";
 import { logEntriesOf, type LogTable } from "../logs/entries.js";
 import { outageOf } from "../viewer/src/facts.js";
 import type { Span } from "../viewer/src/faults.js";
@@ -74,11 +75,11 @@ export function describeTrials({ trial, window }: Violation): readonly string[] 
 }
 
 /** Null if the run has no violation. */
-export function storyOf(run: Run, logs: LogTable): Story | null {
+export function storyOf(run: Run, logs: LogTable, faultKinds: ReportedKinds): Story | null {
   const violation: Violation | undefined = run.payload.verdict.violations[0];
   if (violation === undefined) return null;
 
-  const scene = sceneOf(run, violation);
+  const scene = sceneOf(run, violation, faultKinds);
   const group = groupOf(scene);
   const indeterminateWrites = indeterminateWritesOf(scene);
   const circumstances = [...describeRoles(scene, group), ...describeFaults(scene), ...describeReaction(scene, group)];

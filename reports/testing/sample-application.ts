@@ -5,6 +5,7 @@ import type { Violation } from "../../checker/index.js";
 import { operation } from "../../checker/testing/builders.js";
 import { historyOf } from "../../checker/testing/events-of.js";
 import type { EffectsPromise, HistoryEvent, Operation, ServiceCall, TracedRequest } from "../../history/index.js";
+import { builtInKinds } from "../../nemesis/index.js";
 import type { ReportInput } from "../index.js";
 import { sampleRun } from "./sample-run.js";
 
@@ -86,6 +87,7 @@ export function sampleApplication(
   return {
     plan: base.plan,
     environment: null,
+    faultKinds: builtInKinds,
     rerun: "",
     events,
     verdict: { ...base.verdict, checkers: [], violations },

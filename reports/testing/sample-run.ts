@@ -5,7 +5,7 @@ import { createRandom } from "../../common/index.js";
 import { type HistoryEvent } from "../../history/index.js";
 import { nodeNames } from "../../cluster/index.js";
 import type { ReportInput, ReportPlan } from "../index.js";
-import { trialsOfList } from "../../nemesis/index.js";
+import { builtInKinds, trialsOfList } from "../../nemesis/index.js";
 import { faultEvents, faultsOf, name, second, statusSamples, window } from "./sample-faults.js";
 import { drafts, settle, threads } from "./sample-operations.js";
 import { injectStaleRead, verdictOf, type SampleOutcome } from "./sample-verdict.js";
@@ -156,6 +156,7 @@ export function sampleRun(options: SampleOptions): ReportInput<readonly HistoryE
             },
           ]
         : [],
+    faultKinds: builtInKinds,
     rerun: `npx --no-install minos run --on local --workload register --nemesis default --seed ${plan.seed}${plan.settings === undefined ? "" : ` --set ${plan.settings}`}`,
   };
 }

@@ -1,6 +1,7 @@
 // Reports of small histories of transactions, for tests.
 import { isolation, judge, type Counterexample } from "../../checker/index.js";
 import { transactionFunction, type HistoryEvent, type MicroOperation } from "../../history/index.js";
+import { builtInKinds } from "../../nemesis/index.js";
 import type { ReportInput } from "../build.js";
 import { reportOfHistory } from "../recorded-history.js";
 
@@ -74,6 +75,7 @@ export function sampleTransactions(example: Counterexample): ReportInput {
     initial: null,
     keyed: false,
     verdict,
+    faultKinds: builtInKinds,
     rerun: "minos check ring",
   });
 }

@@ -5,6 +5,7 @@ import * as v from "valibot";
 import { failuresOf, type Verdict } from "../../checker/index.js";
 import type { StatusSample, TraceDocument, TraceEvent, TraceHeader } from "../../cluster/index.js";
 import { openSource, orMalformed, readHistory, type HistoryDocument } from "../../history/index.js";
+import { builtInKinds } from "../../nemesis/index.js";
 import type { ReportInput } from "../../reports/index.js";
 import { asTyped } from "../command-line.js";
 import type { Environment } from "../environment.js";
@@ -53,6 +54,7 @@ export function reportInputOf(run: ReportOfRun): Omit<ReportInput, "events"> {
     plan,
     environment,
     verdict: { ...verdict, warnings: [...verdict.warnings, ...warnings] },
+    faultKinds: builtInKinds,
     status: samples,
     logs,
     readRequests: () => readTracedRequests(directory),

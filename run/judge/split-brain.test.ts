@@ -11,6 +11,7 @@ import {
   type SmallOperation,
 } from "../../checker/testing/small-run.js";
 import { History, type FaultEvent } from "../../history/index.js";
+import { builtInKinds } from "../../nemesis/index.js";
 import { decodeReport, sentencesOf } from "../../reports/index.js";
 import { sampleRun } from "../../reports/testing/sample-run.js";
 import { withSplitBrains, type SplitBrainInput } from "./split-brain.js";
@@ -67,7 +68,7 @@ test("three seconds of load after the first stale read show the split brain, and
   const { events, verdict, violation } = judgedRun([...splitRun, ...firstStaleRead]);
   const { plan } = sampleRun({ outcome: "valid", loadSeconds: 30, ratePerSecond: 1 });
 
-  const { story } = decodeReport({ plan, environment: null, events, verdict, rerun: "" });
+  const { story } = decodeReport({ plan, environment: null, events, verdict, faultKinds: builtInKinds, rerun: "" });
 
   expect(violation?.trial?.trial).toBe(2);
   expect(story?.faults).toEqual([2]);

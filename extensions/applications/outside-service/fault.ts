@@ -7,6 +7,7 @@ import type { Action } from "../../../nemesis/faults/actions.js";
 import { notYet, type Confirmation, type Observation } from "../../../nemesis/faults/confirmation.js";
 import { defineKind } from "../../../nemesis/faults/definition.js";
 import { oneOf } from "../../../nemesis/faults/fields.js";
+import { alternatives } from "../../../nemesis/faults/phrase.js";
 
 const descriptions: Readonly<Record<ServiceTrouble, { readonly title: string; readonly begins: string }>> = {
   "lose-answer": { title: "lost answers of the service", begins: "The outside service loses every second answer" },
@@ -40,6 +41,15 @@ function disturbCalls(trouble: ServiceTrouble): Action {
   };
 }
 
+/** What the story says that Minos did as the outside service, by the field `how`. */
+const troublePhrases: Readonly<Record<ServiceTrouble, string>> = {
+  "lose-answer": "dropped every second answer of the outside service",
+  refuse: "refused all calls to the outside service",
+  hold: "held the calls of one caller to the outside service",
+  throttle: "refused all calls to the outside service with a rate limit",
+  "fail-after": "let every second call to the outside service fail after its work was done",
+};
+
 export const outsideServiceFault = defineKind("outside-service", {
   fields: { how: oneOf(serviceTroubles) },
   description:
@@ -58,6 +68,7 @@ export const outsideServiceFault = defineKind("outside-service", {
   problems: ({ target }) =>
     target.by === "all" ? [] : ['all nodes share the service, so give it the target { by: "all" }'],
   // The fault claims no node, so it keeps no other fault from one.
+  phrase: (faults, { lasting }) => `${alternatives(faults.map(({ how }) => troublePhrases[how]))} ${lasting}`,
   plan: ({ how }) => ({ type: "planned", targets: [], action: { ...disturbCalls(how), nodes: [] } }),
   draw: ({ random }) => ({ target: { by: "all" as const }, how: random.pick(serviceTroubles) }),
 });

@@ -6,12 +6,11 @@ import type { Effects, Submission } from "../effects/submissions.js";
 import type { TracedRequest } from "../../../history/index.js";
 import { logEntriesOf, type LogEntry, type LogTable } from "../../../reports/logs/entries.js";
 import { describeMachine } from "../../../reports/story/cluster.js";
-import { sceneOf, type Scene } from "../../../reports/story/scene.js";
+import type { Scene } from "../../../reports/story/scene.js";
 import { describeTrials, type Story } from "../../../reports/story/story.js";
 import { nameOf } from "../../../reports/verdict-labels.js";
 import { windowOf } from "../../../reports/viewer/src/facts.js";
 import { duration, seconds } from "../../../reports/viewer/src/format.js";
-import type { Run } from "../../../reports/viewer/src/run.js";
 import { RequestIndex } from "./requests.js";
 import { decisiveStepOf, isOverlap, stepsUntilViolation, tellWay, type ToldWay } from "./sentences.js";
 import { signatureOf, withFoldedRepeats, withHiddenSteps } from "./shorten.js";
@@ -189,11 +188,8 @@ function followId(
 }
 
 /** Tells the story anew as the way of its id, if it has one. */
-export function withWayOfId(story: Story, run: Run, logs: LogTable, traffic: Traffic): Story {
-  const [violation] = run.payload.verdict.violations;
-  if (violation === undefined) return story;
-
-  const scene = sceneOf(run, violation);
+export function withWayOfId(story: Story, scene: Scene, logs: LogTable, traffic: Traffic): Story {
+  const { run, violation } = scene;
   // A mock or a proxy would only repeat the requests that the way already has as arrows.
   const entries = logEntriesOf(run, logs).filter(({ node }) => !logs.services.includes(node ?? ""));
   const followed = followId(scene, traffic, entries);

@@ -245,7 +245,8 @@ export function resetSteps({ run }: Scene, arrows: readonly Step[]): readonly St
 }
 
 /** The faults of the scene within `span`, and the other exits of the nodes that the id has passed. */
-export function eventSteps({ run, disturbances }: Scene, span: Span, nodes: readonly string[]): readonly Step[] {
+export function eventSteps(scene: Scene, span: Span, nodes: readonly string[]): readonly Step[] {
+  const { run, disturbances } = scene;
   const exits = run.payload.marks.filter(({ what, expected }) => what === "exited" || (what === "panic" && !expected));
   const exitsOf = (fault: FaultSpan) =>
     exits.filter(
@@ -265,7 +266,7 @@ export function eventSteps({ run, disturbances }: Scene, span: Span, nodes: read
     // A node goes on working between the request of a fault and its effect.
     const confirmedNs = fault.record.confirmedOnNs ?? Infinity;
     const timeNs = exitsOf(fault)[0]?.timeNs ?? (confirmedNs < fault.toNs ? confirmedNs : fault.fromNs);
-    return stepAt(timeNs, `Minos ${phraseOf([fault])}`, fault.nodes.size === 1 ? [...fault.nodes][0] : null);
+    return stepAt(timeNs, `Minos ${phraseOf([fault], scene)}`, fault.nodes.size === 1 ? [...fault.nodes][0] : null);
   });
 
   const told = new Set(faults.flatMap(exitsOf));

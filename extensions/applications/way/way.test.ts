@@ -204,7 +204,7 @@ test("an overtaken id stands beside the one that has overtaken it", () => {
 test("the Markdown has both diagrams, and no statement can break out of them", () => {
   const hostile = request(2100, "a;\n```<b>%%#", { ids: [failedId], broken: "request-lost", answer: undefined });
 
-  const paragraphs = issueParagraphs(sampleApplication([hostile]), new Map());
+  const paragraphs = issueParagraphs(sampleApplication([hostile]));
 
   const diagrams = paragraphs.filter((paragraph) => paragraph.startsWith("```mermaid\nsequenceDiagram\n"));
   expect(diagrams).toHaveLength(2);

@@ -37,6 +37,8 @@ export const cutOff = defineKind("cut-off", {
   tests: ["lost-api-server", "lost-dns"],
   needs: ["cut-off-pods"],
   onlyByName: true,
+  phrase: (faults, { nodes, lasting, listed }) =>
+    `cut ${nodes} off from ${listed(faults.map(({ from }) => serviceNames[from]))} ${lasting}`,
   plan: ({ from }, nodes, view) => planProcessFault(nodes, view, cutPods(podsIn(view), nodes, from)),
   draw: ({ target, random }) => ({ target: target(singleNodeRoles), from: random.pick(platformServices) }),
 });
@@ -52,6 +54,7 @@ export const isolateMachine = defineKind("isolate-machine", {
   tests: ["lost-machines"],
   needs: ["cut-off-machines"],
   onlyByName: true,
+  phrase: (_, { nodes, lasting }) => `cut the machine of ${nodes} off from the rest of the cluster ${lasting}`,
   plan: (_, targets, view) => planIsolation(targets, view),
   draw: ({ target }) => ({ target: target(singleNodeRoles) }),
 });

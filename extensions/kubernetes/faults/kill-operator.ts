@@ -26,6 +26,10 @@ export const killOperator = defineKind("kill-operator", {
   problems: ({ target }) =>
     target.by === "all" ? [] : ['all nodes share the operator, so give it the target { by: "all" }'],
   // The fault claims no node, so it keeps no other fault from one.
+  phrase(_, { records: [record] }) {
+    const isDuringFailover = record?.evidence.some(({ evidence }) => evidence.during_failover === true) === true;
+    return `killed the operator${isDuringFailover ? " while no leader served" : ""}`;
+  },
   plan: (_fault, _nodes, view) => ({
     type: "planned",
     targets: [],

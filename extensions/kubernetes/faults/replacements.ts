@@ -22,6 +22,7 @@ import type { Sample } from "../../../nemesis/faults/observe.js";
 import { planProcessFault } from "../../../nemesis/faults/planning.js";
 import { isNewProcess } from "../../../nemesis/faults/processes.js";
 import { confirmPodsReady, graceMsOf, podPollMs, podsIn, reactionMs, withoutEffect } from "./common.js";
+import { alternatives } from "../../../nemesis/faults/phrase.js";
 
 const removals = ["delete", "evict", "force"] as const satisfies readonly PodRemoval[];
 
@@ -30,6 +31,9 @@ const sharedByReplacements = {
   needs: ["replace-pods"],
   onlyByName: true,
 } as const;
+
+/** What the story says that Minos did to a pod, by the field `how`. */
+const removalPhrases = { delete: "deleted", evict: "asked Kubernetes to evict", force: "forcibly deleted" } as const;
 
 export const deletePod = defineKind("delete-pod", {
   fields: { how: v.pipe(oneOf(removals), v.description("A deletion, an eviction, or a deletion by force.")) },
@@ -41,6 +45,7 @@ export const deletePod = defineKind("delete-pod", {
   confirmedOff: "a pod with another uid is ready, and the node reports that it is ready",
   title: ({ how }) => (how === "force" ? "delete pod by force" : `${how} pod`),
   tests: ["replaced-pods"],
+  phrase: (faults, { nodes }) => `${alternatives(faults.map(({ how }) => removalPhrases[how]))} the pod of ${nodes}`,
   plan: ({ how }, nodes, view) => planProcessFault(nodes, view, removePods(podsIn(view), nodes, how)),
   // Kubernetes promises at most one pod for each member of a StatefulSet, and `force` breaks that promise.
   draw: ({ target, random }) => ({ target: target(), how: random.pick(["delete", "evict"] as const) }),
@@ -54,6 +59,7 @@ export const rollingRestart = defineKind("rolling-restart", {
   confirmedOff: "each replica has a ready pod with another uid, and reports that it is ready",
   title: () => "rolling restart",
   tests: ["rolling-restarts", "replaced-pods"],
+  phrase: (_, { nodes }) => `began a rolling restart of ${nodes}`,
   plan(_, targets, view) {
     const pods = podsIn(view);
     const replicas = view.nodes.filter((node) => targets.some((target) => pods.replicasOf(target).includes(node)));
