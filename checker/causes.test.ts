@@ -79,8 +79,8 @@ const cases: Record<Cause, Case> = {
     /why that node/,
   ],
   overdue: [
-    withEvent(noting("stalled", { of: "election", began_ns: 0, bound_ms: 1_000, is_bound_assumed: true })),
-    /no candidate led/,
+    withEvent(noting("stalled", { of: "replica", node: "n2", began_ns: 0, bound_ms: 1_000, is_bound_assumed: true })),
+    /the replica on n2 stayed at one position/,
     /--recovery-bound/,
   ],
   "stopped-working": [

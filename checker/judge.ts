@@ -51,7 +51,7 @@ import { CauseWindows } from "./explain/window.js";
 import { withRecorded } from "./findings.js";
 import { interruptionsOf } from "./interruptions.js";
 import { nothingAnswered } from "./observation/observation.js";
-import { stallCheckers } from "./recovery/stalls.js";
+import { stallCheckers, type ProgressSubject } from "./recovery/progress.js";
 import { decidedLogsOf, replicaCheckers } from "./replica-checkers.js";
 import { downgradeAtSpeed, judgedSpeed, withoutSuspicionAtSpeed } from "./speed.js";
 import { brokenClient, diagnose, hasAnswer } from "./strength/diagnosis.js";
@@ -77,6 +77,8 @@ export interface JudgeInput extends Omit<Observed, "events">, Pick<Verdict, "not
   readonly checker: Checker;
   /** The checkers of the system and of the cluster. Undefined entries are skipped. */
   readonly others?: readonly (Checker | undefined)[];
+  /** In a run, what it may have waited for besides its replicas. */
+  readonly awaits?: readonly ProgressSubject[];
   /** The violation that a checker's `checkPrefix` reported while the run was still going on. */
   readonly seenLive?: Violation | null;
   /** For the stored history of an earlier run: the results that the run's own checkers had (see findings.ts). */
@@ -93,7 +95,8 @@ const maxViolationsWithCircumstances = 20;
  * the answer of one of Minos' own checking algorithms, so no verdict is reliable.
  */
 export function judge(input: JudgeInput): Verdict {
-  const { checker, others = [], seenLive = null, recorded = [], notTested, tested = [], events, ...observed } = input;
+  const { checker, others = [], awaits = [], seenLive = null, recorded = [], ...evidence } = input;
+  const { notTested, tested = [], events, ...observed } = evidence;
   const deadline = new Deadline(observed.budget?.timeMs);
 
   let history: History;
@@ -115,7 +118,7 @@ export function judge(input: JudgeInput): Verdict {
   const runChecker = (checkerToRun: Checker): readonly CheckerResult[] => resultsOf(checkerToRun, finishedRun(run));
 
   // Step 1: look for violations.
-  const combinedChecker = withMandatoryCheckers(checker, others, run, logs, deadline);
+  const combinedChecker = withMandatoryCheckers({ checker, others, awaits }, run, logs, deadline);
   const safetyResults = crossCheckWithLiveViolation(runChecker(combinedChecker), seenLive);
 
   // Step 2: ask whether the run could have shown a bug.
@@ -238,8 +241,7 @@ function withoutRefusingNodes(run: PackedRun): PackedRun {
  * caller's checkers.
  */
 function withMandatoryCheckers(
-  workloadChecker: Checker,
-  furtherCheckers: readonly (Checker | undefined)[],
+  { checker: workloadChecker, others, awaits }: Required<Pick<JudgeInput, "checker" | "others" | "awaits">>,
   run: PackedRun,
   logs: DecidedLogs | null,
   deadline: Deadline,
@@ -250,8 +252,8 @@ function withMandatoryCheckers(
   checkers.push({ name: "crash", check: () => checkCrashes(history) });
   if (assertionsIn(history.others).length > 0) checkers.push(assertionChecker);
   checkers.push(...refusalCheckers(history));
-  if (run.mode === "run") checkers.push(...replicaCheckers(run, logs), ...stallCheckers(run));
-  for (const checker of furtherCheckers) if (checker !== undefined) checkers.push(withDeadline(deadline, checker));
+  if (run.mode === "run") checkers.push(...replicaCheckers(run, logs), ...stallCheckers(run, awaits));
+  for (const checker of others) if (checker !== undefined) checkers.push(withDeadline(deadline, checker));
   checkers.push({ name: "stats", check: () => checkStats(history) });
 
   return all(...checkers);

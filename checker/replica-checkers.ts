@@ -16,7 +16,7 @@ import type { PackedRun } from "./common/packed-run.js";
 import type { CheckerResult } from "./common/verdict.js";
 import { downgrade } from "./downgrade.js";
 import { interruptionsOf, reachedEnd } from "./interruptions.js";
-import { checkLaggingReplicas, excuseStuckReplicas } from "./recovery/lagging-replicas.js";
+import { checkLaggingReplicas, judgeStuckReplicas } from "./recovery/lagging-replicas.js";
 
 /** The log on which each replication group agrees. Null if the system does not show its logs. */
 export function decidedLogsOf({ decisions, groups, groupOfKey }: PackedRun): DecidedLogs | null {
@@ -52,7 +52,7 @@ function recoveryCheckers(run: PackedRun): Checker[] {
   }
   if (statuses !== undefined) {
     const quietSinceNs = startOfPhase(history.others, "quiet");
-    const check = () => excuseStuckReplicas(checkCatchUp({ statuses, groups, quietSinceNs, boundMs }), run);
+    const check = () => judgeStuckReplicas(checkCatchUp({ statuses, groups, quietSinceNs, boundMs }), run);
     checkers.push(timeBoundChecker("catch-up", check));
   }
   return checkers;

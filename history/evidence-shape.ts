@@ -40,7 +40,6 @@ import {
   recordOf,
   type ShapesOf,
 } from "./shape.js";
-import { stallSubjects } from "./progress.js";
 import { requestBreakages, requestMoments, unreadableReasons } from "./requests.js";
 
 /** The shape of the field `extra`, which holds any further measurements. */
@@ -315,7 +314,7 @@ export const runnerDetailShapes: ShapesOf<RunnerDetails> = {
     is_abandoned: isBoolean,
   }),
   stalled: object<RunnerDetails["stalled"]>({
-    of: oneOf(stallSubjects),
+    of: isString,
     node: optional(isString),
     well_ns: optional(isNumber),
     began_ns: isNumber,

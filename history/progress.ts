@@ -9,19 +9,10 @@ export type Bound = {
   readonly is_bound_assumed?: boolean | undefined;
 };
 
-/**
- * What can stand still although no fault is active.
- * - `work`: the client's function `settled` never answered true.
- * - `application`: an application that promises at most once has accepted ids, and caused no effect for any of them.
- * - `election`: no candidate led.
- * - `replica`: the position in a node's digest stayed the same while that of another replica changed.
- * - `first-id`: before any fault, no id of an application had its effects and came to rest.
- */
-export const stallSubjects = ["work", "application", "election", "replica", "first-id"] as const;
-
 /** A wait for progress that was in vain. It is recorded when Minos gives up. */
 export type Stall = Bound & {
-  readonly of: (typeof stallSubjects)[number];
+  /** The name of the subject that has stood still, such as `replica`. */
+  readonly of: string;
   /** The node of a replica. */
   readonly node?: string | undefined;
   /** When progress was last seen. Without it, only the last trial is suspected. */

@@ -13,7 +13,8 @@
 import { lackedProcess, type NodeEvent, type TimeNs } from "../../history/index.js";
 import { dueNs } from "../common/events.js";
 import { seconds } from "../explain/moments.js";
-import { describeTries, latestStartsAndExits, whyRefusalsMayBeUsual } from "./symptom.js";
+import { latestStartsAndExits } from "./progress.js";
+import { describeTries, whyRefusalsMayBeUsual } from "./symptom.js";
 import type { RecoveringRun, Symptom } from "./symptom.js";
 
 /** A restart may take this many times as long as the first boot of the whole cluster, because it has data to load. */

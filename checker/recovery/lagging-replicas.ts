@@ -4,11 +4,11 @@
 // (run/execute/between-trials/catch-up.ts). Such a record has one of four meanings:
 //
 //   it stood still for the recovery bound, and its group went on  ►  the violation `unavailable`
-//   the same, but one of the exemptions of symptom.ts applies     ►  unknown
+//   the same, but one of the exemptions of progress.ts applies    ►  unknown
 //   the same, but the user has stated no bound                    ►  unknown
 //   it moved, or its group stood still too                        ►  a warning, because it may only be slow or idle
 //
-// `excuseStuckReplicas` applies the two exemptions, also to a replica that is behind at the end (../checkers/catch-up.ts).
+// `judgeStuckReplicas` asks the judge of progress, also about a replica that is behind at the end (../checkers/catch-up.ts).
 //
 // A stuck replica can also cause an outage, because the next fault of another node then takes the majority. The node
 // with that fault looks guilty, and is not. So the verdict of an outage names the replicas that stood still.
@@ -16,10 +16,10 @@ import { plural } from "../../common/index.js";
 import { runnerEvents, type RunnerDetails, type TimeNs } from "../../history/index.js";
 import type { JudgeGroup } from "../common/judge-input.js";
 import type { PackedRun } from "../common/packed-run.js";
-import { overdueReason, resultOf, systemViolation, withWarnings } from "../common/verdict.js";
+import { resultOf, systemViolation, withWarnings } from "../common/verdict.js";
 import type { CheckerResult, Violation } from "../common/verdict.js";
 import { seconds } from "../explain/moments.js";
-import { whyNoViolation } from "./symptom.js";
+import { judgeStall, resultOfStalls } from "./progress.js";
 
 type LaggingReplica = RunnerDetails["lagging-replica"];
 
@@ -56,21 +56,18 @@ export function checkLaggingReplicas(run: PackedRun): CheckerResult {
     if (violation === null) warnings.push(describeLag(detail, time, groups));
     else violations.push(violation);
   }
-  return withWarnings(excuseStuckReplicas(resultOf("catch-up", violations), run), warnings);
+  return withWarnings(judgeStuckReplicas(resultOf("catch-up", violations), run), warnings);
 }
 
-/**
- * Takes a result whose violations are stuck replicas, and makes them unknown if the run's faults may explain them, or if
- * nobody has promised the bound. It does not matter whether they were seen between two trials or at the end.
- */
-export function excuseStuckReplicas(result: CheckerResult, run: PackedRun): CheckerResult {
-  const reasons = result.violations.flatMap((violation) => {
+/** Takes a result whose violations are stuck replicas, whether they were seen between two trials or at the end. */
+export function judgeStuckReplicas({ checker, violations, details }: CheckerResult, run: PackedRun): CheckerResult {
+  const unpromised = run.isBoundAssumed === true ? {} : undefined;
+  const findings = violations.map((violation) => {
     // A reason is a clause, without the capital letter and the full stop of a violation's message.
     const seen = violation.message.charAt(0).toLowerCase() + violation.message.slice(1, -1);
-    const ofUnstatedBound = run.isBoundAssumed === true ? overdueReason(violation, seen) : [];
-    return whyNoViolation({ seen, doubt: null }, run, violation.replica) ?? ofUnstatedBound;
+    return judgeStall({ seen, violation, unpromised, replica: violation.replica }, run);
   });
-  return reasons.length === 0 ? result : { ...result, valid: "unknown", violations: [], unknown: reasons };
+  return resultOfStalls(checker, findings, details);
 }
 
 /** The position that a replica had at some time, and when its status first showed that position. */

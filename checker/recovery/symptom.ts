@@ -1,30 +1,16 @@
-// Decides what it means that a part of the system has not recovered.
+// Describes a part of the system that no longer serves its clients.
 //
-// The files beside this one only find *symptoms*, such as a key whose writes keep failing. One function then gives each
-// symptom one of three meanings, so that the same exemptions hold for all of them:
-//
-//   the system has not promised to recover from these faults   ►  unknown, and the test's set-up must change
-//   something else may explain it, or it was tried too little  ►  unknown, for a reason in the system
-//   neither                                                    ►  the violation `unavailable`
-//
-// A busy machine excuses such a violation later, like every missed time bound (../downgrade.ts).
+// The files beside this one only find *symptoms*, such as a key whose writes keep failing. A symptom is the violation
+// `unavailable`, unless the judge of progress exempts it (progress.ts).
 import { plural } from "../../common/index.js";
-import {
-  kindOfReason,
-  some,
-  type History,
-  type JsonValue,
-  type NodeEvent,
-  type Operation,
-  type TimeNs,
-} from "../../history/index.js";
-import { unknownReason, type Cause } from "../common/causes.js";
+import { kindOfReason, some, type History, type JsonValue, type Operation, type TimeNs } from "../../history/index.js";
 import { withCommonestError } from "../common/errors.js";
 import type { PackedRun } from "../common/packed-run.js";
 import { groupBy, show } from "../common/values.js";
 import { systemViolation, type UnknownReason, type Violation } from "../common/verdict.js";
 import { warmUpOf } from "../common/warm-up.js";
 import { seconds } from "../explain/moments.js";
+import { judgeStall } from "./progress.js";
 import { firstTryNs, type RecoveryWindow, type Streak } from "./streaks.js";
 
 /** A run that has reached its quiet phase, and whose system must recover. */
@@ -49,62 +35,15 @@ export interface Symptom {
 
 export const maxListedOperations = 20;
 
+/** Failing requests are evidence of their own, so a symptom is a violation even under a bound that is only assumed. */
 export function judgeSymptom(symptom: Symptom, run: RecoveringRun): Violation | UnknownReason {
-  const { shape, seen, key, tries, deadlineNs } = symptom;
-  const reason = whyNoViolation(symptom, run);
-  if (reason !== null) return reason;
-
+  const { shape, seen, key, tries, deadlineNs, doubt } = symptom;
   const sentence = seen.charAt(0).toUpperCase() + seen.slice(1);
   const message = `${sentence}. All faults were healed, and it must recover within ${run.boundMs / 1000} s.`;
-  const violation = systemViolation("unavailable", "availability", shape, deadlineNs, message);
-  return { ...violation, key, operations: tries.slice(0, maxListedOperations) };
-}
+  const outage = systemViolation("unavailable", "availability", shape, deadlineNs, message);
+  const violation = { ...outage, key, operations: tries.slice(0, maxListedOperations) };
 
-/**
- * The reason why a symptom makes the run only unknown. Null if the symptom is a violation. `replica` is given if the
- * symptom concerns only that node's copies.
- */
-export function whyNoViolation(
-  symptom: Pick<Symptom, "seen" | "doubt"> & Partial<Pick<Symptom, "shape">>,
-  run: PackedRun,
-  replica?: string,
-): UnknownReason | null {
-  const { shape, seen } = symptom;
-  const { needsOperator, needsRestart, doubt: doubtOfRun } = run.exemptions ?? {};
-
-  // A node that hangs while it starts has had its restart.
-  const exemption = needsOperator ?? (shape === "start" ? undefined : needsRestart);
-  if (exemption !== undefined) return unknownReason("recovery-not-promised", `${seen}, but ${exemption}`);
-
-  const doubt = symptom.doubt ?? whyPeersMayHoldUp(run, replica) ?? doubtOfRun ?? whyNodeIsMissing(run);
-  const cause: Cause = shape === "start" ? "node-not-back" : "stopped-working";
-  return doubt === null ? null : unknownReason(cause, `${seen}, which is no certain violation, because ${doubt}`);
-}
-
-/** A damaged or removed node may hold up anything that clients ask for, but only the replicas of its own groups. */
-function whyPeersMayHoldUp({ exemptions = {}, groups = [] }: PackedRun, replica?: string): string | undefined {
-  const { nodes = [], doubtOfPeers } = exemptions;
-  if (replica === undefined) return doubtOfPeers;
-
-  const peers = groups.flatMap(({ members }) => (members.includes(replica) ? members : []));
-  return [replica, ...peers].some((node) => nodes.includes(node)) ? doubtOfPeers : undefined;
-}
-
-/** The latest start or exit of each node that has had one. */
-export function latestStartsAndExits({ others }: History): ReadonlyMap<string, NodeEvent> {
-  const events = others.filter((event) => event.type === "node");
-  const changes = events.filter(({ what }) => what === "started" || what === "exited");
-  return new Map(changes.map((event) => [event.node, event]));
-}
-
-/** Names a node that is down at the end of the run, because it crashed or could not be started. Others may need it. */
-function whyNodeIsMissing({ history, faults }: PackedRun): string | null {
-  const unended = faults.filter(({ requested, confirmedOff }) => requested !== null && confirmedOff === null);
-  const isMissing = ({ node, what, expected }: NodeEvent): boolean =>
-    what === "exited" && (!expected || unended.some(({ targets }) => targets.includes(node)));
-
-  const missing = [...latestStartsAndExits(history).values()].find(isMissing);
-  return missing === undefined ? null : `${missing.node} was down`;
+  return judgeStall({ seen, violation, doubt, isOfStart: shape === "start" }, run);
 }
 
 /** When the first fault that took effect was requested. Infinity if there was none. */

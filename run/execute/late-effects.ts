@@ -13,6 +13,7 @@
 //
 // An application that is quiet need not be finished. After a call without an answer, Minos therefore waits up to the
 // bound for the retry, which may cause a duplicate. A client that answers `settled` can end all of these waits early.
+import { applicationSubject, workSubject, type ProgressSubject } from "../../checker/index.js";
 import { longestOutageMs } from "../../extensions/applications/effects/calls.js";
 import { formatDuration } from "../../common/index.js";
 import {
@@ -20,10 +21,11 @@ import {
   nodeEvents,
   runnerEvents,
   type Bound,
+  type Delivery,
   type EffectsAwaited,
   type History,
-  type Stall,
 } from "../../history/index.js";
+import { awaitProgress, type Debt, type Progress, type WaitClock } from "./await-progress.js";
 import { backlogOf, calmSinceNs, isSettledSince, seemsNotToRetry } from "./backlog.js";
 import type { Recording } from "./recording.js";
 
@@ -64,20 +66,35 @@ export const hasWaitedInVain = ({ others }: History): boolean =>
   runnerEvents(others, "stalled").length > 0 ||
   runnerEvents(others, "effects-awaited").some(({ detail }) => detail.outcome !== "arrived");
 
+/** The waits for late work compare their times with those of events, so they go by the clock of the history. */
+export const clockOfHistory = ({ recording, delay }: LateEffectsOptions): WaitClock => ({
+  nowMs: () => recording.nowNs() / 1e6,
+  delay,
+});
+
 /** Waits, and records how the wait has ended. Records nothing if the run has no effects, or if it is interrupted. */
 export async function awaitLateEffects(options: LateEffectsOptions): Promise<void> {
-  const { history, recording, interrupted, leaseMs = 0 } = options;
-  const promise = runnerEvents(history.others, "effects-promise")[0]?.detail;
+  const promise = runnerEvents(options.history.others, "effects-promise")[0]?.detail;
   if (promise === undefined) return;
 
-  const nowMs = (): number => recording.nowNs() / 1e6;
+  await awaitProgress(backlogProgress(options, promise.delivery), clockOfHistory(options), options.interrupted);
+}
+
+/** An application owes effects, or else the end of the work that its client reports. */
+interface BacklogDebt extends Debt {
+  readonly owes: "effects" | "work";
+}
+
+function backlogProgress(options: LateEffectsOptions, delivery: Delivery): Progress<BacklogDebt> {
+  const { history, recording, leaseMs = 0 } = options;
+  const { nowMs } = clockOfHistory(options);
   const retriedAfterMs = Math.max(minWaitMs, leasesUntilRetry * leaseMs);
   const outageMs = longestOutageMs(history.others);
   const backOffMs = outageMs >= longOutageMs / 2 ? Math.ceil((outagesUntilRetry * outageMs) / 1_000) * 1_000 : 0;
   const boundMs = Math.max(options.bound.bound_ms, retriedAfterMs, backOffMs);
   const wait = { ...options.bound, bound_ms: boundMs, began_ns: recording.nowNs() };
   const beganMs = nowMs();
-  const isAtMostOnce = promise.delivery === "at-most-once";
+  const isAtMostOnce = delivery === "at-most-once";
 
   const recordEnd = (outcome: EffectsAwaited["outcome"], isRetryUnseen = false): void =>
     recording.record({
@@ -86,72 +103,83 @@ export async function awaitLateEffects(options: LateEffectsOptions): Promise<voi
       detail: { ...wait, outcome, ...(isRetryUnseen && { is_retry_unseen: true }) },
     });
   const wellNs = runnerEvents(history.others, "effects-awaited").at(-1)?.time ?? 0;
-  const recordStall = (of: Stall["of"]): void =>
+  const recordStall = (subject: ProgressSubject): void =>
     recording.record({
       type: "runner",
       what: "stalled",
-      detail: { ...wait, of, ...(of === "work" && { well_ns: wellNs }) },
+      detail: { ...wait, of: subject.name, ...(subject === workSubject && { well_ns: wellNs }) },
     });
+  const recordMissingEffects = (outcome: EffectsAwaited["outcome"]): void =>
+    isAtMostOnce ? recordStall(applicationSubject) : recordEnd(outcome);
 
   // If no lease is stated, a stated bound is all that says when the job of a killed worker may return.
   const lastExitNs = nodeEvents(history.others, "exited").at(-1)?.time ?? -Infinity;
-  const goesByBound = leaseMs === 0 && wait.is_bound_assumed !== true && promise.delivery !== "at-least-once";
+  const goesByBound = leaseMs === 0 && wait.is_bound_assumed !== true && delivery !== "at-least-once";
   const jobsReturnByMs = Math.max(beganMs + retriedAfterMs, goesByBound ? lastExitNs / 1e6 + boundMs : 0);
 
-  const progress = new Progress();
+  const positions = new BacklogPositions();
   let isAnnounced = false;
   let settledSinceMs = Infinity;
-  for (let pauseMs = pausesMs.first; ; pauseMs = Math.min(2 * pauseMs, pausesMs.longest)) {
+  /** What the latest look has found. */
+  let lacksEffects = false;
+  let isRetryOpen = false;
+
+  function announce(canAskClient: boolean): void {
+    isAnnounced = true;
+    const advice = canAskClient ? "" : "; a client with the function settled can end this wait early";
+    recording.note(
+      `waiting for late effects and retries, until nothing has happened for ${formatDuration(boundMs)}${advice}`,
+    );
+  }
+
+  async function look(): Promise<readonly BacklogDebt[] | "done"> {
     const lookedMs = nowMs();
     await options.look();
-    if (interrupted.aborted) return;
 
     const { owedSinceNs, awaitsRetry, mentions } = backlogOf(history, wait.began_ns);
-    progress.note(owedSinceNs.length, mentions, nowMs());
+    const position = positions.next(owedSinceNs.length, mentions);
     const isSettled = isSettledSince(history, wait.began_ns);
     settledSinceMs = isSettled === true ? Math.min(settledSinceMs, lookedMs) : Infinity;
     const hasNoWork = lookedMs - settledSinceMs >= minWaitMs;
-    const hasStopped = lookedMs - progress.latestMs >= boundMs;
+    lacksEffects = owedSinceNs.length >= (isAtMostOnce ? minIdsOfStop : 1);
+    isRetryOpen = awaitsRetry && isSettled !== true && (options.isLast || !seemsNotToRetry(history));
 
-    if (owedSinceNs.length >= (isAtMostOnce ? minIdsOfStop : 1)) {
-      if ((hasNoWork || hasStopped) && isAtMostOnce) return recordStall("application");
-      if (hasNoWork || hasStopped) return recordEnd(hasNoWork ? "no-work-left" : "stopped");
-    } else if (isSettled === false) {
-      if (hasStopped) return recordStall("work");
-    } else {
-      const isRetryOpen = awaitsRetry && isSettled !== true && (options.isLast || !seemsNotToRetry(history));
-      const mayRetry = isRetryOpen && lookedMs - calmSinceNs(history) / 1e6 < boundMs;
-      const mayReturn = options.isLast && lookedMs < jobsReturnByMs && !hasNoWork;
-      if (!mayRetry && !mayReturn) return recordEnd("arrived", isRetryOpen);
-    }
+    const mayRetry = isRetryOpen && lookedMs - calmSinceNs(history) / 1e6 < boundMs;
+    const mayReturn = options.isLast && lookedMs < jobsReturnByMs;
+    const isOpen = lacksEffects || isSettled === false || mayRetry || mayReturn;
+    if (hasNoWork || !isOpen) return "done";
 
-    if (lookedMs - beganMs >= maxBounds * boundMs) return recordEnd("still-arriving");
-    if (!isAnnounced && lookedMs - beganMs >= announceAfterMs) {
-      isAnnounced = true;
-      const advice = isSettled === undefined ? "; a client with the function settled can end this wait early" : "";
-      recording.note(
-        `waiting for late effects and retries, until nothing has happened for ${formatDuration(boundMs)}${advice}`,
-      );
-    }
-    await options.delay(pauseMs);
+    if (!isAnnounced && lookedMs - beganMs >= announceAfterMs) announce(isSettled !== undefined);
+    if (lacksEffects) return [{ owes: "effects", position }];
+    return isSettled === false ? [{ owes: "work", position }] : [];
   }
+
+  return {
+    boundMs,
+    maxBounds,
+    pausesMs,
+    look,
+    record({ outcome, stalled: [debt] }) {
+      if (outcome === "slow") recordEnd("still-arriving");
+      else if (debt?.owes === "work") recordStall(workSubject);
+      else if (debt?.owes === "effects") recordMissingEffects("stopped");
+      else if (lacksEffects) recordMissingEffects("no-work-left");
+      else recordEnd("arrived", isRetryOpen);
+    },
+  };
 }
 
-/** Keeps the time at which an application was last seen to get on with its backlog. */
-class Progress {
-  latestMs = 0;
+/** Turns the looks at a backlog into a position, which changes only if the application has got on with its work. */
+class BacklogPositions {
   #fewestOwed = Infinity;
   #firstMentions: ReadonlyMap<string, number> | undefined;
   readonly #workedOn = new Set<string>();
 
-  note(owedCount: number, mentions: ReadonlyMap<string, number>, nowMs: number): void {
+  next(owedCount: number, mentions: ReadonlyMap<string, number>): string {
     this.#firstMentions ??= mentions;
-    const fresh = [...mentions].filter(
-      ([id, count]) => count > (this.#firstMentions?.get(id) ?? 0) && !this.#workedOn.has(id),
-    );
-    for (const [id] of fresh) this.#workedOn.add(id);
+    for (const [id, count] of mentions) if (count > (this.#firstMentions.get(id) ?? 0)) this.#workedOn.add(id);
 
-    if (owedCount < this.#fewestOwed || fresh.length > 0) this.latestMs = nowMs;
     this.#fewestOwed = Math.min(this.#fewestOwed, owedCount);
+    return `${this.#fewestOwed} owed, ${this.#workedOn.size} worked on`;
   }
 }

@@ -5,51 +5,61 @@
 // also leaves time for the work that may come a second time: that of a killed worker, and that of a disturbed call.
 import { missingPeriodsIn, progressOf, scheduleIn } from "../../extensions/applications/schedule/ticks.js";
 import { ticksOfRecovery } from "../../extensions/applications/schedule/schedule.js";
-import { nodeEvents, runnerEvents, type TimeNs } from "../../history/index.js";
-import type { LateEffectsOptions } from "./late-effects.js";
+import { nodeEvents, runnerEvents, type History, type TimeNs } from "../../history/index.js";
+import { awaitProgress, type Progress } from "./await-progress.js";
+import { clockOfHistory, type LateEffectsOptions } from "./late-effects.js";
 
 /** The lock of a dead scheduler should have run out after this many leases. */
 const leasesToRecover = 2;
-const pauseMs = 250;
+const pausesMs = { first: 250, longest: 250 };
 
 /** Waits, and records how the wait has ended. Records nothing if the run is interrupted. */
 export async function awaitLateTicks(options: LateEffectsOptions): Promise<void> {
-  const { history, recording, interrupted, bound, leaseMs = 0 } = options;
   await options.look();
+  const schedule = scheduleSoFar(options.history);
+  if (schedule === null) return;
+
+  await awaitProgress(scheduleProgress(options, schedule.periodMs), clockOfHistory(options), options.interrupted);
+}
+
+const scheduleSoFar = (history: History) =>
+  scheduleIn(
+    history.where(() => true),
+    history.others,
+  );
+
+function scheduleProgress(options: LateEffectsOptions, periodMs: number): Progress {
+  const { history, recording, bound, leaseMs = 0 } = options;
   const beganNs = recording.nowNs();
+  const boundMs = Math.max(bound.bound_ms, leasesToRecover * leaseMs) + periodMs;
 
-  let latest = { state: "", sinceNs: beganNs };
-  for (;;) {
-    const lookedNs = recording.nowNs();
-    await options.look();
-    const schedule = scheduleIn(
-      history.where(() => true),
-      history.others,
-    );
-    if (schedule === null || interrupted.aborted) return;
+  return {
+    boundMs,
+    pausesMs,
+    async look() {
+      const lookedNs = recording.nowNs();
+      await options.look();
+      const schedule = scheduleSoFar(history);
+      if (schedule === null) return [{}];
 
-    // The ticks of a job that shows up only now must not prolong the wait, because there may be a new path each time.
-    const jobs = schedule.jobs.filter(([first], index) => index === 0 || (first?.seenNs ?? 0) <= beganNs);
-    const debts = jobs.flatMap((ticks) => {
-      const { newTickCount, gaps } = progressOf(ticks, schedule, beganNs);
-      return [Math.max(0, ticksOfRecovery - newTickCount), missingPeriodsIn(gaps)];
-    });
-    if (debts.join() !== latest.state) latest = { state: debts.join(), sinceNs: recording.nowNs() };
+      // The ticks of a job that shows up only now must not prolong the wait, because there may be a new path each time.
+      const jobs = schedule.jobs.filter(([first], index) => index === 0 || (first?.seenNs ?? 0) <= beganNs);
+      const owedCounts = jobs.flatMap((ticks) => {
+        const { newTickCount, gaps } = progressOf(ticks, schedule, beganNs);
+        return [Math.max(0, ticksOfRecovery - newTickCount), missingPeriodsIn(gaps)];
+      });
+      const hasArrived = owedCounts.length > 0 && owedCounts.every((count) => count === 0);
+      if (!hasArrived) return [{ position: owedCounts.join() }];
 
-    const boundMs = Math.max(bound.bound_ms, leasesToRecover * leaseMs) + schedule.periodMs;
-    const hasArrived = debts.length > 0 && debts.every((count) => count === 0);
-    const mayRepeat = options.isLast && schedule.promise !== "at-least-once" && lookedNs < repeatsDueByNs(options);
-    if (hasArrived ? !mayRepeat : lookedNs - latest.sinceNs >= boundMs * 1e6) {
-      const detail = {
-        ...bound,
-        bound_ms: boundMs,
-        began_ns: beganNs,
-        outcome: hasArrived ? "arrived" : "stopped",
-      } as const;
-      return recording.record({ type: "runner", what: "effects-awaited", detail });
-    }
-    await options.delay(pauseMs);
-  }
+      const mayRepeat = options.isLast && schedule.promise !== "at-least-once" && lookedNs < repeatsDueByNs(options);
+      return mayRepeat ? [] : "done";
+    },
+    record({ outcome }) {
+      const wait = { ...bound, bound_ms: boundMs, began_ns: beganNs };
+      const detail = { ...wait, outcome: outcome === "done" ? "arrived" : "stopped" } as const;
+      recording.record({ type: "runner", what: "effects-awaited", detail });
+    },
+  };
 }
 
 /** The time by which any work that a fault has interrupted should have been tried again. */

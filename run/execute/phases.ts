@@ -11,6 +11,7 @@ import { transactionFunction, type JsonValue, type Recorder, type RunnerDetails 
 import type { HealReport, Executor } from "../../nemesis/index.js";
 import { finalReads, readsOfLoad, type WorkloadRun } from "../../workloads/index.js";
 import { boundOf, type Plan } from "../prepare/plan.js";
+import { awaitProgress, condition } from "./await-progress.js";
 import { awaitLateEffects, hasWaitedInVain } from "./late-effects.js";
 import { awaitLateTicks } from "./late-ticks.js";
 import type { Recording } from "./recording.js";
@@ -362,7 +363,7 @@ interface CatchUpOptions {
  * Gives lagging replicas time to get what their group has decided by now, before they are judged. False on time-out.
  */
 export async function waitForCatchUp(options: CatchUpOptions): Promise<boolean> {
-  const { groups, statusOf, boundMs, nowMs, pause, signal } = options;
+  const { groups, statusOf, boundMs, nowMs, pause, signal = new AbortController().signal } = options;
   // A node whose status has no index gets null, and is not waited for. A node that does not answer gets 0, and so lags.
   const decidedIndexOf = (node: NodeName, group: number): number | null => {
     const status = statusOf(node, group);
@@ -379,12 +380,10 @@ export async function waitForCatchUp(options: CatchUpOptions): Promise<boolean> 
 
   // The judge sees only the sampled statuses, which lag behind the nodes. So the wait is prolonged by the time that it
   // takes to sample each node once more.
-  const deadlineMs = nowMs() + boundMs + sampleAllowanceMs;
-  while (required.some(isBehind)) {
-    if (nowMs() >= deadlineMs || signal?.aborted === true) return false;
-    await pause();
-  }
-  return true;
+  const times = { boundMs: boundMs + sampleAllowanceMs, pausesMs: { first: pollEveryMs, longest: pollEveryMs } };
+  const hasCaughtUp = (): boolean => !required.some(isBehind);
+  await awaitProgress(condition(hasCaughtUp, times), { nowMs, delay: pause }, signal);
+  return hasCaughtUp();
 }
 
 /** Within this time, each node that runs has reported a new status. */

@@ -14,9 +14,10 @@
 // A position is the `decidedIndex` of a node's status. This file only records a replica that stays behind.
 // checker/recovery/lagging-replicas.ts decides whether that is a violation.
 import { bootsPerRestart, violationOfLaggingReplica } from "../../../checker/index.js";
-import type { GroupLayout, NodeName, NodeStatus, Runtime } from "../../../cluster/index.js";
+import type { GroupLayout, NodeName, NodeStatus } from "../../../cluster/index.js";
 import type { RunnerDetails } from "../../../history/index.js";
 import { boundOf } from "../../prepare/plan.js";
+import { awaitProgress, type Debt, type Progress } from "../await-progress.js";
 import type { TrialCheck } from "./check.js";
 
 const statusTimeoutMs = 2_000;
@@ -27,8 +28,7 @@ export const catchUpCheck: TrialCheck = {
   create({ plan, cluster, runtime, recording, watch, aftermath, bootMs, onViolation }) {
     if (watch.groups().every(({ members }) => members.length === 1)) return null;
 
-    const wait = new CatchUpWait({
-      runtime,
+    const catchUps = new CatchUps({
       askStatus: (node) => cluster.status(node, AbortSignal.timeout(statusTimeoutMs)).catch(() => null),
       // A node may say that it is ready while it still loads its data, so it gets as long as a slow start does.
       boundMs: Math.max(plan.recovery_bound_ms, bootsPerRestart * bootMs),
@@ -39,18 +39,20 @@ export const catchUpCheck: TrialCheck = {
     const canLag = ({ group, members }: GroupLayout): boolean =>
       members.length > 1 && members.some((node) => hasPosition(node, group));
 
+    function report(lagging: readonly LaggingReplica[]): void {
+      const { bound_ms: _boundMs, ...assumption } = boundOf(plan);
+      for (const replica of lagging)
+        recording.record({ type: "runner", what: "lagging-replica", detail: { ...replica, ...assumption } });
+
+      const violations = lagging.map((detail) => violationOfLaggingReplica(detail, recording.nowNs(), watch.groups()));
+      const violation = violations.find((candidate) => candidate !== null);
+      if (violation !== undefined) onViolation(violation);
+    }
+
     return {
       async afterTrial({ signal }) {
-        const lagging = await wait.untilCaughtUp(aftermath.groupsThatMustCatchUp().filter(canLag), signal);
-        const { bound_ms: _boundMs, ...assumption } = boundOf(plan);
-        for (const replica of lagging)
-          recording.record({ type: "runner", what: "lagging-replica", detail: { ...replica, ...assumption } });
-
-        const violations = lagging.map((detail) =>
-          violationOfLaggingReplica(detail, recording.nowNs(), watch.groups()),
-        );
-        const violation = violations.find((candidate) => candidate !== null);
-        if (violation !== undefined) onViolation(violation);
+        const groups = aftermath.groupsThatMustCatchUp().filter(canLag);
+        await awaitProgress(catchUps.progressOf(groups, report), runtime, signal);
         return undefined;
       },
     };
@@ -59,8 +61,7 @@ export const catchUpCheck: TrialCheck = {
 
 type LaggingReplica = RunnerDetails["lagging-replica"];
 
-interface CatchUpWaitOptions {
-  readonly runtime: Pick<Runtime, "nowMs" | "delay">;
+interface CatchUpOptions {
   /** Asks a node for its status now. Resolves to null if it does not answer. */
   readonly askStatus: (node: NodeName) => Promise<NodeStatus | null>;
   /** How long a replica may stay at one position. */
@@ -68,13 +69,15 @@ interface CatchUpWaitOptions {
 }
 
 /** A replica that the check waits for. */
-interface Awaited {
+interface Awaited extends Debt {
+  readonly name: string;
   readonly node: NodeName;
   readonly layout: GroupLayout;
   readonly target: number;
-  /** The replica's highest position so far, and when that was first seen. */
-  position: number;
-  sinceMs: number;
+  /** The replica's highest position so far. */
+  readonly position: number;
+  /** The highest position that any member had at the latest look. */
+  readonly groupPosition: number;
 }
 
 /** The position of a node in a group. Undefined if the node gave no status, or one without a position. */
@@ -83,63 +86,56 @@ type PositionOf = (node: NodeName, group: number) => number | undefined;
 /** A replica that moves, but too slowly, is given up after this many bounds. */
 const maxBounds = 2;
 /** A healthy replica is only moments behind, so the pauses between two rounds of statuses begin short, and double. */
-const firstPollMs = 5;
-const maxPollMs = 200;
+const pausesMs = { first: 5, longest: 200 };
 
-const replicaName = (node: string, group: number): string => `${node} ${group}`;
-
-class CatchUpWait {
+class CatchUps {
   /** The position at which each replica was reported. No check waits for it again while it stays there. */
   readonly #reported = new Map<string, number>();
 
-  constructor(private readonly options: CatchUpWaitOptions) {}
+  constructor(private readonly options: CatchUpOptions) {}
 
-  /** Returns the replicas that did not catch up. A node that gives no status is left to the checks of recovery. */
-  async untilCaughtUp(groups: readonly GroupLayout[], signal: AbortSignal): Promise<readonly LaggingReplica[]> {
-    const { runtime, boundMs } = this.options;
-    const beganMs = runtime.nowMs();
-    let awaited = this.#replicasBehind(groups, await this.#askPositions(groups));
+  /** `report` gets the replicas that did not catch up. A node that gives no status is left to the checks of recovery. */
+  progressOf(groups: readonly GroupLayout[], report: (lagging: readonly LaggingReplica[]) => void): Progress<Awaited> {
+    let awaited: readonly Awaited[] | undefined;
 
-    for (let pollMs = firstPollMs; awaited.length > 0; pollMs = Math.min(maxPollMs, 2 * pollMs)) {
-      await runtime.delay(pollMs, signal);
-      const askedMs = runtime.nowMs();
-      const positionOf = await this.#askPositions(groups);
-      if (signal.aborted) break;
+    return {
+      boundMs: this.options.boundMs,
+      maxBounds,
+      pausesMs,
+      look: async () => {
+        const positionOf = await this.#askPositions(groups);
+        awaited = awaited === undefined ? this.#replicasBehind(groups, positionOf) : stillBehind(awaited, positionOf);
+        return awaited.length === 0 ? "done" : awaited;
+      },
+      record: ({ stalled, slow, waitedMs }) => {
+        const overdue = awaited?.filter((replica) => stalled.includes(replica) || slow.includes(replica)) ?? [];
+        for (const { name, position } of overdue) this.#reported.set(name, position);
 
-      awaited = awaited.filter((replica) => isBehind(replica, positionOf));
-      for (const replica of awaited) {
-        const position = positionOf(replica.node, replica.layout.group) ?? 0;
-        if (position > replica.position) Object.assign(replica, { position, sinceMs: runtime.nowMs() });
-      }
-
-      const isTimeUp = askedMs - beganMs >= maxBounds * boundMs;
-      const overdue = awaited.filter(({ sinceMs }) => isTimeUp || askedMs - sinceMs >= boundMs);
-      if (overdue.length === 0) continue;
-
-      return overdue.map(({ node, layout, target, position, sinceMs }) => {
-        this.#reported.set(replicaName(node, layout.group), position);
-        return {
-          node,
-          group: layout.group,
-          position,
-          target,
-          group_position: highestPosition(layout, positionOf),
-          waited_ms: Math.floor(askedMs - beganMs),
-          is_stuck: askedMs - sinceMs >= boundMs,
-        };
-      });
-    }
-    return [];
+        report(
+          overdue.map((replica) => ({
+            node: replica.node,
+            group: replica.layout.group,
+            position: replica.position,
+            target: replica.target,
+            group_position: replica.groupPosition,
+            waited_ms: Math.floor(waitedMs),
+            is_stuck: stalled.includes(replica),
+          })),
+        );
+      },
+    };
   }
 
   #replicasBehind(groups: readonly GroupLayout[], positionOf: PositionOf): readonly Awaited[] {
-    const sinceMs = this.options.runtime.nowMs();
     return groups.flatMap((layout) => {
       const target = highestPosition(layout, positionOf);
       return layout.members.flatMap((node) => {
+        const name = `${node} ${layout.group}`;
         const position = positionOf(node, layout.group) ?? target;
-        const isReported = this.#reported.get(replicaName(node, layout.group)) === position;
-        return position < target && !isReported ? [{ node, layout, target, position, sinceMs }] : [];
+        const isReported = this.#reported.get(name) === position;
+        return position < target && !isReported
+          ? [{ name, node, layout, target, position, groupPosition: target }]
+          : [];
       });
     });
   }
@@ -157,7 +153,13 @@ const highestPosition = ({ group, members }: GroupLayout, positionOf: PositionOf
   Math.max(0, ...members.map((node) => positionOf(node, group) ?? 0));
 
 /** A target that no member has any longer, as after a deposed leader has cut back its log, need not be reached. */
-function isBehind({ node, layout, target }: Awaited, positionOf: PositionOf): boolean {
-  const position = positionOf(node, layout.group);
-  return position !== undefined && position < Math.min(target, highestPosition(layout, positionOf));
+function stillBehind(awaited: readonly Awaited[], positionOf: PositionOf): readonly Awaited[] {
+  return awaited.flatMap((replica) => {
+    const position = positionOf(replica.node, replica.layout.group);
+    const groupPosition = highestPosition(replica.layout, positionOf);
+    if (position === undefined || position >= Math.min(replica.target, groupPosition)) return [];
+
+    // A replica that falls back and returns, as after a restart, has made no progress.
+    return [{ ...replica, position: Math.max(position, replica.position), groupPosition }];
+  });
 }

@@ -8,14 +8,16 @@
 //
 // The load could repair it too, so after some faults the same wait takes place without any load (../load/stopped-load.ts).
 //
-// This file only waits and records. extensions/applications/effects/, checker/recovery/stalls.ts and the user's rule judge.
-import { canonical } from "../../../checker/index.js";
+// This file only waits and records. extensions/applications/effects/, checker/recovery/progress.ts and the user's rule judge.
+import { canonical, type ProgressSubject } from "../../../checker/index.js";
+import { applicationSubject, electionSubject, firstIdSubject, workSubject } from "../../../checker/index.js";
 import { leadsFunction } from "../../../extensions/applications/election/tenures.js";
 import { settledFunction, type ClientRequest } from "../../../cluster/index.js";
-import { runnerEvents, type Operation, type RuleJudgement, type Stall, type TimeNs } from "../../../history/index.js";
+import { runnerEvents, type Operation, type RuleJudgement, type TimeNs } from "../../../history/index.js";
 import { boundOf } from "../../prepare/plan.js";
 import type { RunningWorkload } from "../../prepare/sharing.js";
-import { backlogOf, calmSinceNs, isFirstIdAtRest, isSettledSince, seemsNotToRetry, type Backlog } from "../backlog.js";
+import { awaitProgress, condition, type Progress } from "../await-progress.js";
+import { backlogOf, calmSinceNs, isFirstIdAtRest, isSettledSince, seemsNotToRetry } from "../backlog.js";
 import { awaitLateEffects, hasWaitedInVain } from "../late-effects.js";
 import { awaitLateTicks } from "../late-ticks.js";
 import { signalOfWait, type CheckContext, type TrialCheck } from "./check.js";
@@ -142,7 +144,7 @@ class ProgressWaits {
       return isFirstIdAtRest(history, recording.nowNs(), Math.min(firstIdQuietNs, recording.nowNs() / 2));
     };
     if (!(await this.#holdsWithin(plan.recovery_bound_ms, isAtRest, signal)))
-      return this.#recordStall("first-id", beganNs, signal);
+      return this.#recordStall(firstIdSubject, beganNs, signal);
 
     const questions = questionsOnWork(system.functions, this.running);
     if (questions.length === 0) return;
@@ -181,7 +183,7 @@ class ProgressWaits {
     if (await this.#holdsWithin(plan.recovery_bound_ms + leasesToRecover * leaseMs, hasLeaders, signal)) return;
 
     // An election that has never had a winner is a mistake in the set-up, which its checker reports.
-    if (yesesBetween(0, beganNs).length > 0) this.#recordStall("election", beganNs, signal);
+    if (yesesBetween(0, beganNs).length > 0) this.#recordStall(electionSubject, beganNs, signal);
   }
 
   /** Returns the index of the first read of the settled system, or undefined if there are no such reads. */
@@ -192,72 +194,83 @@ class ProgressWaits {
 
     let firstRead: number | undefined;
     let broken = null as RuleJudgement | null;
-    const isDecided = async (): Promise<boolean> => {
+    let isDecided = false;
+    const decides = async (): Promise<boolean> => {
       const index = history.length;
       firstRead = (await this.#readAll(signal)) ? index : undefined;
       broken = firstRead === undefined ? null : await this.#rule.violatedWithFinalReadsFrom(firstRead);
       // Without `settled`, these reads may only have come too early, so they are repeated up to the bound.
       const isPast = ({ operations }: RuleJudgement["violations"][number]): boolean =>
         operations.length > 1 && operations.every((operation) => operation < index);
-      return broken === null || settles || broken.violations.some(isPast);
+      isDecided = broken === null || settles || broken.violations.some(isPast);
+      return isDecided;
     };
-    const isCertain = (await this.#holdsWithin(plan.recovery_bound_ms, isDecided, signal)) || !signal.aborted;
+    await this.#holdsWithin(plan.recovery_bound_ms, decides, signal);
 
+    const isCertain = isDecided || !signal.aborted;
     if (broken !== null && isCertain) recording.record({ type: "runner", what: "rule-judged", detail: broken });
     return firstRead;
   }
 
-  /** A load that is too fast leaves a backlog. So the system gets a further bound as long as its reads keep changing. */
+  /** A load that is too fast leaves a backlog. So each change in what the system's reads answer counts as a move. */
   async #untilSettled(signal: AbortSignal): Promise<boolean> {
-    const { history, recording, plan } = this.context;
+    const { history, recording, runtime, plan } = this.context;
     const beganNs = recording.nowNs();
+    const boundMs = plan.recovery_bound_ms;
 
-    const isSettled = async (): Promise<boolean> => {
+    // The reads of all keys take time and fill the history, so the state is read only twice in a bound.
+    let readDueMs = runtime.nowMs() + boundMs / 2;
+    let state: string | undefined;
+    let changeCount = 0;
+
+    const look: Progress["look"] = async () => {
       await this.#ask([{ function: settledFunction, key: null, input: null }], signal);
-      return isSettledSince(history, beganNs) !== false;
-    };
-    const readState = async (): Promise<string> => {
-      const firstRead = history.length;
-      await this.#readAll(signal);
-      const reads = history.where((index) => index >= firstRead && history.outcome(index) === "ok");
-      return Array.from(reads, ({ node, key, output }) => canonical([node, key, output]))
-        .toSorted()
-        .join();
+      if (isSettledSince(history, beganNs) !== false) return "done";
+
+      if (runtime.nowMs() >= readDueMs) {
+        const earlierState = state;
+        state = await this.#readState(signal);
+        if (earlierState !== undefined && state !== earlierState) changeCount += 1;
+        readDueMs += boundMs / 2;
+      }
+      return [{ position: changeCount }];
     };
 
-    const halfBoundMs = plan.recovery_bound_ms / 2;
-    for (let bounds = 1; !signal.aborted; bounds += 1) {
-      if (await this.#holdsWithin(halfBoundMs, isSettled, signal)) return true;
-      const earlierState = await readState();
-      if (await this.#holdsWithin(halfBoundMs, isSettled, signal)) return true;
-      if (bounds === maxBounds || (await readState()) === earlierState) break;
-    }
-    this.#recordStall("work", beganNs, signal);
-    return false;
+    const outcome = await awaitProgress({ boundMs, maxBounds, pausesMs, look }, runtime, signal);
+    if (outcome !== "done") this.#recordStall(workSubject, beganNs, signal);
+    return outcome === "done";
+  }
+
+  /** What each node answers for each key, as one text. */
+  async #readState(signal: AbortSignal): Promise<string> {
+    const { history } = this.context;
+    const firstRead = history.length;
+    await this.#readAll(signal);
+
+    const reads = history.where((index) => index >= firstRead && history.outcome(index) === "ok");
+    return Array.from(reads, ({ node, key, output }) => canonical([node, key, output]))
+      .toSorted()
+      .join();
   }
 
   /** Only new ids can show that an application which may drop ids works again, so this wait needs the load. */
   async #untilWorking(signal: AbortSignal): Promise<boolean> {
-    const { history, recording, plan } = this.context;
+    const { history, recording, runtime, plan } = this.context;
     const beganNs = recording.nowNs();
-    const look = async (): Promise<Backlog> => {
-      await this.#readAll(signal);
-      return backlogOf(history, beganNs);
-    };
-    const works = async (): Promise<boolean> => !(await look()).hasIdleKey;
-    const oldIdsLeft = ({ missingSinceNs }: Backlog): number =>
-      missingSinceNs.filter((sinceNs) => sinceNs <= beganNs).length;
+    let fewestOldIds = Infinity;
+    let hasEverWorked = false;
 
-    for (let before = await look(); !(await this.#holdsWithin(plan.recovery_bound_ms, works, signal));) {
-      const after = await look();
-      if (signal.aborted || after.mentions.size === 0) return false;
-      if (oldIdsLeft(after) >= oldIdsLeft(before)) {
-        this.#recordStall("application", beganNs, signal);
-        return false;
-      }
-      before = after;
-    }
-    return true;
+    const look: Progress["look"] = async () => {
+      await this.#readAll(signal);
+      const { hasIdleKey, missingSinceNs, mentions } = backlogOf(history, beganNs);
+      hasEverWorked = mentions.size > 0;
+      fewestOldIds = Math.min(fewestOldIds, missingSinceNs.filter((sinceNs) => sinceNs <= beganNs).length);
+      return hasIdleKey ? [{ position: fewestOldIds }] : "done";
+    };
+
+    const outcome = await awaitProgress({ boundMs: plan.recovery_bound_ms, pausesMs, look }, runtime, signal);
+    if (outcome === "stalled" && hasEverWorked) this.#recordStall(applicationSubject, beganNs, signal);
+    return outcome === "done";
   }
 
   async #untilEffects(signal: AbortSignal): Promise<void> {
@@ -325,17 +338,8 @@ class ProgressWaits {
     this.context.recording.record({ type: "runner", what: "checkpoint", detail });
   }
 
-  async #holdsWithin(limitMs: number, holds: () => boolean | Promise<boolean>, signal: AbortSignal): Promise<boolean> {
-    const { runtime } = this.context;
-    const giveUpMs = runtime.nowMs() + limitMs;
-
-    for (let pauseMs = pausesMs.first; !signal.aborted; pauseMs = Math.min(2 * pauseMs, pausesMs.longest)) {
-      const askedMs = runtime.nowMs();
-      if (await holds()) return true;
-      if (askedMs >= giveUpMs) break;
-      await runtime.delay(pauseMs, signal);
-    }
-    return false;
+  async #holdsWithin(boundMs: number, holds: () => boolean | Promise<boolean>, signal: AbortSignal): Promise<boolean> {
+    return (await awaitProgress(condition(holds, { boundMs, pausesMs }), this.context.runtime, signal)) === "done";
   }
 
   async #ask(requests: readonly ClientRequest[], signal: AbortSignal): Promise<boolean> {
@@ -348,9 +352,9 @@ class ProgressWaits {
   }
 
   /** A wait that was cut short proves nothing, and is not recorded. */
-  #recordStall(of: Stall["of"], beganNs: TimeNs, signal: AbortSignal): void {
+  #recordStall(subject: ProgressSubject, beganNs: TimeNs, signal: AbortSignal): void {
     if (signal.aborted) return;
-    const detail = { of, well_ns: this.#wellNs, began_ns: beganNs, ...boundOf(this.context.plan) };
+    const detail = { of: subject.name, well_ns: this.#wellNs, began_ns: beganNs, ...boundOf(this.context.plan) };
     this.context.recording.record({ type: "runner", what: "stalled", detail });
   }
 }

@@ -3,9 +3,10 @@
 // Such a replica may only lag. But one that never moves again would be left out of every comparison, and the run would
 // look healthy. So Minos asks for the digests again under load, until each replica has moved. A position may be any
 // value, so this tells only whether it has changed. catch-up.ts does more for a system whose statuses have positions.
-import { bootsPerRestart, canonical, groupBy } from "../../../checker/index.js";
+import { bootsPerRestart, canonical, groupBy, replicaSubject } from "../../../checker/index.js";
 import type { TimeNs } from "../../../history/index.js";
 import { boundOf } from "../../prepare/plan.js";
+import { awaitProgress, type Progress } from "../await-progress.js";
 import { compareReplicas, setIdOf, type Replica } from "../replica-comparison.js";
 import type { CheckContext } from "./check.js";
 
@@ -30,30 +31,34 @@ export async function recordStuckReplicas(
 ): Promise<boolean> {
   const { plan, runtime, recording, aftermath, bootMs, requestBurst } = context;
   const standings = new Set(unevenShardsOf(before).flat().map(standingOf));
+  if (standings.size === 0) return false;
+
   const stands = (replica: Replica): boolean => standings.has(standingOf(replica));
-  const boundMs = Math.max(plan.recovery_bound_ms, bootsPerRestart * bootMs);
+  // A replica that stands still may also be ahead, while another one catches up with it.
+  const isPassed = (replica: Replica, peers: readonly Replica[]): boolean =>
+    peers.some((peer) => !stands(peer) && !(Number(peer.position) <= Number(replica.position)));
   const beganNs = recording.nowNs();
 
-  for (let pauseMs = pausesMs.first; standings.size > 0; pauseMs = Math.min(2 * pauseMs, pausesMs.longest)) {
-    requestBurst();
-    await runtime.delay(pauseMs, signal);
+  const progress: Progress<{ readonly name: string; readonly node: string }> = {
+    boundMs: Math.max(plan.recovery_bound_ms, bootsPerRestart * bootMs),
+    pausesMs,
+    async look() {
+      requestBurst();
+      const waitedMs = (recording.nowNs() - beganNs) / 1e6;
+      const groups = aftermath.groupsThatMustCatchUp();
+      const options = { groups, patienceMs: 0, extensionMs: 0, needsPositions: true };
+      const shards = unevenShardsOf((await compareReplicas(context, options, signal))?.replicas ?? []);
 
-    const waitedMs = (recording.nowNs() - beganNs) / 1e6;
-    const options = { groups: aftermath.groupsThatMustCatchUp(), patienceMs: 0, extensionMs: 0, needsPositions: true };
-    const shards = unevenShardsOf((await compareReplicas(context, options, signal))?.replicas ?? []);
-
-    // A replica that stands still may also be ahead, while another one catches up with it.
-    const isPassed = (replica: Replica, peers: readonly Replica[]): boolean =>
-      peers.some((peer) => !stands(peer) && !(Number(peer.position) <= Number(replica.position)));
-    const stuck = shards.flatMap((peers) => peers.filter((replica) => stands(replica) && isPassed(replica, peers)));
-    if (!shards.flat().some(stands) || (stuck.length === 0 && waitedMs >= idleMs)) return false;
-    if (stuck.length === 0 || waitedMs < boundMs) continue;
-
-    for (const node of new Set(stuck.map((replica) => replica.node))) {
-      const detail = { of: "replica", node, well_ns: wellNs, began_ns: beganNs, ...boundOf(plan) } as const;
-      recording.record({ type: "runner", what: "stalled", detail });
-    }
-    return true;
-  }
-  return false;
+      const stuck = shards.flatMap((peers) => peers.filter((replica) => stands(replica) && isPassed(replica, peers)));
+      if (!shards.flat().some(stands) || (stuck.length === 0 && waitedMs >= idleMs)) return "done";
+      return stuck.map((replica) => ({ name: standingOf(replica), node: replica.node }));
+    },
+    record({ stalled }) {
+      for (const node of new Set(stalled.map((replica) => replica.node))) {
+        const detail = { of: replicaSubject.name, node, well_ns: wellNs, began_ns: beganNs, ...boundOf(plan) };
+        recording.record({ type: "runner", what: "stalled", detail });
+      }
+    },
+  };
+  return (await awaitProgress(progress, runtime, signal)) === "stalled";
 }
