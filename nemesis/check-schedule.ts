@@ -9,7 +9,7 @@ import { definitionOf, needsOf, type Fault, type FaultKinds, type Target } from 
 import { shapeNamed } from "./faults/partition-shapes.js";
 import type { ShapedPartition } from "./faults/partitions.js";
 import { partThatNeedsLeader } from "./faults/leaderless.js";
-import { endsWithoutLoad } from "./faults/load.js";
+import { endsWithoutLoad } from "./faults/needs-load.js";
 import { isMember, isParticipant, groupsDisturbed, namesOf } from "./faults/roles.js";
 import type { Workload } from "../workloads/index.js";
 import { faultsOf, type Schedule } from "./schedule.js";

@@ -51,5 +51,5 @@ export * from "./trial.js";
 export * from "./written-list.js";
 export * from "./executors/numbering.js";
 export { presetNames } from "./presets.js";
-export { needsLoad } from "./faults/load.js";
+export { needsLoad } from "./faults/needs-load.js";
 export { maxNamedRequests } from "./faults/service-connections.js";

@@ -3,9 +3,8 @@
 import { readFileSync } from "node:fs";
 import { compositions } from "../nemesis/compositions.js";
 import { defaultExecutorLimits } from "../nemesis/executors/contract.js";
-import type { FaultDefinition, Layer } from "../nemesis/faults/definition.js";
+import { subjects, type FaultDefinition } from "../nemesis/faults/definition.js";
 import { groupTargets } from "../nemesis/faults/fields.js";
-import { needsPods } from "../cluster/index.js";
 import { builtInKinds } from "../nemesis/faults/index.js";
 import { partitionShapes, shapeNamed } from "../nemesis/faults/partition-shapes.js";
 import { modes } from "../nemesis/faults/partitions.js";
@@ -17,49 +16,24 @@ import { table } from "./table.js";
 /** What the pages tell of a kind of fault. */
 type Kind = Pick<
   FaultDefinition,
-  "kind" | "layer" | "description" | "confirmedOn" | "confirmedOff" | "needsOfSystem"
+  "kind" | "layer" | "subject" | "description" | "confirmedOn" | "confirmedOff" | "needsOfSystem"
 > & {
   readonly schema: object;
 };
 
 const code = (text: string): string => `\`${text}\``;
 
-/** The headings under which the pages list the kinds, in their order. */
-const subjects = {
-  processes: "Processes",
-  links: "Links between nodes",
-  disks: "Disks and files",
-  clocks: "Clocks",
-  clients: "Clients and their load",
-  maintenance: "Members, versions and admin actions",
-  pods: "Kubernetes",
-} as const satisfies Record<Layer | "disks" | "maintenance" | "pods", string>;
+const subjectOf = ({ subject, layer }: Kind): string => subject ?? subjects[layer];
 
-// The layer `processes` has half of all kinds, so the pages list these under subjects of their own.
-// prettier-ignore
-const kindsOfDisks: ReadonlySet<string> = new Set([
-  "disk-full", "disk-slow", "damage-file", "latent-error", "wipe-disk", "fail-fsync",
-  "power-cut", "crash-point", "slow-call", "unsynced-names",
-]);
-// prettier-ignore
-const kindsOfMaintenance: ReadonlySet<string> = new Set([
-  "member-add", "member-remove", "member-replace", "member-shrink", "operation", "kill-after", "upgrade-node",
-]);
-
-function subjectOf({ kind, layer }: Kind): string {
-  if (builtInKinds.get(kind)?.needs.some(needsPods) === true) return subjects.pods;
-  if (kindsOfDisks.has(kind)) return subjects.disks;
-  return kindsOfMaintenance.has(kind) ? subjects.maintenance : subjects[layer];
-}
+/** The headings under which the pages list the kinds. Those that extensions bring follow the standard ones. */
+const headings = [...new Set([...Object.values(subjects), ...[...builtInKinds.values()].map(subjectOf)])];
 
 const kindsAbout = (subject: string): readonly Kind[] =>
   [...builtInKinds.values()].filter((kind) => subjectOf(kind) === subject);
 
 function overviewOfKinds(): string {
   const link = ({ kind }: Kind): string => `[${code(kind)}](fault-kinds.md#${kind})`;
-  const lines = Object.values(subjects).map(
-    (subject) => `- **${subject}:** ${kindsAbout(subject).map(link).join(", ")}`,
-  );
+  const lines = headings.map((subject) => `- **${subject}:** ${kindsAbout(subject).map(link).join(", ")}`);
   return lines.join("\n");
 }
 
@@ -149,9 +123,6 @@ export function faultKindsDocument(): string {
     return `### ${code(kind)}\n\n${description}\n\n${facts.map((fact) => `- ${fact}`).join("\n")}`;
   };
 
-  const sections = Object.values(subjects).flatMap((subject) => [
-    `## ${subject}`,
-    ...kindsAbout(subject).map(sectionOf),
-  ]);
+  const sections = headings.flatMap((subject) => [`## ${subject}`, ...kindsAbout(subject).map(sectionOf)]);
   return filled("docs/fault-kinds.md", { kinds: sections.join("\n\n") });
 }

@@ -1,6 +1,5 @@
 // Estimates how long drawn faults will take. The generator needs that to share the time among the families, and to know
 // when it has drawn enough for a run.
-import { needsPods } from "../../cluster/index.js";
 import type { ScheduleLimits } from "../check-schedule.js";
 import { builtInKinds, definitionOf, needsOf, type Fault } from "../faults/index.js";
 import type { Sequence, Step } from "../trial.js";
@@ -9,25 +8,25 @@ import type { Sequence, Step } from "../trial.js";
 const minMsPerSequence = 400;
 /** A system states how long a boot may take at worst. A usual restart takes about this share of that time. */
 const restartShareOfBootTimeout = 1 / 25;
-/** A sequence that scales with elections, or waits for Kubernetes, may take only this share of its expected time. */
+/** A sequence that scales with elections, or waits for a platform, may take only this share of its expected time. */
 const shortestShareOfScaled = 0.25;
 
 const sum = (values: readonly number[]): number => values.reduce((total, value) => total + value, 0);
 
-/** A guess at the time in which Kubernetes replaces one pod, and three. The `for_ms` of these kinds does not include it. */
-const replacementsMs: Readonly<Record<string, number>> = { "delete-pod": 15_000, "rolling-restart": 45_000 };
+const platformMsOf = ({ kind }: Step): number | undefined => builtInKinds.get(kind)?.platformMs;
 
-const isOfPods = ({ kind }: Step): boolean => builtInKinds.get(kind)?.needs.some(needsPods) === true;
+const waitsForPlatform = (step: Step): boolean => platformMsOf(step) !== undefined;
 
-/** The limit of a step that waits for Kubernetes is generous, and about half of it is used. */
-function endMsOnKubernetes({ kind, start_ms = 0, for_ms, until, linger_ms = 0 }: Step): number {
+/** The limit of a step that waits for a platform is generous, and about half of it is used. */
+function endMsOnPlatform(step: Step): number {
+  const { start_ms = 0, for_ms, until, linger_ms = 0 } = step;
   const lengthMs = until === undefined ? for_ms : for_ms / 2 + linger_ms;
-  return start_ms + lengthMs + (replacementsMs[kind] ?? 0);
+  return start_ms + lengthMs + (platformMsOf(step) ?? 0);
 }
 
 /** The expected time from the moment at which a sequence is due to its end. */
 function expectedMsOf({ steps, quiet_before_ms: quietMs = 0 }: Sequence): number {
-  if (steps.some(isOfPods)) return quietMs + Math.max(...steps.map(endMsOnKubernetes));
+  if (steps.some(waitsForPlatform)) return quietMs + Math.max(...steps.map(endMsOnPlatform));
 
   const endsMs = steps.map(({ start_ms = 0, for_ms }) => start_ms + for_ms);
   // A step that lasts until there is a new leader postpones the later steps. It mostly ends long before its limit.
@@ -38,7 +37,7 @@ function expectedMsOf({ steps, quiet_before_ms: quietMs = 0 }: Sequence): number
 /** The least time that these sequences take on the fastest system. */
 export function shortestMsOf(sequences: readonly Sequence[]): number {
   const lengthsMs = sequences.map((sequence) => {
-    const mayBeShorter = sequence.election_ms !== undefined || sequence.steps.some(isOfPods);
+    const mayBeShorter = sequence.election_ms !== undefined || sequence.steps.some(waitsForPlatform);
     const share = mayBeShorter ? shortestShareOfScaled : 1;
     return Math.max(minMsPerSequence, share * expectedMsOf(sequence));
   });

@@ -33,7 +33,8 @@ export function scopesOf(limits: ScheduleLimits, group: GroupLayout, random: Ran
 
   const { adminActions = [] } = limits;
   const actionsOfGroup = adminActions.filter(({ on, nodes }) => needsLeader[on] || !nodes);
-  const takes = (faults: readonly Fault[]): boolean => faults.every((fault) => concernsWholeGroup(fault, tiers));
+  const takes = (faults: readonly Fault[]): boolean =>
+    faults.every((fault) => definitionOf(fault, limits.kinds).concernsWholeGroup?.(fault, tiers) ?? true);
   return [...scopes, { limits: { ...limits, adminActions: actionsOfGroup }, group, takes }];
 }
 
@@ -49,15 +50,4 @@ function scopeOfTier(limits: ScheduleLimits, tier: GroupLayout): Scope {
   // The clients belong to no tier, so their faults are left to the whole group.
   const targetsClients = (fault: Fault): boolean => definitionOf(fault, limits.kinds).layer === "clients";
   return { limits: tierLimits, group: tier, takes: (faults) => !faults.some(targetsClients) };
-}
-
-/** Whether a fault belongs to the whole group. The scopes of the tiers cover the crashes of single nodes. */
-function concernsWholeGroup(fault: Fault, tiers: readonly GroupLayout[]): boolean {
-  // The fault `late-answers` needs a leader that the other nodes of its tier can replace.
-  if (fault.kind === "late-answers") return tiers.some(({ members }) => members.length >= 3);
-  if (fault.kind !== "crash-point" && fault.kind !== "left-behind") return true;
-
-  const isDuringAdminAction = "operation" in fault;
-  const targetsLeader = "target" in fault && fault.target.by === "leader";
-  return isDuringAdminAction || targetsLeader;
 }

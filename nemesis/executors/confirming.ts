@@ -42,7 +42,6 @@ import { definitionOf, describeFault } from "../faults/index.js";
 import { groupsDisturbed, avoidFinishedJobs } from "../faults/roles.js";
 import { withTimeLimit, type Observer, type Sample } from "../faults/observe.js";
 import { runTrials } from "./trials.js";
-import { mayOverlay } from "../faults/overlay.js";
 import { ExactSequences, type RequestedStep, type StepRequest } from "./exact-sequence.js";
 import { isExactStep, overlapsOthers } from "../written-list.js";
 import { beginsAtOnce } from "../trial.js";
@@ -455,7 +454,8 @@ class ConfirmingExecutor implements Executor {
       const earlier = this.#faults[index];
       if (earlier === undefined || earlier.background === true) return false;
 
-      const isOverlaid = isExactStep(spec) && isExactStep(earlier) && mayOverlay(spec, earlier);
+      const mayOverlay = definitionOf(earlier, this.#options.kinds).mayBeOverlaidBy?.(earlier, spec) === true;
+      const isOverlaid = isExactStep(spec) && isExactStep(earlier) && mayOverlay;
       // A step whose heal has begun cannot wait for a later one any more.
       return !isOverlaid || this.#openFaults.get(index)?.stage === "heal-requested";
     };

@@ -7,7 +7,7 @@
 //
 // Each step keeps to its time, whether or not the system serves. A step may also wait for an event (`when`), or end
 // early at one (`until`). The event may be a transition of the system, such as a catch-up (`await-transition.ts`). Some
-// steps may act on the links or nodes of an earlier one (`../faults/overlay.ts`).
+// steps may act on the links or nodes of an earlier one (`mayBeOverlaidBy` in `../faults/definition.ts`).
 //
 // A heal is confirmed by bytes that flow again, and another step may still keep the same links silent. So the ends are
 // confirmed only when all steps have ended. Only then does the run wait for the system to serve.

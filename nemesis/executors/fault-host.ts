@@ -11,6 +11,7 @@ import type { ClusterView } from "../faults/view.js";
 import type { Observation } from "../faults/confirmation.js";
 import type { Notice, Trigger } from "../triggers.js";
 import type { ListedFault } from "../written-list.js";
+import { builtInKinds } from "../faults/index.js";
 
 /** A fault that is ready to be injected: its targets are resolved, and it has its action. */
 export interface Injection {
@@ -70,7 +71,8 @@ export interface FaultHost extends Pick<Executor, "checker"> {
  * Whether the fault adds, removes or replaces a member of a group. Unlike the other faults, such a change takes time,
  * and may be completed only when the run heals all faults at its end.
  */
-export const isChangeOfMembers = ({ kind }: ListedFault): boolean => kind.startsWith("member-");
+export const isChangeOfMembers = ({ kind }: ListedFault): boolean =>
+  builtInKinds.get(kind)?.needs.includes("change-members") === true;
 
 /** A cluster that brings its own host, as that of Maelstrom programs does. The simulation's host is `WorldHost`. */
 export interface ClusterWithFaultHost extends Cluster {

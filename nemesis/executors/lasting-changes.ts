@@ -69,9 +69,7 @@ export class LastingChanges {
 
     const needsWholeGroup = (fault: Fault): boolean =>
       definitionOf(fault, this.kinds).tests?.some((id) => id === "membership-changes" || id === "damaged-disks") ===
-        true ||
-      needsOf(fault, this.kinds).includes("replace-leader") ||
-      fault.kind === "left-behind";
+        true || needsOf(fault, this.kinds).some((name) => name === "replace-leader" || name === "lose-majority");
     return stepsOf(nextTrial).some(needsWholeGroup);
   }
 }

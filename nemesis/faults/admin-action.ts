@@ -12,7 +12,7 @@ import type { Action } from "./actions.js";
 import type { ScheduleLimits } from "../check-schedule.js";
 import { planOnNodes } from "./planning.js";
 import { confirmGathered, confirmNodes, noted, seenAtNode } from "./confirmation.js";
-import { defineKind } from "./definition.js";
+import { defineKind, subjects } from "./definition.js";
 import { name, type Target } from "./fields.js";
 import { alternatives } from "./phrase.js";
 
@@ -32,6 +32,8 @@ export const adminAction = defineKind("operation", {
   problems: (fault, limits) => problemsOfAdminAction(fault.name, fault.target, limits),
   phrase: (faults, { nodes }) =>
     `asked ${nodes} for the admin action ${alternatives(faults.map((fault) => fault.name))}`,
+  subject: subjects.maintenance,
+  worksWithoutLoad: true,
   plan: planOnNodes((nodes, fault) => performAdminAction(fault.name, nodes)),
   draw({ adminActions, members, random, target }) {
     const action = random.pick(adminActions);

@@ -87,6 +87,7 @@ const sharedByClockFaults = {
     "to [state how wrong its clocks may be](faults.md#faults-of-clocks) if hunts and the preset `varied` are to use this fault",
   confirmedOff: "the node is ready, and its time of day is right to within 20 ms",
   tests: ["clock-skew"],
+  worksWithoutLoad: true,
 } as const;
 
 export const clockFaults = [

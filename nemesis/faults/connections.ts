@@ -123,6 +123,7 @@ const defineConnectionFault = <const K extends ConnectionFault>(
       const candidate = describeCandidate(faults);
       return candidate === undefined ? phrases.ofClients?.(parts) : phrases.ofCandidate(candidate, parts);
     },
+    endsWithoutLoad: ({ of }) => of === "services",
     plan({ of, candidate, requests }, nodes, view, random) {
       const action =
         of === "services"

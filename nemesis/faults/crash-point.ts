@@ -33,7 +33,7 @@ import {
   type PointSpec,
 } from "./points/wait-at-point.js";
 import { confirmAll, confirmNodes, seenAtNode, type Confirmation } from "./confirmation.js";
-import { defineKind, listTargets, singleNodeRoles } from "./definition.js";
+import { defineKind, listTargets, singleNodeRoles, subjects } from "./definition.js";
 import { flag, name, oneOf, optional, whole, type Frozen } from "./fields.js";
 import { problemsOfAdminAction } from "./admin-action.js";
 import { endsWithRestart, confirmRecovered, confirmStopped } from "./processes.js";
@@ -140,6 +140,10 @@ export const crashPoint = defineKind("crash-point", {
   phrase: (faults, parts) =>
     phraseWithPeers(faults, parts, (victims) => describeCrash(faults, victims, fileCallOf(parts))),
   strikesLater: true,
+  subject: subjects.disks,
+  endsWithoutLoad: () => true,
+  // The draws for each tier cover the crashes of single nodes.
+  concernsWholeGroup: (fault) => "operation" in fault || fault.target.by === "leader",
   plan(spec, targeted, view, random) {
     const peers = peersOf(spec.behind_ms === undefined ? [] : targeted, view, random);
     const nodes = [...targeted, ...peers.behind, ...peers.upToDate];

@@ -16,7 +16,7 @@ import { planOnNodes } from "./planning.js";
 import { problemsUnlessThreeMembers } from "./view.js";
 import { confirmNodes, seenAtNode } from "./confirmation.js";
 import { point } from "./crash-point.js";
-import { defineKind, listTargets } from "./definition.js";
+import { defineKind, listTargets, subjects } from "./definition.js";
 import { flag, name, oneOf, optional, whole } from "./fields.js";
 import { endsWithRestart, confirmRestarted } from "./processes.js";
 import type { NodeEvidence } from "../../history/index.js";
@@ -80,6 +80,7 @@ export const damageFile = defineKind("damage-file", {
     undo: true,
   }),
   onlyByName: true,
+  subject: subjects.disks,
   plan(spec, nodes, view, random) {
     // With `undo`, the action first restores the file of a node that has exited on earlier damage, and starts that
     // node. So such a node is planned as if it were running.

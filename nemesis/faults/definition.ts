@@ -8,7 +8,14 @@
 // docs/fault-kinds.md, its random draws and its words in the report all follow from it. `packet-loss.ts` is a short
 // example, and `index.ts` lists all kinds.
 import * as v from "valibot";
-import type { CapabilityName, ClockTolerance, CutMode, NodeName, AdminActions } from "../../cluster/index.js";
+import type {
+  CapabilityName,
+  ClockTolerance,
+  CutMode,
+  GroupLayout,
+  NodeName,
+  AdminActions,
+} from "../../cluster/index.js";
 import type { Random } from "../../common/index.js";
 import type { ScheduleLimits } from "../check-schedule.js";
 import type { PlannedFault } from "./planning.js";
@@ -23,6 +30,16 @@ export const listTargets = (targets: readonly string[]): string => targets.slice
 
 /** The part of the cluster that a kind of fault acts on. */
 export type Layer = "links" | "clocks" | "clients" | "processes";
+
+/** The headings under which the docs list the standard kinds, in their order. Each layer has one. */
+export const subjects = {
+  processes: "Processes",
+  links: "Links between nodes",
+  disks: "Disks and files",
+  clocks: "Clocks",
+  clients: "Clients and their load",
+  maintenance: "Members, versions and admin actions",
+} as const satisfies Record<Layer | "disks" | "maintenance", string>;
 
 /**
  * The ids of the weaknesses that only a fault can expose. `run/judge/not-tested/` describes each, and decides whether
@@ -59,6 +76,10 @@ export interface FaultDefinition<F extends { readonly kind: string } = { readonl
   readonly kind: F["kind"];
   /** Parses a fault of this kind. */
   readonly schema: v.GenericSchema<unknown, F>;
+  readonly layer: Layer;
+
+  // Its words in the docs and in reports.
+
   /**
    * What the fault does, for docs/fault-kinds.md. A bug report quotes this text too, but leaves out each later sentence
    * that names a field, and a closing "See …" (`reports/issue.ts`). So the other sentences must make sense alone.
@@ -68,6 +89,8 @@ export interface FaultDefinition<F extends { readonly kind: string } = { readonl
   readonly confirmedOn: string;
   /** What confirms its end. It completes "Minos counts it as ended when" in docs/fault-kinds.md. */
   readonly confirmedOff: string;
+  /** The heading under which the docs list the kind, such as one of `subjects`. Default: that of its layer. */
+  readonly subject?: string;
   /** The fault's title in the report. Default: its kind. */
   title?(fault: F): string;
   /** Describes the fault's start in the account of a violation. Default: kind and targets. */
@@ -84,6 +107,9 @@ export interface FaultDefinition<F extends { readonly kind: string } = { readonl
    * call. So the story gives a range of time, from the request to the exit of the nodes.
    */
   readonly strikesLater?: true;
+
+  // What it means to the judge.
+
   /**
    * The weaknesses that such a fault can expose. The verdict calls a weakness tested only if the run also had the
    * situation in which it would show.
@@ -94,12 +120,20 @@ export interface FaultDefinition<F extends { readonly kind: string } = { readonl
    * system's documentation warns of. For example, a `kill-after` also counts as a `kill`. Default: only its own kind.
    */
   countsAs?(fault: F): readonly string[];
-  readonly layer: Layer;
   /**
    * The fault only makes its targets slow. It therefore stretches an election or a catch-up, and never counts as having
    * interrupted one (`../transitions/counts.ts`).
    */
   readonly onlySlows?: true;
+  /**
+   * The fault takes its targets out without ending their processes, by pausing them or by cutting them off. So they have
+   * to catch up when it ends (`../transitions/watch.ts`).
+   */
+  readonly outage?: "pause" | "cut";
+  /** Whether the fault begins by sending the system's stop signal, with which a shutdown starts. */
+  sendsStopSignal?(fault: F): boolean;
+
+  // What it needs.
 
   /** The capabilities without which this kind counts as unsupported, and is not drawn. */
   readonly needs: readonly CapabilityName[];
@@ -111,6 +145,12 @@ export interface FaultDefinition<F extends { readonly kind: string } = { readonl
   readonly excludes?: Readonly<Record<string, string>>;
   /** Returns a sentence for each conflict between the fault's fields, or between the fault and the cluster. */
   problems?(fault: F, limits: ScheduleLimits): readonly string[];
+  /** The fault takes effect, and both its start and its end are confirmed, while the clients send nothing. */
+  readonly worksWithoutLoad?: true;
+  /** Whether a fault that needs operations to take effect can be seen to end without any. */
+  endsWithoutLoad?(fault: F): boolean;
+
+  // How it is carried out.
 
   /** Resolves the action and its targets in the cluster's current state. */
   plan(fault: F, view: ClusterView, random: Random): PlannedFault;
@@ -118,6 +158,21 @@ export interface FaultDefinition<F extends { readonly kind: string } = { readonl
   beginsAfterMs?(fault: F): number;
   /** Whether the fault should depose the leader if it lasts. */
   unseatsLeader?(fault: F): boolean;
+  /**
+   * Whether a later step of an exact sequence may act on the same links or nodes while this fault is on.
+   *
+   * Two steps with the same targets would normally undo each other, so the later one is skipped. But a fault inside a
+   * stretched catch-up must hit the very link that is slow, and a fault during a shutdown the very node that is stopping:
+   *
+   *   slow link   |----------------------------------|        terminate   |------------------|
+   *   cut               |------|      |------|                kill           |---------------|
+   *
+   * The later step then *overlays* the earlier one. The earlier step does not end before it. And since the end of a cut
+   * or a restart also removes a delay, a step that slows its targets is injected anew (`../executors/exact-sequence.ts`).
+   */
+  mayBeOverlaidBy?(fault: F, later: { readonly kind: string }): boolean;
+
+  // How it is drawn.
 
   /** Draws one fault, for presets and `--nemesis KIND`. A kind without this occurs only in plans that list it. */
   draw?(from: Draw): FieldsOf<F>;
@@ -125,6 +180,21 @@ export interface FaultDefinition<F extends { readonly kind: string } = { readonl
   readonly onlyByName?: true;
   /** The kind is confirmed quickly enough to flap, that is, to be turned on and off in quick succession. */
   readonly canFlap?: true;
+  /**
+   * Whether such a fault may take out so many members at once that the rest are no majority, whatever its target is.
+   * Default: the size of its target decides.
+   */
+  readonly takesMajority?: boolean;
+  /**
+   * Whether the fault is drawn for a whole group that has these tiers, and not only for each tier (`../draw/tiers.ts`).
+   * Default: true.
+   */
+  concernsWholeGroup?(fault: F, tiers: readonly GroupLayout[]): boolean;
+  /**
+   * Set if a platform such as Kubernetes, and not Minos, sets the pace of the fault. The value is a guess at the time
+   * that the platform takes beyond the step's `for_ms`, which may be 0 (`../draw/estimates.ts`).
+   */
+  readonly platformMs?: number;
 }
 
 /**

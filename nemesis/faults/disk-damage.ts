@@ -11,7 +11,7 @@ import type { Action } from "./actions.js";
 import type { Sample } from "./observe.js";
 import { planOnNodes } from "./planning.js";
 import { confirmNodes, seenAtNode, type Confirmation } from "./confirmation.js";
-import { defineKind } from "./definition.js";
+import { defineKind, subjects } from "./definition.js";
 import { isNewProcess, confirmStopped } from "./processes.js";
 
 /** The kinds of fault that harm a node's disk. */
@@ -27,6 +27,7 @@ export const diskDamageFaults = [
     confirmedOn: "the old process has exited, and the sector cannot be read",
     confirmedOff: "Minos has tried to start the node, and the node has refused",
     needs: ["latent-error"],
+    subject: subjects.disks,
     plan: planOnNodes((nodes) => damageDisks(nodes, "latent-error")),
   }),
   defineKind("wipe-disk", {
@@ -36,6 +37,7 @@ export const diskDamageFaults = [
     confirmedOff: "a new process runs on the empty disk, or has refused to start",
     needs: ["wipe-disk"],
     needsOfSystem: "either `wipedNodeMayRejoin` or `rejectsWipedNodes`",
+    subject: subjects.disks,
     plan: planOnNodes((nodes) => damageDisks(nodes, "wipe-disk")),
   }),
 ] as const;

@@ -9,7 +9,7 @@ import type { Action } from "./actions.js";
 import type { Sample } from "./observe.js";
 import { planOnNodes } from "./planning.js";
 import { confirmAll, confirmNodes, seenAtNode, type Confirmation } from "./confirmation.js";
-import { defineKind, singleNodeRoles } from "./definition.js";
+import { defineKind, singleNodeRoles, subjects } from "./definition.js";
 import { whole } from "./fields.js";
 import { onAnyDisk } from "./simulated-disks.js";
 
@@ -28,6 +28,7 @@ export const diskLimitFaults = [
       "wipe-disk": "a run with disk-full cannot wipe disks",
       "member-replace": "a run with disk-full cannot give a member an empty disk",
     },
+    subject: subjects.disks,
     plan: planOnNodes((nodes) => onAnyDisk(nodes, "disk-full", fillDisk(nodes))),
     draw: ({ target }) => ({ target: target(singleNodeRoles) }),
   }),
@@ -39,6 +40,7 @@ export const diskLimitFaults = [
     confirmedOff: "the test write is fast again",
     needs: ["disk-slow"],
     onlySlows: true,
+    subject: subjects.disks,
     plan: planOnNodes((nodes, { rate_kb_per_s }) => slowDisk(nodes, rate_kb_per_s * 1_000)),
     draw: ({ target, between }) => ({ target: target(singleNodeRoles), rate_kb_per_s: between(200, 30) }),
   }),

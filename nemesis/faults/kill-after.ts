@@ -13,7 +13,7 @@ import type { Action } from "./actions.js";
 import type { LoadChange } from "./client-control.js";
 import type { NodeControl } from "./node-control.js";
 import { planProcessFault } from "./planning.js";
-import { defineKind, listTargets } from "./definition.js";
+import { defineKind, listTargets, subjects } from "./definition.js";
 import { name } from "./fields.js";
 import { problemsOfAdminAction } from "./admin-action.js";
 import { endsWithRestart, confirmRecovered, confirmStopped } from "./processes.js";
@@ -41,6 +41,8 @@ export const killAfter = defineKind("kill-after", {
   phrase: (faults, { nodes }) =>
     `killed ${nodes} just after the admin action ${alternatives(faults.map((fault) => fault.operation))}`,
   strikesLater: true,
+  subject: subjects.maintenance,
+  endsWithoutLoad: () => true,
   plan({ operation }, nodes, view) {
     const group = view.groups.find(({ members }) => nodes.some((node) => members.includes(node)));
     const performer = view.leaders.get(group?.group ?? 0) ?? nodes[0];

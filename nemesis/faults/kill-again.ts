@@ -35,6 +35,8 @@ export const killAgain = defineKind("kill-again", {
   countsAs: () => ["kill-again", "kill"],
   needs: ["kill"],
   phrase: (_, { nodes }) => `killed ${nodes} several times in a row`,
+  worksWithoutLoad: true,
+  takesMajority: true,
   plan: planOnNodes((nodes, { times, up_ms: upMs }) => killRepeatedly(nodes, times, upMs)),
   draw: ({ members, between }) => ({
     target: { by: "name", nodes: members },

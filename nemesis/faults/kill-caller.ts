@@ -42,6 +42,7 @@ export const killCaller = defineKind("kill-caller", {
   phrase: (faults, { nodes, listed }) =>
     `killed ${nodes} just after the answer to ${listed(faults.flatMap(({ requests }) => requests ?? "a request"))}`,
   strikesLater: true,
+  endsWithoutLoad: () => true,
   plan: (fault, nodes, view, random) => planProcessFault(nodes, view, killAfterAnswer(nodes, fault, random)),
 });
 

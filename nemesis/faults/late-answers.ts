@@ -42,6 +42,8 @@ export const lateAnswers = defineKind("late-answers", {
   onlyByName: true,
   unseatsLeader: () => true,
   problems: ({ target }) => (target.by === "leader" ? [] : ['it needs the target { by: "leader" }']),
+  // The fault needs a leader that the other nodes of its tier can replace.
+  concernsWholeGroup: (_, tiers) => tiers.some(({ members }) => members.length >= 3),
   plan: (_, [leader], view) => {
     const group = view.groups.find((layout) => view.leaders.get(layout.group) === leader);
     if (leader === undefined || group === undefined || group.members.length < 3)

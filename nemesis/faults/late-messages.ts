@@ -47,6 +47,8 @@ export const lateMessages: FaultDefinition<Frozen<v.InferOutput<typeof schema>>>
     const lateBytes = links.reduce((sum, link) => sum + (link.late_bytes ?? 0), 0);
     return `held ${messages} on their old connections ${lasting} while new connections could pass (${plural(lateBytes, "byte")} arrived late)`;
   },
+  // No other fault touches the held messages, and it takes other faults on their links to overtake them.
+  mayBeOverlaidBy: (_, later) => later.kind !== "late-messages",
   plan(fault, view) {
     const links = customLinks(fault.links);
     return planLinkFault(links, view, deliverLate(links, fault.collect_ms));

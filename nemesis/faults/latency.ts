@@ -56,6 +56,7 @@ export const latency = defineKind("latency", {
     jitter_ms < latency_ms ? [] : [`jitter ${jitter_ms} ms is not less than latency ${latency_ms} ms`],
   title: ({ latency_ms, jitter_ms }) => `latency ${latency_ms} ± ${jitter_ms} ms`,
   phrase: describeDelay,
+  mayBeOverlaidBy: (_, later) => later.kind === "partition",
   plan: planOnLinks(linksAround, (links, { latency_ms, jitter_ms, sent_limit_bytes: limitBytes }, nodes) => {
     const shape = { latencyMs: latency_ms, jitterMs: jitter_ms };
     if (limitBytes === undefined) return delayLinks({ shape, links });
@@ -90,6 +91,8 @@ export const linkLatency: FaultDefinition<Frozen<v.InferOutput<typeof linkLatenc
   needs: ["shape-latency"],
   title: ({ latency_ms }) => `latency ${latency_ms} ms`,
   phrase: describeDelay,
+  worksWithoutLoad: true,
+  mayBeOverlaidBy: (_, later) => later.kind === "partition",
   plan(fault, view) {
     const links = customLinks(fault.links);
     const action = delayLinks({ links, shape: { latencyMs: fault.latency_ms, jitterMs: 0 } });

@@ -47,6 +47,8 @@ export const leftBehind = defineKind("left-behind", {
   problems: (_, limits) =>
     problemsUnlessThreeMembers(limits, "the other nodes must be able to write without the target"),
   phrase: (_, { nodes, lasting }) => `cut ${nodes} off ${lasting} while the others went on writing and were restarted`,
+  // The draws for each tier cover its single nodes.
+  concernsWholeGroup: ({ target }) => target.by === "leader",
   plan({ writes, stop = "kill" }, [node, ...more], view) {
     const group = view.groups.find(({ members }) => node !== undefined && members.includes(node));
     const members = group?.members ?? [];

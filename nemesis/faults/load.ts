@@ -29,45 +29,6 @@ export const minBytesPerS = 20;
 /** If the load has written no large value after this time, its workload is taken to have none. */
 const firstLargeValueWithinMs = 2_000;
 
-/** The kinds that take effect, and are confirmed, without any operation. */
-const kindsWithoutLoad: readonly string[] = [
-  "partition",
-  "link-latency",
-  "pause",
-  "pause-program",
-  "kill",
-  "kill-again",
-  "terminate",
-  "restart",
-  "operation",
-  "member-add",
-  "member-remove",
-  "member-replace",
-  "clock-jump",
-  "clock-drift",
-  "clock-strobe",
-  "clock-rate",
-];
-
-/** Whether a kind of fault waits for a write, for a call that a write causes, or for the traffic that it makes. */
-export const needsLoad = (kind: string): boolean => !kindsWithoutLoad.includes(kind);
-
-/** The kinds that need operations to take effect, but none to be seen to end. */
-const kindsEndingWithoutLoad: readonly string[] = [
-  "kill-caller",
-  "kill-after",
-  "crash-point",
-  "power-cut",
-  "outside-service",
-  "delete-pod",
-  "rolling-restart",
-  "cut-off",
-];
-
-/** Whether the end of a fault can be confirmed while the clients send nothing. */
-export const endsWithoutLoad = (fault: { readonly kind: string; readonly of?: unknown }): boolean =>
-  !needsLoad(fault.kind) || kindsEndingWithoutLoad.includes(fault.kind) || fault.of === "services";
-
 const noCounts: LoadChangeCounts = { affected: 0, unaffected: 0, open: 0, heldBack: 0 };
 
 /** What a confirmation sees of a change of the load. */

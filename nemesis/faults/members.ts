@@ -23,7 +23,7 @@ import {
   type NestedFault,
   type AmidFields,
 } from "./during-member-change.js";
-import { defineKind, singleNodeRoles, type Draw } from "./definition.js";
+import { defineKind, singleNodeRoles, type Draw, subjects } from "./definition.js";
 import { optional, whole } from "./fields.js";
 import { confirmNewProcess } from "./processes.js";
 import { alternatives } from "./phrase.js";
@@ -80,6 +80,7 @@ const lastingFields = {
 };
 
 const sharedByMemberFaults = {
+  subject: subjects.maintenance,
   onlyByName: true,
   needsOfSystem: "`membership`",
   tests: ["membership-changes"],
@@ -141,6 +142,7 @@ export const memberFaults = [
         ? problemsOfAmid(amid)
         : ['only a spare can be added: use the target { by: "spare" }'],
     phrase: (faults, { nodes }) => `added ${nodes} to its group${describeNestedFault(faults)}`,
+    worksWithoutLoad: true,
     plan: (fault, ...rest) => planMembers({ ...fault, how: "add" }, ...rest),
     draw: ({ target }) => ({ target: target(["spare"]) }),
   }),
@@ -153,6 +155,7 @@ export const memberFaults = [
     ...withNestedFault("member-remove", "change-members"),
     problems: problemsOfRemoval,
     phrase: (faults, { nodes }) => `removed ${nodes} from its group${describeNestedFault(faults)}`,
+    worksWithoutLoad: true,
     plan: (fault, ...rest) => planMembers({ ...fault, how: "remove" }, ...rest),
   }),
   defineKind("member-replace", {
@@ -166,6 +169,7 @@ export const memberFaults = [
     problems: problemsOfRemoval,
     phrase: (faults, { nodes }) =>
       `removed and killed ${nodes} in order to add it again with an empty disk${describeNestedFault(faults)}`,
+    worksWithoutLoad: true,
     plan: (fault, ...rest) => planMembers({ ...fault, how: "replace" }, ...rest),
   }),
   defineKind("member-shrink", {

@@ -14,12 +14,13 @@ import type { JsonValue } from "../../history/index.js";
 import type { Action } from "./actions.js";
 import { confirmGathered, confirmNodes, seenAtNode } from "./confirmation.js";
 import { point } from "./crash-point.js";
-import { defineKind, singleNodeRoles } from "./definition.js";
+import { defineKind, singleNodeRoles, subjects } from "./definition.js";
 import { optional, whole } from "./fields.js";
 import type { NodeControl } from "./node-control.js";
 import { planOnNodes } from "./planning.js";
 import { onAnyDisk } from "./simulated-disks.js";
 import { alternatives, fileCallOf } from "./phrase.js";
+import { haltsOfNodes } from "./processes.js";
 
 /** The longest wait for a program to be seen paused, or resumed. */
 const signalTimeoutMs = 2_000;
@@ -39,6 +40,7 @@ export const partialPauseFaults = [
     needs: ["pause-program"],
     onlyByName: true,
     phrase: (_, { nodes, lasting }) => `paused one program of ${nodes} ${lasting}`,
+    worksWithoutLoad: true,
     plan: planOnNodes((nodes, { program = 0 }) => pauseProgram(nodes, program)),
     draw: ({ target, members, random }) => ({
       // A group of one has no follower, so the slice leaves it only the role "leader".
@@ -68,6 +70,10 @@ export const partialPauseFaults = [
       const latency = alternatives(faults.map((fault) => fault.latency_ms));
       return latency === "" ? `held ${calls} ${lasting}` : `slowed ${calls} by ${latency} ms ${lasting}`;
     },
+    subject: subjects.disks,
+    // Without `latency_ms` the disk hangs, and an orderly stop would then hang too.
+    mayBeOverlaidBy: (fault, later) =>
+      "latency_ms" in fault && [...haltsOfNodes, "terminate", "pause-program"].includes(later.kind),
     plan: planOnNodes((nodes, spec) =>
       onAnyDisk(nodes, "slow-call", holdCalls(nodes, spec.point ?? allSyncs, spec.latency_ms)),
     ),
@@ -136,7 +142,7 @@ function holdCalls(nodes: readonly NodeName[], pattern: Point, latencyMs: number
   }
 
   return {
-    // An order ends with its process, so a sequence calls this again after a restart (`overlay.ts`).
+    // An order ends with its process, so a sequence calls this again after a restart (`mayBeOverlaidBy`).
     async begin(cluster, control) {
       const interceptors = partOf(cluster, "interceptors");
       stopListening();

@@ -112,6 +112,8 @@ export const partition: FaultDefinition<Partition> = {
   title: ({ shape, mode }) => `partition ${shape}, ${mode}`,
   phrase: (faults, { messages, lasting }) =>
     `${faults.every(({ mode }) => mode === "stall") ? "held back" : "blocked"} ${messages} ${lasting}`,
+  worksWithoutLoad: true,
+  outage: "cut",
   plan: (fault, view, random) =>
     fault.shape === "custom" ? planCut(customLinks(fault.links), fault.mode, view) : planShaped(fault, view, random),
   canFlap: true,

@@ -12,7 +12,7 @@ import { partOf, unsyncedFates, type CutResult, type NodeName, type PowerCut } f
 import type { Action } from "./actions.js";
 import { planProcessFault } from "./planning.js";
 import { confirmAll, confirmGathered, confirmNodes, seenAtNode } from "./confirmation.js";
-import { defineKind, listTargets } from "./definition.js";
+import { defineKind, listTargets, subjects } from "./definition.js";
 import { flag, oneOf, optional, whole } from "./fields.js";
 import { endsWithRestart, confirmRestarted, confirmStopped } from "./processes.js";
 import { killAll, startUpToDateLast, peersOf, type Peers, phraseWithPeers } from "./peers.js";
@@ -60,6 +60,8 @@ export const powerCut = defineKind("power-cut", {
     return phraseWithPeers(faults, parts, (victims) => `cut the power of ${victims}${afterFlush}`);
   },
   strikesLater: true,
+  subject: subjects.disks,
+  endsWithoutLoad: () => true,
   plan(fault, targeted, view, random) {
     const { behind_ms: behindMs = 0, hang_ms: hangMs = 0, flush = false } = fault;
     const peers = peersOf(behindMs === 0 ? [] : targeted, view, random);
@@ -89,6 +91,7 @@ export const unsyncedNames = defineKind("unsynced-names", {
   tests: ["unsynced-names"],
   needs: ["power-cut"],
   excludes,
+  subject: subjects.disks,
   plan({ watch_ms: watchNamesMs = defaultWatchMs }, targeted, view, random) {
     const noPeers = peersOf([], view, random);
     return planProcessFault(targeted, view, cutPower(targeted, noPeers, 0, { hangMs: 0, flush: false, watchNamesMs }));

@@ -21,6 +21,9 @@ import type { NodeEvidence } from "../../history/index.js";
 const stopModes = ["kill", "terminate"] as const;
 type StopMode = (typeof stopModes)[number];
 
+/** The kinds that work on a node whose disk is slow or that is shutting down. They do not need its interceptor. */
+export const haltsOfNodes: readonly string[] = ["kill", "power-cut", "pause"];
+
 /** Shared by faults that end with a restart. */
 export const endsWithRestart = {
   confirmedOff: "a new process runs, and the node reports that it is ready",
@@ -47,6 +50,7 @@ export const processFaults = [
     description: "Kills the target with SIGKILL. When the fault ends, the node starts again on the same disk.",
     needs: ["kill"],
     phrase: (_, { nodes, lasting }) => `took ${nodes} down with SIGKILL ${lasting}`,
+    worksWithoutLoad: true,
     plan: planOnNodes((nodes) => stop(nodes, "kill")),
   }),
   defineKind("terminate", {
@@ -56,6 +60,9 @@ export const processFaults = [
       "Stops the target in an orderly way, with the system's own stop signal. When the fault ends, the node starts again on the same disk.",
     needs: ["terminate"],
     phrase: (_, { nodes, lasting }) => `shut ${nodes} down ${lasting}`,
+    worksWithoutLoad: true,
+    sendsStopSignal: () => true,
+    mayBeOverlaidBy: (_, later) => haltsOfNodes.includes(later.kind),
     plan: planOnNodes((nodes) => stop(nodes, "terminate")),
   }),
   defineKind("restart", {
@@ -67,6 +74,8 @@ export const processFaults = [
     needs: ["kill", "terminate"],
     needsOf: ({ how }) => [how],
     phrase: (_, { nodes }) => `restarted ${nodes}`,
+    worksWithoutLoad: true,
+    sendsStopSignal: ({ how }) => how === "terminate",
     plan: planOnNodes((nodes, { how }) => ({
       begin: (_, control) => Promise.all(nodes.map((node) => control.restart(node, how))),
       end: (_, control) => Promise.all(nodes.map((node) => control.startIfDown(node))),
@@ -86,6 +95,8 @@ export const processFaults = [
     tests: ["paused-leaders"],
     needs: ["pause"],
     phrase: (_, { nodes, lasting }) => `paused ${nodes} ${lasting}`,
+    worksWithoutLoad: true,
+    outage: "pause",
     plan: planOnNodes((nodes) => ({
       begin: (cluster) => Promise.all(nodes.map((node) => cluster.processes.pause(node))),
       end: (cluster) => Promise.all(nodes.map((node) => cluster.processes.resume(node))),
@@ -99,7 +110,7 @@ export const processFaults = [
 export const stop = (nodes: readonly NodeName[], stopMode: StopMode): Action => ({
   begin: (_, control) => Promise.all(nodes.map((node) => control.stop(node, stopMode))),
   beginsSlowly: stopMode === "terminate",
-  // A kill during the shutdown (`overlay.ts`) has started the node already.
+  // A kill during the shutdown (`mayBeOverlaidBy`) has started the node already.
   end: (cluster, control) =>
     Promise.all(nodes.map((node) => (stopMode === "kill" ? cluster.processes.start(node) : control.startIfDown(node)))),
   startsNodes: true,

@@ -5,7 +5,7 @@
 // and take the simulated one from here. The simulated disk itself tells whether it has the fault.
 import { hasSimulatedDisks, partOf, type DiskFault, type Disks, type NodeName } from "../../cluster/index.js";
 import type { Action } from "./actions.js";
-import { defineKind } from "./definition.js";
+import { defineKind, subjects } from "./definition.js";
 import { planOnNodes } from "./planning.js";
 import { confirmNodes, seenAtNode } from "./confirmation.js";
 
@@ -15,6 +15,7 @@ export const failFsync = defineKind("fail-fsync", {
   confirmedOn: "the simulated disk has the fault",
   confirmedOff: "the disk no longer has the fault, and the node runs",
   needs: ["simulated-disk"],
+  subject: subjects.disks,
   plan: planOnNodes((nodes) => setFault(nodes, "fail-fsync")),
 });
 

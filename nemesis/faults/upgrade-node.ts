@@ -10,7 +10,7 @@ import { partOf, type NodeName, type Versions } from "../../cluster/index.js";
 import type { Action } from "./actions.js";
 import { planOnNodes } from "./planning.js";
 import { notYet, confirmGathered, type Observation, type Confirmation } from "./confirmation.js";
-import { defineKind } from "./definition.js";
+import { defineKind, subjects } from "./definition.js";
 import { name } from "./fields.js";
 import { confirmRecovered, confirmStopped } from "./processes.js";
 
@@ -29,6 +29,7 @@ export const upgradeNode = defineKind("upgrade-node", {
   needsOfSystem: "`upgradeTo` and `runningVersion`",
   problems: ({ to }, { upgradeTo = [] }) =>
     upgradeTo.includes(to) ? [] : [`${to} is not among the steps of --upgrade-to (${upgradeTo.join(", ") || "none"})`],
+  subject: subjects.maintenance,
   plan: planOnNodes((nodes, { to }) => replaceVersion(nodes, to)),
 });
 

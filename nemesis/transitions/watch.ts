@@ -11,7 +11,7 @@
 // only while a node that is back may still be catching up.
 import type { Links, NodeName, StatusSample, System } from "../../cluster/index.js";
 import type { FaultEvent, HistoryEvent, TimeNs, Transition } from "../../history/index.js";
-import { faultOfKind } from "../faults/index.js";
+import { builtInKinds, faultOf } from "../faults/index.js";
 import { CatchUps } from "./catch-ups.js";
 import { Elections } from "./elections.js";
 import { Sightings, type Layout, type Sighting } from "./sightings.js";
@@ -148,13 +148,13 @@ export class TransitionWatch {
     const { kind, stage, fault, time } = event;
     const { nodes } = this.options;
     const targetNodes = nodes.filter((node) => event.targets.includes(node));
+    const definition = builtInKinds.get(kind);
 
-    const sendsStopSignal = kind === "terminate" || faultOfKind(event, "restart")?.how === "terminate";
-    if (sendsStopSignal && stage === "requested")
+    if (stage === "requested" && definition?.sendsStopSignal?.(faultOf(event)) === true)
       for (const node of targetNodes) this.#processes.seeStopSignal(node, time);
 
-    // These kinds take a node out without ending its process.
-    if (kind !== "pause" && kind !== "partition" && kind !== "isolate-machine") return;
+    const outage = definition?.outage;
+    if (outage === undefined) return;
     const lostBy = (node: NodeName): readonly NodeName[] =>
       targetNodes.includes(node) ? nodes : nodes.filter((from) => event.targets.includes(`${from}>${node}`));
     const absentNodes = nodes.filter((node) => lostBy(node).length > 0);
@@ -168,7 +168,7 @@ export class TransitionWatch {
       const missedWrites = this.#writesSince(this.#outages.get(fault));
       this.#outages.delete(fault);
       for (const node of absentNodes.filter((absent) => !this.#exited.has(absent)))
-        this.#catchUps.seeReturn(node, { from: lostBy(node), missedWrites, wasPaused: kind === "pause" }, time);
+        this.#catchUps.seeReturn(node, { from: lostBy(node), missedWrites, wasPaused: outage === "pause" }, time);
       // The heal comes next, and releases the bytes that were held back. So the links are read at once.
       void this.#readLinks();
     }

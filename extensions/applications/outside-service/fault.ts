@@ -69,6 +69,7 @@ export const outsideServiceFault = defineKind("outside-service", {
     target.by === "all" ? [] : ['all nodes share the service, so give it the target { by: "all" }'],
   // The fault claims no node, so it keeps no other fault from one.
   phrase: (faults, { lasting }) => `${alternatives(faults.map(({ how }) => troublePhrases[how]))} ${lasting}`,
+  endsWithoutLoad: () => true,
   plan: ({ how }) => ({ type: "planned", targets: [], action: { ...disturbCalls(how), nodes: [] } }),
   draw: ({ random }) => ({ target: { by: "all" as const }, how: random.pick(serviceTroubles) }),
 });

@@ -55,3 +55,6 @@ export const confirmByProbe = (probe: () => Promise<Observation>): Confirmation 
 /** Ends the wait for a fault that has turned out to change nothing. */
 export const withoutEffect = (noEffect: NoEffect): Confirmation =>
   confirmGathered(() => ({ ...notYet({ no_effect: noEffect }), isFinal: true }));
+
+/** Shared by all kinds of this folder. Kubernetes sets their pace, and the docs list them together. */
+export const sharedByPodFaults = { subject: "Kubernetes", onlyByName: true, platformMs: 0 } as const;

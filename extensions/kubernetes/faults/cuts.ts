@@ -22,7 +22,7 @@ import { oneOf } from "../../../nemesis/faults/fields.js";
 import type { NodeControl } from "../../../nemesis/faults/node-control.js";
 import { planProcessFault, whyDisksMustBeSpared, type PlannedFault } from "../../../nemesis/faults/planning.js";
 import type { ClusterView } from "../../../nemesis/faults/view.js";
-import { confirmByProbe, confirmPodsReady, podPollMs, podsIn, withoutEffect } from "./common.js";
+import { confirmByProbe, confirmPodsReady, podPollMs, podsIn, withoutEffect, sharedByPodFaults } from "./common.js";
 
 const serviceNames: Readonly<Record<PlatformService, string>> = { "api-server": "the API server", dns: "DNS" };
 
@@ -36,9 +36,12 @@ export const cutOff = defineKind("cut-off", {
   begins: ({ from }, targets) => `Cut off from ${serviceNames[from]}: ${listTargets(targets)}`,
   tests: ["lost-api-server", "lost-dns"],
   needs: ["cut-off-pods"],
-  onlyByName: true,
+  ...sharedByPodFaults,
   phrase: (faults, { nodes, lasting, listed }) =>
     `cut ${nodes} off from ${listed(faults.map(({ from }) => serviceNames[from]))} ${lasting}`,
+  endsWithoutLoad: () => true,
+  // The cut outlasts its node's process and pod, so only the same cut could undo it.
+  mayBeOverlaidBy: ({ from }, later) => !("from" in later) || later.from !== from,
   plan: ({ from }, nodes, view) => planProcessFault(nodes, view, cutPods(podsIn(view), nodes, from)),
   draw: ({ target, random }) => ({ target: target(singleNodeRoles), from: random.pick(platformServices) }),
 });
@@ -53,8 +56,9 @@ export const isolateMachine = defineKind("isolate-machine", {
   ends: (_, targets) => `The machine of ${listTargets(targets)} is connected again`,
   tests: ["lost-machines"],
   needs: ["cut-off-machines"],
-  onlyByName: true,
+  ...sharedByPodFaults,
   phrase: (_, { nodes, lasting }) => `cut the machine of ${nodes} off from the rest of the cluster ${lasting}`,
+  outage: "cut",
   plan: (_, targets, view) => planIsolation(targets, view),
   draw: ({ target }) => ({ target: target(singleNodeRoles) }),
 });

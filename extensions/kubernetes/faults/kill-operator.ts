@@ -8,7 +8,7 @@ import type { Action } from "../../../nemesis/faults/actions.js";
 import { defineKind } from "../../../nemesis/faults/definition.js";
 import { statusesOf } from "../../../nemesis/faults/observe.js";
 import { agreedLeader } from "../../../nemesis/faults/view.js";
-import { confirmByProbe, podPollMs, podsIn, reactionMs } from "./common.js";
+import { confirmByProbe, podPollMs, podsIn, reactionMs, sharedByPodFaults } from "./common.js";
 
 /** A kubelet waits up to this long before it restarts a container that has ended several times. */
 const maxBackOffMs = 300_000;
@@ -22,7 +22,7 @@ export const killOperator = defineKind("kill-operator", {
   ends: () => "Waiting for the operator",
   tests: ["killed-operators"],
   needs: ["kill-operator"],
-  onlyByName: true,
+  ...sharedByPodFaults,
   problems: ({ target }) =>
     target.by === "all" ? [] : ['all nodes share the operator, so give it the target { by: "all" }'],
   // The fault claims no node, so it keeps no other fault from one.
@@ -30,6 +30,7 @@ export const killOperator = defineKind("kill-operator", {
     const isDuringFailover = record?.evidence.some(({ evidence }) => evidence.during_failover === true) === true;
     return `killed the operator${isDuringFailover ? " while no leader served" : ""}`;
   },
+  takesMajority: false,
   plan: (_fault, _nodes, view) => ({
     type: "planned",
     targets: [],

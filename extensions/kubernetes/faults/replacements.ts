@@ -21,7 +21,15 @@ import { oneOf } from "../../../nemesis/faults/fields.js";
 import type { Sample } from "../../../nemesis/faults/observe.js";
 import { planProcessFault } from "../../../nemesis/faults/planning.js";
 import { isNewProcess } from "../../../nemesis/faults/processes.js";
-import { confirmPodsReady, graceMsOf, podPollMs, podsIn, reactionMs, withoutEffect } from "./common.js";
+import {
+  confirmPodsReady,
+  graceMsOf,
+  podPollMs,
+  podsIn,
+  reactionMs,
+  withoutEffect,
+  sharedByPodFaults,
+} from "./common.js";
 import { alternatives } from "../../../nemesis/faults/phrase.js";
 
 const removals = ["delete", "evict", "force"] as const satisfies readonly PodRemoval[];
@@ -29,7 +37,8 @@ const removals = ["delete", "evict", "force"] as const satisfies readonly PodRem
 const sharedByReplacements = {
   ends: (_: unknown, targets: readonly string[]) => `Waiting for the new pods of ${listTargets(targets)}`,
   needs: ["replace-pods"],
-  onlyByName: true,
+  ...sharedByPodFaults,
+  endsWithoutLoad: () => true,
 } as const;
 
 /** What the story says that Minos did to a pod, by the field `how`. */
@@ -46,6 +55,7 @@ export const deletePod = defineKind("delete-pod", {
   title: ({ how }) => (how === "force" ? "delete pod by force" : `${how} pod`),
   tests: ["replaced-pods"],
   phrase: (faults, { nodes }) => `${alternatives(faults.map(({ how }) => removalPhrases[how]))} the pod of ${nodes}`,
+  platformMs: 15_000,
   plan: ({ how }, nodes, view) => planProcessFault(nodes, view, removePods(podsIn(view), nodes, how)),
   // Kubernetes promises at most one pod for each member of a StatefulSet, and `force` breaks that promise.
   draw: ({ target, random }) => ({ target: target(), how: random.pick(["delete", "evict"] as const) }),
@@ -60,6 +70,8 @@ export const rollingRestart = defineKind("rolling-restart", {
   title: () => "rolling restart",
   tests: ["rolling-restarts", "replaced-pods"],
   phrase: (_, { nodes }) => `began a rolling restart of ${nodes}`,
+  // The guess is for three pods.
+  platformMs: 45_000,
   plan(_, targets, view) {
     const pods = podsIn(view);
     const replicas = view.nodes.filter((node) => targets.some((target) => pods.replicasOf(target).includes(node)));

@@ -55,20 +55,20 @@ export const isAllowed = (step: Step, limits: ScheduleLimits, group: GroupLayout
 /** Whether the system promises to survive the fault in this group or tier. */
 export function isPromised(fault: Fault, limits: ScheduleLimits, group: GroupLayout): boolean {
   const { system, kinds } = limits;
-  const { layer } = definitionOf(fault, kinds);
+  const { layer, takesMajority } = definitionOf(fault, kinds);
   if (layer === "clients") return true;
   if (layer === "clocks") return toleratedKinds(system.clockTolerance).includes(fault.kind);
 
   if (cannotLoseMember(limits, group)) return false;
   if (needsOf(fault, kinds).includes("power-cut") && system.claimsDurability !== true) return false;
 
-  return system.needsSurvivor !== true || !takesMajority(fault, group);
+  return system.needsSurvivor !== true || !(takesMajority ?? targetsMajority(fault, group));
 }
 
 /** Whether the fault may take out so many members at once that the rest are no majority. */
-function takesMajority(fault: Fault, { members }: GroupLayout): boolean {
-  if (fault.kind === "kill-again" || "behind_ms" in fault) return true;
-  if (!("target" in fault) || fault.kind === "kill-operator") return false;
+function targetsMajority(fault: Fault, { members }: GroupLayout): boolean {
+  if ("behind_ms" in fault) return true;
+  if (!("target" in fault)) return false;
 
   const { target } = fault;
   const minoritySize = members.length - majoritySize(members.length);
