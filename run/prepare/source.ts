@@ -8,7 +8,7 @@
 // `maelstrom/`.
 import type { Checker } from "../../checker/index.js";
 import type { Command } from "commander";
-import type { CommandHost, FileModel, SystemWithParts } from "./extension.js";
+import type { CommandHost, FileModel, SystemWithParts } from "./parts.js";
 import type { Plan } from "./plan.js";
 import type { SetupAdvice } from "./setup-advice.js";
 
