@@ -180,7 +180,7 @@ export function madeUpRun(wanted: number): StreamedReport {
       limitations: [],
       counts: { operations: 0, ok: 0, fail: 0, info: 0 },
     },
-    faultKinds: builtInKinds,
+    faultKinds: builtInKinds(),
     rerun: "npm run bench -- report",
   };
 }

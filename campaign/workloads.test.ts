@@ -5,11 +5,11 @@ import { describe, expect, test } from "vitest";
 import { runWorkload } from "./testing/workload-runs.js";
 import { store } from "../library/index.js";
 import { cases } from "../test/testing/cases.js";
-import { workloads } from "../workloads/index.js";
+import { allWorkloads } from "../workloads/index.js";
 
 // The store lacks the functions of some workloads, such as those of a queue.
 const system = await store();
-const names = [...workloads.values()]
+const names = [...allWorkloads().values()]
   .filter(({ functions }) => functions.every((name) => system.functions.includes(name)))
   .map(({ name }) => name);
 

@@ -1,8 +1,8 @@
 // The table of all commands. The code of a command is imported only when that command runs, which keeps the start of
 // `minos` fast. main.ts uses this file for every command but `check`, which has only-check.ts.
-import { extensions } from "../plan/index.js";
+import "../extensions/install.js";
 import { withHandOver } from "./beside/hand-over.js";
-import type { Commands, Register } from "./cli.js";
+import { commandsOfExtensions, type Commands, type Register } from "./cli.js";
 
 export { performInProcess } from "./process.js";
 
@@ -27,13 +27,7 @@ const loaders: Readonly<Record<string, () => Promise<Register>>> = {
   serve: async () => (await import("./commands/serve.js")).registerServe,
   doctor: async () => (await import("./commands/doctor.js")).registerDoctor,
   clean: async () => (await import("./commands/clean.js")).registerClean,
-  // An extension is a kind of test with a command of its own, such as `minos maelstrom` (plan/extensions.ts).
-  ...Object.fromEntries(
-    extensions.map((extension) => [
-      extension.command,
-      async () => (await import("./commands/run.js")).commandOfExtension(extension),
-    ]),
-  ),
+  ...Object.fromEntries(commandsOfExtensions().map(({ name, load }) => [name, load])),
 };
 
 /** Loads the command that is named `only`, or none if there is no such command. Without a name, it loads all. */

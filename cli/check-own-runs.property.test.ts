@@ -15,7 +15,7 @@ import {
 } from "../library/index.js";
 import { canaryNames, withCanary, whyNotApplicable } from "../extensions/canaries/index.js";
 import { isNightly } from "../test/testing/cases.js";
-import { workloads } from "../workloads/index.js";
+import { allWorkloads } from "../workloads/index.js";
 import { workloadMutants } from "../workloads/testing/mutants.js";
 import { folderWith } from "./testing/perform.js";
 
@@ -141,7 +141,7 @@ test("an interrupted run is unknown", async () => {
 });
 
 // The store lacks the functions of some workloads, such as those of a queue.
-const names = [...workloads.values()]
+const names = [...allWorkloads().values()]
   .filter(({ functions }) => functions.every((name) => system.functions.includes(name)))
   .map(({ name }) => name);
 const args = ["--on", "simulation", "--seed", "3", "--json"];
@@ -161,10 +161,9 @@ if (isNightly)
     const size = ["--workload", name, "--time-limit", "8s"];
     test("under faults", () => expectSameOfCommand({}, ...size));
 
-    test.for(canaryNames.filter((canary) => whyNotApplicable(canary, workloads.get(name)?.functions ?? []) === null))(
-      "with the canary %s",
-      (canary) => expectSameOfCommand({}, ...size, "--canary", canary),
-    );
+    test.for(
+      canaryNames.filter((canary) => whyNotApplicable(canary, allWorkloads().get(name)?.functions ?? []) === null),
+    )("with the canary %s", (canary) => expectSameOfCommand({}, ...size, "--canary", canary));
 
     for (const { workload, file, find, replace } of workloadMutants)
       if (workload === name)

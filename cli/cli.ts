@@ -4,14 +4,15 @@
 // prints through the `Terminal` of its `Session`, and sets the exit code there. Any error that it throws is printed
 // here and becomes one of the documented exit codes. process.ts handles what belongs to the process, such as signals.
 import { Command, CommanderError } from "commander";
-import { packageInfo, unknownName } from "../common/index.js";
+import { installedExtensions, packageInfo, unknownName } from "../common/index.js";
 import { contextVariable } from "../extensions/kubernetes/index.js";
 import { exitCodes, moduleErrorOf, type ExitCode } from "../run/index.js";
 import { addExamples } from "./examples.js";
 import { printError } from "./print-error.js";
 import { addShortHelp } from "./short-help.js";
 import { createTerminal, jsonHelp, type CommandTerminal } from "./terminal.js";
-import { assertNotRetired, extensions } from "../plan/index.js";
+import { assertNotRetired } from "../plan/index.js";
+import type { CliExtension } from "./extension.js";
 
 /** The terminal of a command, and its exit code. The code stays 0 unless the command sets it. */
 export interface Session {
@@ -112,8 +113,10 @@ export function programOf(commands: Commands, session: Session): Command {
     .addHelpText("after", footer);
 
   for (const [task, summaries] of Object.entries(summariesByTask)) {
-    program.commandsGroup(task);
-    for (const [name, summary] of Object.entries(summaries)) {
+    program.commandsGroup(`${task}:`);
+    const added = commandsOfExtensions().filter((command) => command.task === task);
+    const rows = [...Object.entries(summaries), ...added.map(({ name, summary }) => [name, summary] as const)];
+    for (const [name, summary] of rows) {
       const command = program.command(name).summary(summary);
       commands.get(name)?.(command, session);
     }
@@ -153,19 +156,18 @@ export const withSubcommands = (command: Command): readonly Command[] => [
  * The headings and summaries of `minos --help`, in order. The summaries are here and not in the files of the commands,
  * so that printing the help loads none of those files.
  */
-const summariesByTask: Readonly<Record<string, Readonly<Record<string, string>>>> = {
-  "Find a bug:": {
+const summariesByTask = {
+  "Find a bug": {
     run: "test a system under faults, and check what its clients saw",
     check: "check a history that Minos, Jepsen or another tool recorded",
-    ...Object.fromEntries(extensions.map(({ command, summary }) => [command, summary])),
     hunt: "search for bugs in many short runs with varied faults",
   },
-  "Set up your system:": {
+  "Set up your system": {
     systems: "list or install the built-in systems, such as etcd",
     init: "write the files for a first test",
     "check-system": "find mistakes in your client, compose file or system module",
   },
-  "Understand a failure:": {
+  "Understand a failure": {
     report: "write the report of a run, as a page or a picture",
     logs: "print the logs of all nodes in order of time",
     trace: "print the messages between simulated or Maelstrom nodes",
@@ -173,7 +175,7 @@ const summariesByTask: Readonly<Record<string, Readonly<Record<string, string>>>
     shrink: "reduce a failed run to the few faults that it needs",
     bisect: "find the commit that introduced a failure",
   },
-  "Run many tests:": {
+  "Run many tests": {
     campaign: "run many seeds, workloads and faults, with one summary",
     ci: "keep failed runs as regression tests, and run them",
     jobs: "spread a campaign or a hunt over many machines",
@@ -181,8 +183,13 @@ const summariesByTask: Readonly<Record<string, Readonly<Record<string, string>>>
     triage: "group the stored violations by their probable cause",
     serve: "browse the stored runs",
   },
-  "Look after this machine:": {
+  "Look after this machine": {
     doctor: "say what works here, and what is missing",
     clean: "clean up after killed runs, or remove old results",
   },
 };
+
+/** A heading of `minos --help`. */
+export type Task = keyof typeof summariesByTask;
+
+export const commandsOfExtensions = () => installedExtensions<CliExtension>().flatMap(({ commands = [] }) => commands);

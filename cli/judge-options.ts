@@ -40,8 +40,8 @@ const failedCasMeanings = ["mismatch", "unknown-reason"] as const;
 const beyondLimit = "If the checker needs more, the verdict is unknown.";
 
 function parseModel(name: string): string {
-  if (modelChoices.includes(name) || isModule(name)) return name;
-  throw new InvalidArgumentError(`Allowed choices are ${modelChoices.join(", ")}, or a path such as ./model.mjs.`);
+  if (modelChoices().includes(name) || isModule(name)) return name;
+  throw new InvalidArgumentError(`Allowed choices are ${modelChoices().join(", ")}, or a path such as ./model.mjs.`);
 }
 
 function parseConsistency(name: string): string {
@@ -62,7 +62,7 @@ export function withJudgeOptions(command: Command): Command {
         "--model <name>",
         "The model that says how a correct object behaves, such as a register or a queue. You can also name a workload, or give the path of your own model, such as ./model.mjs. (default: what the file says)",
       )
-        .choices(modelChoices)
+        .choices(modelChoices())
         .argParser(parseModel),
     )
     .addOption(
@@ -203,9 +203,9 @@ export async function judgeSettings(options: JudgeOptions): Promise<JudgeSetting
 /** Throws UsageError if `--function` names a function that no built-in model has. */
 function requireBuiltInFunctions(functions: NonNullable<Asked["functions"]>): void {
   for (const [name, meaning] of Object.entries(functions)) {
-    if (knownFunction(meaning) !== null || [...modelFunctions, ignoredFunction].includes(meaning)) continue;
+    if (knownFunction(meaning) !== null || [...modelFunctions(), ignoredFunction].includes(meaning)) continue;
 
-    const advice = `write it like 2=delete, with ${ignoredFunction} or one of ${modelFunctions.join(", ")}`;
+    const advice = `write it like 2=delete, with ${ignoredFunction} or one of ${modelFunctions().join(", ")}`;
     throw new UsageError(`--function ${name}=${meaning}: no model has this function`, advice);
   }
 }

@@ -5,6 +5,7 @@ export * from "./deferred.js";
 export * from "./duration.js";
 export * from "./env-file.js";
 export * from "./in-image.js";
+export * from "./installed-extensions.js";
 export * from "./is-within.js";
 export * from "./limit.js";
 export * from "./message-of.js";

@@ -1,4 +1,5 @@
 // The main entry, `minos-suite`: what a user needs to write a test in code. docs/api.md lists each value.
+import "../extensions/install.js";
 export { defineCampaign } from "../campaign/index.js";
 export { prepare, run, type Load, type Run, type RunOptions, type Test } from "../run/index.js";
 export { all, atLeastOnceQueue, defineModel, isolation, linearizable } from "../checker/index.js";

@@ -53,3 +53,4 @@ export * from "./executors/numbering.js";
 export { presetNames } from "./presets.js";
 export { needsLoad } from "./faults/needs-load.js";
 export { maxNamedRequests } from "./faults/service-connections.js";
+export type { NemesisExtension } from "./extension.js";

@@ -211,7 +211,7 @@ test("a loop of faults with fixed times needs the time between its passes", () =
 describe("a list of trials", () => {
   const step = { kind: "kill", target: { by: "all" }, for_ms: 100 };
   const trialOf = (...steps: readonly object[]) => ({ family: "a", sequences: [{ steps }] });
-  const parse = (list: readonly object[]) => parseTrials(list as never, builtInKinds);
+  const parse = (list: readonly object[]) => parseTrials(list as never, builtInKinds());
 
   test("is read with all its fields", () => {
     const steps = [step, { ...step, series: "s", start_ms: 5, when: "election", wait_ms: 6, until: "last-step" }];

@@ -109,10 +109,10 @@ function faultParser<Times extends v.ObjectEntries>(times: Times) {
 
   return (value: unknown, kinds: FaultKinds | null, where: string): Fault & Parsed<Times> => {
     const { kind } = read(withKind, value, where);
-    const mayBeLoadedLater = kinds === null && !builtInKinds.has(kind);
+    const mayBeLoadedLater = kinds === null && !builtInKinds().has(kind);
     if (mayBeLoadedLater && v.safeParse(ofUnknownKind, value).success) return value as Fault & Parsed<Times>;
 
-    const definition = definitionOf({ kind }, kinds ?? builtInKinds, `${where}.kind: `);
+    const definition = definitionOf({ kind }, kinds ?? builtInKinds(), `${where}.kind: `);
     const schema = schemas.get(definition) ?? withTimes(definition.schema, times);
     schemas.set(definition, schema);
     // The compiler cannot infer the output of a schema with generic entries.

@@ -48,7 +48,7 @@ describe("a drawn schedule", () => {
 
   test("deposes a leader even if slow elections leave room for only two trials", () => {
     const slow = { ...limitsOf(3, 3, 50_000), electionTimeoutMs: 5_000 };
-    expect(seeds.filter((seed) => !draw(seed, slow).some((fault) => unseatsLeader(fault, builtInKinds)))).toEqual([]);
+    expect(seeds.filter((seed) => !draw(seed, slow).some((fault) => unseatsLeader(fault, builtInKinds())))).toEqual([]);
   });
 
   test.each(presetNames)("of preset %s passes the check", (preset) => {
@@ -269,7 +269,7 @@ describe("a drawn schedule", () => {
     const groups = defaults.groups.map((layout) => (layout.group === 0 ? { ...layout, spares } : layout));
     const limits = { ...defaults, groups, callingLinks: [{ from: nodeName("n2"), to: nodeName("n1") }] };
     const inPlansOnly = ["latent-error", "wipe-disk", "fail-fsync", "upgrade-node"];
-    for (const kind of builtInKinds.keys()) {
+    for (const kind of builtInKinds().keys()) {
       // Only an election has candidates that could be paused.
       const fitting = kind === "client-pause" ? { ...limits, leaseMs: 1_000 } : limits;
       const ask = () => drawn({ ...fitting, seed: 3, nemesis: kind });
@@ -290,7 +290,7 @@ describe("a drawn schedule", () => {
   test("is read back from JSON as it was", () => {
     for (const seed of seeds.slice(0, 50)) {
       const trials = trialsOf(seed);
-      expect(parseTrials(JSON.parse(JSON.stringify(trials)), builtInKinds)).toEqual(trials);
+      expect(parseTrials(JSON.parse(JSON.stringify(trials)), builtInKinds())).toEqual(trials);
     }
   });
 });

@@ -15,7 +15,7 @@ import * as crashes from "./families/crashes.js";
 import { failedReadOfStart } from "./families/disk-errors.js";
 import { assertCanDamage, repeatedDamage } from "./families/damage.js";
 import * as flapping from "./families/flapping.js";
-import { families, familiesOfPods, isExplored } from "./families/index.js";
+import { allFamilies, familiesOfPods, isExplored } from "./families/index.js";
 import {
   kills,
   ofKind,
@@ -177,7 +177,10 @@ const search: Traits = { isSearch: true, isPerTier: true };
 export const asInHunt = (family: Family): ChosenFamily => ({ ...family, ...search, isRandomised: true });
 
 /** The families with which a run of a hunt begins, if its workload can take them. */
-export const openingFamilies = families.filter(({ opensEachRun }) => opensEachRun).map(asInHunt);
+export const openingFamilies = (): readonly ChosenFamily[] =>
+  allFamilies()
+    .filter(({ opensEachRun }) => opensEachRun)
+    .map(asInHunt);
 
 /** The share of the runs of `explore` on real nodes that have their first fault before the first success. */
 const earlyFaultChance = 1 / 3;
@@ -186,11 +189,11 @@ const earlyFaultChance = 1 / 3;
 function explore(limits: ScheduleLimits, random: Random): Order {
   // An application needs its warm-up, which shows whether it works at all. In a hunt, an earlier run has shown that.
   const mayBeginEarly = suitsBursts(limits) && random.fork("early fault").chance(earlyFaultChance);
-  const early = families.filter(({ beginsRun }) => beginsRun === true && mayBeginEarly);
-  const explored = families.filter((family) => isExplored(family, limits) && family.beginsRun !== true);
+  const early = allFamilies().filter(({ beginsRun }) => beginsRun === true && mayBeginEarly);
+  const explored = allFamilies().filter((family) => isExplored(family, limits) && family.beginsRun !== true);
   const ofPods = explored.filter((family) => familiesOfPods.includes(family));
   const withConsent = ofPods.filter(({ needsConsent }) => needsConsent);
-  return [openingFamilies, ...[withConsent, ofPods, explored, early].map((rows) => rows.map(asInHunt))];
+  return [openingFamilies(), ...[withConsent, ofPods, explored, early].map((rows) => rows.map(asInHunt))];
 }
 
 /** What a run with families of a hunt has by default. */
@@ -202,7 +205,9 @@ export const huntDefaults = { timeLimitMs: 60_000, drawsGroups: true, drawsThres
  */
 function deep({ system }: ScheduleLimits): Order {
   const row = (name: string, changes: Partial<ChosenFamily>): readonly ChosenFamily[] =>
-    families.filter((family) => family.name === name).map((family) => ({ ...family, ...search, ...changes }));
+    allFamilies()
+      .filter((family) => family.name === name)
+      .map((family) => ({ ...family, ...search, ...changes }));
 
   const ofCrashes = [
     row("compactions", { weight: 8, drawsPerTrial: 6, draw: crashes.crashUnderWatchers }),

@@ -13,14 +13,14 @@ test.for<Schedule>([
 ])("a plan keeps a schedule of the type $type, with its options", (schedule) => {
   const stored = storedSchedule("own", { ...schedule, options: { more: 1 } });
 
-  expect(parseSchedule(JSON.parse(JSON.stringify(stored)), builtInKinds)).toMatchObject({
+  expect(parseSchedule(JSON.parse(JSON.stringify(stored)), builtInKinds())).toMatchObject({
     ...schedule,
     options: { more: 1 },
   });
 });
 
 test("a plan with a flat list and no type is read as trials", () => {
-  expect(parseSchedule({ name: "own", options: {}, faults: [kill] }, builtInKinds)).toEqual({
+  expect(parseSchedule({ name: "own", options: {}, faults: [kill] }, builtInKinds())).toEqual({
     name: "own",
     options: {},
     type: "trials",

@@ -121,7 +121,7 @@ export const stepsOf = ({ background = [], sequences }: FaultsOfTrial): readonly
  * The planned length of a step. Some faults, such as a power cut, first prepare for a while, and that time is added.
  */
 export const lengthMsOf = (step: Step): number =>
-  (builtInKinds.get(step.kind)?.beginsAfterMs?.(step) ?? 0) + step.for_ms;
+  (builtInKinds().get(step.kind)?.beginsAfterMs?.(step) ?? 0) + step.for_ms;
 
 /** The planned time from the start of a sequence to the end of its last step. */
 export const spanMsOf = ({ steps }: Sequence): number =>

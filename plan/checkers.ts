@@ -1,6 +1,6 @@
 // Finds the checker for a recorded history. A run gets its checker from its workload, but a file has only a name: that
 // of its model, such as `cas-register` or `list-append`, which its header or `--model` gives.
-import { ownChecker, type FileModel, type Extension } from "../run/index.js";
+import { ownChecker, type FileModel } from "../run/index.js";
 import {
   all,
   byWorkload,
@@ -13,34 +13,36 @@ import {
 import { objectModels } from "../extensions/objects/checkers/index.js";
 import { validateMonotonicOperation } from "../extensions/objects/checkers/monotonic.js";
 import { transactionModels, type HeaderWorkload } from "../history/index.js";
-import { workloads } from "../workloads/index.js";
-import * as extensionExports from "./extensions.js";
+import { allWorkloads } from "../workloads/index.js";
+import { fromExtensions, installedExtensions } from "../common/index.js";
+import type { PlanExtension } from "./extension.js";
 
-/** The kinds of tests that bring their own command and models, such as `minos maelstrom` (see extensions.ts). */
-export const extensions: readonly Extension[] = Object.values(extensionExports);
+const extensions = () => installedExtensions<PlanExtension>();
 
 /**
  * The models of those workloads that have a `problemOfOperation`. That function validates an operation from a file, so
  * only these workloads' checkers can judge a history that Minos did not record itself.
  */
-const modelsOfWorkloads: readonly FileModel[] = [...workloads.values()].flatMap(({ checker, problemOfOperation }) =>
-  problemOfOperation === undefined ? [] : [{ checker, validate: problemOfOperation }],
+const modelsOfWorkloads = fromExtensions((): readonly FileModel[] =>
+  [...allWorkloads().values()].flatMap(({ checker, problemOfOperation }) =>
+    problemOfOperation === undefined ? [] : [{ checker, validate: problemOfOperation }],
+  ),
 );
 
 /** The models that promise neither linearizability nor an isolation level. Each has a checker of its own. */
-const fileModels: readonly FileModel[] = [
-  ...modelsOfWorkloads,
+const fileModels = fromExtensions((): readonly FileModel[] => [
+  ...modelsOfWorkloads(),
   { checker: monotonicReads, validate: validateMonotonicOperation },
   ...Object.values(objectModels),
-  ...extensions.flatMap(({ models }) => models),
-];
+  ...extensions().flatMap(({ models = [] }) => models),
+]);
 
 /** The checker of each model that Minos knows. */
-const checkers: readonly Checker[] = [
+const checkers = fromExtensions((): readonly Checker[] => [
   ...modelNames.map((name) => linearizable(name)),
   ...transactionModels.map((model) => isolation("planned", model)),
-  ...fileModels.map(({ checker }) => checker),
-];
+  ...fileModels().map(({ checker }) => checker),
+]);
 
 const userCodeIsMissing = {
   code: "not-applicable",
@@ -63,27 +65,27 @@ const userCheckerStandIn: Checker = {
  * program's violations of the protocol.
  */
 function withExtensionChecks(checker: Checker): Checker {
-  const combined = all(checker, ...extensions.map(({ ofEvents }) => ofEvents));
+  const combined = all(checker, ...extensions().flatMap(({ ofEvents }) => ofEvents ?? []));
   return Object.assign(combined, { model: checker.model });
 }
 
 /** The checker of a recorded history, or null if Minos does not know its model. */
 export function checkerOfModel(model: string): Checker | null {
-  const checker = [...checkers, userCheckerStandIn].find((candidate) => candidate.model === model);
+  const checker = [...checkers(), userCheckerStandIn].find((candidate) => candidate.model === model);
   return checker === undefined ? null : withExtensionChecks(checker);
 }
 
 /** The options and the initial values that a model declares to take. Empty if Minos does not know the model. */
 export const traitsOf = (model: string): NonNullable<Checker["traits"]> =>
-  checkers.find((checker) => checker.model === model)?.traits ?? {};
+  checkers().find((checker) => checker.model === model)?.traits ?? {};
 
 /** The model with this name among `fileModels`. Null for any other, such as `register` or `list-append`. */
 export const fileModelNamed = (model: string): FileModel | null =>
-  fileModels.find(({ checker }) => checker.model === model) ?? null;
+  fileModels().find(({ checker }) => checker.model === model) ?? null;
 
 /** The checker of the workload with this name, if its runs write histories of that model. Otherwise null. */
 export function checkerOfWorkload(name: string, model: string): Checker | null {
-  const workload = workloads.get(name);
+  const workload = allWorkloads().get(name);
   // A workload such as `set` may have a second version (`native`), which uses a system's built-in data type in place of
   // registers. That version has a checker of its own.
   const checker = [workload?.checker, workload?.native?.checker].find((candidate) => candidate?.model === model);
@@ -99,43 +101,46 @@ export function checkerOfWorkloads(
   standIn = userCheckerStandIn,
 ): Checker | null {
   const parts = workloadsOfRun.flatMap(({ name, model }) => {
-    const checker = model === ownChecker ? standIn : checkers.find((candidate) => candidate.model === model);
+    const checker = model === ownChecker ? standIn : checkers().find((candidate) => candidate.model === model);
     return checker === undefined ? [] : [{ name, checker }];
   });
   return parts.length === 0 || parts.length < workloadsOfRun.length ? null : byWorkload(parts);
 }
 
 /** The model of each workload of an extension, where the two names differ. */
-const modelAliases: ReadonlyMap<string, string> = new Map(
-  extensions.flatMap((extension) => Object.entries(extension.modelsOfWorkloads)),
+const modelAliases = fromExtensions(
+  (): ReadonlyMap<string, string> =>
+    new Map(extensions().flatMap((extension) => Object.entries(extension.modelsOfWorkloads ?? {}))),
 );
 
 /** The name of each model. Minos' own tests go through this list, to check the rules that hold for all models. */
-export const allModels: readonly string[] = [...new Set(checkers.flatMap(({ model }) => model ?? []))];
+export const allModels = fromExtensions((): readonly string[] => [
+  ...new Set(checkers().flatMap(({ model }) => model ?? [])),
+]);
 
 /** What `--model` takes: the name of each model, and of each workload. */
-export const modelChoices: readonly string[] = [
-  ...new Set([...allModels, ...modelAliases.keys(), ...workloads.keys()]),
-];
+export const modelChoices = fromExtensions((): readonly string[] => [
+  ...new Set([...allModels(), ...modelAliases().keys(), ...allWorkloads().keys()]),
+]);
 
 /** The functions of all models. `--function` accepts these, and also their common other names, such as "read". */
-export const modelFunctions: readonly string[] = [
+export const modelFunctions = fromExtensions((): readonly string[] => [
   ...new Set([
-    ...checkers.flatMap(({ functions = [] }) => functions),
-    ...fileModels.flatMap(({ validate }) => validate.functions ?? []),
+    ...checkers().flatMap(({ functions = [] }) => functions),
+    ...fileModels().flatMap(({ validate }) => validate.functions ?? []),
   ]),
-];
+]);
 
 /**
  * Translates a value of `--model`. The name of a workload becomes that of its model, if the workload checks nothing
  * beyond the model. Any other name stays as it is.
  */
 export function modelOfChoice(name: string): string {
-  const alias = modelAliases.get(name);
+  const alias = modelAliases().get(name);
   if (alias !== undefined) return alias;
   if (checkerOfModel(name) !== null) return name;
 
-  const workloadChecker = workloads.get(name)?.checker;
-  const checksOnlyModel = checkers.some((checker) => checker.name === workloadChecker?.name);
+  const workloadChecker = allWorkloads().get(name)?.checker;
+  const checksOnlyModel = checkers().some((checker) => checker.name === workloadChecker?.name);
   return checksOnlyModel ? (workloadChecker?.model ?? name) : name;
 }

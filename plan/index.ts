@@ -2,14 +2,7 @@
 // their names, so that the code which runs a test gets objects and needs no names. `prepare.ts` is the place to begin.
 // `sources/` loads a system from wherever it comes, and `recorded/` chooses the checker for a history that was read
 // from a file.
-export {
-  checkerOfModel,
-  checkerOfWorkload,
-  extensions,
-  modelChoices,
-  modelFunctions,
-  modelOfChoice,
-} from "./checkers.js";
+export { checkerOfModel, checkerOfWorkload, modelChoices, modelFunctions, modelOfChoice } from "./checkers.js";
 export { allowingCode, checkedPlan, codeOf, parseContent, assertNoCode, withContext } from "./foreign-plan.js";
 export { exportsOf } from "./load-module.js";
 export {
@@ -50,3 +43,4 @@ export { loadModel } from "./recorded/own-model.js";
 export { documentReport } from "./recorded/report-document.js";
 export { describeAssumed } from "./recorded/assumed.js";
 export { type Asked, checkCommand } from "./recorded/check-command.js";
+export type { PlanExtension } from "./extension.js";

@@ -5,7 +5,7 @@ import { isWeaker } from "../checker/index.js";
 import type { Backend } from "../cluster/index.js";
 import { unknownName } from "../common/index.js";
 import { type SystemWithParts } from "../run/index.js";
-import { combineWorkloads, fittingWorkload, workloads, type Workload } from "../workloads/index.js";
+import { combineWorkloads, fittingWorkload, allWorkloads, type Workload } from "../workloads/index.js";
 import { ruleName, ruleWorkload } from "../extensions/applications/rule/workload.js";
 import { familyNames, faults, kindsWith, presetNames, type Nemesis } from "../nemesis/index.js";
 import * as backends from "./backends.js";
@@ -39,7 +39,7 @@ function withSystemParts<T>(builtIn: Iterable<T>, ofSystem: readonly T[] = [], s
 /** The workloads that can be named for a system. */
 export function workloadsOf(system?: SystemWithParts): readonly Workload[] {
   const ofRule = system?.clientRule === undefined ? [] : [ruleWorkload(system.functions, system.clientRule)];
-  return [...withSystemParts(workloads.values(), system?.parts?.workloads, system), ...ofRule];
+  return [...withSystemParts(allWorkloads().values(), system?.parts?.workloads, system), ...ofRule];
 }
 
 /** The backends that can be named for a system. */
@@ -109,7 +109,7 @@ export async function leftoverNotes(backend: Backend): Promise<readonly string[]
 /** Reads the value of `--nemesis`: any mix of presets, families, and kinds of faults of Minos and of the system. */
 export function nemesisNamed(text: string, system?: SystemWithParts, errorPrefix = "--nemesis: "): Nemesis {
   const names = text.split(",");
-  const known = [...presetNames, ...familyNames, ...kindsWith(system?.faults).keys()];
+  const known = [...presetNames, ...familyNames(), ...kindsWith(system?.faults).keys()];
 
   const unknown = names.find((name) => !known.includes(name));
   if (unknown !== undefined) throw unknownName("preset, family or kind of fault", unknown, known, errorPrefix);

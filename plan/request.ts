@@ -56,7 +56,7 @@ export function assertKnownNames(options: OptionValues, errorPrefix = "", faults
   workloadNamed(workload, undefined, errorPrefix);
   if (on !== undefined) backendNamed(on, undefined, {}, errorPrefix);
   if (nemesis !== undefined) nemesisNamed(nemesis, undefined, errorPrefix);
-  if (faults !== null) validatedFaults(faults, `${errorPrefix}faults`, builtInKinds);
+  if (faults !== null) validatedFaults(faults, `${errorPrefix}faults`, builtInKinds());
   assertKnownMutant({ system, settings });
 }
 

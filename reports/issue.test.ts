@@ -17,7 +17,7 @@ afterEach(forgetSecrets);
 
 const { plan } = sampleRun({ outcome: "valid", loadSeconds: 30, ratePerSecond: 1 });
 const description = "Kills the target with `SIGKILL`. It waits for `down_ms`. See [more](faults.md).";
-const kinds = new Map([["kill", { ...builtInKinds.get("kill"), description }]]);
+const kinds = new Map([["kill", { ...builtInKinds().get("kill"), description }]]);
 const words = { title: "kill", begins: "kill n1", ends: "Started again: n1" };
 const kill = (fault: number, from: number, to: number): readonly FaultEvent[] =>
   (["requested", "confirmed-on", "heal-requested", "confirmed-off"] as const).map((stage, at) => {

@@ -57,7 +57,7 @@ test.each([
     initial,
     keyed: false,
     verdict,
-    faultKinds: builtInKinds,
+    faultKinds: builtInKinds(),
     rerun: "minos check some.edn",
   });
   const picture = drawPicture(input).svg;

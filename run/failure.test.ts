@@ -5,14 +5,14 @@ import { faults } from "../nemesis/index.js";
 import { deterministicOf } from "../plan/index.js";
 import { simulation } from "../extensions/simulation/cluster/index.js";
 import { store } from "../system/index.js";
-import { workloads } from "../workloads/index.js";
+import { allWorkloads } from "../workloads/index.js";
 import { failureOf } from "./failure.js";
 import { prepare } from "./prepare/prepare.js";
 import { simulate } from "../extensions/simulation/run/simulate.js";
 
 const system = await store();
 const sound = await deterministicOf(system);
-const workload = workloads.get("register");
+const workload = allWorkloads().get("register");
 if (workload === undefined) throw new Error("there is no workload register");
 const load = { timeLimitMs: 1_000, ratePerS: 5 };
 const prepared = await prepare({

@@ -3,15 +3,18 @@ import { expect, test } from "vitest";
 import { folderWith, perform } from "../cli/testing/perform.js";
 import { programWorkloads } from "../extensions/maelstrom/workloads/registry.js";
 import { checkerOfModel, checkerOfWorkload, modelChoices, modelOfChoice } from "../plan/index.js";
-import { workloads } from "../workloads/index.js";
+import { allWorkloads } from "../workloads/index.js";
 
-test.each([...workloads.values(), ...programWorkloads.values()])("--model $name asks for its checker", (workload) => {
-  const { name, checker } = workload;
-  expect(modelChoices).toEqual(expect.arrayContaining([name, checker.model]));
-  const ofRun = workloads.get(name) === workload ? checkerOfWorkload(name, checker.model ?? "") : null;
-  if (ofRun === null) expect(modelOfChoice(name)).toBe(checker.model);
-  expect((ofRun ?? checkerOfModel(modelOfChoice(name)))?.name).toContain(checker.name);
-});
+test.each([...allWorkloads().values(), ...programWorkloads.values()])(
+  "--model $name asks for its checker",
+  (workload) => {
+    const { name, checker } = workload;
+    expect(modelChoices()).toEqual(expect.arrayContaining([name, checker.model]));
+    const ofRun = allWorkloads().get(name) === workload ? checkerOfWorkload(name, checker.model ?? "") : null;
+    if (ofRun === null) expect(modelOfChoice(name)).toBe(checker.model);
+    expect((ofRun ?? checkerOfModel(modelOfChoice(name)))?.name).toContain(checker.name);
+  },
+);
 
 /** `process function input -> answer`, one operation after the other. An answer of `?` is a time-out. */
 function jepsen(rows: string): string {

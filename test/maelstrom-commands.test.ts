@@ -1,25 +1,21 @@
 // The commands of Maelstrom's tutorial and of the Gossip Glomers challenges give plans, with Maelstrom's faults.
-import { Command, Option } from "commander";
+import { Command } from "commander";
 import { expect, test } from "vitest";
 import { optionsFrom } from "../cli/run-options.js";
-import { register } from "../extensions/maelstrom/command.js";
+import { declareCommand } from "../extensions/maelstrom/command.js";
 import { prepareRun } from "../plan/index.js";
-import { exitCodes, type CommandHost, type Plan } from "../run/index.js";
+import { exitCodes, type Plan } from "../run/index.js";
 import { flatFaultsOf } from "./testing/schedules.js";
 
 /** The plan of the command's first test. Nothing runs. */
 async function planOf(args: string, start = "test --bin"): Promise<Plan> {
   const minos = new Command().exitOverride().configureOutput({ outputError: () => undefined });
   const plans = [] as Plan[];
-  const host: CommandHost = {
-    numberOption: (flags, help, _, defaultValue) => new Option(flags, help).argParser(Number).default(defaultValue),
-    async run(flags, workloadOptions) {
-      const file = { options: {}, faults: null, requirements: {}, workloadOptions };
-      plans.push((await prepareRun({ flags: optionsFrom(flags), file }, { toxiproxy: null, baseImage: null })).plan);
-      return exitCodes.unknown;
-    },
-  };
-  register(minos, host);
+  declareCommand(minos, async (flags, workloadOptions) => {
+    const file = { options: {}, faults: null, requirements: {}, workloadOptions };
+    plans.push((await prepareRun({ flags: optionsFrom(flags), file }, { toxiproxy: null, baseImage: null })).plan);
+    return exitCodes.unknown;
+  });
   await minos.parseAsync(`${start} examples/maelstrom/node.js ${args}`.split(" "), { from: "user" });
   if (plans[0] === undefined) throw new Error("the command made no plan");
   return plans[0];

@@ -20,10 +20,16 @@ const dropUnusedModules: Plugin = {
     bundler.onResolve({ filter: /./ }, ({ path, resolveDir, kind }) => {
       if (packages.includes(path) || (path.startsWith(".") && resolveDir.includes("/node_modules/commander")))
         return null;
-      return path.startsWith(".") && kind !== "dynamic-import"
-        ? { path: join(resolveDir, path.replace(/\.js$/, ".ts")), sideEffects: false }
-        : { path, external: true, sideEffects: false };
+      if (!path.startsWith(".") || kind === "dynamic-import") return { path, external: true, sideEffects: false };
+      if (path === "./running.js") return { path, namespace: "left-out" };
+
+      return {
+        path: join(resolveDir, path.replace(/\.js$/, ".ts")),
+        sideEffects: path.endsWith("/extensions/install.js"),
+      };
     });
+    // The `running.ts` of an extension has the members that only a run needs, and this bundle makes no run.
+    bundler.onLoad({ filter: /./, namespace: "left-out" }, () => ({ contents: "export const running = {};" }));
   },
 };
 
@@ -95,7 +101,7 @@ export async function buildCheck(common: BuildOptions, dist: string): Promise<vo
     metafile: true,
   });
   // Only a run loads the parts of an extension. Only a user's module needs esbuild, and this bundle never gets one.
-  const neverLoaded = ["./parts.js", "esbuild"];
+  const neverLoaded = ["./parts.js", "./command.js", "esbuild"];
   for (const { path, kind } of Object.values(metafile.outputs).flatMap(({ imports }) => imports))
     if (kind === "dynamic-import" && !neverLoaded.includes(path))
       throw new Error(`the bundle of minos check lacks ${path}: import it statically`);

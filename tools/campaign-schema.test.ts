@@ -7,7 +7,7 @@ import { parse } from "yaml";
 import { campaignOf } from "../campaign/index.js";
 import { runOptions } from "../run/index.js";
 import { compositions, presetNames } from "../nemesis/index.js";
-import { workloads } from "../workloads/index.js";
+import { allWorkloads } from "../workloads/index.js";
 
 const schemaOf = (name: string): object =>
   JSON.parse(readFileSync(new URL(`../docs/schemas/${name}.schema.json`, import.meta.url), "utf8")) as object;
@@ -42,7 +42,7 @@ const good: readonly (readonly [string, unknown])[] = [
   ["a schedule", { matrix: {}, plan: { nemesis: { name: "none", faults: [kill] }, workload: { name: "set" } } }],
   ["every composition", { matrix: {}, plan: { faults: compositions.map((one) => one.example) } }],
   ["a stored plan's fields", { matrix: {}, plan: { version: 2, build: "b", mutant: null, time_limit_ms: 5_000 } }],
-  ["every workload", { matrix: { workload: [...workloads.keys()], nemesis: presetNames } }],
+  ["every workload", { matrix: { workload: [...allWorkloads().keys()], nemesis: presetNames } }],
 ];
 
 const bad: readonly (readonly [string, unknown])[] = [

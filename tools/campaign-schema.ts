@@ -1,24 +1,25 @@
 // Builds docs/schemas/campaign.schema.json from the registries that the parser also reads. Only the
 // parser checks the limits of duration strings, the order of seed ranges, and module paths.
+import "../extensions/install.js";
 import { toJsonSchema } from "@valibot/to-json-schema";
 import { optionNamed, planSchema, runOptions, type OptionName, type RunOption } from "../run/index.js";
 import { requirementNames } from "../checker/index.js";
 import { backendNames } from "../plan/index.js";
 import { builtInKinds, familyNames, presetNames } from "../nemesis/index.js";
-import { workloads } from "../workloads/index.js";
+import { allWorkloads } from "../workloads/index.js";
 
 type Schema = Readonly<Record<string, unknown>>;
 
 const duration: Schema = { type: "string", pattern: "^\\d+(\\.\\d+)?(ms|s|m|h)$" };
 const seedRanges: Schema = { type: "string", pattern: "^\\s*\\d+(\\.\\.\\d+)?\\s*(,\\s*\\d+(\\.\\.\\d+)?\\s*)*$" };
 const seed: Schema = { type: "integer", minimum: 0, maximum: 2 ** 32 - 1 };
-const anyWorkload = `(${[...workloads.keys()].join("|")})`;
+const anyWorkload = `(${[...allWorkloads().keys()].join("|")})`;
 /** One workload, or several that run at the same time. */
 const workload: Schema = {
-  anyOf: [{ enum: [...workloads.keys()] }, { type: "string", pattern: `^${anyWorkload}(,${anyWorkload})+$` }],
+  anyOf: [{ enum: [...allWorkloads().keys()] }, { type: "string", pattern: `^${anyWorkload}(,${anyWorkload})+$` }],
 };
 
-const anyFaults = `(?:${[...presetNames, ...familyNames, ...builtInKinds.keys()].join("|")})`;
+const anyFaults = `(?:${[...presetNames, ...familyNames(), ...builtInKinds().keys()].join("|")})`;
 const nemesis: Schema = {
   type: "string",
   pattern: `^${anyFaults}(?:,${anyFaults})*$`,

@@ -113,6 +113,8 @@ function problemWith(path: string, found: ImportFound): string | null {
     return isAllowed ? null : `the base may not import the extension ${extension}`;
   }
 
+  if (extensionOf(path) !== undefined) return null;
+
   const targetModule = moduleOf(target);
   if (targetModule === module) return problemBetweenStages(path, target);
   if (modules[targetModule] === undefined) return `"${target}" is in no module`;

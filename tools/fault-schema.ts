@@ -29,7 +29,7 @@ export const faultSchemaText = (): string =>
     "fault.schema.json",
     "Fault",
     "One fault of a plan's schedule. Times are milliseconds since load began; docs/fault-kinds.md says how each kind is confirmed.",
-    [...builtInKinds.values()].map((kind) => ({ ...kind, schema: withTimes(kind.schema, listedFields) })),
+    [...builtInKinds().values()].map((kind) => ({ ...kind, schema: withTimes(kind.schema, listedFields) })),
     { group, target },
   );
 

@@ -49,14 +49,14 @@ const clusters = capabilitiesByCluster();
 
 describe.each(faultTable())("$kind", ({ kind, cells }) => {
   test.each(["simulation", "local", "docker"] as const)("on %s is accepted or refused as the table says", (cluster) => {
-    const entry = [...builtInKinds.values()].find((one) => one.kind === kind) ?? expect.fail(kind);
+    const entry = [...builtInKinds().values()].find((one) => one.kind === kind) ?? expect.fail(kind);
     const target = ["partition", "link-latency", "late-messages"].includes(kind)
       ? {}
       : { target: { by: "leader", group: 0 } };
     const fault = { kind, at_ms: 0, for_ms: 1_500, ...target, ...parameters[entry.kind] };
-    const problems = problemsOf(parseFaults([fault], builtInKinds), {
+    const problems = problemsOf(parseFaults([fault], builtInKinds()), {
       system: systemWith({}),
-      kinds: builtInKinds,
+      kinds: builtInKinds(),
       nodes,
       groups: [{ group: 0, members: nodes }],
       upgradeTo: ["next"],

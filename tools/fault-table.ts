@@ -51,7 +51,7 @@ export function faultTable(): readonly {
   readonly cells: Readonly<Record<ClusterKind, string>>;
 }[] {
   const clusters = capabilitiesByCluster();
-  return [...builtInKinds.values()].map(({ kind, needs }) => {
+  return [...builtInKinds().values()].map(({ kind, needs }) => {
     const cell = (cluster: ClusterKind): string => {
       const reasons = needs.flatMap((name) => {
         const capability = clusters[cluster][name];

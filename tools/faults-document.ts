@@ -26,10 +26,10 @@ const code = (text: string): string => `\`${text}\``;
 const subjectOf = ({ subject, layer }: Kind): string => subject ?? subjects[layer];
 
 /** The headings under which the pages list the kinds. Those that extensions bring follow the standard ones. */
-const headings = [...new Set([...Object.values(subjects), ...[...builtInKinds.values()].map(subjectOf)])];
+const headings = [...new Set([...Object.values(subjects), ...[...builtInKinds().values()].map(subjectOf)])];
 
 const kindsAbout = (subject: string): readonly Kind[] =>
-  [...builtInKinds.values()].filter((kind) => subjectOf(kind) === subject);
+  [...builtInKinds().values()].filter((kind) => subjectOf(kind) === subject);
 
 function overviewOfKinds(): string {
   const link = ({ kind }: Kind): string => `[${code(kind)}](fault-kinds.md#${kind})`;

@@ -1,5 +1,6 @@
 // Generates docs and schemas from the code, so that they cannot go stale.
 //   npx tsx tools/generated-docs.ts   writes them; a test compares them.
+import "../extensions/install.js";
 import { readFileSync, writeFileSync } from "node:fs";
 import { resolve } from "node:path";
 import { requirementNames, requirementTable, measureIds } from "../checker/index.js";
@@ -7,7 +8,7 @@ import { runOptions } from "../run/index.js";
 import { mutants } from "../system/store/mutants/index.js";
 import { catalogue } from "../system/index.js";
 import { expectedOf } from "../system/store/mutants/testing/expected.js";
-import { workloads } from "../workloads/index.js";
+import { allWorkloads } from "../workloads/index.js";
 import { apiDocument } from "./api-document.js";
 import { campaignSchemaText, planSchemaText } from "./campaign-schema.js";
 import { causesDocument } from "./causes-document.js";
@@ -132,7 +133,7 @@ export const generatedDocs: Readonly<Record<string, () => string>> = {
   "docs/schemas/fault.schema.json": faultSchemaText,
   "docs/schemas/trial.schema.json": trialSchemaText,
   "docs/schemas/composition.schema.json": compositionSchemaText,
-  "docs/workloads.md": () => workloadsDocument(workloads.values()),
+  "docs/workloads.md": () => workloadsDocument(allWorkloads().values()),
   "docs/systems.md": systemsPage,
   "bench/SYSTEMS.md": resultsPage,
   "bench/MUTANTS.md": () => filled("bench/MUTANTS.md", { scoreboard: scoreboardSection(), real: realRatesSection() }),

@@ -80,7 +80,7 @@ export const modules: Readonly<Record<string, Module>> = {
   plan: { may: value(...belowPlan) },
   campaign: { may: value(...belowPlan, "plan") },
   cli: { may: value(...belowPlan, "docker/beside", "plan", "campaign") },
-  library: { may: value(...belowPlan, "plan", "campaign") },
+  library: { may: value(...belowPlan, "plan", "campaign", "cli") },
   bench: { may: value(...belowPlan, "plan", "campaign", "cli") },
 };
 
@@ -179,10 +179,11 @@ export const readsOtherPrograms = (path: string): boolean =>
 /** Loads the tables of names. */
 export async function shippedNames(): Promise<Names> {
   const { catalogue } = await import("../system/catalogue.js");
-  const { workloads } = await import("../workloads/index.js");
+  await import("../extensions/install.js");
+  const { allWorkloads } = await import("../workloads/index.js");
   return {
     backend: (await import("../plan/names.js")).backendNames,
-    workload: [...workloads.keys()],
+    workload: [...allWorkloads().keys()],
     system: ["store", ...(await catalogue()).map(({ name }) => name)],
   };
 }

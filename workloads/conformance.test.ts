@@ -3,7 +3,7 @@
 import { describe, expect, test } from "vitest";
 import { ownResult } from "./testing/own-result.js";
 import { checkLinearizability, decide } from "../checker/index.js";
-import { workloads } from "./registry.js";
+import { allWorkloads } from "./registry.js";
 import { simulate, type StoreBehaviour } from "./testing/simulated-store.js";
 import { testOptions } from "./testing/options.js";
 import type { Workload, WorkloadOptions } from "./workload.js";
@@ -29,7 +29,7 @@ function play(
 const modelOf = ({ checker }: Workload): string => checker.model ?? "cas-register";
 
 /** All workloads but the scenarios, the queue and transactions, which have their own tests. */
-const generated = [...workloads.values()].filter(
+const generated = [...allWorkloads().values()].filter(
   ({ functions, ownFaults }) => ownFaults === null && functions.includes("get"),
 );
 

@@ -143,7 +143,7 @@ export function defineWorkload(definition: WorkloadDefinition): Workload {
 
 /** A transaction has its keys in its steps, where Minos does not choose them. */
 const isKnownToKeepToKey = (name: string): boolean =>
-  builtInSignatures.has(name) && name !== transactionFunction && name !== transactFunction;
+  builtInSignatures().has(name) && name !== transactionFunction && name !== transactFunction;
 
 /** The requests that each node must answer after the faults. Throws if the definition's own list is unusable. */
 function finalReadsOf(definition: WorkloadDefinition, keys: readonly string[]): readonly ClientRequest[] {

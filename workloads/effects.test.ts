@@ -5,10 +5,10 @@ import { smallPut, smallRun, type SmallOperation } from "../checker/testing/smal
 import { History, type JsonValue } from "../history/index.js";
 import { programWorkloads } from "../extensions/maelstrom/workloads/registry.js";
 import { defineWorkload } from "./define-workload.js";
-import { signaturesOf, workloads } from "./registry.js";
+import { signaturesOf, allWorkloads } from "./registry.js";
 import type { Workload } from "./workload.js";
 
-const all = [...workloads.values(), ...programWorkloads.values()].flatMap((one) => [one, one.native ?? []].flat());
+const all = [...allWorkloads().values(), ...programWorkloads.values()].flatMap((one) => [one, one.native ?? []].flat());
 
 test("each function of each workload says what counts as its effect", () => {
   const silent = all.flatMap((workload) =>

@@ -22,3 +22,4 @@ export {
 export { once, TaskLoad, type Task, type TaskSource } from "./task-load.js";
 export * from "./workload.js";
 export * from "./registry.js";
+export type { WorkloadsExtension } from "./extension.js";

@@ -50,6 +50,6 @@ export function onlyReads({ function: name, input }: ClientRequest): boolean {
   // These deletions have no input either.
   if (["delete", "bucket-clear", "bucket-drop"].includes(name)) return false;
   if (name !== transactionFunction || !Array.isArray(input))
-    return input === null || builtInSignatures.get(name)?.reads !== undefined;
+    return input === null || builtInSignatures().get(name)?.reads !== undefined;
   return input.every((step) => Array.isArray(step) && step[0] === "r");
 }

@@ -1,6 +1,6 @@
 // Lists the built-in workloads, and finds one that fits a system. A new workload needs one line in `builtInWorkloads`.
 import type { Signatures, System } from "../cluster/index.js";
-import { UsageError } from "../common/index.js";
+import { fromExtensions, UsageError } from "../common/index.js";
 import { counter } from "../extensions/objects/workloads/counter.js";
 import { election } from "../extensions/applications/election/workload.js";
 import { lifecycle } from "../extensions/objects/workloads/lifecycle/workload.js";
@@ -21,6 +21,7 @@ import { listAppend, rwRegister } from "../extensions/transactions/workloads.js"
 import { uniqueIds } from "../extensions/objects/workloads/unique-ids.js";
 import { watch } from "../extensions/streams/watch/index.js";
 import type { Workload } from "./workload.js";
+import type { WorkloadsExtension } from "./extension.js";
 
 /** The workloads that come with Minos, by their names in camel case. docs/workloads.md describes each. */
 export const builtInWorkloads = {
@@ -52,19 +53,25 @@ export const builtInWorkloads = {
   scenario3,
 } as const;
 
-/** The built-in workloads by the names that plans use, such as "list-append". */
-export const workloads: ReadonlyMap<string, Workload> = new Map(
-  Object.values(builtInWorkloads).map((workload) => [workload.name, workload]),
+/** The workloads of the base and of the extensions, by the names that plans use, such as "list-append". */
+export const allWorkloads = fromExtensions(
+  (extensions: readonly WorkloadsExtension[]): ReadonlyMap<string, Workload> => {
+    const tables = [builtInWorkloads, ...extensions.map(({ workloads = {} }) => workloads)];
+    return new Map(tables.flatMap((table) => Object.values(table)).map((workload) => [workload.name, workload]));
+  },
 );
 
 /**
  * The signatures (signatures.ts) of the functions that the built-in workloads declare. If a user's workload calls a
  * function of the same name, its answers and effects are checked in the same way.
  */
-export const builtInSignatures: Signatures = new Map([
-  ...sharedSignatures,
-  ...[...workloads.values()].flatMap((workload) => [...((workload.native ?? workload).signatures ?? [])]),
-]);
+export const builtInSignatures = fromExtensions(
+  (): Signatures =>
+    new Map([
+      ...sharedSignatures,
+      ...[...allWorkloads().values()].flatMap((workload) => [...((workload.native ?? workload).signatures ?? [])]),
+    ]),
+);
 
 /**
  * The signatures (signatures.ts) of all functions in a run. If a workload declares a function that Minos already knows,
@@ -77,8 +84,8 @@ export function signaturesOf({
   // The functions of a client's rule are those of the application, and share only their names with built-in ones.
   if (asksRule === true) return signatures;
 
-  const merged = new Map(builtInSignatures);
-  for (const [name, signature] of signatures) merged.set(name, { ...builtInSignatures.get(name), ...signature });
+  const merged = new Map(builtInSignatures());
+  for (const [name, signature] of signatures) merged.set(name, { ...builtInSignatures().get(name), ...signature });
   return merged;
 }
 

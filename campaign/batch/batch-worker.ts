@@ -1,5 +1,6 @@
 // The code of a worker thread that `threads.ts` starts. It receives one plan at a time, runs it, and answers with the
 // run's summary. The run leaves no files: a caller that needs them repeats the plan.
+import "../../extensions/install.js";
 import { parentPort } from "node:worker_threads";
 import type { Verdict } from "../../checker/index.js";
 import { removeFolderOfRuns, scratchFolder, SystemFailed, turns, type System } from "../../cluster/index.js";

@@ -126,7 +126,7 @@ export function reachOf(tally: Tally): HuntReach {
     possible_families: possibleFamilies.length,
     untried_families: possibleFamilies.filter(isUntried),
     ineffective_kinds: ineffectiveKindsOf(reached),
-    untried_named_families: named.filter((name) => familyNames.includes(name) && isUntried(name)),
+    untried_named_families: named.filter((name) => familyNames().includes(name) && isUntried(name)),
     tried_pairs: triedPairs,
     over_time: overTime,
     all_pairs_after_ms: withAllPairs?.ms ?? null,

@@ -71,7 +71,7 @@ export function realPlan(
   const load = events.find((event) => event.type === "phase" && event.phase === "load");
   // The times of a plan's faults count from the start of the load.
   const originNs = load !== undefined && "time" in load ? load.time : 0;
-  const faults = injectedFaults(events, builtInKinds).map(({ fault, startNs }) => ({
+  const faults = injectedFaults(events, builtInKinds()).map(({ fault, startNs }) => ({
     ...stepOf(fault),
     at_ms: Math.max(0, Math.round((startNs - originNs) / 1e6)),
   }));

@@ -2,12 +2,10 @@
 // ../run-options.ts declares most of its options, and ../perform-run.ts carries it out.
 import type { Command } from "commander";
 import { prepareRun } from "../../plan/index.js";
-import type { CommandHost, Extension } from "../../run/index.js";
-import type { Register, Session } from "../cli.js";
+import type { Session } from "../cli.js";
 import { printDryRun } from "../dry-run.js";
 import {
   addRunOptions,
-  optionsFrom,
   requestFrom,
   clusterSettingsFrom,
   addFreezeOptions,
@@ -15,7 +13,7 @@ import {
   type RunFlags,
   type FreezeFlags,
 } from "../run-options.js";
-import { allowCodeOption, numberOption } from "../options.js";
+import { allowCodeOption } from "../options.js";
 import { announce, runAndPrint } from "../perform-run.js";
 import { addResultOptions } from "../result-files.js";
 
@@ -52,24 +50,4 @@ export function registerRun(command: Command, session: Session): void {
       session.exitCode = await runAndPrint({ ...prepared, ...runOptions }, options, terminal);
     },
   );
-}
-
-/**
- * Makes the command of an extension, such as `minos maelstrom`. The extension declares its own options, translates them
- * into those of `minos run`, and calls `run` with them.
- */
-export async function commandOfExtension(extension: Extension): Promise<Register> {
-  const { register } = await extension.load();
-  return (command, session) => {
-    const run: CommandHost["run"] = async (options, workloadOptions, rerun) => {
-      const file = { options: {}, faults: null, requirements: {}, workloadOptions };
-      const prepared = await prepareRun({ flags: optionsFrom(options), file });
-      announce(prepared.plan, session.terminal);
-
-      const repeatable = { ...prepared, rerun: rerun(prepared.plan.seed) };
-      session.exitCode = await runAndPrint(repeatable, options, session.terminal);
-      return session.exitCode;
-    };
-    register(command, { numberOption, run });
-  };
 }

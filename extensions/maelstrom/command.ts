@@ -7,8 +7,13 @@ import { Option, type Command } from "commander";
 import { implies } from "../transactions/checker/common/levels.js";
 import { isolationLevelNamed, whyNoLevel } from "../../checker/index.js";
 import { UsageError } from "../../common/index.js";
-import { exitCodes, optionTable, quoted, type CommandHost } from "../../run/index.js";
+import { exitCodes, optionTable, quoted, type ExitCode, type Plan } from "../../run/index.js";
 import { hasTransactions } from "../../workloads/index.js";
+import type { Session } from "../../cli/cli.js";
+import { numberOption } from "../../cli/options.js";
+import { announce, runAndPrint } from "../../cli/perform-run.js";
+import { optionsFrom } from "../../cli/run-options.js";
+import { prepareRun } from "../../plan/index.js";
 import { commandText } from "./cluster/command.js";
 import { latencyDistributions } from "./cluster/settings.js";
 import { topologies } from "./cluster/topologies.js";
@@ -18,7 +23,7 @@ import { programWorkloads } from "./workloads/registry.js";
 
 const largestSeed = optionTable.seed.type.max;
 
-/** The options as Commander parses them. `register` describes each. */
+/** The options as Commander parses them. `declareCommand` describes each. */
 interface MaelstromFlags {
   readonly program?: string;
   readonly on?: string;
@@ -56,7 +61,7 @@ interface MaelstromFlags {
 }
 
 /** Declares the arguments, the options and the action of `minos maelstrom` on `command`. */
-export function register(command: Command, { numberOption, run }: CommandHost): void {
+export function declareCommand(command: Command, run: RunOnce): void {
   command
     .description(
       "Test a program that was written for Maelstrom, such as a solution of the Gossip Glomers challenges. Minos starts it as several nodes, sends requests, injects faults and checks the answers.",
@@ -173,7 +178,7 @@ function withoutDashedOptions(args: readonly string[], commands: readonly Comman
 }
 
 /** Runs the test as often as `--runs` says, and stops at the first run that is not valid. */
-async function performTests(args: readonly string[], command: Command, run: CommandHost["run"]): Promise<void> {
+async function performTests(args: readonly string[], command: Command, run: RunOnce): Promise<void> {
   const options = command.opts<MaelstromFlags>();
   const [workload = "lin-kv", ...parameters] = options.workload === undefined ? args : [options.workload, ...args];
 
@@ -317,4 +322,23 @@ function levelOf(models: string | undefined): string | undefined {
   const strongest = levels.find((level) => levels.every((other) => implies(level, other)));
   if (strongest === undefined) throw refusal(`none of ${levels.join(", ")} implies the others; name one`);
   return strongest;
+}
+
+/** Does what `minos run` does with these flags, and sets the exit code. `rerun` gives the command that repeats the run. */
+export type RunOnce = (
+  flags: { readonly results: string; readonly [flag: string]: unknown },
+  workloadOptions: Plan["workload"]["options"],
+  rerun: (seed: number) => string,
+) => Promise<ExitCode>;
+
+export function register(command: Command, session: Session): void {
+  declareCommand(command, async (flags, workloadOptions, rerun) => {
+    const file = { options: {}, faults: null, requirements: {}, workloadOptions };
+    const prepared = await prepareRun({ flags: optionsFrom(flags), file });
+    announce(prepared.plan, session.terminal);
+
+    const repeatable = { ...prepared, rerun: rerun(prepared.plan.seed) };
+    session.exitCode = await runAndPrint(repeatable, flags, session.terminal);
+    return session.exitCode;
+  });
 }

@@ -16,8 +16,6 @@ import { fitHunt, huntPlan } from "./hunt-plan.js";
 import { nemesisOf } from "./nemesis.js";
 import { programWorkloads } from "./workloads/registry.js";
 
-export { register } from "./command.js";
-
 /** Maelstrom names its nodes from `n0` on, while other clusters of Minos begin with `n1`. */
 const namesFromZero = (count: number) => nodeNames(count, 0);
 

@@ -1,5 +1,6 @@
 // The entry `minos-suite/vitest`: campaigns as tests, and a cluster fixture. Importing this file also adds the matchers
 // of `minos-checker/vitest`.
+import "../../extensions/install.js";
 import "./add-matchers.js";
 
 export { campaign, type CampaignTests } from "./campaign.js";

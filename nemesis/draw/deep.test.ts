@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import type { ScheduleLimits } from "../check-schedule.js";
 import { drawn, limitsOf, problemsOfDrawn, systemWith, unable } from "../testing/schedule-limits.js";
-import { workloads } from "../../workloads/index.js";
+import { allWorkloads } from "../../workloads/index.js";
 
 const limits = limitsOf(3, 3, 30_000);
 const deep = (more: Partial<ScheduleLimits> = {}) => drawn({ ...limits, ...more, seed: 1, nemesis: "deep" });
@@ -51,12 +51,14 @@ test.for([
 test("only a load with watchers gets a snapshot and then compactions before its rounds", () => {
   const adminActions = [{ name: "compact", on: "any" }] as const;
   expect(JSON.stringify(deep({ adminActions }))).not.toMatch(/left-behind|kill-after/);
-  expect(deep({ adminActions, workload: workloads.get("watch") }).slice(0, 2)).toMatchObject([
+  expect(deep({ adminActions, workload: allWorkloads().get("watch") }).slice(0, 2)).toMatchObject([
     { kind: "left-behind" },
     { kind: "kill-after" },
   ]);
   expect(
-    JSON.stringify(deep({ adminActions: [], workload: workloads.get("watch"), capabilities: unable("lose-majority") })),
+    JSON.stringify(
+      deep({ adminActions: [], workload: allWorkloads().get("watch"), capabilities: unable("lose-majority") }),
+    ),
   ).not.toMatch(/left-behind|kill-after/);
 });
 

@@ -13,7 +13,7 @@ const shortestShareOfScaled = 0.25;
 
 const sum = (values: readonly number[]): number => values.reduce((total, value) => total + value, 0);
 
-const platformMsOf = ({ kind }: Step): number | undefined => builtInKinds.get(kind)?.platformMs;
+const platformMsOf = ({ kind }: Step): number | undefined => builtInKinds().get(kind)?.platformMs;
 
 const waitsForPlatform = (step: Step): boolean => platformMsOf(step) !== undefined;
 

@@ -1,13 +1,13 @@
 import { expect, test } from "vitest";
 import { nodeName, nodeNames } from "../../cluster/index.js";
 import { ruleWorkload } from "../../extensions/applications/rule/workload.js";
-import { workloads } from "../../workloads/index.js";
+import { allWorkloads } from "../../workloads/index.js";
 import type { ScheduleLimits } from "../check-schedule.js";
 import { kindsWith } from "../faults/index.js";
 import { namesOf } from "../faults/roles.js";
 import { defineFault } from "../faults/user-defined.js";
 import { drawn, limitsOf, problemsOfDrawn, systemWith, unable, type DrawnFault } from "../testing/schedule-limits.js";
-import { families, familyNames } from "../families/index.js";
+import { allFamilies, familyNames } from "../families/index.js";
 import { exploredFamilies, mixOf } from "./mix.js";
 import { trialsIn } from "../schedule.js";
 
@@ -18,7 +18,7 @@ const takingAll: ScheduleLimits = {
   ...limitsOf(4, 4, 120_000),
   groups: [{ group: 0, members: nodeNames(3), spares: nodeNames(4).slice(3) }],
   kinds: kindsWith([ownKind]),
-  workload: workloads.get("watch"),
+  workload: allWorkloads().get("watch"),
   callingLinks: [{ from: nodeName("n2"), to: nodeName("n1") }],
   system: systemWith({
     claimsDurability: true,
@@ -27,8 +27,8 @@ const takingAll: ScheduleLimits = {
     snapshotLines: { received: /got a snapshot/ },
   }),
 };
-const election: ScheduleLimits = { ...limits, workload: workloads.get("election"), leaseMs: 1_000 };
-const application: ScheduleLimits = { ...takingAll, workload: workloads.get("effects") };
+const election: ScheduleLimits = { ...limits, workload: allWorkloads().get("election"), leaseMs: 1_000 };
+const application: ScheduleLimits = { ...takingAll, workload: allWorkloads().get("effects") };
 const familiesOfTrials = (faults: readonly DrawnFault[]) => [
   ...new Map(faults.map(({ trial, family }) => [trial, family])).values(),
 ];
@@ -102,7 +102,7 @@ function loadsOf(family: string, other: ScheduleLimits): readonly string[] {
 
 test("only a single node gets its first error of the disk before the usual warm-up is over", () => {
   const gapsMsOn = (nodes: number) => {
-    const store = { ...limitsOf(nodes, nodes), workload: workloads.get("register") };
+    const store = { ...limitsOf(nodes, nodes), workload: allWorkloads().get("register") };
     return trialsIn(mixOf(["disk-errors"]).draw(1, store)).map(({ gap_ms: gapMs }) => gapMs);
   };
 
@@ -193,12 +193,12 @@ const offers = new Map(
     election,
     application,
     { ...limits, hasPods: true },
-    { ...limits, workload: workloads.get("register") },
+    { ...limits, workload: allWorkloads().get("register") },
   ].map((other) => [other, namesFor(other)]),
 );
 
 test("each family is offered to some test", () => {
-  expect(new Set([...offers.values()].flat())).toEqual(new Set(familyNames));
+  expect(new Set([...offers.values()].flat())).toEqual(new Set(familyNames()));
 });
 
 test("explore draws a trial of each family that the test can take, except those that may exclude each other", () => {
@@ -215,7 +215,7 @@ const neverDrawn = {
 
 test("the families together draw every kind of fault, also the user's", () => {
   const kindsDrawn = new Set<string>();
-  for (const { name, slowsRun } of families) {
+  for (const { name, slowsRun } of allFamilies()) {
     const [taker = takingAll] = [...offers].find(([, names]) => names.includes(name)) ?? [];
     // A run has only one of the kinds that exclude each other or end it, so their families get several short runs.
     const seeds = slowsRun === true ? [1, 2, 3, 4, 5, 6, 7, 8] : [1];

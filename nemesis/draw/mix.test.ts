@@ -26,7 +26,7 @@ const asking = (nemesis: string, more: Partial<Asked> = {}): Asked => ({
 const kindsOf = (asked: Asked) => new Set(drawn(asked).map(({ kind }) => kind));
 
 test("no name has two meanings", () => {
-  const names = [...presetNames, ...familyNames, ...builtInKinds.keys()];
+  const names = [...presetNames, ...familyNames(), ...builtInKinds().keys()];
 
   expect(names.filter((name, index) => names.indexOf(name) !== index)).toEqual([]);
 });

@@ -6,7 +6,7 @@
 //   --nemesis churn,partitions,kill   ►   churn, a partition, a kill, another partition, another kill, …
 import { createRandom, type Random } from "../../common/index.js";
 import type { ScheduleLimits } from "../check-schedule.js";
-import { families, familyNames, isExplored } from "../families/index.js";
+import { allFamilies, familyNames, isExplored } from "../families/index.js";
 import { variantsOf } from "../families/kinds.js";
 import type { Nemesis } from "../generators/nemesis.js";
 import {
@@ -28,7 +28,7 @@ import { canTake, TrialDrawer } from "./trial-drawer.js";
  * The families that a hunt can give to a test. Two of them may still exclude each other, and the first one then wins.
  */
 export const exploredFamilies = (limits: ScheduleLimits): readonly FaultFamily[] =>
-  families.filter((family) => isExplored(family, limits) && canTake(asInHunt(family), limits));
+  allFamilies().filter((family) => isExplored(family, limits) && canTake(asInHunt(family), limits));
 
 /** The nemesis that draws from all that these names stand for. Its `draw` throws an Error if one of them cannot run. */
 export function mixOf(names: readonly string[]): Nemesis {
@@ -66,7 +66,7 @@ export function mixOf(names: readonly string[]): Nemesis {
  * What a name stands for, as a row like those of the presets. A name that is unknown here may be a kind of the user's.
  */
 function presetOf(name: string): Preset {
-  const family = families.find((row) => row.name === name);
+  const family = allFamilies().find((row) => row.name === name);
   if (family !== undefined) return presetOfFamily(family);
   return presets.find((row) => row.name === name) ?? presetOfKind(name);
 }
@@ -75,7 +75,7 @@ const presetOfFamily = (family: Family): Preset => ({
   name: family.name,
   ...huntDefaults,
   // A row that the test cannot take would push this family behind those that are named after it.
-  families: (limits) => [openingFamilies.filter((opening) => canTake(opening, limits)), [asInHunt(family)]],
+  families: (limits) => [openingFamilies().filter((opening) => canTake(opening, limits)), [asInHunt(family)]],
   assertFits(limits) {
     if (canTake(asInHunt(family), limits)) return;
 
@@ -98,7 +98,7 @@ const presetOfKind = (kind: string): Preset => ({
 
 /** Throws an Error if a kind of the user's has a name that is used here, and that a preset or a family has too. */
 function assertUnambiguous(names: readonly string[], { kinds }: ScheduleLimits): void {
-  const name = names.find((used) => kinds.has(used) && [...presetNames, ...familyNames].includes(used));
+  const name = names.find((used) => kinds.has(used) && [...presetNames, ...familyNames()].includes(used));
   if (name !== undefined)
     throw new Error(`--nemesis: ${name} is a preset or a family of Minos, so give your kind of fault another name`);
 }

@@ -72,7 +72,7 @@ export interface FaultHost extends Pick<Executor, "checker"> {
  * and may be completed only when the run heals all faults at its end.
  */
 export const isChangeOfMembers = ({ kind }: ListedFault): boolean =>
-  builtInKinds.get(kind)?.needs.includes("change-members") === true;
+  builtInKinds().get(kind)?.needs.includes("change-members") === true;
 
 /** A cluster that brings its own host, as that of Maelstrom programs does. The simulation's host is `WorldHost`. */
 export interface ClusterWithFaultHost extends Cluster {

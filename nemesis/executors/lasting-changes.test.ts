@@ -18,7 +18,7 @@ const inTrial = (trial: number, kind = "pause"): ListedFault => ({ kind, ...timi
 async function endTrials(laterFaults: readonly ListedFault[], isTimeUp = false): Promise<readonly string[]> {
   const happened: string[] = [];
   const trials = trialsOfList([removal, ...laterFaults]);
-  const changes = new LastingChanges(trials, builtInKinds);
+  const changes = new LastingChanges(trials, builtInKinds());
   const action = { nodes: [n3], changes: { how: "remove", group: 0 } } as unknown as FaultAction;
   changes.keep(removal, action, async () => happened.push("undo"));
 

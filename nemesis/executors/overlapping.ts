@@ -283,7 +283,7 @@ export class OverlappingExecutor implements Executor {
   /** Waits for the call of an action, and then finds out whether it has had its effect. */
   async #observeAfter(injection: Injection, step: "begin" | "end", call: Promise<unknown>): Promise<Observation> {
     const { spec, action } = injection;
-    const isUserDefined = !builtInKinds.has(spec.kind);
+    const isUserDefined = !builtInKinds().has(spec.kind);
     const isChange = isChangeOfMembers(spec);
 
     try {

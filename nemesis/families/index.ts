@@ -59,6 +59,8 @@ import {
   duringStart,
   successiveLeaders,
 } from "./transitions.js";
+import { fromExtensions } from "../../common/index.js";
+import type { NemesisExtension } from "../extension.js";
 
 /** Kubernetes acts at its own times, which no burst around a step would meet. So these families need a steady load. */
 const ofPods = { favouriteOf: ["pods"], hasLongTrials: true, needsSteadyLoad: true } as const;
@@ -70,7 +72,7 @@ export const familiesOfPods: readonly Family[] = [
   { name: "cut-off-pods", weight: 10, ...ofPods, draw: cutOffPods },
 ];
 
-export const families: readonly Family[] = [
+const standardFamilies: readonly Family[] = [
   { name: "stale-leaders", weight: 16, awaitsElections: true, drawsPerTrial: 3, draw: withMinority(staleLeader) },
   { name: "churn", weight: 8, awaitsElections: true, favouriteOf: ["large-group"], draw: withMinority(churn) },
   { name: "isolated-leaders", weight: 10, awaitsElections: true, drawsPerTrial: 2, draw: withMinority(isolatedLeader) },
@@ -196,10 +198,16 @@ export const families: readonly Family[] = [
   ...familiesOfPods,
 ];
 
+/** The families of the base, and then those of the extensions. */
+export const allFamilies = fromExtensions((extensions: readonly NemesisExtension[]): readonly Family[] => [
+  ...standardFamilies,
+  ...extensions.flatMap(({ families = [] }) => families),
+]);
+
 /** Whether hunts and the preset `explore` draw a family unasked, as far as the test can take it. */
 export function isExplored(family: Family, limits: ScheduleLimits): boolean {
   if (familiesOfPods.includes(family)) return limits.hasPods === true;
   return family.awaitsElections !== true || !hasAppointedLeader(limits);
 }
 
-export const familyNames: readonly string[] = families.map(({ name }) => name);
+export const familyNames = (): readonly string[] => allFamilies().map(({ name }) => name);

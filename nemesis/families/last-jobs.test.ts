@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { nodeName } from "../../cluster/index.js";
-import { workloads } from "../../workloads/index.js";
+import { allWorkloads } from "../../workloads/index.js";
 import type { ScheduleLimits } from "../check-schedule.js";
 import { exploredFamilies, mixOf } from "../draw/mix.js";
 import { trialsIn } from "../schedule.js";
@@ -10,7 +10,7 @@ import { stepsOf, type Trial } from "../trial.js";
 const services = { n1: "db", n2: "worker", n3: "worker" };
 const application: ScheduleLimits = {
   ...limitsOf(3, 3, 60_000),
-  workload: workloads.get("effects"),
+  workload: allWorkloads().get("effects"),
   system: systemWith({ electsLeaders: false, services }),
   callingLinks: ["n2", "n3"].map((from) => ({ from: nodeName(from), to: nodeName("n1") })),
 };
@@ -78,5 +78,5 @@ test("hunts offer the family to an application, and not to a store", () => {
   const isOffered = (limits: ScheduleLimits) => exploredFamilies(limits).some(({ name }) => name === "last-jobs");
 
   expect(isOffered(application)).toBe(true);
-  expect(isOffered({ ...application, workload: workloads.get("register") })).toBe(false);
+  expect(isOffered({ ...application, workload: allWorkloads().get("register") })).toBe(false);
 });

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { groupBy } from "../../checker/index.js";
-import { combineWorkloads, workloads } from "../../workloads/index.js";
+import { combineWorkloads, allWorkloads } from "../../workloads/index.js";
 import type { ScheduleLimits } from "../check-schedule.js";
 import { drawn, limitsOf, systemWith, unable, type DrawnFault } from "../testing/schedule-limits.js";
 
@@ -43,7 +43,7 @@ test("values are never larger than the system takes", () => {
 
 test("slow watchers meet a compaction in each of their trials, after they have had time to fall behind", () => {
   const adminActions = ["snapshot", "hash", "defragment", "compact"].map((name) => ({ name, on: "any" as const }));
-  const trials = trialsOf("slow-readers", { ...limits, adminActions, workload: workloads.get("watch") });
+  const trials = trialsOf("slow-readers", { ...limits, adminActions, workload: allWorkloads().get("watch") });
 
   for (const faults of trials) {
     expect(faults).toContainEqual(expect.objectContaining({ kind: "slow-clients", background: true }));
@@ -53,7 +53,7 @@ test("slow watchers meet a compaction in each of their trials, after they have h
 });
 
 test("readers get longer to fall behind if their workload shares the rate with others", () => {
-  const parts = ["register", "set", "watch"].flatMap((name) => workloads.get(name) ?? []);
+  const parts = ["register", "set", "watch"].flatMap((name) => allWorkloads().get(name) ?? []);
   const [faults = []] = trialsOf("slow-readers", { ...limits, workload: combineWorkloads(parts) });
 
   expect(faults.find(({ background }) => background !== true)?.quiet_before_ms).toBeGreaterThanOrEqual(7_500);

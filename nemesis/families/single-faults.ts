@@ -48,7 +48,7 @@ const exactly = ({ limits }: TrialContext, { steps }: Sequence, minMs = 0): Sequ
 /** The built-in kinds of a layer that need no preparation, without those that have a family of their own. */
 function plainKindsOf(layer: Layer): readonly string[] {
   const hasOwnFamily = ({ kind }: FaultDefinition): boolean => kind === "partition" || diskLimitKinds.includes(kind);
-  return [...builtInKinds.values()]
+  return [...builtInKinds().values()]
     .filter((definition) => definition.layer === layer && isVaried(definition) && !hasOwnFamily(definition))
     .map(({ kind }) => kind);
 }
@@ -69,7 +69,7 @@ export const fullOrSlowDisk: DrawSequences = (context) => faultOfKind(inTurn(dis
 
 /** The kinds that the system or the test has made with `defineFault`. */
 export function faultOfUser(context: TrialContext): readonly Sequence[] {
-  const userKinds = [...context.limits.kinds.keys()].filter((kind) => !builtInKinds.has(kind));
+  const userKinds = [...context.limits.kinds.keys()].filter((kind) => !builtInKinds().has(kind));
   return faultOfKind(inTurn(userKinds, context), context);
 }
 

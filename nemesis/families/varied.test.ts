@@ -9,14 +9,14 @@ import { allCapabilities } from "../testing/fake-cluster.js";
 import { drawEnabled, isVaried, variedFamilies } from "./varied.js";
 import { contexts, stepsDrawnBy } from "../testing/scripts.js";
 
-const varied = [...builtInKinds.values()].filter(isVaried);
+const varied = [...builtInKinds().values()].filter(isVaried);
 const variedKinds = varied.map(({ kind }) => kind);
 const members = nodeNames(3);
 const seeds = Array.from({ length: 400 }, (_, seed) => seed);
 const draw = (seed: number, capabilities: Capabilities = allCapabilities): readonly Fault[] =>
   drawn({
     system: systemWith({}),
-    kinds: builtInKinds,
+    kinds: builtInKinds(),
     seed,
     nemesis: "varied",
     nodes: members,

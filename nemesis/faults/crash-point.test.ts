@@ -94,12 +94,12 @@ async function play(list: readonly Record<string, JsonValue>[], world: World = {
   const executor = createExecutor({
     ...time,
     cluster,
-    kinds: builtInKinds,
+    kinds: builtInKinds(),
     services: world.services,
     pointMemory: world.pointMemory,
     trials: parseTrials(
       list.map((fault) => ({ ...defaults, ...fault })),
-      builtInKinds,
+      builtInKinds(),
     ),
     random: createRandom(1, "nemesis"),
     groups: () => [{ group: 0, members: nodes }],

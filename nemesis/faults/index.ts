@@ -37,6 +37,8 @@ import { slowClose } from "./slow-close.js";
 import { partialPauseFaults } from "./partial-pause.js";
 import { upgradeNode } from "./upgrade-node.js";
 import type { FaultEvent } from "../../history/index.js";
+import { fromExtensions, installedExtensions } from "../../common/index.js";
+import type { NemesisExtension } from "../extension.js";
 
 /** The preset `varied` draws the kinds in this order, so changing the order changes what its seeds mean. */
 const definitions = [
@@ -92,7 +94,8 @@ export type FaultKinds = ReadonlyMap<string, FaultDefinition<Fault>>;
 /** Adds kinds to the built-in ones. Throws an Error if two have the same name. */
 export function kindsWith(userKinds: readonly FaultDefinition[] = []): FaultKinds {
   const kinds = new Map<string, FaultDefinition>();
-  for (const definition of [...definitions, ...userKinds]) {
+  const ofExtensions = installedExtensions<NemesisExtension>().flatMap(({ faults = [] }) => faults);
+  for (const definition of [...definitions, ...ofExtensions, ...userKinds]) {
     // A user's JavaScript may pass anything, even null.
     if (typeof Object(definition).plan !== "function")
       throw new Error("expected a kind of fault that was created with defineFault()");
@@ -107,7 +110,8 @@ export function kindsWith(userKinds: readonly FaultDefinition[] = []): FaultKind
   return kinds as unknown as FaultKinds;
 }
 
-export const builtInKinds = kindsWith();
+/** The kinds of the base and of the extensions. */
+export const builtInKinds = fromExtensions(() => kindsWith());
 
 /** The definition of a fault's kind. For an unknown kind, throws an Error that begins with `where`. */
 export function definitionOf({ kind }: Pick<Fault, "kind">, kinds: FaultKinds, where = ""): FaultDefinition<Fault> {

@@ -3,8 +3,8 @@
 import { builtInKinds, type Fault } from "./index.js";
 
 /** Whether a kind of fault waits for a write, for a call that a write causes, or for the traffic that it makes. */
-export const needsLoad = (kind: string): boolean => builtInKinds.get(kind)?.worksWithoutLoad !== true;
+export const needsLoad = (kind: string): boolean => builtInKinds().get(kind)?.worksWithoutLoad !== true;
 
 /** Whether the end of a fault can be confirmed while the clients send nothing. */
 export const endsWithoutLoad = (fault: Fault): boolean =>
-  !needsLoad(fault.kind) || builtInKinds.get(fault.kind)?.endsWithoutLoad?.(fault) === true;
+  !needsLoad(fault.kind) || builtInKinds().get(fault.kind)?.endsWithoutLoad?.(fault) === true;

@@ -61,7 +61,7 @@ test("a cut waits for the slow election that the one before it caused", async ()
 
 const limits = {
   system: systemWith({}),
-  kinds: builtInKinds,
+  kinds: builtInKinds(),
   nodes: members,
   groups: [{ group: 0, members }],
   capabilities: allCapabilities,

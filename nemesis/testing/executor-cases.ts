@@ -67,7 +67,7 @@ export function executorCases(name: string, create: (options: ClusterOptions) =>
     ) {
       const records: FaultRecord[] = [];
       const nemesis = createExecutor({
-        kinds: builtInKinds,
+        kinds: builtInKinds(),
         cluster: on,
         trials: trialsOfList(faults),
         timeLimitMs: 60_000,
@@ -101,7 +101,7 @@ export function executorCases(name: string, create: (options: ClusterOptions) =>
       Promise.all(nodes.map(async (node) => (await cluster.processes.observe(node)).incarnation));
 
     test.each(resourceFaults)("%s is confirmed on and off, or refused before the run", async (_, fault) => {
-      const needed = needsOf(fault, builtInKinds);
+      const needed = needsOf(fault, builtInKinds());
       const name = needed.find((capability) => !capabilities()[capability].able);
       if (name === undefined) {
         const { records, stages, heal } = await carryOut(fault);
@@ -111,7 +111,7 @@ export function executorCases(name: string, create: (options: ClusterOptions) =>
       }
       const limits: ScheduleLimits = {
         system: systemWith({}),
-        kinds: builtInKinds,
+        kinds: builtInKinds(),
         nodes,
         groups,
         timeLimitMs: 60_000,
@@ -138,7 +138,7 @@ export function executorCases(name: string, create: (options: ClusterOptions) =>
       ] as const;
       for (const [name, part, method] of pairs) {
         const fault = resourceFault(name);
-        if (!definitionOf(fault, builtInKinds).needs.every((needed) => capabilities()[needed].able)) continue;
+        if (!definitionOf(fault, builtInKinds()).needs.every((needed) => capabilities()[needed].able)) continue;
         const { stages, heal } = await carryOut(fault, withStubs(cluster, { [part]: { [method]: nothing } }));
         expect(stages.slice(0, 2), name).toEqual(["requested", "unconfirmed"]);
         expect(await heal(), name).toEqual(healed);

@@ -47,7 +47,7 @@ export function setUpTrials(trials: readonly Trial[], setup: Setup = {}) {
   const cluster = createFakeCluster(nodes, time.nowMs, defects);
   const records: Stamped[] = [];
   const nemesis = createExecutor({
-    kinds: builtInKinds,
+    kinds: builtInKinds(),
     cluster,
     trials,
     timeLimitMs: setup.timeLimitMs ?? 60_000,

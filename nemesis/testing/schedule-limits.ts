@@ -33,7 +33,7 @@ export function limitsOf(nodeCount = 6, replication = 3, timeLimitMs = 20_000): 
   }));
   return {
     system: systemWith({}),
-    kinds: builtInKinds,
+    kinds: builtInKinds(),
     nodes,
     groups,
     timeLimitMs,
@@ -73,7 +73,7 @@ export const problemsOfDrawn = (asked: Asked): readonly string[] =>
   checkSchedule({ type: "trials", trials: parseTrials(drawnTrials(asked), asked.kinds) }, asked);
 
 export const parseBuiltIn = (list: JsonValue): readonly ListedFault<BuiltInFault>[] =>
-  parseFaults(list, builtInKinds) as readonly ListedFault<BuiltInFault>[];
+  parseFaults(list, builtInKinds()) as readonly ListedFault<BuiltInFault>[];
 
 export const planFault = (fault: Fault, view: ClusterView, random: Random) =>
-  definitionOf(fault, builtInKinds).plan(fault, view, random);
+  definitionOf(fault, builtInKinds()).plan(fault, view, random);

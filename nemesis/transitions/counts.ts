@@ -78,7 +78,7 @@ function hitsOf(events: readonly HistoryEvent[]): readonly Hit[] {
 
 /** A fault of the clients names nodes too, but does nothing to them. A user's own kind of fault has no definition here. */
 function canInterrupt({ kind }: FaultEvent): boolean {
-  const definition = builtInKinds.get(kind);
+  const definition = builtInKinds().get(kind);
   return definition?.onlySlows !== true && definition?.layer !== "clients";
 }
 
@@ -92,6 +92,6 @@ function timeOfEffect(confirmation: FaultEvent, requestedNs: TimeNs, events: rea
     return Math.min(confirmedNs, exit?.time ?? Infinity);
   }
 
-  const preparationMs = builtInKinds.get(kind)?.beginsAfterMs?.(faultOf(confirmation)) ?? 0;
+  const preparationMs = builtInKinds().get(kind)?.beginsAfterMs?.(faultOf(confirmation)) ?? 0;
   return requestedNs + preparationMs * 1e6;
 }

@@ -148,7 +148,7 @@ export class TransitionWatch {
     const { kind, stage, fault, time } = event;
     const { nodes } = this.options;
     const targetNodes = nodes.filter((node) => event.targets.includes(node));
-    const definition = builtInKinds.get(kind);
+    const definition = builtInKinds().get(kind);
 
     if (stage === "requested" && definition?.sendsStopSignal?.(faultOf(event)) === true)
       for (const node of targetNodes) this.#processes.seeStopSignal(node, time);

@@ -265,7 +265,7 @@ describe("a field", () => {
 describe("--function", () => {
   test("takes the functions of every kind of model", () => {
     const some = ["cas", "generate", "transfer", "broadcast", "send", "is-empty", "lease-acquire", "put-entry", "echo"];
-    expect(modelFunctions).toEqual(expect.arrayContaining(some));
+    expect(modelFunctions()).toEqual(expect.arrayContaining(some));
   });
 
   test("says that a violation holds only if the ignored function changed nothing", () => {

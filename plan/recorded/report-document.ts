@@ -20,7 +20,7 @@ export function documentReport(file: string, asked: ReadOptions, judged: JudgedD
     initial: assumed.initial,
     keyed: assumed.keys !== null,
     verdict,
-    faultKinds: builtInKinds,
+    faultKinds: builtInKinds(),
     rerun: asTyped(checkCommand(file, asked)),
   });
 }

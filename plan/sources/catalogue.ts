@@ -16,7 +16,7 @@ import {
   type CatalogueEntry,
   type Release,
 } from "../../system/index.js";
-import { workloads } from "../../workloads/index.js";
+import { allWorkloads } from "../../workloads/index.js";
 import { chosenSettings, parseSettingPairs } from "../settings.js";
 
 /** Finds a real system in the catalogue. Throws UsageError for an unknown name. */
@@ -42,7 +42,7 @@ export async function realSystem(entry: CatalogueEntry, choice: SystemChoice): P
   if (command !== null) throw new UsageError(`the client of ${entry.name} is not installed`, `run: ${command}`);
 
   const workloadName = typeof choice.workload === "string" ? choice.workload : choice.workload?.name;
-  const functions = workloads.get(workloadName ?? "")?.functions;
+  const functions = allWorkloads().get(workloadName ?? "")?.functions;
   const system = completeSystem(await entry.describe(release, settings, functions));
   const lacksAdminPort = isStartedByFiles(choice) && entry.addsAdminPort === true;
   return {

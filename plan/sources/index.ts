@@ -9,9 +9,9 @@ import {
   unmasked,
   withholdProjectSecrets,
 } from "../../cluster/index.js";
-import { UsageError } from "../../common/index.js";
+import { installedExtensions, UsageError } from "../../common/index.js";
 import type { SystemWithParts, SystemChoice, SystemSource } from "../../run/index.js";
-import { extensions } from "../checkers.js";
+import type { PlanExtension } from "../extension.js";
 import { clientSource, meansRunningSystem, runningSource } from "./client.js";
 import { composeSource } from "./compose.js";
 import { assertOptionsFitFiles } from "./deployed.js";
@@ -59,7 +59,9 @@ function withProgramsBeside(module: string): readonly string[] {
 }
 
 function selectSource(choice: SystemChoice): SystemSource {
-  const [extensionSource] = extensions.flatMap((extension) => extension.sourceOf(choice) ?? []);
+  const [extensionSource] = installedExtensions<PlanExtension>().flatMap(
+    (extension) => extension.sourceOf?.(choice) ?? [],
+  );
   if (extensionSource !== undefined) return extensionSource;
 
   const source = withWorkloadModules(selectBuiltInSource(choice), choice);

@@ -62,7 +62,7 @@ function storyOfStaleRead({ others = [], status = [], logs = [], violation }: Sc
     environment: null,
     events,
     verdict,
-    faultKinds: builtInKinds,
+    faultKinds: builtInKinds(),
     rerun: "",
     status,
     logs,

@@ -87,7 +87,7 @@ export function sampleApplication(
   return {
     plan: base.plan,
     environment: null,
-    faultKinds: builtInKinds,
+    faultKinds: builtInKinds(),
     rerun: "",
     events,
     verdict: { ...base.verdict, checkers: [], violations },

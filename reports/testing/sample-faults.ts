@@ -138,7 +138,7 @@ export function faultEvents(faults: readonly SampleFault[], unconfirmed: number 
       targets: fault.targets,
       evidence,
     });
-    const words = describeFault(fault.spec, fault.targets, builtInKinds);
+    const words = describeFault(fault.spec, fault.targets, builtInKinds());
     const requested = { ...event("requested", fault.spec.at_ms * 1e6, {}), words };
     const heal = event("heal-requested", to - 9e6, {});
     if (index === unconfirmed)

@@ -156,7 +156,7 @@ export function sampleRun(options: SampleOptions): ReportInput<readonly HistoryE
             },
           ]
         : [],
-    faultKinds: builtInKinds,
+    faultKinds: builtInKinds(),
     rerun: `npx --no-install minos run --on local --workload register --nemesis default --seed ${plan.seed}${plan.settings === undefined ? "" : ` --set ${plan.settings}`}`,
   };
 }

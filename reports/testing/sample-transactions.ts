@@ -75,7 +75,7 @@ export function sampleTransactions(example: Counterexample): ReportInput {
     initial: null,
     keyed: false,
     verdict,
-    faultKinds: builtInKinds,
+    faultKinds: builtInKinds(),
     rerun: "minos check ring",
   });
 }

@@ -1,7 +1,7 @@
 // Drives a real workload in virtual time, against nodes that serve or refuse as the test says.
 import { expect, test } from "vitest";
 import { nodeNames } from "../../cluster/index.js";
-import { workloads, type PlannedOperation } from "../../workloads/index.js";
+import { allWorkloads, type PlannedOperation } from "../../workloads/index.js";
 import { withBackOff } from "./back-off.js";
 
 interface Scene {
@@ -23,7 +23,10 @@ function play({ ratePerS, timeLimitMs, takesMs = 1, serves = (node) => node === 
   const shape = { nodes, concurrency, ratePerS, timeLimitMs, keys: 4, operationTimeoutMs: 1_000 };
   const own = scene.loop === undefined ? {} : { loop: scene.loop };
   const groups = [{ group: 0, members: nodes }];
-  const { load: whole } = workloads.get("register")?.create({ ...shape, groups, groupOfKey: () => 0, own }, 1) ?? {};
+  const { load: whole } =
+    allWorkloads()
+      .get("register")
+      ?.create({ ...shape, groups, groupOfKey: () => 0, own }, 1) ?? {};
   if (whole === undefined) throw new Error("no such workload");
   const load = scene.backsOff === false ? whole : withBackOff(whole, { nodes, ratePerS });
   const open = new Map<number, { operation: PlannedOperation; endsMs: number; isServed: boolean }>();

@@ -15,7 +15,7 @@ export function effectiveFaults(events: readonly HistoryEvent[]): readonly Fault
   return faultSpans(events).flatMap((span) => {
     const spec = specs.get(span.fault);
     if (span.confirmedOn === null || spec === undefined) return [];
-    return (builtInKinds.get(span.kind)?.countsAs?.(spec) ?? [span.kind]).map((kind) => ({ ...span, kind }));
+    return (builtInKinds().get(span.kind)?.countsAs?.(spec) ?? [span.kind]).map((kind) => ({ ...span, kind }));
   });
 }
 

@@ -54,7 +54,7 @@ export function reportInputOf(run: ReportOfRun): Omit<ReportInput, "events"> {
     plan,
     environment,
     verdict: { ...verdict, warnings: [...verdict.warnings, ...warnings] },
-    faultKinds: builtInKinds,
+    faultKinds: builtInKinds(),
     status: samples,
     logs,
     readRequests: () => readTracedRequests(directory),

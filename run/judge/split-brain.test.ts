@@ -68,7 +68,7 @@ test("three seconds of load after the first stale read show the split brain, and
   const { events, verdict, violation } = judgedRun([...splitRun, ...firstStaleRead]);
   const { plan } = sampleRun({ outcome: "valid", loadSeconds: 30, ratePerSecond: 1 });
 
-  const { story } = decodeReport({ plan, environment: null, events, verdict, faultKinds: builtInKinds, rerun: "" });
+  const { story } = decodeReport({ plan, environment: null, events, verdict, faultKinds: builtInKinds(), rerun: "" });
 
   expect(violation?.trial?.trial).toBe(2);
   expect(story?.faults).toEqual([2]);

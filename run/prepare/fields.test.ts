@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { workloads } from "../../workloads/index.js";
+import { allWorkloads } from "../../workloads/index.js";
 import { assertFields, assertSpelling } from "./fields.js";
 
 const checker = { name: "mine", check: () => ({ valid: false }) };
@@ -56,12 +56,12 @@ test("a part may have fields of its own", () => {
 });
 
 test("every included workload fits the schema", () => {
-  for (const workload of workloads.values()) expect(() => assertFields({ workload })).not.toThrow();
+  for (const workload of allWorkloads().values()) expect(() => assertFields({ workload })).not.toThrow();
 });
 
 test.each([
   [{ problems: undefined }, "test.workload lacks problems"],
   [{ dependsOnAnswers: "no" }, "test.workload.dependsOnAnswers: expected true or false"],
 ])("a workload with %o is refused", (change, message) => {
-  expect(() => assertFields({ workload: { ...workloads.get("register"), ...change } })).toThrow(message);
+  expect(() => assertFields({ workload: { ...allWorkloads().get("register"), ...change } })).toThrow(message);
 });

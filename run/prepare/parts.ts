@@ -2,12 +2,10 @@
 // hunt is a search through many short runs, each with a plan that is drawn from a seed. `maelstrom/` uses these types
 // for programs that speak Maelstrom's protocol, and a user's module adds its parts in the same way.
 import type { Operation } from "../../history/index.js";
-import type { Option } from "commander";
 import type { Checker } from "../../checker/index.js";
 import type { Backend } from "../../cluster/index.js";
 import type { Nemesis, SystemWithFaults } from "../../nemesis/index.js";
 import type { Workload } from "../../workloads/index.js";
-import type { ExitCode } from "../exit-code.js";
 import type { Plan } from "./plan.js";
 
 /** The values that flags and plans can name together with one system. */
@@ -62,21 +60,4 @@ export interface FileModel {
   readonly validate: ((operation: Operation) => string | null) & { readonly functions?: readonly string[] };
   /** Set if the checker judges what the reads at the end of a run show. */
   readonly needsFinalReads?: true;
-}
-
-/** What `cli/` lends to a command that another folder defines, such as `minos maelstrom`. */
-export interface CommandHost {
-  /** Declares an option that takes a number within `range`, whose upper end may be open. */
-  readonly numberOption: (
-    flags: string,
-    help: string,
-    range: readonly [number, number?],
-    defaultValue?: number,
-  ) => Option;
-  /** Does what `minos run` does with these flags, and sets the exit code. `rerun` repeats the run. */
-  readonly run: (
-    flags: { readonly results: string; readonly [flag: string]: unknown },
-    workloadOptions: Plan["workload"]["options"],
-    rerun: (seed: number) => string,
-  ) => Promise<ExitCode>;
 }

@@ -51,7 +51,7 @@ import {
   adviceOnApplications,
   fittingWorkload,
   noWorkloadFits,
-  workloads,
+  allWorkloads,
 } from "../../workloads/index.js";
 import { formOf } from "../../extensions/objects/workloads/native/form.js";
 import { consistencyOf, convergenceOf } from "./consistency.js";
@@ -328,7 +328,7 @@ export function planOfHunt(huntTest: HuntTest): Plan {
  */
 export function withKindsLoaded(test: PreparedTest): PreparedTest {
   const { nemesis } = test.plan;
-  if (faultsOf(nemesis).some(({ kind }) => !builtInKinds.has(kind)))
+  if (faultsOf(nemesis).some(({ kind }) => !builtInKinds().has(kind)))
     orRefusal(() => parseSchedule(nemesis, kindsWith(test.system.faults)));
   return test;
 }
@@ -559,8 +559,9 @@ export function assertFunctionsSupported(workload: Workload, system: System): vo
   const lacking = workload.functions.filter((name) => !system.functions.includes(name));
   if (lacking.length === 0) return;
 
-  const isBuiltIn = workloads.has(workload.name);
-  const fitsAny = system.clientRule !== undefined || fittingWorkload([...workloads.values()], system) !== undefined;
+  const isBuiltIn = allWorkloads().has(workload.name);
+  const fitsAny =
+    system.clientRule !== undefined || fittingWorkload([...allWorkloads().values()], system) !== undefined;
   // A client that has some of the functions is probably meant for this workload.
   if (isBuiltIn && !fitsAny && lacking.length === workload.functions.length) throw noWorkloadFits(system);
 

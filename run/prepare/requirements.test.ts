@@ -3,7 +3,7 @@ import { expect, test } from "vitest";
 import { requirementNames, requirementTable } from "../../checker/index.js";
 import { nodeNames } from "../../cluster/index.js";
 import { faults, faultsOf, presetNames, trialsIn, type Step } from "../../nemesis/index.js";
-import { workloads, type WorkloadOptions } from "../../workloads/index.js";
+import { allWorkloads, type WorkloadOptions } from "../../workloads/index.js";
 import { prepareRun } from "../../plan/index.js";
 import { requirementsOf, noRequirements } from "./requirements.js";
 import type { CompleteTest } from "./test.js";
@@ -90,7 +90,7 @@ test("a load is exempt only from the requirements that it names", () => {
   const requirements = requirementsOfPreset({ ...defaults, beyondLoad: { mean_concurrency: "one after the other" } });
   expect(requirements.waived["mean_concurrency"]).toBe("one after the other");
   expect(Object.keys(requirements.required)).toHaveLength(every.length);
-  const exempt = [...workloads.values()].flatMap(({ name, requirementsBeyond = {} }) =>
+  const exempt = [...allWorkloads().values()].flatMap(({ name, requirementsBeyond = {} }) =>
     Object.keys(requirementsBeyond).map((requirement) => `${name}: ${requirement}`),
   );
   expect(exempt).toEqual([

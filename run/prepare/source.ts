@@ -4,11 +4,8 @@
 // machine needs, how to name it in a report. So no other code asks whether a system is a program or a compose file, and
 // `tools/check-imports.ts` enforces that.
 //
-// The sources are in `plan/sources/` and `maelstrom/`. Their contract is here, below both, because `plan/` imports
-// `maelstrom/`.
-import type { Checker } from "../../checker/index.js";
-import type { Command } from "commander";
-import type { CommandHost, FileModel, SystemWithParts } from "./parts.js";
+// The sources are in `plan/sources/`, and each extension may bring its own.
+import type { SystemWithParts } from "./parts.js";
 import type { Plan } from "./plan.js";
 import type { SetupAdvice } from "./setup-advice.js";
 
@@ -145,25 +142,4 @@ export interface SystemSource {
    * which to compare it.
    */
   readonly isEditedInPlace?: true;
-}
-
-/** A kind of test with its own command, such as `minos maelstrom`. `plan/extensions.ts` lists them. */
-export interface Extension {
-  /** The name of the extension's command. */
-  readonly command: string;
-  /** What `minos --help` says about the command. */
-  readonly summary: string;
-  /** The source of the chosen system, or null unless that system belongs to this extension. */
-  sourceOf(choice: SystemChoice): SystemSource | null;
-  /** The models that judge the extension's stored histories, and the files of other tools. */
-  readonly models: readonly FileModel[];
-  /** The model of each of its workloads, where the two names differ. */
-  readonly modelsOfWorkloads: Readonly<Record<string, string>>;
-  /** A checker that is added for every stored history. It judges only the events that this extension records. */
-  readonly ofEvents: Checker;
-  /**
-   * Loads the code of the extension's command, from its `parts.js`. That is done on demand, so that the bundle of
-   * `minos check` can leave the file out.
-   */
-  load(): Promise<{ readonly register: (command: Command, host: CommandHost) => void }>;
 }

@@ -27,7 +27,7 @@ import {
   temporaryFolder,
 } from "../../test/testing/minos.js";
 import { expectValid } from "../../test/testing/verdicts.js";
-import { builtInWorkloads, workloads } from "../../workloads/index.js";
+import { builtInWorkloads, allWorkloads } from "../../workloads/index.js";
 import type { CatalogueEntry } from "../common/entry.js";
 import { bootBench, removeBench } from "./booted.js";
 import { describeInstalled } from "./installed.js";
@@ -152,7 +152,7 @@ export async function expectValidRun(name: string, on: string, fields: object = 
 /** The fields of a plan that uses all native objects of the system at once. Without any, its default workload runs. */
 function nativeLoadOf({ functions }: System): object {
   const { bank, lifecycle, queue } = builtInWorkloads;
-  const natives = [bank, lifecycle, queue, ...[...workloads.values()].flatMap(({ native }) => native ?? [])];
+  const natives = [bank, lifecycle, queue, ...[...allWorkloads().values()].flatMap(({ native }) => native ?? [])];
   const names = natives
     .filter((native) => native.functions.some((name) => functions.includes(name)))
     .map(({ name }) => name);

@@ -7,7 +7,7 @@ import { History, isTransactionModel } from "../../history/index.js";
 import { programWorkloads } from "../../extensions/maelstrom/workloads/registry.js";
 import { allModels, checkerOfModel, modelChoices, modelOfChoice } from "../../plan/checkers.js";
 import { conformanceDocument } from "../../tools/conformance-document.js";
-import { workloads } from "../../workloads/index.js";
+import { allWorkloads } from "../../workloads/index.js";
 import { checked, eventsOf, verdictName } from "./formats.js";
 import { outcomeOf, rules, unwritten } from "./rules.js";
 import { samples, type Sample, type SampleOperation } from "./samples.js";
@@ -18,11 +18,11 @@ function sampleOf(model: string): Sample {
   return sample;
 }
 
-describe.each(allModels)("%s", (model) => {
+describe.each(allModels())("%s", (model) => {
   for (const rule of rules) test(rule.claim, () => expect(outcomeOf(model, rule).failures).toEqual([]));
 });
 
-test.each(allModels)("%s gives a packed history the verdict of its events, and makes no list of them", (model) => {
+test.each(allModels())("%s gives a packed history the verdict of its events, and makes no list of them", (model) => {
   for (const steps of [sampleOf(model).valid, sampleOf(model).faulty]) {
     const given = History.of(eventsOf(model, steps));
     const judged = (events: History): string => {
@@ -41,15 +41,17 @@ test.each(allModels)("%s gives a packed history the verdict of its events, and m
 test("test/conformance/README.md has these results (npx tsx tools/generated-docs.ts)", () =>
   expect(readFileSync("test/conformance/README.md", "utf8")).toBe(conformanceDocument()));
 
-test("each sample belongs to a model", () => expect(Object.keys(samples).sort()).toEqual(allModels.toSorted()));
+test("each sample belongs to a model", () => expect(Object.keys(samples).sort()).toEqual(allModels().toSorted()));
 
 test("each other name that --model takes is a workload that judges only its own runs", () => {
-  const others = modelChoices.map(modelOfChoice).filter((name) => checkerOfModel(name) === null);
+  const others = modelChoices()
+    .map(modelOfChoice)
+    .filter((name) => checkerOfModel(name) === null);
   for (const name of others)
     expect(checked("edn", name, sampleOf("register").valid).text, name).toContain("its own run");
 });
 
-describe.each(allModels.filter((model) => modelNames.includes(model) || isTransactionModel(model)))(
+describe.each(allModels().filter((model) => modelNames.includes(model) || isTransactionModel(model)))(
   "the library with %s",
   (model) => {
     const verdictOn = async (steps: readonly SampleOperation[], options = {}) => {
@@ -79,7 +81,7 @@ describe.each(allModels.filter((model) => modelNames.includes(model) || isTransa
   },
 );
 
-const forms = [...workloads.values(), ...programWorkloads.values()].flatMap((one) => [
+const forms = [...allWorkloads().values(), ...programWorkloads.values()].flatMap((one) => [
   one,
   ...(one.native === undefined ? [] : [one.native]),
 ]);

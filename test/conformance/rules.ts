@@ -248,7 +248,7 @@ export function outcomeOf(model: string, rule: Rule): Outcome {
 
 /** One row for each model, and one column for each rule. */
 export const conformanceRows = (): readonly (readonly string[])[] =>
-  allModels.map((model) => [
+  allModels().map((model) => [
     `\`${model}\``,
     ...rules
       .map((rule) => outcomeOf(model, rule))

@@ -1,4 +1,5 @@
 // The environment of the processes that tests start.
+import "../../extensions/install.js";
 import { forgetSecrets } from "../../history/testing/forget-secrets.js";
 
 // Test files share their process, and the words of one file's project must not be masked in the next.

@@ -115,7 +115,13 @@ export function drawCuts(system: System, capabilities: Capabilities, options: Po
   const times = { timeLimitMs: (cuts + 3) * 10_000, operationTimeoutMs: 700, electionTimeoutMs: 0 };
   const group = groupOf(system);
   const layout = { nodes: group.members, groups: [group] };
-  const schedule = faultsOf("power-cut").draw(seed, { system, kinds: builtInKinds, capabilities, ...layout, ...times });
+  const schedule = faultsOf("power-cut").draw(seed, {
+    system,
+    kinds: builtInKinds(),
+    capabilities,
+    ...layout,
+    ...times,
+  });
   return trialsIn(schedule)
     .flatMap(stepsOf)
     .flatMap((fault) => (system.needsSurvivor === true ? ofOneNode(fault) : [fault]))
@@ -189,7 +195,7 @@ class Attempt {
     const readers = await this.#untilServing(writesBeforeCut);
     if (readers === null) return null;
     await createExecutor({
-      kinds: builtInKinds,
+      kinds: builtInKinds(),
       cluster: this.cluster,
       trials: [{ family: "power-cut", at_ms: 0, sequences: [{ steps: [fault] }] }],
       timeLimitMs: Infinity,

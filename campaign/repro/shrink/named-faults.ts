@@ -16,7 +16,7 @@ const healEarlierNs = 1_000;
 
 /** The plan with the faults that were injected in its run, and without triggers. */
 export function withNamedFaults(plan: Plan, events: readonly HistoryEvent[], nodes: readonly NodeName[]): Plan {
-  const faults = injectedFaults(events, builtInKinds).map(({ fault, targets, startNs, healNs }): ListedFault => {
+  const faults = injectedFaults(events, builtInKinds()).map(({ fault, targets, startNs, healNs }): ListedFault => {
     const forNs = (healNs ?? plan.time_limit_ms * 1e6) - startNs - healEarlierNs;
     // `glitch` allows a fault that is shorter than a plan's usual minimum.
     const times = { at_ms: startNs / 1e6, for_ms: Math.max(1, forNs / 1e6), glitch: true };

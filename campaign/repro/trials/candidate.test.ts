@@ -42,7 +42,7 @@ test("a fault comes from its last event, and skipped faults go", () => {
     { fault: 1, time: 3e9, stage: "requested", spec: pause(0) },
     { fault: 1, time: 5e9, stage: "confirmed-off", spec: resolved },
   ].map((event) => ({ type: "fault", ...event }));
-  expect(injectedFaults(events, builtInKinds)).toEqual([
+  expect(injectedFaults(events, builtInKinds())).toEqual([
     { index: 1, fault: resolved, startNs: 3e9, healNs: null, endNs: 5e9 },
   ]);
 });

@@ -273,7 +273,7 @@ const totalMsOf = (trials: readonly Trial[]): number => trials.reduce((sum, tria
 
 /** Whether the fault ends the processes of all nodes, so that nobody is left who could give up while it lasts. */
 function endsAllNodes(step: Step, plan: PlanFields): boolean {
-  const kinds = builtInKinds.get(step.kind)?.countsAs?.(step) ?? [step.kind];
+  const kinds = builtInKinds().get(step.kind)?.countsAs?.(step) ?? [step.kind];
   const endsProcess = kinds.some((kind) => ["kill", "terminate", "power-cut"].includes(kind));
   return endsProcess && (plan["nodes"] === 1 || ("target" in step && step.target.by === "all"));
 }
@@ -286,7 +286,7 @@ export function longerFaultMsOf(plan: PlanFields): number | undefined {
   const trials = variableTrialsOf(plan);
   const looped = trials === null ? [] : suspectedOf(trials);
   // A longer fault of clocks could make them more wrong than the system tolerates.
-  const movesClocks = stepsIn(looped).some(({ kind }) => builtInKinds.get(kind)?.layer === "clocks");
+  const movesClocks = stepsIn(looped).some(({ kind }) => builtInKinds().get(kind)?.layer === "clocks");
   const canBeOutlasted = stepsIn(looped).some((step) => step.for_ms > 1 && !endsAllNodes(step, plan));
   if (movesClocks || !canBeOutlasted) return undefined;
 

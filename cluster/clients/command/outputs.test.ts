@@ -4,7 +4,7 @@ import { Outputs } from "./outputs.js";
 import { builtInSignatures } from "../../../workloads/index.js";
 
 function problemOf(name: string, output: JsonValue) {
-  const outputs = new Outputs(null, builtInSignatures);
+  const outputs = new Outputs(null, builtInSignatures());
   outputs.expect({ function: "put-entry", key: "k0", input: { name: "e1", value: 7 } });
   outputs.expect({ function: "watch", key: "k0", input: { watcher: 1, from: 1 } });
   return outputs.expect({ function: name, key: "k0", input: null })?.(output);

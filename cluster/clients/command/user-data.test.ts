@@ -6,7 +6,7 @@ import { replyIn } from "./protocol.js";
 import { problemOfNames } from "./user-data.js";
 
 function replyTo(name: string, fields: string) {
-  const check = new Outputs(null, builtInSignatures).expect({ function: name, key: "k0", input: null });
+  const check = new Outputs(null, builtInSignatures()).expect({ function: name, key: "k0", input: null });
   return replyIn(`{"id":1,${fields}}`, { id: 1, line: "{}", check });
 }
 

@@ -26,7 +26,7 @@ export const unobstructedView = ({ names }: World, groups: readonly GroupLayout[
 
 /** Plans a built-in fault that names its targets, and so draws no random number. Returns null if it has no target. */
 function planNamed(world: World, fault: ListedFault): Omit<Injection, "spec"> | null {
-  const planned = definitionOf(fault, builtInKinds).plan(fault, unobstructedView(world), createRandom(0, "unused"));
+  const planned = definitionOf(fault, builtInKinds()).plan(fault, unobstructedView(world), createRandom(0, "unused"));
   return planned.type === "planned" ? planned : null;
 }
 

@@ -152,7 +152,7 @@ export class ScenePlayer {
     const times = { at_ms: Math.round(this.#nowMs), for_ms: Math.max(1, scene.for_ms), glitch: true };
     const spec = { ...times, kind: "partition", shape: scene.scene, mode, group, scope: "group" } as const;
     const view = { ...unobstructedView(world, groups()), leaders: new Map([[group, leader]]) };
-    const planned = definitionOf(spec, builtInKinds).plan(spec, view, random);
+    const planned = definitionOf(spec, builtInKinds()).plan(spec, view, random);
     if (planned.type === "void" || !("links" in planned.action)) return;
 
     const { links } = planned.action;

@@ -123,7 +123,7 @@ function drawHuntSchedule(seed: number, options: HuntOptions, limits: HuntLimits
 
   const timedFaults = insertQuietPeriods(drawTimedFaults(input, options, outline, hasFiles), quietPeriods);
   const sortedFaults = timedFaults.toSorted((one, other) => one.at_ms - other.at_ms);
-  const faults = parseFaults(sortedFaults, builtInKinds);
+  const faults = parseFaults(sortedFaults, builtInKinds());
 
   const mayTriggerOnMessages = !needsAllMembers && deterministic.nameOf !== undefined;
   const messageNames = mayTriggerOnMessages ? (deterministic.messageNames ?? []) : [];

@@ -6,14 +6,14 @@ import { faults, schedule } from "../../../nemesis/index.js";
 import { deterministicOf } from "../../../plan/systems.js";
 import { simulation } from "../cluster/index.js";
 import { store } from "../../../system/index.js";
-import { workloads } from "../../../workloads/index.js";
+import { allWorkloads } from "../../../workloads/index.js";
 import { prepare } from "../../../run/prepare/prepare.js";
 import type { Test } from "../../../run/prepare/test.js";
 import { verdictOf } from "../../../run/judge/verdict.js";
 import { simulate } from "./simulate.js";
 
 function workloadOf(name: string) {
-  const workload = workloads.get(name);
+  const workload = allWorkloads().get(name);
   if (workload === undefined) throw new Error(`there is no workload ${name}`);
   return workload;
 }

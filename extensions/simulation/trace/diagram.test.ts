@@ -32,7 +32,7 @@ const targets = ["n1>n2", "n2>n1", "n1>n3", "n3>n1"];
 const cut: FaultRecord = {
   fault: 0,
   kind: "partition",
-  ...describeFault(spec, targets, builtInKinds),
+  ...describeFault(spec, targets, builtInKinds()),
   spec,
   targets,
   requestedNs: 5e6,

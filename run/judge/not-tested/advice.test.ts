@@ -87,10 +87,10 @@ describe("on real nodes", () => {
       const { nemesis, timeLimitMs = limits.timeLimitMs } = optionsIn(advice);
       const drawn = faultsOf(drawSchedule(faults(nemesis), 1, { ...limits, timeLimitMs }));
 
-      const kinds = drawn.flatMap((fault) => builtInKinds.get(fault.kind)?.countsAs?.(fault) ?? [fault.kind]);
+      const kinds = drawn.flatMap((fault) => builtInKinds().get(fault.kind)?.countsAs?.(fault) ?? [fault.kind]);
       expect
         .soft(
-          kinds.flatMap((kind) => builtInKinds.get(kind)?.tests ?? []),
+          kinds.flatMap((kind) => builtInKinds().get(kind)?.tests ?? []),
           advice,
         )
         .toContain(id);

@@ -104,7 +104,7 @@ function blindSpotsOf({ workload, consistency }: ListInput): BlindSpots {
 }
 
 /** The entries that a fault of this kind can test. A kind of fault that a user has defined tests none. */
-const entryIdsOf = ({ kind }: FaultSpan): readonly TestedByFault[] => builtInKinds.get(kind)?.tests ?? [];
+const entryIdsOf = ({ kind }: FaultSpan): readonly TestedByFault[] => builtInKinds().get(kind)?.tests ?? [];
 
 const wordsOf = (id: string): string => id.replaceAll("-", " ");
 

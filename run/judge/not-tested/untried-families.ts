@@ -9,7 +9,7 @@ export function notTestedFamilies(schedule: StoredSchedule, events: readonly His
   const begunNames = new Set(begun.flatMap(familiesOf));
   const confirmedNames = new Set(begun.filter(({ confirmedKinds }) => confirmedKinds.length > 0).flatMap(familiesOf));
   const planned = [...new Set(trialsIn(schedule).flatMap(familiesOf))];
-  const named = schedule.name.split(",").filter((name) => familyNames.includes(name));
+  const named = schedule.name.split(",").filter((name) => familyNames().includes(name));
 
   const untried = [
     ["The run ended before any trial of", planned.filter((name) => !begunNames.has(name))],

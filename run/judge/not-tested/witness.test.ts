@@ -131,7 +131,7 @@ describe("an application whose effects arrive at the outside service", () => {
 });
 
 describe("a run is unknown if its faults have tested nothing", () => {
-  const kinds = [...builtInKinds.keys(), "flood"];
+  const kinds = [...builtInKinds().keys(), "flood"];
 
   test.each(kinds)("a %s tests nothing before the first acknowledged write", (kind) => {
     const { tested, whyUnknown } = judgeRecord([get, fault(kind), put, get]);

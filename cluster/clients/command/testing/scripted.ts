@@ -102,7 +102,7 @@ export function clientsOf(
   const prefixed = prefix === undefined ? {} : { prefix };
   const clients = new CommandClients(
     client,
-    { ...site, ...prefixed, signatures: builtInSignatures, emit: (event) => events.push(event) },
+    { ...site, ...prefixed, signatures: builtInSignatures(), emit: (event) => events.push(event) },
     { givesStatus: !onlyLeaderServes },
   );
   onTestFinished(async () => {

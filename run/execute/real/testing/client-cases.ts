@@ -114,7 +114,7 @@ async function carryOut(
   const loop = new RunLoop({ driver, recorder, nodes, concurrency: 6, operationTimeoutMs: 30_000 });
   const records: FaultRecord[] = [];
   const nemesis = createExecutor({
-    kinds: builtInKinds,
+    kinds: builtInKinds(),
     cluster,
     clients: loop.clients,
     trials: trialsOfList([fault]),

@@ -133,7 +133,7 @@ function over(cluster: Cluster, system: System, events: readonly ClusterEvent[],
         await partOf(cluster, "resources").fillDisk(node, full);
       };
       const nemesis = createExecutor({
-        kinds: builtInKinds,
+        kinds: builtInKinds(),
         cluster: withStubs(cluster, { resources: { fillDisk } }),
         trials: trialsOfList(faults),
         timeLimitMs: Infinity,

@@ -3,17 +3,23 @@
 // and nemesis. README.md follows one run through this folder.
 //
 // This file is all that Minos loads at its start. The code that runs a program is in parts.ts, and is loaded on demand.
-import type { Extension } from "../../run/index.js";
+import type { Extension } from "../../library/extension.js";
 import { recordedMistakes } from "./checkers/checkers.js";
 import { modelsOfWorkloads, programModels } from "./checkers/models.js";
 import { programSource } from "./source.js";
 
-export const maelstrom: Extension = {
-  command: "maelstrom",
-  summary: "test a node that was written for Maelstrom",
+export const extension = {
+  name: "maelstrom",
   sourceOf: programSource,
   models: programModels,
   modelsOfWorkloads,
   ofEvents: recordedMistakes,
-  load: () => import("./parts.js"),
-};
+  commands: [
+    {
+      name: "maelstrom",
+      task: "Find a bug",
+      summary: "test a node that was written for Maelstrom",
+      load: async () => (await import("./command.js")).register,
+    },
+  ],
+} satisfies Extension;

@@ -1,0 +1,15 @@
+// The entry `minos-suite/extension`: the type of an extension, and all that an extension may use of the base.
+import type { CliExtension } from "../cli/index.js";
+import type { NamedExtension } from "../common/index.js";
+import type { NemesisExtension } from "../nemesis/index.js";
+import type { PlanExtension } from "../plan/index.js";
+import type { WorkloadsExtension } from "../workloads/index.js";
+
+/**
+ * A feature of Minos. Each member is optional, and adds rows to a table of the base. The folder that reads a member
+ * declares and explains it, in its `extension.ts`.
+ */
+export interface Extension extends NamedExtension, WorkloadsExtension, NemesisExtension, PlanExtension, CliExtension {
+  /** The names of the other extensions whose code this one imports. */
+  readonly needs?: readonly string[];
+}
