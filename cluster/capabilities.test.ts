@@ -38,3 +38,13 @@ test("a cluster's own reason limits a part, and explains a missing one", () => {
 test("a system that needs survivors takes no fault that costs it its majority", () => {
   expect(ableOn(clusterWith(), { ...tinySystem(), needsSurvivor: true })).not.toContain("lose-majority");
 });
+
+test("a cluster that lists its capabilities lacks the others of the same part, and keeps those that need no part", () => {
+  const cluster = clusterWith({ links: {}, capabilities: ["kill", "cut-drop"] });
+
+  expect(capabilitiesOf(cluster, tinySystem())).toMatchObject({
+    "cut-drop": { able: true },
+    "cut-reset": { able: false, reason: "this backend does not support such faults" },
+    "client-death": { able: true },
+  });
+});

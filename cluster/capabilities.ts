@@ -1,9 +1,9 @@
 // A capability is one thing that a fault needs to do, such as `kill` or `cut-drop`. Each kind of fault lists the
 // capabilities that it needs, and Minos checks them before a run starts.
 //
-// A capability is supported if the cluster has the part that provides it (cluster/parts.ts), and neither the cluster
-// nor the `System` object, which describes the system under test, gives a reason against it. Such a reason ends up in
-// the message that refuses a plan.
+// A capability is supported if the cluster has the part that provides it (cluster/parts.ts) and lists it among its
+// `capabilities`, and if neither the cluster nor the `System` object, which describes the system under test, gives a
+// reason against it. Such a reason ends up in the message that refuses a plan.
 import { ClusterError, type Cluster } from "./cluster.js";
 import { sparesOf } from "./membership.js";
 import type { LinkShape } from "./parts.js";
@@ -99,7 +99,6 @@ export type UnsupportedReasons = Readonly<Partial<Record<CapabilityName, string 
 export const isFaultTarget = (key: unknown): boolean => Object.values(partFor).some((part) => part === key);
 
 export const needsLinks = (name: CapabilityName): boolean => partFor[name] === "links";
-export const needsPods = (name: CapabilityName): boolean => partFor[name] === "pods";
 
 /** Who says what a system can do: its description, or else its client, in the answer to `describe`. */
 const declarerOf = ({ name, clientCommand }: System): string => (clientCommand === undefined ? name : "the client");
@@ -177,9 +176,11 @@ function whyNot(cluster: Cluster, system: System, name: CapabilityName): string 
 
   if (part === "pods" && cluster.pods === undefined) return "only a run with --kubernetes has pods";
 
-  const missingPart = part !== null && cluster[part] === undefined ? "this backend does not support such faults" : null;
+  const isListed = cluster.capabilities?.includes(name) ?? true;
+  const isProvided = part === null || (cluster[part] !== undefined && isListed);
+  const notProvided = isProvided ? null : "this backend does not support such faults";
   const reasonOfCluster = cluster.whyUnsupported?.(name) ?? cluster.whyUnsupported?.(underlyingCapability(name));
-  return reasonOfCluster ?? missingPart ?? unsupportedBySystem(system)[name] ?? null;
+  return reasonOfCluster ?? notProvided ?? unsupportedBySystem(system)[name] ?? null;
 }
 
 /** Says for each capability whether it is supported, and if not, why. The cluster need not be booted. */

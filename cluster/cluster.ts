@@ -52,8 +52,13 @@ export interface Cluster extends Partial<Parts> {
    */
   readonly runtime?: Runtime;
   /**
-   * Returns why the cluster lacks a capability, or null if it knows no reason. A cluster uses this if one of its parts
-   * cannot do everything, or to explain why a part is missing.
+   * What the parts of this cluster can do. It lacks any other capability of a part, so a new one needs no change here.
+   * Default: all that its parts stand for.
+   */
+  readonly capabilities?: readonly CapabilityName[];
+  /**
+   * Returns why the cluster lacks a capability, or null if it knows no reason. A cluster uses this if the machine or the
+   * system takes one of its capabilities away, or to give advice about one that it never has.
    */
   whyUnsupported?(name: CapabilityName): string | null;
 

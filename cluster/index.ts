@@ -58,6 +58,7 @@ export * from "./plan.js";
 export * from "./real/private-folder.js";
 export * from "./real/os/index.js";
 export * from "./real/programs.js";
+export * from "./real/capabilities.js";
 export * from "./real/unsupported.js";
 export * from "./real/real-cluster.js";
 export type * from "./real/real-node.js";

@@ -8,6 +8,8 @@ import { join, resolve } from "node:path";
 import type Docker from "dockerode";
 import { allOrFirstError } from "../common/index.js";
 import {
+  capabilitiesOfProxiedNodes,
+  type CapabilityName,
   exitOnDamage,
   requireBooted,
   peerPortsOf,
@@ -19,7 +21,6 @@ import {
   type Inspection,
   type Launch,
   type NodeName,
-  type Packets,
   type Processes,
   type Resources,
   type UpgradeStep,
@@ -33,7 +34,7 @@ import type { RunInEngine } from "./helper-container.js";
 import { Images, retryIfImageGone, type ToxiproxyImage } from "./images.js";
 import { newIdentity, type RunIdentity } from "./labels.js";
 import { addressesOf, linkListen, linkTarget, nodeLayout, type ClusterLayout } from "./layout.js";
-import { PacketRules } from "./packet-rules.js";
+import { capabilitiesOfPacketRules, PacketRules, packetsOf } from "./packet-rules.js";
 import { createLimitedDisks, type LimitedDisks } from "./limited-disks.js";
 import { defaultNodeLimits, describeLimits, type ContainerLimits } from "./limits.js";
 import { createLoopDisks } from "./loop-disks.js";
@@ -63,6 +64,14 @@ const helperNames: ReadonlyMap<string | null, string> = new Map([
 export const createDockerCluster = (options: DockerClusterOptions): Cluster => new DockerCluster(options);
 
 class DockerCluster extends RealCluster<NodeContainer, LinkMesh<NodeName>> {
+  readonly capabilities: readonly CapabilityName[] = [
+    ...capabilitiesOfProxiedNodes,
+    ...capabilitiesOfPacketRules,
+    "cpu-quota",
+    "memory-limit",
+    "disk-full",
+    "disk-slow",
+  ];
   /**
    * How long the boot waits for a node to say whether it is ready. The first connections to a starting container may
    * hang, so the time is short, and the boot soon asks again.
@@ -137,7 +146,7 @@ class DockerCluster extends RealCluster<NodeContainer, LinkMesh<NodeName>> {
     signal.throwIfAborted();
 
     this.proxies = await this.#createMesh(layout, proxy, proxyImage);
-    if (prepare.includes("packet-loss")) {
+    if (prepare.some((name) => capabilitiesOfPacketRules.includes(name))) {
       this.#packets = new PacketRules({ ...run, layout, images, proxy: proxy.container() });
       await this.#packets.start();
     }
@@ -302,10 +311,7 @@ class DockerCluster extends RealCluster<NodeContainer, LinkMesh<NodeName>> {
     }
   }
 
-  readonly packets: Packets = {
-    drop: async (links, percent) => requireBooted(this.#packets, "rules for packets").drop(links, percent),
-    observe: () => requireBooted(this.#packets, "rules for packets").counts(),
-  };
+  readonly packets = packetsOf(() => requireBooted(this.#packets, "rules for packets"));
 
   readonly resources: Resources = {
     limitCpu: (node, cores) => this.member(node).limits.limitCpu(cores),

@@ -16,8 +16,10 @@ import {
   linkName,
   requireBooted,
   oneAtATime,
+  type CapabilityName,
   type DirectedLink,
   type PacketCounts,
+  type Packets,
 } from "../cluster/index.js";
 import { messageOf } from "./engine.js";
 import { startHelper, type RunInEngine } from "./helper-container.js";
@@ -35,6 +37,15 @@ interface Command {
 const iptables = ["iptables-nft", "-w", "5", "-t", "mangle"];
 const required = (...args: readonly string[]): Command => ({ args: [...iptables, ...args], must: true });
 const optional = (...args: readonly string[]): Command => ({ args: [...iptables, ...args], must: false });
+
+/** What the rules can do. A run that needs one of these capabilities gets the sidecar. */
+export const capabilitiesOfPacketRules: readonly CapabilityName[] = ["packet-loss"];
+
+/** The part `packets` of a cluster. The part exists before the boot, and the rules only after it. */
+export const packetsOf = (rules: () => PacketRules): Packets => ({
+  drop: async (links, percent) => rules().drop(links, percent),
+  observe: () => rules().counts(),
+});
 
 export interface PacketRulesOptions extends RunInEngine {
   readonly layout: ClusterLayout;

@@ -6,6 +6,8 @@
 import { cp } from "node:fs/promises";
 import { join, resolve } from "node:path";
 import {
+  capabilitiesOfProxiedNodes,
+  type CapabilityName,
   ClusterError,
   requireBooted,
   operatingSystem,
@@ -70,6 +72,7 @@ const defaultStopTimeoutMs = 10_000;
 export const createLocalCluster = (options: LocalClusterOptions): Cluster => new LocalCluster(options);
 
 class LocalCluster extends RealCluster<NodeProcess, LinkMesh<NodeName>> {
+  readonly capabilities: readonly CapabilityName[] = [...capabilitiesOfProxiedNodes, "count-lost-bytes"];
   readonly processes = { ...this.realProcesses, isCheapToObserve: true };
   protected override readonly machines = new Map<NodeName, LocalMachine>();
   readonly #os: OperatingSystem;

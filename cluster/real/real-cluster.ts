@@ -248,6 +248,7 @@ export abstract class RealCluster<Node extends RealNode, Proxies extends LinkPro
     return this.unsupported[name] ?? null;
   }
 
+  abstract readonly capabilities: readonly CapabilityName[];
   abstract readonly processes: Processes;
   /** The operations on processes that all real clusters share. A subclass builds its `processes` from them. */
   protected readonly realProcesses: Processes = {

@@ -11,6 +11,8 @@ import { setTimeout as elapse } from "node:timers/promises";
 import type Docker from "dockerode";
 import { allOrFirstError, deferred, messageOf, unlessAborted, type Deferred } from "../../common/index.js";
 import {
+  capabilitiesOfStartedNodes,
+  type CapabilityName,
   certainCrashOf,
   ClusterError,
   requireBooted,
@@ -65,6 +67,14 @@ const engineStopMs = 1_000;
 const megabyte = 1024 * 1024;
 
 export class ComposeCluster extends RealCluster<ServiceNode, FilteredLinks> {
+  readonly capabilities: readonly CapabilityName[] = [
+    ...capabilitiesOfStartedNodes,
+    "count-lost-bytes",
+    "packet-loss",
+    "service-connections",
+    "cpu-quota",
+    "memory-limit",
+  ];
   override readonly versions: ServiceVersions;
   readonly serviceConnections: Diversions;
   readonly hasReplicatedPeers: boolean;

@@ -1,7 +1,13 @@
 // The cluster that consists of the pods of a user's manifests. README.md follows one run through this folder.
 import { resolve } from "node:path";
 import type { V1Pod, VersionInfo } from "@kubernetes/client-node";
-import { ClusterError, RealCluster, requireBooted } from "../../cluster/index.js";
+import {
+  capabilitiesOfRealNodes,
+  type CapabilityName,
+  ClusterError,
+  RealCluster,
+  requireBooted,
+} from "../../cluster/index.js";
 import type {
   Address,
   BootReport,
@@ -41,6 +47,15 @@ const checkObstaclesEveryMs = 1_000;
 const lastRefusalsWithinMs = 3_000;
 
 export class KubernetesCluster extends RealCluster<PodNode, FilteredLinks> {
+  readonly capabilities: readonly CapabilityName[] = [
+    ...capabilitiesOfRealNodes,
+    "count-lost-bytes",
+    "packet-loss",
+    "replace-pods",
+    "cut-off-pods",
+    "cut-off-machines",
+    "kill-operator",
+  ];
   readonly pods: Pods;
   readonly processes: Processes = this.realProcesses;
   readonly #tunnels = new Tunnels();

@@ -34,7 +34,28 @@ import type {
 import { describeSettings } from "./settings.js";
 import type { World } from "./world.js";
 
-/** The faults that a simulation cannot inject, each with the reason and the advice that the user is shown. */
+const simulatedCapabilities: readonly CapabilityName[] = [
+  "kill",
+  "terminate",
+  "pause",
+  "cut-reset",
+  "cut-drop",
+  "cut-stall",
+  "shape-latency",
+  "shape-bandwidth",
+  "count-lost-bytes",
+  "wipe-disk",
+  "damage-file",
+  "latent-error",
+  "simulated-disk",
+  "clock",
+  "change-members",
+  "spare-nodes",
+  "lone-member",
+  "replace-member",
+];
+
+/** Some faults that a simulation cannot inject, each with the reason and the advice that the user is shown. */
 const unsupportedFaults: UnsupportedReasons = {
   "pause-program": "a simulated node is one program; use pause",
   "hold-threads": "a simulated node has no threads; use --on local",
@@ -61,6 +82,7 @@ const bootLimitNs = 60e9;
 const nemesisThread = -1;
 
 export class SimulatedCluster implements Cluster {
+  readonly capabilities = simulatedCapabilities;
   /** The made-up host name in all addresses. */
   host = "simulation";
   /** A subclass creates the world, in its constructor or when it boots. Until then, this is null. */
