@@ -1,4 +1,4 @@
-// Everything that consists of many runs: campaigns, hunts, shrinking, bisect and regressions. README.md has the terms.
+// Everything that consists of many runs: campaigns, hunts, shrinking and regressions. README.md has the terms.
 export { batch } from "./batch/batch.js";
 export { assertTerminates, needsWatchdog, withWatchdog, type TryRun } from "./batch/guard.js";
 export { measureVariations, retryCase } from "./repro/variations.js";
@@ -21,13 +21,7 @@ export { junitOf, sarifOf } from "./results/files.js";
 export { annotationsOf, jobSummaryOf } from "./results/github.js";
 export { resultsOfRun, resultsOfSummary } from "./results/of-runs.js";
 export { resultsOfError, type Results } from "./results/results.js";
-export {
-  rerunCommandOf,
-  bisectCommandOf,
-  resultsOfCi,
-  unknownShareOfCi,
-  whyOf,
-} from "./repro/regressions/ci-report.js";
+export { rerunCommandOf, resultsOfCi, unknownShareOfCi, whyOf } from "./repro/regressions/ci-report.js";
 export type { CiResult } from "./repro/regressions/ci-report.js";
 export { allowedUnknown, commitHere } from "./repro/regressions/continuous-integration.js";
 export { reachOf, reachSoFar } from "./record/reach.js";
@@ -78,11 +72,7 @@ export { replayFind, type Replayed } from "./repro/trials/replay-find.js";
 export type { Attempt, NextRun } from "./repro/trials/search.js";
 export { ResultsIndex } from "./browse/results-index.js";
 export { triage, type TriageGroup } from "./browse/triage.js";
-export * from "./repro/bisect/bisect.js";
-export { loopedPlanOf } from "./repro/bisect/looped-plan.js";
-export { commitRunners } from "./repro/bisect/commit-runners.js";
 export { wilson } from "./repro/rates.js";
-export { Repository, shortHash, type Commit } from "./repro/bisect/repository.js";
 export { fixedRunsAtOnce, roomOfMachine } from "./batch/machine-room.js";
 export { addUp, countKinds, kindOfRun, type RunKind } from "./batch/account.js";
 export { codeUnderTest } from "./repro/code-under-test.js";

@@ -18,7 +18,6 @@ const loaders: Readonly<Record<string, () => Promise<Register>>> = {
   trace: async () => (await import("../extensions/simulation/trace/command.js")).registerTrace,
   replay: async () => (await import("./commands/replay.js")).registerReplay,
   shrink: async () => (await import("./commands/shrink.js")).registerShrink,
-  bisect: async () => (await import("./commands/bisect.js")).registerBisect,
   campaign: async () => (await import("./commands/campaign.js")).registerCampaign,
   ci: async () => (await import("./commands/ci.js")).registerCi,
   jobs: async () => (await import("../extensions/jobs/command.js")).registerJobs,

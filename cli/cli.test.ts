@@ -21,7 +21,6 @@ const refused: Readonly<Record<string, readonly string[]>> = {
   hunt: ["--system", "missing"],
   replay: ["missing.json"],
   shrink: ["missing"],
-  bisect: ["missing.json", "--good", "HEAD"],
   check: ["missing.edn"],
   report: ["missing"],
   trace: ["missing"],

@@ -173,7 +173,6 @@ const summariesByTask = {
     trace: "print the messages between simulated or Maelstrom nodes",
     replay: "repeat a failed run, or check that its bug is fixed",
     shrink: "reduce a failed run to the few faults that it needs",
-    bisect: "find the commit that introduced a failure",
   },
   "Run many tests": {
     campaign: "run many seeds, workloads and faults, with one summary",

@@ -25,7 +25,6 @@ const examplesByCommand: Readonly<Record<string, readonly string[]>> = {
   "minos trace": ["minos trace", "minos trace store/latest --node n1 --from 350ms --to 2s"],
   "minos replay": ["minos replay store/latest --allow-code", "minos replay store/latest --system-version 3.6"],
   "minos shrink": ["minos shrink store/latest", "minos shrink store/latest --allow-code --budget 10m"],
-  "minos bisect": ["minos bisect store/latest --good v1.4.0 --allow-code"],
   "minos campaign": [
     "minos campaign --system etcd --seed 1..20 --nemesis kill --nemesis pause",
     "minos campaign nightly.yaml --budget 2h",

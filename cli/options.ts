@@ -1,7 +1,6 @@
 // Builds command-line options that parse and validate their values: numbers, durations, JSON and paths. A wrong value
 // throws a UsageError that names the option. The options that several commands share are here too.
 import { existsSync, lstatSync, statSync } from "node:fs";
-import { availableParallelism } from "node:os";
 import { Option } from "commander";
 import { parseJobId } from "../campaign/index.js";
 import { UsageError, parseDuration } from "../common/index.js";
@@ -63,9 +62,6 @@ export function assertResultsFolder(path: string): void {
 
 export const resultsOption = (): Option =>
   new Option("--results <folder>", "The folder in which Minos keeps its runs.").default("store", "store");
-
-export const parallelOption = (description: string): Option =>
-  numberOption("--parallel <n>", description, [1, 256]).default(availableParallelism(), "one per processor");
 
 export const jobOption = (): Option =>
   new Option(

@@ -1,4 +1,4 @@
-// Shows the runs with which `minos replay`, `shrink`, `ci add` and `bisect` repeat a find, and the rate of its failure.
+// Shows the runs with which `minos replay`, `shrink` and `ci add` repeat a find, and the rate of its failure.
 import { lowerBoundsOf, type Attempt, type Measurement, type RepeatObserver, type NextRun } from "../campaign/index.js";
 import { formatDuration, plural } from "../common/index.js";
 import { labelled } from "./labelled.js";

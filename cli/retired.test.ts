@@ -4,8 +4,11 @@ import { folderWith, perform } from "./testing/perform.js";
 
 const powerCuts =
   "--synced-copies was removed: use --nemesis power-cut, which also checks the trace of flushes (docs/durability.md)";
+const gitBisect = "minos bisect was removed: use git bisect run around minos replay (docs/debug.md#find-the-commit)";
 
 test.each([
+  ["bisect store/latest --good v1.2", gitBisect],
+  ["help bisect", gitBisect],
   ["run --system etcd --synced-copies", powerCuts],
   ["campaign --synced-copies=on", powerCuts],
 ])("minos %s is refused with its substitute", async (line, message) => {
@@ -21,5 +24,6 @@ test("a plan with the field of a removed option is refused with its substitute",
 });
 
 test("the help names nothing that was removed", async () => {
+  expect((await perform(["--help"])).out).not.toMatch(/bisect/);
   expect((await perform(["run", "--help-all"])).out).not.toContain("synced");
 });

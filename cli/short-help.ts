@@ -18,7 +18,6 @@ const commonOptionsByCommand: Readonly<Record<string, readonly string[]>> = {
   "minos trace": ["from", "to", "node", "key"],
   "minos replay": ["allow-code", "budget", "system-version", "set", "trace"],
   "minos shrink": ["allow-code", "budget"],
-  "minos bisect": ["good", "bad", "prepare", "allow-code", "budget"],
   "minos campaign": ["system", "compose", "client", "seed", "workload", "nemesis", "budget", "resume"],
   "minos ci": ["only", "budget", "junit"],
   "minos ci add": ["allow-code", "name", "known-bad"],

@@ -129,7 +129,6 @@ export function createTerminal(json: boolean, options: TerminalOptions = {}): Co
 const commandFields: ReadonlySet<string> = new Set([
   "advice",
   "again",
-  "bisect",
   "command",
   "hint",
   "keep",

@@ -4,6 +4,7 @@ import { UsageError } from "../common/index.js";
 
 /** What to do instead, by the name as the user writes it. */
 const substitutes: ReadonlyMap<string, string> = new Map([
+  ["minos bisect", "use git bisect run around minos replay (docs/debug.md#find-the-commit)"],
   ["--synced-copies", "use --nemesis power-cut, which also checks the trace of flushes (docs/durability.md)"],
 ]);
 

@@ -3,7 +3,6 @@
 import type { DeterministicSystem, System } from "../cluster/index.js";
 import type { ReportSubject } from "../reports/index.js";
 import { quoted, type Plan, type SystemWithParts, type SystemChoice } from "../run/index.js";
-import { storeBuiltIn } from "../system/index.js";
 import { notSimulated } from "./sources/catalogue.js";
 import { sourceOf } from "./sources/index.js";
 
@@ -14,8 +13,6 @@ export const systemNamed = (system: string, choice: SystemChoice = {}): Promise<
 /** Names a system so that another thread can load it. A deliberate bug (a mutant) is named in its `settings`. */
 export interface Build extends SystemChoice {
   readonly system: string;
-  /** A folder in which another version of the store that comes with Minos was built. The store is loaded from there. */
-  readonly directory?: string;
 }
 
 /** Picks from a plan, or from any other choice of a system, the fields that another thread needs to load it. */
@@ -26,9 +23,7 @@ export const buildOf = (choice: Build): Build => ({
 
 /** Loads the system that a build names, for the backend `on`. Throws UsageError. */
 export const loadBuild = (build: Build, on: Plan["on"]): Promise<SystemWithParts> =>
-  build.directory === undefined
-    ? sourceOf({ ...buildOf(build), on }).load()
-    : storeBuiltIn(build.directory, { settings: build.settings });
+  sourceOf({ ...buildOf(build), on }).load();
 
 /** What a report must know about the system of a plan. */
 export function reportSubjectOf(plan: Plan): ReportSubject {

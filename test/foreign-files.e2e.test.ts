@@ -51,10 +51,6 @@ test.each(withCode.slice(0, cases(withCode.length)))(
   },
 );
 
-test("minos bisect refuses the file's module", async () => {
-  expect(await minos(["bisect", "replay.json", "--good", "HEAD"], { cwd: foreignRun() })).toMatchObject(refused);
-});
-
 if (isNightly)
   test("a replay file carries the user's patch to a replay and into a regression", async () => {
     const cwd = temporaryFolder();

@@ -17,7 +17,6 @@ const guides: Readonly<Record<string, string>> = {
   "minos hunt": "hunt.md",
   "minos replay": "simulation.md#repeat-a-failing-run",
   "minos shrink": "debug.md#shrink-a-run",
-  "minos bisect": "debug.md#find-the-commit",
   "minos check": "checker.md",
   "minos report": "debug.md#the-report",
   "minos trace": "simulation.md#traces",

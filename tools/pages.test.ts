@@ -104,7 +104,7 @@ test("a page with a command, an option or a value that does not exist would be n
     "run --time-limit 60",
     "campaign --seed x",
     "hunt --seed 1..1000",
-    "bisect",
+    "replay --on moon",
   ];
   for (const line of wrong) expect(await refusal(line), line).not.toBeNull();
   expect(typed("```sh\nnpx --no-install minos run --seed 1 # again\n```\n")).toEqual(["run --seed 1 # again"]);

@@ -1,4 +1,4 @@
-// Adds runs up to one result. Hunts, campaigns, replays, bisections and `minos ci` all ask this file whether their runs
+// Adds runs up to one result. Hunts, campaigns, replays and `minos ci` all ask this file whether their runs
 // are green, so that none of them can overlook a run.
 //
 // The commands differ in how many clean runs they need. They do not differ in what the other runs mean:

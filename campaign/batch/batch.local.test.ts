@@ -25,7 +25,7 @@ const requestOf = (seed: number) => ({ plan: huntPlan(seed, base), build });
 test("an endless batch takes a request only after the summaries before it, and a failure is a summary", async () => {
   const seen: unknown[] = [];
   function* requests() {
-    yield { ...requestOf(1), build: { ...build, directory: "/nowhere" } };
+    yield { ...requestOf(1), build: { system: "nowhere" } };
     for (let seed = 2; ; seed += 1) {
       seen.push("taken");
       yield requestOf(seed);
@@ -35,7 +35,7 @@ test("an endless batch takes a request only after the summaries before it, and a
     seen.push([run.seed, run.error?.code ?? (run.sizes?.operations ?? 0) > 0]);
     if (plan.seed === 3) break;
   }
-  expect(seen).toEqual([[1, "crash"], "taken", [2, true], "taken", [3, true]]);
+  expect(seen).toEqual([[1, "usage"], "taken", [2, true], "taken", [3, true]]);
 });
 
 test("a thread that does not answer is a crash, and the signal drops a simulated run", async () => {

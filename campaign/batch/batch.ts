@@ -1,4 +1,4 @@
-// Makes many runs, several at a time. Campaigns, hunts, bisect, `minos ci` and vitest all use this:
+// Makes many runs, several at a time. Campaigns, hunts, `minos ci` and vitest all use this:
 //
 //   for await (const [request, summary] of batch(requests, { workers: 4, signal })) …
 //

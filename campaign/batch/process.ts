@@ -19,8 +19,6 @@ import { afterInterruptionMs, ProcessDeadline, type CutOff } from "./process-dea
 export interface ProcessRequest {
   /** The options of `minos run`, without `--json`. */
   readonly args: readonly string[];
-  /** The run's working directory. Default: that of this process. */
-  readonly cwd?: string;
   /** When the run must end, even if it is still within its own limits. Default: never. */
   readonly cutOff?: CutOff;
 }
@@ -54,11 +52,7 @@ const tailLength = 4000;
 const signalsFromOutside: readonly unknown[] = ["SIGKILL", "SIGTERM", "SIGINT", "SIGHUP", "SIGQUIT"];
 
 /** Runs a command of `minos` with `--json`, and never rejects. `options.signal` ends the command as Ctrl-C does. */
-export function runMinosCommand(
-  args: readonly string[],
-  options: ProcessOptions,
-  cwd?: string,
-): Promise<CommandResult> {
+export function runMinosCommand(args: readonly string[], options: ProcessOptions): Promise<CommandResult> {
   const { executable, signal, onStart, onHeartbeat, onLine } = options;
   // The child gets the flags of this Node.js, except for the debugger's, whose port is already in use.
   const nodeArgs =
@@ -71,7 +65,6 @@ export function runMinosCommand(
     const child = spawn(process.execPath, [...nodeArgs, ...args, "--json"], {
       stdio: ["ignore", "pipe", "pipe", "ipc"],
       detached: true,
-      cwd,
       // Only the command that the user started should write annotations for GitHub, so hide GitHub from the child.
       env: {
         ...process.env,
@@ -115,7 +108,7 @@ export function runMinosCommand(
 
 /** Makes one run. Resolves to null if the signal ended the process during its start, so that nothing ran. */
 export async function runInProcess(request: ProcessRequest, options: ProcessOptions): Promise<RunSummary | null> {
-  const { args, cwd, cutOff } = request;
+  const { args, cutOff } = request;
   const startedMs = performance.now();
   const deadline = new ProcessDeadline();
   const hooks = {
@@ -132,7 +125,7 @@ export async function runInProcess(request: ProcessRequest, options: ProcessOpti
 
   const onAbort = (): void => deadline.interrupt();
   options.signal?.addEventListener("abort", onAbort, { once: true });
-  const answer = await runMinosCommand(["run", ...args], { ...options, ...hooks }, cwd);
+  const answer = await runMinosCommand(["run", ...args], { ...options, ...hooks });
   options.signal?.removeEventListener("abort", onAbort);
   deadline.cancel();
 

@@ -1,5 +1,5 @@
 // A repro is a failure that can be run again: the plan of the failed run, and the signature by which the same failure
-// is recognised in a new run (`signature.ts`). Shrinking, replays, bisect and regressions all start from one.
+// is recognised in a new run (`signature.ts`). Shrinking, replays and regressions all start from one.
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import * as v from "valibot";

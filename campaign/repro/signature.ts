@@ -1,7 +1,7 @@
 // Decides which violations of a new run are the same failure as a recorded one.
 //
 // A new run never repeats the operations of the recorded one, so violations cannot be compared in detail. A signature
-// describes the failure just narrowly enough that shrinking or bisecting does not wander off to another bug. Usually it
+// describes the failure just narrowly enough that shrinking does not wander off to another bug. Usually it
 // is a list of classes, such as "stale read". A fingerprint is narrower: it also tells, for example, which assertion
 // failed.
 import { isAsBad, type Violation } from "../../checker/index.js";

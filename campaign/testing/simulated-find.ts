@@ -10,7 +10,19 @@ import { scheduleLimits } from "../../run/index.js";
 import type { RunSummary } from "../batch/run-summary.js";
 import type { CandidatePlan } from "../repro/trials/candidate.js";
 import { plannedFaults, type Find } from "../repro/trials/find.js";
-import type { RunPlan } from "../repro/trials/repeater.js";
+import type { RunPlans } from "../repro/trials/repeater.js";
+
+/** Makes one run of a plan file. Resolves to null if the run was interrupted. */
+export type RunPlan = (plan: CandidatePlan) => Promise<RunSummary | null>;
+
+export const inSeries = (run: RunPlan): RunPlans =>
+  async function* (runs) {
+    for (const planned of runs) {
+      const summary = await run(planned.plan);
+      if (summary === null) return;
+      yield [planned, summary];
+    }
+  };
 
 const trialMs = 5_000;
 const clusterMs = 12_000;

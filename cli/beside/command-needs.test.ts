@@ -1,12 +1,12 @@
 // Shows that a compose file is found wherever a command may name it, so that such a command can move into the image.
-import { mkdirSync, writeFileSync } from "node:fs";
+import { writeFileSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { expect, test } from "vitest";
 import { temporaryFolder } from "../../test/testing/minos.js";
 import { loadCommands } from "../all-commands.js";
 import { programOf } from "../cli.js";
 import { createTerminal } from "../terminal.js";
-import { composeTestsOf, pathsOf } from "./command-needs.js";
+import { composeTestsOf } from "./command-needs.js";
 
 const compose = resolve("examples/compose/payments/compose.yaml");
 const client = "python3 client.py";
@@ -51,18 +51,4 @@ test("the modules of a plan file and each list of known bugs belong to the test"
   const tests = await testsOf("run", "--plan", plan, "--known-bugs", "../a.yaml,../b.yaml");
 
   expect(tests).toMatchObject([{ loadedFiles: ["../w/w.mjs", "../a.yaml", "../b.yaml"] }]);
-});
-
-test("minos bisect may read a worktree and the repository behind it, but write to neither", async () => {
-  const worktree = temporaryFolder();
-  const repository = temporaryFolder();
-  const gitFolder = join(repository, "worktrees/fix");
-  mkdirSync(gitFolder, { recursive: true });
-  writeFileSync(join(gitFolder, "commondir"), "../..\n");
-  writeFileSync(join(worktree, ".git"), `gitdir: ${gitFolder}\n`);
-
-  const paths = pathsOf(await commandOf("bisect", "--repository", worktree));
-
-  expect(paths).toContainEqual({ path: worktree, isWritable: false });
-  expect(paths).toContainEqual({ path: repository, isWritable: false });
 });

@@ -3,8 +3,8 @@ import { existsSync } from "node:fs";
 import { dirname, join, resolve } from "node:path";
 import type { Command } from "commander";
 import { folderToResume, readCampaign, readRepro } from "../../campaign/index.js";
-import { namesIn, readText } from "../../cluster/index.js";
-import { orElse, upwards } from "../../common/index.js";
+import { namesIn } from "../../cluster/index.js";
+import { orElse } from "../../common/index.js";
 import type { ComposeTest, SharedPath } from "../../docker/beside/index.js";
 import { composeFileIn, hasCompose } from "../../docker/compose/index.js";
 import { placeholder } from "../../history/index.js";
@@ -69,7 +69,6 @@ const storedChoices: Readonly<Record<string, StoredChoices>> = {
   campaign: ofCampaign,
   replay: ofStoredRun,
   shrink: ofStoredRun,
-  bisect: ofStoredRun,
   ci: ofRegressions,
   add: ofStoredRun,
   merge: ofMerge,
@@ -114,11 +113,11 @@ export function outputFoldersOf(command: Command): readonly string[] {
 
 /** The paths that the command reads or writes, besides those of its compose tests. */
 export function pathsOf(command: Command): readonly SharedPath[] {
-  const { plan, resume, repository } = command.optsWithGlobals<Flags>();
+  const { plan, resume } = command.optsWithGlobals<Flags>();
   const { include = [] } = command.opts<{ readonly include?: readonly string[] }>();
   const defaults = command.registeredArguments.map(({ defaultValue }) => defaultValue as string | undefined);
 
-  const read = [plan, ...include, ...(repository === undefined ? [] : foldersOfRepository(repository))];
+  const read = [plan, ...include];
   const written = [
     ".",
     ...(command.args.length > 0 ? command.args : defaults),
@@ -129,15 +128,4 @@ export function pathsOf(command: Command): readonly SharedPath[] {
   return [...read, ...written]
     .filter((path) => typeof path === "string")
     .map((path) => ({ path, isWritable: written.includes(path) }));
-}
-
-/** The checkout around a folder, and the folders of its commits, which lie elsewhere for a worktree or a submodule. */
-function foldersOfRepository(folder: string): readonly string[] {
-  const checkout = [...upwards(resolve(folder))].find((above) => existsSync(join(above, ".git")));
-  if (checkout === undefined) return [];
-
-  const pointer = /^gitdir: (.+)/.exec(readText(join(checkout, ".git")) ?? "")?.[1];
-  const gitFolder = resolve(checkout, pointer ?? ".git");
-  const commonFolder = resolve(gitFolder, readText(join(gitFolder, "commondir"))?.trim() ?? ".");
-  return [checkout, gitFolder, commonFolder];
 }

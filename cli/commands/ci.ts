@@ -11,7 +11,6 @@ import { messageOf, UsageError } from "../../common/index.js";
 import {
   rerunCommandOf,
   allowedUnknown,
-  bisectCommandOf,
   chosenRegressions,
   commitHere,
   unknownShareOfCi,
@@ -172,7 +171,6 @@ function documentOf(results: readonly CiResult[], { exitCode, lines }: Results, 
           outcome.kind === "violated"
             ? { class: outcome.violation.class, fingerprint: outcome.violation.fingerprint }
             : null,
-        bisect: bisectCommandOf(result),
       };
     }),
   };

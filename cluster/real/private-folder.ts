@@ -7,12 +7,10 @@
 //   <tmp>/minos-<uid>                the private folder; <tmp>/minos-<uid>-<random> if somebody else took that name
 //     tmp/<pid>.<place>.<hash>       the files and builds of one process. <place> names its machine and namespaces,
 //                                    and <hash> covers its start time and the machine's boot
-//   <cache>/minos/tmp/<host>/
-//     <pid>.<place>.<hash>           the npm projects of that process (see `projectFolder`)
 import { spawn } from "node:child_process";
 import { createHash } from "node:crypto";
 import { lstatSync, mkdirSync, mkdtempSync, realpathSync } from "node:fs";
-import { homedir, hostname, tmpdir } from "node:os";
+import { homedir, tmpdir } from "node:os";
 import { dirname, join, resolve } from "node:path";
 import { isMainThread } from "node:worker_threads";
 import { messageOf, placeOfProcess } from "../../common/index.js";
@@ -86,17 +84,12 @@ const removedAtExit = new Set<string>();
 /**
  * The private folder of this process and its threads. If the main thread has asked for it, it is removed at exit.
  * Otherwise, and after a kill, `minos clean` or the next process that asks for its own folder removes it.
+ * When the main thread first asks for its folder, this also removes the folders of dead processes.
  */
-export const processFolder = (): string => processFolderIn(join(privateFolder(), "tmp"));
-
-/**
- * Creates this process's folder in `parent`, and returns it. When the main thread first asks for a folder, this also
- * removes the folders of dead processes.
- */
-function processFolderIn(parent: string): string {
+export function processFolder(): string {
   // The owner is recorded in the folder's name, and not in a file in it. So even if the process is killed right after
   // creating the folder, the owner is known.
-  const folder = join(parent, `${process.pid}.${placeOfProcess()}.${hashOfProcess(process.pid)}`);
+  const folder = join(privateFolder(), "tmp", `${process.pid}.${placeOfProcess()}.${hashOfProcess(process.pid)}`);
   mkdirSync(folder, { recursive: true, mode: 0o700 });
 
   if (isMainThread && !removedAtExit.has(folder)) {
@@ -128,36 +121,9 @@ export const scratchFolder = (purpose: string): string => mkdtempSync(join(proce
 /** The folder of Minos in the user's cache. It may not exist. */
 export const cacheFolder = (): string => resolve(process.env["XDG_CACHE_HOME"] || join(homedir(), ".cache"), "minos");
 
-/**
- * The folder in the user's cache that holds the folders of processes. Its path contains the host name, because machines
- * that share a home cannot see each other's processes, and so cannot tell whether each other's folders are abandoned.
- */
-const temporaryInCache = (): string => join(cacheFolder(), "tmp", hostname());
-
-/**
- * Like `scratchFolder`, but in the user's cache, for an npm project. Node.js and npm look for code in all parent
- * folders of a project, and any user could plant code in the system's temporary folder. Throws ClusterError.
- */
-export function projectFolder(purpose: string): string {
-  try {
-    return mkdtempSync(join(realpathSync(processFolderIn(temporaryInCache())), `${purpose}-`));
-  } catch (error) {
-    if (error instanceof ClusterError) throw error;
-    throw new ClusterError(
-      `the cache cannot be written: ${messageOf(error)}`,
-      "set XDG_CACHE_HOME to a folder of your own",
-    );
-  }
-}
-
 /** Removes the temporary folders of this user's dead processes. */
 export function removeDeadFolders(): CleanReport {
   const parents = privateFolders().map((folder) => join(folder, "tmp"));
-  try {
-    parents.push(temporaryInCache());
-  } catch {
-    // A user without a home has no cache.
-  }
 
   const dead: string[] = [];
   const kept: string[] = [];

@@ -47,7 +47,6 @@ export function clientSource(client: string, choice: SystemChoice): SystemSource
     },
     bringsNames: true,
     commands: [client],
-    needsCheckout: true,
     needs: [`the client ${client}`, ...named.needs],
     title: (plan) => systemOfPlan(plan, client),
     describe: (plan) => describeRun(plan, systemOfPlan(plan, client)),

@@ -52,7 +52,6 @@ export function deployedSource(choice: SystemChoice, deployment: Deployment): Sy
       ...clientOrNamed.relocate(root),
       [option]: paths.map((path) => pathFrom(root, path)).join(),
     }),
-    needsCheckout: true,
     needs: [...deployment.needs, ...clientOrNamed.needs],
     file: paths[0],
     title,

@@ -24,7 +24,6 @@ export function withWorkloadModules(source: SystemSource, { workload, settings }
     build: { ...(source.build ?? { settings }), workload: names.join(",") },
     bringsNames: true,
     commands: [...source.commands, ...paths],
-    needsCheckout: true,
     needs: [...source.needs, ...paths.map((path) => `the workload ${path}`)],
     relocate(root) {
       if (typeof workload !== "object") return source.relocate(root);

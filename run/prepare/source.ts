@@ -86,8 +86,6 @@ export interface SystemSource {
   whyRunsAlone?(): Promise<string | null>;
   /** The nodes run in the cluster that `--context` names, so the load of this machine says nothing about their room. */
   readonly needsContext?: true;
-  /** The system reads more of the working folder than `paths`, so a run of another commit needs a whole checkout. */
-  readonly needsCheckout?: true;
   /** What a machine must have besides Minos, such as "the system etcd". */
   readonly needs: readonly string[];
   /** Present if a run needs a Docker engine whatever `--on` says. It names the reason, such as "a compose file". */

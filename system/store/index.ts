@@ -6,4 +6,4 @@ export { buildSystem, copyCodec, hashSources, readBuild, shippedBuild, shippedSo
 export type { SystemBuild } from "./build.js";
 export { loadClient, storeSystem } from "./description.js";
 export { patchSchema, type Patch } from "./patch.js";
-export { isPatchFile, findMutant, store, storeBuiltIn, type StoreOptions } from "./store.js";
+export { isPatchFile, findMutant, store, type StoreOptions } from "./store.js";

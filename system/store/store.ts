@@ -8,7 +8,7 @@ import { unknownName, UsageError, messageOf } from "../../common/index.js";
 import { processFolder, type System } from "../../cluster/index.js";
 import { maxBytesOf, readBounded } from "../../history/index.js";
 import { bugOf, withBug } from "./bug-setting.js";
-import { readBuild, shippedBuild, type SystemBuild } from "./build.js";
+import { shippedBuild, type SystemBuild } from "./build.js";
 import { storeSystem } from "./description.js";
 import { mutants } from "./mutants/index.js";
 import { buildPatched, patchSchema, type Patch } from "./patch.js";
@@ -88,16 +88,6 @@ export async function store({ settings, ...unknownOptions }: StoreOptions = {}):
       return patched.deterministic().catch(blamePatch);
     },
   };
-}
-
-/** Describes a build that was made from other sources, such as those of an old commit. The setting `bug` is ignored. */
-export async function storeBuiltIn(directory: string, { settings }: StoreOptions): Promise<System> {
-  const build = await readBuild(directory);
-  // The nodes of old commits refuse every setting, so they must not get `defaultSettings`. Whether a build takes
-  // settings is told by whether its program contains the name of one.
-  const nodeProgram = await readFile(join(directory, build.node), "utf8");
-  const knowsSettings = nodeProgram.includes("snapshot-every");
-  return storeSystem(build, knowsSettings ? nodeSettingsOf(settings) : withBug(settings, null));
 }
 
 /** With a node's own default, a run would be over before the first snapshot. This setting makes runs take snapshots. */

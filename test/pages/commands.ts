@@ -6,7 +6,7 @@ import { isNightly } from "../testing/cases.js";
 /** Commands that cannot run as written. tools/pages.test.ts checks their options. */
 export const notRun: readonly (readonly [command: RegExp, why: string])[] = [
   [/ shrink /, "takes many real runs: shrink test"],
-  [/ bisect /, "needs a history of commits: bisect-command tests"],
+  [/ replay "\$@"/, "is a line of the script for git bisect: find-the-commit test"],
   [/ --compose docker-compose\.yml/, "needs the reader's compose file and client: tests of init and of the examples"],
   [/ --kubernetes deploy/, "needs the reader's manifests and cluster: extensions/kubernetes/source.test.ts"],
   [/ --context kind-test/, "needs a cluster: extensions/kubernetes/examples.docker.nightly.test.ts"],

@@ -1,6 +1,6 @@
 // Runs the commands of a page in a shell, in their order, and in a project with the files that the pages assume.
 import { execFile } from "node:child_process";
-import { cpSync, mkdirSync, mkdtempSync, rmSync, symlinkSync } from "node:fs";
+import { cpSync, mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
@@ -22,6 +22,13 @@ export function shell(command: string, cwd: string): Promise<{ readonly code: un
 export function linkMinos(project: string): void {
   mkdirSync(join(project, "node_modules"));
   symlinkSync(resolve("."), join(project, "node_modules/minos-suite"));
+}
+
+/** Lets npx find the command in the project, for a script that `shell` cannot rewrite. */
+export function linkCommand(project: string): void {
+  mkdirSync(join(project, "node_modules/.bin"), { recursive: true });
+  const script = `#!/bin/sh\nexec "${process.execPath}" "${resolve("dist/cli/main.js")}" "$@"\n`;
+  writeFileSync(join(project, "node_modules/.bin/minos"), script, { mode: 0o755 });
 }
 
 async function fillTemplate(template: string): Promise<void> {

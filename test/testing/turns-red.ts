@@ -49,13 +49,12 @@ export function turnsRed(bugs: readonly (readonly [id: string, violationClass: s
       const environment = { GITHUB_ACTIONS: "true", GITHUB_STEP_SUMMARY: join(cwd, "summary.md") };
       const ended = await minos(args, { cwd, environment, program });
       expect(ended.code, ended.err).toBe(1);
-      const [first, message, fault, replay, report, bisect] = ended.out.split("\n");
+      const [first, message, fault, replay, report] = ended.out.split("\n");
       expect(first).toMatch(new RegExp(`^VIOLATION {2}${violationClass} \\(.+\\) in ${name}: .*\\.$`));
       expect(message).toMatch(/\w+ .*\./);
       expect(fault).toMatch(/^fault {4}.+; the schedule: \d+ operations? on \d nodes?/);
       expect(replay).toBe(`replay   minos replay store/ci/${name}.replay.json`);
       expect(existsSync(join(cwd, report?.replace("report   ", "") ?? ""))).toBe(true);
-      expect(bisect).toBe(`bisect   minos bisect store/ci/${name}.replay.json --good LAST_GOOD_COMMIT`);
       const annotation = `^::error file=system/store/regressions/${name}/regression.json,title=${name}%3A ${violationClass}::.*%0Aminos replay store`;
       expect(ended.err).toMatch(new RegExp(annotation, "m"));
       expect(readFileSync(join(cwd, "j.xml"), "utf8")).toMatch(/failures="1" errors="0" skipped="0"/);

@@ -4,7 +4,7 @@
 import { dirname } from "node:path";
 import { combineExitCodes, exitCodes, quoted, type ExitCode, type Plan } from "../../../run/index.js";
 import { plural } from "../../../common/index.js";
-import { allowingCode, sourceOf } from "../../../plan/index.js";
+import { allowingCode } from "../../../plan/index.js";
 import type { JudgedSimulation } from "../../../extensions/simulation/run/simulate-and-judge.js";
 import type { HistoryEvent } from "../../../history/index.js";
 import { scenesIn, triggersIn } from "../shrink/plan-lists.js";
@@ -68,20 +68,6 @@ export function rerunCommandOf({ check, outcome, replayFile }: CiResult): string
   if (outcome.kind !== "violated") return null;
   if (replayFile !== null) return allowingCode(`minos replay ${quoted(replayFile)}`, outcome.simulation?.plan ?? {});
   return outcome.again ?? (check.file === null ? null : commandOfRegression(dirname(check.file)));
-}
-
-/**
- * The command that finds the commit behind a violation. Null if no run was kept, or if the system is a Maelstrom
- * program, which `minos bisect` does not take.
- */
-export function bisectCommandOf({ outcome, replayFile, reportFile }: CiResult): string | null {
-  const run = replayFile ?? (reportFile === null ? null : dirname(reportFile));
-  if (outcome.kind !== "violated" || run === null || sourceOf(outcome.simulation?.plan ?? {}).isEditedInPlace)
-    return null;
-  return allowingCode(
-    `minos bisect ${quoted(run)} --good LAST_GOOD_COMMIT`,
-    outcome.simulation?.plan ?? outcome.plan ?? {},
-  );
 }
 
 const worstFirst = [
@@ -184,7 +170,6 @@ function unknownLine({ share, allowed }: UnknownShare): string {
 function violationLines(result: CiResult, outcome: Extract<Outcome, { kind: "violated" }>): readonly string[] {
   const { check, reportFile } = result;
   const { violation, simulation, remarks = [] } = outcome;
-  const bisect = bisectCommandOf(result);
   const rerunLabel = result.replayFile === null ? "rerun   " : "replay  ";
 
   const lines = [
@@ -195,7 +180,6 @@ function violationLines(result: CiResult, outcome: Extract<Outcome, { kind: "vio
   lines.push(`${rerunLabel} ${rerunCommandOf(result) ?? ""}`);
   if (reportFile !== null || simulation !== null)
     lines.push(`report   ${reportFile ?? "no report could be written; the command in the line above writes one"}`);
-  if (bisect !== null) lines.push(`bisect   ${bisect}`);
   return [...lines, ...remarks.map((remark) => `seen     ${remark}`)];
 }
 
@@ -291,7 +275,7 @@ function caseOf(result: CiResult): Case {
     state: outcome.kind === "skipped" && check.isOptional === true ? "unneeded" : caseStates[outcome.kind],
     label: violation?.class ?? outcome.kind,
     why: whyOf(outcome),
-    more: [rerunCommandOf(result), bisectCommandOf(result)].filter((command) => command !== null),
+    more: [rerunCommandOf(result)].filter((command) => command !== null),
     fingerprint: violation?.fingerprint,
   };
 }

@@ -1,20 +1,18 @@
 // Reads the environment of a CI job: its commit, and whether it tests a pull request.
-import { Repository } from "../bisect/repository.js";
-import { UsageError } from "../../../common/index.js";
+import { execFile } from "node:child_process";
+
+const gitTimeoutMs = 120_000;
 
 /** The commit under test, from GitHub, GitLab or git; null outside a repository. */
 export async function commitHere(): Promise<string | null> {
   const fromEnvironment = process.env["GITHUB_SHA"] ?? process.env["CI_COMMIT_SHA"];
   if (fromEnvironment !== undefined && fromEnvironment !== "") return fromEnvironment;
 
-  try {
-    const repository = await Repository.at(".");
-    const head = await repository.find("HEAD");
-    return head?.hash ?? null;
-  } catch (error) {
-    if (error instanceof UsageError) return null;
-    throw error;
-  }
+  return new Promise((resolve) => {
+    execFile("git", ["rev-parse", "--verify", "--quiet", "HEAD"], { timeout: gitTimeoutMs }, (error, hash) =>
+      resolve(error === null ? hash.trim() : null),
+    );
+  });
 }
 
 /**

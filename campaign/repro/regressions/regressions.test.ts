@@ -90,10 +90,9 @@ test("every format shows a violation's class, sentence, faults and replay line, 
   const lines = ciLines(results);
   expect(lines[0]).toMatch(/^VIOLATION {2}replica divergence \(.+\) in m13/);
   expect(lines[2]).toMatch(/^fault {4}.+; the schedule: \d+ operations? on \d nodes, \d+ faults?$/);
-  expect(lines.slice(3, 6)).toEqual([
+  expect(lines.slice(3, 5)).toEqual([
     "replay   minos replay store/ci/m13.replay.json",
     "report   store/hunt/1/report.html",
-    "bisect   minos bisect store/ci/m13.replay.json --good LAST_GOOD_COMMIT",
   ]);
   expect(junitOf("ci", resultsOfCi(results))).toMatch(/failures="1" errors="1" skipped="0"/);
   expect(junitOf("ci", resultsOfCi(results))).toContain("a &lt;reason&gt;");

@@ -1,8 +1,7 @@
-// Makes the runs that a search asks for, within a budget of time. `minos replay`, `shrink`, `ci add` and `bisect` all
+// Makes the runs that a search asks for, within a budget of time. `minos replay`, `shrink` and `ci add` all
 // repeat a find through a `Repeater`, and differ only in the stages that they go through:
 //
 //   replay    reproduce
-//   bisect    reproduce, on the bad commit
 //   ci add    reproduce, measure
 //   shrink    shrink, tune, measure
 //
@@ -33,9 +32,6 @@ import { roomForRepeats } from "../../batch/machine-room.js";
 import type { Find } from "./find.js";
 import { trialsIn } from "../../../nemesis/index.js";
 
-/** Makes one run of a plan file. Resolves to null if the run was interrupted. */
-export type RunPlan = (plan: CandidatePlan) => Promise<RunSummary | null>;
-
 /** A run that the search has asked for, with its plan. */
 interface PlannedRun {
   readonly step: NextRun;
@@ -47,15 +43,6 @@ interface PlannedRun {
  * stops those under way when its caller leaves the loop.
  */
 export type RunPlans = (runs: Iterable<PlannedRun>) => AsyncIterable<readonly [PlannedRun, RunSummary]>;
-
-export const inSeries = (run: RunPlan): RunPlans =>
-  async function* (runs) {
-    for (const planned of runs) {
-      const summary = await run(planned.plan);
-      if (summary === null) return;
-      yield [planned, summary];
-    }
-  };
 
 /** Chooses a run beside those that are under way. With null, it is asked again when those have ended. */
 type ChooseRun = (leftMs: number, underWay: readonly NextRun[]) => NextRun | null;

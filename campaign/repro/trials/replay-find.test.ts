@@ -2,10 +2,10 @@
 import { appendFileSync } from "node:fs";
 import { expect, test } from "vitest";
 import { folderWith } from "../../../cli/testing/perform.js";
-import { runsWith, simulatedFind, type Bug } from "../../testing/simulated-find.js";
+import { runsWith, simulatedFind, type Bug, inSeries, type RunPlan } from "../../testing/simulated-find.js";
 import type { Find } from "./find.js";
 import { shrinkJournalOf } from "./journal.js";
-import { inSeries, Repeater, type RunPlan } from "./repeater.js";
+import { Repeater } from "./repeater.js";
 import { replayFind } from "./replay-find.js";
 import { Search } from "./search.js";
 

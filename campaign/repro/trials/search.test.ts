@@ -2,9 +2,9 @@
 import { describe, expect, test } from "vitest";
 import { isNightly } from "../../../test/testing/cases.js";
 import type { RunSummary } from "../../batch/run-summary.js";
-import { runsWith, simulatedFind, type Bug } from "../../testing/simulated-find.js";
+import { runsWith, simulatedFind, type Bug, inSeries, type RunPlan } from "../../testing/simulated-find.js";
 import { resultOf } from "../shrink/shrink-run.js";
-import { inSeries, measurementIn, Repeater, type RepeaterOptions, type RunPlan, type RunPlans } from "./repeater.js";
+import { measurementIn, Repeater, type RepeaterOptions, type RunPlans } from "./repeater.js";
 import { Search } from "./search.js";
 
 const minuteMs = 60_000;
