@@ -30,7 +30,7 @@ export function replicaCheckers(run: PackedRun, logs: DecidedLogs | null): reado
 
   // A replica that lagged between two trials is judged even if the run was cut short afterwards.
   if (run.recoveryBoundMs !== undefined && runnerEvents(run.history.others, "lagging-replica").length > 0)
-    checkers.push(timeBoundChecker("catch-up", () => checkLaggingReplicas(run)));
+    checkers.push({ name: "catch-up", check: () => checkLaggingReplicas(run) });
   if (decisions !== undefined || statuses !== undefined)
     checkers.push({ name: "agreement", check: () => checkAgreement(decisions ?? [], statuses ?? []) });
   if (statuses !== undefined) checkers.push({ name: "ballots", check: () => checkBallots(statuses) });
@@ -48,19 +48,15 @@ function recoveryCheckers(run: PackedRun): Checker[] {
   const checkers: Checker[] = [];
   if (groupOfKey !== undefined) {
     const input = { ...run, groups, groupOfKey, boundMs };
-    checkers.push(timeBoundChecker("availability", () => checkAvailability(input)));
+    // A busy machine excuses a missed time bound (see downgrade.ts).
+    checkers.push({ name: "availability", check: () => ({ ...checkAvailability(input), isBoundByTime: true }) });
   }
   if (statuses !== undefined) {
     const quietSinceNs = startOfPhase(history.others, "quiet");
     const check = () => judgeStuckReplicas(checkCatchUp({ statuses, groups, quietSinceNs, boundMs }), run);
-    checkers.push(timeBoundChecker("catch-up", check));
+    checkers.push({ name: "catch-up", check });
   }
   return checkers;
-}
-
-/** A checker whose violations are missed time bounds, which a busy machine excuses (see downgrade.ts). */
-function timeBoundChecker(name: string, check: () => CheckerResult): Checker {
-  return { name, check: () => ({ ...check(), isBoundByTime: true }) };
 }
 
 /**

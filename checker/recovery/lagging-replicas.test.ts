@@ -47,15 +47,57 @@ describe("a replica that lags under load", () => {
   });
 });
 
-describe("a stuck replica gets the same verdict between trials as at the end", () => {
-  const statuses = Array.from({ length: 170 }, (_, tick) =>
+/** The statuses of 17 s. The function gives the position of n2 at each tick of 100 ms, and its peers have the tick. */
+const statusesOfN2 = (positionAt: (tick: number) => number): StatusSample[] =>
+  Array.from({ length: 170 }, (_, tick) =>
     ["n1", "n2", "n3"].map((node) => ({
       timeNs: tick * 100e6,
       node,
       isReady: true,
-      groups: [{ group: 0, decidedIndex: node === "n2" ? Math.min(tick, 7) : tick }],
+      groups: [{ group: 0, decidedIndex: node === "n2" ? positionAt(tick) : tick }],
     })),
   ).flat();
+
+describe("a replica that is more than a bound behind at the end", () => {
+  const resultAtEnd = (positionAt: (tick: number) => number) =>
+    judgeRecoveringRun({ errorOf: () => null, statuses: statusesOfN2(positionAt) }).checkers.find(
+      ({ checker }) => checker === "catch-up",
+    );
+
+  test("is only a warning if it still moves, as it is between trials", () => {
+    expect(resultAtEnd((tick) => Math.floor(tick / 10))).toMatchObject({
+      valid: true,
+      warnings: [expect.stringMatching(/^n2 never caught up .* but it was still moving$/)],
+    });
+  });
+
+  test.for<[string, (tick: number) => number]>([
+    ["it has moved only early in the bound", (tick) => (tick < 125 ? 5 : 7)],
+    ["it has only returned to where it had been", (tick) => (tick >= 140 && tick < 160 ? 0 : 7)],
+  ])("is a violation if %s", ([, positionAt]) => {
+    expect(resultAtEnd(positionAt)?.valid).toBe(false);
+  });
+});
+
+test("the excuse of a stuck replica does not hide a stuck replica of another group", () => {
+  const groups = [
+    { group: 0, members: ["n1", "n2", "n3"] },
+    { group: 1, members: ["n4", "n5", "n6"] },
+  ];
+  const result = judgeLag(
+    {},
+    {
+      groups,
+      exemptions: { nodes: ["n4"], doubtOfPeers: "so" },
+      furtherEvents: [runnerEvent(10e9, "lagging-replica", { ...stuck, node: "n5", group: 1 })],
+    },
+  );
+
+  expect(result).toMatchObject({ violations: [{ replica: "n2" }], unknown: [{ cause: "stopped-working" }] });
+});
+
+describe("a stuck replica gets the same verdict between trials as at the end", () => {
+  const statuses = statusesOfN2((tick) => Math.min(tick, 7));
 
   test.for<[string, Partial<RecoveringRunOptions>, string]>([
     ["without an excuse", {}, "unavailable/catch-up/replica"],

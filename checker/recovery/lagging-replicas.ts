@@ -1,14 +1,11 @@
 // Judges and names the replicas that stay behind their group while the load runs.
 //
 // After each trial, a run waits until all replicas have caught up, and records those that do not
-// (run/execute/between-trials/catch-up.ts). Such a record has one of four meanings:
+// (run/execute/between-trials/catch-up.ts). At its end, the statuses show the same (../checkers/catch-up.ts). In both
+// cases, a replica that has stood still goes to the judge of progress, and one that still moves gets only a warning.
 //
-//   it stood still for the recovery bound, and its group went on  ►  the violation `unavailable`
-//   the same, but one of the exemptions of progress.ts applies    ►  unknown
-//   the same, but the user has stated no bound                    ►  unknown
-//   it moved, or its group stood still too                        ►  a warning, because it may only be slow or idle
-//
-// `judgeStuckReplicas` asks the judge of progress, also about a replica that is behind at the end (../checkers/catch-up.ts).
+// Between trials, a replica also gets only a warning if its group has stood still too. The load may rest there, and some
+// followers learn of the last decision only with the next write. The end of a run has no later look to wait for.
 //
 // A stuck replica can also cause an outage, because the next fault of another node then takes the majority. The node
 // with that fault looks guilty, and is not. So the verdict of an outage names the replicas that stood still.
@@ -23,6 +20,12 @@ import { judgeStall, resultOfStalls } from "./progress.js";
 
 type LaggingReplica = RunnerDetails["lagging-replica"];
 
+/** The violation of a replica that has stood still behind its group, between two trials or at the end. */
+export const stuckReplica = (node: string, timeNs: TimeNs, message: string): Violation => ({
+  ...systemViolation("unavailable", "catch-up", "replica", timeNs, message),
+  replica: node,
+});
+
 /** The violation that a lagging replica is, unless something exempts it. Null if it deserves only a warning. */
 export function violationOfLaggingReplica(
   replica: LaggingReplica,
@@ -32,7 +35,7 @@ export function violationOfLaggingReplica(
   if (!replica.is_stuck || replica.group_position <= replica.target) return null;
 
   const message = `Node ${describeLag(replica, timeNs, groups)}. All faults were healed, and the load ran.`;
-  return { ...systemViolation("unavailable", "catch-up", "replica", timeNs, message), replica: replica.node };
+  return stuckReplica(replica.node, timeNs, message);
 }
 
 function describeLag(replica: LaggingReplica, timeNs: TimeNs, groups: readonly unknown[]): string {
@@ -56,18 +59,19 @@ export function checkLaggingReplicas(run: PackedRun): CheckerResult {
     if (violation === null) warnings.push(describeLag(detail, time, groups));
     else violations.push(violation);
   }
-  return withWarnings(judgeStuckReplicas(resultOf("catch-up", violations), run), warnings);
+  return judgeStuckReplicas(withWarnings(resultOf("catch-up", violations), warnings), run);
 }
 
 /** Takes a result whose violations are stuck replicas, whether they were seen between two trials or at the end. */
-export function judgeStuckReplicas({ checker, violations, details }: CheckerResult, run: PackedRun): CheckerResult {
+export function judgeStuckReplicas(result: CheckerResult, run: PackedRun): CheckerResult {
+  const { checker, violations, details, warnings = [] } = result;
   const unpromised = run.isBoundAssumed === true ? {} : undefined;
   const findings = violations.map((violation) => {
     // A reason is a clause, without the capital letter and the full stop of a violation's message.
     const seen = violation.message.charAt(0).toLowerCase() + violation.message.slice(1, -1);
     return judgeStall({ seen, violation, unpromised, replica: violation.replica }, run);
   });
-  return resultOfStalls(checker, findings, details);
+  return withWarnings(resultOfStalls(checker, findings, details), warnings);
 }
 
 /** The position that a replica had at some time, and when its status first showed that position. */
