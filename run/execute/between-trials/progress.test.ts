@@ -62,3 +62,43 @@ test.each<[claim: string, arrivalsMs: readonly number[], outcome: string, bounds
 ])("%s", async (_, arrivalsMs, outcome, bounds) => {
   expect(await waitFor(arrivalsMs)).toEqual({ outcome, bounds, rests: [{ began_ns: 0 }] });
 });
+
+/** The client of a rule answers `settled` with true from one time on, and its read changes until another. */
+async function waitForSettled(settledFromMs: number, changesUntilMs: number) {
+  let nowMs = 1;
+  const recorder = new Recorder({ clock: () => nowMs * 1e6, sink: null, header });
+
+  async function ask(requests: readonly { readonly function: string }[]): Promise<boolean> {
+    for (const { function: name } of requests) {
+      const question = { process: 0, function: name, key: "k0" };
+      const output = name === "settled" ? nowMs >= settledFromMs : Math.min(nowMs, changesUntilMs);
+      recorder.call({ ...question, thread: 0, node: "n1", input: null, intended: 0, phase: "load" });
+      recorder.complete({ ...question, type: "ok", output });
+    }
+    return true;
+  }
+  async function delay(ms: number): Promise<void> {
+    nowMs += ms;
+  }
+  const hooks = progressCheck.create({
+    plan: { recovery_bound_ms: boundMs },
+    system: { clientRule: { settles: true } },
+    cluster: {},
+    history: recorder.history,
+    runtime: { nowMs: () => nowMs, delay },
+    recording: { nowNs: () => nowMs * 1e6, record: (event: OtherRecord) => recorder.record(event) },
+    workloads: [{ workload: { asksRule: true, readsOf: () => [{ function: "read" }] }, keys: () => [] }],
+    questions: { ask, untilIdle: async () => undefined },
+  } as unknown as CheckContext);
+
+  const outcome = await hooks?.whileLoadIsStopped?.(0, new AbortController().signal);
+  return { outcome, bounds: Math.floor(nowMs / boundMs) };
+}
+
+test.each<[claim: string, settledFromMs: number, changesUntilMs: number, outcome: string, bounds: number]>([
+  ["work that changes no read is stuck after one bound", Infinity, 0, "stalled", 1],
+  ["work may take several bounds, as long as the reads change", 16_000, 16_000, "done", 3],
+  ["work that never ends is given up after ten bounds", Infinity, Infinity, "stalled", 10],
+])("%s", async (_, settledFromMs, changesUntilMs, outcome, bounds) => {
+  expect(await waitForSettled(settledFromMs, changesUntilMs)).toEqual({ outcome, bounds });
+});
