@@ -52,8 +52,8 @@ export interface Cluster extends Partial<Parts> {
    */
   readonly runtime?: Runtime;
   /**
-   * What the parts of this cluster can do. It lacks any other capability of a part, so a new one needs no change here.
-   * Default: all that its parts stand for.
+   * What the parts of this cluster can do. It lacks any other standard capability of a part, so a new one needs no change
+   * in its backend. Default: all that its parts stand for.
    */
   readonly capabilities?: readonly CapabilityName[];
   /**

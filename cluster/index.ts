@@ -11,6 +11,7 @@ export * from "./real/assertion-file.js";
 export * from "./backend.js";
 export * from "./real/boot/machine.js";
 export * from "./capabilities.js";
+export type { ClusterExtension } from "./extension.js";
 export * from "./client.js";
 export * from "./clients.js";
 export * from "./cluster.js";

@@ -1,5 +1,6 @@
 // The entry `minos-suite/extension`: the type of an extension, and all that an extension may use of the base.
 import type { CliExtension } from "../cli/index.js";
+import type { ClusterExtension } from "../cluster/index.js";
 import type { NamedExtension } from "../common/index.js";
 import type { NemesisExtension } from "../nemesis/index.js";
 import type { PlanExtension } from "../plan/index.js";
@@ -9,7 +10,8 @@ import type { WorkloadsExtension } from "../workloads/index.js";
  * A feature of Minos. Each member is optional, and adds rows to a table of the base. The folder that reads a member
  * declares and explains it, in its `extension.ts`.
  */
-export interface Extension extends NamedExtension, WorkloadsExtension, NemesisExtension, PlanExtension, CliExtension {
+export interface Extension
+  extends NamedExtension, ClusterExtension, WorkloadsExtension, NemesisExtension, PlanExtension, CliExtension {
   /** The names of the other extensions whose code this one imports. */
   readonly needs?: readonly string[];
 }

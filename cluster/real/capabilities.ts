@@ -31,7 +31,6 @@ export const capabilitiesOfStartedNodes: readonly CapabilityName[] = [
   "change-members",
   "spare-nodes",
   "lone-member",
-  "outside-service",
 ];
 
 /** What Minos can do as well if a `System` describes each node's launch, and a proxy carries each link. */

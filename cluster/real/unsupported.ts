@@ -1,6 +1,6 @@
 // Says which capabilities (../capabilities.ts) a cluster of real nodes lacks, and why, so that a run can refuse a fault
 // before it starts. That depends on the machine, and on what the system declares. Each backend adds further reasons.
-import { capabilityNames, needsLinks, type UnsupportedReasons } from "../capabilities.js";
+import { capabilitiesOfPart, type UnsupportedReasons } from "../capabilities.js";
 import { ClusterError, type ClusterOptions } from "../cluster.js";
 import { nameInMessages } from "../system.js";
 import { unsupportedByInterceptors, whyNoInterceptors } from "./interceptor/program.js";
@@ -30,7 +30,7 @@ export function unsupportedOnRealNodes(
   const adviceOnFailedSyncs = hasCrashPoints ? "; to fail a sync of a real node, use crash-point in a plan file" : "";
 
   return {
-    ...Object.fromEntries(capabilityNames.filter(needsLinks).map((capability) => [capability, whyNoLinkFaults])),
+    ...Object.fromEntries(capabilitiesOfPart("links").map((capability) => [capability, whyNoLinkFaults])),
     "late-messages": reasonUnless(
       toxiproxy === null,
       "only the built-in proxy can hold single connections, so leave --toxiproxy out",

@@ -1,9 +1,8 @@
 // Lists the faults that cannot be injected into the services of a compose file, each with the reason that the user
 // sees.
 import {
-  capabilityNames,
+  capabilitiesOfPart,
   ClusterError,
-  needsLinks,
   unsupportedBySystem,
   unsupportedByInterceptors,
   whyNoDiskHolder,
@@ -69,7 +68,7 @@ export function unsupportedReasonsOf(
       : "a removed node needs another command to join again, and the compose file decides its command";
 
   return {
-    ...sameReasonFor([...capabilityNames.filter(needsLinks), "packet-loss"], whyNoLinkFaults),
+    ...sameReasonFor([...capabilitiesOfPart("links"), ...capabilitiesOfPart("packets")], whyNoLinkFaults),
     ...sameReasonFor(
       ["shape-bandwidth", "shape-slicing", "shape-limit-data", "shape-reset", "shape-slow-close"],
       "it needs a proxy, and the services of a compose file talk directly",

@@ -47,15 +47,7 @@ const checkObstaclesEveryMs = 1_000;
 const lastRefusalsWithinMs = 3_000;
 
 export class KubernetesCluster extends RealCluster<PodNode, FilteredLinks> {
-  readonly capabilities: readonly CapabilityName[] = [
-    ...capabilitiesOfRealNodes,
-    "count-lost-bytes",
-    "packet-loss",
-    "replace-pods",
-    "cut-off-pods",
-    "cut-off-machines",
-    "kill-operator",
-  ];
+  readonly capabilities: readonly CapabilityName[] = [...capabilitiesOfRealNodes, "count-lost-bytes", "packet-loss"];
   readonly pods: Pods;
   readonly processes: Processes = this.realProcesses;
   readonly #tunnels = new Tunnels();

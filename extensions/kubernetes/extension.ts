@@ -1,7 +1,9 @@
 // Tests a system that starts from the manifests of Kubernetes.
 import type { Extension } from "../../library/extension.js";
+import { running } from "./running.js";
 
 export const extension = {
   name: "kubernetes",
   needs: ["compose"],
+  ...running,
 } satisfies Extension;

@@ -82,9 +82,15 @@ const definitions = [
   killOperator,
 ] as const;
 
+/**
+ * Each extension adds the type of its `faults` under its name, by declaration merging. Its families and checks can then
+ * write and read the fields of its kinds, as those of the base do.
+ */
+export interface KindsOfExtensions {}
+
 type FaultOf<D> = D extends FaultDefinition<infer F> ? F : never;
 /** A fault of a kind that comes with Minos, with the fields of that kind. */
-export type BuiltInFault = FaultOf<(typeof definitions)[number]>;
+export type BuiltInFault = FaultOf<(typeof definitions | KindsOfExtensions[keyof KindsOfExtensions])[number]>;
 /** What breaks, and where. The step that has the fault says when, and for how long (`../trial.ts`). */
 export type Fault = BuiltInFault | TargetedFault;
 

@@ -46,7 +46,7 @@ export function executorCases(name: string, create: (options: ClusterOptions) =>
         runId,
         directory,
         // Power cuts need other disks than `disk-full`; see `power-cut-cases.ts`.
-        prepare: capabilityNames.filter((name) => name !== "power-cut"),
+        prepare: capabilityNames().filter((name) => name !== "power-cut"),
       });
       await cluster.boot(AbortSignal.timeout(60_000));
     });

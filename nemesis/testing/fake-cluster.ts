@@ -63,7 +63,7 @@ const stepMs = 10;
 const bytesPerStep = 30;
 
 export const allCapabilities = Object.fromEntries(
-  capabilityNames.map((name) => [name, { able: true }]),
+  capabilityNames().map((name) => [name, { able: true }]),
 ) as unknown as Capabilities;
 
 export interface FakeCluster extends Cluster {

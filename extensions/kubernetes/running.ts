@@ -1,0 +1,7 @@
+// The members of this extension that only a run needs.
+import type { Extension } from "../../library/extension.js";
+import { capabilities } from "./capabilities.js";
+
+export const running = {
+  capabilities,
+} satisfies Partial<Extension>;
