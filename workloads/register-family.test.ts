@@ -1,7 +1,7 @@
 // Tests what distinguishes the register workloads, against a map in virtual time.
 import { describe, expect, test } from "vitest";
 import type { JsonValue } from "../history/index.js";
-import { formOf } from "../extensions/objects/workloads/native/form.js";
+import { formOf } from "./form.js";
 import { casContention, deletes, failover, mixed, registerSmall } from "./register.js";
 import { groupOfKey, testOptions } from "./testing/options.js";
 import { simulate, type StoreBehaviour } from "./testing/simulated-store.js";

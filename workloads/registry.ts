@@ -9,7 +9,7 @@ import { log } from "../extensions/streams/log/workload.js";
 import { monotonic } from "../extensions/objects/workloads/monotonic.js";
 import { mutex } from "../extensions/objects/workloads/mutex.js";
 import { bank } from "../extensions/objects/workloads/native/bank.js";
-import { formOf } from "../extensions/objects/workloads/native/form.js";
+import { formOf } from "./form.js";
 import { queue } from "../extensions/objects/workloads/queue.js";
 import { casContention, deletes, failover, mixed, readWrite, register, registerSmall } from "./register.js";
 import { scenario1, scenario2, scenario3 } from "./scenarios.js";

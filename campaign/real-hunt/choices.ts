@@ -24,7 +24,7 @@ import {
   type PreparedTest,
   type Test,
 } from "../../run/index.js";
-import { formOf } from "../../extensions/objects/workloads/native/form.js";
+import { formOf } from "../../workloads/form.js";
 import { partsOf, weightsOf, type Workload } from "../../workloads/index.js";
 import type { Pair } from "../record/reach.js";
 import type { Choice, Family } from "./rotation.js";

@@ -53,7 +53,7 @@ import {
   noWorkloadFits,
   allWorkloads,
 } from "../../workloads/index.js";
-import { formOf } from "../../extensions/objects/workloads/native/form.js";
+import { formOf } from "../../workloads/form.js";
 import { consistencyOf, convergenceOf } from "./consistency.js";
 import type { Plan } from "./plan.js";
 import { requirementsOf } from "./requirements.js";

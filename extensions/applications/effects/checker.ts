@@ -37,7 +37,7 @@ import {
   type Violation,
 } from "../../../checker/common/verdict.js";
 import { judgeOverlaps, overlapsSoFar } from "../schedule/overlaps.js";
-import { maxShown } from "../../objects/checkers/common.js";
+import { maxShown } from "../../../checker/checkers/helpers.js";
 import {
   describeOutage,
   longestOutageMs,

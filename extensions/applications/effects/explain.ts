@@ -10,7 +10,7 @@ import {
 } from "../../../history/index.js";
 import { violationAt, type Violation, type ViolationClass } from "../../../checker/common/verdict.js";
 import { seconds, type Clock } from "../../../checker/explain/moments.js";
-import { clientOf, describeWith } from "../../objects/checkers/common.js";
+import { clientOf, describeWith } from "../../../checker/checkers/helpers.js";
 import { adviceOnAnswers, adviceOnSteps, firstSeriesOf } from "./first-id.js";
 import { routeOf } from "./routes.js";
 import { callsOf, overtakingOf, windowOfDuplicate, windowOfLoss, windowUntil, type Overtaking } from "./windows.js";

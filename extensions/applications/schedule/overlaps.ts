@@ -17,7 +17,7 @@ import { groupBy, numberIn } from "../../../checker/common/values.js";
 import { violationAt, type UnknownReason, type Violation } from "../../../checker/common/verdict.js";
 import type { Submission, Submissions } from "../effects/submissions.js";
 import { seconds } from "../../../checker/explain/moments.js";
-import { maxShown } from "../../objects/checkers/common.js";
+import { maxShown } from "../../../checker/checkers/helpers.js";
 
 interface Span {
   readonly fromNs: TimeNs;

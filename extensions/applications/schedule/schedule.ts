@@ -31,7 +31,7 @@ import {
   type Violation,
 } from "../../../checker/common/verdict.js";
 import { seconds } from "../../../checker/explain/moments.js";
-import { maxShown } from "../../objects/checkers/common.js";
+import { maxShown } from "../../../checker/checkers/helpers.js";
 import {
   missingPeriodsIn,
   neighboursOf,

@@ -22,7 +22,7 @@ import {
   type Violation,
   type ViolationClass,
 } from "../../../checker/index.js";
-import { lastWriteNs } from "../../objects/checkers/common.js";
+import { lastWriteNs } from "../../../checker/checkers/helpers.js";
 
 /** The history of a program's run, as these checkers need it. */
 export interface ProgramRun extends Pick<Recorded, "faults" | "nodes"> {

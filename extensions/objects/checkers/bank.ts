@@ -13,7 +13,7 @@ import type { ModelTraits } from "../../../checker/common/model-traits.js";
 import { answers, shapedModel, takes, yesOrNo } from "../../../checker/common/shapes.js";
 import { canonical, fieldOf, getOrCreate, numberIn, show } from "../../../checker/common/values.js";
 import { resultOf, violationAt, type CheckerResult, type Violation } from "../../../checker/common/verdict.js";
-import { endNs, unknownUnless, clientOf, describeWith } from "./common.js";
+import { endNs, unknownUnless, clientOf, describeWith } from "../../../checker/checkers/helpers.js";
 
 /** What a bank began with. */
 interface Opening {

@@ -27,7 +27,14 @@ import { groupBy, numberIn } from "../../../checker/common/values.js";
 import { resultOf, violationAt, type CheckerResult, type Violation } from "../../../checker/common/verdict.js";
 import type { Clock } from "../../../checker/explain/moments.js";
 import { needsNormalSpeed } from "../../../checker/speed.js";
-import { certainShareOfTtl, endNs, maxShown, unknownUnless, clientOf, describeWith } from "./common.js";
+import {
+  certainShareOfTtl,
+  endNs,
+  maxShown,
+  unknownUnless,
+  clientOf,
+  describeWith,
+} from "../../../checker/checkers/helpers.js";
 
 const name = "lease";
 

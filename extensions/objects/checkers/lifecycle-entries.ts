@@ -2,7 +2,7 @@
 import { countWhile } from "../../../common/index.js";
 import { itemAt, type Operation } from "../../../history/index.js";
 import { arrayOrEmpty, getOrCreate, numberIn } from "../../../checker/common/values.js";
-import { endNs } from "./common.js";
+import { endNs } from "../../../checker/checkers/helpers.js";
 import { isExpiring } from "./lifecycle-excuses.js";
 
 /** A remove, a clear or a drop that may have happened. */

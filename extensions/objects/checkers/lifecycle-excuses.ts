@@ -3,7 +3,7 @@
 import type { Operation } from "../../../history/index.js";
 import type { FaultSpan } from "../../../checker/common/faults.js";
 import { numberIn } from "../../../checker/common/values.js";
-import { certainShareOfTtl, endNs } from "./common.js";
+import { certainShareOfTtl, endNs } from "../../../checker/checkers/helpers.js";
 
 /** What is known of the clocks by which the nodes let entries expire. */
 export interface NodeClocks {

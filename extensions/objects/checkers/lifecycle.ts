@@ -17,7 +17,7 @@ import { answers, shapedModel, takes, yesOrNo } from "../../../checker/common/sh
 import { numberIn, show } from "../../../checker/common/values.js";
 import { resultOf, violationAt, type CheckerResult, type Violation } from "../../../checker/common/verdict.js";
 import type { Clock } from "../../../checker/explain/moments.js";
-import { clientOf, describeWith, endNs, maxShown, unknownUnless } from "./common.js";
+import { clientOf, describeWith, endNs, maxShown, unknownUnless } from "../../../checker/checkers/helpers.js";
 import { needsNormalSpeed } from "../../../checker/speed.js";
 import {
   bucketOf,

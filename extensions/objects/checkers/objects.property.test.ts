@@ -7,7 +7,7 @@ import type { Checker } from "../../../checker/common/checker.js";
 import { faultSpans, type FaultSpan } from "../../../checker/common/faults.js";
 import { arrayOrEmpty } from "../../../checker/common/values.js";
 import { operation } from "../../../checker/testing/builders.js";
-import { endNs } from "./common.js";
+import { endNs } from "../../../checker/checkers/helpers.js";
 import { objectModels } from "./index.js";
 
 type Draw = (random: Random) => readonly [name: string, input: JsonValue, output: JsonValue];

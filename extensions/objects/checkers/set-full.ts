@@ -17,7 +17,7 @@ import { resultOf, type CheckerResult, type Violation } from "../../../checker/c
 import type { Found } from "../engines/answer.js";
 import { missed, trackElements, type Element } from "../engines/set-elements.js";
 import { violationsOf } from "../../../checker/explain/describe-violation.js";
-import { endNs, maxShown, unknownUnless } from "./common.js";
+import { endNs, maxShown, unknownUnless } from "../../../checker/checkers/helpers.js";
 
 const name = "set-full";
 

@@ -22,7 +22,7 @@ import {
 import { MentionsByValue } from "../engines/mentions-by-value.js";
 import type { Clock } from "../../../checker/explain/moments.js";
 import { subject } from "../../../checker/explain/describe-claims.js";
-import { endNs, maxShown, describeWith } from "./common.js";
+import { endNs, maxShown, describeWith } from "../../../checker/checkers/helpers.js";
 
 const name = "total-queue";
 

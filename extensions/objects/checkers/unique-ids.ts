@@ -8,7 +8,7 @@ import { answers, isNotNull, shapedModel } from "../../../checker/common/shapes.
 import { canonical, getOrCreate } from "../../../checker/common/values.js";
 import { resultOf, violationAt, type CheckerResult, type Violation } from "../../../checker/common/verdict.js";
 import { nodeOf } from "../../../checker/explain/moments.js";
-import { maxShown, unknownUnless, describeWith } from "./common.js";
+import { maxShown, unknownUnless, describeWith } from "../../../checker/checkers/helpers.js";
 
 const name = "unique-ids";
 

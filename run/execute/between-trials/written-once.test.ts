@@ -4,7 +4,7 @@ import type { Violation } from "../../../checker/index.js";
 import { nodeName, type Invocation, type System } from "../../../cluster/index.js";
 import type { JsonValue, Outcome } from "../../../history/index.js";
 import { builtInWorkloads, defineWorkload, type Workload } from "../../../workloads/index.js";
-import { formOf } from "../../../extensions/objects/workloads/native/form.js";
+import { formOf } from "../../../workloads/form.js";
 import type { PreparedTest } from "../../prepare/test.js";
 import { writeOnce } from "./written-once.js";
 import { gapsOfWrittenOnce } from "../../judge/not-tested/entries.js";

@@ -4,7 +4,7 @@ import { nodeName } from "../../../cluster/index.js";
 import type { FileChange, JsonValue } from "../../../history/index.js";
 import { builtInKinds } from "../../../nemesis/index.js";
 import { builtInWorkloads, defineWorkload, functionsOfRun } from "../../../workloads/index.js";
-import { formOf } from "../../../extensions/objects/workloads/native/form.js";
+import { formOf } from "../../../workloads/form.js";
 import { entriesOfFaults, entriesWithoutFault } from "./entries.js";
 import {
   fault,

@@ -15,7 +15,7 @@ import { share, valueOf, type OptionDeclaration } from "../../../../workloads/op
 import { declareFunctions, type DeclaredFunctions } from "../../../../workloads/signatures.js";
 import { TaskLoad, type Task, type TaskSource } from "../../../../workloads/task-load.js";
 import type { Workload } from "../../../../workloads/workload.js";
-import { formOption, withFormMessage } from "./form.js";
+import { formOption, withFormMessage } from "../../../../workloads/form.js";
 
 /** What a writer gets at the start of a run. */
 interface Context extends LoadContext {

@@ -1,7 +1,7 @@
 // Helpers that the checkers of this folder share, mostly for the wording of their messages.
-import type { Operation } from "../../../history/index.js";
-import type { UnknownReason } from "../../../checker/common/verdict.js";
-import { withMoments, type Clock, type End } from "../../../checker/explain/moments.js";
+import type { Operation } from "../../history/index.js";
+import type { UnknownReason } from "../common/verdict.js";
+import { withMoments, type Clock, type End } from "../explain/moments.js";
 
 /** A checker reports at most this many violations of one kind. */
 export const maxShown = 5;

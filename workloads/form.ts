@@ -4,10 +4,10 @@
 //
 // Other workloads call cas, but can do without it, as `deletes` can. Such a workload has a form `withoutCas`, which runs
 // if the client lacks that function.
-import { composeResults, resultOf, resultsOf, type Checker } from "../../../../checker/index.js";
-import { combineWorkloads, ownOptionsOf } from "../../../../workloads/combined.js";
-import { oneOf } from "../../../../workloads/options.js";
-import type { Workload, WorkloadOptions } from "../../../../workloads/workload.js";
+import { composeResults, resultOf, resultsOf, type Checker } from "../checker/index.js";
+import { combineWorkloads, ownOptionsOf } from "./combined.js";
+import { oneOf } from "./options.js";
+import type { Workload, WorkloadOptions } from "./workload.js";
 
 export const formOption = oneOf(
   "form",
