@@ -21,6 +21,7 @@ export { CertificateMismatch } from "./common/certificate.js";
 export { growingRun, packedRunOf, listsOf, withSequences } from "./common/packed-run.js";
 export { isCalledIn, promisedConsistencyIn, startOfPhase, unhealedFault } from "./common/events.js";
 export * from "./checkers/assertions.js";
+export { lastWriteNs } from "./checkers/helpers.js";
 export { hasSurvivedLastWords, isCrash, lastWordsOf } from "./checkers/crash.js";
 export { faultSpans, type FaultSpan } from "./common/faults.js";
 export { warmUpOf, type WarmUp } from "./common/warm-up.js";

@@ -23,8 +23,7 @@ import {
   type SystemWithParts,
   type CompleteTest,
 } from "../run/index.js";
-import { formOf } from "../workloads/form.js";
-import { hasTransactions, withDefaultOptions, type Workload } from "../workloads/index.js";
+import { hasTransactions, withDefaultOptions, formOf, type Workload } from "../workloads/index.js";
 import { backendNamed, defaultWorkloadOf, workloadNamed, nemesisNamed, type ClusterSettings } from "./names.js";
 import { givenOptions, type PlanRequest } from "./request.js";
 import { controlRunOf, provenanceOf } from "./rerun.js";

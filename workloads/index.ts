@@ -5,6 +5,7 @@ export * from "./combined.js";
 export { defineWorkload, type WorkloadDefinition } from "./define-workload.js";
 export { nearest, precedes } from "./effects.js";
 export { finalReads, getsOf } from "./final-reads.js";
+export { formOf } from "./form.js";
 export * from "./generator.js";
 export { generatedWorkload, type LoadContext } from "./generated-workload.js";
 export { defaultKeyPrefix } from "./keys.js";

@@ -5,7 +5,6 @@
 // No two steps on a key overlap, so linearizability allows only the expected answers. The checkers here add that each
 // step was answered at all.
 import { plural } from "../common/index.js";
-import { overRegisters } from "../extensions/objects/workloads/derived.js";
 import {
   canonical,
   faultSpans,
@@ -24,6 +23,7 @@ import { finalReads, getsOf, retryAfterMs } from "./final-reads.js";
 import { getOf, type Generator, type GeneratorStep } from "./generator.js";
 import { casOf } from "./objects.js";
 import type { Workload, WorkloadOptions } from "./workload.js";
+import { overRegisters } from "./over-registers.js";
 
 /** The integers from `first` to `last`, both included. */
 const range = (first: number, last: number): readonly number[] =>

@@ -24,8 +24,7 @@ import {
   type PreparedTest,
   type Test,
 } from "../../run/index.js";
-import { formOf } from "../../workloads/form.js";
-import { partsOf, weightsOf, type Workload } from "../../workloads/index.js";
+import { partsOf, weightsOf, formOf, type Workload } from "../../workloads/index.js";
 import type { Pair } from "../record/reach.js";
 import type { Choice, Family } from "./rotation.js";
 import { codeUnderTest } from "../repro/code-under-test.js";

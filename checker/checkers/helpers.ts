@@ -1,16 +1,10 @@
-// Helpers that the checkers of this folder share, mostly for the wording of their messages.
+// Helpers that the checkers of the extensions share, mostly for the wording of their messages.
 import type { Operation } from "../../history/index.js";
 import type { UnknownReason } from "../common/verdict.js";
 import { withMoments, type Clock, type End } from "../explain/moments.js";
 
 /** A checker reports at most this many violations of one kind. */
 export const maxShown = 5;
-
-/**
- * A checker relies only on this share of a time to live. The share is below 1 because a server's clock
- * may run faster than that of Minos.
- */
-export const certainShareOfTtl = 0.9;
 
 /** The time of an operation's return, or Infinity if it is indeterminate. */
 export const endNs = ({ returnNs }: Operation): number => returnNs ?? Infinity;

@@ -5,7 +5,7 @@ import { workloadNamed, type PreparedRun } from "../../plan/index.js";
 import { canaryNames, whyNotApplicable, type CanaryName } from "./index.js";
 import type { NotApplicable } from "./canary-summary.js";
 import type { Cell } from "../../campaign/record/header.js";
-import { formOf } from "../../workloads/form.js";
+import { formOf } from "../../workloads/index.js";
 
 /**
  * Chooses a cell for each kind of canary, and lists the kinds that fit no cell. The search starts one cell later for

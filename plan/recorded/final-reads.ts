@@ -8,10 +8,10 @@ import {
   marksFinalReads,
   reasonOfDoubt,
   resultsOf,
+  lastWriteNs,
   type Checker,
   type Doubt,
 } from "../../checker/index.js";
-import { lastWriteNs } from "../../checker/checkers/helpers.js";
 import { filter, historyDocument, type HistoryDocument } from "../../history/index.js";
 
 const unmarkedWarning = "no read is marked as final, so only the last read of each replica had to be right";

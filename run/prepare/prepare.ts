@@ -46,14 +46,14 @@ import {
   defaultThreadsPerNode,
   partsOf,
   withDefaultOptions,
-  type Workload,
-  type WorkloadOptions,
   adviceOnApplications,
   fittingWorkload,
   noWorkloadFits,
   allWorkloads,
+  formOf,
+  type Workload,
+  type WorkloadOptions,
 } from "../../workloads/index.js";
-import { formOf } from "../../workloads/form.js";
 import { consistencyOf, convergenceOf } from "./consistency.js";
 import type { Plan } from "./plan.js";
 import { requirementsOf } from "./requirements.js";

@@ -25,7 +25,7 @@ import {
 import type { CanaryName } from "../../../extensions/canaries/index.js";
 import { huntNemesisName } from "../../../nemesis/index.js";
 import type { Plan } from "../../../run/index.js";
-import { formOf } from "../../../workloads/form.js";
+import { formOf } from "../../../workloads/index.js";
 
 export function regressionCheck(regression: Regression, context: CiContext): Check {
   const { name, title, folder, took_ms: needMs } = regression;

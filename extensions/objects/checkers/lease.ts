@@ -27,14 +27,8 @@ import { groupBy, numberIn } from "../../../checker/common/values.js";
 import { resultOf, violationAt, type CheckerResult, type Violation } from "../../../checker/common/verdict.js";
 import type { Clock } from "../../../checker/explain/moments.js";
 import { needsNormalSpeed } from "../../../checker/speed.js";
-import {
-  certainShareOfTtl,
-  endNs,
-  maxShown,
-  unknownUnless,
-  clientOf,
-  describeWith,
-} from "../../../checker/checkers/helpers.js";
+import { endNs, maxShown, unknownUnless, clientOf, describeWith } from "../../../checker/checkers/helpers.js";
+import { certainShareOfTtl } from "./time-to-live.js";
 
 const name = "lease";
 

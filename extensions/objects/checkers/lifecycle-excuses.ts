@@ -3,7 +3,8 @@
 import type { Operation } from "../../../history/index.js";
 import type { FaultSpan } from "../../../checker/common/faults.js";
 import { numberIn } from "../../../checker/common/values.js";
-import { certainShareOfTtl, endNs } from "../../../checker/checkers/helpers.js";
+import { endNs } from "../../../checker/checkers/helpers.js";
+import { certainShareOfTtl } from "./time-to-live.js";
 
 /** What is known of the clocks by which the nodes let entries expire. */
 export interface NodeClocks {

@@ -3,7 +3,6 @@
 //
 // The load first creates each object with puts. After that, each task (task-load.ts) either reads an object, or runs
 // the workload's writer on it. Minos judges both the recorded history and the one that derived.ts derives from it.
-import { overRegisters } from "./derived.js";
 import type { Checker } from "../../../checker/index.js";
 import type { ClientRequest } from "../../../cluster/index.js";
 import type { Random } from "../../../common/index.js";
@@ -17,6 +16,7 @@ import { answerOf, objectText, type Answer } from "../../../workloads/objects.js
 import { share, type OptionDeclaration } from "../../../workloads/options.js";
 import { TaskLoad, type Task, type TaskSource } from "../../../workloads/task-load.js";
 import type { Workload } from "../../../workloads/workload.js";
+import { overRegisters } from "../../../workloads/over-registers.js";
 
 /** Yields the requests of one task. It is either `Steps`, whose requests depend on the answers, or a fixed list. */
 type TaskRequests = Iterator<ClientRequest, unknown, Answer>;

@@ -16,8 +16,7 @@ import { generators } from "../../../nemesis/index.js";
 import { outlineOfHunt, type HuntShape } from "../nemesis/nemesis.js";
 import { assertFunctionsSupported, consistencyOf, noRequirements, planOfHunt, type Plan } from "../../../run/index.js";
 import { defaultWorkloadOf, workloadNamed } from "../../../plan/index.js";
-import { formOf } from "../../../workloads/form.js";
-import { hasTransactions, partsOf, type Workload } from "../../../workloads/index.js";
+import { hasTransactions, partsOf, formOf, type Workload } from "../../../workloads/index.js";
 
 /** What the clients of a hunt do. The workload and the consistency model default to those of the system. */
 export interface HuntLoad {

@@ -3,8 +3,7 @@ import { describe, expect, test } from "vitest";
 import { nodeName } from "../../../cluster/index.js";
 import type { FileChange, JsonValue } from "../../../history/index.js";
 import { builtInKinds } from "../../../nemesis/index.js";
-import { builtInWorkloads, defineWorkload, functionsOfRun } from "../../../workloads/index.js";
-import { formOf } from "../../../workloads/form.js";
+import { builtInWorkloads, defineWorkload, functionsOfRun, formOf } from "../../../workloads/index.js";
 import { entriesOfFaults, entriesWithoutFault } from "./entries.js";
 import {
   fault,

@@ -7,7 +7,7 @@ import { builtInWorkloads } from "../../../../workloads/registry.js";
 import { nativeStore, type Mistake } from "../../testing/native-store.js";
 import { testOptions } from "../../../../workloads/testing/options.js";
 import { simulate, type StoreBehaviour } from "../../../../workloads/testing/simulated-store.js";
-import { formOf } from "../../../../workloads/form.js";
+import { formOf } from "../../../../workloads/index.js";
 
 const options = {
   set: { max_elements: 20 },
