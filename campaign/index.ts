@@ -54,7 +54,6 @@ export {
 } from "./repro/regressions/regressions.js";
 export * from "./repro/replay-file.js";
 export { oldRuns, removeDeadLinks, removeRun } from "./browse/old-runs.js";
-export { serveResults } from "./browse/results-server.js";
 export { shrinkSimulation, type ShrinkOptions } from "./repro/shrink/shrink-simulation.js";
 export { shrinkRun, type ShrunkRun } from "./repro/shrink/shrink-run.js";
 export { trialsOf } from "./repro/trials/candidate.js";
@@ -70,8 +69,7 @@ export {
 export { inProcesses, type RepeatObserver } from "./repro/trials/repeater.js";
 export { replayFind, type Replayed } from "./repro/trials/replay-find.js";
 export type { Attempt, NextRun } from "./repro/trials/search.js";
-export { ResultsIndex } from "./browse/results-index.js";
-export { triage, type TriageGroup } from "./browse/triage.js";
+export { describeResults, pageOfResults, readResults, type StoredRow } from "./browse/stored-results.js";
 export { wilson } from "./repro/rates.js";
 export { fixedRunsAtOnce, roomOfMachine } from "./batch/machine-room.js";
 export { addUp, countKinds, kindOfRun, type RunKind } from "./batch/account.js";

@@ -48,16 +48,13 @@ export function rebuildReport(directory: RunDirectory): StoredReport {
   return input;
 }
 
-/**
- * Reads what the report shows. Throws DamagedFile if the plan or the history is unusable.
- * `maxCheckerMs` lowers the time that the plan gives to the checker.
- */
-export function readReport(directory: RunDirectory, maxCheckerMs = Infinity): StoredReport {
+/** Reads what the report shows. Throws DamagedFile if the plan or the history is unusable. */
+export function readReport(directory: RunDirectory): StoredReport {
   const plan = readStoredPlan(directory);
   const document = readStoredHistory(directory);
   const stored = orDamage(() => readStoredVerdict(directory));
   const judgedAgain = stored instanceof DamagedFile;
-  const verdict = judgedAgain ? judgeAgain(document, plan, stored.brief, maxCheckerMs) : stored;
+  const verdict = judgedAgain ? judgeAgain(document, plan, stored.brief) : stored;
 
   const environment = orDamage(() => readStored(directory.environmentFile, environmentSchema) as Environment);
   const rerun = rerunLine(plan, environment instanceof DamagedFile ? null : environment.provenance, directory.planFile);
@@ -70,8 +67,8 @@ export function readReport(directory: RunDirectory, maxCheckerMs = Infinity): St
  * Judges a stored history. The result is a violation or unknown, but never valid, because the checks of availability,
  * of the replicas and of the workload need the running system. `why` says what is wrong with the stored verdict.
  */
-function judgeAgain(document: HistoryDocument, plan: Plan, why: string, maxMs: number): Verdict {
-  const budget = { timeMs: Math.min(plan.checker.time_ms, maxMs), memoryMb: plan.checker.memory_mb };
+function judgeAgain(document: HistoryDocument, plan: Plan, why: string): Verdict {
+  const budget = { timeMs: plan.checker.time_ms, memoryMb: plan.checker.memory_mb };
   const message = "a history alone cannot show that a run is valid";
   const ofHistory = judgeDocument(document, { asked: {}, budget }).verdict;
 

@@ -22,8 +22,6 @@ const loaders: Readonly<Record<string, () => Promise<Register>>> = {
   ci: async () => (await import("./commands/ci.js")).registerCi,
   jobs: async () => (await import("../extensions/jobs/command.js")).registerJobs,
   merge: async () => (await import("./commands/merge.js")).registerMerge,
-  triage: async () => (await import("./commands/triage.js")).registerTriage,
-  serve: async () => (await import("./commands/serve.js")).registerServe,
   doctor: async () => (await import("./commands/doctor.js")).registerDoctor,
   clean: async () => (await import("./commands/clean.js")).registerClean,
   ...Object.fromEntries(commandsOfExtensions().map(({ name, load }) => [name, load])),

@@ -25,8 +25,6 @@ const refused: Readonly<Record<string, readonly string[]>> = {
   report: ["missing"],
   trace: ["missing"],
   logs: ["missing"],
-  triage: ["--results", "missing"],
-  serve: ["--results", "missing"],
   systems: ["missing"],
   init: ["FOLDER"],
   doctor: ["too many"],
@@ -93,5 +91,5 @@ test("help names a misspelt command, and suggests the right one", async () => {
 });
 
 test("without --json standard output stays empty when a command fails", async () => {
-  expect(await perform(["triage", "--results", "missing"])).toMatchObject({ code: 254, out: "" });
+  expect(await perform(["report", "missing"])).toMatchObject({ code: 254, out: "" });
 });

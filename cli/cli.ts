@@ -179,8 +179,6 @@ const summariesByTask = {
     ci: "keep failed runs as regression tests, and run them",
     jobs: "spread a campaign or a hunt over many machines",
     merge: "join the results of many machines",
-    triage: "group the stored violations by their probable cause",
-    serve: "browse the stored runs",
   },
   "Look after this machine": {
     doctor: "say what works here, and what is missing",

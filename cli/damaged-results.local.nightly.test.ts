@@ -1,6 +1,5 @@
-// Damages each file of a stored run, and asks `minos report`, `minos triage` and the server.
+// Damages each file of a stored run, and asks `minos report` about that run and about its folder of results.
 import { execFileSync } from "node:child_process";
-import { randomBytes } from "node:crypto";
 import {
   cpSync,
   mkdirSync,
@@ -9,13 +8,11 @@ import {
   readFileSync,
   realpathSync,
   rmSync,
-  statSync,
   writeFileSync,
 } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
-import { serveResults } from "../campaign/index.js";
+import { afterAll, beforeAll, expect, test } from "vitest";
 import { documentOf } from "../test/testing/minos.js";
 import { folderWith } from "./testing/perform.js";
 
@@ -29,19 +26,18 @@ beforeAll(() => {
   execFileSync(process.execPath, ["dist/cli/main.js", ...args.split(" "), "--results", original], { stdio: "pipe" });
 }, 120_000);
 
-/** A results folder with two copies of a valid run, and its server. */
-async function twoRuns() {
+/** A results folder with two copies of a valid run. */
+function twoRuns() {
   const { cwd, minos } = folderWith({});
   const resultsFolder = join(cwd, "store");
   for (const id of [good, bad])
     cpSync(realpathSync(join(original, "latest")), join(resultsFolder, id), { recursive: true });
-  const server = await serveResults({ resultsFolder, port: 0, onError: () => undefined });
-  onTestFinished(() => server.close());
-  const page = async (path: string, status = 200): Promise<string> => {
-    const answer = await fetch(server.url + path);
-    expect([path, answer.status]).toEqual([path, status]);
-    return answer.text();
+  const page = async (): Promise<string> => {
+    const { code, err } = await minos("report", "store");
+    expect(code, err).toBe(0);
+    return readFileSync(join(resultsFolder, "runs.html"), "utf8");
   };
+  const pageOfBadRun = (): string => readFileSync(join(resultsFolder, bad, "report.html"), "utf8");
   const change = (file: string, edit: (text: string) => string | null): void => {
     const path = join(resultsFolder, bad, file);
     const text = edit(readFileSync(path, "utf8"));
@@ -50,9 +46,8 @@ async function twoRuns() {
   };
   return {
     resultsFolder,
-    minos,
-    url: server.url,
     page,
+    pageOfBadRun,
     change,
     report: () => minos("report", join(resultsFolder, bad), "--json"),
   };
@@ -71,78 +66,55 @@ const vital = ["plan.json", "verdict.json", "history.jsonl"];
 test.each(vital.flatMap((file) => damages.map(([how, edit]) => [file, how, edit] as const)))(
   "a run whose %s is %s is named, is never valid, and hides no other",
   async (file, how, edit) => {
-    const { minos, page, change, report } = await twoRuns();
+    const { page, pageOfBadRun, change, report } = twoRuns();
     change(file, edit);
     const isUnjudged = file === "verdict.json" && how === "missing";
-    const tally = isUnjudged ? "1 no verdict" : "0 no verdict, 1 damaged";
-    expect(await page("")).toContain(`1 valid, 0 violations, 0 unknown, ${tally}`);
-    expect(await page("")).toContain(isUnjudged ? "or killed" : file);
-    expect(await page(`runs/${bad}`)).toMatch(/<title>(unknown|damaged)/);
-    expect(await page("violations")).toContain("left out");
-    await page("campaigns");
-    const triaged = await minos("triage");
-    expect([triaged.code, triaged.out]).toEqual([2, expect.stringContaining(bad)]);
+    const listing = await page();
+    expect(listing).toContain("2 stored runs: 1 valid, 1 unknown");
+    expect(listing).toContain(bad);
+    expect(listing).toContain(isUnjudged ? "or was killed" : file);
 
     const canJudge = file === "verdict.json" || (file === "history.jsonl" && how === "truncated");
-    expect(await page(`files/${bad}/report.html`, canJudge ? 200 : 404)).toMatch(/<title>(unknown|No report)/);
     const reported = await report();
     expect([reported.code, reported.out]).toEqual([canJudge ? 0 : 254, expect.stringContaining(file)]);
-    if (canJudge) expect(documentOf(reported)).toMatchObject({ valid: "unknown", judged_again: true });
+    if (!canJudge) return;
+    expect(documentOf(reported)).toMatchObject({ valid: "unknown", judged_again: true });
+    expect(pageOfBadRun()).toContain("<title>unknown");
   },
 );
 
 test.each(damages)("the verdict stands if all other files are %s", async (_, edit) => {
-  const { resultsFolder, page, change, report } = await twoRuns();
+  const { resultsFolder, pageOfBadRun, change, report } = twoRuns();
   const files = readdirSync(join(resultsFolder, bad), { recursive: true, encoding: "utf8" });
   for (const file of files) if (file.includes(".") && !vital.includes(file)) change(file, edit);
-  expect((await page(`files/${bad}/report.html`)).slice(-20)).toContain("</html>");
   expect(documentOf(await report())).toMatchObject({ valid: true });
+  expect(pageOfBadRun().slice(-20)).toContain("</html>");
 });
 
 test("a changed history shows its violation, and the stored verdict stays", async () => {
-  const { resultsFolder, page, change, report } = await twoRuns();
+  const { resultsFolder, pageOfBadRun, change, report } = twoRuns();
   change("history.jsonl", (text) => text.replace(/("function":"get".*"output":)\d+/, "$1-7"));
-  expect(await page(`files/${bad}/report.html`)).toContain("<title>violation");
   const { valid, summary } = documentOf(await report());
   expect([valid, summary]).toEqual([false, expect.stringContaining("history.jsonl has changed")]);
+  expect(pageOfBadRun()).toContain("<title>violation");
   expect(readFileSync(join(resultsFolder, bad, "verdict.json"))).toEqual(
     readFileSync(join(resultsFolder, good, "verdict.json")),
   );
 });
 
 test("markup in the counts of a verdict reaches no page", async () => {
-  const { page, change } = await twoRuns();
+  const { page, change } = twoRuns();
   const counts = { operations: "<b>1", ok: "<b>1", fail: "<b>1", info: "<b>1" };
   change("verdict.json", (text) => JSON.stringify({ ...(JSON.parse(text) as object), counts }));
-  for (const path of ["", `runs/${bad}`]) expect(await page(path)).not.toContain("<b>1");
+  expect(await page()).not.toContain("<b>1");
 });
 
 test("a stray plan, an impossible date and a damaged campaign hide nothing", async () => {
-  const { resultsFolder, page } = await twoRuns();
+  const { resultsFolder, page } = twoRuns();
   writeFileSync(join(resultsFolder, "a", "plan.json"), "{}");
   const campaign = join(resultsFolder, "campaigns", "c", "20269999T000000.000Z");
   mkdirSync(campaign, { recursive: true });
   writeFileSync(join(campaign, "batch.json"), "");
-  expect(await page("")).toContain("2 valid, 0 violations, 0 unknown, 0 no verdict, 1 damaged");
-  expect(await page("campaigns")).toContain("batch.json is empty");
-});
-
-test("a results folder that cannot be read is an error, and not an empty list", async () => {
-  const { resultsFolder, page } = await twoRuns();
-  rmSync(resultsFolder, { recursive: true });
-  for (const path of ["", "campaigns", "violations"]) await page(path, 500);
-});
-
-test("cancelled downloads leave no file open", async () => {
-  const { resultsFolder, url } = await twoRuns();
-  const large = join(resultsFolder, bad, "a-large-file");
-  writeFileSync(large, randomBytes(2 ** 24));
-  const { ino, size } = statSync(large);
-  const isLarge = (descriptor: string): boolean => {
-    const status = statSync(`/dev/fd/${descriptor}`, { throwIfNoEntry: false });
-    return status?.ino === ino && status.size === size;
-  };
-  for (const path of [`files/${bad}/a-large-file`, `files/${bad}/a-large-file`])
-    await (await fetch(url + path)).body?.cancel();
-  await expect.poll(() => readdirSync("/dev/fd").filter(isLarge), { timeout: 20_000 }).toEqual([]);
+  expect(await page()).toContain("3 stored runs: 1 unknown, 2 valid");
+  expect(await page()).toContain("batch.json is empty");
 });

@@ -20,7 +20,11 @@ const examplesByCommand: Readonly<Record<string, readonly string[]>> = {
     'minos check-system --compose compose.yaml --client "python client.py"',
     "minos check-system ./system.mjs",
   ],
-  "minos report": ["minos report history.edn --svg violation.svg", "minos report store/latest --issue"],
+  "minos report": [
+    "minos report history.edn --svg violation.svg",
+    "minos report store/latest --issue",
+    "minos report store",
+  ],
   "minos logs": ["minos logs --around violation", 'minos logs store/latest --node n1,n2 --grep "elect|leader"'],
   "minos trace": ["minos trace", "minos trace store/latest --node n1 --from 350ms --to 2s"],
   "minos replay": ["minos replay store/latest --allow-code", "minos replay store/latest --system-version 3.6"],
@@ -37,8 +41,6 @@ const examplesByCommand: Readonly<Record<string, readonly string[]>> = {
     "minos jobs github hunt --workers 4 -- --seed 1 --runs 10000",
   ],
   "minos merge": ["minos merge store/campaigns/register/my-job", "minos merge shard-1 shard-2 --out summary"],
-  "minos triage": ["minos triage"],
-  "minos serve": ["minos serve", "minos serve --results nightly --port 8080"],
   "minos doctor": ["minos doctor", "minos doctor --compose compose.yaml"],
   "minos clean": ["minos clean", "minos clean --older 7d --dry-run"],
 };

@@ -28,13 +28,10 @@ test("a picture gets its folder, and replaces an older picture", async () => {
   expect(existsSync(join(cwd, "new/picture.svg"))).toBe(true);
 });
 
-test.each(["triage", "clean --older 1d", "serve --port 0"])(
-  "minos %s refuses a file as its results folder",
-  async (line) => {
-    const ended = await folderWith({ file: "" }).minos(...line.split(" "), "--results", "file");
-    expect(ended).toMatchObject({ code: 254, err: expect.stringContaining("the results folder file is not a folder") });
-  },
-);
+test("minos clean --older refuses a file as its results folder", async () => {
+  const ended = await folderWith({ file: "" }).minos("clean", "--older", "1d", "--results", "file");
+  expect(ended).toMatchObject({ code: 254, err: expect.stringContaining("the results folder file is not a folder") });
+});
 
 test("a device is no module, because it may never end", async () => {
   const ended = await folderWith({}).minos("run", "--system", "/dev/null");

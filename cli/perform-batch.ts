@@ -164,7 +164,7 @@ async function performWithProgress(session: Session, observer: SessionObserver, 
   const left = total === null ? null : total - tally.runs;
   events({ type: "campaign-started", directory: folder.directory, name: header.work.name, runs: total, left });
 
-  // The workers of a job share its folder, and each knows only its own shard. `minos serve` shows all of them.
+  // The workers of a job share its folder, and each knows only its own shard. `minos merge` joins all of them.
   const page = isJob(header) ? null : keepPageLive(record);
   if (page !== null) terminal.err(`Follow it on ${page.path}`);
 

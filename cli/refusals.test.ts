@@ -12,8 +12,6 @@ test.each([
   ["run --freeze-for 5m", "works only together with --on-violation freeze"],
   ["run --on simulation --nemesis power-cut", "already loses what was not synced"],
   ["run --on simulation --nemesis all", "already loses what was not synced"],
-  ["serve", "there is no results folder store"],
-  ["serve --port http", "from 0 to 65535"],
   ["replay missing.json", "missing.json cannot be read"],
 ])("minos %s is refused with the message %j", async (line, reason) => {
   const { code, err } = await folderWith({}).minos(...line.split(" "));

@@ -9,6 +9,14 @@ const gitBisect = "minos bisect was removed: use git bisect run around minos rep
 test.each([
   ["bisect store/latest --good v1.2", gitBisect],
   ["help bisect", gitBisect],
+  [
+    "serve --port 0",
+    "minos serve was removed: minos report store writes one page that lists all runs (docs/campaigns.md#browse-your-runs)",
+  ],
+  [
+    "triage",
+    "minos triage was removed: minos report store writes one page that groups all finds (docs/campaigns.md#browse-your-runs)",
+  ],
   ["run --system etcd --synced-copies", powerCuts],
   ["campaign --synced-copies=on", powerCuts],
 ])("minos %s is refused with its substitute", async (line, message) => {
@@ -24,6 +32,6 @@ test("a plan with the field of a removed option is refused with its substitute",
 });
 
 test("the help names nothing that was removed", async () => {
-  expect((await perform(["--help"])).out).not.toMatch(/bisect/);
+  expect((await perform(["--help"])).out).not.toMatch(/bisect|serve|triage/);
   expect((await perform(["run", "--help-all"])).out).not.toContain("synced");
 });

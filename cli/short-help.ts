@@ -24,8 +24,6 @@ const commonOptionsByCommand: Readonly<Record<string, readonly string[]>> = {
   "minos ci renew": [],
   "minos jobs": ["workers", "budget", "image", "volume"],
   "minos merge": ["out", "wait", "junit"],
-  "minos triage": ["results"],
-  "minos serve": ["port", "results"],
   "minos doctor": ["compose", "kubernetes", "context", "system"],
   "minos clean": ["older", "dry-run"],
 };

@@ -262,7 +262,7 @@ have ss || install_packages iproute2
 # The tests also run local clusters the way that macOS does.
 have ps || install_packages procps
 have lsof || install_packages lsof
-# The tests open the zip files of `minos serve` with Python.
+# Many tests have nodes or clients in Python.
 have python3 || install_packages python3
 # `npm run image` puts tini into the image of Minos.
 have tini || install_packages tini

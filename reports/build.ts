@@ -93,9 +93,6 @@ export function writeFileAtomically(path: string, content: string | Uint8Array):
   writeAtomically(path, content);
 }
 
-/** The report of a run as HTML. Throws if the viewer is not built. */
-export const reportPage = (input: StreamedReport): string => fillViewer(readViewer(), input);
-
 /** Writes the report of a run atomically, and returns the story of its violation. Throws if the viewer is not built. */
 export function writeReport(path: string, input: StreamedReport): Story | null {
   const data = dataOf(input);

@@ -26,8 +26,13 @@ export interface FindCard {
 
 const maxCards = 30;
 
-/** `runCount` is the number of all runs, of which `runs` may hold only some. */
-export function findsSection(finds: readonly FindCard[], runs: readonly CampaignPageRun[], runCount: number): Content {
+/** `runCount` is the number of all runs, of which `runs` may hold only some. `fullList` names where all finds are listed. */
+export function findsSection(
+  finds: readonly FindCard[],
+  runs: readonly CampaignPageRun[],
+  runCount: number,
+  fullList = "summary.json",
+): Content {
   if (finds.length === 0) return null;
 
   const runByNumber = new Map(runs.map((run) => [run.run, run]));
@@ -35,7 +40,7 @@ export function findsSection(finds: readonly FindCard[], runs: readonly Campaign
     const ofFind = find.runs.flatMap((number) => runByNumber.get(number) ?? []);
     return card(find, ofFind, runCount);
   });
-  const more = finds.length > maxCards && markup`<p class="muted">summary.json has the other finds.</p>`;
+  const more = finds.length > maxCards && markup`<p class="muted">${fullList} has the other finds.</p>`;
   return section(plural(finds.length, "find"), [cards, more]);
 }
 

@@ -1,7 +1,7 @@
 // The page of a campaign (many runs with one summary) or a hunt (a search through many short runs). It begins with a
 // card for each find. Then come what a hunt has reached, the grid of workloads and faults, and the runs without a
 // verdict. In the grid of a campaign, every run is a small coloured mark that links to its report. The page has no
-// script, and loads nothing.
+// script, and loads nothing. The page of a whole folder of results is made of the same parts.
 import type { Owner } from "../checker/index.js";
 import { plural } from "../common/index.js";
 import { redactedValue } from "../history/index.js";
@@ -155,6 +155,51 @@ export function campaignPage(unmasked: CampaignPage): string {
       section("Machines and times", machinesAndTimes(runs)),
     ],
   });
+}
+
+/** A campaign or a hunt in a folder of results. */
+interface ListedBatch {
+  readonly name: string;
+  readonly valid: CampaignPage["valid"];
+  readonly summary: string;
+  /** False if it is under way, was killed, or is damaged. Its own page may then be out of date. */
+  readonly hasEnded: boolean;
+  readonly link: string | null;
+}
+
+export interface ResultsPage extends Pick<CampaignPage, "name" | "headline" | "finds" | "runs"> {
+  readonly batches: readonly ListedBatch[];
+}
+
+/** The page of a folder of results. Its runs have no verdict in common, so its header is never green. */
+export function resultsPage(unmasked: ResultsPage): string {
+  const { name, headline, finds, runs, batches } = redactedValue(unmasked);
+  const hasViolation = runs.some(({ state }) => state === "violation") || batches.some(({ valid }) => valid === false);
+
+  return htmlPage({
+    title: `Results · ${name}`,
+    kind: hasViolation ? "bad" : "none",
+    heading: "Results",
+    headline: markup`<strong>${name}</strong> · ${headline}`,
+    main: [
+      findsSection(finds, runs, runs.length, "The output of --json"),
+      undecidedSection(runs, runs.length),
+      batches.length > 0 && section("Campaigns and hunts", batchesTable(batches.toReversed())),
+      runs.length > 0 && section("Every run, newest first", runsTable(runs.toReversed())),
+    ],
+  });
+}
+
+function batchesTable(batches: readonly ListedBatch[]): Html {
+  const rows = batches.map(({ name, valid, summary, hasEnded, link }) => {
+    const state = verdictNames[`${valid}`];
+    return [
+      link === null ? name : markup`<a href="${link}">${name}</a>`,
+      markup`${stateSign(state)} ${state}${!hasEnded && ", not ended"}`,
+      summary,
+    ];
+  });
+  return table(["folder", "verdict", "runs"], rows);
 }
 
 /** Matches the label in the first nine columns of a terminal's line. An indented line goes on with the label above it. */

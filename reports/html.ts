@@ -80,17 +80,12 @@ export interface HtmlPage {
   /** The sentence below the heading. */
   readonly headline: Content;
   readonly main: Content;
-  /** The links of a navigation bar above the header. Without links, the page has no such bar. */
-  readonly links?: readonly (readonly [path: string, title: string])[];
   /** Whether the page reloads itself every five seconds. */
   readonly live?: boolean;
 }
 
 /** A complete page that has no script and loads nothing. */
-export function htmlPage({ title, kind, heading, headline, main, links = [], live = false }: HtmlPage): string {
-  const navigation =
-    links.length > 0 &&
-    markup`<nav aria-label="results">${links.map(([path, name]) => markup`<a href="${path}">${name}</a>`)}</nav>`;
+export function htmlPage({ title, kind, heading, headline, main, live = false }: HtmlPage): string {
   return markup`<!doctype html>
 <html lang="en">
 <head>
@@ -98,10 +93,9 @@ export function htmlPage({ title, kind, heading, headline, main, links = [], liv
 <meta name="viewport" content="width=device-width, initial-scale=1">
 <meta http-equiv="Content-Security-Policy" content="default-src 'none'; style-src 'unsafe-inline'">
 ${live && markup`<meta http-equiv="refresh" content="5">`}<title>${title} · Minos</title>
-<style>${new Html(links.length === 0 ? style : style + navigationStyle)}</style>
+<style>${new Html(style)}</style>
 </head>
 <body>
-${navigation}
 <header class="${kind}"><h1>${heading}</h1><p>${headline}</p></header>
 <main>${main}</main>
 </body>
@@ -140,14 +134,3 @@ figure{display:flex;flex-direction:column;margin:0}figcaption{flex:1}figcaption 
 .pairs th,.pairs td{padding:.05rem .7rem;font-size:.85rem}.pairs td{text-align:center;border:1px solid var(--panel)}
 .pairs td.good{background:var(--good-soft)}.pairs td.unsure{background:var(--unsure-soft)}.pairs td.bad{background:var(--bad-soft);font-weight:700}
 ul{margin:0;padding-left:1.2rem}ul.runs{list-style:none;padding:0}ul.runs li{display:flex;gap:.7rem;margin:.35rem 0;align-items:baseline}`;
-
-/** Extra styles for the pages of `minos serve`. */
-const navigationStyle = `
-nav{display:flex;gap:1.2rem;padding:.6rem 1.5rem;border-bottom:1px solid var(--line);background:var(--panel)}nav a,main a{color:inherit}
-.filter{display:flex;flex-wrap:wrap;gap:.6rem 1rem;align-items:end}label{display:inline-flex;flex-direction:column;font-size:.85rem;color:var(--muted)}
-select,input,button,.button{font:inherit;color:var(--text);background:var(--page);border:1px solid var(--line);border-radius:4px;padding:.25rem .5rem}select{max-width:14rem}
-button,.button{cursor:pointer;text-decoration:none;display:inline-block}button:hover,.button:hover,button:focus-visible,.button:focus-visible{border-color:currentColor}
-.links{display:flex;flex-wrap:wrap;gap:.8rem;align-items:center;margin:0 0 .5rem}
-td{white-space:nowrap}.summary,ul li{white-space:normal;overflow-wrap:anywhere}ul li{max-width:80ch}.summary{min-width:24rem}
-.summary[title]{display:-webkit-box;-webkit-box-orient:vertical;-webkit-line-clamp:2;overflow:hidden}
-`;

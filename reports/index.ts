@@ -1,8 +1,7 @@
 // Everything that shows runs to people: the HTML report of a run, its picture, its text for an issue, and the pages
 // about many runs. `README.md` describes the parts and defines their terms.
-export { reportPage, writeReport, type ReportInput, type StreamedReport } from "./build.js";
-export * from "./results-pages.js";
-export { campaignPage, type CampaignPageRun, type MachineLoad } from "./campaign-page.js";
+export { writeReport, type ReportInput, type StreamedReport } from "./build.js";
+export { campaignPage, resultsPage, type CampaignPageRun, type MachineLoad } from "./campaign-page.js";
 export type { FindCard } from "./campaign-finds.js";
 export type { Growth, PairCell } from "./campaign-reach.js";
 export { sinceLoad, type ReportStatusSample } from "./nodes.js";

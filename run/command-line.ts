@@ -59,7 +59,7 @@ export function minosCommand({ directory, environment }: Surroundings = currentS
 }
 
 const subcommands =
-  "run|campaign|hunt|replay|shrink|check-system|check|report|trace|logs|triage|serve|systems|init|doctor|kv|maelstrom|jobs|merge|ci|clean|--help|COMMAND";
+  "run|campaign|hunt|replay|shrink|check-system|check|report|trace|logs|systems|init|doctor|kv|maelstrom|jobs|merge|ci|clean|--help|COMMAND";
 /**
  * Matches `minos ` before a subcommand, unless npx already precedes it, or it is the end of a longer word or path.
  * The "m" that ends a terminal's colour code does not count as part of a word.

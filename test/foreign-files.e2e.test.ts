@@ -40,13 +40,13 @@ const withCode = [
 ] as const;
 
 test.each(withCode.slice(0, cases(withCode.length)))(
-  "the line `rerun` of minos triage shows the violation of a %s again",
+  "the command `rerun` in the report of a folder shows the violation of a %s again",
   async (flag, path, more) => {
     const cwd = temporaryFolder();
     const first = await minos(["run", flag, resolve(path), ...`${more} --on simulation --seed 1`.split(" ")], { cwd });
     expect(first.code, first.out + first.err).toBe(1);
-    const { out } = await minos(["triage"], { cwd });
-    const again = await minos(/^ +rerun .* (run --plan .+)$/m.exec(out)?.[1]?.split(" ") ?? [], { cwd });
+    const { out } = await minos(["report", "store", "--json"], { cwd });
+    const again = await minos(/"rerun": ?"minos (run --plan [^"]+)"/.exec(out)?.[1]?.split(" ") ?? [], { cwd });
     expect(again.code, out + again.err).toBe(1);
   },
 );

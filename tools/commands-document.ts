@@ -21,8 +21,6 @@ const guides: Readonly<Record<string, string>> = {
   "minos report": "debug.md#the-report",
   "minos trace": "simulation.md#traces",
   "minos logs": "debug.md#the-logs",
-  "minos triage": "campaigns.md#triage",
-  "minos serve": "campaigns.md#browse-your-runs",
   "minos init": "own-system.md",
   "minos systems": "systems.md",
   "minos check-system": "own-system.md#4-check-the-setup-and-run",

@@ -7,7 +7,11 @@ import { noteOf, titleOfFind, type Find } from "./finds.js";
 import { describeOrigin } from "./origin.js";
 import type { Summary, SummaryRow } from "./summary.js";
 
-export function findCardsOf({ finds, suspects, results }: Summary): readonly FindCard[] {
+interface Failures extends Pick<Summary, "finds" | "results"> {
+  readonly suspects: Pick<Summary["suspects"], "groups">;
+}
+
+export function findCardsOf({ finds, suspects, results }: Failures): readonly FindCard[] {
   const ofViolations = finds === null ? cardsByFingerprint(results) : finds.map((find) => cardOfFind(find, results));
   const ofSuspects = suspects.groups.flatMap((group) =>
     group.class === undefined

@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { unmasked } from "../../cluster/index.js";
 import type { RunSummary } from "../batch/run-summary.js";
-import { ResultsIndex } from "../browse/results-index.js";
+import { readResults } from "../browse/stored-results.js";
 import { campaignWork, newRecord, newResultsFolder, reopened, resultOf, unknownFor } from "../testing/records.js";
 import { BatchFolder } from "./folder.js";
 import type { BatchRecord } from "./record.js";
@@ -106,7 +106,7 @@ test("a merge names a damaged line and an unreadable record, and keeps the viola
   expect(summaryPage(summary, first.folder.directory)).toContain(damaged[0]);
 });
 
-test("a worker resumes behind a damaged line, but its valid run cannot hide the violation that was there", async () => {
+test("a worker resumes behind a damaged line, but its valid run cannot hide the violation that was there", () => {
   const store = newResultsFolder();
   const first = worker(store, 1);
   first.ended(0, ...result(1, "a"));
@@ -114,7 +114,7 @@ test("a worker resumes behind a damaged line, but its valid run cannot hide the 
   for (const index of [1, 2]) finish(worker(store, index));
   const summary = summaryOfFolder(first.folder.directory);
   expect(summary).toMatchObject({ valid: "unknown", counts: { valid: 4 }, violation_rate_below: null });
-  expect(await new ResultsIndex(store).campaigns()).toMatchObject([{ valid: "damaged", hasPage: true }]);
+  expect(readResults(store).batches).toMatchObject([{ valid: "unknown", has_ended: false }]);
 });
 
 test("a hidden file among the records is not one of them", () => {
@@ -172,24 +172,27 @@ test("the last step repeats a starved run whose repeat was interrupted", () => {
   expect(starvedRuns(reopened(record), { skipRepeated: true })).toEqual([0]);
 });
 
-test("the index lists a job's progress and violations while its workers run", async () => {
+test("a folder of results shows a job's progress and violations while its workers run", () => {
   const store = newResultsFolder();
   const record = worker(store, 1);
-  const index = new ResultsIndex(store);
   record.ended(0, ...result(0, "a"));
-  expect(await index.campaigns()).toMatchObject([{ valid: null, progress: { done: 1, of: 4 }, hasPage: true }]);
+  expect(readResults(store).batches).toMatchObject([
+    { valid: "unknown", summary: "1 run: 1 valid, 3 not run", has_ended: false },
+  ]);
   record.ended(2, ...result(1, "a"));
-  expect(await index.campaigns()).toMatchObject([{ valid: false, message: "2 runs: 1 valid, 1 violation, 2 not run" }]);
-  expect(await index.livePage("campaigns/campaign/night")).toContain("Missing shards: 2.");
+  expect(readResults(store).batches).toMatchObject([
+    { valid: false, summary: "2 runs: 1 valid, 1 violation, 2 not run" },
+  ]);
+  expect(summaryPage(summaryOfFolder(record.folder.directory), store)).toContain("Missing shards: 2.");
 });
 
-test("an early summary does not hide a later violation, whatever the times of the files say", async () => {
+test("an early summary does not hide a later violation, whatever the times of the files say", () => {
   const store = newResultsFolder();
   const record = worker(store, 1);
   const early = summaryOfFolder(record.folder.directory);
   record.ended(0, ...result(1, "a"));
   writeFileSync(join(record.folder.directory, "summary.json"), JSON.stringify(early));
-  expect(await new ResultsIndex(store).campaigns()).toMatchObject([{ valid: false, progress: { done: 1, of: 4 } }]);
+  expect(readResults(store).batches).toMatchObject([{ valid: false, has_ended: false }]);
 });
 
 test("a worker on another machine gives its own secret to the placeholder of the first", () => {

@@ -50,7 +50,7 @@ export function summaryPage(summary: Summary, directory: string, live = false): 
 const isRemoved = (file: string): boolean => !existsSync(resolve(file, "..")) && existsSync(resolve(file, "../.."));
 
 /** The relative URL from the page in `directory` to a file. */
-const linkTo = (path: string | null | undefined, directory: string): string | null =>
+export const linkTo = (path: string | null | undefined, directory: string): string | null =>
   path == null || isRemoved(path) ? null : relative(resolve(directory), path).split("\\").join("/");
 
 /** The row and the column of a run in the page's grid, which has the workloads down and the nemeses across. */
@@ -112,7 +112,7 @@ function ownerAndAdviceOf({ valid, exit_code: code, unknown: [reason] = [], erro
   return { owner: isOfSetup ? "setup" : "machine", ...(error?.hint != null && { advice: error.hint }) } as const;
 }
 
-function pageRun(row: SummaryRow, directory: string): CampaignPageRun {
+export function pageRun(row: SummaryRow, directory: string): CampaignPageRun {
   const { run, title, settings, seed, exit_code: code, attempts, counts, again } = row;
   const state = code === null ? "not run" : exitLabels[code];
   const { ok = 0, fail = 0, info = 0 } = counts ?? {};

@@ -1,5 +1,6 @@
 // minos report: builds the HTML report of a stored run, or of a history that any tool has recorded. Options add a
-// picture of it, the history in Jepsen's format, or a bug report (../issue.ts).
+// picture of it, the history in Jepsen's format, or a bug report (../issue.ts). A folder of many runs gets one page
+// for all of them (../report-results.ts).
 import { existsSync, statSync } from "node:fs";
 import { basename, dirname, relative, resolve } from "node:path";
 import type { Command } from "commander";
@@ -17,15 +18,18 @@ import { endedBySignals } from "../interrupt.js";
 import { writeIssue } from "../issue.js";
 import { judgeSettings, withJudgeOptions, type JudgeOptions, type JudgeSettings } from "../judge-options.js";
 import { outputOption } from "../options.js";
+import { reportResults } from "../report-results.js";
 import type { Terminal } from "../terminal.js";
 
 /** The options that name a file to write. */
 const outputs = {
-  html: "Write the page of a history file to this path. (default: the history's name with .html, in the current folder)",
+  html: "Write the page of a history file or of a folder of results to this path. (default: the history's name with .html in the current folder, or runs.html in the folder of results)",
   svg: "Write a picture as SVG. It shows the verdict, the operations that contradict each other, a timeline, and the command that repeats the run.",
   png: "Write the same picture as PNG. This needs Chromium or Chrome on PATH, or its path in MINOS_CHROMIUM.",
   edn: "Write the history in the format of Jepsen's history.edn. A long run does not write that file by itself.",
 };
+
+const optionsOfOneRun = ["svg", "png", "edn", "issue"] as const;
 
 interface ReportOptions extends JudgeOptions, Partial<Record<keyof typeof outputs, string>> {
   readonly issue?: true;
@@ -35,9 +39,13 @@ interface ReportOptions extends JudgeOptions, Partial<Record<keyof typeof output
 export function registerReport(command: Command, session: Session): void {
   command
     .description(
-      "Build the report of a stored run or of a history file, as an HTML page or as a picture.\n\nMinos judges a history file as `minos check` does, and takes the same options for it. The page can show only what the file holds, so it may lack nodes, faults and times.",
+      "Build the report of a stored run or of a history file, as an HTML page or as a picture. For a folder of results, such as `store`, Minos writes one page that lists its runs and groups their finds.\n\nMinos judges a history file as `minos check` does, and takes the same options for it. The page can show only what the file holds, so it may lack nodes, faults and times.",
     )
-    .argument("[history]", "The folder of a run, or any history file that `minos check` reads.", "store/latest")
+    .argument(
+      "[history]",
+      "The folder of a run, a folder of results, or any history file that `minos check` reads.",
+      "store/latest",
+    )
     .option(
       "--issue",
       "Write a bug report about the violation in Markdown, and an archive with which its reader can repeat the run.",
@@ -62,6 +70,17 @@ async function performReport(path: string, options: ReportOptions, session: Sess
     throw new UsageError("--include applies only to a bug report", "add --issue");
 
   const run = runAt(path);
+  if (run === null && isFolderOfResults(path)) {
+    const misplaced = optionsOfOneRun.find((name) => options[name] !== undefined);
+    if (misplaced !== undefined)
+      throw new UsageError(
+        `--${misplaced} needs a single run, and ${path} is not one`,
+        "name a run, such as store/latest",
+      );
+    reportResults(path, options.html, terminal);
+    return;
+  }
+
   const settings = await judgeSettings(options);
   const built = await endedBySignals(() =>
     run === null ? reportFile(path, settings, options.html) : { input: rebuildReport(run), page: run.reportFile },
@@ -113,7 +132,7 @@ function writeEdn({ events, verdict }: ReportInput, file: string, terminal: Term
   terminal.out(file);
 }
 
-/** Finds a stored run by its folder or history file; null for other files. Throws UsageError. */
+/** Finds a stored run by its folder or history file; null for other files and folders. Throws UsageError. */
 function runAt(path: string) {
   if (path === "-") return null;
   const stats = statSync(path, { throwIfNoEntry: false });
@@ -128,12 +147,12 @@ function runAt(path: string) {
   const directory = runDirectoryAt(stats.isDirectory() ? path : dirname(path));
   const isOwnHistory = stats.isDirectory() || resolve(path) === directory.historyFile;
   if (isOwnHistory && [directory.planFile, directory.verdictFile].some((file) => existsSync(file))) return directory;
-  if (!stats.isDirectory() || holdsCobraLogs(path)) return null;
-  throw new UsageError(
-    `${path} is not a run: it has no plan.json`,
-    "give the folder of a single run, such as store/latest, or a history file",
-  );
+  return null;
 }
+
+/** The history of another tool may be a folder too. */
+const isFolderOfResults = (path: string): boolean =>
+  path !== "-" && statSync(path).isDirectory() && !holdsCobraLogs(path);
 
 /** Judges a recorded history, and writes its page. If the file cannot be judged, `input` is null. */
 function reportFile(file: string, settings: JudgeSettings, html: string | undefined) {

@@ -16,7 +16,6 @@ export const notRun: readonly (readonly [command: RegExp, why: string])[] = [
   ],
   [/ --client "python3 client\.py" --nemesis none/, "needs the reader's system and client: client test"],
   [/ merge /, "needs the shards of a campaign: shards and campaign-resume tests"],
-  [/ serve\b/, "runs until Ctrl-C: serve test"],
   [/ ci add store\/latest/, "needs a run of the reader's own bug: tests of regressions"],
   [/ ci --regressions system\/store\/regressions$/, "is a step of .ci/run"],
   [/ replay .* --on local/, "has no certain result, as its page says: simulation test"],

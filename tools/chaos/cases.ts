@@ -4,7 +4,7 @@ import { stringify } from "yaml";
 import { packageInfo, createRandom, type Random } from "../../common/index.js";
 
 interface Traits {
-  readonly command: "run" | "campaign" | "hunt" | "serve";
+  readonly command: "run" | "campaign" | "hunt";
   /** What it tests. Default: the store. `copies` is the compose file with the user's folders in place of volumes. */
   readonly system?: "etcd" | "compose" | "copies" | "program";
   /** Its faults. Default: one short fault in a run, and what a hunt draws. */
@@ -26,7 +26,6 @@ const traits = {
   // The services of the compose file do not survive a loss of data.
   "compose hunt": { command: "hunt", system: "compose", nemesis: "stale-leaders" },
   program: { command: "hunt", system: "program" },
-  serve: { command: "serve" },
 } as const satisfies Readonly<Record<string, Traits>>;
 
 export type Subject = keyof typeof traits;
@@ -58,7 +57,6 @@ export const phases = {
   end: /decisions\.jsonl$/m,
   search: /batch\.json$/m,
   shrink: / \/\S+\/summary\.html$/m,
-  serving: /http:\/\/127\.0\.0\.1:\d+\//,
 };
 type Phase = keyof typeof phases;
 
@@ -126,7 +124,6 @@ function optionsOf({ seed, subject, on }: Pick<Case, "seed" | "subject" | "on">,
   const { command, system, nemesis } = traitsOf(subject);
   const plan = `--plan plan.yaml --time-limit ${isEndless ? "1h" : nemesis === undefined ? "2s" : "6s"}`;
   const hunt = `--seed ${seed} --parallel 1 --budget 1h`;
-  if (command === "serve") return "--port 0";
   if (command === "campaign") return `${plan} --on ${on} --seed 1..2 --parallel ${on === "simulation" ? 2 : 1}`;
   if (command === "run") return `${plan} --seed ${seed}${isOnAnyBackend(subject) ? ` --on ${on}` : ""}`;
   if (system === "program") return `${hunt} --shrink-budget 3s --runs ${isEndless ? 100_000 : 20}`;
@@ -154,7 +151,6 @@ export function testedArgs(subject: Subject, hasBug = false): readonly string[] 
 }
 
 function laterPhases(subject: Subject, hasBug: boolean): readonly Phase[] {
-  if (subject === "serve") return ["serving"];
   if (subject === "hunt") return ["search"];
   if (subject === "program") return ["search", hasBug ? "shrink" : "search"];
   // The copies are made during the boot.

@@ -1,9 +1,8 @@
 import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
-import { serveResults } from "../../campaign/index.js";
 import { minos, temporaryFolder } from "../../test/testing/minos.js";
-import { brokenLists, brokenPages, historiesIn, leftovers, unjudged } from "./inspect.js";
+import { brokenLists, brokenPage, historiesIn, leftovers, unjudged } from "./inspect.js";
 import { killAllIn, start } from "./processes.js";
 
 test("a process, a temporary file, a record and a draft are leftovers of their own case only", async () => {
@@ -32,9 +31,7 @@ test("a list that lacks a run, and a history that cannot be judged, are problems
   const noExemptions = { hasBug: false, damaged: null };
   expect([...(await brokenLists(resultsFolder)), ...(await unjudged(resultsFolder, noExemptions))]).toEqual([]);
 
-  const empty = await serveResults({ resultsFolder: temporaryFolder(), port: 0, onError: () => undefined });
-  onTestFinished(() => empty.close());
-  expect((await brokenPages(empty.url, resultsFolder)).join()).toMatch(/the list lacks register.*status 404/);
+  expect(await brokenPage(resultsFolder, [join(resultsFolder, "gone/history.jsonl")])).toEqual(["the list lacks gone"]);
 
   const [history = ""] = historiesIn(resultsFolder);
   writeFileSync(history, readFileSync(history, "utf8").replace("\n", "\nno event\n"));

@@ -2,7 +2,6 @@
 import { existsSync, readFileSync } from "node:fs";
 import { basename, dirname, join, relative } from "node:path";
 import { PassThrough } from "node:stream";
-import { serveResults } from "../../campaign/index.js";
 import { exitCodes } from "../../run/index.js";
 import type { Verdict } from "../../checker/index.js";
 import { loadCommands } from "../../cli/all-commands.js";
@@ -10,7 +9,7 @@ import { runCli, wantsJson } from "../../cli/cli.js";
 import { Output } from "../../cli/output.js";
 import { createTerminal } from "../../cli/terminal.js";
 import { isDraft, pathsIn } from "./files.js";
-import { commandOf, patienceMs, processesIn } from "./processes.js";
+import { commandOf, processesIn } from "./processes.js";
 
 /** Processes, temporary files, and unfinished files in the results folder. */
 export function leftovers(folder: string): readonly string[] {
@@ -87,41 +86,26 @@ export async function unjudged(resultsFolder: string, { hasBug, damaged }: Exemp
 
 const hasAnswer = (history: string): boolean => /"type":"ok".*\n/.test(readFileSync(history, "utf8"));
 
-/** Tries every command and page that lists runs. */
+/** Tries every command that lists runs. */
 export async function brokenLists(resultsFolder: string): Promise<readonly string[]> {
   if (!existsSync(resultsFolder)) return [];
   const problems: string[] = [];
-  for (const args of [["triage"], ["clean", "--older", "1ms", "--dry-run"]]) {
-    const { code, text } = await minos(...args, "--results", resultsFolder);
-    if (code > exitCodes.unknown) problems.push(`minos ${args.join(" ")} ends with ${code}: ${text.slice(0, 300)}`);
-  }
-  const server = await serveResults({
-    resultsFolder,
-    port: 0,
-    onError: (error) => problems.push(`serve: ${String(error)}`),
-  });
-  try {
-    return [...(await brokenPages(server.url, resultsFolder)), ...problems];
-  } finally {
-    await server.close();
-  }
+
+  const cleaned = await minos("clean", "--older", "1ms", "--dry-run", "--results", resultsFolder);
+  if (cleaned.code > exitCodes.unknown)
+    problems.push(`minos clean ends with ${cleaned.code}: ${cleaned.text.slice(0, 300)}`);
+
+  return [...problems, ...(await brokenPage(resultsFolder, historiesIn(resultsFolder)))];
 }
 
-/** Loads the lists of a server, and the page of each run. */
-export async function brokenPages(url: string, resultsFolder: string): Promise<readonly string[]> {
-  const problems: string[] = [];
-  const runs = historiesIn(resultsFolder).map((history) => relative(resultsFolder, dirname(history)));
-  const lists = ["", "campaigns", "violations"];
-  for (const page of [...lists, ...runs.map((run) => `runs/${run}`)]) {
-    try {
-      const answer = await fetch(url + page, { signal: AbortSignal.timeout(patienceMs) });
-      const text = await answer.text();
-      if (!answer.ok) problems.push(`the page /${page} has status ${answer.status}`);
-      else if (page === "" && !text.includes("page=2"))
-        problems.push(...runs.filter((run) => !text.includes(run)).map((run) => `the list lacks ${run}`));
-    } catch (error) {
-      problems.push(`the page /${page} does not load: ${String(error)}`);
-    }
-  }
-  return problems;
+/** Writes the page of a results folder, which must list the runs of these histories. */
+export async function brokenPage(resultsFolder: string, histories: readonly string[]): Promise<readonly string[]> {
+  const { code, text } = await minos("report", resultsFolder);
+  // A subject that was interrupted early has stored nothing, and such a folder gets no page.
+  if (code === exitCodes.usage && histories.length === 0) return [];
+  if (code !== exitCodes.valid) return [`minos report ends with ${code}: ${text.slice(0, 300)}`];
+
+  const page = readFileSync(join(resultsFolder, "runs.html"), "utf8");
+  const runs = histories.map((history) => relative(resultsFolder, dirname(history)));
+  return runs.filter((run) => !page.includes(run)).map((run) => `the list lacks ${run}`);
 }

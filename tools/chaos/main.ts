@@ -15,7 +15,7 @@ import { killAllIn } from "./processes.js";
 import { performAll, summaryOf } from "./series.js";
 
 const help = `
-Each case starts a run, a campaign, a server, or a hunt in the store, a program, etcd or a compose file.
+Each case starts a run, a campaign, or a hunt in the store, a program, etcd or a compose file.
 Some runs have a compose file, private copies of its folders, a client in Python, crash points or wrong clocks.
 It uses the built Minos (npm run build), with its own results folder and temporary folder.
 A signal, a full disk, a stopped engine or a damaged file interrupts it.

@@ -6,7 +6,7 @@ import { createRandom } from "../../common/index.js";
 import { composeFolder, isSignal, phases, planOf, type Case } from "./cases.js";
 import type { Engine } from "./engine.js";
 import { damageOne, diskMiBOf, fillDisk, hasContent, isDraft, pathsIn, textOf } from "./files.js";
-import { brokenLists, brokenPages, historiesIn, isNodeData, leftovers, unjudged } from "./inspect.js";
+import { brokenLists, historiesIn, isNodeData, leftovers, unjudged } from "./inspect.js";
 import { commandOf, killAllIn, linesOf, processesIn, send, startMinos, until, type Started } from "./processes.js";
 
 export interface Stage {
@@ -60,7 +60,7 @@ async function attempt(drawn: Case, stage: Stage): Promise<Outcome> {
   const { interruption, hasBug } = drawn;
   const resultsFolder = join(folder, "store");
   prepareFolder(folder, drawn);
-  if (drawn.subject === "serve" || interruption === "damaged file")
+  if (interruption === "damaged file")
     cpSync(stage.example, resultsFolder, { recursive: true, verbatimSymlinks: true });
   const old = new Set(pathsIn(resultsFolder));
   // Only a case with the engine uses the compose files and the folders that they mount.
@@ -69,8 +69,6 @@ async function attempt(drawn: Case, stage: Stage): Promise<Outcome> {
   const before = usersFiles();
   const subject = startMinos(drawn.args, folder, engine?.address);
   const isOver = (): boolean => subject.end() !== null;
-  const url = (): string | undefined => phases.serving.exec(subject.output())?.[0];
-  const browse = () => brokenPages(url() ?? "", resultsFolder);
   const sign = phases[drawn.phase];
   const showsSign = (path: string): boolean =>
     sign.test(drawn.phase === "fault" && path.endsWith("history.jsonl") ? textOf(path) : path) && hasContent(path);
@@ -79,16 +77,8 @@ async function attempt(drawn: Case, stage: Stage): Promise<Outcome> {
 
   const problems: string[] = [];
   if (!(await until(() => isOver() || hasBegun()))) problems.push(`it does not reach the phase ${drawn.phase}`);
-  // A visitor keeps a server busy, so that the interruption meets open requests.
-  const visitor = drawn.phase === "serving" && until(() => browse().then(isOver), drawn.delayMs);
   await until(isOver, drawn.delayMs);
   const blow = isOver() || commandOf(subject.pid) === "" ? null : await inject(drawn, subject, stage, old);
-  await visitor;
-  if (drawn.subject === "serve" && !isSignal(interruption)) {
-    await until(() => isOver() || url() !== undefined);
-    problems.push(...(await browse()));
-    if (!isOver()) send(subject.pid, "SIGINT");
-  }
   if (!(await until(isOver))) problems.push("it does not end");
   else if (!rightEnds(drawn, blow !== null).includes(subject.end())) problems.push(`it ends with ${subject.end()}`);
 

@@ -1,7 +1,7 @@
 // The records of a hunt's workers add up to the hunt of one worker, and a gap is never valid.
 import { expect, onTestFinished, test, vi } from "vitest";
 import type { ExitCode } from "../../../run/exit-code.js";
-import { ResultsIndex } from "../../../campaign/browse/results-index.js";
+import { readResults } from "../../../campaign/browse/stored-results.js";
 import { openRuns, performSession } from "../../../campaign/record/session.js";
 import { summaryPage } from "../../../campaign/record/summary-page.js";
 import { confidenceLines } from "../../../campaign/record/summary-text.js";
@@ -115,20 +115,21 @@ test("the command of a seed names only what differs from the defaults", () => {
   );
 });
 
-test("the index lists a hunt's progress and violations while its workers run", async () => {
+test("a folder of results shows a hunt's progress and violations while its workers run", () => {
   const { store, shard } = newJob();
-  shard(1, [ran(0), ran(2, 1)]);
-  const index = new ResultsIndex(store);
-  expect(await index.campaigns()).toMatchObject([{ valid: false, progress: { done: 2, of: 9 } }]);
+  const folder = shard(1, [ran(0), ran(2, 1)]);
+  expect(readResults(store).batches).toMatchObject([
+    { valid: false, summary: "2 runs: 1 valid, 1 violation, 7 not run" },
+  ]);
   vi.stubEnv("MINOS_COMMAND", "my-minos");
   onTestFinished(() => void vi.unstubAllEnvs());
-  expect(await index.livePage("hunts/night")).toContain("my-minos hunt --seed 12");
+  expect(summaryPage(summaryOfFolders([folder]), store)).toContain("my-minos hunt --seed 12");
 });
 
-test("a killed hunt is not listed as valid", async () => {
+test("a killed hunt is not listed as valid", () => {
   const store = newResultsFolder();
   const record = newRecord(store, huntWork(null));
   record.ended(...ran(0), true);
   record.close();
-  expect(await new ResultsIndex(store).campaigns()).toMatchObject([{ valid: null }]);
+  expect(readResults(store).batches).toMatchObject([{ valid: "unknown", has_ended: false }]);
 });
