@@ -3,7 +3,8 @@
 import "../../extensions/install.js";
 import { parentPort } from "node:worker_threads";
 import type { Verdict } from "../../checker/index.js";
-import { removeFolderOfRuns, scratchFolder, SystemFailed, turns, type System } from "../../cluster/index.js";
+import { removeFolderOfRuns, scratchFolder, SystemFailed, type System } from "../../cluster/index.js";
+import { turns } from "../../extensions/maelstrom/watchdog/turns.js";
 import { backendNamed, inRealTime, loadBuild, sourceOf, storedTest } from "../../plan/index.js";
 import {
   historyHash,

@@ -8,7 +8,7 @@ import { UsageError } from "../../common/index.js";
 import { type Plan } from "../../run/index.js";
 import type { RunSummary } from "./run-summary.js";
 import { Threads } from "./threads.js";
-import { isDebugged } from "./watchdog.js";
+import { isDebugged } from "../../extensions/maelstrom/watchdog/watchdog.js";
 
 /** Runs a plan in a worker thread. If the watchdog has to stop the run, its summary has the error code `hung`. */
 export type TryRun = (plan: Plan) => Promise<RunSummary>;

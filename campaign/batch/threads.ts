@@ -2,12 +2,12 @@
 // start of a process. So a thread (`batch-worker.ts`) keeps its system loaded, and takes one plan after another.
 // A thread that hangs, crashes or holds too much memory is ended, and a new one takes its place.
 import type { Worker } from "node:worker_threads";
-import { Turns } from "../../cluster/index.js";
+import { Turns } from "../../extensions/maelstrom/watchdog/turns.js";
 import { startWorker } from "../../common/index.js";
 import { inRealTime, isModule, isVirtualBackend, patchFileOf, sourceOf, type Build } from "../../plan/index.js";
 import { exitCodes, type Plan } from "../../run/index.js";
 import type { RunSummary } from "./run-summary.js";
-import { maxMemoryMb, tooMuchMemory, watchProgram } from "./watchdog.js";
+import { maxMemoryMb, tooMuchMemory, watchProgram } from "../../extensions/maelstrom/watchdog/watchdog.js";
 
 export interface ThreadRequest {
   readonly plan: Plan;

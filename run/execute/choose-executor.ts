@@ -3,8 +3,6 @@ import type { Cluster, System } from "../../cluster/index.js";
 import { SimulatedCluster } from "../../extensions/simulation/cluster/index.js";
 import {
   createExecutor,
-  hasFaultHost,
-  OverlappingExecutor,
   trialsOfList,
   triggersAndScenesOf,
   type Executor,
@@ -13,6 +11,8 @@ import {
   type Trial,
   type TrialHooks,
 } from "../../nemesis/index.js";
+import { hasFaultHost } from "../../extensions/simulation/executor/fault-host.js";
+import { OverlappingExecutor } from "../../extensions/simulation/executor/overlapping.js";
 import { WorldHost } from "../../extensions/simulation/executor/world-host.js";
 
 /**

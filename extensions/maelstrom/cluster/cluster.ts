@@ -22,7 +22,8 @@ import {
   type Cluster,
 } from "../../../cluster/index.js";
 import { createRandom } from "../../../common/index.js";
-import type { FaultHost, ExecutorRun, ClusterWithFaultHost } from "../../../nemesis/index.js";
+import type { FaultHost, ClusterWithFaultHost } from "../../simulation/executor/fault-host.js";
+import type { ExecutorRun } from "../../../nemesis/index.js";
 import { programChecker } from "../checkers/checkers.js";
 import { ProgramHost, type ProgramsInside } from "../rough/fault-host.js";
 import type { ProgramWorkload } from "../workloads/load.js";

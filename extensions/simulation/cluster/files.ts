@@ -1,7 +1,8 @@
 // A folder of files in virtual time, on which a system's real storage code runs (see `disk.ts`). `MemoryFiles` keeps
 // the bytes, and knows which of them a power cut would lose. This class adds what else a real disk does: a write may
 // take only some of its bytes, and a sync takes time and may fail.
-import { MemoryFiles, type Files, type SlowCall } from "../../../cluster/index.js";
+import { MemoryFiles } from "./memory-files.js";
+import type { Files, SlowCall } from "../../../cluster/index.js";
 import type { Random } from "../../../common/index.js";
 import type { WorldSettings } from "./settings.js";
 

@@ -8,7 +8,7 @@ import { createRandom } from "../../../common/index.js";
 import type { World } from "../cluster/index.js";
 import { builtInKinds, definitionOf } from "../../../nemesis/faults/index.js";
 import type { ClusterView } from "../../../nemesis/faults/view.js";
-import type { Injection, Moment } from "../../../nemesis/executors/fault-host.js";
+import type { Injection, Moment } from "./fault-host.js";
 import type { Trigger } from "../../../nemesis/triggers.js";
 import type { ListedFault } from "../../../nemesis/written-list.js";
 

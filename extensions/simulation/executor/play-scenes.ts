@@ -19,7 +19,7 @@ import { cutLinks, unobstructedView, injectionAt } from "./injections.js";
 import type { SimulatedNode, World, WorldSettings } from "../cluster/index.js";
 import { builtInKinds, definitionOf } from "../../../nemesis/faults/index.js";
 import { linksBetween } from "../../../nemesis/faults/view.js";
-import type { BeginInjection } from "../../../nemesis/executors/fault-host.js";
+import type { BeginInjection } from "./fault-host.js";
 import { membersThatServe, type ServingWatch } from "./serving-watch.js";
 
 /** Ends a fault that a scene has injected. */

@@ -10,13 +10,7 @@ import { injectionAt } from "./injections.js";
 import { linksCutBy, newFile, type Notice, type Trigger } from "../../../nemesis/triggers.js";
 import type { World } from "../cluster/index.js";
 import { definitionOf } from "../../../nemesis/faults/index.js";
-import {
-  isChangeOfMembers,
-  type FaultHost,
-  type BeginInjection,
-  type Moment,
-  type Injection,
-} from "../../../nemesis/executors/fault-host.js";
+import { isChangeOfMembers, type FaultHost, type BeginInjection, type Moment, type Injection } from "./fault-host.js";
 import { NodeControl, type NodeControlOptions } from "../../../nemesis/faults/node-control.js";
 import type { ClusterView } from "../../../nemesis/faults/view.js";
 import type { ExecutorRun } from "../../../nemesis/executors/contract.js";

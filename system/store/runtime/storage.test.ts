@@ -1,7 +1,8 @@
 // Shows that log and snapshots together keep what was called durable: at a crash after every step,
 // after damage, and on a disk that fails. And that they stay small.
 import { describe, expect, test } from "vitest";
-import { MemoryFiles, type SlowCall } from "../../../cluster/index.js";
+import { MemoryFiles } from "../../../extensions/simulation/cluster/memory-files.js";
+import type { SlowCall } from "../../../cluster/index.js";
 import { firstConfiguration } from "../core/configuration.js";
 import type { DurableState, StorageOperation } from "../core/interface.js";
 import { emptySnapshot } from "../core/snapshot.js";

@@ -4,7 +4,7 @@
 // Guests use the real queues of Node.js for ticks and promises, so the order is exactly that of Node.js. They also use
 // its real streams, which call members of the real `process`, such as `nextTick`. So those members are swapped for the
 // guest's during a turn, and swapped back afterwards.
-import { turns } from "../../../../cluster/index.js";
+import { turns } from "../../watchdog/turns.js";
 import type { Random } from "../../../../common/index.js";
 import type { Modules } from "../code/modules.js";
 import type { OpenFiles } from "../files/open-files.js";

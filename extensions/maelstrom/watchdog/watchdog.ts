@@ -4,7 +4,7 @@
 // current turn into shared memory (`Turns`). The watchdog polls that from the main thread: if the number stays the same
 // for seconds, a node is in an endless loop.
 import { url as debuggerUrl } from "node:inspector";
-import type { Turns } from "../../cluster/index.js";
+import type { Turns } from "./turns.js";
 
 /**
  * How often the watchdog looks. A poll that finds a turn in progress adds the processor time since the previous poll to

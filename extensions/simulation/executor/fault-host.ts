@@ -3,15 +3,15 @@
 // That executor acts within a millisecond, so it cannot poll. A "fault host" is a cluster whose messages pass through
 // Minos and whose state can be read at once. There are two: the simulation (`simulated/world-host.ts`), and the network
 // of Maelstrom programs (`extensions/maelstrom/rough/fault-host.ts`).
-import type { NodeName, Cluster } from "../../cluster/index.js";
-import type { FaultAction } from "../faults/actions.js";
-import type { Executor, ExecutorRun } from "./contract.js";
-import type { NodeControl, NodeControlOptions } from "../faults/node-control.js";
-import type { ClusterView } from "../faults/view.js";
-import type { Observation } from "../faults/confirmation.js";
-import type { Notice, Trigger } from "../triggers.js";
-import type { ListedFault } from "../written-list.js";
-import { builtInKinds } from "../faults/index.js";
+import type { NodeName, Cluster } from "../../../cluster/index.js";
+import type { FaultAction } from "../../../nemesis/faults/actions.js";
+import type { Executor, ExecutorRun } from "../../../nemesis/executors/contract.js";
+import type { NodeControl, NodeControlOptions } from "../../../nemesis/faults/node-control.js";
+import type { ClusterView } from "../../../nemesis/faults/view.js";
+import type { Observation } from "../../../nemesis/faults/confirmation.js";
+import type { Notice, Trigger } from "../../../nemesis/triggers.js";
+import type { ListedFault } from "../../../nemesis/written-list.js";
+import { builtInKinds } from "../../../nemesis/faults/index.js";
 
 /** A fault that is ready to be injected: its targets are resolved, and it has its action. */
 export interface Injection {

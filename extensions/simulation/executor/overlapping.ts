@@ -2,7 +2,7 @@
 //
 // The confirming executor (`confirming.ts`) keeps faults apart, and polls for a fraction of a second until it sees each
 // take effect. Here, faults may overlap freely and last a millisecond. This executor calls the same actions
-// (`../faults/actions.ts`), but reads their effect at once from its *host*, a cluster whose whole state Minos can see
+// (`../../../nemesis/faults/actions.ts`), but reads their effect at once from its *host*, a cluster whose whole state Minos can see
 // (`fault-host.ts`). Faults come from three sources, which run side by side:
 //
 // - timed faults, each at its `at_ms`;
@@ -11,27 +11,27 @@
 //
 // A membership change is the one fault that does not take effect at once. If it is not done when the load ends, it
 // stays open, and the final heal (`finalHeal`) completes and undoes it.
-import { ClusterError, type NodeName } from "../../cluster/index.js";
-import { messageOf } from "../../common/index.js";
-import type { FaultEvidence, FaultStage } from "../../history/index.js";
-import type { FaultAction } from "../faults/actions.js";
-import { Planner } from "./planner.js";
-import { confirm, type Polling } from "../faults/confirm.js";
+import { ClusterError, type NodeName } from "../../../cluster/index.js";
+import { messageOf } from "../../../common/index.js";
+import type { FaultEvidence, FaultStage } from "../../../history/index.js";
+import type { FaultAction } from "../../../nemesis/faults/actions.js";
+import { Planner } from "../../../nemesis/executors/planner.js";
+import { confirm, type Polling } from "../../../nemesis/faults/confirm.js";
 import {
   defaultExecutorLimits,
   type ActiveFault,
   type Executor,
   type ExecutorRun,
   type HealReport,
-} from "./contract.js";
-import { builtInKinds, describeFault } from "../faults/index.js";
-import { NodeControl } from "../faults/node-control.js";
-import { createObserver } from "../faults/observe.js";
-import { whyDisksMustBeSpared } from "../faults/planning.js";
-import { notYet, type Observation } from "../faults/confirmation.js";
+} from "../../../nemesis/executors/contract.js";
+import { builtInKinds, describeFault } from "../../../nemesis/faults/index.js";
+import { NodeControl } from "../../../nemesis/faults/node-control.js";
+import { createObserver } from "../../../nemesis/faults/observe.js";
+import { whyDisksMustBeSpared } from "../../../nemesis/faults/planning.js";
+import { notYet, type Observation } from "../../../nemesis/faults/confirmation.js";
 import { isChangeOfMembers, type FaultHost, type BeginInjection, type Injection } from "./fault-host.js";
-import { watchTriggers, type Trigger } from "../triggers.js";
-import type { ListedFault } from "../written-list.js";
+import { watchTriggers, type Trigger } from "../../../nemesis/triggers.js";
+import type { ListedFault } from "../../../nemesis/written-list.js";
 
 /** A fault that was requested and is not over. */
 interface OpenFault extends Injection {
