@@ -1,6 +1,6 @@
 // Everything that consists of many runs: campaigns, hunts, shrinking and regressions. README.md has the terms.
 export { batch } from "./batch/batch.js";
-export { assertTerminates, needsWatchdog, withWatchdog, type TryRun } from "./batch/guard.js";
+export { needsWatchdog, withWatchdog, type TryRun } from "./batch/guard.js";
 export { measureVariations, retryCase } from "./repro/variations.js";
 export { classesOf, labelOf, suspicionOf, withLogTail, type Labelled, type RunSummary } from "./batch/run-summary.js";
 export { addRegression, type AddInput } from "./repro/regressions/add-regression.js";

@@ -15,7 +15,6 @@ const loaders: Readonly<Record<string, () => Promise<Register>>> = {
   "check-system": async () => (await import("./commands/check-system.js")).registerCheckSystem,
   report: async () => (await import("./commands/report.js")).registerReport,
   logs: async () => (await import("./commands/logs.js")).registerLogs,
-  trace: async () => (await import("../extensions/simulation/trace/command.js")).registerTrace,
   replay: async () => (await import("./commands/replay.js")).registerReplay,
   shrink: async () => (await import("./commands/shrink.js")).registerShrink,
   campaign: async () => (await import("./commands/campaign.js")).registerCampaign,

@@ -170,7 +170,6 @@ const summariesByTask = {
   "Understand a failure": {
     report: "write the report of a run, as a page or a picture",
     logs: "print the logs of all nodes in order of time",
-    trace: "print the messages between simulated or Maelstrom nodes",
     replay: "repeat a failed run, or check that its bug is fixed",
     shrink: "reduce a failed run to the few faults that it needs",
   },

@@ -3,7 +3,7 @@
 import { faultsOf, isBackToBack } from "../nemesis/index.js";
 import { relative } from "node:path";
 import { createColors } from "picocolors";
-import { assertTerminates, rerunOfReplay, resultsOfRun } from "../campaign/index.js";
+import { rerunOfReplay, resultsOfRun } from "../campaign/index.js";
 import {
   DamagedFile,
   exitCodeOf,
@@ -32,6 +32,7 @@ import {
   sourceOf,
   storedTest,
   type PreparedRun,
+  assertTerminates,
 } from "../plan/index.js";
 import { failuresOf, faultSpans } from "../checker/index.js";
 import type { System } from "../cluster/index.js";

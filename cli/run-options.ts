@@ -36,7 +36,7 @@ export function flagOf(name: OptionName): Option {
 
   // The table is in run/, which may not import the backends. So the names of the backends are added to the help of --on
   // here: at the end of its first sentence.
-  const choices = name === "on" ? `: ${backendNames.join(", ")}` : "";
+  const choices = name === "on" ? `: ${backendNames().join(", ")}` : "";
   const description = [
     help.replace(".", `${choices}.`),
     type.placeholder === "choice" ? ` (choices: ${type.allowed})` : "",

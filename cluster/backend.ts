@@ -24,6 +24,8 @@ export interface Backend {
   nodeNames?(count: number): readonly NodeName[];
   /** Creates a cluster without starting anything, so a caller may create one just to ask what faults it supports. */
   create(options: ClusterOptions): Promise<Cluster>;
+  /** Throws an Error that names a wrong field, if the options of a stored schedule do not suit the backend. */
+  assertScheduleOptions?(options: NonNullable<ClusterOptions["scheduleOptions"]>): void;
   /** Throws ClusterError if this machine cannot carry a run with this many nodes and client threads. */
   assertMachineSuffices?(size: { readonly nodes: number; readonly concurrency: number }): void;
   /** Returns the ids of earlier runs whose Minos process was killed, and whose nodes therefore still exist. */

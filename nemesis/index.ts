@@ -16,7 +16,7 @@ export { hasUpgrade } from "./faults/upgrade-node.js";
 export * from "./executors/confirming.js";
 export * from "./generators/index.js";
 export { toleratedKinds } from "./faults/clocks.js";
-export { ampleTimeLimitMs, drawSchedule, whyNoFaults, type HuntNemesis, type Nemesis } from "./generators/nemesis.js";
+export { ampleTimeLimitMs, drawSchedule, whyNoFaults, type Nemesis } from "./generators/nemesis.js";
 export { isFavourite } from "./families/common/favourites.js";
 export { familyNames } from "./families/index.js";
 export type { FaultFamily } from "./families/common/family.js";

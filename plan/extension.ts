@@ -1,8 +1,21 @@
 // The members of an extension that `plan/` reads.
 import type { Checker } from "../checker/index.js";
 import type { FileModel, SystemChoice, SystemSource } from "../run/index.js";
+import type { Backend } from "../cluster/index.js";
+
+/** The options of the command line for all backends. Each backend takes those that it knows. */
+export interface ClusterSettings {
+  /** The value of `--toxiproxy`: the Toxiproxy server to use. */
+  readonly toxiproxy?: string | null;
+  /** The value of `--base-image`: the image on which the nodes' containers are built. */
+  readonly baseImage?: string | null;
+}
+
+export type BackendFactory = (settings: ClusterSettings) => Backend;
 
 export interface PlanExtension {
+  /** Backends that `--on` then takes by their names, for every system. */
+  readonly backends?: readonly BackendFactory[];
   /** The source of the chosen system, or null unless that system belongs to this extension. */
   readonly sourceOf?: (choice: SystemChoice) => SystemSource | null;
   /** The models that judge the extension's stored histories, and the files of other tools. */

@@ -5,7 +5,6 @@
 import * as v from "valibot";
 import { namedContext } from "../extensions/kubernetes/index.js";
 import { parseSchedule } from "../nemesis/index.js";
-import { parseSettings, settingsOption } from "../extensions/simulation/cluster/index.js";
 import { bugOf } from "../system/index.js";
 import { UsageError, orUsageError } from "../common/index.js";
 import {
@@ -21,6 +20,7 @@ import {
   type RunOption,
   type SystemChoice,
 } from "../run/index.js";
+import { backendsOf } from "./names.js";
 import { planFileOf } from "./plan-file.js";
 import { sourceOf } from "./sources/index.js";
 import { isPath } from "./sources/paths.js";
@@ -87,9 +87,10 @@ export function checkedPlan(value: unknown, path: string): Plan {
   // limits and larger seeds than a plan file may have. So those two fields are replaced by values that pass.
   planFileOf({ ...plan, seed: 0, time_limit_ms: Math.max(plan.time_limit_ms, 1000), nemesis: nemesis.name }, path);
 
+  const backend = backendsOf().find(({ name }) => name === plan.on);
   return orUsageError(`${path} is damaged`, () => {
     // These two calls only validate. Each throws if its part of the plan is wrong.
-    parseSettings(nemesis.options[settingsOption]);
+    backend?.assertScheduleOptions?.(nemesis.options);
     parseOperations(workload.options[listOption]);
     return { ...plan, nemesis: parseSchedule(nemesis, null) };
   });

@@ -3,30 +3,26 @@
 // the user where the name came from.
 import { isWeaker } from "../checker/index.js";
 import type { Backend } from "../cluster/index.js";
-import { unknownName } from "../common/index.js";
+import { fromExtensions, unknownName } from "../common/index.js";
 import { type SystemWithParts } from "../run/index.js";
 import { combineWorkloads, fittingWorkload, allWorkloads, type Workload } from "../workloads/index.js";
 import { ruleName, ruleWorkload } from "../extensions/applications/rule/workload.js";
 import { familyNames, faults, kindsWith, presetNames, type Nemesis } from "../nemesis/index.js";
-import * as backends from "./backends.js";
+import { local } from "../cluster/local/backend.js";
+import { docker } from "../docker/backend.js";
+import type { BackendFactory, ClusterSettings, PlanExtension } from "./extension.js";
 
-/** The options of the command line for all backends. Each backend takes those that it knows. */
-export interface ClusterSettings {
-  /** The value of `--toxiproxy`: the Toxiproxy server to use. */
-  readonly toxiproxy?: string | null;
-  /** The value of `--base-image`: the image on which the nodes' containers are built. */
-  readonly baseImage?: string | null;
-}
+export type { ClusterSettings };
 
-/**
- * The functions that make the backends. They are sorted by name, so that their order does not depend on whether Node.js
- * or a bundler lists the exports.
- */
-const backendFactories: readonly ((settings: ClusterSettings) => Backend)[] = Object.entries(backends)
-  .toSorted(([left], [right]) => (left < right ? -1 : 1))
-  .map(([, createBackend]) => createBackend);
+/** The functions that make the backends: those of the base, and then those of the extensions. */
+const backendFactories = fromExtensions((extensions: readonly PlanExtension[]): readonly BackendFactory[] => [
+  docker,
+  local,
+  ...extensions.flatMap(({ backends = [] }) => backends),
+]);
 
-export const backendNames = backendFactories.map((createBackend) => createBackend({}).name);
+/** The names of the backends that `--on` knows for every system. */
+export const backendNames = (): readonly string[] => backendsOf().map(({ name }) => name);
 
 /**
  * Joins Minos' own workloads or backends with those that a system brings. If the system sets `parts.isClosed`, it works
@@ -44,7 +40,7 @@ export function workloadsOf(system?: SystemWithParts): readonly Workload[] {
 
 /** The backends that can be named for a system. */
 export function backendsOf(system?: SystemWithParts, settings: ClusterSettings = {}): readonly Backend[] {
-  const builtIn = backendFactories.map((createBackend) => createBackend(settings));
+  const builtIn = backendFactories().map((createBackend) => createBackend(settings));
   return withSystemParts(builtIn, system?.parts?.backends, system);
 }
 

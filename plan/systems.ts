@@ -43,3 +43,9 @@ export async function deterministicOf(system: System): Promise<DeterministicSyst
 
 /** Advice on how to test a system in real time, if the simulation cannot run it. Null if there is no such advice. */
 export const inRealTime = (plan: Plan): string | null => sourceOf(plan).watchdog?.advice(plan) ?? null;
+
+/** Throws SystemFailed if the plan runs a user's code inside this thread, and that code would never end. */
+export async function assertTerminates(plan: Plan): Promise<void> {
+  const watchdog = await sourceOf(plan).watchdog?.load();
+  await watchdog?.assertTerminates(plan);
+}

@@ -32,7 +32,6 @@ export {
   assertFaultsSupported,
   serverCountOf,
   orRefusal,
-  planOfHunt,
   prepare,
   scheduleLimits,
   withKindsLoaded,

@@ -101,9 +101,9 @@ export async function buildCheck(common: BuildOptions, dist: string): Promise<vo
     metafile: true,
   });
   // Only a run loads the parts of an extension. Only a user's module needs esbuild, and this bundle never gets one.
-  const neverLoaded = ["./parts.js", "./command.js", "esbuild"];
+  const neverLoaded = ["/parts.js", "/command.js", "esbuild"];
   for (const { path, kind } of Object.values(metafile.outputs).flatMap(({ imports }) => imports))
-    if (kind === "dynamic-import" && !neverLoaded.includes(path))
+    if (kind === "dynamic-import" && !neverLoaded.some((name) => path.endsWith(name)))
       throw new Error(`the bundle of minos check lacks ${path}: import it statically`);
   writeFileSync(join(folder, "only-check.js"), wrapper);
   writeCache(folder);

@@ -28,7 +28,7 @@ const nemesis: Schema = {
 function typeOf(option: RunOption): Schema {
   if (option.name === "workload") return workload;
   if (option.name === "nemesis") return nemesis;
-  if (option.name === "on") return { enum: ["auto", ...backendNames] };
+  if (option.name === "on") return { enum: ["auto", ...backendNames()] };
   const { $schema: _, ...schema } = toJsonSchema(option.type.schema, { target: "draft-2020-12" });
   return option.type.placeholder === "duration" ? { anyOf: [schema, duration] } : schema;
 }

@@ -128,8 +128,6 @@ export const stillImported: readonly string[] = [
 
   "kubernetes",
 
-  "maelstrom",
-
   "objects",
 
   "simulation",
@@ -182,7 +180,7 @@ export async function shippedNames(): Promise<Names> {
   await import("../extensions/install.js");
   const { allWorkloads } = await import("../workloads/index.js");
   return {
-    backend: (await import("../plan/names.js")).backendNames,
+    backend: (await import("../plan/names.js")).backendNames(),
     workload: [...allWorkloads().keys()],
     system: ["store", ...(await catalogue()).map(({ name }) => name)],
   };

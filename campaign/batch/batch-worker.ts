@@ -4,7 +4,6 @@ import "../../extensions/install.js";
 import { parentPort } from "node:worker_threads";
 import type { Verdict } from "../../checker/index.js";
 import { removeFolderOfRuns, scratchFolder, SystemFailed, type System } from "../../cluster/index.js";
-import { turns } from "../../extensions/maelstrom/watchdog/turns.js";
 import { backendNamed, inRealTime, loadBuild, sourceOf, storedTest } from "../../plan/index.js";
 import {
   historyHash,
@@ -114,6 +113,10 @@ async function summaryOf(request: ThreadRequest): Promise<RunSummary> {
   const startedMs = performance.now();
   const seedAndDuration = () => ({ seed: plan.seed, duration_ms: Math.round(performance.now() - startedMs) });
   try {
+    // The watchdog in the main thread reads from shared memory what a user's code in this thread is doing.
+    const watchdog = await sourceOf(plan).watchdog?.load();
+    if (watchdog !== undefined) port?.postMessage(watchdog.memory);
+
     const key = JSON.stringify([build, plan.on]);
     const loading = runners.get(key) ?? runnerOf(request);
     runners.set(key, loading);
@@ -143,9 +146,6 @@ async function summaryOf(request: ThreadRequest): Promise<RunSummary> {
   }
 }
 
-// The thread's first message is no summary. It hands over the shared memory in which this thread notes what a user's
-// program is doing, so that the watchdog in the main thread can read it (see `watchdog.ts`).
-port.postMessage(turns.buffer);
 port.on("message", (message: ToThread) => {
   if (message === "stop") stop.abort();
   else void summaryOf(message).then((summary) => port.postMessage(summary));

@@ -8,7 +8,6 @@ import { UsageError } from "../../common/index.js";
 import { type Plan } from "../../run/index.js";
 import type { RunSummary } from "./run-summary.js";
 import { Threads } from "./threads.js";
-import { isDebugged } from "../../extensions/maelstrom/watchdog/watchdog.js";
 
 /** Runs a plan in a worker thread. If the watchdog has to stop the run, its summary has the error code `hung`. */
 export type TryRun = (plan: Plan) => Promise<RunSummary>;
@@ -41,14 +40,4 @@ export function assertHasVerdict(run: RunSummary): RunSummary {
   // The code `crash` means a bug in Minos itself, and not the crash of a node.
   if (code === "crash") throw new Error(message);
   throw code === "usage" ? new UsageError(message, hint) : new SystemFailed(message, hint);
-}
-
-/**
- * Tries the plan in a worker thread, and throws SystemFailed if it hangs there, because it would also block the main
- * thread. Under a debugger nothing is checked: the user can interrupt the program, and may want to see its loop.
- */
-export async function assertTerminates(plan: Plan): Promise<void> {
-  if (!needsWatchdog(plan) || isDebugged()) return;
-  const run = await withWatchdog((tryRun) => tryRun(plan));
-  if (run.error?.code === "hung") assertHasVerdict(run);
 }

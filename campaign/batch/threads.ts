@@ -2,12 +2,10 @@
 // start of a process. So a thread (`batch-worker.ts`) keeps its system loaded, and takes one plan after another.
 // A thread that hangs, crashes or holds too much memory is ended, and a new one takes its place.
 import type { Worker } from "node:worker_threads";
-import { Turns } from "../../extensions/maelstrom/watchdog/turns.js";
 import { startWorker } from "../../common/index.js";
 import { inRealTime, isModule, isVirtualBackend, patchFileOf, sourceOf, type Build } from "../../plan/index.js";
-import { exitCodes, type Plan } from "../../run/index.js";
+import { exitCodes, type Plan, type Watchdog } from "../../run/index.js";
 import type { RunSummary } from "./run-summary.js";
-import { maxMemoryMb, tooMuchMemory, watchProgram } from "../../extensions/maelstrom/watchdog/watchdog.js";
 
 export interface ThreadRequest {
   readonly plan: Plan;
@@ -29,23 +27,9 @@ const stopWithinMs = 30_000;
 /** The longest delay of `setTimeout`. With a longer one, the timer fires at once. */
 export const longestTimerMs = 2 ** 31 - 1;
 
-/**
- * A thread is replaced if a user's program in it holds this much memory after a run. That memory may never be freed,
- * and the watchdog would then blame a later run for it.
- */
-const renewAtMb = maxMemoryMb / 2;
-
-interface Thread {
-  readonly worker: Worker;
-  /**
-   * Shows what the user's program in the thread is doing (see `watchdog.ts`). Null until the thread's first message.
-   */
-  turns: Turns | null;
-}
-
 type Failure = NonNullable<RunSummary["error"]>;
 
-/** Whether the plan runs a user's Maelstrom program, which the watchdog has to watch. */
+/** Whether the plan runs a user's code inside the thread, which a watchdog has to watch. */
 const isWatched = (plan: Plan): boolean => sourceOf(plan).watchdog !== undefined;
 
 /** The error of a run whose program the watchdog has stopped. */
@@ -55,10 +39,10 @@ const watchdogFailure = (plan: Plan, why: string): Failure => ({
   hint: inRealTime(plan),
 });
 
-function failureOfThread(plan: Plan, error: Error): Failure {
-  const isOutOfMemory = isWatched(plan) && "code" in error && error.code === "ERR_WORKER_OUT_OF_MEMORY";
-  return isOutOfMemory
-    ? watchdogFailure(plan, tooMuchMemory)
+function failureOfThread(plan: Plan, error: Error, watchdog: Watchdog | undefined): Failure {
+  const isOutOfMemory = "code" in error && error.code === "ERR_WORKER_OUT_OF_MEMORY";
+  return isOutOfMemory && watchdog !== undefined
+    ? watchdogFailure(plan, watchdog.tooMuchMemory)
     : { code: "crash", message: error.stack ?? error.message };
 }
 
@@ -71,15 +55,15 @@ function summaryOfFailure(plan: Plan, error: Failure, tookMs: number): RunSummar
 }
 
 /**
- * The idle threads for simulated Maelstrom programs, and the pools that use them. A hunt has one pool for its trial
+ * The idle threads for simulations of a user's code, and the pools that use them. A hunt has one pool for its trial
  * runs, one for its search and one for shrinking, one after another. A new thread needs seconds until the JIT has made
- * it fast, so the pools share their threads for such programs. The threads end when the last pool in `users` closes.
+ * it fast, so the pools share their threads for such code. The threads end when the last pool in `users` closes.
  */
-const programPool = { idle: [] as Thread[], users: new Set<Threads>() };
+const programPool = { idle: [] as Worker[], users: new Set<Threads>() };
 
 /** A pool of worker threads. It has no limit: each run that finds no idle thread starts a new one. */
 export class Threads {
-  readonly #idle: Thread[] = [];
+  readonly #idle: Worker[] = [];
   /** How many runs are under way. */
   #busy = 0;
 
@@ -92,9 +76,11 @@ export class Threads {
   /** Makes a run in an idle or a new thread. Resolves to null if the signal ended the run before it had a verdict. */
   async run({ plan, build, isHashed = false, knownBugs }: ThreadRequest): Promise<RunSummary | null> {
     const { signal, hangMs } = this;
+    const watchdog = await sourceOf(plan).watchdog?.load();
+    if (signal.aborted) return null;
+
     const idle = this.#idleFor(plan);
-    const thread = idle.pop() ?? this.#start(idle);
-    const { worker } = thread;
+    const worker = idle.pop() ?? this.#start(idle);
     const send = (message: ToThread, port = worker): void => port.postMessage(message);
     const startedMs = performance.now();
     /** Removes the timers and listeners of this run. */
@@ -107,19 +93,19 @@ export class Threads {
       const fail = (error: Failure): void => resolve(summaryOfFailure(plan, error, performance.now() - startedMs));
       const hang = (): void => fail({ code: "hung", message: `the run did not end within ${hangMs / 1000} s` });
       const timers = [setTimeout(hang, Math.min(hangMs, longestTimerMs))];
-      let unwatch = this.#watch(thread, plan, fail);
+      let watched: { readonly memory: SharedArrayBuffer; readonly unwatch: () => void } | undefined;
 
       const onMessage = (answer: RunSummary | SharedArrayBuffer): void => {
-        // A new thread first sends its shared memory. Only then can the watchdog start.
-        if (answer instanceof SharedArrayBuffer) {
-          thread.turns = new Turns(answer);
-          unwatch = this.#watch(thread, plan, fail);
-          return;
+        if (!(answer instanceof SharedArrayBuffer)) {
+          isReusable = watched === undefined || watchdog?.isReusable(watched.memory) === true;
+          resolve(answer);
+        } else if (watchdog !== undefined) {
+          // A thread that runs a user's code first sends its shared memory. Only then can the watchdog start.
+          const thread = { memory: answer, timeLimitMs: plan.time_limit_ms, others: () => this.#busy - 1 };
+          watched = { memory: answer, unwatch: watchdog.watch(thread, (why) => fail(watchdogFailure(plan, why))) };
         }
-        isReusable = (thread.turns?.memoryMb ?? 0) < renewAtMb;
-        resolve(answer);
       };
-      const onError = (error: Error): void => fail(failureOfThread(plan, error));
+      const onError = (error: Error): void => fail(failureOfThread(plan, error, watchdog));
       const onExit = (): void =>
         fail({ code: "crash", message: "the run's worker thread ended before it had reported a result" });
       const onAbort = (): void => {
@@ -132,7 +118,7 @@ export class Threads {
       worker.on("message", onMessage).on("error", onError).on("exit", onExit);
       signal.addEventListener("abort", onAbort, { once: true });
       release = () => {
-        unwatch?.();
+        watched?.unwatch();
         for (const timer of timers) clearTimeout(timer);
         worker.off("message", onMessage).off("error", onError).off("exit", onExit);
         signal.removeEventListener("abort", onAbort);
@@ -142,7 +128,7 @@ export class Threads {
 
     release();
     this.#busy -= 1;
-    if (isReusable) idle.push(thread);
+    if (isReusable) idle.push(worker);
     else await worker.terminate();
     return run;
   }
@@ -153,31 +139,23 @@ export class Threads {
     // `splice(0)` empties a list, and returns what it held.
     const unused = this.#idle.splice(0);
     if (programPool.users.size === 0) unused.push(...programPool.idle.splice(0));
-    await Promise.all(unused.map(({ worker }) => worker.terminate()));
+    await Promise.all(unused.map((worker) => worker.terminate()));
   }
 
   /** The list of idle threads from which this plan takes one. */
-  #idleFor(plan: Plan): Thread[] {
+  #idleFor(plan: Plan): Worker[] {
     if (!isWatched(plan) || !isVirtualBackend(plan.on)) return this.#idle;
     programPool.users.add(this);
     return programPool.idle;
   }
 
-  /** Starts the watchdog if the plan needs it and the thread is ready. Returns the function that stops it, or null. */
-  #watch({ turns }: Thread, plan: Plan, fail: (error: Failure) => void) {
-    if (turns === null || !isWatched(plan)) return null;
-    const watched = { turns, timeLimitMs: plan.time_limit_ms, others: () => this.#busy - 1 };
-    return watchProgram(watched, (why) => fail(watchdogFailure(plan, why)));
-  }
-
   /** Starts a thread. `idle` is the list in which it will wait between runs. */
-  #start(idle: Thread[]): Thread {
-    const thread: Thread = { worker: startWorker("batch-worker", import.meta.url, { resourceLimits }), turns: null };
+  #start(idle: Worker[]): Worker {
+    const worker = startWorker("batch-worker", import.meta.url, { resourceLimits });
     // A thread that dies between two runs must not get another one.
     const forget = (): void => {
-      if (idle.includes(thread)) idle.splice(idle.indexOf(thread), 1);
+      if (idle.includes(worker)) idle.splice(idle.indexOf(worker), 1);
     };
-    thread.worker.on("error", forget).on("exit", forget);
-    return thread;
+    return worker.on("error", forget).on("exit", forget);
   }
 }

@@ -11,7 +11,6 @@ import { Option, type Command } from "commander";
 import {
   addUp,
   allRuns,
-  assertTerminates,
   countKinds,
   kindOfRun,
   oneByOne,
@@ -43,6 +42,7 @@ import {
 } from "../../run/index.js";
 import {
   assertNoCode,
+  assertTerminates,
   buildOf,
   inRealTime,
   isModule,

@@ -10,6 +10,7 @@ import { programSource } from "./source.js";
 
 export const extension = {
   name: "maelstrom",
+  needs: ["objects", "simulation", "streams", "transactions"],
   sourceOf: programSource,
   models: programModels,
   modelsOfWorkloads,

@@ -7,20 +7,14 @@
 // `electionsPerRound` election times.
 import type { System } from "../../cluster/index.js";
 import { createRandom, type Random, UsageError } from "../../common/index.js";
-import { generators, huntNemesisName } from "../../nemesis/index.js";
-import { electionsPerRound, defaultElectionMs } from "./rough/rounds.js";
-import {
-  consistencyOf,
-  noRequirements,
-  orRefusal,
-  planOfHunt,
-  type HuntPlanOptions,
-  type Plan,
-} from "../../run/index.js";
+import { huntNemesisName } from "../../nemesis/index.js";
+import { electionsPerRound, defaultElectionMs, rough } from "./rough/rounds.js";
+import { consistencyOf, noRequirements, orRefusal, type HuntPlanOptions, type Plan } from "../../run/index.js";
 import { limitsOf, parseProgramSettings } from "./cluster/settings.js";
 import { hopMsOf, kindsIn, roughKindsIn, roughName } from "./nemesis.js";
 import { freezeAfter } from "./workloads/lin-kv.js";
 import { minCompleted, type ProgramWorkload } from "./workloads/load.js";
+import { planOfHunt } from "../simulation/index.js";
 
 export interface HuntedProgram {
   /** The command that starts the program. */
@@ -134,7 +128,7 @@ export function huntPlan(seed: number, options: HuntPlanOptions, { program, syst
     system,
     workload,
     ...consistencyOf(workload, system, options.consistency),
-    nemesis: generators.rough({ name: huntNemesisName, ...faultKinds, ...shape, electionTimesMs: [electionMs] }),
+    nemesis: rough({ name: huntNemesisName, ...faultKinds, ...shape, electionTimesMs: [electionMs] }),
     seed,
     nodes,
     replication: nodes,

@@ -3,9 +3,9 @@
 // - As in Maelstrom, long faults alternate with quiet periods.
 // - If the list contains `rough`, faults are short, overlap, and are aimed at the messages that the nodes send
 //   (docs/maelstrom.md#rough-faults).
-import { generators, type Nemesis } from "../../nemesis/index.js";
-import { programKinds } from "./alternating.js";
-import { roughOptions, defaultElectionMs, type RoughOptions } from "./rough/rounds.js";
+import type { Nemesis } from "../../nemesis/index.js";
+import { alternating, programKinds } from "./alternating.js";
+import { rough, roughOptions, defaultElectionMs, type RoughOptions } from "./rough/rounds.js";
 import { unknownName, UsageError } from "../../common/index.js";
 import type { ProgramSettings } from "./cluster/settings.js";
 
@@ -53,15 +53,14 @@ export function nemesisOf(name: string, settings: ProgramSettings, converges: bo
 
   const draw: Nemesis["draw"] = (seed, limits) => {
     const { kinds, named } = roughKindsIn(name, limits.nodes.length, limits.capabilities.pause.able);
-    if (!isRough)
-      return generators.alternating(name, kinds, { intervalMs, endsInPartition: converges }).draw(seed, limits);
+    if (!isRough) return alternating(name, kinds, { intervalMs, endsInPartition: converges }).draw(seed, limits);
 
     // Rough faults are scaled to the time that the program needs to elect a leader. `fault-interval-ms` stands for that
     // time. If the user has not set it, the generator chooses among three guesses.
     const electionTimesMs: RoughOptions["electionTimesMs"] =
       intervalMs > 0 ? [intervalMs] : [defaultElectionMs, 1_000, 3_000];
     const options = { name, kinds, named, electionTimesMs, hopMs: hopMsOf(settings), endsInFault: converges };
-    const drawn = generators.rough(options).draw(seed, limits);
+    const drawn = rough(options).draw(seed, limits);
     return { ...drawn, options: { ...drawn.options, [roughOptions.requiredKinds]: named } };
   };
 

@@ -16,6 +16,8 @@ import { fitHunt, huntPlan } from "./hunt-plan.js";
 import { nemesisOf } from "./nemesis.js";
 import { programWorkloads } from "./workloads/registry.js";
 
+export { watchdog } from "./watchdog/guard.js";
+
 /** Maelstrom names its nodes from `n0` on, while other clusters of Minos begin with `n1`. */
 const namesFromZero = (count: number) => nodeNames(count, 0);
 

@@ -51,6 +51,7 @@ export function programSource(choice: SystemChoice): SystemSource | null {
         const options = plan.nodes > 1 ? "--nemesis rough --time-limit 20" : "--nodes 1";
         return `test it in real time: minos maelstrom -w ${plan.workload.name} --program ${quoted(program)} ${options}`;
       },
+      load: async () => (await import("./parts.js")).watchdog,
     },
     shrinkPasses: "black-box",
     drawsLoad: true,

@@ -1,6 +1,16 @@
-// Runs a system in virtual time, where a seed repeats a run exactly.
+// Runs a system in virtual time, where a seed repeats a run exactly. README.md describes the parts.
 import type { Extension } from "../../library/extension.js";
+import { running } from "./running.js";
 
 export const extension = {
   name: "simulation",
+  commands: [
+    {
+      name: "trace",
+      task: "Understand a failure",
+      summary: "print the messages between simulated or Maelstrom nodes",
+      load: async () => (await import("./trace/command.js")).registerTrace,
+    },
+  ],
+  ...running,
 } satisfies Extension;

@@ -116,7 +116,7 @@ export interface TrialExecutorOptions extends ExecutorOptions {
   readonly hooks: TrialHooks;
 }
 
-/** What a run gives to the overlapping executor, and to its `FaultHost` (`fault-host.ts`). */
+/** What a run gives to the executor of a schedule whose faults overlap. */
 export interface ExecutorRun extends ExecutorOptions {
   readonly plan: { readonly time_limit_ms: number; readonly recovery_bound_ms: number };
   readonly schedule: Required<OverlappingSchedule>;
@@ -127,6 +127,16 @@ export interface ExecutorRun extends ExecutorOptions {
   /** Asks the nodes for their statuses at once, so that `groups` and `leaderOf` are up to date. */
   readonly askStatuses: () => void;
 }
+
+/**
+ * A cluster that can begin and end a fault within a millisecond, as a simulation can. Only such a cluster lets faults
+ * overlap freely, and it brings its own executor for them.
+ */
+export interface ClusterWithExecutor extends Cluster {
+  overlappingExecutor(run: ExecutorRun): Executor;
+}
+
+export const hasExecutor = (cluster: Cluster): cluster is ClusterWithExecutor => "overlappingExecutor" in cluster;
 
 /** What an executor sees of the load. */
 export interface LoadWatch {

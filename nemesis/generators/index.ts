@@ -1,15 +1,9 @@
-// Every way to make a `Nemesis`, which draws a schedule from a seed.
-//
-// - `../draw/`: the trials of presets, families and kinds, for any system.
-// - `hunt/`: a hunt in the simulation, with many faults that overlap.
-// - `alternating.ts` and `rough/`: Maelstrom programs.
+// The two common ways to make a `Nemesis`, which draws a schedule from a seed: from a written list, and from the
+// presets, families and kinds of `../draw/`.
 import type { JsonValue } from "../../history/index.js";
 import type { FaultDefinition } from "../faults/index.js";
 import { mixOf } from "../draw/mix.js";
-import { alternating } from "../../extensions/maelstrom/alternating.js";
-import { hunt } from "../../extensions/simulation/nemesis/nemesis.js";
 import { scheduleOfList, type Nemesis } from "./nemesis.js";
-import { rough } from "../../extensions/maelstrom/rough/rounds.js";
 
 /**
  * Returns a nemesis that injects exactly the faults or trials in `list` (docs/faults.md). To repeat the faults of a
@@ -54,17 +48,3 @@ export function faults(...asked: readonly (string | FaultDefinition)[]): Nemesis
   const userKinds = asked.filter((entry) => typeof entry !== "string");
   return { ...mixOf(names), kinds: userKinds };
 }
-
-/** Every way to make a nemesis. */
-export const generators = {
-  /** Presets, families and kinds, for any system. */
-  faults,
-  /** A list that somebody wrote. */
-  schedule,
-  /** Overlapping faults, triggers and scenes, for a hunt in the simulation. */
-  hunt,
-  /** Overlapping faults and triggers for Maelstrom programs, whose protocol Minos does not know. */
-  rough,
-  /** One fault at a time, as Maelstrom does it. */
-  alternating,
-} as const satisfies Record<string, (...options: never[]) => Nemesis>;

@@ -45,13 +45,6 @@ export interface Nemesis<Limits = ScheduleLimits> {
   readonly keepsTimes?: boolean;
 }
 
-/**
- * The nemesis of a hunt, a search through many short runs, needs only these limits. So the plan for a seed can be drawn
- * without making a cluster.
- */
-export type HuntLimits = Pick<ScheduleLimits, "system" | "nodes" | "timeLimitMs">;
-export type HuntNemesis = Nemesis<HuntLimits>;
-
 /** Draws the schedule of a run. Throws an Error that names each rule that it breaks. */
 export function drawSchedule(nemesis: Nemesis, seed: number, limits: ScheduleLimits): Schedule {
   const schedule = nemesis.draw(seed, limits);

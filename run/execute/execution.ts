@@ -610,6 +610,6 @@ export class Execution {
       // on which a workload with a fixed script of operations may depend.
       ...(minInFlight === undefined && minCalled === 0 ? {} : { load }),
     };
-    return chooseExecutor(plan.nemesis, { ...options, hooks }, this.cluster, system);
+    return chooseExecutor(plan.nemesis, { ...options, hooks }, this.cluster);
   }
 }

@@ -10,7 +10,6 @@ import {
   capabilitiesOf,
   completeSystem,
   groupsPerNodeSet,
-  nodeNames,
   nodeSetCountOf,
   nodesOn,
   servingOf,
@@ -21,7 +20,6 @@ import {
   type Serving,
   type System,
 } from "../../cluster/index.js";
-import { simulation } from "../../extensions/simulation/cluster/index.js";
 import { messageOf, UsageError } from "../../common/index.js";
 import {
   faultsOf,
@@ -36,7 +34,6 @@ import {
   schedule,
   storedSchedule,
   whyNoFaults,
-  type HuntNemesis,
   type Nemesis,
   type Schedule,
   type ScheduleLimits,
@@ -246,7 +243,7 @@ function isBoundAssumed({ system, workload, load }: CompleteTest): boolean {
 }
 
 /** Writes the plan. A field that has its default is left out, and the order of the fields is that of plan files. */
-function planOf(
+export function planOf(
   test: CompleteTest & { readonly nemesis: Nemesis },
   { numbers, upgrade, options, drawn, requirements }: Decided,
 ): Plan {
@@ -283,43 +280,6 @@ function planOf(
       memory_mb: test.budget?.memoryMb ?? optionTable.checker_memory_mb.default,
     },
   };
-}
-
-/** One test of a hunt, which is a search through many short simulated runs. Each is drawn from a seed. */
-export interface HuntTest extends Omit<CompleteTest, "on"> {
-  readonly nemesis: HuntNemesis;
-  readonly requirements: Plan["requirements"];
-}
-
-/** The fields of a hunt's plan, in the order that replay files have. */
-// prettier-ignore
-const fieldsOfHunt = [
-  "version", "name", "system", "program", "settings", "build", "on", "nodes", "replication", "seed", "workload",
-  "consistency", "nemesis", "time_limit_ms", "rate_per_s", "concurrency", "keys", "operation_timeout_ms",
-  "recovery_bound_ms", "requirements", "checker",
-] as const satisfies readonly (keyof Plan)[];
-
-/**
- * Makes the plan for one seed of a hunt. A hunt makes hundreds of plans in a second, so this skips the checks of
- * `prepare`.
- */
-export function planOfHunt(huntTest: HuntTest): Plan {
-  const test = { ...huntTest, name: "hunt", on: simulation(), budget: { timeMs: 20_000, memoryMb: 512 } };
-  const { system, nemesis, requirements, labels, load } = test;
-  const numbers = numbersOf(test);
-  const drawn = nemesis.draw(numbers.seed, {
-    system,
-    nodes: nodeNames(numbers.nodes),
-    timeLimitMs: numbers.time_limit_ms,
-  });
-
-  // The settings are those that the seed has drawn (`labels`), and not those with which the system was loaded.
-  const plan = {
-    ...planOf(test, { numbers, options: load?.options ?? {}, drawn, requirements: { requirements } }),
-    settings: labels?.settings,
-  };
-  const fields = fieldsOfHunt.filter((field) => plan[field] !== undefined);
-  return Object.fromEntries(fields.map((field) => [field, plan[field]])) as unknown as Plan;
 }
 
 /**
@@ -429,7 +389,7 @@ export const serverCountOf = (test: Pick<CompleteTest, "system" | "workload" | "
 export const servingIn = ({ system, on, plan }: SizedTest): Serving => servingOf(system, nodesOn(on, plan.nodes));
 
 /** The size and the load of a test, with all defaults. A test without a seed gets a random one. */
-function numbersOf(test: CompleteTest): PlanNumbers {
+export function numbersOf(test: CompleteTest): PlanNumbers {
   const { defaults } = test.system;
   const { prefers } = test.workload;
   const { load = {} } = test;

@@ -52,6 +52,30 @@ export interface SystemInputs {
   readonly build?: string;
 }
 
+/** A worker thread in which a user's code runs. */
+export interface WatchedThread {
+  /** The `memory` of the watchdog in that thread. */
+  readonly memory: SharedArrayBuffer;
+  /** The length of the run's load, in simulated time. */
+  readonly timeLimitMs: number;
+  /** How many other threads are making runs now. */
+  readonly others: () => number;
+}
+
+/** Watches a user's code that runs inside a thread of Minos, and says when that thread must be ended. */
+export interface Watchdog {
+  /** The shared memory in which the user's code in the current thread notes what it is doing. */
+  readonly memory: SharedArrayBuffer;
+  /** What the user's code has done wrong if its thread runs out of memory. */
+  readonly tooMuchMemory: string;
+  /** Calls `onMisbehaviour` with what the code does wrong. Returns the function that ends the watch. */
+  watch(thread: WatchedThread, onMisbehaviour: (why: string) => void): () => void;
+  /** Whether the thread with this memory is fit for another run. */
+  isReusable(memory: SharedArrayBuffer): boolean;
+  /** Throws SystemFailed if a run of the plan would block the main thread for ever. */
+  assertTerminates(plan: Plan): Promise<void>;
+}
+
 /** The answers for one choice of a system. `sourceOf` gives them without loading anything. */
 export interface SystemSource {
   /** What the user asked to test, such as `etcd` or the command of a program. */
@@ -126,6 +150,7 @@ export interface SystemSource {
   readonly watchdog?: {
     /** Advice on how to test the system in real time, if it cannot run in virtual time. */
     advice(plan: Pick<Plan, "workload" | "nodes">): string;
+    load(): Promise<Watchdog>;
   };
   /**
    * With `black-box`, shrinking a failed run removes only faults and operations, because this system has no settings of

@@ -22,8 +22,6 @@ import {
   type Cluster,
 } from "../../../cluster/index.js";
 import { createRandom } from "../../../common/index.js";
-import type { FaultHost, ClusterWithFaultHost } from "../../simulation/executor/fault-host.js";
-import type { ExecutorRun } from "../../../nemesis/index.js";
 import { programChecker } from "../checkers/checkers.js";
 import { ProgramHost, type ProgramsInside } from "../rough/fault-host.js";
 import type { ProgramWorkload } from "../workloads/load.js";
@@ -36,6 +34,8 @@ import { shortened, type ProtocolMistake } from "./protocol.js";
 import { Router } from "./router.js";
 import type { ProgramSettings } from "./settings.js";
 import { neighboursIn } from "./topologies.js";
+import type { ClusterWithExecutor, Executor, ExecutorRun } from "../../../nemesis/index.js";
+import { OverlappingExecutor } from "../../simulation/index.js";
 
 const supportedCapabilities: readonly CapabilityName[] = [
   "kill",
@@ -60,7 +60,7 @@ export interface Program {
   readonly settings: ProgramSettings;
 }
 
-export abstract class ProgramCluster<Node extends ProgramNode, Time extends Clock> implements ClusterWithFaultHost {
+export abstract class ProgramCluster<Node extends ProgramNode, Time extends Clock> implements ClusterWithExecutor {
   abstract readonly processes: Processes;
   readonly nodes: readonly NodeName[];
   protected readonly programs = new Map<NodeName, Node>();
@@ -222,14 +222,14 @@ export abstract class ProgramCluster<Node extends ProgramNode, Time extends Cloc
     observe: async () => this.router.network.observePackets(),
   };
 
-  faultHost(run: ExecutorRun): FaultHost {
+  overlappingExecutor(run: ExecutorRun): Executor {
     const inside: ProgramsInside = {
       traffic: this.router.traffic,
       faultsOn: (link) => this.router.network.faultsOn(link),
       stateFile: () => [...this.programs.values()].map((program) => program.stateFile()).find(Boolean),
       isOver: () => this.#isOver,
     };
-    return new ProgramHost(inside, run);
+    return new OverlappingExecutor(new ProgramHost(inside, run), run);
   }
 
   async healEverything(): Promise<void> {

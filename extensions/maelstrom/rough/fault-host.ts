@@ -25,7 +25,7 @@ import {
   type ObservedLink,
 } from "../../../nemesis/index.js";
 import { roughOptions } from "./rounds.js";
-import type { FaultHost, Moment, Injection } from "../../simulation/executor/fault-host.js";
+import type { FaultHost, Moment, Injection } from "../../simulation/index.js";
 import type { ClusterView, ExecutorRun, ListedFault, Notice, Observation, Trigger } from "../../../nemesis/index.js";
 import { isNamedAsState } from "./state-names.js";
 import type { Traffic } from "./traffic.js";

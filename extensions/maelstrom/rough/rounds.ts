@@ -6,9 +6,9 @@
 import { createRandom, type Random } from "../../../common/index.js";
 import type { Schedule } from "../../../nemesis/schedule.js";
 import { maxTriggers } from "../../../nemesis/triggers.js";
-import type { HuntNemesis } from "../../../nemesis/generators/nemesis.js";
 import { longLeaderIsolation, patterns } from "./patterns.js";
 import { drawFaultOfKind, type Round } from "./round.js";
+import type { HuntNemesis } from "../../simulation/index.js";
 
 /** The keys in the `options` of a schedule that the cluster of a Maelstrom program reads. */
 export const roughOptions = {

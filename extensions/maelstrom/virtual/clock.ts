@@ -2,7 +2,7 @@
 // waiting promises run before time moves on, so the cluster's asynchronous code behaves the same in every run with the
 // same seed.
 import { splitMix, type Random } from "../../../common/index.js";
-import { EventQueue } from "../../simulation/cluster/index.js";
+import { EventQueue } from "../../simulation/index.js";
 import type { Clock } from "../cluster/clock.js";
 import { drain } from "../guest/index.js";
 

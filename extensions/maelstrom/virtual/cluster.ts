@@ -22,7 +22,7 @@ import {
 import { createRandom } from "../../../common/index.js";
 import { roughOptions } from "../rough/rounds.js";
 import { quoted } from "../../../run/index.js";
-import { createSimulatedDriver, type DrivenClient } from "../../simulation/cluster/index.js";
+import { createSimulatedDriver, type DrivenClient } from "../../simulation/index.js";
 import { ProgramCluster, type Program } from "../cluster/cluster.js";
 import { commandText } from "../cluster/command.js";
 import type { NodeHooks } from "../cluster/node.js";

@@ -6,7 +6,7 @@ import type { Random } from "../../../common/index.js";
 import { OutputLines, type NodeHooks, type ProgramNode } from "../cluster/node.js";
 import { shortened } from "../cluster/protocol.js";
 import { startGuest, type Guest, type GuestDisk, type GuestEnd, type GuestProgram } from "../guest/index.js";
-import type { EventQueue } from "../../simulation/cluster/index.js";
+import type { EventQueue } from "../../simulation/index.js";
 import type { VirtualClock } from "./clock.js";
 import type { NodeLog } from "./node-log.js";
 import type { StateProbe } from "./state-probe.js";

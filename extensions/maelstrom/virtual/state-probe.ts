@@ -6,7 +6,7 @@
 // state if the first copy reads it, a fresh start would not have produced the same bytes, and the two copies send
 // different messages.
 import { basename, relative } from "node:path";
-import { EventQueue } from "../../simulation/cluster/index.js";
+import { EventQueue } from "../../simulation/index.js";
 import { createRandom } from "../../../common/index.js";
 import { startGuest, type GuestDisk, type GuestProgram } from "../guest/index.js";
 

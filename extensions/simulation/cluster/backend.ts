@@ -1,7 +1,8 @@
 // The backend `simulation`, which runs a whole cluster in this process. `index.ts` gives an overview.
 import { ClusterError, type Backend } from "../../../cluster/index.js";
+import { parseSettings } from "./settings.js";
 import { Trace } from "./trace.js";
-import { WorldCluster } from "./world-cluster.js";
+import { settingsOption, WorldCluster } from "./world-cluster.js";
 
 /**
  * A backend that runs all nodes in this process, in virtual time. The seed decides the whole history.
@@ -21,6 +22,9 @@ export function simulation(): Backend {
   return {
     name: "simulation",
     isVirtual: true,
+    assertScheduleOptions(options) {
+      parseSettings(options[settingsOption]);
+    },
     async create(options) {
       const { system } = options;
       const deterministic = await system.deterministic?.();

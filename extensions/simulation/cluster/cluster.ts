@@ -33,6 +33,9 @@ import type {
 } from "../../../cluster/index.js";
 import { describeSettings } from "./settings.js";
 import type { World } from "./world.js";
+import type { ClusterWithExecutor, Executor, ExecutorRun } from "../../../nemesis/index.js";
+import { OverlappingExecutor } from "../executor/overlapping.js";
+import { WorldHost } from "../executor/world-host.js";
 
 const simulatedCapabilities: readonly CapabilityName[] = [
   "kill",
@@ -81,7 +84,7 @@ const bootLimitNs = 60e9;
 /** The thread number under which a trace shows the requests for membership changes. No thread of the load has it. */
 const nemesisThread = -1;
 
-export class SimulatedCluster implements Cluster {
+export class SimulatedCluster implements ClusterWithExecutor {
   readonly capabilities = simulatedCapabilities;
   /** The made-up host name in all addresses. */
   host = "simulation";
@@ -97,6 +100,10 @@ export class SimulatedCluster implements Cluster {
   get world(): World {
     if (this.createdWorld === null) throw new ClusterError("the cluster has not been booted");
     return this.createdWorld;
+  }
+
+  overlappingExecutor(run: ExecutorRun): Executor {
+    return new OverlappingExecutor(new WorldHost(this.world, this.system, run), run);
   }
 
   async boot(signal: AbortSignal): Promise<BootReport> {

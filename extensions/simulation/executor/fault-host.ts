@@ -1,11 +1,11 @@
 // What the executor of overlapping faults (`overlapping.ts`) needs beyond the ordinary `Cluster`.
 //
 // That executor acts within a millisecond, so it cannot poll. A "fault host" is a cluster whose messages pass through
-// Minos and whose state can be read at once. There are two: the simulation (`simulated/world-host.ts`), and the network
+// Minos and whose state can be read at once. There are two: the simulation (`world-host.ts`), and the network
 // of Maelstrom programs (`extensions/maelstrom/rough/fault-host.ts`).
-import type { NodeName, Cluster } from "../../../cluster/index.js";
+import type { NodeName } from "../../../cluster/index.js";
 import type { FaultAction } from "../../../nemesis/faults/actions.js";
-import type { Executor, ExecutorRun } from "../../../nemesis/executors/contract.js";
+import type { Executor } from "../../../nemesis/executors/contract.js";
 import type { NodeControl, NodeControlOptions } from "../../../nemesis/faults/node-control.js";
 import type { ClusterView } from "../../../nemesis/faults/view.js";
 import type { Observation } from "../../../nemesis/faults/confirmation.js";
@@ -27,7 +27,7 @@ export interface Injection {
 export type BeginInjection = (injection: Injection | null, cause: string) => Promise<() => Promise<void>>;
 
 /**
- * When a trigger injects its fault, and for how long. A trigger is a rule that reacts to a message (`../triggers.ts`).
+ * When a trigger injects its fault, and for how long. A trigger is a rule that reacts to a message (`nemesis/triggers.ts`).
  */
 export interface Moment {
   /** Milliseconds since the load began. */
@@ -59,7 +59,7 @@ export interface FaultHost extends Pick<Executor, "checker"> {
   /** Whether the fault may be injected at these nodes now, given what only the host knows. Default: true. */
   allows?(spec: ListedFault, nodes: readonly NodeName[]): boolean;
   /**
-   * Plays the scenes, which are scripts of several faults (`../scenes.ts`), during the load. Resolves to the number of
+   * Plays the scenes, which are scripts of several faults (`nemesis/scenes.ts`), during the load. Resolves to the number of
    * scenes that could not be played.
    */
   play?(begin: BeginInjection, signal: AbortSignal): Promise<number>;
@@ -73,10 +73,3 @@ export interface FaultHost extends Pick<Executor, "checker"> {
  */
 export const isChangeOfMembers = ({ kind }: ListedFault): boolean =>
   builtInKinds().get(kind)?.needs.includes("change-members") === true;
-
-/** A cluster that brings its own host, as that of Maelstrom programs does. The simulation's host is `WorldHost`. */
-export interface ClusterWithFaultHost extends Cluster {
-  faultHost(run: ExecutorRun): FaultHost;
-}
-
-export const hasFaultHost = (cluster: Cluster): cluster is ClusterWithFaultHost => "faultHost" in cluster;

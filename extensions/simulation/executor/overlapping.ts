@@ -1,13 +1,13 @@
 // The executor of overlapping faults, which the simulation and the network of Maelstrom programs use.
 //
-// The confirming executor (`confirming.ts`) keeps faults apart, and polls for a fraction of a second until it sees each
+// The confirming executor (`nemesis/executors/confirming.ts`) keeps faults apart, and polls for a fraction of a second until it sees each
 // take effect. Here, faults may overlap freely and last a millisecond. This executor calls the same actions
 // (`../../../nemesis/faults/actions.ts`), but reads their effect at once from its *host*, a cluster whose whole state Minos can see
 // (`fault-host.ts`). Faults come from three sources, which run side by side:
 //
 // - timed faults, each at its `at_ms`;
-// - triggers, which inject a fault when a certain message passes (`../triggers.ts`);
-// - scenes, which are scripts of several faults that the host plays (`../scenes.ts`).
+// - triggers, which inject a fault when a certain message passes (`nemesis/triggers.ts`);
+// - scenes, which are scripts of several faults that the host plays (`nemesis/scenes.ts`).
 //
 // A membership change is the one fault that does not take effect at once. If it is not done when the load ends, it
 // stays open, and the final heal (`finalHeal`) completes and undoes it.

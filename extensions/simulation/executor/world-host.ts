@@ -1,8 +1,8 @@
-// Lets the executor of overlapping faults run in a simulated world (see `../fault-host.ts` for the interface).
+// Lets the executor of overlapping faults run in a simulated world (see `fault-host.ts` for the interface).
 //
 // A world is the whole simulated cluster: its nodes, disks, network and clock. All of that is in this process, so the
 // host can read the effect of each fault at once. It can also watch each message for triggers, which are rules that
-// inject a fault when a message passes (`../../triggers.ts`), and play scenes, which are scripts of several faults.
+// inject a fault when a message passes (`nemesis/triggers.ts`), and play scenes, which are scripts of several faults.
 import { diskFaults, linkName, type DirectedLink, type NodeName, type System } from "../../../cluster/index.js";
 import { ScenePlayer } from "./play-scenes.js";
 import { ServingWatch } from "./serving-watch.js";

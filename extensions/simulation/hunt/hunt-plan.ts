@@ -3,7 +3,7 @@
 //
 // Most seeds get an ordinary cluster and random faults. Some get directed faults instead: a scripted situation that
 // chance would hardly ever produce. This file chooses the situation, together with the size and the load that it needs.
-// The nemesis `generators.hunt` then draws its faults.
+// The nemesis `huntNemesis` then draws its faults.
 //
 //   absence        one follower misses nearly the whole load, and then has to catch up
 //   duels          leaders are cut off for longer than their leases, so an old and a new one may both serve
@@ -12,11 +12,11 @@
 //   flaky-links    the leader's links are slow, and its connections break during their handshakes
 import { sparesOf, type DeterministicSystem, type System } from "../../../cluster/index.js";
 import { createRandom, type Random, UsageError } from "../../../common/index.js";
-import { generators } from "../../../nemesis/index.js";
-import { outlineOfHunt, type HuntShape } from "../nemesis/nemesis.js";
-import { assertFunctionsSupported, consistencyOf, noRequirements, planOfHunt, type Plan } from "../../../run/index.js";
+import { huntNemesis, outlineOfHunt, type HuntShape } from "../nemesis/nemesis.js";
+import { assertFunctionsSupported, consistencyOf, noRequirements, type Plan } from "../../../run/index.js";
 import { defaultWorkloadOf, workloadNamed } from "../../../plan/index.js";
 import { hasTransactions, partsOf, formOf, type Workload } from "../../../workloads/index.js";
+import { planOfHunt } from "./plan-of-hunt.js";
 
 /** What the clients of a hunt do. The workload and the consistency model default to those of the system. */
 export interface HuntLoad {
@@ -188,7 +188,7 @@ export function huntPlan(seed: number, base: HuntBase): Plan {
     system,
     workload,
     consistency,
-    nemesis: generators.hunt({ ...shape, deterministic, settings, spares }),
+    nemesis: huntNemesis({ ...shape, deterministic, settings, spares }),
     seed,
     nodes,
     replication: size.replication,

@@ -15,7 +15,6 @@ import { builtInKinds } from "../../../nemesis/faults/index.js";
 import { parseFaults } from "../../../nemesis/parse.js";
 import { isConnectivity, type Scene } from "../../../nemesis/scenes.js";
 import { huntNemesisName, type Schedule } from "../../../nemesis/schedule.js";
-import type { HuntLimits, HuntNemesis } from "../../../nemesis/generators/nemesis.js";
 import { drawClocks } from "./clocks.js";
 import {
   drawLateAnswers,
@@ -32,6 +31,7 @@ import { drawQuietPeriods, insertQuietPeriods, totalQuietMs } from "./quiet-peri
 import { drawDamage, drawRandomFaults, minFaultsOf } from "./random-faults.js";
 import { drawScenes } from "./scenes.js";
 import { drawFileTriggers, drawTriggers } from "./triggers.js";
+import type { HuntLimits, HuntNemesis } from "../hunt/plan-of-hunt.js";
 
 /** What a hunt has drawn for a seed before it asks for the faults (extensions/simulation/hunt/hunt-plan.ts). */
 export interface HuntShape {
@@ -85,7 +85,7 @@ export function outlineOfHunt(
   return { scenes, needsAllMembers, skipsRandomFaults, wantedSpares: mayChangeMembers ? drawSpares(seed) : null };
 }
 
-export const hunt = (options: HuntOptions): HuntNemesis => ({
+export const huntNemesis = (options: HuntOptions): HuntNemesis => ({
   name: huntNemesisName,
   draw: (seed, limits) => drawHuntSchedule(seed, options, limits),
 });

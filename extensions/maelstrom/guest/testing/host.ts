@@ -5,7 +5,7 @@ import { dirname, join } from "node:path";
 import { onTestFinished } from "vitest";
 import { nodeNames } from "../../../../cluster/index.js";
 import { createRandom } from "../../../../common/index.js";
-import { EventQueue } from "../../../simulation/cluster/index.js";
+import { EventQueue } from "../../../simulation/index.js";
 import { createDisks, guestProgramOf, startGuest, type Guest, type GuestDisk, type GuestEnd } from "../index.js";
 
 /** CommonJS, or files by their paths with the main one first. */
