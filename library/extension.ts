@@ -4,6 +4,7 @@ import type { ClusterExtension } from "../cluster/index.js";
 import type { NamedExtension } from "../common/index.js";
 import type { NemesisExtension } from "../nemesis/index.js";
 import type { PlanExtension } from "../plan/index.js";
+import type { RunExtension } from "../run/index.js";
 import type { WorkloadsExtension } from "../workloads/index.js";
 
 /**
@@ -11,7 +12,14 @@ import type { WorkloadsExtension } from "../workloads/index.js";
  * declares and explains it, in its `extension.ts`.
  */
 export interface Extension
-  extends NamedExtension, ClusterExtension, WorkloadsExtension, NemesisExtension, PlanExtension, CliExtension {
+  extends
+    NamedExtension,
+    ClusterExtension,
+    WorkloadsExtension,
+    NemesisExtension,
+    RunExtension,
+    PlanExtension,
+    CliExtension {
   /** The names of the other extensions whose code this one imports. */
   readonly needs?: readonly string[];
 }

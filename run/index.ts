@@ -71,3 +71,6 @@ export { parseYaml, readText } from "./user-files.js";
 export { duplicateSignalMs } from "./interrupt.js";
 export { isLookOfCheck, lookAtRoute, routesAmong } from "./judge/looks.js";
 export { biteAtPoint, biteAtRequest, biteAtRoute, biteNames, isBiteAtRequest } from "./judge/bites.js";
+export type { RunExtension } from "./extension.js";
+export type { FinalReads, LoadContext, Observe, Observer, RunContext } from "./execute/observer.js";
+export type { Check, CheckContext, CheckOutcome } from "./execute/between-trials/check.js";

@@ -4,7 +4,7 @@
 //
 // `execute/` and `judge/` never import each other, so the judge knows of a run only its test and this record. Facts
 // that belong to a moment of the run, such as the evidence of a fault, are events in the record's history.
-import type { Checker, NodeDecisions, Violation } from "../checker/index.js";
+import type { Checker, NodeDecisions, ProgressSubject, Violation } from "../checker/index.js";
 import type { Capabilities, GroupLayout, StatusSample } from "../cluster/index.js";
 import type { History, TimeNs } from "../history/index.js";
 import type { WorkloadRun } from "../workloads/index.js";
@@ -47,8 +47,10 @@ export interface RunRecord {
   readonly skippedChecks: readonly SkippedCheck[];
   /** The checks between trials that have looked. */
   readonly completedChecks: readonly CompletedCheck[];
-  /** Checkers of what only the execution has seen: those of the cluster, of the nemesis and of the collectors. */
+  /** Checkers of what only the execution has seen: those of the cluster, of the nemesis and of the observers. */
   readonly checkers: readonly (Checker | undefined)[];
+  /** What the observers wait for. The judge needs these subjects to word a wait that was in vain. */
+  readonly awaits: readonly ProgressSubject[];
 
   /**
    * How many faults the history must show as confirmed. Faults that were skipped do not count, but a plan that has

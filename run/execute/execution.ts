@@ -5,8 +5,8 @@
 //
 // This file wires the parts together. What steers the run is set up here: the wait for the system between faults
 // (between-trials/), further clients that only read (real/background-readers.ts), the checks of the growing history,
-// and the freeze of all nodes at a violation (real/freeze.ts). What only gathers evidence is in collectors/. Time and
-// clients come from the cluster's runtime, so a real and a simulated run differ mostly there.
+// and the freeze of all nodes at a violation (real/freeze.ts). All else that takes part is an observer (observer.ts).
+// Time and clients come from the cluster's runtime, so a real and a simulated run differ mostly there.
 import { assertionChecker, bootsPerRestart, type Violation } from "../../checker/index.js";
 import { hasSessions } from "../../extensions/weaker-models/checker/has-sessions.js";
 import {
@@ -32,13 +32,11 @@ import {
   type TransitionWatch,
   type TrialHooks,
 } from "../../nemesis/index.js";
-import { mayWrite, signaturesOf, type WorkloadRun } from "../../workloads/index.js";
+import { signaturesOf, type WorkloadRun } from "../../workloads/index.js";
 import { electionOf, limitsOfElection } from "../../extensions/applications/election/candidates.js";
 import { chooseExecutor } from "./choose-executor.js";
 import { historyHeader } from "./cluster-records.js";
-import { Collectors } from "./collectors/index.js";
 import { createLoad, withLoad } from "./listed-load.js";
-import { ChangedLoad } from "./load/changed-load.js";
 import type { TrialChecks } from "./between-trials/index.js";
 import { isLoadedModule, ModuleError, onModuleError } from "../module-errors.js";
 import { untilFirstWrite, waitsForWrite } from "./first-write.js";
@@ -50,7 +48,6 @@ import { noProgress, type RunObserver } from "../progress.js";
 import { Freeze, frozenNote } from "./real/freeze.js";
 import { backgroundReaderCount, runBackgroundReaders } from "./real/background-readers.js";
 import { realRuntime } from "./real/runtime.js";
-import { withReadsBeforeWrites } from "./read-before-write.js";
 import { Recording } from "./recording.js";
 import { RunLoop } from "./run-loop.js";
 import type { RunFolder } from "../run-folder.js";
@@ -60,11 +57,10 @@ import type { PreparedTest } from "../prepare/test.js";
 import { createTransitionWatch } from "./transitions.js";
 import { watchPrefix } from "./watch-prefix.js";
 import type { WrittenOnce } from "./between-trials/written-once.js";
-import { BurstLoad } from "./load/burst-load.js";
 import { WithheldCalls } from "./load/withheld-calls.js";
 import { Bursts } from "./load/bursts.js";
 import { limitEndAfterViolation } from "./end-after-violation.js";
-import { questionsOnWork } from "./between-trials/progress.js";
+import { Observers } from "./observers.js";
 
 export interface ExecutionInput extends PreparedTest, Pick<ExecutorRun, "pointMemory"> {
   /** Interrupts the run, which then heals its faults and stops its nodes. */
@@ -98,7 +94,7 @@ export class Execution {
   readonly #runtime: Runtime;
   readonly #isVirtual: boolean;
   readonly #watch: StatusWatch;
-  readonly #collectors: Collectors;
+  readonly #observers: Observers;
   /** Null unless a violation shall freeze the cluster. */
   readonly #freeze: Freeze | null;
   /** How many threads of background readers run in addition to those of the load. */
@@ -138,12 +134,12 @@ export class Execution {
     this.#isVirtual = runtime.inside !== undefined;
     this.#readerCount = backgroundReaderCount(input);
 
-    this.#collectors = new Collectors({ test: input, cluster, runtime, recording, directory });
+    this.#observers = new Observers({ test: input, cluster, runtime, recording, directory });
     this.#watch = new StatusWatch({
       runtime,
       recording,
       onSample: (sample) => {
-        this.#collectors.onStatus(sample);
+        this.#observers.onStatus(sample);
         this.#transitions?.seeStatus(sample);
       },
       removedNodes: () => this.#removedNodes(),
@@ -197,7 +193,7 @@ export class Execution {
       unsubscribe?.();
     }
 
-    const collected = await this.#collectors.finish();
+    const findings = await this.#observers.afterTeardown();
     const executor = this.#executor;
     const writtenOnce = this.#writtenOnce;
     const plannedFaults = faultsOf(plan.nemesis).length;
@@ -208,8 +204,8 @@ export class Execution {
       samples: this.#watch.samples,
       workload: this.#workload,
       writtenOnce: writtenOnce && { checker: writtenOnce.checker, coverage: writtenOnce.coverage },
-      decisions: collected.decisions ?? [],
-      snapshots: collected.snapshots,
+      decisions: findings.decisions ?? [],
+      snapshots: findings.snapshots,
       // The number of faults that must be confirmed. Skipped faults do not count, but a plan with faults needs one.
       faults: Math.max(executor?.tally?.faults ?? plannedFaults, Math.min(1, plannedFaults)),
       skippedFaults: executor?.tally?.skipped ?? 0,
@@ -220,8 +216,9 @@ export class Execution {
         this.cluster.versions?.checker,
         executor?.checker,
         ...(this.#checks?.checkers ?? []),
-        ...collected.checkers,
+        ...this.#observers.checkers,
       ],
+      awaits: this.#observers.awaits,
       capabilities: capabilitiesOf(this.cluster, this.input.system),
       pods: this.cluster.pods && { hasOperator: this.cluster.pods.hasOperator },
       untriedPoints: executor?.checker?.untriedPoints?.() ?? [],
@@ -245,7 +242,7 @@ export class Execution {
     folder?.booted(report);
     const logsHint = folder === null ? null : `see the nodes' logs in ${folder.directory.path}/nodes`;
     const leaderless = await this.#watch.start(input, signal, logsHint);
-    this.#collectors.afterBoot();
+    this.#observers.afterBoot();
 
     const driver = this.#runtime.begin();
     // A simulated run gets a fixed id and date. The id and the date of its folder differ each time, and two runs of one
@@ -329,16 +326,12 @@ export class Execution {
     const workloads = workloadsOfRun(this.input.workload, workloadOptionsOf(this.input, groups), this.#workload);
     const withheld = new WithheldCalls(this.input, runtime);
     if (withheld.isOn) recorder.subscribe((event) => withheld.see(event));
-    const burstLoad = new BurstLoad(
-      withheld.appliedTo(this.#workload.load),
-      bursts,
-      workloads,
-      nodes.length,
-      createRandom(plan.seed, "bursts"),
-    );
-    const changedLoad = new ChangedLoad(burstLoad, changes, (request) => mayWrite(request, this.input.workload));
-    const workload = withReadsBeforeWrites(this.input, withLoad(this.#workload, changedLoad), workloads, recorder);
+    const loadContext = { workloads, withheld, bursts, changes };
+    const workload = withLoad(this.#workload, this.#observers.wrapLoad(this.#workload.load, loadContext));
+    this.#observers.subscribeTo(recorder);
+
     const { run, hooks, writtenOnce, checks } = betweenTrials(this.input, workload, {
+      checks: this.#observers.checks,
       workloads,
       leaders: this.#watch,
       cluster: this.cluster,
@@ -373,7 +366,7 @@ export class Execution {
     const waitForFirstWrite = async (): Promise<boolean> =>
       (withheld.isOn && (await withheld.untilSystemAnswers(recording.stop.signal))) ||
       untilFirstWrite(this.input, recorder, recording, runtime);
-    this.#collectors.beforeLoad();
+    this.#observers.beforeLoad(loadContext);
 
     const { electionTimeoutMs } = system.timing;
     const cancelLimit = hasBursts(plan.nemesis)
@@ -387,14 +380,12 @@ export class Execution {
       : null;
 
     const signatures = signaturesOf(this.input.workload);
-    const effects = workloads.find((running) => running.workload.awaitsEffects === true);
     const end = await performPhases({
       plan,
       system: { ...system, onlyLeaderServes },
       nodes: answering,
       servers: nodes,
-      awaitsTicks: this.input.workload.awaitsTicks,
-      questionsOnWork: effects && questionsOnWork(system.functions, effects),
+      observers: this.#observers,
       groups: this.#watch.groups,
       statusOf: this.#watch.statusOf,
       recorder,
@@ -422,7 +413,7 @@ export class Execution {
 
     if (end === null) return;
     if (!end.caughtUp) recording.note("a replica did not catch up with its group");
-    await this.#collectors.afterFinalReads({ groups: end.groups, heal: this.#heal, history: recorder.history });
+    await this.#observers.afterFinalReads({ groups: end.groups, heal: this.#heal, history: recorder.history });
   }
 
   /** Whether the violation that has ended the run could turn out to be a known bug or a documented weakness. */

@@ -4,16 +4,15 @@
 //   heal         The nemesis ends whatever is still broken. The load goes on.
 //   quiet        The load goes on until the system has settled (settling.ts), or the recovery bound has passed.
 //                While the writes of some key keep failing, it goes on until that is decided (stall-watch.ts).
-//   final-read   Every key is read through every server. Then late effects and lagging replicas get their time.
+//   final-read   Every key is read through every server. Then the observers and lagging replicas get their time.
 import { defaultLoadAfterReturnMs } from "../../cluster/index.js";
 import type { ClientRequest, GroupLayout, GroupStatus, NodeName, Runtime, System } from "../../cluster/index.js";
 import { transactionFunction, type JsonValue, type Recorder, type RunnerDetails } from "../../history/index.js";
 import type { HealReport, Executor } from "../../nemesis/index.js";
 import { finalReads, readsOfLoad, type WorkloadRun } from "../../workloads/index.js";
-import { boundOf, type Plan } from "../prepare/plan.js";
+import type { Plan } from "../prepare/plan.js";
 import { awaitProgress, condition } from "./await-progress.js";
-import { awaitLateEffects, hasWaitedInVain } from "./late-effects.js";
-import { awaitLateTicks } from "./late-ticks.js";
+import type { Observers } from "./observers.js";
 import type { Recording } from "./recording.js";
 import type { RunLoop } from "./run-loop.js";
 import { Settling } from "./settling.js";
@@ -46,10 +45,7 @@ export interface PhasesOptions {
   readonly recording: Recording;
   readonly loop: RunLoop;
   readonly run: WorkloadRun;
-  /** The requests that ask an application whether it has work left. */
-  readonly questionsOnWork?: readonly ClientRequest[] | undefined;
-  /** Set if the run ends with a wait for the ticks of a schedule. */
-  readonly awaitsTicks?: true | undefined;
+  readonly observers?: Pick<Observers, "hasWaitedInVain" | "prolongFinalReads">;
   /** What counts as an effect of a function of the workload. */
   readonly effectOf?: (name: string) => Effect | undefined;
   /** Runs additional clients until the signal aborts. */
@@ -141,7 +137,7 @@ export async function performPhases(options: PhasesOptions): Promise<PhasesResul
  * Makes the final reads. Returns the nodes with damaged files that left a read unanswered, which counts as a refusal.
  */
 async function readFinally(options: PhasesOptions, refused: Quiet["refused"], corrupt: Quiet["corrupt"]) {
-  const { recorder, recording, loop, run, plan, interrupted } = options;
+  const { recorder, recording, loop, run, plan, interrupted, observers } = options;
   const damagedNodeByProcess = new Map<number, NodeName | undefined>();
   const silent = new Set<NodeName>();
 
@@ -157,7 +153,7 @@ async function readFinally(options: PhasesOptions, refused: Quiet["refused"], co
     else silent.add(node);
   });
 
-  const hasStalled = hasWaitedInVain(recorder.history);
+  const hasStalled = observers?.hasWaitedInVain(recorder.history) === true;
   const boundMs = hasStalled ? Math.min(readsAfterStallMs, plan.recovery_bound_ms) : plan.recovery_bound_ms;
   const reads = run.finalReads(boundMs, notServing(options, refused));
   const cancelReconnect = reconnectIfReadsFail(options);
@@ -172,26 +168,9 @@ async function readFinally(options: PhasesOptions, refused: Quiet["refused"], co
   const readAgain = () => loop.drive(run.finalReads(plan.recovery_bound_ms, without()), interrupted);
   await untilConverged(options, readAgain);
 
-  if (hasStalled) return silent;
-
-  const { history } = recorder;
-  const awaitLateWork = options.awaitsTicks === true ? awaitLateTicks : awaitLateEffects;
-  await awaitLateWork({
-    history,
-    recording,
-    bound: boundOf(plan),
-    leaseMs: options.system.timing.leaseMs,
-    isLast: true,
-    delay: (ms) => options.runtime.delay(ms, interrupted),
-    async look() {
-      await loop.drive(
-        finalReads(options.questionsOnWork ?? [], options.servers ?? options.nodes, boundMs, without()),
-        interrupted,
-      );
-      if (history.hasFunction("effects") || options.awaitsTicks === true) await readAgain();
-    },
-    interrupted,
-  });
+  const ask = (requests: readonly ClientRequest[]) =>
+    loop.drive(finalReads(requests, options.servers ?? options.nodes, boundMs, without()), interrupted);
+  await observers?.prolongFinalReads({ history: recorder.history, interrupted, ask, readAgain });
   return silent;
 }
 

@@ -15,42 +15,42 @@
 // alone only once the restarted node has refused to read it although it serves other requests.
 import { canonical, isRefusedCas } from "../../checker/index.js";
 import type { Serving } from "../../cluster/index.js";
-import type { CompleteEvent, HistoryEvent, InvokeEvent, Recorder } from "../../history/index.js";
+import type { CompleteEvent, HistoryEvent, InvokeEvent } from "../../history/index.js";
 import { damageKinds } from "../../nemesis/index.js";
 import { getOf, type Generator, type GeneratorContext, type GeneratorStep } from "../../workloads/index.js";
-import type { GeneratorUpdate, PlannedOperation, WorkloadRun } from "../../workloads/index.js";
+import type { GeneratorUpdate, PlannedOperation } from "../../workloads/index.js";
 import { servingIn } from "../prepare/prepare.js";
 import type { RunningWorkload } from "../prepare/sharing.js";
-import type { PreparedTest } from "../prepare/test.js";
-import { listOption, withLoad } from "./listed-load.js";
+import type { Observer, RunContext } from "./observer.js";
+import { listOption } from "./listed-load.js";
 
 /** With other functions, Minos does not know whether a read of a written key must succeed. A key may be deleted. */
 const registerFunctions = ["get", "put", "cas"];
 
-/** Returns the run with a load that reads before it writes, or unchanged if the test cannot have such a load. */
-export function withReadsBeforeWrites(
-  test: PreparedTest,
-  run: WorkloadRun,
-  workloads: readonly RunningWorkload[],
-  recorder: Pick<Recorder, "subscribe">,
-): WorkloadRun {
+const isOfRegisters = ({ workload: { functions, asksRule } }: RunningWorkload): boolean =>
+  asksRule !== true && functions.includes("get") && functions.every((name) => registerFunctions.includes(name));
+
+/** Makes the load read before it writes, if the test can have such a load. */
+export function readBeforeWrites({ test, recording }: RunContext): Observer | null {
   const { system, on, workload, plan } = test;
   // Further reads would alter a simulation, a run whose system wraps the driver, and a load that follows a script.
   const followsScript = workload.requirements !== undefined || listOption in plan.workload.options;
-  if (on.isVirtual === true || system.wrapDriver !== undefined || followsScript) return run;
+  if (on.isVirtual === true || system.wrapDriver !== undefined || followsScript) return null;
+  if (system.guaranteesRecovery === false) return null;
 
-  const ofRegisters = workloads.filter(
-    ({ workload: { functions, asksRule } }) =>
-      asksRule !== true && functions.includes("get") && functions.every((name) => registerFunctions.includes(name)),
-  );
-  if (ofRegisters.length === 0 || system.guaranteesRecovery === false) return run;
+  return {
+    wrapLoad(inner, { workloads }) {
+      const ofRegisters = workloads.filter(isOfRegisters);
+      if (ofRegisters.length === 0) return inner;
 
-  const load = new ReadBeforeWrite(run.load, servingIn(test));
-  recorder.subscribe((event) => {
-    // The keys of other workloads never count as written, so their operations pass unchanged.
-    if (event.type !== "invoke" || ofRegisters.some((part) => part.ownsKey(event.key))) load.see(event);
-  });
-  return withLoad(run, load);
+      const load = new ReadBeforeWrite(inner, servingIn(test));
+      recording.subscribe((event) => {
+        // The keys of other workloads never count as written, so their operations pass unchanged.
+        if (event.type !== "invoke" || ofRegisters.some((part) => part.ownsKey(event.key))) load.see(event);
+      });
+      return load;
+    },
+  };
 }
 
 /** Stands for all servers, where a restarted node has no clients of its own, or need not answer them. */

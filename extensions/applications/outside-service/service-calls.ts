@@ -2,9 +2,9 @@
 // (history/effects.ts). Calls during the boot are left out, because no id has been submitted by then.
 import { effectsSettingsOf } from "../effects/workload.js";
 import { ownOptionsOf, partsOf } from "../../../workloads/index.js";
-import type { Collector, CollectorContext } from "../../../run/execute/collectors/collector.js";
+import type { Observer, RunContext } from "../../../run/execute/observer.js";
 
-export function collectServiceCalls({ test, cluster, recording }: CollectorContext): Collector | null {
+export function collectServiceCalls({ test, cluster, recording }: RunContext): Observer | null {
   const { workload, plan, system } = test;
   const desk = cluster.outsideService?.desk;
   const calling = partsOf(workload).find(({ awaitsEffects, awaitsTicks }) => awaitsEffects ?? awaitsTicks);

@@ -3,11 +3,11 @@
 import { createWriteStream, type WriteStream } from "node:fs";
 import { join } from "node:path";
 import { redacted, requestsFileName, type TracedRequest } from "../../../history/index.js";
-import type { Collector, CollectorContext } from "../../../run/execute/collectors/collector.js";
+import type { Observer, RunContext } from "../../../run/execute/observer.js";
 
 const maxStoredRequests = 200_000;
 
-export function collectRequests({ cluster, recording, directory }: CollectorContext): Collector | null {
+export function collectRequests({ cluster, recording, directory }: RunContext): Observer | null {
   const trace = cluster.serviceConnections?.trace;
   if (trace === undefined || directory === undefined) return null;
 

@@ -7,7 +7,7 @@
 // which it fails. These answers only date a violation, and never add or remove one.
 import type { ClientRule } from "../../../cluster/index.js";
 import { runnerEvents, type History, type RuleJudgement, type TimeNs } from "../../../history/index.js";
-import type { Collector, CollectorContext } from "../../../run/execute/collectors/collector.js";
+import type { Observer, RunContext } from "../../../run/execute/observer.js";
 
 type Operations = Parameters<ClientRule["judge"]>[0];
 type Violations = RuleJudgement["violations"];
@@ -17,7 +17,7 @@ type Judge = (operations: Operations) => Promise<Violations | null>;
 /** Each class costs several judgements, so only this many are dated. */
 const maxDatedClasses = 3;
 
-export function collectRuleJudgement({ test, cluster, recording, runtime }: CollectorContext): Collector | null {
+export function collectRuleJudgement({ test, cluster, recording, runtime }: RunContext): Observer | null {
   if (test.workload.asksRule !== true) return null;
   const limitMs = test.plan.checker.time_ms;
 

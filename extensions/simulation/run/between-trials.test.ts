@@ -1,11 +1,12 @@
 // What the checks between trials have found, or have had to leave out, reaches the verdict of a whole run.
-import { expect, onTestFinished, test, vi } from "vitest";
+import { expect, onTestFinished, test } from "vitest";
 import { runnerEvents } from "../../../history/index.js";
 import { planFileOf, prepareRun } from "../../../plan/index.js";
 import { simulateAndJudge } from "./simulate-and-judge.js";
-import { catchUpCheck } from "../../../run/execute/between-trials/catch-up.js";
 import { trialsOfList } from "../../../nemesis/index.js";
 import type { OptionValues } from "../../../run/index.js";
+import { addExtensions } from "../../../common/index.js";
+import type { Extension } from "../../../library/extension.js";
 
 /** Kills all nodes from 1 s to 1.5 s, and pauses one of them at this time. */
 async function runWithPauseAt(atMs: number) {
@@ -24,7 +25,9 @@ test("checks that a fixed time cuts short are listed as not tested, and the run 
   const { verdict, skipped } = await runWithPauseAt(1_510);
 
   expect(verdict.valid).toBe(true);
-  expect(skipped?.message).toContain(`After 1 of 2 trials, Minos did not ${catchUpCheck.task}, because the fixed time`);
+  expect(skipped?.message).toContain(
+    `After 1 of 2 trials, Minos did not wait for all replicas to catch up, because the fixed time`,
+  );
   expect(skipped?.message).toContain("did not wait until the system had served");
   expect(skipped?.advice).toContain("leave more time between the faults");
 });
@@ -37,8 +40,10 @@ test("no check is left out if the fixed times leave enough room", async () => {
 
 test("a violation that a check returns is in the verdict with its trial, and no further fault begins", async () => {
   const violation = { class: "unavailable", message: "n1 has run out of files." } as const;
-  const stub = vi.spyOn(catchUpCheck, "create").mockReturnValue({ afterTrial: async () => ({ violation }) });
-  onTestFinished(() => stub.mockRestore());
+  const check = { name: "open-files", task: "count the open files", afterTrial: async () => ({ violation }) };
+  const install = (extension: Extension): void => addExtensions([extension]);
+  install({ name: "open-files", observe: () => ({ betweenTrials: () => check }) });
+  onTestFinished(() => install({ name: "open-files", observe: () => null }));
 
   const { run, verdict } = await runWithPauseAt(6_000);
 

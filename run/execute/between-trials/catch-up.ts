@@ -18,46 +18,53 @@ import type { GroupLayout, NodeName, NodeStatus } from "../../../cluster/index.j
 import type { RunnerDetails } from "../../../history/index.js";
 import { boundOf } from "../../prepare/plan.js";
 import { awaitProgress, type Debt, type Progress } from "../await-progress.js";
-import type { TrialCheck } from "./check.js";
+import type { Check, CheckContext } from "./check.js";
 
 const statusTimeoutMs = 2_000;
 
-export const catchUpCheck: TrialCheck = {
-  name: "catch-up",
-  task: "wait for all replicas to catch up",
-  create({ plan, cluster, runtime, recording, watch, aftermath, bootMs, onViolation }) {
-    if (watch.groups().every(({ members }) => members.length === 1)) return null;
+export function catchUpCheck({
+  plan,
+  cluster,
+  runtime,
+  recording,
+  watch,
+  aftermath,
+  bootMs,
+  onViolation,
+}: CheckContext): Check | null {
+  if (watch.groups().every(({ members }) => members.length === 1)) return null;
 
-    const catchUps = new CatchUps({
-      askStatus: (node) => cluster.status(node, AbortSignal.timeout(statusTimeoutMs)).catch(() => null),
-      // A node may say that it is ready while it still loads its data, so it gets as long as a slow start does.
-      boundMs: Math.max(plan.recovery_bound_ms, bootsPerRestart * bootMs),
-    });
+  const catchUps = new CatchUps({
+    askStatus: (node) => cluster.status(node, AbortSignal.timeout(statusTimeoutMs)).catch(() => null),
+    // A node may say that it is ready while it still loads its data, so it gets as long as a slow start does.
+    boundMs: Math.max(plan.recovery_bound_ms, bootsPerRestart * bootMs),
+  });
 
-    // Asking the nodes is in vain if their statuses have no positions. The verdict has an entry of its own for that.
-    const hasPosition = (node: NodeName, group: number) => watch.statusOf(node, group)?.decidedIndex !== undefined;
-    const canLag = ({ group, members }: GroupLayout): boolean =>
-      members.length > 1 && members.some((node) => hasPosition(node, group));
+  // Asking the nodes is in vain if their statuses have no positions. The verdict has an entry of its own for that.
+  const hasPosition = (node: NodeName, group: number) => watch.statusOf(node, group)?.decidedIndex !== undefined;
+  const canLag = ({ group, members }: GroupLayout): boolean =>
+    members.length > 1 && members.some((node) => hasPosition(node, group));
 
-    function report(lagging: readonly LaggingReplica[]): void {
-      const { bound_ms: _boundMs, ...assumption } = boundOf(plan);
-      for (const replica of lagging)
-        recording.record({ type: "runner", what: "lagging-replica", detail: { ...replica, ...assumption } });
+  function report(lagging: readonly LaggingReplica[]): void {
+    const { bound_ms: _boundMs, ...assumption } = boundOf(plan);
+    for (const replica of lagging)
+      recording.record({ type: "runner", what: "lagging-replica", detail: { ...replica, ...assumption } });
 
-      const violations = lagging.map((detail) => violationOfLaggingReplica(detail, recording.nowNs(), watch.groups()));
-      const violation = violations.find((candidate) => candidate !== null);
-      if (violation !== undefined) onViolation(violation);
-    }
+    const violations = lagging.map((detail) => violationOfLaggingReplica(detail, recording.nowNs(), watch.groups()));
+    const violation = violations.find((candidate) => candidate !== null);
+    if (violation !== undefined) onViolation(violation);
+  }
 
-    return {
-      async afterTrial({ signal }) {
-        const groups = aftermath.groupsThatMustCatchUp().filter(canLag);
-        await awaitProgress(catchUps.progressOf(groups, report), runtime, signal);
-        return undefined;
-      },
-    };
-  },
-};
+  return {
+    name: "catch-up",
+    task: "wait for all replicas to catch up",
+    async afterTrial({ signal }) {
+      const groups = aftermath.groupsThatMustCatchUp().filter(canLag);
+      await awaitProgress(catchUps.progressOf(groups, report), runtime, signal);
+      return undefined;
+    },
+  };
+}
 
 type LaggingReplica = RunnerDetails["lagging-replica"];
 

@@ -1,4 +1,4 @@
-// What a check between trials is. `index.ts` lists them all, and every trial of every run gets them.
+// What a check between trials is. An observer creates it (../observer.ts), and it then follows every trial.
 //
 // Most damage heals: the next write replaces a lost one, a snapshot repairs a wrong replica, and a stuck follower
 // catches up once the load has ended. So a run that looked only at its end would call many broken systems valid, and
@@ -7,9 +7,9 @@
 //
 //   beforeIdleSequence ─► faults ─► afterSequence ─► the system serves ─► whenServed ─► … ─► afterTrial
 //   ─► the gap between the trials ─► beforeLaterTrial
-import type { Checker, Violation, WriteStallsOptions, WrittenSubject } from "../../../checker/index.js";
+import type { Violation, WriteStallsOptions, WrittenSubject } from "../../../checker/index.js";
 import type { Cluster, NodeName, Runtime, Serving } from "../../../cluster/index.js";
-import type { History, HistoryEvent, TimeNs } from "../../../history/index.js";
+import type { History, TimeNs } from "../../../history/index.js";
 import type { Paused, Sequence, TimeForChecks } from "../../../nemesis/index.js";
 import type { PreparedTest } from "../../prepare/test.js";
 import type { Recording } from "../recording.js";
@@ -19,18 +19,18 @@ import type { ResumedSweep } from "./swept-load.js";
 import type { WrittenOnce } from "./written-once.js";
 import type { Questions } from "./questions.js";
 import type { RunningWorkload } from "../../prepare/sharing.js";
+import type { Observer } from "../observer.js";
 
-/** One row of the list of checks. */
-export interface TrialCheck {
+/** The hook `betweenTrials` of an observer. */
+export type CreateCheck = NonNullable<Observer["betweenTrials"]>;
+
+/** A check has `see` and `checker` as an observer does, so that they cost nothing in a run without that check. */
+export interface Check extends Pick<Observer, "see" | "checker"> {
   /** The name of the checker under which the verdict reports the check's violations. */
   readonly name: string;
   /** What the check does. If it is left out, this completes "Minos did not …" in the list of what was not tested. */
   readonly task: string;
-  /** Called once, before the load begins. Returns null if the check does not apply to this system or workload. */
-  create(context: CheckContext): CheckHooks | null;
-}
 
-export interface CheckHooks {
   /**
    * All faults of a trial are over, the system has served, and the load runs. Resolves to undefined if all is well. The
    * hook must return soon once `time.signal` aborts, and then counts as skipped unless it returns a violation.
@@ -54,12 +54,8 @@ export interface CheckHooks {
   afterSequence?(signal: AbortSignal): Promise<void>;
   /** The system has served after a sequence. The next one waits for this hook. */
   whenServed?(signal: AbortSignal): Promise<void>;
-  /** Gets each event of the history. */
-  see?(event: HistoryEvent): void;
   /** Whether the reads that follow a restart must wait. In some systems a read is a write, and changes the replicas. */
   readonly holdsSweep?: boolean;
-  /** Adds figures or further violations to the verdict. It is read when the run is over. */
-  readonly checker?: Checker | undefined;
 }
 
 /** What has missed the recovery bound. No further fault begins, and the end of the run judges it. */
@@ -101,8 +97,8 @@ export interface CheckContext extends Pick<PreparedTest, "plan" | "system"> {
   /** The growing history, and the workloads that fill it. */
   readonly history: History;
   readonly workloads: readonly RunningWorkload[];
-  /** Makes requests beside the load. Only a run whose system works in the background has it (progress.ts). */
-  readonly questions?: Pick<Questions, "ask" | "untilIdle"> | undefined;
+  /** Lets the check make requests beside the load. Call it while the check is created. Absent without sweeps. */
+  readonly openQuestions?: (() => Pick<Questions, "ask" | "untilIdle">) | undefined;
   /** Makes a load that rests between its bursts send some operations. */
   readonly requestBurst: () => void;
   /** Lets that part of the load rest, until the returned function is called. */

@@ -7,7 +7,7 @@ import type { FaultStage, OtherRecord } from "../../../history/index.js";
 import { nodeEvent } from "../../../history/testing/node-events.js";
 import type { Sequence } from "../../../nemesis/index.js";
 import type { Written } from "./written-once-checker.js";
-import type { CheckContext, CheckHooks, TrialCheck } from "./check.js";
+import type { Check, CheckContext, CreateCheck } from "./check.js";
 import { catchUpCheck } from "./catch-up.js";
 import { digestCheck } from "./digests.js";
 import { rereadCheck } from "./rereads.js";
@@ -111,11 +111,13 @@ function begin(members: readonly NodeName[] = nodes, groupCount = 1, rows = [cat
 const allStages: readonly FaultStage[] = ["requested", "confirmed-on", "heal-requested", "confirmed-off"];
 
 describe("any check", () => {
-  const checkWith = (afterTrial: NonNullable<CheckHooks["afterTrial"]>): TrialCheck => ({
-    name: "leaks",
-    task: "count the open files",
-    create: () => ({ afterTrial }),
-  });
+  const checkWith =
+    (afterTrial: NonNullable<Check["afterTrial"]>): CreateCheck =>
+    () => ({
+      name: "leaks",
+      task: "count the open files",
+      afterTrial,
+    });
   const unreachable = checkWith(() => expect.unreachable("this check must be left out"));
 
   test("ends the run and the later checks by returning a violation, which a checker then reports", async () => {
@@ -286,7 +288,7 @@ describe("the comparison of replicas", () => {
     world.digestOf = () => ({ data: right.data });
     await world.checks.afterTrial(1, ampleTime);
     expect([world.records, world.checks.checkers]).toEqual([[], []]);
-    expect(world.checks.skipped).toMatchObject([{ task: digestCheck.task }]);
+    expect(world.checks.skipped).toMatchObject([{ task: "compare the replicas" }]);
   });
 
   test("slow digests are compared only now and then, but always after a restart of all nodes", async () => {
@@ -343,7 +345,7 @@ describe("the comparison of replicas", () => {
   test("a comparison that has seen no difference gives way to the next trial, and counts as skipped", async () => {
     const { violations, checks, pauses } = await comparedInHaste({ ...wrong, position: 4 });
     expect([violations, pauses]).toEqual([[], 0]);
-    expect(checks.skipped.slice(0, 1)).toEqual([{ trial: 1, task: digestCheck.task, ...nextFaultWasDue }]);
+    expect(checks.skipped.slice(0, 1)).toEqual([{ trial: 1, task: "compare the replicas", ...nextFaultWasDue }]);
   });
 
   const killOf = (names: readonly string[]): Sequence => ({

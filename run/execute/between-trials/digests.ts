@@ -28,15 +28,13 @@ import {
   type ComparisonOptions,
   type Replica,
 } from "../replica-comparison.js";
-import { signalOfWait, type CheckContext, type CheckHooks, type CheckOutcome, type TrialCheck } from "./check.js";
+import { signalOfWait, type CheckContext, type Check, type CheckOutcome } from "./check.js";
 import { recordStuckReplicas } from "./stuck-replicas.js";
 
-export const digestCheck: TrialCheck = {
-  name: digestCheckerName,
-  task: "compare the replicas",
+export function digestCheck(context: CheckContext): Check | null {
   // A simulation compares the states of its replicas all the time, as one of its invariants.
-  create: (context) => (mustConverge(context) && !context.isVirtual ? new DigestComparisons(context) : null),
-};
+  return mustConverge(context) && !context.isVirtual ? new DigestComparisons(context) : null;
+}
 
 /** Routine comparisons take at most this share of a run's time. */
 const maxShareOfTime = 0.1;
@@ -52,7 +50,9 @@ const noPositions = "the system gives no digest with a position";
 
 const textOf = (replica: Replica): string => canonical([replica.node, setIdOf(replica), replica.data]);
 
-class DigestComparisons implements CheckHooks {
+class DigestComparisons implements Check {
+  readonly name = digestCheckerName;
+  readonly task = "compare the replicas";
   /** Set once further comparisons would show nothing. */
   #whyUseless: string | null = null;
   /** How often a whole group had restarted at the last comparison. After a further restart, one is due at once. */

@@ -10,41 +10,39 @@
 // answer at first and give up a moment later, so one that keeps failing is waited for again when the next trial is due.
 import type { NodeName } from "../../../cluster/index.js";
 import { lackedProcess, type HistoryEvent, type InvokeEvent, type TimeNs } from "../../../history/index.js";
-import { signalOfWait, type CheckContext, type CheckOutcome, type TrialCheck } from "./check.js";
+import { signalOfWait, type CheckContext, type CheckOutcome, type Check } from "./check.js";
 import type { ResumedSweep } from "./swept-load.js";
 
-export const eachServesCheck: TrialCheck = {
-  name: "each-serves",
-  task: "wait until each node had served",
-  create(context) {
-    const { serving, recording, resumeSweep } = context;
-    // Where one answer is all that can be required, the wait after the sequence has already seen it.
-    if (resumeSweep === undefined || serving.onlyLeaderServes || serving.answering.length < 2) return null;
+export function eachServesCheck(context: CheckContext): Check | null {
+  const { serving, recording, resumeSweep } = context;
+  // Where one answer is all that can be required, the wait after the sequence has already seen it.
+  if (resumeSweep === undefined || serving.onlyLeaderServes || serving.answering.length < 2) return null;
 
-    const answers = new Answers();
-    function wait(signal: AbortSignal, sweep: ResumedSweep): Promise<CheckOutcome | undefined> {
-      return untilEachServes(context, answers, sweep, signal).finally(sweep.end);
-    }
+  const answers = new Answers();
+  function wait(signal: AbortSignal, sweep: ResumedSweep): Promise<CheckOutcome | undefined> {
+    return untilEachServes(context, answers, sweep, signal).finally(sweep.end);
+  }
 
-    let hasEachServed = false;
-    return {
-      see: (event) => answers.see(event),
-      async afterSequence() {
-        hasEachServed = false;
-        answers.countFrom(recording.nowNs());
-      },
-      async afterTrial(time) {
-        const outcome = await wait(signalOfWait(time, context), resumeSweep());
-        hasEachServed = outcome === "done";
-        return outcome;
-      },
-      async beforeLaterTrial(signal) {
-        const outcome = hasEachServed ? await wait(signal, resumeSweep()) : undefined;
-        return typeof outcome === "object" && "notServing" in outcome ? outcome : undefined;
-      },
-    };
-  },
-};
+  let hasEachServed = false;
+  return {
+    name: "each-serves",
+    task: "wait until each node had served",
+    see: (event) => answers.see(event),
+    async afterSequence() {
+      hasEachServed = false;
+      answers.countFrom(recording.nowNs());
+    },
+    async afterTrial(time) {
+      const outcome = await wait(signalOfWait(time, context), resumeSweep());
+      hasEachServed = outcome === "done";
+      return outcome;
+    },
+    async beforeLaterTrial(signal) {
+      const outcome = hasEachServed ? await wait(signal, resumeSweep()) : undefined;
+      return typeof outcome === "object" && "notServing" in outcome ? outcome : undefined;
+    },
+  };
+}
 
 const pollMs = 10;
 /** A resting load sends a burst this often while a server has not answered. */

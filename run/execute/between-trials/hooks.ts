@@ -9,7 +9,7 @@ import { waitsForWrite } from "../first-write.js";
 import { listOption, withLoad } from "../listed-load.js";
 import type { LoadChanges } from "../load/load-changes.js";
 import { StoppedLoad } from "../load/stopped-load.js";
-import type { Outage } from "./check.js";
+import type { CreateCheck, Outage } from "./check.js";
 import { needNotRecover, nextFaultWasDue, TrialChecks, type Obstacle } from "./index.js";
 import { servingIn } from "../../prepare/prepare.js";
 import type { RunningWorkload } from "../../prepare/sharing.js";
@@ -21,12 +21,12 @@ import { SweptLoad, type SweptWorkload } from "./swept-load.js";
 import type { Bursts } from "../load/bursts.js";
 import type { WithheldCalls } from "../load/withheld-calls.js";
 import { notServing } from "../phases.js";
-import { worksInBackground } from "./progress.js";
 import { aroundDiskError } from "./disk-errors.js";
 import { Questions } from "./questions.js";
 
-interface RunContext extends Omit<WrittenOnceOptions, "writesRest"> {
+interface TrialsContext extends Omit<WrittenOnceOptions, "writesRest"> {
   readonly changes: Pick<LoadChanges, "pause" | "paused">;
+  readonly checks: readonly CreateCheck[];
   readonly bursts: Bursts;
   readonly withheld: Pick<WithheldCalls, "untilFirstWrite">;
   readonly isCongested?: Runtime["isCongested"] | undefined;
@@ -87,7 +87,7 @@ const taskOfSweep = "wait until the system had served all keys and a write";
 const tooFewRequests: Obstacle = { because: "the load made too few requests" };
 
 /** Sets up the sweeps and the checks, and starts the clients of the keys that are written only once. */
-export function betweenTrials(test: PreparedTest, run: WorkloadRun, context: RunContext): BetweenTrials {
+export function betweenTrials(test: PreparedTest, run: WorkloadRun, context: TrialsContext): BetweenTrials {
   const { plan, system, on } = test;
   const { leaders, runtime, recorder, recording, changes, bursts, driver } = context;
   const hasTrials = trialsIn(plan.nemesis).length > 0;
@@ -101,26 +101,30 @@ export function betweenTrials(test: PreparedTest, run: WorkloadRun, context: Run
   if (writtenOnce !== undefined) recorder.subscribe((event) => writtenOnce.see(event));
   if (!hasTrials) return { run, writtenOnce, hooks: { untilServed: async () => true } };
 
-  const questions =
-    noSweeps === null && context.workloads.some(worksInBackground) ? questionsOf(test, context) : undefined;
+  // Questions cost some time for each operation, so they are mixed into the load only if a check asks for them.
+  let questions = null as Questions | null;
+  const openQuestions = (): Questions => (questions ??= questionsOf(test, context));
   const load = noSweeps === null ? sweptLoadOf(test, run, () => checks.holdsSweep, context) : null;
   const signatures = signaturesOf(test.workload);
-  const checks: TrialChecks = new TrialChecks({
-    ...context,
-    serving: servingIn(test),
-    resumeSweep: load === null ? undefined : () => load.resumeSweep(),
-    onOutage: (outage) => recordOutage(test, context, outage),
-    writes: { reads: run.setup?.declared?.reads, effectOf: (name) => signatures.get(name)?.effect },
-    history: recorder.history,
-    questions,
-    requestBurst: () => bursts.request("workload"),
-    plan,
-    system,
-    isVirtual: on.isVirtual === true,
-    watch: { groups: leaders.currentGroups, statusOf: leaders.statusOf },
-    writtenOnce,
-    pauseLoad: (of) => changes.pause(of).end,
-  });
+  const checks: TrialChecks = new TrialChecks(
+    {
+      ...context,
+      serving: servingIn(test),
+      resumeSweep: load === null ? undefined : () => load.resumeSweep(),
+      onOutage: (outage) => recordOutage(test, context, outage),
+      writes: { reads: run.setup?.declared?.reads, effectOf: (name) => signatures.get(name)?.effect },
+      history: recorder.history,
+      openQuestions: load === null ? undefined : openQuestions,
+      requestBurst: () => bursts.request("workload"),
+      plan,
+      system,
+      isVirtual: on.isVirtual === true,
+      watch: { groups: leaders.currentGroups, statusOf: leaders.statusOf },
+      writtenOnce,
+      pauseLoad: (of) => changes.pause(of).end,
+    },
+    context.checks,
+  );
   recorder.subscribe((event) => checks.see(event));
   const stoppedLoad = new StoppedLoad(() => changes.pause("all").end, recording);
   recorder.subscribe((event) => stoppedLoad.see(event));
@@ -197,7 +201,7 @@ export function betweenTrials(test: PreparedTest, run: WorkloadRun, context: Run
   return { run: load === null ? run : withLoad(run, questions?.mixedInto(load) ?? load), hooks, writtenOnce, checks };
 }
 
-function questionsOf(test: PreparedTest, { runtime, leaders, removedNodes }: RunContext): Questions {
+function questionsOf(test: PreparedTest, { runtime, leaders, removedNodes }: TrialsContext): Questions {
   const { servers, onlyLeaderServes } = servingIn(test);
   const cluster = { system: { onlyLeaderServes }, nodes: servers, groups: leaders.groups, statusOf: leaders.statusOf };
 
@@ -209,7 +213,7 @@ function questionsOf(test: PreparedTest, { runtime, leaders, removedNodes }: Run
 const maxYieldMs = 8_000;
 const yieldPollMs = 200;
 
-type YieldContext = Pick<RunContext, "runtime" | "isCongested"> & { readonly bursts: Pick<Bursts, "changeTo"> };
+type YieldContext = Pick<TrialsContext, "runtime" | "isCongested"> & { readonly bursts: Pick<Bursts, "changeTo"> };
 
 /**
  * Lets the cluster rest while the machine is congested. Several clusters may happen to restart their nodes at once. If
@@ -224,7 +228,7 @@ export async function untilMachineHasTime(context: YieldContext, signal: AbortSi
     await runtime.delay(yieldPollMs, signal);
 }
 
-function recordOutage({ plan }: PreparedTest, { recording }: RunContext, outage: Outage): void {
+function recordOutage({ plan }: PreparedTest, { recording }: TrialsContext, outage: Outage): void {
   const boundMs = plan.recovery_bound_ms;
   const nodes = "notServing" in outage ? outage.notServing : [];
   const subject = nodes.length > 0 ? nodes.join(", ") : "the system";
@@ -237,7 +241,12 @@ function recordOutage({ plan }: PreparedTest, { recording }: RunContext, outage:
   recording.record({ type: "runner", what: "not-settled", detail });
 }
 
-function sweptLoadOf(test: PreparedTest, run: WorkloadRun, isSweepHeld: () => boolean, context: RunContext): SweptLoad {
+function sweptLoadOf(
+  test: PreparedTest,
+  run: WorkloadRun,
+  isSweepHeld: () => boolean,
+  context: TrialsContext,
+): SweptLoad {
   const { plan, on } = test;
   const { workloads, leaders, runtime, recorder, recording, removedNodes, changes } = context;
 

@@ -1,29 +1,10 @@
-// The list of all checks between trials, and the class that calls their hooks. check.ts explains what a check is.
+// Calls the hooks of the checks between trials, for one check at a time. check.ts explains what a check is.
 import { resultOf, systemViolation, type Checker, type Violation } from "../../../checker/index.js";
 import type { HistoryEvent, TimeNs } from "../../../history/index.js";
 import type { Sequence, TimeForChecks } from "../../../nemesis/index.js";
 import type { CompletedCheck, SkippedCheck } from "../../run-record.js";
 import { Aftermath } from "./aftermath.js";
-import { catchUpCheck } from "./catch-up.js";
-import type { CheckContext, CheckHooks, Outage, TrialCheck } from "./check.js";
-import { digestCheck } from "./digests.js";
-import { eachServesCheck } from "./each-serves.js";
-import { progressCheck } from "./progress.js";
-import { rereadCheck } from "./rereads.js";
-import { stuckWritesCheck } from "./stuck-writes.js";
-
-/**
- * Each hook is called in this order, and for one check at a time. The wait for catch-ups needs the load, so it comes
- * before any check that lets the load rest. The wait for progress comes before further requests could help the system.
- */
-const allChecks: readonly TrialCheck[] = [
-  catchUpCheck,
-  progressCheck,
-  eachServesCheck,
-  stuckWritesCheck,
-  digestCheck,
-  rereadCheck,
-];
+import type { Check, CheckContext, CreateCheck, Outage } from "./check.js";
 
 /** Why a check was left out, and what would make room for it. */
 export type Obstacle = Pick<SkippedCheck, "because" | "advice">;
@@ -46,13 +27,13 @@ export class TrialChecks {
   /** Whether a check has found a server that does not serve, or a key that accepts no write. */
   hasOutage = false;
   readonly #context: CheckContext;
-  readonly #checks: readonly { readonly row: TrialCheck; readonly hooks: CheckHooks }[];
+  readonly #checks: readonly Check[];
   /** The first violation that each check has returned, by the check's name. */
   readonly #violations = new Map<string, Violation>();
   /** Whether a check has seen a violation since the checks of the latest trial began. */
   #hasSeenViolation = false;
 
-  constructor(context: Omit<CheckContext, "aftermath">, rows = allChecks) {
+  constructor(context: Omit<CheckContext, "aftermath">, rows: readonly CreateCheck[]) {
     this.#context = {
       ...context,
       aftermath: new Aftermath(context.watch.groups, context.system.services, context.isVirtual),
@@ -61,14 +42,11 @@ export class TrialChecks {
         context.onViolation(violation);
       },
     };
-    this.#checks = rows.flatMap((row) => {
-      const hooks = row.create(this.#context);
-      return hooks === null ? [] : [{ row, hooks }];
-    });
+    this.#checks = rows.flatMap((create) => create(this.#context) ?? []);
   }
 
   get holdsSweep(): boolean {
-    return this.#checks.some(({ hooks }) => hooks.holdsSweep === true);
+    return this.#checks.some((check) => check.holdsSweep === true);
   }
 
   /** The checkers that bring the findings of the checks into the verdict. */
@@ -77,45 +55,45 @@ export class TrialChecks {
       name,
       check: () => resultOf(name, [violation]),
     }));
-    return [...this.#checks.flatMap(({ hooks }) => hooks.checker ?? []), ...ofViolations];
+    return [...this.#checks.flatMap((check) => check.checker ?? []), ...ofViolations];
   }
 
   see(event: HistoryEvent): void {
     this.#context.aftermath.see(event);
-    for (const { hooks } of this.#checks) hooks.see?.(event);
+    for (const check of this.#checks) check.see?.(event);
   }
 
   async beforeFirstTrial(signal: AbortSignal): Promise<void> {
-    for (const { hooks } of this.#checks) this.hasStalled ||= (await hooks.beforeFirstTrial?.(signal)) === "stalled";
+    for (const check of this.#checks) this.hasStalled ||= (await check.beforeFirstTrial?.(signal)) === "stalled";
   }
 
   async beforeLaterTrial(signal: AbortSignal): Promise<void> {
     if (this.#obstacleToAll({ signal, stopped: signal }) !== null) return;
 
-    for (const { hooks } of this.#checks) {
-      const outage = await hooks.beforeLaterTrial?.(signal);
+    for (const check of this.#checks) {
+      const outage = await check.beforeLaterTrial?.(signal);
       if (outage !== undefined) return this.#noteOutage(outage);
     }
   }
 
   async beforeIdleSequence(sequence: Sequence, signal: AbortSignal): Promise<void> {
-    for (const { hooks } of this.#checks) await hooks.beforeIdleSequence?.(sequence, signal);
+    for (const check of this.#checks) await check.beforeIdleSequence?.(sequence, signal);
   }
 
   /** No system owes its work while a fault may still be on. The checks after the trial then say that they were left out. */
   async whileLoadIsStopped(stoppedNs: TimeNs, signal: AbortSignal): Promise<void> {
     if (this.#obstacleToAll({ signal, stopped: signal }) !== null) return;
 
-    for (const { hooks } of this.#checks)
-      this.hasStalled ||= (await hooks.whileLoadIsStopped?.(stoppedNs, signal)) === "stalled";
+    for (const check of this.#checks)
+      this.hasStalled ||= (await check.whileLoadIsStopped?.(stoppedNs, signal)) === "stalled";
   }
 
   async afterSequence(signal: AbortSignal): Promise<void> {
-    for (const { hooks } of this.#checks) await hooks.afterSequence?.(signal);
+    for (const check of this.#checks) await check.afterSequence?.(signal);
   }
 
   async whenServed(signal: AbortSignal): Promise<void> {
-    for (const { hooks } of this.#checks) await hooks.whenServed?.(signal);
+    for (const check of this.#checks) await check.whenServed?.(signal);
   }
 
   /**
@@ -125,18 +103,18 @@ export class TrialChecks {
   async afterTrial(trial: number, time: TimeForChecks): Promise<void> {
     this.#hasSeenViolation = false;
 
-    for (const { row, hooks } of this.#checks) {
-      if (hooks.afterTrial === undefined || this.hasStalled) continue;
+    for (const check of this.#checks) {
+      if (check.afterTrial === undefined || this.hasStalled) continue;
 
       const hadOutage = this.hasOutage;
-      const obstacle = this.#obstacleToAll(time) ?? (await this.#check(row, hooks, time));
+      const obstacle = this.#obstacleToAll(time) ?? (await this.#check(check, time));
       const endsChecks = this.#hasSeenViolation || this.hasStalled;
       const hasObjected = endsChecks || this.hasOutage !== hadOutage;
       if (hasObjected || (obstacle === null && !time.stopped.aborted))
-        this.completed.push({ trial, name: row.name, hasObjected });
+        this.completed.push({ trial, name: check.name, hasObjected });
 
       if (endsChecks || time.stopped.aborted) return;
-      if (obstacle !== null) this.skipped.push({ trial, task: row.task, ...obstacle });
+      if (obstacle !== null) this.skipped.push({ trial, task: check.task, ...obstacle });
     }
   }
 
@@ -148,9 +126,10 @@ export class TrialChecks {
   }
 
   /** Makes one check. Returns what has kept it from looking, or null. */
-  async #check({ name }: TrialCheck, hooks: CheckHooks, time: TimeForChecks): Promise<Obstacle | null> {
+  async #check(check: Check, time: TimeForChecks): Promise<Obstacle | null> {
+    const { name } = check;
     const { recording, onViolation } = this.#context;
-    const outcome = await hooks.afterTrial?.(time);
+    const outcome = await check.afterTrial?.(time);
     if (outcome === undefined) return time.signal.aborted ? nextFaultWasDue : null;
     this.hasStalled ||= outcome === "stalled";
     if (typeof outcome === "string") return null;

@@ -35,7 +35,7 @@ async function waitFor(arrivalsMs: readonly number[]) {
     const detail = { caller: "n1", method: "POST", path: "/", ids, result: "carried-out" } as const;
     recorder.record({ type: "runner", what: "service-call", detail });
   }
-  const hooks = progressCheck.create({
+  const hooks = progressCheck({
     plan: { recovery_bound_ms: boundMs },
     system: { functions: ["submit"], timing: {} },
     history: recorder.history,
@@ -46,7 +46,7 @@ async function waitFor(arrivalsMs: readonly number[]) {
       note: () => undefined,
     },
     workloads: [{ workload: { awaitsEffects: true }, keys: () => [] }],
-    questions: { ask: async () => true, untilIdle: async () => undefined },
+    openQuestions: () => ({ ask: async () => true, untilIdle: async () => undefined }),
   } as unknown as CheckContext);
 
   const outcome = await hooks?.whileLoadIsStopped?.(0, new AbortController().signal);
@@ -80,7 +80,7 @@ async function waitForSettled(settledFromMs: number, changesUntilMs: number) {
   async function delay(ms: number): Promise<void> {
     nowMs += ms;
   }
-  const hooks = progressCheck.create({
+  const hooks = progressCheck({
     plan: { recovery_bound_ms: boundMs },
     system: { clientRule: { settles: true } },
     cluster: {},
@@ -88,7 +88,7 @@ async function waitForSettled(settledFromMs: number, changesUntilMs: number) {
     runtime: { nowMs: () => nowMs, delay },
     recording: { nowNs: () => nowMs * 1e6, record: (event: OtherRecord) => recorder.record(event) },
     workloads: [{ workload: { asksRule: true, readsOf: () => [{ function: "read" }] }, keys: () => [] }],
-    questions: { ask, untilIdle: async () => undefined },
+    openQuestions: () => ({ ask, untilIdle: async () => undefined }),
   } as unknown as CheckContext);
 
   const outcome = await hooks?.whileLoadIsStopped?.(0, new AbortController().signal);

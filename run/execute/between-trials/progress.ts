@@ -20,45 +20,45 @@ import { awaitProgress, condition, type Progress } from "../await-progress.js";
 import { backlogOf, calmSinceNs, isFirstIdAtRest, isSettledSince, seemsNotToRetry } from "../backlog.js";
 import { awaitLateEffects, hasWaitedInVain } from "../late-effects.js";
 import { awaitLateTicks } from "../late-ticks.js";
-import { signalOfWait, type CheckContext, type TrialCheck } from "./check.js";
+import { signalOfWait, type CheckContext, type Check } from "./check.js";
 import { CheckpointRule } from "./checkpoint-rule.js";
+import type { Workload } from "../../../workloads/index.js";
+import type { Questions } from "./questions.js";
 
 /** Whether the system under this workload goes on working after its answers. */
-export const worksInBackground = ({ workload }: RunningWorkload): boolean =>
+export const worksInBackground = (workload: Workload): boolean =>
   workload.awaitsEffects === true ||
   workload.awaitsTicks === true ||
   workload.asksRule === true ||
   workload.leaseMsOf !== undefined;
 
-export const progressCheck: TrialCheck = {
-  name: "progress",
-  task: "wait until the system had finished its work",
-  create(context) {
-    const workload = context.questions && context.workloads.find(worksInBackground);
-    if (workload === undefined) return null;
+export function progressCheck(context: CheckContext): Check | null {
+  const workload = context.workloads.find((running) => worksInBackground(running.workload));
+  if (workload === undefined || context.openQuestions === undefined) return null;
 
-    const waits = new ProgressWaits(context, workload);
-    const hasFailed = (): boolean =>
-      runnerEvents(context.history.others, "rule-judged").length > 0 || hasWaitedInVain(context.history);
+  const waits = new ProgressWaits(context, workload, context.openQuestions());
+  const hasFailed = (): boolean =>
+    runnerEvents(context.history.others, "rule-judged").length > 0 || hasWaitedInVain(context.history);
 
-    return {
-      async whileLoadIsStopped(stoppedNs, signal) {
-        await waits.withoutLoad(stoppedNs, signal);
-        return hasFailed() ? "stalled" : "done";
-      },
-      async beforeFirstTrial(signal) {
-        if (workload.workload.awaitsEffects === true) await waits.untilFirstIdRests(signal);
-        return hasWaitedInVain(context.history) ? "stalled" : "done";
-      },
-      async afterTrial(time) {
-        const signal = signalOfWait(time, context);
-        await waits.afterTrial(signal);
-        if (hasFailed()) return "stalled";
-        return signal.aborted ? undefined : "done";
-      },
-    };
-  },
-};
+  return {
+    name: "progress",
+    task: "wait until the system had finished its work",
+    async whileLoadIsStopped(stoppedNs, signal) {
+      await waits.withoutLoad(stoppedNs, signal);
+      return hasFailed() ? "stalled" : "done";
+    },
+    async beforeFirstTrial(signal) {
+      if (workload.workload.awaitsEffects === true) await waits.untilFirstIdRests(signal);
+      return hasWaitedInVain(context.history) ? "stalled" : "done";
+    },
+    async afterTrial(time) {
+      const signal = signalOfWait(time, context);
+      await waits.afterTrial(signal);
+      if (hasFailed()) return "stalled";
+      return signal.aborted ? undefined : "done";
+    },
+  };
+}
 
 /** Effects get this long under load. After that the load rests, so that a slow application can work its backlog off. */
 const underLoadMs = 2_000;
@@ -80,6 +80,7 @@ class ProgressWaits {
   constructor(
     private readonly context: CheckContext,
     private readonly running: RunningWorkload,
+    private readonly questions: Pick<Questions, "ask" | "untilIdle">,
   ) {
     this.#rule = new CheckpointRule(context);
   }
@@ -104,7 +105,7 @@ class ProgressWaits {
     const { workload } = this.running;
     if (workload.asksRule !== true && workload.awaitsEffects !== true) return;
 
-    await this.context.questions?.untilIdle(signal);
+    await this.questions.untilIdle(signal);
     let firstRead: number | undefined;
     if (workload.asksRule === true) {
       await this.#readAll(signal);
@@ -321,11 +322,11 @@ class ProgressWaits {
 
   /** Lets the load rest during `wait`, which may return the index of its first read of the state at rest. */
   async #atRest(wait: () => Promise<number | undefined | void>, signal: AbortSignal): Promise<void> {
-    const { recording, runtime, questions, pauseLoad, history } = this.context;
+    const { recording, runtime, pauseLoad, history } = this.context;
     const beganNs = recording.nowNs();
 
     const resumeLoad = pauseLoad("all");
-    await questions?.untilIdle(signal);
+    await this.questions.untilIdle(signal);
     const firstRead = await wait().finally(resumeLoad);
     this.#recordCheckpoint(beganNs, firstRead ?? undefined);
 
@@ -342,8 +343,8 @@ class ProgressWaits {
     return (await awaitProgress(condition(holds, { boundMs, pausesMs }), this.context.runtime, signal)) === "done";
   }
 
-  async #ask(requests: readonly ClientRequest[], signal: AbortSignal): Promise<boolean> {
-    return (await this.context.questions?.ask(requests, this.running, signal)) ?? false;
+  #ask(requests: readonly ClientRequest[], signal: AbortSignal): Promise<boolean> {
+    return this.questions.ask(requests, this.running, signal);
   }
 
   #readAll(signal: AbortSignal): Promise<boolean> {

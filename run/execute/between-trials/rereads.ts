@@ -15,40 +15,38 @@ import type { NodeName } from "../../../cluster/index.js";
 import { lackedProcess } from "../../../history/index.js";
 import type { Written } from "./written-once-checker.js";
 import type { NodeChanges } from "./aftermath.js";
-import { signalOfWait, type CheckContext, type TrialCheck } from "./check.js";
+import { signalOfWait, type CheckContext, type Check } from "./check.js";
 import { sweepAfterFault, sweepAfterGroupRestart, type UntilSwept } from "./written-once.js";
 
-export const rereadCheck: TrialCheck = {
-  name: "written-once",
-  task: "read the keys that are written only once",
-  create(context) {
-    const { writtenOnce, aftermath, plan } = context;
-    if (writtenOnce === undefined) return null;
+export function rereadCheck(context: CheckContext): Check | null {
+  const { writtenOnce, aftermath, plan } = context;
+  if (writtenOnce === undefined) return null;
 
-    const rereads = new Rereads();
-    let untilSwept: UntilSwept | undefined;
-    return {
-      // These keys have clients of their own, so they are read side by side with those of the workload.
-      async afterSequence() {
-        const changes = aftermath.takeChanges();
-        const size = changes.wasGroupDown ? sweepAfterGroupRestart : sweepAfterFault;
-        untilSwept = writtenOnce.beginSweep(size, rereads.after(changes, writtenOnce.keys));
-      },
-      whenServed: async (signal) => untilSwept?.(signal),
-      async afterTrial(time) {
-        const signal = signalOfWait(time, context);
-        const failures = await writtenOnce.unreadableKeys(() => excusedServers(context), signal);
+  const rereads = new Rereads();
+  let untilSwept: UntilSwept | undefined;
+  return {
+    name: "written-once",
+    task: "read the keys that are written only once",
+    // These keys have clients of their own, so they are read side by side with those of the workload.
+    async afterSequence() {
+      const changes = aftermath.takeChanges();
+      const size = changes.wasGroupDown ? sweepAfterGroupRestart : sweepAfterFault;
+      untilSwept = writtenOnce.beginSweep(size, rereads.after(changes, writtenOnce.keys));
+    },
+    whenServed: async (signal) => untilSwept?.(signal),
+    async afterTrial(time) {
+      const signal = signalOfWait(time, context);
+      const failures = await writtenOnce.unreadableKeys(() => excusedServers(context), signal);
 
-        const overdue = failures.filter(
-          ({ tried_ms: triedMs, error }) => triedMs >= plan.recovery_bound_ms && !lackedProcess(error ?? ""),
-        );
-        const notServing = context.serving.servers.filter((server) => overdue.some(({ node }) => node === server));
-        if (notServing.length > 0) return { notServing };
-        return signal.aborted ? undefined : "done";
-      },
-    };
-  },
-};
+      const overdue = failures.filter(
+        ({ tried_ms: triedMs, error }) => triedMs >= plan.recovery_bound_ms && !lackedProcess(error ?? ""),
+      );
+      const notServing = context.serving.servers.filter((server) => overdue.some(({ node }) => node === server));
+      if (notServing.length > 0) return { notServing };
+      return signal.aborted ? undefined : "done";
+    },
+  };
+}
 
 /** The servers that need not answer now. If only the leader serves, those are all but one that says that it leads. */
 function excusedServers({ serving, aftermath, cluster, watch }: CheckContext): ReadonlySet<NodeName> {

@@ -23,7 +23,7 @@ async function beforeLaterTrial(fails: (key: string, nowMs: number) => boolean) 
     }
   }
 
-  const hooks = stuckWritesCheck.create({
+  const hooks = stuckWritesCheck({
     plan: { recovery_bound_ms: boundMs, operation_timeout_ms: 1_000 },
     system: { groupOfKey: () => 0 },
     history,

@@ -9,29 +9,27 @@
 // since the system served.
 import { WriteStalls } from "../../../checker/index.js";
 import type { JsonValue, TimeNs } from "../../../history/index.js";
-import type { CheckContext, Outage, TrialCheck } from "./check.js";
+import type { CheckContext, Outage, Check } from "./check.js";
 
-export const stuckWritesCheck: TrialCheck = {
-  name: "stuck-writes",
-  task: "wait until each key had accepted a write",
-  create(context) {
-    const { recording, resumeSweep } = context;
-    // Without sweeps, nothing says when the system has served.
-    if (resumeSweep === undefined) return null;
+export function stuckWritesCheck(context: CheckContext): Check | null {
+  const { recording, resumeSweep } = context;
+  // Without sweeps, nothing says when the system has served.
+  if (resumeSweep === undefined) return null;
 
-    /** When the system has served, unless a fault has come since. */
-    let servedNs: TimeNs | null = null;
-    return {
-      see(event) {
-        if (event.type === "fault") servedNs = null;
-      },
-      async whenServed() {
-        servedNs = recording.nowNs();
-      },
-      beforeLaterTrial: async (signal) => (servedNs === null ? undefined : untilWritable(context, servedNs, signal)),
-    };
-  },
-};
+  /** When the system has served, unless a fault has come since. */
+  let servedNs: TimeNs | null = null;
+  return {
+    name: "stuck-writes",
+    task: "wait until each key had accepted a write",
+    see(event) {
+      if (event.type === "fault") servedNs = null;
+    },
+    async whenServed() {
+      servedNs = recording.nowNs();
+    },
+    beforeLaterTrial: async (signal) => (servedNs === null ? undefined : untilWritable(context, servedNs, signal)),
+  };
+}
 
 /** A few failed writes in a row are usual, and must not delay a fault. */
 const minTries = 5;

@@ -3,13 +3,13 @@
 // the run goes on, and their rest after the final reads.
 import { getOrCreate, type NodeDecisions } from "../../../checker/index.js";
 import type { GroupLayout, NodeName, Runtime, StatusSample, Decision } from "../../../cluster/index.js";
-import type { Collector, CollectorContext } from "./collector.js";
+import type { Observer, RunContext } from "../observer.js";
 
 /**
  * Returns null for a system that cannot give its decided logs (`System.decisions`). Its logs would seem to be empty,
  * and every write would then look lost.
  */
-export function collectDecidedLogs({ test, runtime, recording }: CollectorContext): Collector | null {
+export function collectDecidedLogs({ test, runtime, recording }: RunContext): Observer | null {
   if (test.system.decisions === undefined) return null;
 
   const fetcher = new DecisionFetcher(runtime);

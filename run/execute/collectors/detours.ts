@@ -11,7 +11,7 @@
 import { parseTraffic, type TrafficReading, type WatchedContainer } from "../../../cluster/index.js";
 import type { RunnerDetails } from "../../../history/index.js";
 import { servingIn } from "../../prepare/prepare.js";
-import type { Collector, CollectorContext } from "./collector.js";
+import type { Observer, RunContext } from "../observer.js";
 
 export interface ReadContainer extends Omit<WatchedContainer, "readTables">, TrafficReading {}
 
@@ -26,7 +26,7 @@ export interface Cut {
   readonly services: Readonly<Record<string, string>> | undefined;
 }
 
-export function collectDetours({ test, cluster, recording }: CollectorContext): Collector | null {
+export function collectDetours({ test, cluster, recording }: RunContext): Observer | null {
   const { traffic, nodes } = cluster;
   if (traffic === undefined) return null;
 

@@ -17,10 +17,10 @@ import { offsetBetween, type DiskWrite, type TracedSpan } from "../../../cluster
 import { countWhile, messageOf } from "../../../common/index.js";
 import type { FlushCounts, History, TimeNs } from "../../../history/index.js";
 import { keysChanged, type Functions } from "../../../workloads/index.js";
-import type { Collector, CollectorContext } from "./collector.js";
+import type { Observer, RunContext } from "../observer.js";
 import { faultsOf } from "../../../nemesis/index.js";
 
-export function collectFlushes({ test, cluster, runtime, recording }: CollectorContext): Collector | null {
+export function collectFlushes({ test, cluster, runtime, recording }: RunContext): Observer | null {
   const isVirtual = runtime.inside !== undefined;
   if (isVirtual || faultsOf(test.plan.nemesis).length === 0) return null;
 

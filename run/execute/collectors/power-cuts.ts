@@ -1,10 +1,10 @@
 // Records what each node did with its disks around the power cuts of a real run: when it last wrote before a cut, and
 // whether it read the written data afterwards. run/judge/not-tested/power-cuts.ts decides from this what a cut has
 // tested.
-import type { Collector, CollectorContext } from "./collector.js";
+import type { Observer, RunContext } from "../observer.js";
 import { faultsOf } from "../../../nemesis/index.js";
 
-export function collectPowerCuts({ test, cluster, runtime, recording }: CollectorContext): Collector | null {
+export function collectPowerCuts({ test, cluster, runtime, recording }: RunContext): Observer | null {
   const isVirtual = runtime.inside !== undefined;
   if (isVirtual || faultsOf(test.plan.nemesis).length === 0) return null;
 

@@ -11,15 +11,19 @@ import {
   type ComparedRun,
   type Comparison,
 } from "../replica-comparison.js";
-import type { Collector, CollectorContext, EndOfLoad } from "./collector.js";
+import type { Observer, RunContext, EndOfLoad } from "../observer.js";
 import { standingOf, unevenShardsOf } from "../between-trials/stuck-replicas.js";
 
-export function collectReplicaDigests({ test, cluster, runtime, recording }: CollectorContext): Collector {
+export function collectReplicaDigests({ test, cluster, runtime, recording }: RunContext): Observer {
   const { plan, system } = test;
+  let checker: Checker | undefined;
   return {
-    afterFinalReads: async (end) => ({
-      checker: await compareAtEnd({ plan, system, cluster, runtime, recording, ...end }),
-    }),
+    async afterFinalReads(end) {
+      checker = await compareAtEnd({ plan, system, cluster, runtime, recording, ...end });
+    },
+    get checker() {
+      return checker;
+    },
   };
 }
 

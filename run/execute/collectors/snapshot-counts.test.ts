@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { expect, test } from "vitest";
 import { logFile, nodeNames } from "../../../cluster/index.js";
 import { temporaryFolder } from "../../../test/testing/minos.js";
-import type { CollectorContext } from "./collector.js";
+import type { RunContext } from "../observer.js";
 import { collectSnapshotCounts } from "./snapshot-counts.js";
 
 test("the snapshots of the boot do not count", async () => {
@@ -15,7 +15,7 @@ test("the snapshots of the boot do not count", async () => {
     test: { plan: { thresholds: "snapshot-every=1" }, system: { snapshotLines: { taken: /took/g, received: /got/ } } },
     cluster: { nodes: nodeNames(2) },
     directory,
-  } as unknown as CollectorContext);
+  } as unknown as RunContext);
 
   appendFileSync(join(folder, logFile), "took\ngot\n");
   collector?.afterBoot?.();

@@ -5,10 +5,10 @@ import { statSync } from "node:fs";
 import { join } from "node:path";
 import { logFile, originalLogOf } from "../../../cluster/index.js";
 import { readLines } from "../../read-lines.js";
-import type { Collector, CollectorContext } from "./collector.js";
+import type { Observer, RunContext } from "../observer.js";
 
 /** Only a run with thresholds and a folder counts its snapshots. */
-export function collectSnapshotCounts({ test, cluster, directory }: CollectorContext): Collector | null {
+export function collectSnapshotCounts({ test, cluster, directory }: RunContext): Observer | null {
   const patterns = test.system.snapshotLines;
   if (directory === undefined || test.plan.thresholds === undefined || patterns === undefined) return null;
 

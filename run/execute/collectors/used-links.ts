@@ -1,10 +1,10 @@
 // Records which links between real nodes carried bytes during the load, by reading their counters before and after it.
 // A partition of a link that the system never uses has tested nothing (run/judge/not-tested/idle-targets.ts).
 import { linkName } from "../../../cluster/index.js";
-import type { Collector, CollectorContext } from "./collector.js";
+import type { Observer, RunContext } from "../observer.js";
 import { faultsOf } from "../../../nemesis/index.js";
 
-export function collectUsedLinks({ test, cluster, runtime, recording }: CollectorContext): Collector | null {
+export function collectUsedLinks({ test, cluster, runtime, recording }: RunContext): Observer | null {
   const isVirtual = runtime.inside !== undefined;
   if (isVirtual || faultsOf(test.plan.nemesis).length === 0) return null;
 

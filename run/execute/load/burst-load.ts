@@ -10,6 +10,9 @@ import type { Generator, GeneratorContext, GeneratorStep, GeneratorUpdate } from
 import type { RunningWorkload } from "../../prepare/sharing.js";
 import type { Bursts } from "./bursts.js";
 import type { Random } from "../../../common/index.js";
+import { type Observer, type RunContext } from "../observer.js";
+import { servingIn } from "../../prepare/prepare.js";
+import { createRandom } from "../../../common/index.js";
 
 const operationsOnOneKey = 4;
 
@@ -93,3 +96,8 @@ export class BurstLoad implements Generator {
     return this.load.droppedArrivals?.() ?? 0;
   }
 }
+
+export const sendInBursts = ({ test }: RunContext): Observer => ({
+  wrapLoad: (load, { bursts, workloads }) =>
+    new BurstLoad(load, bursts, workloads, servingIn(test).servers.length, createRandom(test.plan.seed, "bursts")),
+});

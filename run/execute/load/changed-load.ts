@@ -12,6 +12,8 @@ import type { ClientRequest } from "../../../cluster/index.js";
 import type { Generator, GeneratorContext, GeneratorStep, GeneratorUpdate } from "../../../workloads/index.js";
 import type { PlannedOperation } from "../../../workloads/index.js";
 import type { LoadChanges } from "./load-changes.js";
+import { type Observer, type RunContext } from "../observer.js";
+import { mayWrite } from "../../../workloads/index.js";
 
 /** No completion announces the end of a pause, so the run loop is told to ask again after this time. */
 const pollEveryMs = 10;
@@ -100,3 +102,7 @@ export class ChangedLoad implements Generator {
     return (this.load.droppedArrivals?.() ?? 0) - this.#droppedInPauses;
   }
 }
+
+export const applyLoadChanges = ({ test }: RunContext): Observer => ({
+  wrapLoad: (load, { changes }) => new ChangedLoad(load, changes, (request) => mayWrite(request, test.workload)),
+});

@@ -13,6 +13,7 @@ import { faultsOf } from "../../../nemesis/index.js";
 import { hasWrites, keysChanged, type Generator } from "../../../workloads/index.js";
 import type { PreparedTest } from "../../prepare/test.js";
 import { firstWriteWithinMs } from "../first-write.js";
+import type { Observer } from "../observer.js";
 
 const pollMs = 10;
 /** A workload may choose the same call again at once. After so many in a row, it is asked again only a moment later. */
@@ -23,6 +24,8 @@ const silentLoadMs = 1_000;
 const firstAnswerWithinMs = 5_000;
 
 const notSent = { outcome: "fail", output: null, error: "withheld", attempts: 0, systemIndex: null } as const;
+
+export const withholdCalls = (): Observer => ({ wrapLoad: (load, { withheld }) => withheld.appliedTo(load) });
 
 export class WithheldCalls {
   #functions: readonly string[];

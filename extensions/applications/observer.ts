@@ -1,0 +1,58 @@
+// What this extension does during a run. It records the calls and the requests of an application, waits for its work
+// after each trial and at the end, and asks the client's own rule.
+import { subjectsOfApplications } from "../../checker/index.js";
+import { progressCheck, questionsOnWork, worksInBackground } from "../../run/execute/between-trials/progress.js";
+import { awaitLateEffects, hasWaitedInVain } from "../../run/execute/late-effects.js";
+import { awaitLateTicks } from "../../run/execute/late-ticks.js";
+import type { FinalReads, Observer, RunContext } from "../../run/execute/observer.js";
+import { boundOf } from "../../run/prepare/plan.js";
+import type { RunningWorkload } from "../../run/prepare/sharing.js";
+import { partsOf } from "../../workloads/index.js";
+import { collectServiceCalls } from "./outside-service/service-calls.js";
+import { collectRequests } from "./requests/collector.js";
+import { collectRuleJudgement } from "./rule/rule-judgement.js";
+
+export function observeApplication(run: RunContext): Observer | null {
+  const calls = collectServiceCalls(run);
+  const requests = collectRequests(run);
+  if (calls === null && requests === null && !partsOf(run.test.workload).some(worksInBackground)) return null;
+
+  let effects: RunningWorkload | undefined;
+  return {
+    ...requests,
+    ...collectRuleJudgement(run),
+    beforeLoad(load) {
+      effects = load.workloads.find(({ workload }) => workload.awaitsEffects === true);
+      calls?.beforeLoad?.(load);
+      requests?.beforeLoad?.(load);
+    },
+    betweenTrials: progressCheck,
+    prolongFinalReads: (reads) => awaitLateWork(run, reads, effects),
+    hasWaitedInVain,
+    awaits: subjectsOfApplications,
+  };
+}
+
+/** The last wait of a run, for the effects or the ticks that are still owed. */
+async function awaitLateWork(run: RunContext, reads: FinalReads, effects: RunningWorkload | undefined): Promise<void> {
+  const { plan, system, workload } = run.test;
+  const { history, interrupted } = reads;
+  if (hasWaitedInVain(history)) return;
+
+  const questions = effects === undefined ? [] : questionsOnWork(system.functions, effects);
+  const awaitsTicks = workload.awaitsTicks === true;
+  const wait = awaitsTicks ? awaitLateTicks : awaitLateEffects;
+  await wait({
+    history,
+    recording: run.recording,
+    bound: boundOf(plan),
+    leaseMs: system.timing.leaseMs,
+    isLast: true,
+    delay: (ms) => run.runtime.delay(ms, interrupted),
+    async look() {
+      await reads.ask(questions);
+      if (history.hasFunction("effects") || awaitsTicks) await reads.readAgain();
+    },
+    interrupted,
+  });
+}
