@@ -3,7 +3,7 @@ import { getPriority } from "node:os";
 import { setFlagsFromString } from "node:v8";
 import { defineConfig } from "vitest/config";
 import { isNightly } from "./test/testing/cases.js";
-import { kinds, patternsOf, type Kind } from "./tools/tests/kinds.js";
+import { patternsOf, projects, type Project } from "./tools/tests/kinds.js";
 
 /**
  * Most code is hot for only one file of tests, and optimizing it took a third of a worker's CPU time.
@@ -27,7 +27,7 @@ const isSlow = process.env["MINOS_CASES"] !== undefined || getPriority() > 0;
 /** The time-out only ends a test that hangs. */
 const timeoutMs = isSlow ? 3_600_000 : 300_000;
 
-function projectOf(kind: Kind, place: number) {
+function projectOf(kind: Project, place: number) {
   const isReal = kind !== "unit";
   return {
     test: {
@@ -48,4 +48,4 @@ function projectOf(kind: Kind, place: number) {
   };
 }
 
-export default defineConfig({ test: { projects: kinds.map(projectOf) } });
+export default defineConfig({ test: { projects: projects.map(projectOf) } });

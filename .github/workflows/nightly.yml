@@ -4,9 +4,25 @@ on:
     - cron: "17 2 * * *"
   workflow_dispatch:
 jobs:
-  nightly:
+  # The base and each extension get a job of their own, so that a failure names its owner (tools/tests/owners.ts).
+  owners:
     runs-on: ubuntu-24.04
-    timeout-minutes: 300 # we estimate over three hours on a slow machine (bench/TESTS.md)
+    outputs:
+      names: ${{ steps.list.outputs.names }}
+    steps:
+      - uses: actions/checkout@v4
+      - id: list
+        run: |
+          names=$(jq -cn '$ARGS.positional' --args base releases system docker/compose extensions/*/)
+          echo "names=$names" >>"$GITHUB_OUTPUT"
+  nightly:
+    needs: owners
+    strategy:
+      fail-fast: false
+      matrix:
+        owner: ${{ fromJSON(needs.owners.outputs.names) }}
+    runs-on: ubuntu-24.04
+    timeout-minutes: 180
     steps:
       - uses: actions/checkout@v4
       - uses: actions/setup-node@v4
@@ -20,10 +36,11 @@ jobs:
       - run: npm ci
       - run: npx --no-install minos systems kafka --install
       - run: npx --no-install minos systems mongodb --install
-      - run: npm run nightly
+      - run: npm run nightly -- "$OWNER"
         env:
+          OWNER: ${{ matrix.owner }}
           MINOS_REQUIRE_DOCKER: "1"
-  # The job above skips this comparison, because only the compilers of Debian 12 give the committed bytes.
+  # The jobs above skip this comparison, because only the compilers of Debian 12 give the committed bytes.
   binaries:
     runs-on: ubuntu-24.04
     container: debian:12

@@ -12,7 +12,7 @@ const files = readdirSync(".", { withFileTypes: true })
   .filter((path) => /\.test\.\w+$/.test(path));
 
 test("each test file has a known kind, so a misspelt one cannot put a real test among the unit tests", () => {
-  const wellNamed = new RegExp(`/[\\w-]+(\\.(property|${realKinds.join("|")}))?(\\.nightly)?\\.test\\.ts$`);
+  const wellNamed = new RegExp(`/[\\w-]+(\\.(property|rates|${realKinds.join("|")}))?(\\.nightly)?\\.test\\.ts$`);
   expect(files.length).toBeGreaterThan(400);
   expect(files.filter((file) => !wellNamed.test(file))).toEqual([]);
 });

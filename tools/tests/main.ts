@@ -2,8 +2,9 @@
 import { existsSync } from "node:fs";
 import { Command } from "commander";
 import { kinds, realKinds, type Kind } from "./kinds.js";
-import { build, checkSources, forwardSignals, testKind, testReleases } from "./parts.js";
-import { testRealKinds } from "./real-night.js";
+import { baseOwner } from "./owners.js";
+import { build, checkSources, forwardSignals, testProject, testReleases } from "./parts.js";
+import { testRealKinds } from "./real-jobs.js";
 import { isGreen, summaryOf, sumOf, tallyOfPaths, type PartResult, type Tally } from "./tally.js";
 
 type Part = Kind | "checks" | "releases";
@@ -25,13 +26,16 @@ const known: readonly Part[] = suite.parts;
 
 const command = new Command(`${suite.called} --`)
   .description(suite.does)
-  .argument("[part...|path...]", `only these parts (${known.join(", ")}), or the tests in these files and folders`)
+  .argument(
+    "[part...|path...]",
+    `only these parts (${known.join(", ")}), or the tests in these files and folders; "${baseOwner}" stands for the tests of no extension`,
+  )
   .parse(args, { from: "user" });
 const named = known.filter((part) => command.args.includes(part));
 // `local` and `docker` are parts; `cluster/local/` and `docker/` are folders.
 const paths = command.args.filter((arg) => !known.some((part) => part === arg));
 for (const path of paths)
-  if (!existsSync(path))
+  if (path !== baseOwner && !existsSync(path))
     command.error(`"${path}" is neither a part (${known.join(", ")}) nor a file or folder`, { exitCode: 254 });
 const isKind = (part: Part): part is Kind => kinds.some((kind) => kind === part);
 const wanted = named.length > 0 ? named : known.filter((part) => paths.length === 0 || isKind(part));
@@ -45,7 +49,7 @@ async function timed(part: string, perform: () => Promise<Tally>): Promise<PartR
 async function testInTurn(parts: readonly Part[], hasLowPriority = false): Promise<readonly PartResult[]> {
   const ended: PartResult[] = [];
   for (const part of parts) {
-    if (isKind(part)) ended.push(await timed(part, () => testKind(part, { paths, hasLowPriority })));
+    if (isKind(part)) ended.push(await timed(part, () => testProject(part, { paths, hasLowPriority })));
     else if (part === "releases") ended.push(await timed(part, testReleases));
   }
   return ended;

@@ -1,9 +1,10 @@
 // The parts that the test commands consist of. A part prints its failures and returns its tally.
-import { spawn, type ChildProcess, type SpawnOptions } from "node:child_process";
+import { execFileSync, spawn, type ChildProcess, type SpawnOptions } from "node:child_process";
 import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
-import { delimiter, dirname, resolve } from "node:path";
+import { delimiter, dirname, relative, resolve } from "node:path";
 import manifest from "../../package.json" with { type: "json" };
-import type { Kind } from "./kinds.js";
+import type { Project } from "./kinds.js";
+import { selects } from "./owners.js";
 import { sumOf, tallyOfCheck, type Tally } from "./tally.js";
 
 type Environment = Readonly<Record<string, string>>;
@@ -45,7 +46,7 @@ export async function checkSources(): Promise<Tally> {
 export const tallyFolder = ".cache/tests";
 
 export interface TestOptions {
-  /** Only files whose path holds one of these texts. Default: all files of the kind. */
+  /** Only the files that one of these files, folders or owners selects. Default: all files of the project. */
   readonly paths?: readonly string[];
   readonly environment?: Environment;
   /** The folder that gets the tally of these tests. Default: `tallyFolder`. */
@@ -100,17 +101,30 @@ async function runVitest(name: string, args: readonly string[], options: TestOpt
   return { ...tally, failed: [`${name}: vitest failed outside of its tests; see above`] };
 }
 
-/** Runs the tests of one kind. */
-export function testKind(kind: Kind, options: TestOptions = {}): Promise<Tally> {
+/** Asks vitest for the files of `projects`, and returns those that `paths` select, or all if `paths` is empty. */
+export function listFiles(projects: readonly Project[], paths: readonly string[]): readonly string[] {
+  const filters = projects.flatMap((project) => ["--project", project]);
+  const output = execFileSync("vitest", ["list", ...filters, "--filesOnly", "--json"], { encoding: "utf8" });
+  const entries = JSON.parse(output) as readonly { readonly file: string }[];
+
+  // The filters of vitest match anywhere in a path, so `system` would select far more than that folder.
+  const files = entries.map(({ file }) => relative(".", file)).toSorted();
+  return paths.length === 0 ? files : files.filter((file) => paths.some((path) => selects(path, file)));
+}
+
+/** Runs the tests of one project in one vitest. */
+export async function testProject(project: Project, options: TestOptions = {}): Promise<Tally> {
   const { paths = [] } = options;
-  const filter = paths.length > 0 ? ["--passWithNoTests", ...paths] : [];
-  return runVitest(kind, ["--project", kind, ...filter], options);
+  if (paths.length === 0) return runVitest(project, ["--project", project], options);
+
+  const files = listFiles([project], paths);
+  return files.length === 0 ? sumOf([]) : runVitest(project, ["--project", project, ...files], options);
 }
 
 /** Runs these files one after another. The cache spares each further call the work of transforming the same sources. */
 export function testFiles(name: string, files: readonly string[]): Promise<Tally> {
   const args = [...files.map((file) => resolve(file)), "--experimental.fsModuleCache"];
-  return runVitest(`jobs/${name}`, args, { environment: { MINOS_TEST_PROGRESS: "0" } });
+  return runVitest(name, args, { folder: `${tallyFolder}/jobs`, environment: { MINOS_TEST_PROGRESS: "0" } });
 }
 
 /** Runs one local cluster and the day's unit tests with this release of npm's package `node`. */
@@ -128,10 +142,10 @@ async function testRelease(release: string): Promise<Tally> {
   if (tallies[0]?.passed === 1)
     tallies.push(
       await check("a local run", run, environment),
-      await testKind("unit", { environment, folder, hasLowPriority: true }),
+      await testProject("unit", { environment, folder, hasLowPriority: true }),
     );
   const { passed, failed, skipped } = sumOf(tallies);
-  const named = (name: string): string => `Node.js ${release}: ${name}`;
+  const named = (name: string): string => `${name} (Node.js ${release})`;
   return { passed, failed: failed.map(named), skipped: skipped.map(named) };
 }
 

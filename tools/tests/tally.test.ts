@@ -1,22 +1,27 @@
 import { expect, test } from "vitest";
 import { isGreen, summaryOf, sumOf, tallyOfCheck, tallyOfPaths } from "./tally.js";
 
-test("the summary names the skips and each failure, gives each part's time, and ends with the counts", () => {
+test("the summary names the skips and the owner of each failure, gives each part's time, and ends with the counts", () => {
   const results = [
     { part: "checks", tookMs: 31_200, ...sumOf([tallyOfCheck("types", true), tallyOfCheck("lint", false)]) },
+    { part: "real", tookMs: 5_000, ...tallyOfCheck("extensions/jobs/a.e2e.test.ts: runs", false) },
     { part: "unit", tookMs: 99_900, passed: 7, failed: [], skipped: ["a.test.ts: needs etcd", "a.test.ts: too"] },
   ];
   expect(summaryOf(results, 101_000)).toBe(`
 Skipped:
   a.test.ts: needs etcd (and 1 more)
 
-Failed:
+Failed in base:
   lint
 
+Failed in extensions/jobs:
+  extensions/jobs/a.e2e.test.ts: runs
+
 checks          31 s   1 passed, 1 failed, 0 skipped
+real             5 s   0 passed, 1 failed, 0 skipped
 unit           100 s   7 passed, 0 failed, 2 skipped
 in all         101 s
-8 passed, 1 failed, 2 skipped`);
+8 passed, 2 failed, 2 skipped`);
 });
 
 test("a run is green only if a test passed and none failed", () => {

@@ -1,9 +1,9 @@
 // What a part of the tests gave, and the summary of all parts.
-import { relative } from "node:path";
+import { ownerOf, selects } from "./owners.js";
 
 export interface Tally {
   readonly passed: number;
-  /** One entry for each failure. */
+  /** One entry for each failure. The entry of a test begins with its file. */
   readonly failed: readonly string[];
   /** One entry for each skipped test. */
   readonly skipped: readonly string[];
@@ -36,8 +36,8 @@ export const slowestFirst = (times: readonly (readonly [string, number])[]): Rea
 /** A file or folder that was asked for and had no test to run is a failure. */
 export function tallyOfPaths(paths: readonly string[], tallies: readonly Tally[]): Tally {
   const files = tallies.flatMap(({ tookMsByFile = {} }) => Object.keys(tookMsByFile));
-  const idle = paths.filter((path) => !files.some((file) => `${file}/`.startsWith(`${relative(".", path)}/`)));
-  const failed = idle.map((path) => `${path} has no test for this command; CONTRIBUTING.md says which runs which kind`);
+  const idle = paths.filter((path) => !files.some((file) => selects(path, file)));
+  const failed = idle.map((path) => `${path} has no test for this command; test/README.md says which runs which kind`);
   return { passed: 0, failed, skipped: [] };
 }
 
@@ -56,15 +56,17 @@ function shortened(skipped: readonly string[]): readonly string[] {
   });
 }
 
-/** Names the skips and each failure, then each part with its time. `.ci/run` reads the last line. */
+/** Names the skips, and each failure under its owner, then each part with its time. `.ci/run` reads the last line. */
 export function summaryOf(results: readonly PartResult[], tookMs: number): string {
   const total = sumOf(results);
   const list = (title: string, names: readonly string[]): readonly string[] =>
     names.length === 0 ? [] : ["", `${title}:`, ...names.map((name) => `  ${name}`)];
+  const failuresOf = (owner: string) => total.failed.filter((failure) => ownerOf(failure) === owner);
+  const owners = [...new Set(total.failed.map(ownerOf))].toSorted();
   const row = (title: string, ms: number): string => `${title.padEnd(13)}${(ms / 1_000).toFixed(0).padStart(5)} s`;
   return [
     ...list("Skipped", shortened(total.skipped)),
-    ...list("Failed", total.failed),
+    ...owners.flatMap((owner) => list(`Failed in ${owner}`, failuresOf(owner))),
     ...(total.passed + total.failed.length === 0 ? ["", "No test ran."] : []),
     "",
     ...results.map((result) => `${row(result.part, result.tookMs)}   ${countsOf(result)}`),

@@ -1,0 +1,68 @@
+// Runs the real tests in jobs, mostly side by side. Each job has a vitest of its own, so a crash loses only its files, and
+// a failure is printed as soon as its job has ended.
+import { mkdirSync, writeFileSync } from "node:fs";
+import { dirname } from "node:path";
+import type { Kind } from "./kinds.js";
+import { listFiles, tallyFolder, testFiles } from "./parts.js";
+import { runSideBySide } from "./side-by-side.js";
+import { slowestFirst, sumOf, type Tally } from "./tally.js";
+
+const progressEveryMs = 120_000;
+
+/**
+ * The jobs with one of these files run alone. Kubernetes, Kafka and MongoDB need more than a core for minutes: beside
+ * other jobs, Kafka took over a minute to boot. The commands of the pages have the budgets and limits of a user whose
+ * machine is idle. Only the parts `unit` and `releases` run beside these jobs.
+ */
+const exclusiveFiles = [
+  /^extensions\/kubernetes\/.*\.docker\./,
+  /\/kubernetes\.docker\./,
+  /^system\/(?:kafka|mongodb)\/.*\.systems\./,
+  /\/only-docker\./,
+  /\/pages\/.*\.nightly\./,
+];
+
+const isExclusive = (file: string): boolean => exclusiveFiles.some((pattern) => pattern.test(file));
+
+/**
+ * The files of a source folder form one job, because they load the same modules, which takes longer than many of their
+ * tests. The other files run the built command, mostly for minutes, so each of them is a job.
+ */
+function jobOf(file: string): string {
+  const runsCommand = /^extensions\/|(?:^|\/)test\/|\.e2e\./.test(file);
+  return runsCommand ? file : dirname(file);
+}
+
+/** The sorts of files that tend to take longest start first, so that the night does not end with one job alone. */
+function rankOf(file: string): number {
+  if (/\.(docker|systems)\./.test(file)) return 0;
+  return file.includes(".e2e.") ? 1 : 2;
+}
+
+/** Runs the files of the real `kinds` that `paths` select, or all of them if `paths` is empty. */
+export async function testRealKinds(kinds: readonly Kind[], paths: readonly string[]): Promise<Tally> {
+  const files = listFiles(kinds, paths).toSorted((file, other) => rankOf(file) - rankOf(other));
+  const jobs = [...new Set(files.map(jobOf))];
+  const filesOf = (job: string) => files.filter((file) => jobOf(file) === job);
+  const running = new Set<string>();
+  const tallies: Tally[] = [];
+
+  const showProgress = (): void =>
+    console.log(`  ${tallies.length} of ${jobs.length} jobs of real tests; now ${[...running].join(", ")}`);
+  const timer = setInterval(showProgress, progressEveryMs);
+
+  const runJob = async (job: string): Promise<void> => {
+    running.add(job);
+    tallies.push(await testFiles(job, filesOf(job)));
+    running.delete(job);
+  };
+
+  await runSideBySide(jobs, { run: runJob, isExclusive: (job) => filesOf(job).some(isExclusive) });
+  clearInterval(timer);
+
+  const times = tallies.flatMap(({ tookMsByFile = {} }) => Object.entries(tookMsByFile));
+  const tally = { ...sumOf(tallies), tookMsByFile: slowestFirst(times) };
+  mkdirSync(tallyFolder, { recursive: true });
+  writeFileSync(`${tallyFolder}/real.json`, JSON.stringify(tally, null, 2));
+  return tally;
+}
