@@ -1,20 +1,21 @@
-// Runs the built command on real clusters. The default plan reports each mutant with the right
-// class, and the three scenarios of the course project pass.
+// Runs the built command on real clusters. A written plan finds a mutant in containers, and the three scenarios of the
+// course project pass. campaign.rates.test.ts measures how often the default plan finds mutants.
 import { test } from "vitest";
 import { describeWithDocker } from "../docker/testing/require-docker.js";
 import { anyLag, minos, lenientPlan, temporaryFolder } from "./testing/minos.js";
 import { expectDetected, expectScenario, expectValid } from "./testing/verdicts.js";
 
-async function expectDefaultPlanFinds(id: string, on: string): Promise<void> {
-  const args = ["run", "--on", on, "--mutant", id, "--time-limit", "40s", "--seed", "22", "--json"];
-  expectDetected(await minos(args, { cwd: temporaryFolder() }), id);
-}
-
-// On real processes, real-hunt.e2e.nightly.test.ts detects M14, and ci.e2e.nightly.test.ts detects M15.
-test.each(["M13", "M33"])("local: the default plan finds the mutant %s", (id) => expectDefaultPlanFinds(id, "local"));
-
+// On real processes, shrink.e2e.nightly.test.ts detects M14, and ci.e2e.nightly.test.ts detects M15.
 await describeWithDocker("docker", () => {
-  test("the default plan finds the mutant M14", () => expectDefaultPlanFinds("M14", "docker"));
+  test("a partition of the leader finds the mutant M14", async () => {
+    const cut = { kind: "partition", shape: "isolate-leader", scope: "group", group: 0, mode: "stall", for_ms: 3_000 };
+    const faults = [{ ...cut, at_ms: 3_000 }];
+    const plan = { on: "docker", nodes: 3, keys: 2, rate_per_s: 60, mutant: "M14", seed: 1, time_limit_ms: 8_000 };
+
+    const ended = await minos(["run", ...lenientPlan({ ...plan, faults }), "--json"], { cwd: temporaryFolder() });
+
+    expectDetected(ended, "M14");
+  });
 });
 
 test.each(["scenario-1", "scenario-2", "scenario-3"])("local: %s holds on six nodes", async (workload) => {

@@ -1,5 +1,5 @@
 // Shows that the built command finds the healthy store valid on real processes.
-// campaign.e2e.nightly.test.ts covers mutants and scenarios.
+// campaign.e2e.nightly.test.ts covers a mutant and the scenarios.
 import { test } from "vitest";
 import { minos, temporaryFolder } from "./testing/minos.js";
 import { defaultCampaign, defaultFaults, expectValid } from "./testing/verdicts.js";

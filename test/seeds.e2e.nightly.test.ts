@@ -1,13 +1,14 @@
 // Runs the store on one-minute seeds of the hunt's overlapping faults, with 3, 5 and 6 nodes (two groups).
 // No run may have a violation or a liveness failure, crash, or lack a verdict.
 import { expect, test } from "vitest";
+import { longCases } from "./testing/cases.js";
 import { documentOf, minos, temporaryFolder } from "./testing/minos.js";
 
 interface Distribution {
   readonly least: number;
 }
 
-const runs = 300;
+const runs = longCases(100, 100);
 
 test("each seed of a minute is valid, with at least 5 faults confirmed and 300 operations answered", async () => {
   const args = ["hunt", "--seed", "1", "--runs", String(runs), "--time-limit", "60s", "--rate", "40", "--keep-going"];

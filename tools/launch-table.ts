@@ -27,6 +27,10 @@ export const launchables: Readonly<Record<string, Readonly<Record<string, Launch
       file: "tools/yardstick/hunt-speed.ts",
       description: "the elections and catch-ups in the logs of stored runs",
     },
+    rates: {
+      file: "tools/rates/main.ts",
+      description: "how often drawn faults find the planted bugs, beside the last record",
+    },
     reach: { file: "tools/reach/main.ts", description: "the trials, costs and reach of a hunt", needsBuild: true },
     interceptor: { file: "bench/interceptor.ts", description: "what an armed interceptor costs etcd" },
     "live-delay": { file: "bench/live-delay.ts", description: "how soon a run sees a violation" },

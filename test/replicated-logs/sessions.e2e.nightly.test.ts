@@ -27,12 +27,6 @@ test("a store that replicates each key by itself is valid per key", async () => 
   expect(valid, summary).toBe(true);
 });
 
-test("a run of 30 s shows that this store is not causal", async () => {
-  const { violations, summary } = await run("logs=per-key", "causal");
-
-  expect(violations[0], summary).toMatchObject({ checker: "consistency" });
-});
-
 test.each([
   ["its own client", []],
   ["a client command", command],

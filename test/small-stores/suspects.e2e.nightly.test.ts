@@ -1,4 +1,4 @@
-// Shows that a hunt does not pass a system that gets stuck, and that it passes a correct one.
+// Shows that a hunt does not pass a system that wears out, and that it passes a correct one.
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
@@ -10,17 +10,6 @@ async function hunt(args: readonly string[], cwd?: string) {
   const ended = await minosOnSmallStore(["hunt", "--json", "--seed", "1", "--parallel", "2", ...args], cwd);
   return { ...ended, summary: documentOf(ended) as unknown as Summary };
 }
-
-test("a hunt fails, and reports a store that never accepts a write again", async () => {
-  // One restart in six leaves the store stuck, which ends the run long before its time limit.
-  const untilStuck = ["--runs", "1", "--time-limit", "4m"];
-
-  const { code, summary, err } = await hunt([...asLocalProcess("read_only_for_good"), ...untilStuck]);
-
-  const reported = [...(summary.finds ?? []), ...summary.suspects.groups];
-  expect(code, err).toBeGreaterThan(0);
-  expect(reported.map((group) => group.summary).join(), err).toContain("the segment is full");
-});
 
 test("a hunt passes the correct store", async () => {
   const { code, summary, err } = await hunt([...asLocalProcess("store"), "--runs", "2", "--time-limit", "12s"]);

@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { expect } from "vitest";
 import type { CapabilityName, HoldOrder } from "../../cluster/index.js";
 import { openInterceptor } from "../clock-nodes/behind-clock.js";
-import { temporaryFolder } from "../testing/minos.js";
+import { minos, temporaryFolder } from "../testing/minos.js";
 
 /** Returns the path of the built program. */
 export function build(source: string, ...flags: readonly string[]): string {
@@ -13,6 +13,12 @@ export function build(source: string, ...flags: readonly string[]): string {
   if (source.endsWith(".go")) execFileSync("go", ["build", ...args]);
   else execFileSync("gcc", ["-pthread", ...args]);
   return program;
+}
+
+/** Runs Minos on a variant of server.go or server.c. */
+export function runServer(source: string, variant: string, args: readonly string[]) {
+  const system = ["--system", join(import.meta.dirname, "system.mjs"), "--set", `variant=${variant}`];
+  return minos(["run", ...system, ...args], { cwd: temporaryFolder(), environment: { RACING_SERVER: build(source) } });
 }
 
 /** `held` gets the function of each hold. */

@@ -1,27 +1,25 @@
 // Held threads expose the planted races, and do not accuse the correct servers. It needs Go and gcc.
-import { join } from "node:path";
 import { expect, test } from "vitest";
-import { lenientPlan, minos, temporaryFolder } from "../testing/minos.js";
-import { build } from "./programs.js";
-
-function run(source: string, variant: string, nemesis: string, timeLimit: string) {
-  const system = ["--system", join(import.meta.dirname, "system.mjs"), "--set", `variant=${variant}`];
-  const args = ["run", ...system, "--nemesis", nemesis, "--time-limit", timeLimit, ...lenientPlan({ seed: 1 })];
-  return minos(args, { cwd: temporaryFolder(), environment: { RACING_SERVER: build(source) } });
-}
+import { lenientPlan } from "../testing/minos.js";
+import { runServer } from "./programs.js";
 
 test.for([
-  ["split-cas", "server.go", "hold-threads"],
-  ["write-during-stop", "server.go", "orderly-stops"],
-  ["shared-buffer", "server.c", "hold-threads"],
-] as const)("the race %s of %s is found under %s", async ([variant, source, nemesis]) => {
-  const { code, out, err } = await run(source, variant, nemesis, "90s");
+  ["split-cas", "server.go", "fmt.Sprintf"],
+  ["shared-buffer", "server.c", "send_answer"],
+] as const)("the race %s of %s is found if threads are held at %s", async ([variant, source, name]) => {
+  // A violation ends the run, so the length of the fault is only a time-out.
+  const hold = { kind: "hold-threads", hold_ms: 25, functions: [name], target: { by: "all" }, for_ms: 60_000 };
+  const plan = lenientPlan({ seed: 1, time_limit_ms: 65_000, faults: [{ ...hold, at_ms: 1_000 }] });
+
+  const { code, out, err } = await runServer(source, variant, plan);
 
   expect([code, out], err).toEqual([1, expect.stringMatching(/VIOLATION/)]);
 });
 
 test.for(["server.go", "server.c"])("the correct variant of %s is valid", async (source) => {
-  const { code, out, err } = await run(source, "correct", "hold-threads,orderly-stops", "15s");
+  const faults = ["--nemesis", "hold-threads,orderly-stops", "--time-limit", "15s"];
+
+  const { code, out, err } = await runServer(source, "correct", [...faults, ...lenientPlan({ seed: 1 })]);
 
   expect(code, out + err).toBe(0);
 });

@@ -6,13 +6,20 @@ import { describeInstalled } from "../../system/testing/installed.js";
 import { projectOf } from "./project.js";
 
 await describeInstalled(await entryNamed("postgresql"), "an election on an advisory lock", () => {
-  test("has no leader after a candidate has stepped down and kept the lock", async () => {
+  test.each([
+    [
+      "no leader after a candidate has stepped down and kept the lock",
+      "keeps-lock",
+      { class: "no leader", trial: { trial: 2 } },
+    ],
+    ["two leaders if a leader never checks its session", "no-check", { class: "two leaders" }],
+  ])("has %s", async (_, mistake, violation) => {
     const project = projectOf("election");
     execFileSync("python3", ["-m", "pip", "install", "--quiet", "--target", project.folder, "pg8000==1.31.2"]);
-    const options = "--system postgresql --seed 1 --set MISTAKE=keeps-lock --plan close-then-stall.yaml".split(" ");
+    const options = `--system postgresql --seed 1 --set MISTAKE=${mistake} --plan close-then-stall.yaml`.split(" ");
 
     const { out } = await project.minos(["run", "--client", "python3 candidate.py", ...options]);
 
-    expect(project.verdict().violations[0], out).toMatchObject({ class: "no leader", trial: { trial: 2 } });
+    expect(project.verdict().violations[0], out).toMatchObject(violation);
   });
 });

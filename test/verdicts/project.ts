@@ -39,8 +39,9 @@ export function projectOf(name: string): Project {
 
 /** The arguments that test `programs/local/NAME.py` on one local node. `options` are separated by spaces. */
 export function onLocalNode(command: "run" | "hunt", name: string, options: string): readonly string[] {
-  const words = `--system ./system.mjs --set app=${name} --on local --nodes 1 --seed 1 --rate 20 ${options}`;
-  return [command, "--client", `python3 -BS ${name}.py`, ...words.trim().split(" ")];
+  const seed = options.includes("--seed ") ? "" : "--seed 1";
+  const words = `--system ./system.mjs --set app=${name} --on local --nodes 1 --rate 20 ${seed} ${options}`;
+  return [command, "--client", `python3 -BS ${name}.py`, ...words.trim().split(/ +/)];
 }
 
 /** The arguments that test `programs/stores/NAME.py` on local nodes. `options` are separated by spaces. */

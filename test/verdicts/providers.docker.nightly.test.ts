@@ -9,8 +9,6 @@ import { projectOf } from "./project.js";
 const outbox = ["--compose", "compose.yaml", "--client", "python3 client.py"];
 const lostAnswers = "--plan lost-answers.yaml --time-limit 6s";
 const calm = "--nemesis none --time-limit 4s --recovery-bound 3s";
-/** The families that a hunt draws against a provider. A loss ends such a run before its time limit. */
-const untilLoss = "--nemesis outside-failures,outside-outages --time-limit 50s --recovery-bound 5s";
 
 async function runWorker(name: string, flags: string, options: object = {}) {
   const project = projectOf("outbox");
@@ -39,15 +37,21 @@ await describeWithCompose("providers", () => {
   });
 
   test("a worker that takes 429 for final loses an effect", async () => {
-    const { violations, out } = await runWorker("b1-drops-on-429", untilLoss);
+    const { violations, out } = await runWorker(
+      "b1-drops-on-429",
+      "--plan rate-limit.yaml --time-limit 6s --recovery-bound 5s",
+    );
 
     expect(violations[0]?.message, out).toMatch(/never had an effect.*which Minos refused with a rate limit/);
   });
 
   test("a worker that gives up after 8 s loses an effect in a long outage", async () => {
-    const { violations, out } = await runWorker("c1-gives-up", untilLoss);
+    const { violations, out } = await runWorker(
+      "c1-gives-up",
+      "--plan long-outage.yaml --time-limit 15s --recovery-bound 5s",
+    );
 
-    expect(violations[0], out).toMatchObject({ class: "lost effect", trial: { family: "outside-outages" } });
+    expect(violations[0]?.class, out).toBe("lost effect");
   });
 
   test("one key with two bodies gets a warning", async () => {

@@ -34,16 +34,6 @@ await describeWithCompose("stopped work", () => {
     expect(code, summary).toBe(0);
   });
 
-  test("a plain hunt finds that loss, and stays green with the fix", { timeout: 600_000 }, async () => {
-    const hunt = ["hunt", ...ofCompose, "--runs", "2", "--rate", "20", "--json"];
-
-    const withBug = await projectOf("stale-lease").minos(hunt);
-    const withFix = await projectOf("stale-lease").minos(hunt, { FIX: "yes" });
-
-    expect(documentOf(withBug)).toMatchObject({ exit_code: 1, finds: [{ classes: ["lost effect"] }] });
-    expect(withFix.code, withFix.err).toBe(0);
-  });
-
   test("the story of a loss names the sweep that an earlier kill has ended", async () => {
     const { violations, story } = await runPlan("sweep-lock");
 

@@ -1,4 +1,4 @@
-"""What the queues of disarmed-regressions.e2e.nightly.test.ts share. Each has one bug, and VARIANT stands for a change:
+"""What the queues of disarmed-regressions.ts share. Each has one bug, and VARIANT stands for a change:
 blind   leaves the bug, and takes away what its check needs.
 spared  leaves the bug, and takes away what its fault needs.
 fixed   is the real fix."""

@@ -1,24 +1,24 @@
-// A mistake of a real driver that shows only if its retry is broken too.
+// Measures how often a hunt finds a mistake of a real driver that shows only if its retry is broken too.
 import { execFileSync } from "node:child_process";
-import { expect, test } from "vitest";
 import { entryNamed } from "../../plan/index.js";
 import { describeInstalled } from "../../system/testing/installed.js";
 import { minos, temporaryFolder } from "../testing/minos.js";
+import { measureRate } from "../testing/rates.js";
 
 const version = "3.5.11";
 
 await describeInstalled(await entryNamed("galera"), "Connector/J with transactionReplay", () => {
-  test("commits half of a transfer in a hunt without a hint, and the story names both breaks", async () => {
+  measureRate("a hunt finds that Connector/J commits half of a transfer, and names both breaks", async (seed) => {
     const cwd = temporaryFolder();
     const artifact = `-Dartifact=org.mariadb.jdbc:mariadb-java-client:${version}`;
     execFileSync("mvn", ["--quiet", "dependency:copy", artifact, "-DoutputDirectory=."], { cwd });
     execFileSync("javac", ["-d", cwd, "test/applications/connector-j/ReplayBank.java"]);
     const client = `java -cp .:mariadb-java-client-${version}.jar ReplayBank`;
 
-    const { out } = await minos(["hunt", "--system", "galera", "--nodes", "1", "--runs", "1", "--client", client], {
-      cwd,
-    });
+    const hunt = ["hunt", "--system", "galera", "--nodes", "1", "--runs", "1", "--seed", seed];
 
-    expect(out.replaceAll(/\s+/g, " ")).toMatch(/wrong total.* of the retry/);
-  }, 400_000);
+    const { out } = await minos([...hunt, "--client", client], { cwd });
+
+    return /wrong total.* of the retry/.test(out.replaceAll(/\s+/g, " "));
+  });
 });
