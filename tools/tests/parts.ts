@@ -121,9 +121,9 @@ export async function testProject(project: Project, options: TestOptions = {}): 
   return files.length === 0 ? sumOf([]) : runVitest(project, ["--project", project, ...files], options);
 }
 
-/** Runs these files one after another. The cache spares each further call the work of transforming the same sources. */
+/** Runs these files one after another. */
 export function testFiles(name: string, files: readonly string[]): Promise<Tally> {
-  const args = [...files.map((file) => resolve(file)), "--experimental.fsModuleCache"];
+  const args = files.map((file) => resolve(file));
   return runVitest(name, args, { folder: `${tallyFolder}/jobs`, environment: { MINOS_TEST_PROGRESS: "0" } });
 }
 
