@@ -37,7 +37,7 @@ function projectOf(kind: Project, place: number) {
     test: {
       name: kind,
       ...patternsOf(kind, isNightly),
-      // Only the night runs real files side by side, because it watches the load (tools/tests/side-by-side.ts).
+      // Only our own runner starts real files side by side, because it watches the load (tools/tests/side-by-side.ts).
       maxWorkers: isReal ? 1 : "100%",
       sequence: { groupOrder: place },
       // Loading the sources again for each file costs more than most files' tests.

@@ -22,6 +22,7 @@ const suites = {
 const [name = "", ...args] = process.argv.slice(2);
 if (!Object.hasOwn(suites, name)) throw new Error(`the first argument is one of ${Object.keys(suites).join(", ")}`);
 const suite = suites[name as keyof typeof suites];
+const isNight = name === "nightly";
 const known: readonly Part[] = suite.parts;
 
 const command = new Command(`${suite.called} --`)
@@ -46,7 +47,7 @@ async function timed(part: string, perform: () => Promise<Tally>): Promise<PartR
   return { ...(await perform()), part, tookMs: performance.now() - beganMs };
 }
 
-async function testInTurn(parts: readonly Part[], hasLowPriority = false): Promise<readonly PartResult[]> {
+async function testInTurn(parts: readonly Part[], hasLowPriority: boolean): Promise<readonly PartResult[]> {
   const ended: PartResult[] = [];
   for (const part of parts) {
     if (isKind(part)) ended.push(await timed(part, () => testProject(part, { paths, hasLowPriority })));
@@ -56,23 +57,22 @@ async function testInTurn(parts: readonly Part[], hasLowPriority = false): Promi
 }
 
 /** The real tests run side by side. The others have no clock, so they can use the processor time that is left. */
-async function testAtNight(parts: readonly Part[]): Promise<readonly PartResult[]> {
+async function test(parts: readonly Part[]): Promise<readonly PartResult[]> {
   const real = realKinds.filter((kind) => parts.includes(kind));
   const others = parts.filter((part) => !real.some((kind) => kind === part));
 
-  const othersEnded = testInTurn(others, true);
-  const realEnded = real.length === 0 ? [] : [await timed("real", () => testRealKinds(real, paths))];
+  const othersEnded = testInTurn(others, isNight);
+  const realEnded = real.length === 0 ? [] : [await timed("real", () => testRealKinds(real, paths, isNight))];
   return [...(await othersEnded), ...realEnded];
 }
 
 forwardSignals();
-process.env["MINOS_NIGHTLY"] = name === "nightly" ? "1" : "0";
+process.env["MINOS_NIGHTLY"] = isNight ? "1" : "0";
 const beganMs = performance.now();
 // The checks only compute, and so do the unit tests, so they share the machine.
 const checked = wanted.includes("checks") ? [timed("checks", checkSources)] : [];
 const needsWhole = name !== "test" || !existsSync("dist/cli/main.js");
 const built = process.env["MINOS_BUILT"] === "1" ? [] : [await timed("build", () => build(needsWhole))];
-const test = name === "nightly" ? testAtNight : testInTurn;
 const results = built.every(isGreen) ? await test(wanted) : [];
 // A good build is not counted, so that a filter which selects no test cannot pass.
 const builds = built.map((result) => ({ ...result, passed: 0 }));

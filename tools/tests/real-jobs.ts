@@ -7,8 +7,6 @@ import { listFiles, tallyFolder, testFiles } from "./parts.js";
 import { runSideBySide } from "./side-by-side.js";
 import { slowestFirst, sumOf, type Tally } from "./tally.js";
 
-const progressEveryMs = 120_000;
-
 /**
  * The jobs with one of these files run alone. Kubernetes, Kafka and MongoDB need more than a core for minutes: beside
  * other jobs, Kafka took over a minute to boot. The commands of the pages have the budgets and limits of a user whose
@@ -25,31 +23,45 @@ const exclusiveFiles = [
 const isExclusive = (file: string): boolean => exclusiveFiles.some((pattern) => pattern.test(file));
 
 /**
- * The files of a source folder form one job, because they load the same modules, which takes longer than many of their
- * tests. The other files run the built command, mostly for minutes, so each of them is a job.
+ * At night, the files of a source folder form one job, because they load the same modules, which takes longer than many
+ * of their tests. The other files run the built command, mostly for minutes, so each of them is a job.
  */
-function jobOf(file: string): string {
+function jobAtNight(file: string): string {
   const runsCommand = /^extensions\/|(?:^|\/)test\/|\.e2e\./.test(file);
   return runsCommand ? file : dirname(file);
 }
 
-/** The sorts of files that tend to take longest start first, so that the night does not end with one job alone. */
+/** The files that lie directly in test/ take minutes together, so by day they are dealt out to this many jobs. */
+const jobsOfTestFolder = 3;
+
+/** By day, most files take seconds. So a job is a whole top-level folder, or a folder in test/ or in extensions/. */
+function jobByDay(file: string, index: number): string {
+  if (dirname(file) === "test") return `test-${1 + (index % jobsOfTestFolder)}`;
+  return /^(?:test\/|extensions\/)?[^/]+/.exec(file)?.[0] ?? file;
+}
+
+/** The sorts of files that tend to take longest start first, so that the tests do not end with one job alone. */
 function rankOf(file: string): number {
-  if (/\.(docker|systems)\./.test(file)) return 0;
+  if (/\.(docker|systems)\.|\/(?:main-path\.|disarmed-)/.test(file)) return 0;
   return file.includes(".e2e.") ? 1 : 2;
 }
 
 /** Runs the files of the real `kinds` that `paths` select, or all of them if `paths` is empty. */
-export async function testRealKinds(kinds: readonly Kind[], paths: readonly string[]): Promise<Tally> {
+export async function testRealKinds(
+  kinds: readonly Kind[],
+  paths: readonly string[],
+  isNight: boolean,
+): Promise<Tally> {
+  const jobOf: typeof jobByDay = isNight ? jobAtNight : jobByDay;
   const files = listFiles(kinds, paths).toSorted((file, other) => rankOf(file) - rankOf(other));
   const jobs = [...new Set(files.map(jobOf))];
-  const filesOf = (job: string) => files.filter((file) => jobOf(file) === job);
+  const filesOf = (job: string) => files.filter((file, index) => jobOf(file, index) === job);
   const running = new Set<string>();
   const tallies: Tally[] = [];
 
   const showProgress = (): void =>
     console.log(`  ${tallies.length} of ${jobs.length} jobs of real tests; now ${[...running].join(", ")}`);
-  const timer = setInterval(showProgress, progressEveryMs);
+  const timer = setInterval(showProgress, isNight ? 120_000 : 20_000);
 
   const runJob = async (job: string): Promise<void> => {
     running.add(job);

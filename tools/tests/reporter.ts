@@ -45,7 +45,7 @@ export default class ShortReporter extends MinimalReporter {
   override onTestRunStart(files: readonly TestSpecification[]): void {
     super.onTestRunStart(files);
     this.#files = files.length;
-    // The night runs several vitests at once, and prints one line for all of them.
+    // The real tests have several vitests at once, and their runner prints one line for all of them.
     if (process.env["MINOS_TEST_PROGRESS"] === "0") return;
 
     // The line names the files under way, so that one which hangs can be found.

@@ -1,4 +1,4 @@
-// Gives the night's scheduler files that each take a minute and a known share of two imaginary cores.
+// Gives the scheduler files that each take a minute and a known share of two imaginary cores.
 import { expect, test, vi } from "vitest";
 import { runSideBySide } from "./side-by-side.js";
 

@@ -1,4 +1,4 @@
-// Decides when each job of the night starts. A job is one vitest with one or a few files of real tests.
+// Decides when each job starts. A job is one vitest with one or a few files of real tests.
 //
 // A real test often waits: for a container, an election or a time-out. So several jobs can share two cores, but their
 // number depends on which ones they are. One for each core always runs. A further one starts whenever the processors
