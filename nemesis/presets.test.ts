@@ -18,7 +18,7 @@ import { cases } from "../test/testing/cases.js";
 import { parseTrials } from "./parse.js";
 import { plannedMsOf, stepsOf, type Sequence, type Step } from "./trial.js";
 
-const seeds = Array.from({ length: cases(800) }, (_, seed) => seed);
+const seeds = Array.from({ length: cases(800, 50) }, (_, seed) => seed);
 const draw = (seed: number, more: Partial<Asked> = {}): readonly DrawnFault[] =>
   drawn({ ...limitsOf(), seed, nemesis: "standard", ...more });
 const trialsOf = (seed: number, more: Partial<Asked> = {}) =>
@@ -34,7 +34,7 @@ describe("a drawn schedule", () => {
       [10, 5],
     ] as const)
       for (const timeLimitMs of [10_000, 20_000, 30_000, 60_000])
-        for (const seed of seeds.slice(0, cases(40))) {
+        for (const seed of seeds.slice(0, cases(40, 2))) {
           const limits = limitsOf(nodes, replication, timeLimitMs);
           expect(problemsOfDrawn({ ...limits, seed, nemesis: "standard" })).toEqual([]);
         }
@@ -57,7 +57,7 @@ describe("a drawn schedule", () => {
       [6, 3],
       [5, 5],
     ] as const)
-      for (const seed of seeds.slice(0, cases(60))) {
+      for (const seed of seeds.slice(0, cases(60, 2))) {
         const limits = limitsOf(nodes, replication);
         const faults = drawn({ ...limits, seed, nemesis: preset });
         expect(problemsOfDrawn({ ...limits, seed, nemesis: preset }), `seed ${seed}`).toEqual([]);

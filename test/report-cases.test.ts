@@ -1,7 +1,7 @@
 // What Minos says about the inputs in test/report-cases/, each of which once got a false or misleading report.
-import { cpSync, readFileSync, writeFileSync } from "node:fs";
-import { join } from "node:path";
-import { expect, test } from "vitest";
+import { chmodSync, cpSync, readFileSync, writeFileSync } from "node:fs";
+import { delimiter, join } from "node:path";
+import { expect, onTestFinished, test, vi } from "vitest";
 import { judgeRecoveringRun } from "../checker/testing/recovering-run.js";
 import { folderWith } from "../cli/testing/perform.js";
 
@@ -27,7 +27,17 @@ test("a step of a sequence has its real length, and an earlier fault is not blam
   );
 });
 
+/** Packing Minos for the archive takes seconds, and the test above does it. This `npm` only names an empty file. */
+function skipPacking(): void {
+  const { cwd } = folderWith({ npm: "#!/bin/sh\n: >minos.tgz\necho minos.tgz\n" });
+  chmodSync(join(cwd, "npm"), 0o755);
+  vi.stubEnv("PATH", [cwd, process.env["PATH"]].join(delimiter));
+  onTestFinished(() => void vi.unstubAllEnvs());
+}
+
 test("a known bug that explains only a later crash does not label the stale read before it", async () => {
+  skipPacking();
+
   const markdown = await markdownOf("later-crash");
 
   expect(markdown).toContain("found: stale read, crash.");

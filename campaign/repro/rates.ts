@@ -46,11 +46,14 @@ export function rateLowerBound({ reproduced, runs }: Rate, errorChance: number):
 
 /** Probability of at least `reproduced` failures in `runs` runs. */
 export function chanceOfAtLeast(reproduced: number, runs: number, rate: number): number {
+  const logOfRate = Math.log(rate);
+  const logOfRest = Math.log1p(-rate);
+
   let sum = 0;
   // The logarithm of the number of ways to choose `count` of the runs.
   let logBinomial = 0;
   for (let count = runs; count >= reproduced; count -= 1) {
-    sum += Math.exp(logBinomial + count * Math.log(rate) + (runs - count) * Math.log1p(-rate));
+    sum += Math.exp(logBinomial + count * logOfRate + (runs - count) * logOfRest);
     logBinomial += Math.log(count / (runs - count + 1));
   }
   return Math.min(1, sum);

@@ -3,7 +3,7 @@ import { cases } from "../../test/testing/cases.js";
 import { compareWhileGrowing } from "../testing/growing-case.js";
 
 test("a growing history gets the verdict of each whole prefix, whatever its cuts chose", () => {
-  const seeds = Array.from({ length: cases(6_000) }, (_, seed) => seed);
+  const seeds = Array.from({ length: cases(6_000, 250) }, (_, seed) => seed);
   const wrong = seeds.filter(compareWhileGrowing).length;
   expect(wrong).toBeGreaterThan(seeds.length / 5);
   expect(wrong).toBeLessThan(seeds.length * 0.7);

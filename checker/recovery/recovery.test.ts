@@ -3,6 +3,7 @@ import { describe, expect, test } from "vitest";
 import { createRandom } from "../../common/index.js";
 import { noProcess, type FaultEvent } from "../../history/index.js";
 import { nodeEvent } from "../../history/testing/node-events.js";
+import { cases } from "../../test/testing/cases.js";
 import type { Effect } from "../common/effect.js";
 import { judgeRecoveringRun, restartNs } from "../testing/recovering-run.js";
 import type { MadeRequest, RecoveringRunOptions } from "../testing/recovering-run.js";
@@ -104,7 +105,7 @@ describe("writes", () => {
   });
 
   test("a system in which nine writes of ten conflict is not accused", () => {
-    for (let seed = 1; seed <= 20; seed++) {
+    for (let seed = 1; seed <= cases(20, 4); seed++) {
       const random = createRandom(seed, "conflicts");
       const conflicting = refusing((request) => isWrite(request) && random.chance(0.9), "aborted");
       expect(findingsIn({ ...conflicting, write: "transaction" })).toEqual([]);

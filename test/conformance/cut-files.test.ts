@@ -28,10 +28,14 @@ const isOfSessions = (format: Format): boolean => format === "plume" || format =
 const verdictOf = (text: string, asked?: Asked) => checkedFile(Buffer.from(text), asked).verdict;
 const lines = (...texts: readonly string[]): string => texts.join("\n");
 
+/** By day, a text is cut only within this many bytes of its end, where its last read is. */
+const maxCutBytes = isNightly ? Infinity : 150;
+
 /** The beginnings of a text that are judged to be a violation. */
 function accusedBeginnings(text: string, asked?: Asked): readonly string[] {
   const bytes = Buffer.from(text);
-  const beginnings = Array.from({ length: bytes.length }, (_, length) => bytes.subarray(0, length));
+  const cutCount = Math.min(bytes.length, maxCutBytes);
+  const beginnings = Array.from({ length: cutCount }, (_, index) => bytes.subarray(0, bytes.length - 1 - index));
   return beginnings.filter((part) => checkedFile(part, asked).verdict === "violation").map(String);
 }
 

@@ -1,16 +1,23 @@
 // A call with the outcome `fail` certainly did not happen. So a failed copy of any call, at any place of a history,
 // neither excuses a violation nor makes one.
 import { expect, test } from "vitest";
+import { isNightly } from "../testing/cases.js";
 import { checked } from "./formats.js";
 import { samples, type SampleOperation } from "./samples.js";
 
-/** The histories in which one call fails once, just before a later step or before the call itself is repeated. */
+/**
+ * The histories in which one call fails once, just before another step or before the call itself is repeated. By day,
+ * that other step is only the last one.
+ */
 function withFailedCall(steps: readonly SampleOperation[]): readonly (readonly SampleOperation[])[] {
-  return steps.flatMap((step) => {
+  return steps.flatMap((step, index) => {
     // Some models need a value of its own for each write, which a copy would not have.
     const isUnique = step.role === "write" && ["send", "put-entry", "transaction"].includes(step.function);
     const failed: SampleOperation = { ...step, outcome: "fail", output: null, pauseMs: 0 };
-    return isUnique ? [] : [...steps.keys()].map((position) => steps.toSpliced(position, 0, failed));
+    const positions = [...steps.keys()].filter(
+      (position) => isNightly || position === index || position === steps.length - 1,
+    );
+    return isUnique ? [] : positions.map((position) => steps.toSpliced(position, 0, failed));
   });
 }
 

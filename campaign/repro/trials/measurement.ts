@@ -103,9 +103,9 @@ export function lowerBoundsOf({ failures, trials, clusters }: Omit<Measurement, 
   };
 }
 
-export function isExactEnough(measurement: Omit<Measurement, "effects">): boolean {
-  const { failures, trials } = measurement;
-  return failures > 0 && lowerBoundsOf(measurement).ofTrials >= (wantedShareOfRate * failures) / trials;
+export function isExactEnough({ failures, trials }: Omit<Measurement, "effects">): boolean {
+  const lowerBound = rateLowerBound({ reproduced: failures, runs: trials }, errorChance);
+  return failures > 0 && lowerBound >= (wantedShareOfRate * failures) / trials;
 }
 
 /** How many clean trials and clusters show that the failure is gone. Both are Infinity if it never came. */

@@ -1,6 +1,6 @@
 // Drives the real search with a system that exists only as a rule (`../../testing/simulated-find.ts`).
 import { describe, expect, test } from "vitest";
-import { isNightly } from "../../../test/testing/cases.js";
+import { cases } from "../../../test/testing/cases.js";
 import type { RunSummary } from "../../batch/run-summary.js";
 import { runsWith, simulatedFind, type Bug, inSeries, type RunPlan } from "../../testing/simulated-find.js";
 import { resultOf } from "../shrink/shrink-run.js";
@@ -33,26 +33,31 @@ const indexesOf = ({ best }: Search): readonly number[] => best.injected.map(({ 
 const always = (needs: readonly number[]): Bug => ({ needs, rateIn: () => 1 });
 
 describe("in 40 minutes, of which shrinking gets about 30, the search ends with exactly the needed faults", () => {
-  const seeds = Array.from({ length: isNightly ? 100 : 10 }, (_, index) => index + 1);
+  const seeds = Array.from({ length: cases(100) }, (_, index) => index + 1);
 
-  test.each([
+  const rows = [
     { kind: "needs only the last sequence", needs: inLastTrial, oneIn: 5, minShare: 0.9 },
-    { kind: "needs only the last sequence", needs: inLastTrial, oneIn: 12, minShare: 0.8 },
     { kind: "needs an earlier fault too", needs: withEarlierFault, oneIn: 5, minShare: 0.8 },
+    { kind: "needs only the last sequence", needs: inLastTrial, oneIn: 12, minShare: 0.8 },
     { kind: "needs an earlier fault too", needs: withEarlierFault, oneIn: 12, minShare: 0.4 },
     { kind: "needs a fresh cluster", needs: inLastTrial, oneIn: 5, minShare: 0.7, needsFreshCluster: true },
     { kind: "needs a fresh cluster", needs: inLastTrial, oneIn: 12, minShare: 0.2, needsFreshCluster: true },
-  ])("for a share of $minShare of the bugs that fail in one trial of $oneIn and $kind", async (row) => {
-    const { needs, oneIn, minShare, needsFreshCluster = false } = row;
+  ];
 
-    const results: (readonly number[])[] = [];
-    for (const seed of seeds)
-      results.push(indexesOf(await shrunk({ needs, needsFreshCluster, rateIn: () => 1 / oneIn }, seed)));
+  test.each(rows.slice(0, cases(rows.length, 2)))(
+    "for a share of $minShare of the bugs that fail in one trial of $oneIn and $kind",
+    async (row) => {
+      const { needs, oneIn, minShare, needsFreshCluster = false } = row;
 
-    const exact = results.filter((indexes) => indexes.join() === needs.join());
-    expect(exact.length / seeds.length).toBeGreaterThanOrEqual(minShare);
-    for (const indexes of results) expect(indexes).toEqual(expect.arrayContaining([...needs]));
-  });
+      const results: (readonly number[])[] = [];
+      for (const seed of seeds)
+        results.push(indexesOf(await shrunk({ needs, needsFreshCluster, rateIn: () => 1 / oneIn }, seed)));
+
+      const exact = results.filter((indexes) => indexes.join() === needs.join());
+      expect(exact.length / seeds.length).toBeGreaterThanOrEqual(minShare);
+      for (const indexes of results) expect(indexes).toEqual(expect.arrayContaining([...needs]));
+    },
+  );
 });
 
 test("the first run has only the suspected trial, and only the workload that has seen the failure", async () => {

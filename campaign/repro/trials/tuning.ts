@@ -43,9 +43,10 @@ export function variationsOf(find: Find, best: Candidate, larger: Candidate | nu
     ["half the rate", withRateTimes(0.5, find, best)],
     ["the largest thresholds", withThresholds(Math.max, find, best)],
   ];
+  const bestAsText = JSON.stringify(best);
   return variations
     .map(([name, change]) => ({ name, candidate: { ...best, ...change } }))
-    .filter(({ candidate }) => JSON.stringify(candidate) !== JSON.stringify(best));
+    .filter(({ candidate }) => JSON.stringify(candidate) !== bestAsText);
 }
 
 function withRateTimes(factor: number, { plan }: Find, { ratePerS }: Candidate): Partial<Candidate> {

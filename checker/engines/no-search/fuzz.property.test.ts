@@ -8,7 +8,7 @@ import { describe as describeHistory, fuzzCase, judgeCase } from "../../testing/
 import { cases, isNightly } from "../../../test/testing/cases.js";
 
 const seed = 20_261_122;
-const count = cases(50_000);
+const count = cases(50_000, 2_500);
 /** The step between the tested histories of four operations. */
 const stride = 199;
 

@@ -64,7 +64,7 @@ const hasOverlap = (answers: readonly Answer[]): boolean => {
 };
 
 test("the checker finds a violation exactly if some three answers overlap, and then no choice of moments explains them", () => {
-  const count = cases(10_000);
+  const count = cases(10_000, 300);
   let violations = 0;
 
   for (let seed = 1; seed <= count; seed += 1) {

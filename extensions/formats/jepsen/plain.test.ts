@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { cases } from "../../../test/testing/cases.js";
+import { cases, isNightly } from "../../../test/testing/cases.js";
 import type { ReadOptions } from "../../../history/document.js";
 import { readHistory } from "../../../history/read-history.js";
 
@@ -15,6 +15,10 @@ function read(events: readonly (readonly [string, string, string])[], more: stri
 const values = ["1", "nil", '"a"'].flatMap((value) => [value, `[7 ${value}]`, `["k" ${value}]`, `${value} :key "k"`]);
 const forms = [...values, "2", "[7 2]", "[8 1]", "[[1]]", "1 :key nil"].map((value) => `:value ${value}`);
 
+/** By day, a call is answered with its own form, and with every fourth of the others, beginning at another one each time. */
+const answersTo = (called: string): readonly string[] =>
+  forms.filter((_, index) => isNightly || (index - forms.indexOf(called)) % 4 === 0);
+
 const allOptions: readonly ReadOptions[] = [{}, { writeAnswer: "result" }, { keyed: false }];
 
 test.for(allOptions.slice(0, cases(3)))(
@@ -22,7 +26,7 @@ test.for(allOptions.slice(0, cases(3)))(
   (options) => {
     for (const f of ["read", "write"])
       for (const called of forms)
-        for (const answered of forms) {
+        for (const answered of answersTo(called)) {
           const events = [
             ["invoke", f, called],
             ["ok", f, answered],

@@ -14,6 +14,7 @@ import { simulate } from "../../../extensions/simulation/run/simulate.js";
 import { prepare } from "../../prepare/prepare.js";
 import type { Test } from "../../prepare/test.js";
 import { verdictOf } from "../verdict.js";
+import { isNightly } from "../../../test/testing/cases.js";
 import { listedSchedule } from "../../../test/testing/schedules.js";
 import { withAdvice } from "./advice.js";
 import { judgeRecord } from "./testing/records.js";
@@ -35,7 +36,8 @@ describe("in the simulation", () => {
     return verdictOf(run, prepared, run.history, { corruptions: { count: 0 } }).notTested ?? [];
   }
 
-  test.for([1, 3])("each advice for %d nodes takes its entry off the list", async (nodes) => {
+  // Three nodes get several pieces of advice that each need minutes of simulated time.
+  test.for(isNightly ? [1, 3] : [1])("each advice for %d nodes takes its entry off the list", async (nodes) => {
     const advised = advisedIn(await notTestedBy({ nodes }));
     expect(advised.length).toBeGreaterThan(0);
 
