@@ -3,7 +3,7 @@ import { expect, test } from "vitest";
 import { circumstancesIn, findingsOf } from "./findings.js";
 import type { HistoryEvent } from "../history/index.js";
 import { linearizable } from "./built-in.js";
-import { causes, unknownReason, type Cause } from "./common/causes.js";
+import { allCauses, unknownReason, type Cause, type StandardCause } from "./common/causes.js";
 import { withoutSymptoms } from "./strength/diagnosis.js";
 import { declared, endNs, endingBy, failing, faultsEnding, inLoad, judged, noting } from "./testing/changed-runs.js";
 import {
@@ -33,7 +33,8 @@ const pausedNearlyAlways = steadyRun({
 
 type Case = readonly [change: Change, why: RegExp, advice: RegExp];
 
-const cases: Record<Cause, Case> = {
+// An extension tests its own causes, and missing-extension.test.ts tests the one that stops all judging.
+const cases: Record<Exclude<StandardCause, "missing-extension">, Case> = {
   "needs-normal-speed": [
     speeding(waitedOut(servingNothing)),
     /at speed 4, this need not be the system's fault/,
@@ -332,7 +333,7 @@ test.each<[string, Cause, Case]>([
 });
 
 test("only causes that a longer run removes advise one", () => {
-  const longer = Object.entries(causes).filter(([, { advice }]) => advice.includes("--time-limit"));
+  const longer = [...allCauses()].filter(([, { advice }]) => advice.includes("--time-limit"));
   expect(longer.map(([cause]) => cause)).toEqual(["no-quorum", "keys-untouched", "no-observation", "too-short"]);
 });
 

@@ -74,7 +74,17 @@ export { FinalReadRule, marksFinalReads, reasonOfDoubt, recoveryNs, type Doubt }
 export { consistencyNamed, isolationLevelNamed, whyNoLevel } from "./common/level-names.js";
 export * from "../extensions/transactions/checker/result.js";
 export * from "../extensions/transactions/check-transactions.js";
-export { adviceOf, causeOf, causes, isDeath, ownerOf, unknownReason, type Cause, type Owner } from "./common/causes.js";
+export {
+  adviceOf,
+  allCauses,
+  causeOf,
+  defineCause,
+  isDeath,
+  ownerOf,
+  unknownReason,
+  type Cause,
+  type Owner,
+} from "./common/causes.js";
 export { withCommonestError } from "./common/errors.js";
 export { withoutSymptoms } from "./strength/diagnosis.js";
 export { unwrittenValuesIn } from "./observation/unwritten-values.js";
@@ -82,3 +92,4 @@ export { inferInitialValue } from "./observation/first-reads.js";
 export { whySessionsAreUnknown } from "./common/sessions.js";
 export { byWorkload, severalWorkloads } from "./workloads/by-workload.js";
 export { reasonOfWorkload } from "./workloads/whole-indices.js";
+export type { CheckerExtension } from "./extension.js";

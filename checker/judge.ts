@@ -14,7 +14,14 @@
 //
 // If several workloads have shared the run, the first two steps also judge each of them by itself (workloads/).
 import { messageOf } from "../common/index.js";
-import { History, MalformedHistory, nodeEvents, workloadHistories, type HistoryEvent } from "../history/index.js";
+import {
+  whyExtensionIsMissing,
+  History,
+  MalformedHistory,
+  nodeEvents,
+  workloadHistories,
+  type HistoryEvent,
+} from "../history/index.js";
 import { assertionChecker, assertionsIn } from "./checkers/assertions.js";
 import { checkCrashes } from "./checkers/crash.js";
 import { refusalCheckers } from "./checkers/refused-connections.js";
@@ -106,6 +113,9 @@ export function judge(input: JudgeInput): Verdict {
     const code = error instanceof MalformedHistory ? "malformed" : "checker-threw";
     return notJudged({ code, message: messageOf(error) }, observed);
   }
+
+  const whyMissing = whyExtensionIsMissing(history.others);
+  if (whyMissing !== null) return notJudged(unknownReason("missing-extension", whyMissing), observed);
 
   const consistency = observed.consistency ?? promisedConsistencyIn(history.others);
   const facts = withoutRefusingNodes({ ...observed, consistency, history, faults: faultSpans(history.others) });

@@ -13,7 +13,7 @@
 // such as that of a client which stamps its writes. The checkers of leases and of crashes sort their own violations
 // with `needsNormalSpeed`, because only they can tell which ones depend on time.
 import { nodeEvents, speedIn, type HistoryEvent, type RunSpeed } from "../history/index.js";
-import { causeOf, causes, ownerOf, unknownReason, type Cause } from "./common/causes.js";
+import { causeOf, ownerOf, rowOfCause, unknownReason, type Cause } from "./common/causes.js";
 import type { PackedRun } from "./common/packed-run.js";
 import type { CheckerResult, JudgedSpeed, UnknownReason, Violation } from "./common/verdict.js";
 import { starvedNodes } from "./strength/diagnosis.js";
@@ -44,7 +44,7 @@ export function downgradeAtSpeed(result: CheckerResult, events: readonly History
   if (speed === undefined || result.violations.length === 0) return result;
   if (speed.isPromised && result.isBoundByTime !== true) return result;
 
-  const advice = `${causes[cause].advice}; a promise of speed covers only a system with its own client and a built-in checker (docs/speed.md#the-promise)`;
+  const advice = `${rowOfCause(cause).advice}; a promise of speed covers only a system with its own client and a built-in checker (docs/speed.md#the-promise)`;
   const reasons = result.violations.map((violation) => ({
     ...needsNormalSpeed(speed, violation, { dependsOnTime: result.isBoundByTime === true }),
     ...(result.isBoundByTime === true ? {} : { advice }),
@@ -66,7 +66,7 @@ export function withoutSuspicionAtSpeed(
 
   const { advice: _adviceAtNormalSpeed, ...suspicion } = decisive;
   const reason = needsNormalSpeed(speed, { class: causeOf(decisive), message: decisive.message, timeNs: null });
-  return [{ ...reason, advice: causes[cause].advice }, suspicion, ...others];
+  return [{ ...reason, advice: rowOfCause(cause).advice }, suspicion, ...others];
 }
 
 /** The causes that say that the nodes or Minos had too little time for the load. */

@@ -31,9 +31,11 @@ import {
   optional,
   orNull,
   satisfying,
+  type Mismatch,
   type Shape,
 } from "./shape.js";
 import type { RunSpeed } from "./speed.js";
+import { declaredEvents } from "./extension.js";
 
 /** Every event but the header, which has no time. */
 export type Timed = Exclude<HistoryEvent, HeaderEvent>;
@@ -60,6 +62,17 @@ const completionShape = object<Omit<CompleteEvent, "type">>({
 function withDetail(head: Shape, details: Readonly<Record<string, Shape>>): Shape {
   const shapes = new Map(Object.entries(details).map(([what, detail]) => [what, object({ detail })]));
   return (value) => head(value) ?? shapes.get((value as { readonly what: string }).what)?.(value) ?? null;
+}
+
+/** Any name may be that of an extension's event. If the extension is missing, the judge says so (extension.ts). */
+const baseRunnerShape = withDetail(
+  object<Omit<RunnerEvent, "type" | "detail">>({ time: isTime, what: isString }),
+  runnerDetailShapes,
+);
+
+function declaredDetailShape(event: RunnerEvent): Mismatch | null {
+  const detail = declaredEvents().get(event.what)?.detail;
+  return detail === undefined ? null : object({ detail })(event);
 }
 
 const eventShapes: Readonly<Record<Timed["type"], Shape>> = {
@@ -110,16 +123,14 @@ const eventShapes: Readonly<Record<Timed["type"], Shape>> = {
     }),
     nodeDetailShapes,
   ),
-  runner: withDetail(
-    object<Omit<RunnerEvent, "type" | "detail">>({ time: isTime, what: oneOf(Object.keys(runnerDetailShapes)) }),
-    runnerDetailShapes,
-  ),
+  runner: (value) => baseRunnerShape(value) ?? declaredDetailShape(value as RunnerEvent),
 };
 
 const headerShape = object<Omit<HeaderEvent, "type" | "format" | "version" | "clock">>({
   model: isString,
   consistency: optional(isString),
   systemChecker: optional(isString),
+  extensions: optional(listOf(isString)),
   speed: optional(object<RunSpeed>({ factor: isSpeed, by: oneOf(["settings", "clock"]), isPromised: isBoolean })),
   workloads: optional(
     listOf(

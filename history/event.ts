@@ -5,7 +5,7 @@
 import type { FaultEvidence } from "./evidence.js";
 import type { NodeDetails, NodeEvent } from "./node-event.js";
 import type { JsonValue, Outcome, TimeNs } from "./operation.js";
-import type { RunnerDetails, RunnerEvent } from "./runner-event.js";
+import type { DeclaredEvent, RunnerDetails, RunnerEvent } from "./runner-event.js";
 import type { InSession } from "./session.js";
 import type { RunSpeed } from "./speed.js";
 
@@ -37,6 +37,8 @@ export interface HeaderEvent {
    * result, the history cannot be called valid.
    */
   readonly systemChecker?: string;
+  /** The extensions that have observed the run, if any have. Without one of them, the history cannot be judged. */
+  readonly extensions?: readonly string[];
   /** Absent at normal speed. */
   readonly speed?: RunSpeed;
   /** Only if several workloads have shared the run. Each is judged by itself (workload-history.ts). */
@@ -175,7 +177,8 @@ export type HistoryEvent =
   | PhaseEvent
   | FaultEvent
   | NodeEvent
-  | RunnerEvent;
+  | RunnerEvent
+  | DeclaredEvent;
 
 /** The runner's events of one kind, in the order of their times. */
 export function runnerEvents<What extends keyof RunnerDetails>(

@@ -121,7 +121,13 @@ export type RuleJudgement = {
   readonly error?: string;
 };
 
-/** The detail of each kind of runner event. */
+/**
+ * Stands for the name of any event that an extension declares. The compiler knows none of those names, so code can read
+ * such an event only through its declaration (extension.ts), which also gives the type of its detail.
+ */
+export type OfExtension = "(of an extension)";
+
+/** The detail of each kind of runner event of the base. */
 export interface RunnerDetails {
   /** A message for people. No code reads it. */
   readonly note: string;
@@ -269,12 +275,23 @@ export interface RunnerDetails {
   readonly nemesis: { readonly function: string; readonly type: string; readonly value: JsonValue };
 }
 
-/** A record of the runner. `RunnerEvent<"lag">` is a lag, and `RunnerEvent` is any of them. */
-export type RunnerEvent<What extends keyof RunnerDetails = keyof RunnerDetails> = {
-  [Kind in What]: {
+/** The runner's events of the base, by kind. */
+type StandardEvents = {
+  [Kind in keyof RunnerDetails]: {
     readonly type: "runner";
     readonly time: TimeNs;
     readonly what: Kind;
     readonly detail: RunnerDetails[Kind];
   };
-}[What];
+};
+
+/** An event of an extension. Only its declaration knows the type of its detail. */
+export interface DeclaredEvent<Detail = unknown> {
+  readonly type: "runner";
+  readonly time: TimeNs;
+  readonly what: OfExtension;
+  readonly detail: Detail;
+}
+
+/** A record of the runner. `RunnerEvent<"lag">` is a lag, and `RunnerEvent` is any event of the base. */
+export type RunnerEvent<What extends keyof RunnerDetails = keyof RunnerDetails> = StandardEvents[What];

@@ -2,6 +2,8 @@
 //
 // The suite exports this same file as `minos-suite/checker`, so a project needs only one of the two packages. With both,
 // it would hold two copies of classes such as `MalformedHistory`, and `instanceof` would tell them apart.
+import { addExtensions } from "../common/index.js";
+
 export { check } from "../checker/index.js";
 export { checkSet } from "../extensions/objects/checkers/set.js";
 export {
@@ -20,3 +22,5 @@ export type { TransactionResult } from "../extensions/transactions/checker/resul
 export { defineModel, replay, type AnyModel, type ModelDefinition, type OperationOf } from "../checker/index.js";
 export { MalformedHistory, readHistory } from "../history/index.js";
 export { readTransactions } from "../extensions/formats/read-transactions.js";
+
+addExtensions([]);

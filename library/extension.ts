@@ -6,6 +6,10 @@ import type { NemesisExtension } from "../nemesis/index.js";
 import type { PlanExtension } from "../plan/index.js";
 import type { RunExtension } from "../run/index.js";
 import type { WorkloadsExtension } from "../workloads/index.js";
+import type { CheckerExtension } from "../checker/index.js";
+import type { HistoryExtension } from "../history/index.js";
+import type { ReportsExtension } from "../reports/index.js";
+import type { JudgeExtension } from "../run/index.js";
 
 /**
  * A feature of Minos. Each member is optional, and adds rows to a table of the base. The folder that reads a member
@@ -14,9 +18,13 @@ import type { WorkloadsExtension } from "../workloads/index.js";
 export interface Extension
   extends
     NamedExtension,
+    HistoryExtension,
+    CheckerExtension,
     ClusterExtension,
     WorkloadsExtension,
     NemesisExtension,
+    ReportsExtension,
+    JudgeExtension,
     RunExtension,
     PlanExtension,
     CliExtension {

@@ -12,8 +12,6 @@ export type { ChangeSite, Joined, MemberChange, Membership, MemberSite } from ".
 export type { AdminActionSite, AdminAction, UpgradeStep } from "../cluster/index.js";
 export type { Client, ClientAnswer, ClientHooks, ClientInvocation } from "../cluster/index.js";
 export { describeClient, runningSystem, withClient, type DescribedClient } from "../cluster/clients/command/index.js";
-export { compose, type ComposeOptions } from "../docker/compose/index.js";
-export { kubernetes, type KubernetesOptions } from "../extensions/kubernetes/index.js";
 export { docker } from "../docker/backend.js";
 export { local } from "../cluster/local/backend.js";
 export {
@@ -25,7 +23,7 @@ export {
   type Schedule,
   type Trial,
 } from "../nemesis/index.js";
-export { simulatedSystem, simulation } from "../extensions/simulation/cluster/index.js";
-export { store } from "../system/index.js";
-export { builtInWorkloads as workloads, combineWorkloads, defineWorkload } from "../workloads/index.js";
+export { combineWorkloads, defineWorkload } from "../workloads/index.js";
 export type { Workload, WorkloadDefinition } from "../workloads/index.js";
+export * from "../extensions/exports.js";
+export { workloads } from "./workloads.js";

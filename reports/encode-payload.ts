@@ -20,8 +20,10 @@ import type { NodeLog } from "./logs/table.js";
 import { gatherNodes, sinceLoad, type ReportStatusSample } from "./nodes.js";
 import { EventPacker, PackedHistory, type PackedEvents } from "./encoding/pack-events.js";
 import { payloadVersion, type ExactTimes, type ReportSubject } from "./payload.js";
-import type { Payload, PayloadVerdict, RecordedFile, ReportPlan } from "./payload.js";
+import type { PanelRecord, Payload, PayloadVerdict, RecordedFile, ReportPlan } from "./payload.js";
 import { buildDiagram } from "../extensions/simulation/trace/diagram.js";
+import { installedExtensions } from "../common/index.js";
+import type { PanelInput, ReportsExtension } from "./extension.js";
 
 /** What a report asks of each kind of fault, by the kind's name. */
 export type ReportedKinds = ReadonlyMap<string, Pick<FaultDefinition, "description" | "phrase" | "strikesLater">>;
@@ -122,6 +124,16 @@ function splitVerdict(
   return { verdict: { ...verdict, checkers, strength }, linearizations: writer.take() };
 }
 
+/** The panels of the extensions that have something to show for this run. */
+function panelsOf(run: PanelInput): readonly PanelRecord[] {
+  const all = installedExtensions<ReportsExtension>().flatMap(({ panels = [] }) => panels);
+  return all.flatMap((panel) => {
+    const content = panel.contentOf(run);
+    if (content === null) return [];
+    return [{ id: panel.id, title: panel.title, explains: panel.explains?.(run.verdict) ?? false, content }];
+  });
+}
+
 /** The payload in packed sections: JSON, linearizations, then the columns of the operations. */
 export function encodePayload(input: StreamedReport): Uint8Array {
   const { packer, dictionaries, otherEvents, exact, positions, endNs, operations } = packEvents(input);
@@ -157,6 +169,7 @@ export function encodePayload(input: StreamedReport): Uint8Array {
     exact,
     diagram:
       trace === undefined ? null : buildDiagram({ trace, violations: verdict.violations, operations, faults, groups }),
+    panels: panelsOf({ ...input, others: otherEvents, operations, faults, groups }),
     operations: dictionaries,
   };
 

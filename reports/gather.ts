@@ -1,11 +1,13 @@
 // Turns events and status samples into the records that a report draws on its time axis: one record for each fault and
 // each phase, the marks (small events such as the exit of a node), and the role of each node over time.
 import {
+  declaredEvents,
   trialsOf,
   filter,
   type FaultEvent,
   type HistoryEvent,
   type NodeEvent,
+  type DeclaredEvent,
   type RunnerEvent,
   type TimeNs,
 } from "../history/index.js";
@@ -93,6 +95,7 @@ export function gatherMarks(events: readonly HistoryEvent[]): readonly MarkRecor
     if (event.what === "call-closed") continue;
     if (event.what === "service-call" && event.detail.trouble === undefined) continue;
     if (event.what === "request-kind") continue;
+    if (event.type === "runner" && markOfExtension(event) === "none") continue;
     // Trials are drawn among the phases.
     if (event.what === "trial-begin" || event.what === "trial-end") continue;
 
@@ -107,7 +110,7 @@ export function gatherMarks(events: readonly HistoryEvent[]): readonly MarkRecor
 }
 
 /** The events of the runner that tell of a problem. Its other events only record facts that the verdict needs. */
-const runnerProblems: ReadonlySet<RunnerEvent["what"]> = new Set([
+const runnerProblems: ReadonlySet<string> = new Set<RunnerEvent["what"]>([
   "lag",
   "runner-load",
   "node-starved",
@@ -122,10 +125,14 @@ const runnerProblems: ReadonlySet<RunnerEvent["what"]> = new Set([
   "stalled",
 ]);
 
-function markOf(event: NodeEvent | RunnerEvent): MarkRecord {
+const markOfExtension = ({ what, detail }: RunnerEvent | DeclaredEvent) => declaredEvents().get(what)?.mark?.(detail);
+
+function markOf(event: NodeEvent | RunnerEvent | DeclaredEvent): MarkRecord {
   const { type: _type, time: timeNs, ...mark } = event;
   if (event.type === "node") return { timeNs, ...mark } as MarkRecord;
-  return { timeNs, node: null, expected: !runnerProblems.has(event.what), ...mark };
+
+  const isProblem = runnerProblems.has(event.what) || markOfExtension(event) === "problem";
+  return { timeNs, node: null, expected: !isProblem, ...mark };
 }
 
 /** The role of each node over time, in each group (the nodes that replicate the same keys). Only changes are kept. */

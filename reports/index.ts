@@ -27,3 +27,4 @@ export { parseLine } from "./logs/line.js";
 export type { NodeLog } from "./logs/table.js";
 export { notesOf, sentencesOf } from "./story/story.js";
 export { PackedHistory } from "./encoding/pack-events.js";
+export type { Panel, PanelInput, ReportsExtension } from "./extension.js";

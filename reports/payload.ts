@@ -3,6 +3,7 @@
 // `encode-payload.ts` writes the payload, and the viewer reads it in the browser.
 import type { ClusterPlan } from "../cluster/index.js";
 import type {
+  DeclaredEvent,
   FaultEvidence,
   FaultSpec,
   FaultStage,
@@ -19,7 +20,7 @@ import type { Dictionaries } from "./encoding/columns.js";
 import type { NodeSeries } from "./nodes.js";
 import type { Diagram } from "../extensions/simulation/trace/diagram.js";
 
-export const payloadVersion = 6;
+export const payloadVersion = 7;
 /**
  * The ids of the script elements that carry the payload, the story of its violation, and the logs of its nodes. The
  * logs may be larger than all the rest, so the page unpacks them only after it has appeared.
@@ -149,13 +150,13 @@ export interface GroupRecord {
  * A mark is a small event that the timeline shows as a sign: the start or the exit of a node, a change of leader, or a
  * problem of Minos itself.
  */
-export type MarkRecord = MarkOf<NodeEvent | RunnerEvent>;
+export type MarkRecord = MarkOf<NodeEvent | RunnerEvent | DeclaredEvent>;
 
 /**
  * The mark for each type of event. The conditional type is applied to each member of the union separately, so that a
  * test of a mark's `what` still tells TypeScript the type of its `detail`.
  */
-type MarkOf<Event> = Event extends NodeEvent | RunnerEvent
+type MarkOf<Event> = Event extends NodeEvent | RunnerEvent | DeclaredEvent
   ? Pick<Event, "what" | "detail"> & {
       readonly timeNs: TimeNs;
       /** Null for an event of the runner, the part of Minos that performs a run. */
@@ -181,6 +182,21 @@ export type PayloadMeasure = Measure & MeasureDescription & { readonly enough: b
 /** The verdict in the JSON part. The keys' linearizations are null here, because a binary section holds them. */
 export interface PayloadVerdict extends Verdict {
   readonly strength: readonly PayloadMeasure[];
+}
+
+/** The content of a panel that needs no component of its own. */
+export interface PanelText {
+  readonly paragraphs: readonly string[];
+  readonly table?: { readonly columns: readonly string[]; readonly rows: readonly (readonly (string | number)[])[] };
+}
+
+/** A section that an extension adds to this report (extension.ts). */
+export interface PanelRecord {
+  readonly id: string;
+  readonly title: string;
+  /** Whether the panel explains the verdict, and so comes before the timeline. */
+  readonly explains: boolean;
+  readonly content: unknown;
 }
 
 export interface Payload {
@@ -217,6 +233,7 @@ export interface Payload {
   readonly exact: readonly ExactTimes[];
   /** The data for the diagram of messages, or null if the run has no trace. */
   readonly diagram: Diagram | null;
+  readonly panels: readonly PanelRecord[];
   /** The strings and sizes that are needed to decode the columns of the operations. */
   readonly operations: Dictionaries;
 }

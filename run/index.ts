@@ -74,3 +74,4 @@ export { biteAtPoint, biteAtRequest, biteAtRoute, biteNames, isBiteAtRequest } f
 export type { RunExtension } from "./extension.js";
 export type { FinalReads, LoadContext, Observe, Observer, RunContext } from "./execute/observer.js";
 export type { Check, CheckContext, CheckOutcome } from "./execute/between-trials/check.js";
+export type { JudgeExtension, NotTestedEntry } from "./judge/extension.js";

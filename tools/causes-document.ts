@@ -1,5 +1,5 @@
 // docs/causes.md, whose list is made from the table of causes so that it cannot go stale.
-import { causes } from "../checker/index.js";
+import { allCauses } from "../checker/index.js";
 import { filled } from "./filled.js";
 import { capitalized, wrapped } from "./prose.js";
 
@@ -22,7 +22,7 @@ function adviceAsMarkdown(advice: string): string {
 }
 
 export function causesDocument(): string {
-  const sections = Object.entries(causes).map(([cause, { owner, meaning, advice }]) =>
+  const sections = [...allCauses()].map(([cause, { owner, meaning, advice }]) =>
     [
       `### ${cause}`,
       wrapped(`${meaning} Owner: \`${owner}\`.`),

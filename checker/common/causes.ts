@@ -1,8 +1,10 @@
-// The closed list of what can make a verdict unknown, with who must act on each cause, and how.
+// The list of what can make a verdict unknown, with who must act on each cause, and how.
 //
 // A reason for an unknown verdict has a precise `cause`, such as "load-shows-little", and a coarse `code`, such as
 // "weak". Code decides by values like these, and never by the wording of a message. docs/causes.md lists the table for
 // users.
+import { fromExtensions } from "../../common/index.js";
+import type { CheckerExtension } from "../extension.js";
 import type { UnknownReason } from "./verdict.js";
 
 /**
@@ -14,8 +16,8 @@ import type { UnknownReason } from "./verdict.js";
  */
 export type Owner = "machine" | "setup" | "system";
 
-/** One row of `causes`. */
-interface CauseRow {
+/** What Minos knows about one cause. */
+export interface CauseRow {
   readonly owner: Owner;
   /** A reason with this cause gets this code, unless it is given another one. */
   readonly code: UnknownReason["code"];
@@ -26,7 +28,7 @@ interface CauseRow {
 }
 
 /**
- * Every cause, with its owner, its default code, its meaning and its advice.
+ * Every cause of the base, with its owner, its default code, its meaning and its advice.
  *
  * The order of the rows matters. A cause stands above every cause that can be its consequence, and a verdict lists its
  * reasons in this order, except that it may move one to the front (`withDecisiveFirst` in strength/diagnosis.ts). Few
@@ -36,7 +38,15 @@ interface CauseRow {
  * Add a row only if the user must do something else about it, or if code must tell it from the others. Any finer
  * difference belongs in the reason's message.
  */
-export const causes = {
+const standardCauses = {
+  "missing-extension": {
+    owner: "setup",
+    code: "not-applicable",
+    meaning:
+      "An extension has written to the history, and this Minos does not have it. Its events may show a violation, or " +
+      "excuse one, so nothing was judged.",
+    advice: "read the verdict.json in the run's folder, or repeat the run with the module that installs the extension",
+  },
   "needs-normal-speed": {
     owner: "setup",
     code: "infrastructure",
@@ -467,7 +477,48 @@ export const causes = {
   },
 } as const satisfies Record<string, CauseRow>;
 
-export type Cause = keyof typeof causes;
+export type StandardCause = keyof typeof standardCauses;
+
+/** The name of a cause of the base, or the `name` of one that an extension has defined. */
+export type Cause = StandardCause | CauseDefinition["name"];
+
+/** A cause that an extension brings. */
+export interface CauseDefinition extends CauseRow {
+  readonly name: string & { readonly isDefinedCause: true };
+  /** The first cause of the base that can be a consequence of this one. Default: this cause comes last. */
+  readonly standsAbove?: StandardCause;
+}
+
+/**
+ * Defines a cause of an unknown verdict, which the extension must also list under `causes`. Its checker then reports
+ * `unknownReason(cause.name, message)`.
+ */
+export const defineCause = (name: string, row: Omit<CauseDefinition, "name">): CauseDefinition => ({
+  ...row,
+  name: name as CauseDefinition["name"],
+});
+
+/** The causes of the base and of the extensions, in their order. Throws an Error if a name is taken twice. */
+export const allCauses = fromExtensions((extensions: readonly CheckerExtension[]): ReadonlyMap<string, CauseRow> => {
+  const rows: (readonly [string, CauseRow])[] = Object.entries(standardCauses);
+  for (const cause of extensions.flatMap(({ causes = [] }) => causes)) {
+    if (rows.some(([name]) => name === cause.name)) throw new Error(`two causes are named ${cause.name}; rename yours`);
+
+    const place = rows.findIndex(([name]) => name === cause.standsAbove);
+    rows.splice(place < 0 ? rows.length : place, 0, [cause.name, cause]);
+  }
+  return new Map(rows);
+});
+
+/** The owner, the code and the advice of a cause. Throws an Error if no installed extension lists it. */
+export function rowOfCause(cause: Cause): CauseRow {
+  // Some modules make a reason while they load, which is before the extensions are installed.
+  if (Object.hasOwn(standardCauses, cause)) return standardCauses[cause as StandardCause];
+
+  const row = allCauses().get(cause);
+  if (row === undefined) throw new Error(`the cause ${cause} is not known; list it under \`causes\` of its extension`);
+  return row;
+}
 
 /** The cause that is assumed for a reason with only a code, such as one from a user's checker. */
 const causeOfCode: Readonly<Record<UnknownReason["code"], Cause>> = {
@@ -487,32 +538,33 @@ const causeOfCode: Readonly<Record<UnknownReason["code"], Cause>> = {
 
 /** Makes a reason for an unknown verdict. Without `code`, the reason gets the default code of its cause. */
 export function unknownReason(cause: Cause, message: string, code?: UnknownReason["code"]): UnknownReason {
-  return { code: code ?? causes[cause].code, cause, message };
+  return { code: code ?? rowOfCause(cause).code, cause, message };
 }
 
 /** The cause of any reason, also of one from a user's checker or from a stored file. */
 export const causeOf = ({ cause, code }: Pick<UnknownReason, "cause" | "code">): Cause =>
-  cause !== undefined && Object.hasOwn(causes, cause) ? cause : causeOfCode[code];
+  cause !== undefined && allCauses().has(cause) ? cause : causeOfCode[code];
 
 /** Who must act on this reason. The owner of a run's first reason is the owner of the run. */
-export const ownerOf = (reason: Pick<UnknownReason, "cause" | "code">): Owner => causes[causeOf(reason)].owner;
+export const ownerOf = (reason: Pick<UnknownReason, "cause" | "code">): Owner => rowOfCause(causeOf(reason)).owner;
 
 /** Whether the reason says that a node may have died by itself, or stands for such a death in a run at speed. */
 export function isDeath(reason: UnknownReason): boolean {
   const name = reason.withheld?.class ?? causeOf(reason);
-  return name === "crash" || (Object.hasOwn(causes, name) && causes[name as Cause].code === "node-ended");
+  return name === "crash" || allCauses().get(name)?.code === "node-ended";
 }
 
 /** What a user can do so that the next run does not have this reason. */
 export function adviceOf(reason: UnknownReason): string {
-  return reason.advice ?? causes[causeOf(reason)].advice;
+  return reason.advice ?? rowOfCause(causeOf(reason)).advice;
 }
 
-const causeOrder = Object.keys(causes);
-const rankOf = (reason: UnknownReason): number => causeOrder.indexOf(causeOf(reason));
+const causeOrder = fromExtensions(() => [...allCauses().keys()]);
+const rankOf = (reason: UnknownReason): number => causeOrder().indexOf(causeOf(reason));
 
 /** Whether the reason stands above this cause in the table, so that the cause can be its consequence. */
-export const ranksAbove = (reason: UnknownReason, cause: Cause): boolean => rankOf(reason) < causeOrder.indexOf(cause);
+export const ranksAbove = (reason: UnknownReason, cause: Cause): boolean =>
+  rankOf(reason) < causeOrder().indexOf(cause);
 
 /** Sorts reasons, so that a cause comes before its symptoms. */
 export const causesFirst = (reasons: readonly UnknownReason[]): readonly UnknownReason[] =>

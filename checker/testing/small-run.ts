@@ -83,7 +83,7 @@ export function runnerEvent<What extends keyof RunnerDetails>(
   what: What,
   detail: RunnerDetails[What],
 ): RunnerEvent<What> {
-  return { type: "runner", time, what, detail };
+  return { type: "runner", time, what, detail } as RunnerEvent<What>;
 }
 
 /** The events of a first trial whose restart comes before the first success. That trial ends at `endNs`. */

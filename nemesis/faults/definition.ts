@@ -43,7 +43,7 @@ export const subjects = {
 
 /**
  * The ids of the weaknesses that only a fault can expose. `run/judge/not-tested/` describes each, and decides whether
- * the faults of a run have really tested it.
+ * the faults of a run have really tested it. An extension may bring further ones under `notTested`.
  */
 export type TestedByFault =
   | "recovery-from-disk"
@@ -114,7 +114,7 @@ export interface FaultDefinition<F extends { readonly kind: string } = { readonl
    * The weaknesses that such a fault can expose. The verdict calls a weakness tested only if the run also had the
    * situation in which it would show.
    */
-  readonly tests?: readonly TestedByFault[];
+  readonly tests?: readonly (TestedByFault | (string & {}))[];
   /**
    * The kinds that this fault counts as, when Minos asks which weaknesses a run has tested, or which faults the
    * system's documentation warns of. For example, a `kill-after` also counts as a `kill`. Default: only its own kind.

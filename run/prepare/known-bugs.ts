@@ -2,7 +2,7 @@
 import { existsSync } from "node:fs";
 import { basename, dirname, join, resolve } from "node:path";
 import * as v from "valibot";
-import { causes } from "../../checker/index.js";
+import { allCauses } from "../../checker/index.js";
 import { isOlder } from "../../cluster/index.js";
 import { packageInfo, parseDuration, UsageError } from "../../common/index.js";
 import { regexSourceOfGlob } from "../../nemesis/index.js";
@@ -19,8 +19,10 @@ const versionOrRange = /^(?:v?\d(?:\S*\w)?|unversioned)$/;
 const specificLogLine = /^(?:\**[^*\n]){12}.*$/;
 
 /** Only the system can have a bug, so an entry may name only the causes that the system owns. */
-const causesInSystem = Object.entries(causes).flatMap(([cause, { owner }]) => (owner === "system" ? [cause] : []));
-const causeInSystem = v.picklist(causesInSystem, `expected a cause in the system: ${causesInSystem.join(", ")}`);
+const causeInSystem = v.lazy(() => {
+  const names = [...allCauses()].flatMap(([cause, { owner }]) => (owner === "system" ? [cause] : []));
+  return v.picklist(names, `expected a cause in the system: ${names.join(", ")}`);
+});
 
 const entrySchema = v.strictObject(
   {

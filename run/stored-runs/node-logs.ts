@@ -9,7 +9,14 @@ import { existsSync } from "node:fs";
 import { join } from "node:path";
 import * as v from "valibot";
 import { logFile, logTimesFile, originalLogOf, type LogMark } from "../../cluster/index.js";
-import type { CompleteEvent, FaultEvent, HistoryEvent, NodeEvent, RunnerEvent } from "../../history/index.js";
+import type {
+  CompleteEvent,
+  FaultEvent,
+  HistoryEvent,
+  NodeEvent,
+  DeclaredEvent,
+  RunnerEvent,
+} from "../../history/index.js";
 import type { Environment } from "../environment.js";
 import { UsageError } from "../../common/index.js";
 import { lineStart, readLines } from "../read-lines.js";
@@ -30,7 +37,7 @@ export interface LogLine {
 export interface LogEvent {
   readonly kind: "event";
   readonly timeNs: number;
-  readonly event: FaultEvent | NodeEvent | RunnerEvent | CompleteEvent;
+  readonly event: FaultEvent | NodeEvent | RunnerEvent | DeclaredEvent | CompleteEvent;
 }
 
 export type LogEntry = LogLine | LogEvent;

@@ -36,11 +36,12 @@ export async function simulateAndJudge(
 
 /**
  * A hash of a history. If a replay gives the same hash, it has repeated the run exactly. The results of the checkers,
- * which the last event holds as `findings`, are left out. The events are masked, so a stored history has the same hash.
+ * which the last event holds as `findings`, are left out, and so are the names of the extensions. The events are masked, so a stored history has the same hash.
  */
 export function historyHash(events: readonly HistoryEvent[]): string {
   const withoutFindings = events
     .map(maskedEvent)
+    .map((event) => (event.type === "header" ? { ...event, extensions: undefined } : event))
     .map((event) => (event.type === "phase" ? { ...event, findings: undefined } : event));
   return createHash("sha256").update(jsonLines(withoutFindings)).digest("hex");
 }

@@ -39,6 +39,7 @@ import { Timeline } from "./timeline/timeline.js";
 import { inflated, showUnreadable, takeData } from "./unpack.js";
 import { ViewModel, type SectionProperties } from "./view.js";
 import { Isolation } from "../../../extensions/transactions/viewer/isolation.js";
+import { componentOf } from "./sections/panels.js";
 
 /** What the page offers as `window.minos`, for the benchmark and the browser tests. */
 export interface PageHandle {
@@ -67,7 +68,7 @@ interface PageSection {
 
 /** The sections that have something to show for this run, in their order on the page. */
 function sectionsOf(run: Run): readonly PageSection[] {
-  const { plan, verdict, diagram } = run.payload;
+  const { plan, verdict, diagram, panels } = run.payload;
   const hasViolation = verdict.violations.length > 0;
   const hasIsolation = isolationOf(verdict) !== undefined;
   const hasOnlyTransactions = hasIsolation && verdict.workloads === undefined;
@@ -87,6 +88,7 @@ function sectionsOf(run: Run): readonly PageSection[] {
   if (hasViolation) add("why", "Why", Why);
   if (hasViolation && diagram !== null) add("messages", "Messages", Messages);
   if (!hasViolation && hasIsolation) add("isolation", "Isolation", Isolation);
+  for (const panel of panels) if (panel.explains) add(panel.id, panel.title, componentOf(panel));
   add("timeline", "Timeline", Timeline);
   if (wasRunByMinos && !isVirtual(run)) add("logs", "Logs", Logs);
   if (wasRunByMinos) add("nodes", "Nodes", Nodes);
@@ -96,6 +98,7 @@ function sectionsOf(run: Run): readonly PageSection[] {
   if (hasViolation && hasIsolation) add("isolation", "Isolation", Isolation);
   if (hasRealTimes) add("performance", "Latency", Performance);
   if (!hasViolation && diagram !== null) add("messages", "Messages", Messages);
+  for (const panel of panels) if (!panel.explains) add(panel.id, panel.title, componentOf(panel));
   if (wasRunByMinos) add("faults", "Faults", Faults);
   if (hasKeys) add("keys", "Keys", Keys);
   if (!hasIsolation || verdict.strength.length > 0) add("strength", "Test strength", Strength);

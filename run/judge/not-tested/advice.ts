@@ -11,8 +11,9 @@ import { allowsStaleReads, groupBy, type NotTested } from "../../../checker/inde
 import type { Capabilities, CapabilityName, GroupLayout, System } from "../../../cluster/index.js";
 import { faultsOf, ampleTimeLimitMs, faults, toleratedKinds } from "../../../nemesis/index.js";
 import type { Plan } from "../../prepare/plan.js";
-import { entriesOfFaults } from "./entries.js";
+import { entriesOfExtensions, entriesOfFaults } from "./entries.js";
 import { serviceOf } from "./run-facts.js";
+import { fromExtensions } from "../../../common/index.js";
 
 /** What decides which advice fits a run. */
 export interface Situation {
@@ -39,7 +40,10 @@ interface Facts extends Situation {
 /** How to test an entry: with the value of `--nemesis`, or with some other change. */
 type Remedy = { readonly nemesis: string; readonly note?: string | undefined } | { readonly change: string };
 
-const nemesisIf = (applies: boolean, nemesis: string): Remedy | null => (applies ? { nemesis } : null);
+/** The remedy of an entry, or null if there is none for this run. */
+export type RemedyOf = (facts: Facts) => Remedy | null;
+
+export const nemesisIf = (applies: boolean, nemesis: string): Remedy | null => (applies ? { nemesis } : null);
 
 /** The remedy of an entry that brings its advice along. */
 const ownAdvice = ({ entry }: Facts): Remedy | null => (entry.advice === undefined ? null : { change: entry.advice });
@@ -59,7 +63,7 @@ const durabilityNote =
  * For each entry that can have advice, its remedy, or null if it does not apply. The most valuable entry comes first:
  * what casts doubt on the whole run, and then the faults under which most published bugs have shown.
  */
-const remedies: Readonly<Record<string, (facts: Facts) => Remedy | null>> = {
+const standardRemedies: Readonly<Record<string, RemedyOf>> = {
   "bypassed-relays": () => ({ change: "let the client dial only the addresses that it is given" }),
   // A client command opens its connections by itself, so Minos cannot know where they lead.
   "clients-reach-nodes": ({ system, plan }) =>
@@ -117,7 +121,15 @@ const remedies: Readonly<Record<string, (facts: Facts) => Remedy | null>> = {
   "thread-races": ownAdvice,
 };
 
-const idsByValue = Object.keys(remedies);
+/** The remedies of the base, with those of the extensions at their places among them. */
+const remedies = fromExtensions((): ReadonlyMap<string, RemedyOf> => {
+  const rows = Object.entries(standardRemedies);
+  for (const [id, { remedy, isAdvisedBefore }] of entriesOfExtensions()) {
+    const place = rows.findIndex(([other]) => other === isAdvisedBefore);
+    if (remedy !== undefined) rows.splice(place < 0 ? rows.length : place, 0, [id, remedy]);
+  }
+  return new Map(rows);
+});
 
 /** Adds advice to the entries that can have it, and puts those first, the most valuable one at the top. */
 export function withAdvice(entries: readonly NotTested[], situation: Situation): readonly NotTested[] {
@@ -132,6 +144,7 @@ export function withAdvice(entries: readonly NotTested[], situation: Situation):
   };
 
   const advised = entries.map((entry) => ({ ...entry, advice: adviceFor({ ...common, entry }) }));
+  const idsByValue = [...remedies().keys()];
   const rankOf = ({ id, advice }: NotTested): number =>
     advice === undefined ? idsByValue.length : idsByValue.indexOf(id);
   return advised.toSorted((first, second) => rankOf(first) - rankOf(second));
@@ -141,7 +154,7 @@ function adviceFor(facts: Facts): string | undefined {
   const { entry, plan, system, isOpaque } = facts;
   if (entry.isPartlyTested === true || (isOpaque && entry.id !== "partitions")) return undefined;
 
-  const remedy = remedies[entry.id]?.(facts) ?? null;
+  const remedy = remedies().get(entry.id)?.(facts) ?? null;
   if (remedy === null) return undefined;
   // The search for a witness has found an obstacle that no option removes.
   if (entry.advice !== undefined) return entry.advice;
@@ -155,7 +168,9 @@ function adviceFor(facts: Facts): string | undefined {
   // The faults of such a program shrink to fit any time limit.
   const isLongEnough = isOpaque || plan.time_limit_ms >= neededMs;
   if (isLongEnough && plan.nemesis.name === remedy.nemesis) {
-    return entry.id in entriesOfFaults ? "no fault of this run could show such a bug; the report says why" : undefined;
+    return entriesOfFaults().has(entry.id)
+      ? "no fault of this run could show such a bug; the report says why"
+      : undefined;
   }
 
   const timeLimit = isLongEnough ? "" : ` --time-limit ${Math.ceil(neededMs / 10_000) * 10}s`;

@@ -5,7 +5,6 @@
 // first table names the rules that a fault must pass to be its witness, beyond those that all faults must pass
 // (witness.ts). advice.ts says how to test an entry. The ids are stored in verdicts, so do not rename them.
 import type { NotTested } from "../../../checker/index.js";
-import type { TestedByFault } from "../../../nemesis/index.js";
 import type { WrittenOnceCoverage } from "../../run-record.js";
 import {
   lossByError,
@@ -34,6 +33,9 @@ import {
 } from "./power-cuts.js";
 import type { LossRule, WitnessRule } from "./rule.js";
 import type { RunFacts, WitnessInput } from "./run-facts.js";
+import { fromExtensions } from "../../../common/index.js";
+import { builtInKinds, type TestedByFault } from "../../../nemesis/index.js";
+import type { JudgeExtension } from "../extension.js";
 
 export interface Entry {
   /** The entry in a few words. Default: the words of its id. */
@@ -63,7 +65,7 @@ export interface FaultEntry extends Entry {
 const lossOfAnyWrite: LossRule = {};
 
 /** Each kind of fault names in its `tests` the entries of which it can be a witness. */
-export const entriesOfFaults: Readonly<Record<TestedByFault, FaultEntry>> = {
+const standardEntries: Readonly<Record<TestedByFault, FaultEntry>> = {
   "recovery-from-disk": {
     topic: "recovery from disk",
     message: "Recovery from disk was not tested. That takes a kill of most replicas after they have stored a write.",
@@ -284,3 +286,14 @@ export function gapsOfWrittenOnce(coverage: WrittenOnceCoverage): readonly NotTe
   if (!coverage.hasLargeValues) gaps.push(entriesOfStatuses.noLargeValues);
   return gaps;
 }
+
+/** The entries that the extensions bring, each with its id. */
+export const entriesOfExtensions = fromExtensions((extensions: readonly JudgeExtension[]) =>
+  extensions.flatMap(({ notTested = {} }) => Object.entries(notTested)),
+);
+
+/** The entries of the base and of the extensions that some kind of fault can test, by their ids. */
+export const entriesOfFaults = fromExtensions((): ReadonlyMap<string, FaultEntry> => {
+  const testedIds = new Set([...builtInKinds().values()].flatMap(({ tests = [] }) => tests));
+  return new Map([...Object.entries(standardEntries), ...entriesOfExtensions().filter(([id]) => testedIds.has(id))]);
+});

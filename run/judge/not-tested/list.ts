@@ -8,10 +8,17 @@ import { allowsStaleReads, unknownReason, unmetAssertions, withCommonestError } 
 import type { FaultSpan, NotTested, UnknownReason, Witness } from "../../../checker/index.js";
 import type { System } from "../../../cluster/index.js";
 import { runnerEvents, type Operation } from "../../../history/index.js";
-import { builtInKinds, type TestedByFault } from "../../../nemesis/index.js";
+import { builtInKinds } from "../../../nemesis/index.js";
 import type { Workload } from "../../../workloads/index.js";
 import type { SnapshotCounts } from "../../run-record.js";
-import { entriesOfFaults, entriesOfStatuses, entriesWithoutFault, unseenExitsId } from "./entries.js";
+import {
+  entriesOfExtensions,
+  entriesOfFaults,
+  entriesOfStatuses,
+  entriesWithoutFault,
+  unseenExitsId,
+  type FaultEntry,
+} from "./entries.js";
 import { whyBypassed } from "./fault-rules.js";
 import { warnOfMissingFlushes } from "./flushes.js";
 import { beyondPods } from "../../../extensions/kubernetes/not-tested.js";
@@ -47,14 +54,17 @@ export interface TestedLists {
 /** The kinds of bugs that the workload's checker cannot see: a message for each id. */
 type BlindSpots = Readonly<Record<string, string>>;
 
-const idsOfFaultEntries = Object.keys(entriesOfFaults) as readonly TestedByFault[];
+/** An entry that a fault can test, with its id. */
+type Row = FaultEntry & { readonly id: string };
 
 /** Makes both lists for a run. */
 export function testedIn(input: ListInput): TestedLists {
   const facts = new RunFacts(input);
   const blindSpots = blindSpotsOf(input);
-  const ids = idsOfFaultEntries.filter((id) => entriesOfFaults[id].applies?.(input) !== false);
-  const searches = ids.map((id) => searchWitnesses(id, facts, blindSpots));
+  const rows = [...entriesOfFaults()].map(([id, entry]) => ({ ...entry, id }));
+  const searches = rows
+    .filter((row) => row.applies?.(input) !== false)
+    .map((row) => searchWitnesses(row, facts, blindSpots));
   const tested = searches.flatMap(({ witnesses }) => witnesses);
 
   const notTested: NotTested[] = [];
@@ -63,7 +73,7 @@ export function testedIn(input: ListInput): TestedLists {
   }
   for (const [id, message] of Object.entries(blindSpots)) notTested.push({ id, topic: wordsOf(id), message });
   if (input.mayMissNodes === true) notTested.push(entriesOfStatuses.otherCopy);
-  notTested.push(...(input.furtherEntries ?? []), ...unseenExitsIn(input));
+  notTested.push(...(input.furtherEntries ?? []), ...beyondFaultsOfExtensions(input), ...unseenExitsIn(input));
   for (const [id, entry] of Object.entries(entriesWithoutFault)) notTested.push({ id, ...entry });
   if (input.pods !== undefined) notTested.push(beyondPods);
   notTested.push(...notTestedByStatuses(input), ...unmetAssertions(input.history.others));
@@ -73,6 +83,13 @@ export function testedIn(input: ListInput): TestedLists {
   const warnings = mustFlush ? warnOfMissingFlushes(facts, (node) => hasDataOnDisk(node, facts)) : [];
   const ofDetours = notTested.some(({ id }) => id === "partitions") ? warnOfDetour(facts) : [];
   return { tested, notTested, unknown: whyNothingTested(facts), warnings: [...warnings, ...ofDetours] };
+}
+
+/** The entries of extensions that apply to the run, and that no kind of fault can test. */
+function beyondFaultsOfExtensions(input: ListInput): readonly NotTested[] {
+  return entriesOfExtensions()
+    .filter(([id, entry]) => !entriesOfFaults().has(id) && entry.applies?.(input) !== false)
+    .map(([id, { topic, message }]) => ({ id, topic, message }));
 }
 
 /** A verdict that is valid under a partition is misleading if the data went around it, so that stands beside it. */
@@ -104,13 +121,13 @@ function blindSpotsOf({ workload, consistency }: ListInput): BlindSpots {
 }
 
 /** The entries that a fault of this kind can test. A kind of fault that a user has defined tests none. */
-const entryIdsOf = ({ kind }: FaultSpan): readonly TestedByFault[] => builtInKinds().get(kind)?.tests ?? [];
+const entryIdsOf = ({ kind }: FaultSpan): readonly string[] => builtInKinds().get(kind)?.tests ?? [];
 
 const wordsOf = (id: string): string => id.replaceAll("-", " ");
 
 /** The outcome of the search for the witnesses of one entry. */
 interface Search {
-  readonly id: TestedByFault;
+  readonly id: string;
   /** At most one witness for each service. */
   readonly witnesses: readonly Witness[];
   /** What stays on the list of what is not tested, or null if the entry leaves it. */
@@ -118,9 +135,9 @@ interface Search {
 }
 
 /** Looks for one witness of this entry in each service, and says what remains untested. */
-function searchWitnesses(id: TestedByFault, facts: RunFacts, blindSpots: BlindSpots): Search {
+function searchWitnesses(entry: Row, facts: RunFacts, blindSpots: BlindSpots): Search {
   const { system, faults, groups } = facts.input;
-  const entry = entriesOfFaults[id];
+  const { id } = entry;
   const isWorkloadBlind = id in blindSpots || (entry.loss !== undefined && "lost-writes" in blindSpots);
 
   const witnessByService = new Map<string, Witness>();
@@ -141,7 +158,7 @@ function searchWitnesses(id: TestedByFault, facts: RunFacts, blindSpots: BlindSp
         ? { why: "the workload would not notice the damage" }
         : findProof(candidate, entry);
       if (!isRejection(finding)) {
-        witnessByService.set(service, witnessOf(id, candidate, finding, service));
+        witnessByService.set(service, witnessOf(entry, candidate, finding, service));
         continue;
       }
 
@@ -153,7 +170,7 @@ function searchWitnesses(id: TestedByFault, facts: RunFacts, blindSpots: BlindSp
   }
 
   const witnesses = [...witnessByService.values()];
-  const { services, points } = gapsOf(id, facts, witnessByService);
+  const { services, points } = gapsOf(entry, facts, witnessByService);
   if (services?.length === 0) return { id, witnesses, remaining: null };
 
   const scope = describeScope(services ?? points.map((point) => `"${point}"`));
@@ -179,10 +196,10 @@ interface Gaps {
   readonly points: readonly string[];
 }
 
-function gapsOf(id: TestedByFault, facts: RunFacts, witnessByService: ReadonlyMap<string, Witness>): Gaps {
+function gapsOf(entry: Row, facts: RunFacts, witnessByService: ReadonlyMap<string, Witness>): Gaps {
   if (witnessByService.size === 0) return { points: [] };
 
-  const points = entriesOfFaults[id].untriedPoints?.(facts) ?? [];
+  const points = entry.untriedPoints?.(facts) ?? [];
   if (points.length > 0) return { points };
 
   const { system, groups } = facts.input;
@@ -201,11 +218,11 @@ function describeScope(gaps: readonly string[]): string {
   return ` This holds for ${named}${rest}.`;
 }
 
-function witnessOf(id: TestedByFault, candidate: Candidate, { write, read }: Proof, service: string): Witness {
+function witnessOf(entry: Row, candidate: Candidate, { write, read }: Proof, service: string): Witness {
   const { fault, kind } = candidate.fault;
   const { node } = candidate;
 
-  const topic = entriesOfFaults[id].topic ?? wordsOf(id);
+  const { id, topic = wordsOf(id) } = entry;
   const subject = service === "" ? topic : `${topic} (${service})`;
   const before = write === null ? "" : ` ${describeOperation(write)} was acknowledged,`;
   const after = `${describeOperation(read)} could have shown the damage`;
@@ -231,7 +248,7 @@ function whyNothingTested(facts: RunFacts): readonly UnknownReason[] {
   let firstRejection: string | undefined;
   for (const fault of faults) {
     const [firstId] = entryIdsOf(fault);
-    const entry = firstId === undefined ? undefined : entriesOfFaults[firstId];
+    const entry = firstId === undefined ? undefined : entriesOfFaults().get(firstId);
     for (const node of nodesOf(fault)) {
       const finding = findProof({ fault, node, facts }, entry);
       if (!isRejection(finding) || finding.testedNothing !== true) return [];

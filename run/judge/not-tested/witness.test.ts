@@ -28,7 +28,7 @@ const getOtherKey = operation("get", { key: "other" });
 const faultAtPoint = (point: string | null) => fault("crash-point", { on: { nodes: { n1: { crash_point: point } } } });
 
 test("a run without faults lists every entry, and is not unknown", () => {
-  const allIds = Object.keys({ ...entriesOfFaults, ...entriesWithoutFault });
+  const allIds = [...entriesOfFaults().keys(), ...Object.keys(entriesWithoutFault)];
 
   const { notTested, tested, whyUnknown } = judgeRecord([put, get], { pods: { hasOperator: true } });
 

@@ -1,0 +1,35 @@
+// The members of an extension that `reports/` reads.
+import type { Verdict } from "../checker/index.js";
+import type { HistoryEvent } from "../history/index.js";
+import type { StreamedReport } from "./encode-payload.js";
+import type { OperationEvents } from "./encoding/columns.js";
+import type { FaultRecord, GroupRecord, PanelText } from "./payload.js";
+
+export interface ReportsExtension {
+  /** The extension's own sections of a report. */
+  readonly panels?: readonly Panel<unknown>[];
+}
+
+/**
+ * A section of a report. Its content is made in Node.js, and travels to the page as JSON. The page shows a `PanelText` by
+ * itself. Any other content needs a component under the panel's id in the extension's `viewer/index.tsx`.
+ */
+export interface Panel<Content = PanelText> {
+  /** The id of the section's element, to which the navigation links. */
+  readonly id: string;
+  readonly title: string;
+  /** What the panel shows of this run, or null if the report does not need the panel. */
+  contentOf(run: PanelInput): Content | null;
+  /** Whether the panel explains this verdict, so that it comes before the timeline. Default: it follows the latencies. */
+  explains?(verdict: Verdict): boolean;
+}
+
+/** What a panel may know of a run. */
+export interface PanelInput extends Omit<StreamedReport, "events"> {
+  /** The events of the history that belong to no operation. */
+  readonly others: readonly HistoryEvent[];
+  /** All operations if the run has a trace. Otherwise the list is empty, because there may be millions. */
+  readonly operations: readonly OperationEvents[];
+  readonly faults: readonly FaultRecord[];
+  readonly groups: readonly GroupRecord[];
+}

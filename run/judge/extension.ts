@@ -1,0 +1,26 @@
+// The members of an extension that the judge of a run reads.
+import type { Verdict } from "../../checker/index.js";
+import type { AnnotatedRun } from "./annotations.js";
+import type { RemedyOf } from "./not-tested/advice.js";
+import type { FaultEntry } from "./not-tested/entries.js";
+
+export interface JudgeExtension {
+  /** The kinds of bugs that a run may fail to test, by the ids under which a verdict lists them. */
+  readonly notTested?: Readonly<Record<string, NotTestedEntry>>;
+  /**
+   * Adds hints at the cause of a violation to the verdict of a run. An annotation may neither change whether the run is
+   * valid, nor remove a violation.
+   */
+  readonly annotate?: (verdict: Verdict, run: AnnotatedRun) => Verdict;
+}
+
+/**
+ * A run to which the entry applies lists it as not tested, until a fault is its witness. Only a kind of fault that names
+ * the entry's id in its `tests` can be one.
+ */
+export interface NotTestedEntry extends FaultEntry {
+  /** Says how to test the entry. Without it, the entry gets no advice. */
+  readonly remedy?: RemedyOf;
+  /** The id of the entry whose advice is the next in value (not-tested/advice.ts). Default: this advice comes last. */
+  readonly isAdvisedBefore?: string;
+}
