@@ -2,7 +2,8 @@
 // `minos` fast. main.ts uses this file for every command but `check`, which has only-check.ts.
 import "../extensions/install.js";
 import { withHandOver } from "./beside/hand-over.js";
-import { commandsOfExtensions, type Commands, type Register } from "./cli.js";
+import type { Commands, Register } from "./cli.js";
+import { commandsOfExtensions } from "./extension.js";
 
 export { performInProcess } from "./process.js";
 
@@ -19,7 +20,6 @@ const loaders: Readonly<Record<string, () => Promise<Register>>> = {
   shrink: async () => (await import("./commands/shrink.js")).registerShrink,
   campaign: async () => (await import("./commands/campaign.js")).registerCampaign,
   ci: async () => (await import("./commands/ci.js")).registerCi,
-  jobs: async () => (await import("../extensions/jobs/command.js")).registerJobs,
   merge: async () => (await import("./commands/merge.js")).registerMerge,
   doctor: async () => (await import("./commands/doctor.js")).registerDoctor,
   clean: async () => (await import("./commands/clean.js")).registerClean,

@@ -3,6 +3,7 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
+import { commandsOfExtensions } from "./extension.js";
 import { perform } from "./testing/perform.js";
 
 let folder = "";
@@ -28,7 +29,6 @@ const refused: Readonly<Record<string, readonly string[]>> = {
   systems: ["missing"],
   init: ["FOLDER"],
   doctor: ["too many"],
-  jobs: ["swarm", "missing.yaml"],
   maelstrom: ["echo", "--program", "./missing"],
   merge: ["missing.json"],
   ci: ["--regressions", "missing"],
@@ -61,10 +61,11 @@ test("`systems NAME` says which faults the system takes, and why not the others"
   ]);
 });
 
-test("every command is in the table of this file", async () => {
+test("every command of the base is in the table of this file", async () => {
   const { out, code } = await perform(["--help", "--json"]);
   const names = [...textOf(out).matchAll(/^ {2}([a-z]+) /gm)].map(([, name]) => name);
-  expect(new Set(names)).toEqual(new Set([...Object.keys(refused), "help"]));
+  const added = commandsOfExtensions().map(({ name }) => name);
+  expect(new Set(names)).toEqual(new Set([...Object.keys(refused), ...added, "help"]));
   expect(code).toBe(0);
 });
 

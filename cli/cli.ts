@@ -4,7 +4,7 @@
 // prints through the `Terminal` of its `Session`, and sets the exit code there. Any error that it throws is printed
 // here and becomes one of the documented exit codes. process.ts handles what belongs to the process, such as signals.
 import { Command, CommanderError } from "commander";
-import { installedExtensions, packageInfo, unknownName } from "../common/index.js";
+import { packageInfo, unknownName } from "../common/index.js";
 import { contextVariable } from "../extensions/kubernetes/index.js";
 import { exitCodes, moduleErrorOf, type ExitCode } from "../run/index.js";
 import { addExamples } from "./examples.js";
@@ -12,7 +12,7 @@ import { printError } from "./print-error.js";
 import { addShortHelp } from "./short-help.js";
 import { createTerminal, jsonHelp, type CommandTerminal } from "./terminal.js";
 import { assertNotRetired } from "../plan/index.js";
-import type { CliExtension } from "./extension.js";
+import { commandsOfExtensions } from "./extension.js";
 
 /** The terminal of a command, and its exit code. The code stays 0 unless the command sets it. */
 export interface Session {
@@ -176,7 +176,6 @@ const summariesByTask = {
   "Run many tests": {
     campaign: "run many seeds, workloads and faults, with one summary",
     ci: "keep failed runs as regression tests, and run them",
-    jobs: "spread a campaign or a hunt over many machines",
     merge: "join the results of many machines",
   },
   "Look after this machine": {
@@ -187,5 +186,3 @@ const summariesByTask = {
 
 /** A heading of `minos --help`. */
 export type Task = keyof typeof summariesByTask;
-
-export const commandsOfExtensions = () => installedExtensions<CliExtension>().flatMap(({ commands = [] }) => commands);

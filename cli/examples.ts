@@ -1,6 +1,7 @@
 // The examples with which the help of each command ends. docs/commands.md shows them too, and tools/pages.test.ts
 // checks there that Minos accepts each of them.
 import type { Command } from "commander";
+import { helpOfExtension } from "./extension.js";
 
 const examplesByCommand: Readonly<Record<string, readonly string[]>> = {
   "minos run": [
@@ -8,11 +9,6 @@ const examplesByCommand: Readonly<Record<string, readonly string[]>> = {
     'minos run --compose compose.yaml --client "python client.py"',
   ],
   "minos check": ["minos check history.edn", "minos check history.edn --consistency snapshot-isolation --explain"],
-  "minos maelstrom": [
-    "minos maelstrom -w echo --program ./node.js",
-    "minos maelstrom -w broadcast --program ./node.js --nemesis partition",
-  ],
-  "minos maelstrom test": ["minos maelstrom test -w echo --bin ./node.js --node-count 1 --time-limit 10"],
   "minos hunt": ["minos hunt --system etcd", 'minos hunt --compose compose.yaml --client "python client.py"'],
   "minos systems": ["minos systems", "minos systems etcd", "minos systems etcd --install 3.5.16"],
   "minos init": ["minos init", "minos init --compose compose.yaml --test store --language go"],
@@ -36,10 +32,6 @@ const examplesByCommand: Readonly<Record<string, readonly string[]>> = {
   "minos ci": ["minos ci", "minos ci --budget 5m --junit results.xml"],
   "minos ci add": ["minos ci add store/latest --allow-code --name lost-write"],
   "minos ci renew": ["minos ci renew", "minos ci renew lost-write --budget 10m"],
-  "minos jobs": [
-    "minos jobs kubernetes nightly.yaml --workers 20",
-    "minos jobs github hunt --workers 4 -- --seed 1 --runs 10000",
-  ],
   "minos merge": ["minos merge store/campaigns/register/my-job", "minos merge shard-1 shard-2 --out summary"],
   "minos doctor": ["minos doctor", "minos doctor --compose compose.yaml"],
   "minos clean": ["minos clean", "minos clean --older 7d --dry-run"],
@@ -49,7 +41,10 @@ const examplesByCommand: Readonly<Record<string, readonly string[]>> = {
 export const invocationOf = (command: Command): string =>
   command.parent === null ? command.name() : `${invocationOf(command.parent)} ${command.name()}`;
 
-export const examplesOf = (command: Command): readonly string[] => examplesByCommand[invocationOf(command)] ?? [];
+export function examplesOf(command: Command): readonly string[] {
+  const invocation = invocationOf(command);
+  return examplesByCommand[invocation] ?? helpOfExtension(invocation)?.examples ?? [];
+}
 
 /** Ends the help of the command with its examples, if it has any. */
 export function addExamples(command: Command): void {

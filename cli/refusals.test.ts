@@ -42,8 +42,6 @@ test.each([
   ["hunt --time-limit 100ms", "too short to inject a fault"],
   ["campaign small.yaml --dry-run", "a single node"],
   ["campaign --on simulation --seed 1..3 --nemesis kill --nemesis power-cut --dry-run", "already loses"],
-  ["jobs kubernetes small.yaml", "a single node"],
-  ["jobs swarm hunt -- --seed 1 --runs 9 --workload scenario-3", "brings its own faults"],
 ])("minos %s would lack its faults, and is refused with the message %j", async (line, reason) => {
   const { code, err } = await folderWith(plans).minos(...line.split(" "));
   expect([code, err]).toEqual([254, expect.stringContaining(reason)]);

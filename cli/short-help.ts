@@ -2,13 +2,12 @@
 // `--help-all` shows every option in full. cli.ts gives both to every command, and short-help.test.ts checks the limits.
 import type { Command, Help } from "commander";
 import { invocationOf } from "./examples.js";
+import { helpOfExtension } from "./extension.js";
 
 /** The options that `--help` shows, with the most important first. They may belong to a parent of the command. */
 const commonOptionsByCommand: Readonly<Record<string, readonly string[]>> = {
   "minos run": ["system", "compose", "client", "workload", "nemesis", "nodes", "time-limit", "seed"],
   "minos check": ["model", "consistency", "initial", "explain"],
-  "minos maelstrom": ["workload", "program", "nodes", "time-limit", "nemesis"],
-  "minos maelstrom test": ["workload", "bin", "node-count", "time-limit", "nemesis"],
   "minos hunt": ["system", "compose", "kubernetes", "client", "program", "workload", "budget", "resume"],
   "minos systems": ["install"],
   "minos init": ["compose", "kubernetes", "test", "language", "client"],
@@ -22,7 +21,6 @@ const commonOptionsByCommand: Readonly<Record<string, readonly string[]>> = {
   "minos ci": ["only", "budget", "junit"],
   "minos ci add": ["allow-code", "name", "known-bad"],
   "minos ci renew": [],
-  "minos jobs": ["workers", "budget", "image", "volume"],
   "minos merge": ["out", "wait", "junit"],
   "minos doctor": ["compose", "kubernetes", "context", "system"],
   "minos clean": ["older", "dry-run"],
@@ -30,7 +28,7 @@ const commonOptionsByCommand: Readonly<Record<string, readonly string[]>> = {
 
 /** The names of the options that most users of the command need, or undefined if the table lacks the command. */
 export const commonOptionsOf = (command: Command): readonly string[] | undefined =>
-  commonOptionsByCommand[invocationOf(command)];
+  commonOptionsByCommand[invocationOf(command)] ?? helpOfExtension(invocationOf(command))?.commonOptions;
 
 const columns = 80;
 /** A longer list of choices, such as that of the consistency models, is left to the full help. */

@@ -3,7 +3,7 @@
 // rewrites such commands accordingly, and quotes their arguments for the user's shell.
 import { existsSync, realpathSync } from "node:fs";
 import { delimiter, join, relative } from "node:path";
-import { packageInfo, upwards } from "../common/index.js";
+import { fromExtensions, packageInfo, upwards } from "../common/index.js";
 
 /** Where a command will be typed. */
 export interface Surroundings {
@@ -58,22 +58,28 @@ export function minosCommand({ directory, environment }: Surroundings = currentS
   return `${node} ${quoted(path)}`;
 }
 
+/** What this file reads of the member `commands`, which cli/extension.ts declares. */
+interface WithCommands {
+  readonly commands?: readonly { readonly name: string }[];
+}
+
 const subcommands =
-  "run|campaign|hunt|replay|shrink|check-system|check|report|trace|logs|systems|init|doctor|kv|maelstrom|jobs|merge|ci|clean|--help|COMMAND";
+  "run|campaign|hunt|replay|shrink|check-system|check|report|trace|logs|systems|init|doctor|kv|merge|ci|clean|--help|COMMAND";
 /**
  * Matches `minos ` before a subcommand, unless npx already precedes it, or it is the end of a longer word or path.
  * The "m" that ends a terminal's colour code does not count as part of a word.
  */
-const bareCommand = new RegExp(
-  `(?<![\\w./-](?<!\\x1b\\[[\\d;]*m)|npx |--no-install )minos (?=(?:${subcommands})\\b)`,
-  "g",
-);
+const bareCommand = fromExtensions((extensions: readonly WithCommands[]) => {
+  const added = extensions.flatMap(({ commands = [] }) => commands.map(({ name }) => name));
+  const names = [subcommands, ...added].join("|");
+  return new RegExp(`(?<![\\w./-](?<!\\x1b\\[[\\d;]*m)|npx |--no-install )minos (?=(?:${names})\\b)`, "g");
+});
 
 /** Rewrites each `minos …` command in the text so that it works here. */
 export function asTyped(text: string, commandOf: () => string = minosCommand): string {
   // The replacement is a function, because `replaceAll` would treat a `$` in a replacement string as a pattern, and the
   // command may contain a path with a `$`.
-  return text.includes("minos ") ? text.replaceAll(bareCommand, () => `${commandOf()} `) : text;
+  return text.includes("minos ") ? text.replaceAll(bareCommand(), () => `${commandOf()} `) : text;
 }
 
 /** Quotes an argument for the user's shell. */

@@ -21,18 +21,14 @@ test("each commit is tested on the oldest release that package.json allows, and 
 
 test("the other workflows, the templates and the image name the release of the night", () => {
   const [longTerm] = releasesIn(".github/workflows/nightly.yml");
-  const folders = [".github", "campaign", "cli", "docker", "docs", "examples"];
+  const folders = [".github", "campaign", "cli", "docker", "docs", "examples", "extensions"];
   const search = ["-rlIE", "--exclude-dir=node_modules", "--exclude=*.test.ts", "node-version:|node:[0-9]", ...folders];
   const files = execFileSync("grep", search, { encoding: "utf8" }).trim().split("\n");
 
   const differing = files.filter((path) => releasesIn(path).some((release) => release !== longTerm));
 
   expect(files.filter((path) => releasesIn(path).length > 0)).toEqual(
-    expect.arrayContaining([
-      "extensions/jobs/github.ts",
-      "docker/minos/Dockerfile",
-      "examples/workflows/pull-request.yml",
-    ]),
+    expect.arrayContaining(["docker/minos/Dockerfile", "examples/workflows/pull-request.yml"]),
   );
   expect(differing).toEqual([commitWorkflow]);
 });

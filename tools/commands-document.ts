@@ -5,6 +5,7 @@ import { exitCodes } from "../run/index.js";
 import { loadCommands } from "../cli/all-commands.js";
 import { programOf } from "../cli/cli.js";
 import { examplesOf } from "../cli/examples.js";
+import { helpOfExtension } from "../cli/extension.js";
 import { createTerminal, jsonHelp } from "../cli/terminal.js";
 import { table } from "./table.js";
 
@@ -25,10 +26,10 @@ const guides: Readonly<Record<string, string>> = {
   "minos systems": "systems.md",
   "minos check-system": "own-system.md#4-check-the-setup-and-run",
   "minos merge": "campaigns.md#use-many-machines",
-  "minos jobs": "campaigns.md#use-many-machines",
   "minos ci": "ci.md",
-  "minos maelstrom": "maelstrom.md",
 };
+
+const guideOf = (invocation: string): string | undefined => guides[invocation] ?? helpOfExtension(invocation)?.guide;
 
 /** Every command of `minos` by its full name, such as `minos ci add`. */
 function allCommands(): ReadonlyMap<string, Command> {
@@ -126,7 +127,7 @@ function section(invocation: string, command: Command, earlier: readonly (readon
 export function commandsDocument(): string {
   const commands = [...allCommands()];
   const overview = commands.map(([invocation, command]) => {
-    const guide = guides[invocation];
+    const guide = guideOf(invocation);
     return [
       linkTo(invocation),
       command.summary(),

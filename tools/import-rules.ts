@@ -124,8 +124,6 @@ export const stillImported: readonly string[] = [
 
   "formats",
 
-  "jobs",
-
   "kubernetes",
 
   "objects",

@@ -3,4 +3,19 @@ import type { Extension } from "../../library/extension.js";
 
 export const extension = {
   name: "jobs",
+  needs: ["simulation"],
+  commands: [
+    {
+      name: "jobs",
+      task: "Run many tests",
+      summary: "spread a campaign or a hunt over many machines",
+      examples: [
+        "minos jobs kubernetes nightly.yaml --workers 20",
+        "minos jobs github hunt --workers 4 -- --seed 1 --runs 10000",
+      ],
+      commonOptions: ["workers", "budget", "image", "volume"],
+      guide: "campaigns.md#use-many-machines",
+      load: async () => (await import("./command.js")).registerJobs,
+    },
+  ],
 } satisfies Extension;

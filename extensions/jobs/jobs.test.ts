@@ -179,3 +179,20 @@ test.each([
     err: expect.stringContaining(reason) as string,
   });
 });
+
+test.each([
+  ["kubernetes small.yaml", "a single node"],
+  ["swarm hunt -- --seed 1 --runs 9 --workload scenario-3", "brings its own faults"],
+])("minos jobs %s would lack its faults, and is refused with the message %j", async (line, reason) => {
+  const small = "{ plan: { on: simulation, nodes: 1, replication: 1 }, matrix: { nemesis: [none, partition] } }";
+
+  const { code, err } = await project({ "small.yaml": small }).jobs(...line.split(" "));
+
+  expect([code, err]).toEqual([254, expect.stringContaining(reason)]);
+});
+
+test.each(["missing.yaml", "--frobnicate"])("with --json, the refusal of %s is the one document", async (arg) => {
+  const { code, out } = await project().jobs("swarm", arg, "--json");
+
+  expect([code, JSON.parse(out)]).toMatchObject([254, { error: { code: "usage" } }]);
+});

@@ -20,6 +20,18 @@ export const extension = {
       name: "maelstrom",
       task: "Find a bug",
       summary: "test a node that was written for Maelstrom",
+      examples: [
+        "minos maelstrom -w echo --program ./node.js",
+        "minos maelstrom -w broadcast --program ./node.js --nemesis partition",
+      ],
+      commonOptions: ["workload", "program", "nodes", "time-limit", "nemesis"],
+      guide: "maelstrom.md",
+      subcommands: {
+        test: {
+          examples: ["minos maelstrom test -w echo --bin ./node.js --node-count 1 --time-limit 10"],
+          commonOptions: ["workload", "bin", "node-count", "time-limit", "nemesis"],
+        },
+      },
       load: async () => (await import("./command.js")).register,
     },
   ],
