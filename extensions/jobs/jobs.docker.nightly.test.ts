@@ -10,7 +10,7 @@ import { findProgram } from "../../cluster/index.js";
 import { describeUnless, describeWithDocker } from "../../docker/testing/require-docker.js";
 import { outputOf, startSwarm, whatSwarmLacks, type Engine } from "../../docker/testing/swarm.js";
 import { buildMinosImage } from "../../tools/minos-image.js";
-import { campaignOf, filesIn, pageIn, pageOfOneMachine } from "../../test/testing/job-page.js";
+import { campaignOf, filesIn, pageIn, pageOfOneMachine } from "./testing/job-page.js";
 import { lenientRequirements, temporaryFolder } from "../../test/testing/minos.js";
 
 const image = `minos.local/jobs:${process.pid}`;

@@ -1,11 +1,11 @@
 // What `minos jobs` prints and refuses. The scripts run here against stubs;
-// extensions/jobs/jobs.docker.nightly.test.ts and extensions/kubernetes/kubernetes.docker.nightly.test.ts run them on real clusters.
+// extensions/jobs/jobs.docker.nightly.test.ts and extensions/jobs/kubernetes.docker.nightly.test.ts run them on real clusters.
 import { spawnSync } from "node:child_process";
 import { chmodSync, readFileSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import { parse } from "yaml";
-import { expandedByKubernetes, manifestOf } from "../../test/testing/manifest.js";
+import { expandedByKubernetes, manifestOf } from "./testing/manifest.js";
 import type { Workflow } from "../../test/testing/run-action.js";
 import { folderWith } from "../../cli/testing/perform.js";
 

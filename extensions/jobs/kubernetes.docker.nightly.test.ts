@@ -7,11 +7,11 @@ import { beforeAll, expect, onTestFinished, test } from "vitest";
 import type { Summary } from "../../campaign/index.js";
 import { perform } from "../../cli/testing/perform.js";
 import { findProgram, namesIn } from "../../cluster/index.js";
-import { startKubernetes, whatKubernetesLacks, type Kubernetes } from "./testing/cluster.js";
+import { startKubernetes, whatKubernetesLacks, type Kubernetes } from "../kubernetes/testing/cluster.js";
 import { describeUnless, describeWithDocker } from "../../docker/testing/require-docker.js";
 import { outputOf, sudo } from "../../docker/testing/swarm.js";
 import { buildMinosImage } from "../../tools/minos-image.js";
-import { campaignOf, pageIn, pageOfOneMachine } from "../../test/testing/job-page.js";
+import { campaignOf, pageIn, pageOfOneMachine } from "./testing/job-page.js";
 import { lenientRequirements, temporaryFolder } from "../../test/testing/minos.js";
 
 /** It has no tag, and no registry has it. */

@@ -2,7 +2,7 @@
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect } from "vitest";
-import { minos } from "./minos.js";
+import { minos } from "../../../test/testing/minos.js";
 
 /** Simulated runs give equal results on every machine. Some find the mutant. */
 export const campaignOf = (healthy: string, mutated: string): string => `name: night
