@@ -22,7 +22,6 @@ const examplesByCommand: Readonly<Record<string, readonly string[]>> = {
     "minos report store",
   ],
   "minos logs": ["minos logs --around violation", 'minos logs store/latest --node n1,n2 --grep "elect|leader"'],
-  "minos trace": ["minos trace", "minos trace store/latest --node n1 --from 350ms --to 2s"],
   "minos replay": ["minos replay store/latest --allow-code", "minos replay store/latest --system-version 3.6"],
   "minos shrink": ["minos shrink store/latest", "minos shrink store/latest --allow-code --budget 10m"],
   "minos campaign": [

@@ -14,7 +14,6 @@ const commonOptionsByCommand: Readonly<Record<string, readonly string[]>> = {
   "minos check-system": ["compose", "kubernetes", "client", "workload", "nodes"],
   "minos report": ["issue", "html", "svg", "png"],
   "minos logs": ["around", "window", "node", "grep"],
-  "minos trace": ["from", "to", "node", "key"],
   "minos replay": ["allow-code", "budget", "system-version", "set", "trace"],
   "minos shrink": ["allow-code", "budget"],
   "minos campaign": ["system", "compose", "client", "seed", "workload", "nemesis", "budget", "resume"],

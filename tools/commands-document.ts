@@ -20,7 +20,6 @@ const guides: Readonly<Record<string, string>> = {
   "minos shrink": "debug.md#shrink-a-run",
   "minos check": "checker.md",
   "minos report": "debug.md#the-report",
-  "minos trace": "simulation.md#traces",
   "minos logs": "debug.md#the-logs",
   "minos init": "own-system.md",
   "minos systems": "systems.md",
