@@ -249,7 +249,12 @@ export class Execution {
     // plan must have equal histories.
     const simulatedIdentity = { id: `simulation-${plan.seed}`, startedAt: new Date(0) };
     const { id, startedAt } = this.#isVirtual || folder === null ? simulatedIdentity : folder;
-    const header = { ...historyHeader(input, id, startedAt), concurrency: plan.concurrency + this.#readerCount };
+    const { extensions } = this.#observers;
+    const header = {
+      ...historyHeader(input, id, startedAt),
+      concurrency: plan.concurrency + this.#readerCount,
+      ...(extensions.length > 0 && { extensions }),
+    };
     const isBatched = plan.rate_per_s === "max" || plan.rate_per_s > unbatchedRatePerS;
     const recorder = new Recorder({ clock: () => driver.now(), sink: folder?.begin() ?? null, header, isBatched });
     // A real run compresses its events for the HTML report while it goes on. A simulated run is short, so this can wait
