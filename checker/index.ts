@@ -23,7 +23,7 @@ export { isCalledIn, promisedConsistencyIn, startOfPhase, unhealedFault } from "
 export * from "./checkers/assertions.js";
 export { lastWriteNs } from "./checkers/helpers.js";
 export { hasSurvivedLastWords, isCrash, lastWordsOf } from "./checkers/crash.js";
-export { faultSpans, type FaultSpan } from "./common/faults.js";
+export { faultSpans, type FaultSpan, type LossKind } from "./common/faults.js";
 export { warmUpOf, type WarmUp } from "./common/warm-up.js";
 export { answers as describeAnswers } from "./explain/describe-claims.js";
 export { formatExplanation } from "./explain/format.js";

@@ -9,7 +9,7 @@ import { definitionOf, needsOf, type Fault, type FaultKinds, type Target } from 
 import { shapeNamed } from "./faults/partition-shapes.js";
 import type { ShapedPartition } from "./faults/partitions.js";
 import { partThatNeedsLeader } from "./faults/leaderless.js";
-import { endsWithoutLoad } from "./faults/needs-load.js";
+import { endsWithoutLoad } from "./faults/traits.js";
 import { isMember, isParticipant, groupsDisturbed, namesOf } from "./faults/roles.js";
 import type { Workload } from "../workloads/index.js";
 import { faultsOf, type Schedule } from "./schedule.js";
@@ -174,7 +174,7 @@ export function checkStep(fault: Step, limits: ScheduleLimits): readonly string[
     problems.push("linger_ms is the time after the event that ends a step: name that event in the field until");
   if (fault.write_count !== undefined && fault.until !== "writes")
     problems.push("write_count is the number of writes that end a step: add until: writes");
-  if (fault.until === "machine-missed" && fault.kind !== "isolate-machine")
+  if (fault.until === "machine-missed" && definitionOf(fault, limits.kinds).takesAway !== "machine")
     problems.push("only the fault isolate-machine can last until its machine is missed");
   for (const name of fault.before_first?.filter((listed) => !limits.system.functions.includes(listed)) ?? [])
     problems.push(`before_first names ${name}, but the client has only ${limits.system.functions.join(", ")}`);

@@ -70,6 +70,12 @@ export interface FaultSpan {
   readonly cuts: readonly Cut[];
 }
 
+/**
+ * What a fault can take away: a node that does not run, a direction of a link such as "n1>n2", the way from the clients
+ * to a node, or the way from a node to all that is not on its machine.
+ */
+export type LossKind = "node" | "link" | "clients" | "machine";
+
 /** The evidence that one direction of a link was cut. */
 export interface Cut {
   readonly link: string;

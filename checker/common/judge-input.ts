@@ -14,7 +14,7 @@ import type { WatchedLimits } from "./budget.js";
 import type { EngineName } from "../engines/engine.js";
 import type { JudgedSignature } from "../strength/effects.js";
 import type { Requirements } from "../strength/requirements.js";
-import type { FaultSpan } from "./faults.js";
+import type { FaultSpan, LossKind } from "./faults.js";
 
 /** A replication group: the nodes that hold copies of the same keys. */
 export interface JudgeGroup {
@@ -111,6 +111,11 @@ export interface Observed {
   readonly nearFaultNs?: number;
   /** In a run, the number of faults in the schedule. Each must be confirmed. */
   readonly expectedFaults?: number;
+  /**
+   * In a run, the kinds of faults that take their targets away although every process runs, each with what it takes.
+   * Other faults only slow their targets down, or their evidence shows that a node is down.
+   */
+  readonly lossByKind?: ReadonlyMap<string, LossKind>;
   /** In a run, the nodes that get clients. Each must answer the final reads. Empty if `clientsRoute` is set. */
   readonly nodes?: readonly string[];
   /**

@@ -1,6 +1,7 @@
 // Shows which time-outs the faults excuse. In each run, far more than the allowed tenth of the operations times out.
 import { expect, test } from "vitest";
 import { nodeEvent } from "../../history/testing/node-events.js";
+import { builtInKinds, lossByKindOf } from "../../nemesis/index.js";
 import { judge, type JudgeInput } from "../judge.js";
 import { runnerEvent } from "../testing/small-run.js";
 import { steadyRun, timedOut, type SteadyCall, type SteadyRunOptions } from "../testing/steady-run.js";
@@ -10,8 +11,16 @@ type Case = Omit<SteadyRunOptions, "outcomeOf"> & {
   readonly change?: Partial<JudgeInput>;
 };
 
+/** The standard kinds, and two that stand for those of extensions. */
+const lossByKind = new Map([
+  ...lossByKindOf(builtInKinds()),
+  ["isolate-machine", "machine"],
+  ["client-partition", "clients"],
+] as const);
+
 function judged({ timesOut, change, ...options }: Case) {
-  return judge({ ...steadyRun({ ...options, outcomeOf: (call) => (timesOut(call) ? timedOut : "ok") }), ...change });
+  const run = steadyRun({ ...options, outcomeOf: (call) => (timesOut(call) ? timedOut : "ok") });
+  return judge({ ...run, lossByKind, ...change });
 }
 
 const fault = (kind: string, ...targets: string[]) => [{ kind, targets, fromS: 4, untilS: 12 }];

@@ -42,7 +42,7 @@ const maxExcusedShare = 0.8;
 
 type OutageInput = Pick<
   PackedRun,
-  "history" | "faults" | "groups" | "groupOfKey" | "services" | "routesTo" | "recoveryBoundMs"
+  "history" | "faults" | "lossByKind" | "groups" | "groupOfKey" | "services" | "routesTo" | "recoveryBoundMs"
 >;
 
 /** The operations that went through one node to one replication group. */
@@ -55,8 +55,8 @@ interface RouteLoad {
 }
 
 export function findOutages(run: OutageInput): Outages {
-  const { history, faults, groups = [], services, routesTo } = run;
-  const losses = lossesOf(history.others, faults, history.endNs);
+  const { history, groups = [], services, routesTo } = run;
+  const losses = lossesOf(run);
   if (losses.length === 0 || history.length === 0) return noOutages;
 
   const excused = new Set<number>();

@@ -10,7 +10,8 @@
 //
 // This file only reads the faults. outages.ts compares the result with what the clients saw.
 import { nodeEvents, type HistoryEvent, type NodeEvent, type TimeNs } from "../../history/index.js";
-import type { FaultSpan } from "../common/faults.js";
+import type { FaultSpan, LossKind } from "../common/faults.js";
+import type { PackedRun } from "../common/packed-run.js";
 import { groupBy } from "../common/values.js";
 import { showsDown } from "./down-nodes.js";
 
@@ -21,26 +22,17 @@ export interface Period {
 
 /** A period in which a fault has certainly taken one thing away. */
 export interface Loss extends Period {
-  /**
-   * A node that does not run, a direction of a link such as "n1>n2", the way from the clients to a node, or the way from
-   * a node to all that is not on its machine.
-   */
-  readonly of: "node" | "link" | "clients" | "machine";
+  readonly of: LossKind;
   readonly name: string;
 }
 
-/** The kinds of faults that take their targets away although every process runs. Other faults only slow them down. */
-const lossByKind: Readonly<Record<string, Loss["of"]>> = {
-  partition: "link",
-  "left-behind": "link",
-  "client-partition": "clients",
-  "isolate-machine": "machine",
-  "pause-program": "node",
-  "slow-call": "node",
-};
-
-/** Everything that the faults of a run have taken away. `endNs` ends a loss that was never healed. */
-export function lossesOf(events: readonly HistoryEvent[], faults: readonly FaultSpan[], endNs: TimeNs): Loss[] {
+/** Everything that the faults of a run have taken away. A loss that was never healed ends with the history. */
+export function lossesOf({
+  history,
+  faults,
+  lossByKind,
+}: Pick<PackedRun, "history" | "faults" | "lossByKind">): Loss[] {
+  const { others: events, endNs } = history;
   const spans = new Map(faults.map((span) => [span.fault, span]));
   const losses: Loss[] = [];
   for (const event of events) {
@@ -48,7 +40,7 @@ export function lossesOf(events: readonly HistoryEvent[], faults: readonly Fault
 
     const period = { fromNs: event.time, untilNs: spans.get(event.fault)?.healRequested ?? endNs };
     for (const name of event.targets) {
-      const of = showsDown(event.evidence, name) ? "node" : lossByKind[event.kind];
+      const of = showsDown(event.evidence, name) ? "node" : lossByKind?.get(event.kind);
       if (of !== undefined) losses.push({ ...period, of, name });
     }
   }

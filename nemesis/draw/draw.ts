@@ -15,7 +15,7 @@ import type { GroupLayout } from "../../cluster/index.js";
 import type { Random } from "../../common/index.js";
 import { itemAt } from "../../history/index.js";
 import { shortestGapMs, type ScheduleLimits } from "../check-schedule.js";
-import { damageKinds } from "../faults/disk-damage.js";
+import { damagesDisks } from "../faults/traits.js";
 import { groupsDisturbed } from "../faults/roles.js";
 import { maxFaults } from "../parse.js";
 import { familySeparator, stepsOf, type Sequence, type Step, type Trial } from "../trial.js";
@@ -284,7 +284,7 @@ function withDuties(trials: readonly Trial[], drawn: readonly Parts[], isRequire
     for (const row of families) seen.add(row);
     for (const step of stepsOf({ sequences: trial.sequences })) {
       faultCount += 1;
-      if (damageKinds.has(step.kind)) damaging ??= family;
+      if (damagesDisks(step.kind)) damaging ??= family;
       if ("for_trials" in step) lacksMembersUntil = index + step.for_trials;
     }
     return { family, ...(required && { required }), ...(mayMiss && { may_miss: true }), ...trial };

@@ -10,7 +10,7 @@ import type { Random } from "../../common/index.js";
 import { hasWatchers, partsOf } from "../../workloads/index.js";
 import { isConnectionFault } from "../faults/client-control.js";
 import { largestValueBytes, minBytesPerS } from "../faults/load.js";
-import { needsLoad } from "../faults/needs-load.js";
+import { needsLoad } from "../faults/traits.js";
 import { stepsOf, type FaultsOfTrial, type Sequence, type Step } from "../trial.js";
 import { logUniform } from "./common/distributions.js";
 import { hasMinority, newSequence, single, type Background, type TrialContext } from "./common/family.js";

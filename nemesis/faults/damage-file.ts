@@ -81,6 +81,7 @@ export const damageFile = defineKind("damage-file", {
   }),
   onlyByName: true,
   subject: subjects.disks,
+  damagesDisks: true,
   plan(spec, nodes, view, random) {
     // With `undo`, the action first restores the file of a node that has exited on earlier damage, and starts that
     // node. So such a node is planned as if it were running.

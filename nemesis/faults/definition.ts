@@ -8,6 +8,7 @@
 // docs/fault-kinds.md, its random draws and its words in the report all follow from it. `packet-loss.ts` is a short
 // example, and `index.ts` lists all kinds.
 import * as v from "valibot";
+import type { LossKind } from "../../checker/index.js";
 import type {
   CapabilityName,
   ClockTolerance,
@@ -130,6 +131,13 @@ export interface FaultDefinition<F extends { readonly kind: string } = { readonl
    * to catch up when it ends (`../transitions/watch.ts`).
    */
   readonly outage?: "pause" | "cut";
+  /**
+   * What the fault takes away although the processes of its targets still run. Test strength excuses the time-outs of
+   * the clients that this leaves without a quorum (`checker/strength/quorum.ts`).
+   */
+  readonly takesAway?: LossKind;
+  /** The fault harms the disks of its targets, which may then refuse to serve for good. */
+  readonly damagesDisks?: true;
   /** Whether the fault begins by sending the system's stop signal, with which a shutdown starts. */
   sendsStopSignal?(fault: F): boolean;
 

@@ -17,9 +17,6 @@ import { isNewProcess, confirmStopped } from "./processes.js";
 /** The kinds of fault that harm a node's disk. */
 export type DiskDamage = "damage-file" | "latent-error" | "wipe-disk";
 
-/** The same kinds as values. A node that has had such a fault may refuse to serve for good. */
-export const damageKinds: ReadonlySet<string> = new Set<DiskDamage>(["damage-file", "latent-error", "wipe-disk"]);
-
 export const diskDamageFaults = [
   defineKind("latent-error", {
     tests: ["damaged-disks"],
@@ -28,6 +25,7 @@ export const diskDamageFaults = [
     confirmedOff: "Minos has tried to start the node, and the node has refused",
     needs: ["latent-error"],
     subject: subjects.disks,
+    damagesDisks: true,
     plan: planOnNodes((nodes) => damageDisks(nodes, "latent-error")),
   }),
   defineKind("wipe-disk", {
@@ -38,6 +36,7 @@ export const diskDamageFaults = [
     needs: ["wipe-disk"],
     needsOfSystem: "either `wipedNodeMayRejoin` or `rejectsWipedNodes`",
     subject: subjects.disks,
+    damagesDisks: true,
     plan: planOnNodes((nodes) => damageDisks(nodes, "wipe-disk")),
   }),
 ] as const;

@@ -49,6 +49,7 @@ export const leftBehind = defineKind("left-behind", {
   phrase: (_, { nodes, lasting }) => `cut ${nodes} off ${lasting} while the others went on writing and were restarted`,
   // The draws for each tier cover its single nodes.
   concernsWholeGroup: ({ target }) => target.by === "leader",
+  takesAway: "link",
   plan({ writes, stop = "kill" }, [node, ...more], view) {
     const group = view.groups.find(({ members }) => node !== undefined && members.includes(node));
     const members = group?.members ?? [];

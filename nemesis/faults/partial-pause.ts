@@ -41,6 +41,7 @@ export const partialPauseFaults = [
     onlyByName: true,
     phrase: (_, { nodes, lasting }) => `paused one program of ${nodes} ${lasting}`,
     worksWithoutLoad: true,
+    takesAway: "node",
     plan: planOnNodes((nodes, { program = 0 }) => pauseProgram(nodes, program)),
     draw: ({ target, members, random }) => ({
       // A group of one has no follower, so the slice leaves it only the role "leader".
@@ -74,6 +75,7 @@ export const partialPauseFaults = [
     // Without `latency_ms` the disk hangs, and an orderly stop would then hang too.
     mayBeOverlaidBy: (fault, later) =>
       "latency_ms" in fault && [...haltsOfNodes, "terminate", "pause-program"].includes(later.kind),
+    takesAway: "node",
     plan: planOnNodes((nodes, spec) =>
       onAnyDisk(nodes, "slow-call", holdCalls(nodes, spec.point ?? allSyncs, spec.latency_ms)),
     ),

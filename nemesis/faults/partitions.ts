@@ -114,6 +114,7 @@ export const partition: FaultDefinition<Partition> = {
     `${faults.every(({ mode }) => mode === "stall") ? "held back" : "blocked"} ${messages} ${lasting}`,
   worksWithoutLoad: true,
   outage: "cut",
+  takesAway: "link",
   plan: (fault, view, random) =>
     fault.shape === "custom" ? planCut(customLinks(fault.links), fault.mode, view) : planShaped(fault, view, random),
   canFlap: true,

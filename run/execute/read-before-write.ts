@@ -16,7 +16,7 @@
 import { canonical, isRefusedCas } from "../../checker/index.js";
 import type { Serving } from "../../cluster/index.js";
 import type { CompleteEvent, HistoryEvent, InvokeEvent } from "../../history/index.js";
-import { damageKinds } from "../../nemesis/index.js";
+import { damagesDisks } from "../../nemesis/index.js";
 import { getOf, type Generator, type GeneratorContext, type GeneratorStep } from "../../workloads/index.js";
 import type { GeneratorUpdate, PlannedOperation } from "../../workloads/index.js";
 import { servingIn } from "../prepare/prepare.js";
@@ -97,7 +97,7 @@ export class ReadBeforeWrite implements Generator {
     if (event.type === "invoke") this.#calls.set(event.process, event);
     else if (event.type === "ok" || event.type === "fail" || event.type === "info") this.#completed(event);
     else if (event.type === "node" && event.what === "started") this.#started(event.node);
-    else if (event.type === "fault" && damageKinds.has(event.kind)) {
+    else if (event.type === "fault" && damagesDisks(event.kind)) {
       for (const node of event.targets) {
         this.#damaged.add(node);
         this.#restarted.delete(this.#readerOf(node));

@@ -6,7 +6,7 @@
 import type { FaultSpan, RecoveryExemptions } from "../../checker/index.js";
 import type { GroupLayout, System } from "../../cluster/index.js";
 import { nodeEvents, type HistoryEvent } from "../../history/index.js";
-import { damageKinds } from "../../nemesis/index.js";
+import { damagesDisks, isChangeOfMembers, movesClocks } from "../../nemesis/index.js";
 
 export interface ExemptionsInput {
   readonly system: Pick<System, "needsSurvivor" | "documentedWeaknesses" | "services">;
@@ -20,10 +20,10 @@ export interface ExemptionsInput {
 
 export function exemptionsOf(input: ExemptionsInput): RecoveryExemptions {
   const { faults } = input;
-  const damaged = faults.filter(({ kind }) => damageKinds.has(kind)).flatMap(({ targets }) => targets);
+  const damaged = faults.filter(({ kind }) => damagesDisks(kind)).flatMap(({ targets }) => targets);
   // A node whose membership change was not undone may be outside of its group.
   const removed = faults
-    .filter(({ kind, confirmedOff }) => kind.startsWith("member-") && confirmedOff === null)
+    .filter((fault) => isChangeOfMembers(fault) && fault.confirmedOff === null)
     .flatMap(({ targets }) => targets);
   const nodes = [...new Set([...damaged, ...removed])];
 
@@ -83,4 +83,4 @@ function whyRestartIsNeeded({ events, faults, isVirtual }: ExemptionsInput): str
 }
 
 export const isBeyondClockTolerance = ({ kind, isTolerated }: FaultSpan): boolean =>
-  kind.startsWith("clock-") && isTolerated !== true;
+  movesClocks(kind) && isTolerated !== true;

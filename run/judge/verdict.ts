@@ -7,7 +7,7 @@ import { answersOfDownNodes, judge, showsWhomClientsReach } from "../../checker/
 import { hasSessions } from "../../extensions/weaker-models/checker/has-sessions.js";
 import type { Checker, FaultSpan, JudgeInput, NotTested, Verdict, WorkloadFacts } from "../../checker/index.js";
 import { runnerEvents, workloadHistories, type History } from "../../history/index.js";
-import { damageChecker, trialsIn } from "../../nemesis/index.js";
+import { damageChecker, kindsWith, lossByKindOf, trialsIn } from "../../nemesis/index.js";
 import { functionsOfRun, partsOf, signaturesOf } from "../../workloads/index.js";
 import { judgedStatuses } from "../judged-statuses.js";
 import { servingIn, workloadOptionsOf } from "../prepare/prepare.js";
@@ -80,6 +80,7 @@ export function verdictOf(
     budget: { timeMs: plan.checker.time_ms, memoryMb: plan.checker.memory_mb },
     requirements: workload.parts === undefined ? plan.requirements : requirementsOfWhole(plan.requirements),
     expectedFaults: record.faults,
+    lossByKind: lossByKindOf(kindsWith(system.faults)),
     ...circumstancesOf(record, test),
     clientsRoute: system.clientsRoute ?? false,
     ...clientPathsOf(test),

@@ -13,7 +13,14 @@
 import { isReadPoint } from "../../../cluster/index.js";
 import { formatDuration, plural } from "../../../common/index.js";
 import { longOutageMs, type JsonValue } from "../../../history/index.js";
-import { builtInKinds, maxNamedRequests, plannedMsOf, type Step, type Trial } from "../../../nemesis/index.js";
+import {
+  builtInKinds,
+  maxNamedRequests,
+  movesClocks,
+  plannedMsOf,
+  type Step,
+  type Trial,
+} from "../../../nemesis/index.js";
 import { planFileOf } from "../../../plan/index.js";
 import { biteAtPoint, biteAtRequest, biteAtRoute, isBiteAtRequest } from "../../../run/index.js";
 import { lookAtRoute, noRequirements, routesAmong } from "../../../run/index.js";
@@ -286,9 +293,9 @@ export function longerFaultMsOf(plan: PlanFields): number | undefined {
   const trials = variableTrialsOf(plan);
   const looped = trials === null ? [] : suspectedOf(trials);
   // A longer fault of clocks could make them more wrong than the system tolerates.
-  const movesClocks = stepsIn(looped).some(({ kind }) => builtInKinds().get(kind)?.layer === "clocks");
+  const hasClockFault = stepsIn(looped).some(({ kind }) => movesClocks(kind));
   const canBeOutlasted = stepsIn(looped).some((step) => step.for_ms > 1 && !endsAllNodes(step, plan));
-  if (movesClocks || !canBeOutlasted) return undefined;
+  if (hasClockFault || !canBeOutlasted) return undefined;
 
   const { factor, minFactor, minMs, maxMs, maxTotalMs } = lengthening;
   const longestMs = longestMsOf(looped);

@@ -7,7 +7,9 @@ import { defineFault, type FaultDefinition } from "../../../nemesis/index.js";
  * Defines the fault for the clients in the service `client`. The filters' byte counts confirm it: during the cut, each
  * link must be offered bytes and deliver none, and after the heal it must deliver again.
  */
-export const clientPartition = (client: NodeName): FaultDefinition =>
+export const clientPartition = (client: NodeName): FaultDefinition => ({ ...cutFrom(client), takesAway: "clients" });
+
+const cutFrom = (client: NodeName): FaultDefinition =>
   defineFault({
     kind: "client-partition",
     fields: { direction: ["both", "requests", "answers"] },

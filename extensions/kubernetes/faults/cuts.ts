@@ -59,6 +59,7 @@ export const isolateMachine = defineKind("isolate-machine", {
   ...sharedByPodFaults,
   phrase: (_, { nodes, lasting }) => `cut the machine of ${nodes} off from the rest of the cluster ${lasting}`,
   outage: "cut",
+  takesAway: "machine",
   plan: (_, targets, view) => planIsolation(targets, view),
   draw: ({ target }) => ({ target: target(singleNodeRoles) }),
 });

@@ -11,7 +11,6 @@ import type { ClusterView } from "../../../nemesis/faults/view.js";
 import type { Observation } from "../../../nemesis/faults/confirmation.js";
 import type { Notice, Trigger } from "../../../nemesis/triggers.js";
 import type { ListedFault } from "../../../nemesis/written-list.js";
-import { builtInKinds } from "../../../nemesis/faults/index.js";
 
 /** A fault that is ready to be injected: its targets are resolved, and it has its action. */
 export interface Injection {
@@ -66,10 +65,3 @@ export interface FaultHost extends Pick<Executor, "checker"> {
   /** Creates the `NodeControl` for the actions, if the host needs a subclass of it. */
   control?(options: NodeControlOptions): NodeControl;
 }
-
-/**
- * Whether the fault adds, removes or replaces a member of a group. Unlike the other faults, such a change takes time,
- * and may be completed only when the run heals all faults at its end.
- */
-export const isChangeOfMembers = ({ kind }: ListedFault): boolean =>
-  builtInKinds().get(kind)?.needs.includes("change-members") === true;

@@ -29,7 +29,8 @@ import { NodeControl } from "../../../nemesis/faults/node-control.js";
 import { createObserver } from "../../../nemesis/faults/observe.js";
 import { whyDisksMustBeSpared } from "../../../nemesis/faults/planning.js";
 import { notYet, type Observation } from "../../../nemesis/faults/confirmation.js";
-import { isChangeOfMembers, type FaultHost, type BeginInjection, type Injection } from "./fault-host.js";
+import { isChangeOfMembers } from "../../../nemesis/faults/traits.js";
+import type { FaultHost, BeginInjection, Injection } from "./fault-host.js";
 import { watchTriggers, type Trigger } from "../../../nemesis/triggers.js";
 import type { ListedFault } from "../../../nemesis/written-list.js";
 

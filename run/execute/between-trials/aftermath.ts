@@ -2,7 +2,7 @@
 // must not accuse a node of what a fault has done to it, and they look hardest after a restart.
 import type { GroupLayout, NodeName, System } from "../../../cluster/index.js";
 import type { FaultEvent, HistoryEvent } from "../../../history/index.js";
-import { damageKinds, faultOf, faultOfKind, tiersOf } from "../../../nemesis/index.js";
+import { damagesDisks, faultOf, faultOfKind, tiersOf } from "../../../nemesis/index.js";
 
 /** What has happened to the nodes in some period. */
 export interface NodeChanges {
@@ -74,7 +74,7 @@ export class Aftermath {
     const upgrade = faultOfKind(event, "upgrade-node");
     for (const node of targets) {
       if (upgrade !== undefined) this.#versions.set(node, upgrade.to);
-      if (stage === "requested" && damageKinds.has(kind)) this.#damaged.add(node);
+      if (stage === "requested" && damagesDisks(kind)) this.#damaged.add(node);
       if (stage === "heal-requested" && kind === "disk-full" && !this.isVirtual) this.#hadFullDisk.add(node);
     }
   }

@@ -11,7 +11,7 @@
 import { canonical, isRefusedCas, keysOf, keysWritten } from "../../../checker/index.js";
 import type { ClientRequest, NodeName, Runtime, Serving } from "../../../cluster/index.js";
 import type { FaultEvent, FaultStage, HistoryEvent } from "../../../history/index.js";
-import { damageKinds, type Paused } from "../../../nemesis/index.js";
+import { damagesDisks, type Paused } from "../../../nemesis/index.js";
 import type {
   Generator,
   GeneratorContext,
@@ -149,7 +149,7 @@ export class SweptLoad implements Generator {
   }
 
   #seeFault({ fault, stage, kind, spec, targets }: FaultEvent): void {
-    if (stage === "confirmed-on" && damageKinds.has(kind)) for (const node of targets) this.#damaged.add(node);
+    if (stage === "confirmed-on" && damagesDisks(kind)) for (const node of targets) this.#damaged.add(node);
     if (spec.background === true || spec.start_ms !== undefined) return;
 
     if (stage === "requested" || stage === "confirmed-on" || stage === "heal-requested")

@@ -1,0 +1,26 @@
+// Answers questions about a fault from the definition of its kind, for code that has only the fault or its event. A kind
+// from `defineFault` is not among the built-in ones. It has none of these traits, and so gets the default answers.
+import type { LossKind } from "../../checker/index.js";
+import { builtInKinds, type Fault, type FaultKinds } from "./index.js";
+
+/** Whether a kind of fault waits for a write, for a call that a write causes, or for the traffic that it makes. */
+export const needsLoad = (kind: string): boolean => builtInKinds().get(kind)?.worksWithoutLoad !== true;
+
+/** Whether the end of a fault can be confirmed while the clients send nothing. */
+export const endsWithoutLoad = (fault: Fault): boolean =>
+  !needsLoad(fault.kind) || builtInKinds().get(fault.kind)?.endsWithoutLoad?.(fault) === true;
+
+export const damagesDisks = (kind: string): boolean => builtInKinds().get(kind)?.damagesDisks === true;
+
+export const movesClocks = (kind: string): boolean => builtInKinds().get(kind)?.layer === "clocks";
+
+/**
+ * Whether the fault adds, removes or replaces a member of a group. Unlike the other faults, such a change takes time,
+ * and may be completed only when the run heals all faults at its end.
+ */
+export const isChangeOfMembers = ({ kind }: Pick<Fault, "kind">): boolean =>
+  builtInKinds().get(kind)?.needs.includes("change-members") === true;
+
+/** What each of these kinds takes away, for the judge, which knows no definitions. */
+export const lossByKindOf = (kinds: FaultKinds): ReadonlyMap<string, LossKind> =>
+  new Map([...kinds].flatMap(([kind, { takesAway }]) => (takesAway === undefined ? [] : [[kind, takesAway] as const])));
