@@ -1,19 +1,17 @@
-// The checkers that a workload can choose from: linearizability, isolation levels, at-least-once delivery and monotonic
-// reads. Each wraps an algorithm from another folder in the `Checker` interface, and declares the name of its model, so
+// The checkers that a workload can choose from: linearizability and isolation levels.
+// Each wraps an algorithm from another folder in the `Checker` interface, and declares the name of its model, so
 // that `minos check` can judge the stored history of a run in the same way.
 import { transactionFunction, transactionModels, type TransactionModel } from "../history/index.js";
-import { checkDelivery } from "../extensions/objects/checkers/delivery.js";
 import { checkDurability } from "../extensions/transactions/durability.js";
 import { checkFailedButSeen } from "./checkers/failed-but-seen.js";
 import { checkFinalReads, checkIsolation } from "../extensions/transactions/isolation.js";
-import { checkMonotonicReads } from "../extensions/objects/checkers/monotonic.js";
 import { attemptsOf, leaderChanges, startOfPhase } from "./common/events.js";
 import { composeResults, resultsOf, type Checker } from "./common/checker.js";
 import { isWeaker } from "./common/consistency.js";
 import { isolationLevels, type IsolationLevel } from "./common/isolation.js";
 import type { Recorded } from "./common/judge-input.js";
 import { keysIn } from "./common/keys.js";
-import { anyValue, emptyList, isEnqueue, listOfElements, withModel, type ModelOption } from "./common/model-traits.js";
+import { anyValue, emptyList, withModel, type ModelOption } from "./common/model-traits.js";
 import type { AnyModel } from "./common/model.js";
 import { copyOfRun, listsOf, withSequences } from "./common/packed-run.js";
 import { canonical, getOrCreate } from "./common/values.js";
@@ -42,7 +40,7 @@ import { checkWeaker, withModelsThatHold } from "../extensions/weaker-models/che
  */
 export function linearizable(model: string | AnyModel): Checker {
   const resolvedModel = models.resolveModel(model);
-  const { functions, initial } = models.declarationOf(resolvedModel);
+  const { functions, initialValues: initial = anyValue } = resolvedModel;
   const options: ModelOption[] = ["consistency", "convergence", "writeAnswer"];
   if (functions?.includes("cas")) options.push("failedCas");
   // `checkPrefix` is called again and again while a run goes on, and continues where its last call stopped. A run
@@ -202,32 +200,3 @@ export function isolation(level: IsolationLevel | "planned", model: TransactionM
     },
   });
 }
-
-/**
- * A checker for queues with the functions `enqueue`, `dequeue` and `is-empty`. Each acknowledged message must come out
- * at least once, and nothing may come out that no client has sent. The run must end with a drain, in which clients
- * dequeue until each queue is empty.
- *
- * @example
- * ```ts
- * import { atLeastOnceQueue } from "minos-suite";
- *
- * // The `checker` of a workload for a message broker.
- * const checker = atLeastOnceQueue;
- * ```
- */
-export const atLeastOnceQueue = withModel("at-least-once-queue", {
-  name: "delivery",
-  question: "whether each acknowledged message is delivered at least once",
-  functions: ["enqueue", "dequeue", "is-empty"],
-  check: (run) => checkDelivery(listsOf(run).operations, run.initial, run.onlyLeaderServes === true ? [] : run.nodes),
-  traits: { initial: listOfElements, options: ["writeAnswer"], provesWrite: isEnqueue },
-});
-
-/** Checks that no process sees less of a growing counter or set than it saw before. */
-export const monotonicReads = withModel("monotonic", {
-  name: "monotonic",
-  question: "whether no process sees less than it saw before",
-  check: (run) => checkMonotonicReads(listsOf(run).operations),
-  traits: { options: ["writeAnswer"] },
-});

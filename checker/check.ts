@@ -38,8 +38,8 @@ import {
   unknownResult,
   type LinearizabilityResult,
 } from "./linearizability/linearizability.js";
-import { declarationOf, modelNamed, resolveModel } from "./models/index.js";
-import { problemOfInitial } from "./common/model-traits.js";
+import { modelNamed, resolveModel } from "./models/index.js";
+import { problemOfInitial, anyValue } from "./common/model-traits.js";
 import type { AnyModel } from "./common/model.js";
 import { withWarnings } from "./common/verdict.js";
 import { checkWeaker, withModelsThatHold } from "../extensions/weaker-models/checker/check-weaker.js";
@@ -176,7 +176,7 @@ function validatedOperations(history: GivenHistory, model: AnyModel, options: Ch
   const operations = operationsIn(history, model);
   requireJson(options.initial ?? initialOf(history), "the initial value");
 
-  const problem = problemOfInitial(model.name, declarationOf(model).initial, options.initial ?? null);
+  const problem = problemOfInitial(model.name, model.initialValues ?? anyValue, options.initial ?? null);
   if (problem !== null) throw new MalformedHistory(problem);
   return operations;
 }

@@ -3,7 +3,7 @@
 // `checkLinearizability` is its synchronous form. verifier/ checks the checkers' answers again, with independent code.
 export type { BudgetLimits, WatchedLimits } from "./common/budget.js";
 export { runStoppable } from "./common/deadline.js";
-export { atLeastOnceQueue, isolation, linearizable, monotonicReads } from "./built-in.js";
+export { isolation, linearizable } from "./built-in.js";
 export {
   addsOrShowsElement,
   problemOfInitial,
@@ -52,6 +52,7 @@ export { check, checkInSlices, type CheckOptions, type CheckProgress, type Recor
 export { operationsIn, type GivenHistory } from "./given-history.js";
 export { defineModel, replay, type ModelDefinition, type OperationOf } from "./models/define-model.js";
 export type { AnyModel } from "./common/model.js";
+export { isSequential, type CheckerExtension, type FileModel } from "./extension.js";
 export { modelNamed, modelNames } from "./models/index.js";
 export {
   addTo,
@@ -92,4 +93,3 @@ export { inferInitialValue } from "./observation/first-reads.js";
 export { whySessionsAreUnknown } from "./common/sessions.js";
 export { byWorkload, severalWorkloads } from "./workloads/by-workload.js";
 export { reasonOfWorkload } from "./workloads/whole-indices.js";
-export type { CheckerExtension } from "./extension.js";

@@ -2,8 +2,8 @@
 import { expect, test } from "vitest";
 import type { System } from "../cluster/index.js";
 import { consistencyOf } from "../run/index.js";
-import { builtInWorkloads } from "../workloads/index.js";
 import { folderWith } from "./testing/perform.js";
+import { logTransactions } from "../extensions/streams/log/transaction-workload.js";
 
 /** Process 1 polls the message of an aborted transaction. */
 const abortedRead = `{:process 0 :type :invoke :f :txn :value [[:send :x 1]]}
@@ -27,8 +27,7 @@ test.each([
 
 test("a run of log-transactions is at read-committed unless it is told otherwise, and refuses other levels", () => {
   const levelOf = (claim?: string, requested?: string) =>
-    consistencyOf(builtInWorkloads.logTransactions, { defaults: { consistency: claim } } as System, requested)
-      .consistency;
+    consistencyOf(logTransactions, { defaults: { consistency: claim } } as System, requested).consistency;
 
   expect([levelOf(), levelOf("serializable")]).toEqual(["read-committed", "read-committed"]);
   expect([levelOf("read-uncommitted"), levelOf(undefined, "read-uncommitted")]).toEqual([

@@ -12,16 +12,21 @@ export interface NamedExtension {
 /** The installed extensions in the order of their names, or null until an entry has installed its list. */
 let installed: readonly NamedExtension[] | null = null;
 
-/**
- * Makes extensions known to this process. An extension may arrive in several pieces of the same name, because
- * `minos-checker` installs only what judges a history. The pieces are joined.
- */
+/** Makes extensions known to this process. The members of each are added to those of the same name that are there. */
 export function addExtensions(extensions: readonly NamedExtension[]): void {
   const byName = new Map(installed?.map((extension) => [extension.name, extension]));
   for (const extension of extensions) byName.set(extension.name, { ...byName.get(extension.name), ...extension });
 
   // Seeds depend on this order, so it must not depend on which entry was loaded first.
   installed = [...byName.values()].toSorted((first, second) => (first.name < second.name ? -1 : 1));
+}
+
+/**
+ * Installs the pieces of extensions that `minos-checker` has, which only judge a history. A piece never replaces a member
+ * that is already there, because a program may import `minos-suite/checker` after `minos-suite`.
+ */
+export function addPieces(pieces: readonly NamedExtension[]): void {
+  addExtensions([...pieces, ...(installed ?? [])]);
 }
 
 /**

@@ -5,7 +5,7 @@
 import { addExtensions } from "../common/index.js";
 
 export { check } from "../checker/index.js";
-export { checkSet } from "../extensions/objects/checkers/set.js";
+export * from "../extensions/checker.js";
 export {
   checkTransactions,
   type CheckTransactionsOptions,

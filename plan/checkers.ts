@@ -1,23 +1,23 @@
 // Finds the checker for a recorded history. A run gets its checker from its workload, but a file has only a name: that
 // of its model, such as `cas-register` or `list-append`, which its header or `--model` gives.
-import { ownChecker, type FileModel } from "../run/index.js";
+import { ownChecker } from "../run/index.js";
 import {
   all,
   byWorkload,
   isolation,
   linearizable,
   modelNames,
-  monotonicReads,
+  isSequential,
   type Checker,
+  type FileModel,
+  type CheckerExtension,
 } from "../checker/index.js";
-import { objectModels } from "../extensions/objects/checkers/index.js";
-import { validateMonotonicOperation } from "../extensions/objects/checkers/monotonic.js";
 import { transactionModels, type HeaderWorkload } from "../history/index.js";
 import { allWorkloads } from "../workloads/index.js";
 import { fromExtensions, installedExtensions } from "../common/index.js";
 import type { PlanExtension } from "./extension.js";
 
-const extensions = () => installedExtensions<PlanExtension>();
+const extensions = () => installedExtensions<CheckerExtension & PlanExtension>();
 
 /**
  * The models of those workloads that have a `problemOfOperation`. That function validates an operation from a file, so
@@ -32,14 +32,12 @@ const modelsOfWorkloads = fromExtensions((): readonly FileModel[] =>
 /** The models that promise neither linearizability nor an isolation level. Each has a checker of its own. */
 const fileModels = fromExtensions((): readonly FileModel[] => [
   ...modelsOfWorkloads(),
-  { checker: monotonicReads, validate: validateMonotonicOperation },
-  ...Object.values(objectModels),
-  ...extensions().flatMap(({ models = [] }) => models),
+  ...extensions().flatMap(({ models = [] }) => models.flatMap((model) => (isSequential(model) ? [] : [model]))),
 ]);
 
 /** The checker of each model that Minos knows. */
 const checkers = fromExtensions((): readonly Checker[] => [
-  ...modelNames.map((name) => linearizable(name)),
+  ...modelNames().map((name) => linearizable(name)),
   ...transactionModels.map((model) => isolation("planned", model)),
   ...fileModels().map(({ checker }) => checker),
 ]);

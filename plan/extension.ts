@@ -1,6 +1,6 @@
 // The members of an extension that `plan/` reads.
 import type { Checker } from "../checker/index.js";
-import type { FileModel, SystemChoice, SystemSource } from "../run/index.js";
+import type { SystemChoice, SystemSource } from "../run/index.js";
 import type { Backend } from "../cluster/index.js";
 
 /** The options of the command line for all backends. Each backend takes those that it knows. */
@@ -18,8 +18,6 @@ export interface PlanExtension {
   readonly backends?: readonly BackendFactory[];
   /** The source of the chosen system, or null unless that system belongs to this extension. */
   readonly sourceOf?: (choice: SystemChoice) => SystemSource | null;
-  /** The models that judge the extension's stored histories, and the files of other tools. */
-  readonly models?: readonly FileModel[];
   /** The model of each of its workloads, where the two names differ. */
   readonly modelsOfWorkloads?: Readonly<Record<string, string>>;
   /** A checker that is added for every stored history. It judges only the events that this extension records. */

@@ -5,7 +5,7 @@ export { asTyped, isInstalledFor, minosCommand, quoted, quotedForPosix, throughN
 export { violationBound, type Coverage } from "./judge/coverage.js";
 export { describeEnvironment, type Environment, type Origin, type Provenance } from "./environment.js";
 export * from "./exit-code.js";
-export type { FileModel, HuntPlanOptions, SystemWithParts } from "./prepare/parts.js";
+export type { HuntPlanOptions, SystemWithParts } from "./prepare/parts.js";
 export * from "./prepare/source.js";
 export type { SetupAdvice } from "./prepare/setup-advice.js";
 export { readStoredHistory, readTrace, reportInputOf } from "./judge/report-input.js";

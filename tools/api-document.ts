@@ -94,9 +94,14 @@ function callOf({ node }: Declared, name: string): string {
 
 function valuesIn(entry: string): readonly string[] {
   const source = sourceOf(entry);
-  return source.program.body
-    .flatMap((one) => (one.type === "ExportNamedDeclaration" && one.exportKind !== "type" ? one.specifiers : []))
-    .flatMap(({ exportKind, exported }) => (exportKind === "type" ? [] : textOf(source, exported)));
+  return source.program.body.flatMap((one) => {
+    if (one.type === "ExportAllDeclaration")
+      return valuesIn(join(dirname(entry), one.source.value.replace(/\.js$/, ".ts")));
+    if (one.type !== "ExportNamedDeclaration" || one.exportKind === "type") return [];
+    return one.specifiers.flatMap(({ exportKind, exported }) =>
+      exportKind === "type" ? [] : textOf(source, exported),
+    );
+  });
 }
 
 /** A section for each value that an entry exports, with its docstring and its example. */

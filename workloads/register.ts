@@ -22,7 +22,7 @@ import type { Workload } from "./workload.js";
 /** The values of a small-domain key, in the order in which cas cycles through them. */
 export const smallDomain = ["A", "B", "C"] as const;
 
-interface RegisterSpecification extends RegisterShape, Pick<Workload, "description" | "prefers"> {
+interface RegisterSpecification extends RegisterShape, Pick<Workload, "description" | "listing" | "prefers"> {
   /** The default share of gets among the operations. */
   readonly readShare: number;
   /** The default share of cas among the operations, or null for a workload that never calls cas. */
@@ -40,7 +40,7 @@ const traitsWithDeletes = (functions: readonly string[]) => ({
 });
 
 function registerWorkload(specification: RegisterSpecification): Workload {
-  const { name, description, prefers, roam, retire, casShare } = specification;
+  const { name, description, listing, prefers, roam, retire, casShare } = specification;
   const table: readonly OptionDeclaration[] = [
     share("read_share", specification.readShare, "share of the operations that are a `get`"),
     ...(casShare === null
@@ -69,6 +69,7 @@ function registerWorkload(specification: RegisterSpecification): Workload {
     {
       name,
       description,
+      listing,
       checker: linearizable("cas-register"),
       functions,
       ...(specification.deleteShare === undefined ? {} : traitsWithDeletes(functions)),
@@ -98,6 +99,7 @@ const standardMix = { readShare: 0.45, casShare: 0.3, smallDomainShare: 0.5, dom
 
 export const register = registerWorkload({
   name: "register",
+  listing: { place: 10, placeAsDefault: 1 },
   description:
     "Clients read, write and compare-and-set several keys, which are spread evenly over the groups. This is the " +
     "default workload, and it looks for stale reads, lost writes and requests that run twice.\n\n" +
@@ -110,6 +112,7 @@ export const register = registerWorkload({
 
 export const readWrite = registerWorkload({
   name: "read-write",
+  listing: { place: 210, placeAsDefault: 2 },
   description:
     "This is `register` for a system without `cas`. No value is written twice, so each read shows which write " +
     "it saw.\n\n" +
@@ -124,6 +127,7 @@ export const readWrite = registerWorkload({
 
 export const registerSmall = registerWorkload({
   name: "register-small",
+  listing: { place: 20 },
   description:
     "This variant of `register` looks for requests that run twice or late. Each key has only two values: `cas` " +
     "switches between A and B, and `put` writes either. Almost every request would also succeed a second time, " +
@@ -138,6 +142,7 @@ export const registerSmall = registerWorkload({
 
 export const casContention = registerWorkload({
   name: "cas-contention",
+  listing: { place: 30 },
   description:
     "Many clients compete for a few keys, almost only with `cas`. Each client expects the value that it saw " +
     "last, and tries to write a new one. If several clients expect the same value, only one of them may " +
@@ -152,6 +157,7 @@ export const casContention = registerWorkload({
 
 export const failover = registerWorkload({
   name: "failover",
+  listing: { place: 100 },
   description:
     "This is `register` with clients that change their node, as real clients with a list of nodes do. They move " +
     "on after a missing answer, and sometimes without a reason, so their sessions continue across elections. To " +
@@ -162,6 +168,7 @@ export const failover = registerWorkload({
 
 export const mixed = registerWorkload({
   name: "mixed",
+  listing: { place: 110 },
   description:
     "This is `register` with keys that come and go. After a number of operations, a new key of the same group " +
     "replaces an old one, also during faults. Clients still read the old keys now and then, and at the end they " +
@@ -172,6 +179,7 @@ export const mixed = registerWorkload({
 
 const deletesSpecification: RegisterSpecification = {
   name: "deletes",
+  listing: { place: 220 },
   description:
     "This is `register` with clients that also delete keys, and create them again. No value is written twice, " +
     "so a read reveals a deleted value that has come back, for example after a restart or a catch-up.\n\n" +

@@ -1,63 +1,36 @@
-// Lists the built-in workloads, and finds one that fits a system. A new workload needs one line in `builtInWorkloads`.
+// Lists the workloads, and finds one that fits a system. A new workload belongs into the `workloads` of an extension.
 import type { Signatures, System } from "../cluster/index.js";
 import { fromExtensions, UsageError } from "../common/index.js";
-import { counter } from "../extensions/objects/workloads/counter.js";
-import { election } from "../extensions/applications/election/workload.js";
-import { lifecycle } from "../extensions/objects/workloads/lifecycle/workload.js";
-import { logTransactions } from "../extensions/streams/log/transaction-workload.js";
-import { log } from "../extensions/streams/log/workload.js";
-import { monotonic } from "../extensions/objects/workloads/monotonic.js";
-import { mutex } from "../extensions/objects/workloads/mutex.js";
-import { bank } from "../extensions/objects/workloads/native/bank.js";
 import { formOf } from "./form.js";
-import { queue } from "../extensions/objects/workloads/queue.js";
 import { casContention, deletes, failover, mixed, readWrite, register, registerSmall } from "./register.js";
 import { scenario1, scenario2, scenario3 } from "./scenarios.js";
-import { schedule } from "../extensions/applications/schedule/workload.js";
-import { set } from "../extensions/objects/workloads/set.js";
 import { sharedSignatures } from "./signatures.js";
-import { effects } from "../extensions/applications/effects/workload.js";
-import { listAppend, rwRegister } from "../extensions/transactions/workloads.js";
-import { uniqueIds } from "../extensions/objects/workloads/unique-ids.js";
-import { watch } from "../extensions/streams/watch/index.js";
 import type { Workload } from "./workload.js";
 import type { WorkloadsExtension } from "./extension.js";
 
-/** The workloads that come with Minos, by their names in camel case. docs/workloads.md describes each. */
+/** The workloads of the base, by their names in camel case. docs/workloads.md describes each. */
 export const builtInWorkloads = {
   register,
   registerSmall,
   casContention,
-  set,
-  counter,
-  mutex,
-  election,
-  uniqueIds,
-  monotonic,
   failover,
   mixed,
-  queue,
-  log,
-  logTransactions,
-  watch,
-  listAppend,
-  rwRegister,
-  bank,
-  effects,
-  schedule,
   readWrite,
   deletes,
-  lifecycle,
   scenario1,
   scenario2,
   scenario3,
 } as const;
 
+const placeOf = ({ listing }: Workload): number => listing?.place ?? Number.MAX_SAFE_INTEGER;
+
 /** The workloads of the base and of the extensions, by the names that plans use, such as "list-append". */
 export const allWorkloads = fromExtensions(
   (extensions: readonly WorkloadsExtension[]): ReadonlyMap<string, Workload> => {
     const tables = [builtInWorkloads, ...extensions.map(({ workloads = {} }) => workloads)];
-    return new Map(tables.flatMap((table) => Object.values(table)).map((workload) => [workload.name, workload]));
+    const workloads = tables.flatMap((table) => Object.values(table));
+    const inOrder = workloads.toSorted((first, second) => placeOf(first) - placeOf(second));
+    return new Map(inOrder.map((workload) => [workload.name, workload]));
   },
 );
 
@@ -96,7 +69,12 @@ export function signaturesOf({
 export const registerMixes: readonly Workload[] = [register, registerSmall, casContention, failover, mixed, readWrite];
 
 /** The workloads to try first for a system, beginning with the most general one. */
-const preferred = [register, readWrite, listAppend, queue, log, bank];
+const preferred = fromExtensions((): readonly Workload[] => {
+  const placeAsDefaultOf = ({ listing }: Workload): number => listing?.placeAsDefault ?? Infinity;
+  return [...allWorkloads().values()]
+    .filter((workload) => placeAsDefaultOf(workload) < Infinity)
+    .toSorted((first, second) => placeAsDefaultOf(first) - placeAsDefaultOf(second));
+});
 
 /** Finds a candidate that calls only functions of the system, and brings no faults of its own. */
 export function fittingWorkload(
@@ -106,7 +84,7 @@ export function fittingWorkload(
   const fits = (workload: Workload): boolean =>
     workload.ownFaults === null && formOf(workload, system).functions.every((name) => system.functions.includes(name));
 
-  const preferredCandidates = preferred.filter((workload) => candidates.includes(workload));
+  const preferredCandidates = preferred().filter((workload) => candidates.includes(workload));
   return preferredCandidates.find(fits) ?? candidates.find(fits);
 }
 

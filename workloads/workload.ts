@@ -67,6 +67,12 @@ export type MissedBugs = Readonly<Record<string, string>>;
 export interface Workload {
   readonly name: string;
   readonly description: string;
+  /**
+   * Where a workload of the base or of an extension stands among the others, lower numbers first. `place` orders the docs
+   * and the choices of a hunt. If a run names no workload, those with a `placeAsDefault` are tried first, in that order.
+   * Default: after all others.
+   */
+  readonly listing?: { readonly place: number; readonly placeAsDefault?: number } | undefined;
   /** Judges the history of a run. */
   readonly checker: Checker;
   /** The functions of the client that the workload calls. */

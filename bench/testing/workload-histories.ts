@@ -5,12 +5,14 @@ import { broker } from "../../extensions/streams/log/testing/broker.js";
 import { testOptions } from "../../workloads/testing/options.js";
 import { simulate, type StoreBehaviour } from "../../workloads/testing/simulated-store.js";
 import { Server } from "../../extensions/streams/watch/testing/histories.js";
+import { log } from "../../extensions/streams/log/workload.js";
+import { watch } from "../../extensions/streams/watch/index.js";
 
 /** Each workload, with a correct system for it. The first is the measure. */
 export const rows: readonly (readonly [Workload, Pick<StoreBehaviour, "perform">])[] = [
   [builtInWorkloads.register, {}],
-  [builtInWorkloads.log, { perform: broker() }],
-  [builtInWorkloads.watch, { perform: new Server().perform }],
+  [log, { perform: broker() }],
+  [watch, { perform: new Server().perform }],
 ];
 
 export const options = { ...testOptions, nodes: testOptions.nodes.slice(0, 3), concurrency: 9, ratePerS: 1_000 };

@@ -3,6 +3,10 @@
 // model with `defineModel` (checker/models/define-model.ts), which builds the interfaces of this file from a
 // definition.
 import type { JsonValue, Operation } from "../../history/index.js";
+import type { Classification } from "../explain/claims.js";
+import type { Specification } from "../verifier/verifier.js";
+import type { DirectCheck } from "./direct-check.js";
+import type { InitialValues } from "./model-traits.js";
 
 /**
  * A deterministic sequential specification with immutable states.
@@ -38,12 +42,9 @@ export interface Model<State> {
   describe?(state: State): string;
 }
 
-/** The built-in models that have a check without a search. */
-export type Collection = "set" | "counter" | "queue" | "unordered-queue";
-
 /**
  * A `Model` whose type of state is hidden, so that models of different types fit into one list. The fields after `open`
- * say which specialised, faster algorithms may judge the model in place of the general search.
+ * say what the model takes, and which specialised algorithms may judge and explain it in place of the general ones.
  */
 export interface AnyModel {
   readonly name: string;
@@ -53,8 +54,26 @@ export interface AnyModel {
   readonly register: boolean;
   /** Whether the model's keys hold strings, with get, put and append. */
   readonly appends?: boolean;
-  /** For sets, counters and queues: which check of extensions/objects/engines/ may judge them. */
-  readonly collection?: Collection;
+  /** The names of the model's functions. They are not known for a user's model. */
+  readonly functions?: readonly string[];
+  /** The values with which a key can begin. Default: any value. */
+  readonly initialValues?: InitialValues;
+  /** Judges a key without a search. The general search follows only if this check is undecided. */
+  readonly directCheck?: DirectCheck;
+  /**
+   * For a model whose state grows with the history, so that copying it in each step would take too long: returns a
+   * specification for the verifier that changes one state in place, and so serves for a single replay.
+   */
+  readonly specificationInPlace?: (initial: JsonValue) => Specification<true>;
+  /**
+   * Names a violation by the model's own rules, or returns null to leave that to the general experiments. `blamed` is
+   * the operation that returned last among those that contradict each other. `operations` are all those of its key.
+   */
+  readonly classify?: (
+    blamed: Operation,
+    operations: readonly Operation[],
+    initial: JsonValue,
+  ) => Classification | null;
   /** Names the part of the history to which an operation belongs. Parts are judged separately. Default: its key. */
   readonly partition?: (operation: Operation) => JsonValue;
   /**
@@ -65,10 +84,14 @@ export interface AnyModel {
   readonly asRegister?: (operations: readonly Operation[], loosely?: boolean) => readonly Operation[] | null;
 }
 
+/** A model that users can choose by its name. */
+export type NamedModel = AnyModel & Required<Pick<AnyModel, "functions">>;
+
+type Traits = Partial<Omit<AnyModel, "name" | "open">>;
+
 /** Hides the state type of a model, so that `checkLinearizability` and `judge` can take it. */
-export function anyModel<State>(
-  model: Model<State>,
-  options: Partial<Pick<AnyModel, "register" | "appends" | "collection" | "partition" | "asRegister">> = {},
-): AnyModel {
-  return { name: model.name, open: (use) => use(model), register: false, ...options };
+export function anyModel<State>(model: Model<State>, traits: Traits & Pick<NamedModel, "functions">): NamedModel;
+export function anyModel<State>(model: Model<State>, traits?: Traits): AnyModel;
+export function anyModel<State>(model: Model<State>, traits: Traits = {}): AnyModel {
+  return { name: model.name, open: (use) => use(model), register: false, ...traits };
 }

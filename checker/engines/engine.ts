@@ -8,17 +8,14 @@
 // 3. register/greedy.ts tries to build a linearization in one pass.
 // 4. register/sweep.ts searches. It keeps a set of "configurations", the ways to linearize the history so far.
 //
-// Sets, counters and queues go to the "direct checks" in direct/, which use the rules of these data types. Strings with
-// appends go to no-search/appended-strings.ts. All other models go to general-search/, and so does a set, counter,
-// queue or string that its own check leaves undecided.
+// A model such as a set goes to its own "direct check" (../common/direct-check.ts). Strings with appends go to
+// no-search/appended-strings.ts. All other models go to general-search/, and so does a key that one of these two leaves
+// undecided.
 // A "position" is an index into the list of operations that an engine was given.
 import { toArray, type JsonValue, type Operation, type ReadonlyList } from "../../history/index.js";
 import { BudgetExhausted, withinBudget, type Budget } from "../common/budget.js";
 import { selectOperations } from "../common/keys.js";
-import type { AnyModel, Collection } from "../common/model.js";
-import type { Found } from "../../extensions/objects/engines/answer.js";
-import { judgeDirectly } from "../../extensions/objects/engines/index.js";
-import type { JudgeRegister } from "../../extensions/objects/engines/set.js";
+import type { AnyModel } from "../common/model.js";
 import { judgeWithoutSearch, type Conflict } from "./no-search/index.js";
 import { judgeAppendedStrings } from "./no-search/appended-strings.js";
 import { bytesPerOperation, columnsOf, type Contradiction, type RegisterColumns } from "./register/columns.js";
@@ -29,11 +26,12 @@ import { searchRegister } from "./register/sweep.js";
 import { timelineOf } from "./register/timeline.js";
 import { withScratch, type Scratch } from "../common/scratch.js";
 import { searchWingGong } from "./general-search/wing-gong.js";
+import type { Found, JudgeRegister, DirectCheck } from "../common/direct-check.js";
 
 /**
  * The engines that judge a key:
  * - `no-search`: registers with distinct written values, strings whose reads can be split into appends in only one way,
- *   and most sets, counters and queues;
+ *   and most keys of a model with a direct check;
  * - `configuration-sets`: every register;
  * - `wing-gong`: every model.
  *
@@ -48,7 +46,7 @@ export type EngineAnswer =
   /**
    * `stuck` is the position of the operation at whose return the history stops being linearizable.
    * `conflict` lists operations that contradict each other. An engine may know neither.
-   * `found` says what is wrong with a set, a counter or a queue.
+   * `found` is what a direct check has found.
    */
   | {
       readonly valid: false;
@@ -87,8 +85,8 @@ export interface Prepared {
 }
 
 /** The engine to try first if none is requested. */
-export function firstEngine({ register, appends, collection }: AnyModel): EngineName {
-  return register || appends === true || collection !== undefined ? "no-search" : "wing-gong";
+export function firstEngine({ register, appends, directCheck }: AnyModel): EngineName {
+  return register || appends === true || directCheck !== undefined ? "no-search" : "wing-gong";
 }
 
 /**
@@ -105,12 +103,12 @@ export function judgeOperations(
   prepared: Prepared | null = null,
 ): Judgement {
   const engine = requested ?? firstEngine(model);
-  const { collection } = model;
+  const { directCheck } = model;
   onEngine(engine);
 
   // A direct check runs even if the budget is used up, so that one slow key does not leave the later keys unjudged.
-  if (engine === "no-search" && collection !== undefined)
-    return judgeCollection(operations, model, collection, initial, budget, requested, onEngine);
+  if (engine === "no-search" && directCheck !== undefined)
+    return judgeDirectly(operations, model, directCheck, initial, budget, requested, onEngine);
 
   budget.poll();
   if (engine === "no-search" && model.appends === true) {
@@ -122,9 +120,9 @@ export function judgeOperations(
 
   if (engine === "wing-gong") {
     const answer = judgeByGeneralSearch(toArray(operations), model, initial, budget);
-    if (collection === undefined || answer.valid) return { engine, answer };
+    if (directCheck === undefined || answer.valid) return { engine, answer };
     // The search says only that there is no linearization. A direct check may also tell what is wrong.
-    const direct = withinBudget(() => judgeDirectly(collection, operations, initial, elementJudge(budget)));
+    const direct = withinBudget(() => directCheck(operations, initial, elementJudge(budget)));
     return { engine, answer: direct?.kind === "violation" ? { ...answer, found: direct.found } : answer };
   }
 
@@ -152,19 +150,19 @@ const fullSearchLimits = { operations: 300, unknown: 16, operationsIfChosen: 10_
 const shortSearch = { configurations: 1_000_000, timeMs: 3_000 };
 
 /**
- * Judges a set, counter or queue directly, and by a search if that is undecided. Throws PartlyProved if neither
+ * Judges a key by the direct check of its model, and by a search if that is undecided. Throws PartlyProved if neither
  * decides.
  */
-function judgeCollection(
+function judgeDirectly(
   operations: ReadonlyList<Operation>,
   model: AnyModel,
-  collection: Collection,
+  directCheck: DirectCheck,
   initial: JsonValue,
   budget: Budget,
   requested: EngineName | null,
   onEngine: (engine: EngineName) => void,
 ): Judgement {
-  const direct = judgeDirectly(collection, operations, initial, elementJudge(budget));
+  const direct = directCheck(operations, initial, elementJudge(budget));
   if (direct.kind === "linearizable") return { engine: "no-search", answer: { valid: true, order: direct.order } };
   if (direct.kind === "violation")
     return { engine: "no-search", answer: { valid: false, stuck: null, found: direct.found } };

@@ -5,6 +5,13 @@
 // Because a message consists only of claims, `checker/testing/true-claims.ts` can check that each part of it is true.
 // Add a test there for each new claim.
 import type { JsonValue, Operation } from "../../history/index.js";
+import type { ViolationClass } from "../common/verdict.js";
+
+/** The class of a violation, and the facts that justify it. */
+export interface Classification {
+  readonly name: ViolationClass;
+  readonly claims: readonly Claim[];
+}
 
 /**
  * One fact about a history. Operations are given by their `Operation.index`. `seenBy` is the operation whose answer

@@ -3,10 +3,10 @@
 // write the message again for a history that has no times.
 import { find, filter, type Operation, type ReadonlyList } from "../../history/index.js";
 import { violationAt, type CheckerResult, type Violation, type ViolationClass } from "../common/verdict.js";
-import type { Found } from "../../extensions/objects/engines/answer.js";
 import { denial, type Claim } from "./claims.js";
 import { withMoments, withoutMoments, type Clock } from "./moments.js";
 import { line, describeClaims } from "./describe-claims.js";
+import type { Found } from "../common/direct-check.js";
 
 /** A violation before its claims are described. */
 export type UndescribedViolation = Omit<Violation, "message"> & { readonly claims: readonly Claim[] };
@@ -47,7 +47,7 @@ export function wrongAnswer(
 }
 
 /**
- * Turns the finding of a direct check (engines/direct/) into a violation without a message.
+ * Turns the finding of a direct check (common/direct-check.ts) into a violation without a message.
  * `checker` and `shape` go into its fingerprint, and `operations` are those of its key.
  */
 export function undescribed(checker: string, shape: string, found: Found, operations: ReadonlyList<Operation>) {

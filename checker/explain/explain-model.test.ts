@@ -11,7 +11,7 @@ function explained(name: string, operations: readonly Operation[], timeMs = 10_0
   const model = modelNamed(name);
   if (model === null) throw new Error(`invariant: no model ${name}`);
   const input = { key: "k", initial: null, attemptsOf: () => null, leaderChangesNs: [], settledNs: null, log: null };
-  const undescribed = model.open((opened) => explainModel(opened, { ...input, operations, timeMs }));
+  const undescribed = model.open((opened) => explainModel(opened, { ...input, operations, timeMs }, model.classify));
   return describeViolation(undescribed, operations);
 }
 

@@ -9,13 +9,11 @@
 //
 // The certificate of such a core has the context "open-ended": each operation outside the core may happen once, at any
 // time after its call (see verifier/verifier-core.ts).
-import type { JsonValue, Operation } from "../../history/index.js";
+import type { Operation } from "../../history/index.js";
 import { Budget, withinBudget } from "../common/budget.js";
-import type { Model } from "../common/model.js";
-import { numberIn } from "../common/values.js";
-import type { ViolationClass } from "../common/verdict.js";
+import type { Model, AnyModel } from "../common/model.js";
 import { searchWingGong } from "../engines/general-search/wing-gong.js";
-import { denial, type Claim } from "./claims.js";
+import { denial, type Claim, type Classification } from "./claims.js";
 import type { ExplainInput } from "./explain-register.js";
 import type { UndescribedViolation } from "./describe-violation.js";
 import { minimise, type Core } from "./minimise.js";
@@ -40,8 +38,15 @@ export function withCore<State>(
   return { ...violation, operations, certificate };
 }
 
-/** Finds the core and the class of a violation. Without time for a core, all operations are reported. */
-export function explainModel<State>(model: Model<State>, input: ExplainInput): UndescribedViolation {
+/**
+ * Finds the core and the class of a violation. Without time for a core, all operations are reported. `classify` is the
+ * model's own way to find the class, if it has one.
+ */
+export function explainModel<State>(
+  model: Model<State>,
+  input: ExplainInput,
+  classify?: AnyModel["classify"],
+): UndescribedViolation {
   const kept = relevantOperations(model, input);
   const initial = model.initial(input.initial);
   const deadlineMs = performance.now() + input.timeMs;
@@ -55,8 +60,8 @@ export function explainModel<State>(model: Model<State>, input: ExplainInput): U
   );
   let classification: Classification = { name: "wrong answer", claims: [{ says: "no linearization", operations }] };
   if (core !== null) {
-    const ofLock = model.name === "mutex" ? classifyLock(last, input) : null;
-    classification = ofLock ?? classifyByChecks(model, input, members, last, deadlineMs);
+    const byOwnRules = classify?.(last, input.operations, input.initial);
+    classification = byOwnRules ?? classifyByChecks(model, input, members, last, deadlineMs);
   }
   const { name, claims } = classification;
 
@@ -71,21 +76,6 @@ export function explainModel<State>(model: Model<State>, input: ExplainInput): U
     timeNs: last.returnNs,
     fingerprint: `${name}/linearizability/${model.name}/${last.function}`,
   };
-}
-
-interface Classification {
-  readonly name: ViolationClass;
-  readonly claims: readonly Claim[];
-}
-
-/** Classifies a violation of a lock by counting acquires and releases, if possible. `last` is the blamed operation. */
-function classifyLock(last: Operation, { operations, initial }: ExplainInput): Classification | null {
-  const answer: Claim = { says: "answer", operation: last.index };
-  const held = heldTwice(last, operations, initial);
-  if (held !== null) return { name: "lock held twice", claims: [answer, held] };
-  if (hasOldToken(last, operations)) return { name: "token not rising", claims: [answer] };
-  const free = releasedWhileFree(last, operations, initial);
-  return free === null ? null : { name: "wrong answer", claims: [answer, free] };
 }
 
 /** Classifies a violation by the assumption that would make its core (`members`) consistent. `last` is blamed. */
@@ -148,56 +138,9 @@ function classifyByChecks<State>(
 /** Only this many of the latest failed operations are tried as the one that took effect, since each costs a search. */
 const maxDenied = 20;
 
-/** Claims that the answered acquire `last` made two holders. Null if counting cannot show it. */
-function heldTwice(last: Operation, operations: readonly Operation[], initial: JsonValue): Claim | null {
-  if (last.function !== "acquire" || last.returnNs === null) return null;
-  const acquires = answeredBy(last.returnNs, "acquire", operations);
-  const released = begunBy(last.returnNs, "release", operations);
-  const heldAtFirst = isHeld(initial);
-  const acquired = acquires.length;
-  if ((heldAtFirst ? 1 : 0) + acquired - released < 2) return null;
-  const other = acquires.findLast((operation) => operation !== last)?.index ?? null;
-  return { says: "held twice", operation: last.index, other, acquired, released, heldAtFirst };
-}
-
-/** Claims that the answered release `last` found the lock free. Null if counting cannot show it. */
-function releasedWhileFree(last: Operation, operations: readonly Operation[], initial: JsonValue): Claim | null {
-  if (last.function !== "release" || last.returnNs === null) return null;
-  const released = answeredBy(last.returnNs, "release", operations).length;
-  const acquired = begunBy(last.returnNs, "acquire", operations);
-  const heldAtFirst = isHeld(initial);
-  if (released - acquired - (heldAtFirst ? 1 : 0) < 1) return null;
-  return { says: "no process held it", operation: last.index, acquired, released, heldAtFirst };
-}
-
-/** Whether the fencing token of `last` is no greater than that of an acquire that had ended before `last` began. */
-function hasOldToken(last: Operation, operations: readonly Operation[]): boolean {
-  const token = numberIn(last.output, "token") ?? Infinity;
-  return answeredBy(last.callNs - 1, "acquire", operations).some(
-    (operation) => (numberIn(operation.output, "token") ?? -Infinity) >= token,
-  );
-}
-
-const isHeld = (initial: JsonValue): boolean => initial !== null && initial !== false;
-
-/** The operations with the function `name` that had succeeded by a time. */
-function answeredBy(timeNs: number, name: string, operations: readonly Operation[]): readonly Operation[] {
-  return operations.filter(
-    (operation) =>
-      operation.function === name && operation.outcome === "ok" && (operation.returnNs ?? Infinity) <= timeNs,
-  );
-}
-
-/** How many operations with the function `name` had begun by a time, without those that failed. */
-function begunBy(timeNs: number, name: string, operations: readonly Operation[]): number {
-  return operations.filter(
-    (operation) => operation.function === name && operation.outcome !== "fail" && operation.callNs <= timeNs,
-  ).length;
-}
-
 /**
  * Finds a core, or null if the budget runs out. The caller must drop failed operations.
- * `named` holds the `Operation.index` of the operations that the check of a set, counter or queue (engines/direct/) has
+ * `named` holds the `Operation.index` of the operations that a direct check (common/direct-check.ts) has
  * blamed. The core is grown from them, and always keeps the last of them.
  */
 export function coreOfModel<State>(

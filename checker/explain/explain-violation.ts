@@ -5,7 +5,6 @@
 // legend of all operations that these mention.
 import { toArray, type JsonValue, type Operation, type ReadonlyList } from "../../history/index.js";
 import type { EngineAnswer } from "../engines/engine.js";
-import type { Found } from "../../extensions/objects/engines/answer.js";
 import type { AnyModel } from "../common/model.js";
 import type { Contradiction } from "../engines/register/columns.js";
 import {
@@ -20,6 +19,7 @@ import { explainModel, withCore } from "./explain-model.js";
 import { explainRegister, type ExplainInput } from "./explain-register.js";
 import { describeViolation, legendOf, undescribed } from "./describe-violation.js";
 import { partialLinearizations, type ViolatedKey } from "./partials.js";
+import type { Found } from "../common/direct-check.js";
 
 /**
  * Finds the consistency models below linearizability that a key still satisfies. The caller supplies this function,
@@ -50,7 +50,9 @@ export function explainViolation(
   const { initial, operations } = input;
   const normal = model.register ? normaliseRegister(operations, initial) : null;
   const violation =
-    normal === null ? model.open((opened) => explainModel(opened, input)) : explainRegister(input, normal, found);
+    normal === null
+      ? model.open((opened) => explainModel(opened, input, model.classify))
+      : explainRegister(input, normal, found);
   return withDetails(describeViolation(violation, asked), { ...input, model, asked, normal });
 }
 
@@ -58,7 +60,7 @@ export function explainViolation(
 const maxSearched = 200;
 
 /**
- * Explains what a direct check (engines/direct/) has found in the `operations` of a key. `known` is the rest of the
+ * Explains what a direct check (common/direct-check.ts) has found in the `operations` of a key. `known` is the rest of the
  * input. Only the first finding gets the details.
  */
 export function explainFound(
@@ -75,7 +77,7 @@ export function explainFound(
 
     const input = { ...known, operations: toArray(operations) };
     // A finding of the kind "order" has no simple reason. The experiments of explain-model.ts may still find its class.
-    const general = found.kind === "order" ? model.open((opened) => explainModel(opened, input)) : null;
+    const general = found.kind === "order" ? model.open((opened) => explainModel(opened, input, model.classify)) : null;
     const best =
       general?.certificate?.minimal === true ? general : model.open((opened) => withCore(opened, input, blamed));
     return withDetails(describeViolation(best, operations), { ...input, model, asked: input.operations, normal: null });

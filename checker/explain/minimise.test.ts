@@ -3,11 +3,12 @@
 import { describe, expect, test } from "vitest";
 import type { JsonValue, Operation } from "../../history/index.js";
 import { anyModel } from "../common/model.js";
-import { counter, kv } from "../models/index.js";
+import { kv } from "../models/index.js";
 import { normaliseRegister } from "../engines/register/normalise.js";
 import { cas, get, operation, operations, put } from "../testing/builders.js";
 import { withoutAnswer, coreOfModel } from "./explain-model.js";
 import { coreOfRegister, minimise, type Core } from "./minimise.js";
+import { counter } from "../../extensions/objects/models/counter.js";
 
 type Maker = (index: number) => Operation;
 

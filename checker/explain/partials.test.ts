@@ -3,11 +3,12 @@ import { describe, expect, test } from "vitest";
 import type { JsonValue, Operation } from "../../history/index.js";
 import { CertificateMismatch } from "../common/certificate.js";
 import { anyModel, type AnyModel } from "../common/model.js";
-import { casRegister, counter, kvAppend } from "../models/index.js";
+import { casRegister, kvAppend } from "../models/index.js";
 import { registerModel } from "../models/register.js";
 import { cas, failedCas, get, operation, operations, put } from "../testing/builders.js";
 import type { PartialLinearization } from "../common/verdict.js";
 import { partialLinearizations } from "./partials.js";
+import { counter } from "../../extensions/objects/models/counter.js";
 
 function partialsOf(
   model: AnyModel,

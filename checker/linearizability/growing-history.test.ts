@@ -3,8 +3,9 @@ import type { Operation } from "../../history/index.js";
 import type { AnyModel } from "../common/model.js";
 import { operation } from "../testing/builders.js";
 import { exponentialHistory } from "../testing/exponential.js";
-import { casRegister, counter } from "../models/index.js";
+import { casRegister } from "../models/index.js";
 import { GrowingHistory } from "./growing-history.js";
+import { counter } from "../../extensions/objects/models/counter.js";
 
 const ended = (one: Operation): Operation => ({ ...one, returnEvent: one.index });
 

@@ -124,7 +124,7 @@ export class GrowingHistory {
     } else {
       part.stuck = null;
       // The state of a set or a queue is as large as its history, so a cut would save nothing.
-      const hasSmallState = this.model.collection === undefined || this.model.collection === "counter";
+      const hasSmallState = this.model.specificationInPlace === undefined;
       if (hasSmallState) this.model.open((opened) => this.#moveCut(part, opened, operations, order));
       else if (part.size > operationsPerTimeLimit) part.restsUntilSize = 1.25 * part.size;
     }

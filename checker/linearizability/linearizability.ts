@@ -23,11 +23,6 @@ import type { AnyModel, Model } from "../common/model.js";
 import { casRegister, resolveModel } from "../models/index.js";
 import { unknownUnlessObserved } from "../observation/observation.js";
 import { withOneKey, type OneKey } from "./one-key.js";
-import {
-  queueSpecification,
-  setSpecification,
-  unorderedQueueSpecification,
-} from "../../extensions/objects/engines/verify-collections.js";
 import { verifyCore } from "../verifier/verifier-core.js";
 import { registerSpecification, verifyLinearization, type Specification } from "../verifier/verifier.js";
 import {
@@ -128,8 +123,8 @@ export function joined(results: readonly LinearizabilityResult[]): Linearizabili
 }
 
 /**
- * Adds a note to a valid result if some keys have no linearization to show. For those, the check of a set, counter or
- * queue (engines/direct/) has proved only a weaker property, and the search has not ended.
+ * Adds a note to a valid result if some keys have no linearization to show. For those, the direct check of the
+ * model has proved only a weaker property, and the search has not ended.
  */
 function withWeakerProofNoted(result: LinearizabilityResult): LinearizabilityResult {
   const partly = result.keys.filter(({ linearization }) => linearization === null);
@@ -183,9 +178,9 @@ function judgeKey(
   prepared: OneKey | null = null,
 ): LinearizabilityResult {
   // Engines read each operation several times, which is fastest from objects. But objects take much memory, so a long
-  // key stays packed if its engine can read it that way, as those of registers, sets, counters and queues can.
+  // key stays packed if its engine can read it that way, as those of registers and the direct checks can.
   const staysPacked =
-    (originalModel.register || originalModel.collection !== undefined) &&
+    (originalModel.register || originalModel.directCheck !== undefined) &&
     packed.operations.length > maxUnpackedOperations;
   const untranslated = staysPacked ? packed : { key: packed.key, operations: toArray(packed.operations) };
 
@@ -295,20 +290,14 @@ export function linearizationCheck(model: AnyModel, initial: JsonValue): (histor
       );
     };
 
-  const { collection } = model;
-  // The specification of a set or queue changes its state in place, so each key needs a new one.
-  if (collection !== undefined && collection !== "counter")
-    return (history, order) => checkAgainst(specifications[collection](initial))(history, order);
+  const { specificationInPlace } = model;
+  // Such a specification keeps its state, so each key needs a new one.
+  if (specificationInPlace !== undefined)
+    return (history, order) => checkAgainst(specificationInPlace(initial))(history, order);
   return model.register
     ? checkAgainst(registerSpecification(initial))
     : model.open((opened) => checkAgainst(specificationOf(opened, initial)));
 }
-
-const specifications = {
-  set: setSpecification,
-  queue: queueSpecification,
-  "unordered-queue": unorderedQueueSpecification,
-};
 
 function specificationOf<State>(model: Model<State>, initial: JsonValue) {
   return {

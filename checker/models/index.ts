@@ -1,47 +1,25 @@
-// The built-in models by name. A model is the sequential specification of an object, as in Knossos: it says which
-// answer an operation may give in a state, and which state follows (see common/model.ts).
-import { anyValue, listOfElements, type InitialValues } from "../common/model-traits.js";
-import type { AnyModel } from "../common/model.js";
-import { counter } from "../../extensions/objects/models/counter.js";
+// The models by name. A model is the sequential specification of an object, as in Knossos: it says which answer an
+// operation may give in a state, and which state follows (see common/model.ts). Extensions bring further ones.
+import { fromExtensions } from "../../common/index.js";
+import type { AnyModel, NamedModel } from "../common/model.js";
+import { isSequential, type CheckerExtension } from "../extension.js";
 import { kvAppend } from "./kv-append.js";
 import { kv } from "./kv.js";
-import { mutex } from "../../extensions/objects/models/mutex.js";
-import { queue, unorderedQueue } from "../../extensions/objects/models/queue.js";
 import { casRegister, register } from "./register.js";
-import { set } from "../../extensions/objects/models/set.js";
 
-/** The initial values and functions that a model accepts. A history can be compared with them before it is judged. */
-interface Declaration {
-  /** The values with which the model can begin. */
-  readonly initial: InitialValues;
-  /** The names of its functions. They are not known for a user's model. */
-  readonly functions?: readonly string[];
-}
+const standardModels = [register, casRegister, kv, kvAppend];
 
-const anyText: InitialValues = { fits: (value) => typeof value === "string", what: "a text" };
+const modelsOfExtensions = fromExtensions((extensions: readonly CheckerExtension[]): readonly NamedModel[] =>
+  extensions.flatMap(({ models = [] }) => models.filter(isSequential)),
+);
 
-const declarations = new Map<AnyModel, Declaration>([
-  [register, { initial: anyValue, functions: ["get", "put"] }],
-  [casRegister, { initial: anyValue, functions: ["get", "put", "cas"] }],
-  [kv, { initial: anyValue, functions: ["get", "put", "cas", "delete"] }],
-  [kvAppend, { initial: anyText, functions: ["get", "put", "append"] }],
-  [set, { initial: listOfElements, functions: ["add", "remove", "contains", "get"] }],
-  [counter, { initial: { fits: Number.isSafeInteger, what: "an integer" }, functions: ["add", "get"] }],
-  [mutex, { initial: anyValue, functions: ["acquire", "release"] }],
-  [queue, { initial: listOfElements, functions: ["enqueue", "dequeue"] }],
-  [unorderedQueue, { initial: listOfElements, functions: ["enqueue", "dequeue"] }],
-]);
+export const modelNames = (): readonly string[] => [...standardModels, ...modelsOfExtensions()].map(({ name }) => name);
 
-const builtIn = [...declarations.keys()];
-
-/** The declaration of a model. A user's model accepts any initial value here, and may check it itself. */
-export const declarationOf = (model: AnyModel): Declaration => declarations.get(model) ?? { initial: anyValue };
-
-export const modelNames: readonly string[] = builtIn.map(({ name }) => name);
-
-/** A built-in model, or null when none has this name. */
+/** The model of the base or of an extension that has this name, or else null. */
 export function modelNamed(name: string): AnyModel | null {
-  return builtIn.find((model) => model.name === name) ?? null;
+  const hasName = (model: AnyModel): boolean => model.name === name;
+  // Workloads name a standard model while their modules load, which is before the extensions are installed.
+  return standardModels.find(hasName) ?? modelsOfExtensions().find(hasName) ?? null;
 }
 
 /** Looks up a model by name, or returns the given model. Throws for an unknown name. */
@@ -50,7 +28,7 @@ export function resolveModel(model: string | AnyModel): AnyModel {
   // A caller in plain JavaScript may pass anything, such as a definition that has not been through `defineModel`.
   if (typeof known?.open === "function") return known;
   const described = typeof model === "string" ? `model "${model}"` : "a model that does not come from defineModel()";
-  throw new Error(`${described} is not one of ${modelNames.join(", ")}`);
+  throw new Error(`${described} is not one of ${modelNames().join(", ")}`);
 }
 
-export { casRegister, counter, kv, kvAppend, mutex, queue, register, set, unorderedQueue };
+export { casRegister, kv, kvAppend, register };

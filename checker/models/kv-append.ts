@@ -30,5 +30,9 @@ export const kvAppend = anyModel<string>(
     observes: ({ function: name }) => name === "get",
     isRead: ({ function: name }) => name === "get",
   },
-  { appends: true },
+  {
+    appends: true,
+    functions: ["get", "put", "append"],
+    initialValues: { fits: (value) => typeof value === "string", what: "a text" },
+  },
 );

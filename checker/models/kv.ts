@@ -77,4 +77,4 @@ function asRegister(operations: readonly Operation[], loosely = false): readonly
 }
 
 /** The key-value store. Its state is the value of one key. */
-export const kv = anyModel(model, { asRegister });
+export const kv = anyModel(model, { asRegister, functions: ["get", "put", "cas", "delete"] });

@@ -301,7 +301,7 @@ function oracle(reference: Reference, operations: readonly Operation[]): boolean
 }
 
 test("every built-in model has a reference here", () => {
-  expect(Object.keys(references).sort()).toEqual([...modelNames].sort());
+  expect(Object.keys(references).sort()).toEqual([...modelNames()].sort());
 });
 
 describe.each(Object.entries(references))("%s", (name, reference) => {

@@ -74,6 +74,9 @@ export function registerModel(name: string, withCas: boolean): Model<JsonValue> 
 }
 
 /** A register with get and put. */
-export const register = anyModel(registerModel("register", false), { register: true });
+export const register = anyModel(registerModel("register", false), { register: true, functions: ["get", "put"] });
 /** A register with get, put and cas. */
-export const casRegister = anyModel(registerModel("cas-register", true), { register: true });
+export const casRegister = anyModel(registerModel("cas-register", true), {
+  register: true,
+  functions: ["get", "put", "cas"],
+});

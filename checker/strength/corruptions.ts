@@ -265,9 +265,9 @@ class DamageJudge {
     const budget = new Budget({ configurations: maxConfigurations, timeMs: 2_000 }, undefined, () => 0);
     const answer = withinBudget(() => judgeOperations(damaged, model, initial, budget).answer);
 
-    // A read of a set takes longer the more elements it has, so each element counts as one more unit of work.
+    // A direct check takes longer the more elements a read has, so each element counts as one more unit of work.
     const elementsRead =
-      model.collection === "set" ? damaged.reduce((sum, { output }) => sum + arrayOrEmpty(output).length, 0) : 0;
+      model.directCheck === undefined ? 0 : damaged.reduce((sum, { output }) => sum + arrayOrEmpty(output).length, 0);
     this.#workLeft -= damaged.length + elementsRead + workOfConfiguration * budget.spent;
 
     if (answer === null) {

@@ -31,7 +31,7 @@ export interface FormatCase {
 export function formatCase(seed: number, number: number): FormatCase {
   const random = createRandom(seed, `formats/${number}`);
   const bytes = damage(random, sampleFile(random, random.pick(fileFormats)));
-  const model = random.chance(0.1) ? random.pick(modelNames) : null;
+  const model = random.chance(0.1) ? random.pick(modelNames()) : null;
   return {
     bytes,
     options: {

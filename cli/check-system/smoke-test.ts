@@ -4,7 +4,7 @@
 //
 //   no faults | each way to break a client's connection | kill | terminate | pause | partition | pause of all servers
 //   | the removal of a member, and its return
-import { isTransactionModel } from "../../history/index.js";
+import { isTransactionModel, transactFunction } from "../../history/index.js";
 import { nodesOn, servingOf, unsupportedBySystem, type NodeName, type System } from "../../cluster/index.js";
 import { connectionFaults } from "../../nemesis/index.js";
 import { backendNamed, defaultWorkloadOf, moduleAdvice, sourceOf, workloadsOf } from "../../plan/index.js";
@@ -12,7 +12,7 @@ import type { PlanRequest } from "../../plan/index.js";
 import { UsageError } from "../../common/index.js";
 import { afterFirstWrite, mergedLogs, noRequirements, readStoredHistory, workloadSets } from "../../run/index.js";
 import type { OptionValues, PreparedTest, Run } from "../../run/index.js";
-import { builtInWorkloads, fittingWorkload, noWorkloadFits, partsOf, type Workload } from "../../workloads/index.js";
+import { fittingWorkload, noWorkloadFits, partsOf, allWorkloads, type Workload } from "../../workloads/index.js";
 import { sinceLoad } from "../../reports/index.js";
 import { readStatuses, workloadsSupportedBy } from "../../campaign/index.js";
 import { findingsOf } from "./findings.js";
@@ -64,7 +64,10 @@ export function smokeTestOf(system: System, flags: OptionValues, options: SmokeT
   const fitting = system.defaults?.workload ?? workloadFor(system);
   const workload = fitting === "register" ? defaultWorkloadOf(system, flags.consistency) : fitting;
   const hasTransactions = isTransactionModel(flags.workload ?? workload);
-  const hasLogTransactions = (flags.workload ?? workload) === builtInWorkloads.logTransactions.name;
+  const hasLogTransactions =
+    allWorkloads()
+      .get(flags.workload ?? workload)
+      ?.functions.includes(transactFunction) === true;
 
   return {
     flags,

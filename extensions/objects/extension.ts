@@ -1,6 +1,18 @@
 // Tests sets, counters, queues, locks, banks and buckets.
 import type { Extension } from "../../library/extension.js";
+import { piece } from "./checker.js";
+import { objectModels } from "./checkers/index.js";
+import { set } from "./workloads/set.js";
+import { counter } from "./workloads/counter.js";
+import { mutex } from "./workloads/mutex.js";
+import { uniqueIds } from "./workloads/unique-ids.js";
+import { monotonic } from "./workloads/monotonic.js";
+import { queue } from "./workloads/queue.js";
+import { bank } from "./workloads/native/bank.js";
+import { lifecycle } from "./workloads/lifecycle/workload.js";
 
 export const extension = {
   name: "objects",
+  workloads: { set, counter, mutex, uniqueIds, monotonic, queue, bank, lifecycle },
+  models: [...piece.models, ...Object.values(objectModels)],
 } satisfies Extension;

@@ -214,6 +214,7 @@ function transactionWorkload(name: TransactionModel, action: "append" | "w", des
     {
       name,
       description,
+      listing: name === "list-append" ? { place: 160, placeAsDefault: 3 } : { place: 170 },
       checker: isolation("planned", name),
       functions: [transactionFunction],
       ...limitsOfTransactions(name),

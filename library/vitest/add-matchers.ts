@@ -5,6 +5,7 @@
 // method, which the `toSatisfy` of this file understands. If a test forgets to import this file, vitest's own matcher
 // rejects such an object, so the test fails instead of passing by mistake.
 import { expect } from "vitest";
+import "../../extensions/checker.js";
 import type { AnyModel } from "../../checker/index.js";
 import {
   isHistoryChecker,

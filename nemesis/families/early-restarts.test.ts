@@ -5,8 +5,9 @@ import { builtInWorkloads } from "../../workloads/index.js";
 import { checkSchedule } from "../check-schedule.js";
 import { drawn, drawnTrials, limitsOf, problemsOfDrawn, systemWith } from "../testing/schedule-limits.js";
 import { comesBeforeFirstSuccess } from "../trial.js";
+import { queue } from "../../extensions/objects/workloads/queue.js";
 
-const { queue, register } = builtInWorkloads;
+const { register } = builtInWorkloads;
 const seeds = Array.from({ length: 30 }, (_, seed) => seed);
 
 const limitsFor = (system: Partial<System> = {}, workload = queue) => ({

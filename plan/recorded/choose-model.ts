@@ -77,7 +77,7 @@ function findFittingModel(document: HistoryDocument, detectKind: DetectKind, ask
     if (checkerOfModel(document.model) !== null) return named;
     const why = isNamedByUser
       ? `the workload ${asked.model} judges only the history of its own run; name a model with --model`
-      : `the file's model "${document.model}" is none of ${modelNames.join(", ")}; choose one with --model`;
+      : `the file's model "${document.model}" is none of ${modelNames().join(", ")}; choose one with --model`;
     return { why, advice: [] };
   }
 

@@ -101,7 +101,7 @@ const workloadSchemas = {
   ...optional(text, "needsIsolation"),
   ...optional(list, "reads", "overwrites", "ownOptions", "parts"),
   ...optional(v.union([method, v.record(text, text)], "expected a sentence for each id"), "notTested"),
-  ...optional(object, "signatures", "native", "withoutCas", "prefers", "requirementsBeyond"),
+  ...optional(object, "listing", "signatures", "native", "withoutCas", "prefers", "requirementsBeyond"),
   ...optional(method, "readsOf", "ownFaults", "requirements", "problemOfOperation", "leaseMsOf"),
 } satisfies SchemasOf<Workload>;
 

@@ -1,8 +1,6 @@
 // The types by which a system brings its own workloads, backends and hunts, without a change to the rest of Minos. A
 // hunt is a search through many short runs, each with a plan that is drawn from a seed. `maelstrom/` uses these types
 // for programs that speak Maelstrom's protocol, and a user's module adds its parts in the same way.
-import type { Operation } from "../../history/index.js";
-import type { Checker } from "../../checker/index.js";
 import type { Backend } from "../../cluster/index.js";
 import type { Nemesis, SystemWithFaults } from "../../nemesis/index.js";
 import type { Workload } from "../../workloads/index.js";
@@ -48,16 +46,4 @@ export interface HuntPlanOptions {
 /** A system that carries its own parts, so that no registry has to remember them. */
 export interface SystemWithParts extends SystemWithFaults {
   readonly parts?: Parts;
-}
-
-/** A checker that `minos check` chooses by its `model`. */
-export interface FileModel {
-  readonly checker: Checker;
-  /**
-   * Says what is wrong with the shape of an operation that may have happened, or returns null. Its property `functions`
-   * lists the functions that the model knows.
-   */
-  readonly validate: ((operation: Operation) => string | null) & { readonly functions?: readonly string[] };
-  /** Set if the checker judges what the reads at the end of a run show. */
-  readonly needsFinalReads?: true;
 }

@@ -9,8 +9,12 @@ import { expectedGroups, prepare, servingIn, workloadOptionsOf } from "./prepare
 import { requirementsOfWorkload } from "./requirements.js";
 import { workloadSets, workloadsOfRun } from "./sharing.js";
 import type { Test } from "./test.js";
+import { bank } from "../../extensions/objects/workloads/native/bank.js";
+import { listAppend, rwRegister } from "../../extensions/transactions/workloads.js";
+import { logTransactions } from "../../extensions/streams/log/transaction-workload.js";
+import { set } from "../../extensions/objects/workloads/set.js";
 
-const { register, readWrite, mixed, set, listAppend, rwRegister, bank, logTransactions } = builtInWorkloads;
+const { register, readWrite, mixed } = builtInWorkloads;
 const system = await store();
 const withBank: System = { ...system, functions: [...system.functions, "transfer", "balances"] };
 

@@ -27,11 +27,14 @@ import {
   temporaryFolder,
 } from "../../test/testing/minos.js";
 import { expectValid } from "../../test/testing/verdicts.js";
-import { builtInWorkloads, allWorkloads } from "../../workloads/index.js";
+import { allWorkloads } from "../../workloads/index.js";
 import type { CatalogueEntry } from "../common/entry.js";
 import { bootBench, removeBench } from "./booted.js";
 import { describeInstalled } from "./installed.js";
 import { expectSafeRun } from "./safety.js";
+import { bank } from "../../extensions/objects/workloads/native/bank.js";
+import { lifecycle } from "../../extensions/objects/workloads/lifecycle/workload.js";
+import { queue } from "../../extensions/objects/workloads/queue.js";
 
 const patiently = { withinMs: 120_000, everyMs: 200 };
 
@@ -151,7 +154,6 @@ export async function expectValidRun(name: string, on: string, fields: object = 
 
 /** The fields of a plan that uses all native objects of the system at once. Without any, its default workload runs. */
 function nativeLoadOf({ functions }: System): object {
-  const { bank, lifecycle, queue } = builtInWorkloads;
   const natives = [bank, lifecycle, queue, ...[...allWorkloads().values()].flatMap(({ native }) => native ?? [])];
   const names = natives
     .filter((native) => native.functions.some((name) => functions.includes(name)))

@@ -14,6 +14,7 @@ import { builtInWorkloads } from "../../workloads/index.js";
 import { lenientRequirements, temporaryFolder } from "../testing/minos.js";
 import { tinySystem } from "../tiny-system/description.js";
 import { changeClock, python, systemOf, validAndConfirmed, traced } from "./one-node.js";
+import { mutex } from "../../extensions/objects/workloads/mutex.js";
 
 const speed = 4;
 const n1 = nodeName("n1");
@@ -104,7 +105,7 @@ await describeWithCompose("a faster clock", () => {
       {
         system: { ...systemOf(python()), functions, maxSpeed: speed },
         on: local(),
-        workload: builtInWorkloads.mutex,
+        workload: mutex,
         nemesis: schedule([{ kind: "pause", target: { by: "all" }, at_ms: 1_000, for_ms: 700, glitch: true }]),
         nodes: 1,
         speed,

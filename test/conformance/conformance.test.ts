@@ -51,7 +51,7 @@ test("each other name that --model takes is a workload that judges only its own 
     expect(checked("edn", name, sampleOf("register").valid).text, name).toContain("its own run");
 });
 
-describe.each(allModels().filter((model) => modelNames.includes(model) || isTransactionModel(model)))(
+describe.each(allModels().filter((model) => modelNames().includes(model) || isTransactionModel(model)))(
   "the library with %s",
   (model) => {
     const verdictOn = async (steps: readonly SampleOperation[], options = {}) => {

@@ -161,6 +161,7 @@ const declared = declareFunctions({
 export const effects = generatedWorkload(
   {
     name: "effects",
+    listing: { place: 190 },
     description:
       "Clients submit unique ids to an application. For each id, the application must cause [an " +
       "effect](applications.md), such as a charge or a job that runs.",

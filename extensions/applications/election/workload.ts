@@ -49,6 +49,7 @@ const hasNoReads = "candidates are asked what they believe, and nothing is read"
 export const election: Workload = generatedWorkload(
   {
     name: "election",
+    listing: { place: 70 },
     description:
       "Each client is a candidate, whose library takes part in a leader election or renews a lock. Minos keeps " +
       "asking each candidate whether it believes that it leads. Two leaders at once are a violation, unless the " +

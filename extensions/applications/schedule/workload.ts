@@ -57,6 +57,7 @@ const onlyWatches = "the application starts its work by itself, and the clients 
 export const schedule = generatedWorkload(
   {
     name: "schedule",
+    listing: { place: 200 },
     description:
       "An application starts some work by itself in each period. [That work](jobs.md#once-in-each-period) must not be " +
       "done twice, and must go on after each fault.",

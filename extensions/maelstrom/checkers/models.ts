@@ -1,7 +1,6 @@
 // Offers the checkers of Maelstrom's workloads to `minos check`, which judges a history from a file. A file may hold
 // any operations, so each model also says which form of inputs and answers it can judge.
-import { answers, anyShape, isNotNull, validating, takes } from "../../../checker/index.js";
-import type { FileModel } from "../../../run/index.js";
+import { answers, anyShape, isNotNull, validating, takes, type FileModel } from "../../../checker/index.js";
 import { programCheckers } from "./checkers.js";
 
 const takesElement = takes(isNotNull, "an element");

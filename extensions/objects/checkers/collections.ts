@@ -8,6 +8,8 @@ import { checkSet } from "./set.js";
 import { all, type Checker } from "../../../checker/common/checker.js";
 import { copyOfRun, listsOf } from "../../../checker/common/packed-run.js";
 import { answers, isNotNull, shapedModel, takes } from "../../../checker/common/shapes.js";
+import { set } from "../models/set.js";
+import { counter } from "../models/counter.js";
 
 /** Builds a checker for linearizability and the `further` checks. `rules` give the shape of each function. */
 function nativeModel(
@@ -15,7 +17,7 @@ function nativeModel(
   rules: Parameters<typeof shapedModel>[1],
   ...further: readonly Checker[]
 ) {
-  const checker = all(linearizable(model), ...further);
+  const checker = all(linearizable({ set, counter }[model]), ...further);
 
   /** Renames the function of an operation or event to `add` or `get`. A get that answers null saw the empty state. */
   const inModel = <Named extends { readonly function: string; readonly output?: JsonValue }>(named: Named): Named => {

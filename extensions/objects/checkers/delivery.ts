@@ -22,10 +22,12 @@ import {
   type UnknownReason,
   type Violation,
 } from "../../../checker/common/verdict.js";
-import type { Found } from "../engines/answer.js";
 import { copiesOf, messagesOf, wronglyTaken, type Message } from "../engines/messages.js";
 import { violationsOf } from "../../../checker/explain/describe-violation.js";
 import { validateQueueOperation } from "../models/queue.js";
+import type { Found } from "../../../checker/common/direct-check.js";
+import { isEnqueue, listOfElements, withModel } from "../../../checker/common/model-traits.js";
+import { listsOf } from "../../../checker/common/packed-run.js";
 
 /** A queue gets at most this many violations for phantoms, and a loss lists at most this many messages. */
 const maxShown = 5;
@@ -205,3 +207,24 @@ function findUndeliveredInitialMessage(messages: ReadonlyList<Message>): Unknown
   const message = `never delivered ${show(initial.value)}: it is lost, or the initial value is wrong`;
   return { code: "not-applicable", message };
 }
+
+/**
+ * A checker for queues with the functions `enqueue`, `dequeue` and `is-empty`. Each acknowledged message must come out
+ * at least once, and nothing may come out that no client has sent. The run must end with a drain, in which clients
+ * dequeue until each queue is empty.
+ *
+ * @example
+ * ```ts
+ * import { atLeastOnceQueue } from "minos-suite";
+ *
+ * // The `checker` of a workload for a message broker.
+ * const checker = atLeastOnceQueue;
+ * ```
+ */
+export const atLeastOnceQueue = withModel("at-least-once-queue", {
+  name: "delivery",
+  question: "whether each acknowledged message is delivered at least once",
+  functions: ["enqueue", "dequeue", "is-empty"],
+  check: (run) => checkDelivery(listsOf(run).operations, run.initial, run.onlyLeaderServes === true ? [] : run.nodes),
+  traits: { initial: listOfElements, options: ["writeAnswer"], provesWrite: isEnqueue },
+});

@@ -7,8 +7,10 @@ import { lifecycle } from "./lifecycle.js";
 import { setFull } from "./set-full.js";
 import { totalQueue } from "./total-queue.js";
 import { uniqueIds } from "./unique-ids.js";
+import { monotonicReads, validateMonotonicOperation } from "./monotonic.js";
 
 export const objectModels = {
+  monotonic: { checker: monotonicReads, validate: validateMonotonicOperation },
   bank,
   bankWithOverdraft,
   lease,

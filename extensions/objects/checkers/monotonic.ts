@@ -14,6 +14,8 @@ import { inOrderOfCall, keysIn, splitByKey, type KeySequence } from "../../../ch
 import { unknownUnlessSessionsKnown } from "../../../checker/common/sessions.js";
 import { canonical, numberIn } from "../../../checker/common/values.js";
 import { resultOf, type CheckerResult, type Violation } from "../../../checker/common/verdict.js";
+import { withModel } from "../../../checker/common/model-traits.js";
+import { listsOf } from "../../../checker/common/packed-run.js";
 
 const maxViolationsPerKey = 5;
 
@@ -111,3 +113,11 @@ function isLess(now: JsonValue, before: JsonValue): boolean {
   const present = new Set((now as readonly JsonValue[]).map((value) => canonical(value)));
   return (before as readonly JsonValue[]).some((value) => !present.has(canonical(value)));
 }
+
+/** Checks that no process sees less of a growing counter or set than it saw before. */
+export const monotonicReads = withModel("monotonic", {
+  name: "monotonic",
+  question: "whether no process sees less than it saw before",
+  check: (run) => checkMonotonicReads(listsOf(run).operations),
+  traits: { options: ["writeAnswer"] },
+});

@@ -14,10 +14,10 @@ import { listsOf, type RunLists } from "../../../checker/common/packed-run.js";
 import { addsOrShowsElement, listOfElements } from "../../../checker/common/model-traits.js";
 import { answers, isNotNull, shapedModel, takes } from "../../../checker/common/shapes.js";
 import { resultOf, type CheckerResult, type Violation } from "../../../checker/common/verdict.js";
-import type { Found } from "../engines/answer.js";
 import { missed, trackElements, type Element } from "../engines/set-elements.js";
 import { violationsOf } from "../../../checker/explain/describe-violation.js";
 import { endNs, maxShown, unknownUnless } from "../../../checker/checkers/helpers.js";
+import type { Found } from "../../../checker/common/direct-check.js";
 
 const name = "set-full";
 

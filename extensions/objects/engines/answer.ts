@@ -1,30 +1,9 @@
-// What the direct checks of sets, counters and queues (see index.ts) share: the type of their answer, their view of an
-// operation, and helpers that build findings. A "position" is an index into the key's list of operations.
+// What the direct checks of sets, counters and queues share: their view of an operation, and
+// helpers that build findings. A "position" is an index into the key's list of operations.
 import { itemAt, type JsonValue, type Operation, type ReadonlyList } from "../../../history/index.js";
 import { groupBy } from "../../../checker/common/values.js";
-import type { ViolationClass } from "../../../checker/common/verdict.js";
 import type { Claim } from "../../../checker/explain/claims.js";
-
-/** A finding: a violation that has no message yet. */
-export interface Found {
-  /** A short label, such as "lost" or "phantom", that tells the findings of one model apart. */
-  readonly kind: string;
-  /** The class that the user sees, such as "lost write". */
-  readonly name: ViolationClass;
-  /** A few operations that show the violation. The last one gave the answer that is wrong. */
-  readonly operations: readonly Operation[];
-  /** The facts from which the message is written, as data (see ../../explain/claims.ts). */
-  readonly claims: readonly Claim[];
-}
-
-/** What a direct check says about one key. */
-export type DirectAnswer =
-  /** `order` is a linearization, as the positions of its operations. */
-  | { readonly kind: "linearizable"; readonly order: readonly number[] | Int32Array }
-  /** `found` has at least one finding. */
-  | { readonly kind: "violation"; readonly found: readonly Found[] }
-  /** Only a property weaker than linearizability is proved. `proved` states it, as a sentence without a full stop. */
-  | { readonly kind: "undecided"; readonly proved: string };
+import type { DirectAnswer, Found } from "../../../checker/common/direct-check.js";
 
 /** An operation that may have happened, with its position and its interval. */
 export interface OperationInterval {

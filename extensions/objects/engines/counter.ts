@@ -7,9 +7,10 @@ import { pickWhere, itemAt, findLast, toArray, lazyList, filter } from "../../..
 import type { JsonValue, Operation, ReadonlyList } from "../../../history/index.js";
 import type { Claim } from "../../../checker/explain/claims.js";
 import { byEnd, maxShown, violationFrom, stepAt, findingWithoutReason } from "./answer.js";
-import type { DirectAnswer, Found, OperationInterval } from "./answer.js";
+import type { OperationInterval } from "./answer.js";
 import { outOfBounds, showsTotal } from "./counter-bounds.js";
 import { amountOf, orderOfCounter, totalBefore } from "./counter-order.js";
+import type { Found, DirectAnswer } from "../../../checker/common/direct-check.js";
 
 /** What is proved if the result is "undecided". */
 const withinBounds =

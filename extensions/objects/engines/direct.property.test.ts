@@ -3,11 +3,10 @@ import { expect, test } from "vitest";
 import { createRandom, type Random } from "../../../common/index.js";
 import { drainPlaceOf, type JsonValue, type Operation } from "../../../history/index.js";
 import { isNightly } from "../../../test/testing/cases.js";
-import type { Collection } from "../../../checker/common/model.js";
 import { arrayOrEmpty } from "../../../checker/common/values.js";
 import { decide } from "../../../checker/decide.js";
 import { checkLinearizability } from "../../../checker/linearizability/linearizability.js";
-import { collectionHistory, type CollectionShape } from "../testing/collection-history.js";
+import { collectionHistory, type CollectionShape, type Collection } from "../testing/collection-history.js";
 import { untruthOf } from "../../../checker/testing/true-claims.js";
 
 const sorted = (items: readonly JsonValue[]): string => items.map(String).toSorted().join();

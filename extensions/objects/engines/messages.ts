@@ -13,10 +13,10 @@ import {
   phantom,
   LazyInterval,
   findingWithoutReason,
-  type Found,
   type OperationInterval,
 } from "./answer.js";
 import { MentionsByValue } from "./mentions-by-value.js";
+import type { Found } from "../../../checker/common/direct-check.js";
 
 /** A value, with the operations that put it into the queue and took it out. */
 export interface Message {

@@ -5,7 +5,7 @@ import { History, toArray, type Operation, type ReadonlyList } from "../../../hi
 import { cases } from "../../../test/testing/cases.js";
 import { collectionHistory } from "../testing/collection-history.js";
 import { eventsOf } from "../../../checker/testing/events-of.js";
-import { judgeDirectly } from "./index.js";
+import { resolveModel } from "../../../checker/models/index.js";
 
 test.each(["set", "counter", "queue", "unordered-queue"] as const)(
   "a %s gets the same answer from a packed history as from its objects",
@@ -22,10 +22,11 @@ test.each(["set", "counter", "queue", "unordered-queue"] as const)(
         return isWrong ? { ...one, output: other.output } : one;
       });
       const packed = History.of(eventsOf(operations, random)).mapped((event) => event);
-      const judged = (given: ReadonlyList<Operation>) => judgeDirectly(model, given, null, () => ({ stuck: null }));
+      const judged = (given: ReadonlyList<Operation>) =>
+        resolveModel(model).directCheck?.(given, null, () => ({ stuck: null }));
       const answer = judged(packed);
       expect(answer, `seed ${seed}`).toEqual(judged(toArray(packed)));
-      kinds.add(answer.kind);
+      kinds.add(answer?.kind ?? "no direct check");
     }
     expect([...kinds]).toEqual(expect.arrayContaining(["linearizable", "violation"]));
   },

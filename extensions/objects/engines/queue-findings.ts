@@ -3,8 +3,9 @@
 // queue, from its enqueue to its dequeue (queue-order.ts).
 import { drainPlaceOf, type Operation } from "../../../history/index.js";
 import type { Claim } from "../../../checker/explain/claims.js";
-import { byEnd, maxShown, findingWithoutReason, type Found, type OperationInterval } from "./answer.js";
+import { byEnd, maxShown, findingWithoutReason, type OperationInterval } from "./answer.js";
 import type { Stay } from "./queue-order.js";
+import type { Found } from "../../../checker/common/direct-check.js";
 
 /** What queue.ts knows about the whole queue. */
 interface Queue {

@@ -20,10 +20,11 @@ import type { JsonValue, Operation, ReadonlyList } from "../../../history/index.
 import { groupBy } from "../../../checker/common/values.js";
 import type { Claim } from "../../../checker/explain/claims.js";
 import { byCall, byEnd, compareTimes, violationFrom, LazyInterval, findingWithoutReason } from "./answer.js";
-import type { DirectAnswer, Found, OperationInterval } from "./answer.js";
+import type { OperationInterval } from "./answer.js";
 import { copiesOf, messagesOf, wronglyTaken, type Message } from "./messages.js";
 import { explainEmptyDequeue, explainOvertaking } from "./queue-findings.js";
 import { linearizeUnordered, linearizeFifo, type Stay } from "./queue-order.js";
+import type { Found, DirectAnswer } from "../../../checker/common/direct-check.js";
 
 /** What is proved if the result is "undecided". */
 const weakerProperty =

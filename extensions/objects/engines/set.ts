@@ -20,15 +20,10 @@ import { sortByTime } from "../../../checker/common/sort-by-time.js";
 import { arrayOrEmpty } from "../../../checker/common/values.js";
 import type { Claim } from "../../../checker/explain/claims.js";
 import { byCall, byEnd, violationFrom, stepAt, findingWithoutReason } from "./answer.js";
-import type { DirectAnswer, Found, OperationInterval } from "./answer.js";
+import type { OperationInterval } from "./answer.js";
 import { MentionsByValue } from "./mentions-by-value.js";
 import { trackElements } from "./set-elements.js";
-
-/** Judges a register. Returns a linearization as positions, or else the position at which it got stuck, if known. */
-export type JudgeRegister = (
-  operations: readonly Operation[],
-  initial: boolean,
-) => { readonly order: Iterable<number> } | { readonly stuck: number | null };
+import type { Found, DirectAnswer, JudgeRegister } from "../../../checker/common/direct-check.js";
 
 /** One element of the set. To save memory, this object exists only while its operations are placed. */
 interface Member {

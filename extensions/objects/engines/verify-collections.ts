@@ -1,4 +1,4 @@
-// The verifier's own specifications of sets and queues (see verifier.ts). The models of checker/models/ copy their
+// The verifier's own specifications of sets and queues (see verifier.ts). The models of ../models/ copy their
 // whole state in each step, which takes too long for a large collection. These specifications change one hidden state
 // in place instead, so each of them serves for a single replay.
 import type { JsonValue, Operation } from "../../../history/index.js";

@@ -1,6 +1,7 @@
 // The model of a counter. `add` takes any integer, and answers null or the new value. `get` answers the value.
 import type { Operation } from "../../../history/index.js";
 import { anyModel } from "../../../checker/common/model.js";
+import { judgeCounter } from "../engines/counter.js";
 
 /** Says what is wrong with the shape of an operation, or returns null. */
 function validate({ function: name, input, output, outcome }: Operation): string | null {
@@ -33,5 +34,9 @@ export const counter = anyModel<number>(
     observes: ({ function: name, output }) => name === "get" || output !== null,
     isRead: ({ function: name }) => name === "get",
   },
-  { collection: "counter" },
+  {
+    functions: ["add", "get"],
+    initialValues: { fits: Number.isSafeInteger, what: "an integer" },
+    directCheck: judgeCounter,
+  },
 );

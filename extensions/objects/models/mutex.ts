@@ -5,6 +5,7 @@
 import type { JsonValue, Operation } from "../../../history/index.js";
 import { anyModel } from "../../../checker/common/model.js";
 import { canonical, fieldOf, numberIn } from "../../../checker/common/values.js";
+import { classifyLock } from "./classify-lock.js";
 
 interface Lock {
   /** The canonical JSON of the owner, or null if the lock is free. */
@@ -32,24 +33,27 @@ function initial(value: JsonValue): Lock {
 }
 
 /** A lock with acquire and release. The initial value is its owner, or null if it is free. */
-export const mutex = anyModel<Lock>({
-  name: "mutex",
-  initial,
-  step({ owner, token }, { function: name, input, output, outcome }) {
-    const caller = canonical(input);
-    if (name === "release") {
-      const mayRelease = owner !== null && (owner === caller || owner === anonymous || caller === anonymous);
-      return mayRelease ? { state: { owner: null, token } } : "illegal";
-    }
+export const mutex = anyModel<Lock>(
+  {
+    name: "mutex",
+    initial,
+    step({ owner, token }, { function: name, input, output, outcome }) {
+      const caller = canonical(input);
+      if (name === "release") {
+        const mayRelease = owner !== null && (owner === caller || owner === anonymous || caller === anonymous);
+        return mayRelease ? { state: { owner: null, token } } : "illegal";
+      }
 
-    const next = outcome === "ok" ? numberIn(output, "token") : null;
-    const rises = next === null || token === null || next > token;
-    return owner === null && rises ? { state: { owner: caller, token: next ?? token } } : "illegal";
+      const next = outcome === "ok" ? numberIn(output, "token") : null;
+      const rises = next === null || token === null || next > token;
+      return owner === null && rises ? { state: { owner: caller, token: next ?? token } } : "illegal";
+    },
+    identify: ({ owner, token }) => (owner ?? "") + (token === null ? "" : ` ${token}`),
+    validate,
+    observes: () => true,
+    isRead: () => false,
+    describe: ({ owner, token }) =>
+      (owner === null ? "free" : `held by ${owner}`) + (token === null ? "" : `, last token ${token}`),
   },
-  identify: ({ owner, token }) => (owner ?? "") + (token === null ? "" : ` ${token}`),
-  validate,
-  observes: () => true,
-  isRead: () => false,
-  describe: ({ owner, token }) =>
-    (owner === null ? "free" : `held by ${owner}`) + (token === null ? "" : `, last token ${token}`),
-});
+  { functions: ["acquire", "release"], classify: classifyLock },
+);

@@ -7,8 +7,11 @@
 // order of their places.
 import { drainPlaceOf, whyAnswerIsSuspect, type JsonValue, type Operation } from "../../../history/index.js";
 import { defineModel } from "../../../checker/models/define-model.js";
-import { anyModel, type AnyModel } from "../../../checker/common/model.js";
+import { anyModel, type NamedModel } from "../../../checker/common/model.js";
 import { canonical, arrayOrEmpty } from "../../../checker/common/values.js";
+import { listOfElements } from "../../../checker/common/model-traits.js";
+import { judgeQueue } from "../engines/queue.js";
+import { queueSpecification, unorderedQueueSpecification } from "../engines/verify-collections.js";
 
 /** Says what is wrong with the shape of an operation, or returns null. */
 export function validateQueueOperation(operation: Operation): string | null {
@@ -43,6 +46,8 @@ function afterDequeue(elements: State["elements"], { drains }: State, input: Jso
   return { state: { elements, drains: { ...drains, [inDrain.drain]: place } } };
 }
 
+const traitsOfQueues = { functions: ["enqueue", "dequeue"], initialValues: listOfElements };
+
 /** A first-in, first-out queue. The initial value is a list of elements, the oldest first, or null for none. */
 export const queue = anyModel<State>(
   {
@@ -65,11 +70,15 @@ export const queue = anyModel<State>(
     isRead: ({ function: name, input, output, outcome }) =>
       name === "dequeue" && outcome === "ok" && output === null && input === null,
   },
-  { collection: "queue" },
+  {
+    ...traitsOfQueues,
+    directCheck: (operations, initial) => judgeQueue(operations, initial, true),
+    specificationInPlace: queueSpecification,
+  },
 );
 
 /** A queue that returns elements in any order. The initial value is a list, or null. */
-export const unorderedQueue: AnyModel = {
+export const unorderedQueue: NamedModel = {
   ...defineModel<State>({
     name: "unordered-queue",
     nondeterministic: true,
@@ -96,5 +105,7 @@ export const unorderedQueue: AnyModel = {
     validate: validateQueueOperation,
     observes: isDequeue,
   }),
-  collection: "unordered-queue",
+  ...traitsOfQueues,
+  directCheck: (operations, initial) => judgeQueue(operations, initial, false),
+  specificationInPlace: unorderedQueueSpecification,
 };

@@ -3,6 +3,9 @@
 import type { Operation } from "../../../history/index.js";
 import { anyModel } from "../../../checker/common/model.js";
 import { canonical, arrayOrEmpty } from "../../../checker/common/values.js";
+import { listOfElements } from "../../../checker/common/model-traits.js";
+import { judgeSet } from "../engines/set.js";
+import { setSpecification } from "../engines/verify-collections.js";
 
 /** The elements as canonical JSON, sorted. */
 type Elements = readonly string[];
@@ -58,5 +61,10 @@ export const set = anyModel<Elements>(
     isRead: ({ function: name }) => name === "get" || name === "contains",
     describe: (state) => `{${state.join(", ")}}`,
   },
-  { collection: "set" },
+  {
+    functions: ["add", "remove", "contains", "get"],
+    initialValues: listOfElements,
+    directCheck: judgeSet,
+    specificationInPlace: setSpecification,
+  },
 );

@@ -1,8 +1,10 @@
 // Histories of sets, counters and queues, made from a real order.
 import type { Random } from "../../../common/index.js";
 import type { JsonValue, Operation } from "../../../history/index.js";
-import type { Collection } from "../../../checker/common/model.js";
 import { operation } from "../../../checker/testing/builders.js";
+
+/** The models that have a direct check. */
+export type Collection = "set" | "counter" | "queue" | "unordered-queue";
 
 export interface CollectionShape {
   readonly model: Collection;

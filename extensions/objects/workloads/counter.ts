@@ -50,6 +50,7 @@ function check(run: Recorded): CheckerResult {
 
 export const counter: Workload = objectWorkload({
   name: "counter",
+  listing: { place: 50 },
   description:
     "Each key holds a total. To add or subtract, a client reads the total, and writes the new one with `cas`. " +
     "The same totals come back often, so a `cas` that runs twice is likely to succeed twice, which makes the " +

@@ -75,6 +75,7 @@ function judgeChains(chains: readonly (readonly string[])[], run: Recorded): Che
 
 export const monotonic: Workload = objectWorkload({
   name: "monotonic",
+  listing: { place: 90 },
   description:
     "This workload checks that clients see writes to different keys in the right order. Each key holds a " +
     "version number, and several keys from different groups form a chain.\n\n" +

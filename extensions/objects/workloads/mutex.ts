@@ -234,6 +234,7 @@ function* underLock(lockKey: string, guardedKey: string | null, owner: string, i
 
 export const mutex: Workload = objectWorkload({
   name: "mutex",
+  listing: { place: 60 },
   description:
     "Clients take locks with `cas`, and each lock guards a second key. Each holder gets a fencing token, a " +
     "number that is greater than that of the holder before.\n\n" +

@@ -27,8 +27,8 @@ type TaskRequests = Iterator<ClientRequest, unknown, Answer>;
  */
 type Writer = (key: string, known: Answer | null, keys: readonly string[]) => TaskRequests;
 
-/** What sets one of these workloads apart. `native` is its native form, if it has one (native/form.ts). */
-interface Specification extends Pick<Workload, "name" | "description" | "prefers" | "native"> {
+/** What sets one of these workloads apart. `native` is its native form, if it has one (workloads/form.ts). */
+interface Specification extends Pick<Workload, "name" | "description" | "listing" | "prefers" | "native"> {
   /** The default share of tasks that only read. */
   readonly readShare: number;
   readonly options: readonly OptionDeclaration[];
@@ -52,7 +52,7 @@ const whyTasksMayNotOverlap = "whether tasks overlap on a key depends on the spe
 
 /** Builds a workload whose objects are stored in registers. */
 export function objectWorkload(specification: Specification): Workload {
-  const { name, description, checker, prefers, native } = specification;
+  const { name, description, listing, checker, prefers, native } = specification;
   const table = [
     share("read_share", specification.readShare, "share of the clients' turns in which they only read"),
     ...specification.options,
@@ -63,6 +63,7 @@ export function objectWorkload(specification: Specification): Workload {
   const traits = {
     name,
     description,
+    listing,
     ...(native === undefined
       ? { checker: overRegisters(checker) }
       : { checker: withFormMessage(overRegisters(checker), casFormMessage), native }),

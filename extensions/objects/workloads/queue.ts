@@ -3,8 +3,8 @@
 //
 // A queue that holds messages has something to lose, but a system deletes files and resets its state when a queue runs
 // empty. So the queue grows for most of the time, and the consumers catch up at the end of each cycle.
-import { anyAnswer, atLeastOnceQueue } from "../../../checker/index.js";
-import { validateDeliveryOperation } from "../checkers/delivery.js";
+import { anyAnswer } from "../../../checker/index.js";
+import { validateDeliveryOperation, atLeastOnceQueue } from "../checkers/delivery.js";
 import type { Random } from "../../../common/index.js";
 import type { JsonValue } from "../../../history/index.js";
 import { returns } from "../../../workloads/effects.js";
@@ -46,6 +46,7 @@ const catchUp = (key: JsonValue): Task => ({
 export const queue: Workload = generatedWorkload(
   {
     name: "queue",
+    listing: { place: 120, placeAsDefault: 4 },
     description:
       "Each key is a queue. Clients enqueue unique numbers, and dequeue them. Every ten seconds they catch up, " +
       "so that the queue runs empty. At the end they drain the queue, " +

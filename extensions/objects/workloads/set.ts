@@ -58,6 +58,7 @@ function check(run: Recorded) {
 
 export const set: Workload = objectWorkload({
   name: "set",
+  listing: { place: 40 },
   description:
     "Each key holds a set that only grows, stored as text. To add an element, a client reads the set, and " +
     "writes the larger set with `cas`. A lost write shows as a missing element.",

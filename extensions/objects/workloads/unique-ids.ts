@@ -56,6 +56,7 @@ function grantedTwice(granted: readonly Id[]): { readonly violations: readonly V
 
 export const uniqueIds: Workload = objectWorkload({
   name: "unique-ids",
+  listing: { place: 80 },
   description:
     "Each key holds the last id of a sequence. A client gets a new id by raising that number by one with `cas`. " +
     "A client that loses the race tries again at once, so almost all operations compete for a key.",

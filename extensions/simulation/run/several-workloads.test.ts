@@ -14,8 +14,10 @@ import { circumstancesOf, verdictOf } from "../../../run/judge/verdict.js";
 import { prepare } from "../../../run/prepare/prepare.js";
 import type { Test } from "../../../run/prepare/test.js";
 import { simulate } from "./simulate.js";
+import { listAppend } from "../../transactions/workloads.js";
+import { set } from "../../objects/workloads/set.js";
 
-const { register, set, listAppend } = builtInWorkloads;
+const { register } = builtInWorkloads;
 /** The keys of the three workloads begin with these texts. */
 const keyPrefixes = { register: "k10", set: "k11", listAppend: "k12" };
 

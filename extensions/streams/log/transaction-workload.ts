@@ -49,6 +49,7 @@ function notTested(consistency: string | undefined): MissedBugs {
 export const logTransactions: Workload = generatedWorkload(
   {
     name: "log-transactions",
+    listing: { place: 140 },
     description:
       "This workload tests exactly-once processing with transactions as Kafka has them. Each key is an input log " +
       "with a consumer group and a transactional id. A transaction consumes records, sends an output for each, " +

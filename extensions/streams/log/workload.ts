@@ -63,6 +63,7 @@ function finalRequests(): FinalRequests {
 export const log: Workload = generatedWorkload(
   {
     name: "log",
+    listing: { place: 130, placeAsDefault: 5 },
     description:
       "Each key is a log, like a partition of Kafka. Clients send unique values, and poll for the messages from " +
       "some offset on. At the end they send a last message to each log, and read the whole log through every " +

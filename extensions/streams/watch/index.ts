@@ -59,6 +59,7 @@ const { functions, reads, signatures } = declareFunctions({
 const generated = generatedWorkload(
   {
     name: "watch",
+    listing: { place: 150 },
     description:
       "This workload tests that watchers get each change once and in order. Each key is a directory. Clients put " +
       "and delete its entries, and each change gets a revision number. Watchers start at old, present and future " +

@@ -2,10 +2,12 @@
 import { describe, expect, test } from "vitest";
 import type { JsonValue, Operation } from "../../../history/index.js";
 import type { AnyModel } from "../../../checker/common/model.js";
-import { casRegister, queue, set } from "../../../checker/models/index.js";
+import { casRegister } from "../../../checker/models/index.js";
 import type { SessionGuarantee } from "../../../checker/common/verdict.js";
 import { operation } from "../../../checker/testing/builders.js";
 import { guarantees as sessionGuarantees, judgeGuarantees, judgeWeaker } from "./judge-weaker.js";
+import { queue } from "../../objects/models/queue.js";
+import { set } from "../../objects/models/set.js";
 
 type OperationRow = readonly [process: number, name: string, input: JsonValue, output?: JsonValue];
 

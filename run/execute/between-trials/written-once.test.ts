@@ -7,8 +7,14 @@ import { builtInWorkloads, defineWorkload, formOf, type Workload } from "../../.
 import type { PreparedTest } from "../../prepare/test.js";
 import { writeOnce } from "./written-once.js";
 import { gapsOfWrittenOnce } from "../../judge/not-tested/entries.js";
+import { bank } from "../../../extensions/objects/workloads/native/bank.js";
+import { listAppend } from "../../../extensions/transactions/workloads.js";
+import { log } from "../../../extensions/streams/log/workload.js";
+import { mutex } from "../../../extensions/objects/workloads/mutex.js";
+import { set } from "../../../extensions/objects/workloads/set.js";
+import { watch } from "../../../extensions/streams/watch/index.js";
 
-const { register, watch, set, mutex, listAppend, log, bank } = builtInWorkloads;
+const { register } = builtInWorkloads;
 const { signal } = new AbortController();
 
 function begin(workload: Workload = register, system: Partial<System> = {}, isVirtual = false) {

@@ -4,6 +4,10 @@ import { nodeNames, type NodeName } from "../../../cluster/index.js";
 import { builtInWorkloads, mayWrite, type PlannedOperation, type Workload } from "../../../workloads/index.js";
 import { ChangedLoad } from "./changed-load.js";
 import { LoadChanges } from "./load-changes.js";
+import { listAppend } from "../../../extensions/transactions/workloads.js";
+import { log } from "../../../extensions/streams/log/workload.js";
+import { queue } from "../../../extensions/objects/workloads/queue.js";
+import { watch } from "../../../extensions/streams/watch/index.js";
 
 const nodes = nodeNames(3);
 const n1 = "n1" as NodeName;
@@ -44,7 +48,7 @@ function setUp(workload: Workload = builtInWorkloads.readWrite) {
   return { changes, load, play, time };
 }
 
-const { readWrite, listAppend, log, queue, watch } = builtInWorkloads;
+const { readWrite } = builtInWorkloads;
 const writesOf = (workload: Workload, sent: readonly PlannedOperation[]) =>
   sent.filter((operation) => mayWrite(operation, workload));
 

@@ -1,9 +1,10 @@
 // Drives a load of enqueues and dequeues whose plan withholds some of them, on a clock that moves only during a wait.
 import { expect, test } from "vitest";
 import type { HistoryEvent } from "../../../history/index.js";
-import { builtInWorkloads, type Generator } from "../../../workloads/index.js";
+import type { Generator } from "../../../workloads/index.js";
 import type { Plan } from "../../prepare/plan.js";
 import { WithheldCalls } from "./withheld-calls.js";
+import { queue } from "../../../extensions/objects/workloads/queue.js";
 
 const { signal } = new AbortController();
 
@@ -13,7 +14,7 @@ function begin(functions: readonly string[]) {
   const plan = { nemesis, recovery_bound_ms: 2_000, time_limit_ms: 30_000 } as unknown as Plan;
   const world = { nowMs: 0, told: [] as string[], onTick: (): void => undefined };
   const withheld = new WithheldCalls(
-    { plan, workload: builtInWorkloads.queue },
+    { plan, workload: queue },
     {
       nowMs: () => world.nowMs,
       async delay(ms) {

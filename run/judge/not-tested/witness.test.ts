@@ -3,7 +3,7 @@ import { describe, expect, test } from "vitest";
 import { nodeName } from "../../../cluster/index.js";
 import type { FileChange, JsonValue } from "../../../history/index.js";
 import { builtInKinds } from "../../../nemesis/index.js";
-import { builtInWorkloads, defineWorkload, functionsOfRun, formOf } from "../../../workloads/index.js";
+import { defineWorkload, functionsOfRun, formOf } from "../../../workloads/index.js";
 import { entriesOfFaults, entriesWithoutFault } from "./entries.js";
 import {
   fault,
@@ -21,6 +21,12 @@ import {
   type Setup,
   type EventMaker,
 } from "./testing/records.js";
+import { bank } from "../../../extensions/objects/workloads/native/bank.js";
+import { effects } from "../../../extensions/applications/effects/workload.js";
+import { listAppend, rwRegister } from "../../../extensions/transactions/workloads.js";
+import { log } from "../../../extensions/streams/log/workload.js";
+import { queue } from "../../../extensions/objects/workloads/queue.js";
+import { uniqueIds } from "../../../extensions/objects/workloads/unique-ids.js";
 
 const threeNodes = ["n1", "n2", "n3"];
 const putOtherKey = operation("put", { key: "other" });
@@ -111,7 +117,7 @@ describe("a fault tests only what it has shown", () => {
 
 describe("an application whose effects arrive at the outside service", () => {
   const declared = { functions: ["submit"], reads: [], finalReads: [] };
-  const workload = functionsOfRun(builtInWorkloads.effects, { keys: ["k"], options: {}, declared });
+  const workload = functionsOfRun(effects, { keys: ["k"], options: {}, declared });
   const submit = (id: number) => operation("submit", { value: id });
   const effect = (id: number) =>
     recorded("service-call", { caller: "n1", method: "POST", path: "/", ids: [id], result: "carried-out" });
@@ -396,7 +402,7 @@ describe("a power cut", () => {
     [
       "tests no fsync of a queue that was empty",
       [...emptiedQueue, powerCut({ written: { n1: underLoadMs + 100 } }), operation("dequeue")],
-      { workload: builtInWorkloads.queue },
+      { workload: queue },
     ],
   ])("%s", (_, steps, setup) => {
     const { listed, whyUnknown } = judgeRecord(steps, setup);
@@ -446,8 +452,6 @@ describe("in a system of several services", () => {
 });
 
 describe("the workload decides whether a loss would show", () => {
-  const { bank, queue, log, rwRegister, listAppend, uniqueIds } = builtInWorkloads;
-
   test("a bank misses a lost write, and so keeps missing fsyncs on the list", () => {
     const steps = [operation("transfer"), powerCut(), operation("balances")];
 

@@ -33,6 +33,7 @@ const readsOf = (keys: readonly JsonValue[]) => keys.map(listingOf);
 export const lifecycle: Workload = generatedWorkload(
   {
     name: "lifecycle",
+    listing: { place: 230 },
     description:
       "Each key is a bucket of entries, such as a table, a stream or a prefix. Clients put, remove and list entries, " +
       "and drop buckets and use their names again. If the client has [further functions](clients.md#buckets), " +

@@ -9,6 +9,7 @@ import { nativeWorkload } from "./native-workload.js";
 
 export const bank = nativeWorkload({
   name: "bank",
+  listing: { place: 180, placeAsDefault: 6 },
   description:
     "Each key is a bank with several accounts. Clients [transfer money and read all " +
     "balances](clients.md#native-objects), each in one transaction. The total must never change. A lost update, " +

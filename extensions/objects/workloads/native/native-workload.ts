@@ -29,7 +29,7 @@ interface Context extends LoadContext {
 /** What sets one native workload apart from the others. */
 interface Specification extends Pick<
   Workload,
-  "name" | "description" | "checker" | "notTested" | "prefers" | "createsKeys" | "needsIsolation"
+  "name" | "description" | "listing" | "checker" | "notTested" | "prefers" | "createsKeys" | "needsIsolation"
 > {
   /** The signature of each function that the workload calls (signatures.ts). */
   readonly functions: DeclaredFunctions;

@@ -3,11 +3,13 @@ import { groupBy, judge } from "../../../../checker/index.js";
 import { formatEdn } from "../../../formats/edn/write-edn.js";
 import { operationsOf, readHistory } from "../../../../history/index.js";
 import { isNightly } from "../../../../test/testing/cases.js";
-import { builtInWorkloads } from "../../../../workloads/registry.js";
 import { nativeStore, type Mistake } from "../../testing/native-store.js";
 import { testOptions } from "../../../../workloads/testing/options.js";
 import { simulate, type StoreBehaviour } from "../../../../workloads/testing/simulated-store.js";
 import { formOf } from "../../../../workloads/index.js";
+import { mutex } from "../mutex.js";
+import { set } from "../set.js";
+import { extension } from "../../extension.js";
 
 const options = {
   set: { max_elements: 20 },
@@ -19,7 +21,7 @@ const options = {
 type Name = keyof typeof options;
 
 function play(name: Name, store: Partial<StoreBehaviour>, functions = ["lease-renew"]) {
-  const workload = builtInWorkloads[name].native ?? builtInWorkloads[name];
+  const workload = extension.workloads[name].native ?? extension.workloads[name];
   const run = workload.create({ ...testOptions, keys: 2, timeLimitMs: 1_500, functions, own: options[name] }, 1);
   const { events } = simulate({ nodes: 6, concurrency: 18, seed: 1, latencyMs: 8, ...store }, [run.load]);
   return {
@@ -97,7 +99,7 @@ test("leases are kept alive for several lengths, but only if the client can rene
 test("a lease is renewed in time, although the load is too slow to come back to its lock", () => {
   const own = { ttl_ms: 2_000, stall_every: 2 };
   const slow = { ...testOptions, keys: 50, ratePerS: 4, timeLimitMs: 20_000, functions: ["lease-renew"], own };
-  const { load } = (builtInWorkloads.mutex.native ?? builtInWorkloads.mutex).create(slow, 1);
+  const { load } = (mutex.native ?? mutex).create(slow, 1);
 
   const { events } = simulate({ nodes: 6, concurrency: 18, seed: 1, latencyMs: 8, perform: nativeStore() }, [load]);
 
@@ -112,7 +114,6 @@ test("the final reads cover the sets that have replaced full ones", () => {
 });
 
 test("the client's functions choose the form, unless the option does", () => {
-  const { set } = builtInWorkloads;
   const plain = { functions: ["cas", "generate"] };
   const rich = { functions: ["cas", "set-add"] };
   const forms = [
