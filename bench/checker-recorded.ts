@@ -1,7 +1,8 @@
 // Recorded histories of public projects. They are not in the repository and may be missing.
 import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
-import { MalformedHistory, readHistory } from "../history/index.js";
+import { MalformedHistory } from "../history/index.js";
+import { readHistory } from "../extensions/formats/read-history.js";
 import type { PeerHistory } from "./checker-peer.js";
 
 const folder = join(import.meta.dirname, "../../shared/histories");

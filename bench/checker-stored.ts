@@ -2,7 +2,8 @@
 import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { decide } from "../checker/index.js";
-import { MalformedHistory, readHistory } from "../history/index.js";
+import { MalformedHistory } from "../history/index.js";
+import { readHistory } from "../extensions/formats/read-history.js";
 import { shown, sum, table } from "./checker-text.js";
 
 interface Judged {

@@ -1,7 +1,7 @@
 // Generates histories from a database of a given level, and writes them as other tools do.
 import { appendFileSync, writeFileSync } from "node:fs";
 import { createRandom } from "../common/index.js";
-import { jsonToEdn } from "../extensions/formats/edn/values.js";
+import { jsonToEdn } from "../history/edn/values.js";
 import { TransactionHistoryBuilder } from "../extensions/transactions/history/builder.js";
 import type { MicroOperation, Outcome, TransactionModel } from "../history/index.js";
 import type { TransactionHistory } from "../extensions/transactions/history/transaction-history.js";

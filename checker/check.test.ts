@@ -1,6 +1,7 @@
 // Tests `check`, the library's entry: history forms, typed models, budgets, aborts and progress.
 import { describe, expect, test } from "vitest";
-import { readHistory, type HistoryEvent } from "../history/index.js";
+import { readHistory } from "../extensions/formats/read-history.js";
+import type { HistoryEvent } from "../history/index.js";
 import { check, type CheckProgress, type RecordedOperation } from "./check.js";
 import { defineModel } from "./models/define-model.js";
 import { type AccountFunctions, account, deposit, withdrawn, balanceOf } from "./testing/account.js";

@@ -1,6 +1,6 @@
 // What a caller in JavaScript may hand to `check`, and what it cannot judge.
 import { expect, test } from "vitest";
-import { readHistory } from "../history/index.js";
+import { readHistory } from "../extensions/formats/read-history.js";
 import { check } from "./check.js";
 
 const done = (at: number, name: string, input: unknown, output: unknown, more: object = {}) => ({

@@ -2,7 +2,7 @@
 import { expect, test } from "vitest";
 import { check, weakerModels } from "../checker/index.js";
 import { checkTransactions } from "../extensions/transactions/check-transactions.js";
-import { readHistory } from "../history/index.js";
+import { readHistory } from "../extensions/formats/read-history.js";
 import { judgeDocument } from "../plan/index.js";
 import { exitCodeOf } from "../run/index.js";
 import { folderWith } from "./testing/perform.js";

@@ -2,7 +2,8 @@
 // `minos report` judges a recorded history in the same way.
 import { statSync, readdirSync, realpathSync } from "node:fs";
 import { join } from "node:path";
-import { judgeDocument, judgeTransactionDocument, type JudgedDocument } from "../plan/index.js";
+import { judgeDocument, type JudgedDocument } from "../plan/index.js";
+import { judgeTransactionDocument } from "../extensions/formats/judge-transaction-document.js";
 import { UsageError, messageOf, plainMessageOf, plural } from "../common/index.js";
 import { exitCodeOf, exitCodes, moduleErrorOf, type ExitCode } from "../run/index.js";
 import {
@@ -11,9 +12,9 @@ import {
   MalformedHistory,
   openSource,
   OutOfMemory,
-  readHistory,
   readWithin,
 } from "../history/index.js";
+import { readHistory } from "../extensions/formats/read-history.js";
 import { readTransactions, holdsCobraLogs } from "../extensions/formats/read-transactions.js";
 import type { JudgeSettings } from "./judge-options.js";
 

@@ -2,7 +2,7 @@
 import { describe, expect, test } from "vitest";
 import { assertUtf8 } from "./decode.js";
 import { MalformedHistory } from "./malformed.js";
-import { readHistory } from "./read-history.js";
+import { readHistory } from "../extensions/formats/read-history.js";
 import { memorySource } from "./source.js";
 
 const bytes = (...parts: readonly (string | number)[]): Uint8Array =>

@@ -3,7 +3,8 @@
 import { readFileSync } from "node:fs";
 import { Ajv2020 } from "ajv/dist/2020.js";
 import { expect, test } from "vitest";
-import { MalformedHistory, readHistory, type HistoryEvent } from "./index.js";
+import { MalformedHistory, type HistoryEvent } from "./index.js";
+import { readHistory } from "../extensions/formats/read-history.js";
 import { everyEventOfRun } from "./testing/every-event.js";
 
 const header = {

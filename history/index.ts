@@ -33,7 +33,6 @@ export {
   readWithin,
 } from "./read-file.js";
 export { openSource } from "./open-source.js";
-export { readHistory } from "./read-history.js";
 export * from "./recorder.js";
 export * from "./harmless-values.js";
 export { maskedEvent } from "./masked-event.js";

@@ -3,7 +3,7 @@
 import { describe, expect, test } from "vitest";
 import { formatEvent } from "./jsonl.js";
 import { MalformedHistory } from "./malformed.js";
-import { readHistory } from "./read-history.js";
+import { readHistory } from "../extensions/formats/read-history.js";
 
 const header =
   '{"type":"header","format":"minos-history","version":1,"model":"cas-register","initial":null,"keyed":true,' +

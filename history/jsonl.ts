@@ -15,7 +15,7 @@ import { LinePattern } from "./line-pattern.js";
 import { MalformedHistory, orMalformed } from "./malformed.js";
 import { contradictionIn, foundQueueEmpty, takeRecord, type Fields } from "./meaning/records.js";
 import { Unjudged } from "./meaning/unjudged.js";
-import { isComposite } from "./meaning/writes.js";
+import { isComposite } from "../extensions/formats/meaning/writes.js";
 import { Pairing } from "./operations.js";
 import { guardLimits } from "./read-file.js";
 import { partsOf, type Source } from "./source.js";

@@ -6,7 +6,7 @@ import { join } from "node:path";
 import { gzipSync } from "node:zlib";
 import { expect, onTestFinished, test } from "vitest";
 import { openSource, gunzipIfPacked } from "./open-source.js";
-import { readHistory } from "./read-history.js";
+import { readHistory } from "../extensions/formats/read-history.js";
 import { readTransactions } from "../extensions/formats/read-transactions.js";
 import { bytesOf, memorySource, partsOf } from "./source.js";
 

@@ -5,7 +5,7 @@ import { operationsOf } from "./operations.js";
 import { Recorder, RecorderMisuse, systemClock, type HeaderRecord } from "./recorder.js";
 import { SinkError } from "./sink.js";
 import { MemorySink } from "./testing/memory-sink.js";
-import { read } from "./testing/read.js";
+import { read } from "../extensions/formats/testing/read.js";
 
 const header: HeaderRecord = {
   model: "cas-register",

@@ -6,7 +6,7 @@ import { operationsOf } from "./operations.js";
 import { Recorder } from "./recorder.js";
 import { sessionOf, type InSession } from "./session.js";
 import { MemorySink } from "./testing/memory-sink.js";
-import { read } from "./testing/read.js";
+import { read } from "../extensions/formats/testing/read.js";
 
 /** Records one read that times out for each of these clients. */
 function recordTimeOuts(clients: readonly InSession[]) {

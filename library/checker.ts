@@ -20,7 +20,8 @@ export type {
 } from "../checker/index.js";
 export type { TransactionResult } from "../extensions/transactions/checker/result.js";
 export { defineModel, replay, type AnyModel, type ModelDefinition, type OperationOf } from "../checker/index.js";
-export { MalformedHistory, readHistory } from "../history/index.js";
+export { MalformedHistory } from "../history/index.js";
+export { readHistory } from "../extensions/formats/read-history.js";
 export { readTransactions } from "../extensions/formats/read-transactions.js";
 
 addExtensions([]);

@@ -38,7 +38,6 @@ export { huntsInSimulation, sourceOf } from "./sources/index.js";
 export { isModule, isPath } from "./sources/paths.js";
 export * from "./systems.js";
 export { judgeDocument, type JudgedDocument } from "./recorded/judge-document.js";
-export { judgeTransactionDocument } from "./recorded/judge-transaction-document.js";
 export { loadModel } from "./recorded/own-model.js";
 export { documentReport } from "./recorded/report-document.js";
 export { describeAssumed } from "./recorded/assumed.js";

@@ -4,7 +4,8 @@ import { readFileSync } from "node:fs";
 import type { Page } from "playwright-core";
 import { expect, test } from "vitest";
 import { check } from "../checker/index.js";
-import { readHistory, type HistoryDocument, type HistoryEvent } from "../history/index.js";
+import { readHistory } from "../extensions/formats/read-history.js";
+import type { HistoryDocument, HistoryEvent } from "../history/index.js";
 import { describeInBrowser, viewOf } from "./testing/browser-suite.js";
 import { sampleRun } from "./testing/sample-run.js";
 

@@ -2,7 +2,8 @@
 // steps, or a distant origin.
 import { expect, test } from "vitest";
 import { judge, linearizable, type Verdict } from "../checker/index.js";
-import { readHistory, type HistoryDocument } from "../history/index.js";
+import { readHistory } from "../extensions/formats/read-history.js";
+import type { HistoryDocument } from "../history/index.js";
 import { builtInKinds } from "../nemesis/index.js";
 import { encodePayload } from "./encode-payload.js";
 import { unpackSections } from "./encoding/pack-sections.js";

@@ -13,12 +13,12 @@ import { simulateRegister } from "../checker/testing/simulated-register.js";
 import {
   formatEvent,
   operationsOf,
-  readHistory,
   Recorder,
   type CompleteEvent,
   type HistoryEvent,
   type JsonValue,
 } from "../history/index.js";
+import { readHistory } from "../extensions/formats/read-history.js";
 import { isNightly } from "./testing/cases.js";
 
 const options = { seed: 7, clients: 10, keys: 3, operations: isNightly ? 3000 : 900, unknownShare: 0.05 } as const;

@@ -2,9 +2,9 @@
 // Usage: npx tsx tools/jepsen-kafka-cases.ts CHECKOUT, where CHECKOUT holds github.com/jepsen-io/jepsen.
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import type { Edn } from "../extensions/formats/edn/cells.js";
-import { parseEdn } from "../extensions/formats/edn/parse.js";
-import { printEdn } from "../extensions/formats/edn/values.js";
+import type { Edn } from "../history/edn/cells.js";
+import { parseEdn } from "../history/edn/parse.js";
+import { printEdn } from "../history/edn/values.js";
 import { messageOf } from "../common/index.js";
 import { judgeJepsen, shapesOf } from "../extensions/streams/log/testing/judge-jepsen.js";
 

@@ -6,11 +6,11 @@ import {
   formatEvent,
   historyFormats,
   MalformedHistory,
-  readHistory,
   type HistoryDocument,
   type HistoryEvent,
   type ReadOptions,
 } from "../../history/index.js";
+import { readHistory } from "../../extensions/formats/read-history.js";
 import { Budget, BudgetExhausted } from "../common/budget.js";
 import { judgeOperations } from "../engines/engine.js";
 import { judge } from "../judge.js";

@@ -4,11 +4,11 @@ import {
   formatEvent,
   MalformedHistory,
   operationsOf,
-  readHistory,
   Recorder,
   type CompleteEvent,
   type HistoryEvent,
 } from "../../history/index.js";
+import { readHistory } from "../../extensions/formats/read-history.js";
 import { checkLinearizability } from "../linearizability/linearizability.js";
 import { simulateRegister } from "../testing/simulated-register.js";
 import { registerSpecification, verifyLinearization } from "../verifier/verifier.js";

@@ -5,7 +5,8 @@ import { join } from "node:path";
 import { Ajv2020 } from "ajv/dist/2020.js";
 import { describe, expect, test } from "vitest";
 import { linearizable } from "../built-in.js";
-import { formatEvent, MalformedHistory, readHistory, type HistoryEvent } from "../../history/index.js";
+import { formatEvent, MalformedHistory, type HistoryEvent } from "../../history/index.js";
+import { readHistory } from "../../extensions/formats/read-history.js";
 import { judge } from "../judge.js";
 import { wholeRun } from "../testing/run-events.js";
 

@@ -4,7 +4,8 @@
 import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, test } from "vitest";
-import { MalformedHistory, readHistory } from "../../history/index.js";
+import { MalformedHistory } from "../../history/index.js";
+import { readHistory } from "../../extensions/formats/read-history.js";
 import { checkLinearizability } from "../linearizability/linearizability.js";
 import type { EngineName } from "../engines/engine.js";
 import { cases, isNightly } from "../../test/testing/cases.js";

@@ -7,11 +7,11 @@ import { createRandom } from "../../common/index.js";
 import {
   asWritten,
   orMalformed,
-  readHistory,
   transactionModels,
   type ReadOptions,
   type TransactionDocument,
 } from "../../history/index.js";
+import { readHistory } from "./read-history.js";
 import {
   eventsOfTransactions,
   operationsOfTransactions,

@@ -4,10 +4,10 @@
 import { readdirSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { ambiguityOfLastLine, leftOutOf } from "../../history/cut.js";
-import { beginsAsJson, detectFormat, holdsSteps } from "../../history/detect-format.js";
+import { beginsAsJson, detectFormat, holdsSteps } from "./detect-format.js";
 import type { ReadOptions, TransactionDocument, TransactionsRead } from "../../history/document.js";
 import { FormReader } from "./edn/forms.js";
-import { ednToJson } from "./edn/values.js";
+import { ednToJson } from "../../history/edn/values.js";
 import { MalformedHistory, orMalformed } from "../../history/malformed.js";
 import { openSource, gunzipIfPacked } from "../../history/open-source.js";
 import { meaningsByName } from "../../history/meaning/fields.js";

@@ -2,7 +2,8 @@
 import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { MalformedHistory, readHistory } from "../../history/index.js";
+import { MalformedHistory } from "../../history/index.js";
+import { readHistory } from "../formats/read-history.js";
 import { readTransactions } from "../formats/read-transactions.js";
 import { checkTransactions } from "./check-transactions.js";
 import type { IsolationLevel } from "../../checker/common/isolation.js";

@@ -3,8 +3,8 @@
 // In the files of other tools, an operation may end with ok, and yet answer `false`, `:busy` or `{:ok false}`. To take
 // that for a success could cause a false violation. So one rule holds for all formats and models: if an answer is not
 // plainly yes or no, the file is refused. The exception is a value that cannot mean no, such as an id.
-import { parseEdn } from "../../extensions/formats/edn/parse.js";
-import { ednToJson, printEdn } from "../../extensions/formats/edn/values.js";
+import { parseEdn } from "../edn/parse.js";
+import { ednToJson, printEdn } from "../edn/values.js";
 import { fieldOf } from "../field-of.js";
 import type { JsonValue } from "../operation.js";
 import { deniesSuccess, roleOf, wordsOf, type ExtraField } from "./fields.js";

@@ -5,7 +5,7 @@
 // on the meaning is either used, or makes Minos refuse the history. Most functions here return the text of a problem,
 // or null if there is none.
 import { canonical } from "../canonical.js";
-import { answeringFunctions, jsonToEdn } from "../../extensions/formats/edn/values.js";
+import { answeringFunctions, jsonToEdn } from "../edn/values.js";
 import type { CompleteEvent } from "../event.js";
 import { outcomes, type JsonValue, type Operation } from "../operation.js";
 import { fieldsIn, classifyAnswer } from "./answers.js";

@@ -14,7 +14,7 @@ import {
   type ModelOption,
 } from "../../checker/index.js";
 import { flagOfOption, transactFunction } from "../../history/index.js";
-import { jsonToEdn } from "../../extensions/formats/edn/values.js";
+import { jsonToEdn } from "../../history/edn/values.js";
 import { logTransaction } from "../../extensions/formats/jepsen/log.js";
 import type { HistoryDocument, JsonValue, Operation } from "../../history/index.js";
 import { checkerOfModel, fileModelNamed, traitsOf } from "../checkers.js";

@@ -2,7 +2,8 @@
 // history of a kind that public projects record, with what must come of it: a verdict, or a reason
 // and the options that help.
 import { describe, expect, test } from "vitest";
-import { readHistory, type ReadOptions } from "../../history/index.js";
+import { readHistory } from "../../extensions/formats/read-history.js";
+import type { ReadOptions } from "../../history/index.js";
 import { judgeDocument, type JudgedDocument } from "./judge-document.js";
 import { checkCommand, formatOptions } from "./check-command.js";
 

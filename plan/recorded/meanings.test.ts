@@ -1,7 +1,8 @@
 // A field that bears on the meaning is used or refused, and a refusal names the option that helps.
 // Each row is a small file, with its verdict or the message of its refusal.
 import { describe, expect, test } from "vitest";
-import { readHistory, type ReadOptions } from "../../history/index.js";
+import { readHistory } from "../../extensions/formats/read-history.js";
+import type { ReadOptions } from "../../history/index.js";
 import { judgeDocument } from "./judge-document.js";
 
 type Row = readonly [claim: string, text: string, expected: boolean | RegExp, asked?: ReadOptions];

@@ -14,7 +14,7 @@ import { type Generator, type PlannedOperation, onlyReads } from "../../workload
 import type { CandidatesOptions } from "../../extensions/applications/election/candidates.js";
 import { ClientFaults, deathAfterNs } from "./client-faults.js";
 import { LoadChanges } from "./load/load-changes.js";
-import { ThreadSession } from "../../extensions/weaker-models/thread-session.js";
+import { ThreadSession } from "./thread-session.js";
 
 export interface RunLoopOptions {
   readonly driver: Driver;

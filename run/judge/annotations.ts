@@ -13,7 +13,7 @@ import { isBeyondClockTolerance } from "./exemptions.js";
 import { withFileCauses } from "./file-changes.js";
 import { withHeldThreads } from "./held-threads.js";
 import { withKnownBugs } from "./known-bugs.js";
-import { withResumedSessions } from "../../extensions/weaker-models/resumed-sessions.js";
+import { withResumedSessions } from "./resumed-sessions.js";
 import { withSplitBrains, type SplitBrainInput } from "./split-brain.js";
 import { installedExtensions } from "../../common/index.js";
 import type { JudgeExtension } from "./extension.js";

@@ -1,7 +1,7 @@
 // The rule about sessions (docs/models.md#sessions), applied to each format and to the models that need sessions.
 import { describe, expect, test } from "vitest";
 import { check } from "../../checker/index.js";
-import { readHistory } from "../../history/index.js";
+import { readHistory } from "../../extensions/formats/read-history.js";
 import { judgeDocument, type Asked } from "../../plan/index.js";
 
 type Call = readonly [client: number, name: "write" | "read", value: number | null, outcome?: "info"];

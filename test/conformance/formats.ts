@@ -5,14 +5,15 @@ import {
   formatEvent,
   historyFormats,
   isMicroOperation,
-  readHistory,
   transactionFunction,
   type HistoryEvent,
   type JsonValue,
 } from "../../history/index.js";
-import { jsonToEdn } from "../../extensions/formats/edn/values.js";
+import { readHistory } from "../../extensions/formats/read-history.js";
+import { jsonToEdn } from "../../history/edn/values.js";
 import { readTransactions } from "../../extensions/formats/read-transactions.js";
-import { judgeDocument, judgeTransactionDocument, type Asked } from "../../plan/index.js";
+import { judgeDocument, type Asked } from "../../plan/index.js";
+import { judgeTransactionDocument } from "../../extensions/formats/judge-transaction-document.js";
 import type { SampleOperation } from "./samples.js";
 
 /** `export` is the history.edn that Minos writes for a run. */

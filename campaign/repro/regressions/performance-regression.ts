@@ -10,7 +10,8 @@
 // turns, so that other load on the machine affects both.
 import { readFileSync } from "node:fs";
 import { basename, join } from "node:path";
-import { operationsOf, readHistory } from "../../../history/index.js";
+import { operationsOf } from "../../../history/index.js";
+import { readHistory } from "../../../extensions/formats/read-history.js";
 import { UsageError } from "../../../common/index.js";
 import { readJson, type Plan } from "../../../run/index.js";
 import { deterministicOf, isSimulated, systemNamed, withKnownBad } from "../../../plan/index.js";

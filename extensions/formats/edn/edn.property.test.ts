@@ -6,10 +6,10 @@ import { createRandom } from "../../../common/index.js";
 import { MalformedHistory } from "../../../history/malformed.js";
 import type { JsonValue, Operation } from "../../../history/operation.js";
 import { operationsOf } from "../../../history/operations.js";
-import { readHistory } from "../../../history/read-history.js";
+import { readHistory } from "../read-history.js";
 import { Recorder } from "../../../history/recorder.js";
-import { parseEdn } from "./parse.js";
-import { ednToJson, jsonToEdn } from "./values.js";
+import { parseEdn } from "../../../history/edn/parse.js";
+import { ednToJson, jsonToEdn } from "../../../history/edn/values.js";
 import { formatEdn } from "./write-edn.js";
 import { cases } from "../../../test/testing/cases.js";
 

@@ -1,7 +1,7 @@
 import { describe, expect, test } from "vitest";
 import { memorySource } from "../../../history/source.js";
 import { FormReader } from "./forms.js";
-import { ednToJson, printEdn } from "./values.js";
+import { ednToJson, printEdn } from "../../../history/edn/values.js";
 
 /** Each form with its line and column. */
 function formsIn(text: string, syntax: "edn" | "json" = "edn"): string[] {

@@ -22,9 +22,9 @@ import { describeJsonMistake, findJsonMistake } from "../../../history/json-mist
 import { MalformedHistory } from "../../../history/malformed.js";
 import { guardLimits } from "../../../history/read-file.js";
 import { bytesOf, placeIn, type Source } from "../../../history/source.js";
-import type { Edn } from "./cells.js";
-import { padding, Scanner } from "./scanner.js";
-import { closerOf, SyntaxMistake } from "./tokens.js";
+import type { Edn } from "../../../history/edn/cells.js";
+import { padding, Scanner } from "../../../history/edn/scanner.js";
+import { closerOf, SyntaxMistake } from "../../../history/edn/tokens.js";
 
 /** The usual size of the window. */
 const windowBytes = 1 << 20;

@@ -2,9 +2,9 @@
 import { expect, test } from "vitest";
 import type { HistoryEvent } from "../../../history/event.js";
 import type { JsonValue } from "../../../history/operation.js";
-import { readHistory } from "../../../history/read-history.js";
-import { parseEdn } from "./parse.js";
-import { printEdn } from "./values.js";
+import { readHistory } from "../read-history.js";
+import { parseEdn } from "../../../history/edn/parse.js";
+import { printEdn } from "../../../history/edn/values.js";
 import { formatEdn } from "./write-edn.js";
 
 test("every kind of event has its line", () => {

@@ -5,7 +5,7 @@ import type { JsonValue } from "../../../history/operation.js";
 import { sessionField } from "../../../history/session.js";
 import { some, type ReadonlyList } from "../../../history/table/readonly-list.js";
 import { isMicroOperation, transactionFunction } from "../../../history/micro-operation.js";
-import { absentKeyword, answeringFunctions, jsonToEdn } from "./values.js";
+import { absentKeyword, answeringFunctions, jsonToEdn } from "../../../history/edn/values.js";
 import { maskedEvent } from "../../../history/masked-event.js";
 
 /** Jepsen's names for Minos' functions, where they differ. */

@@ -1,6 +1,6 @@
 // history.txt, and jepsen.log in the forms that it has had over the years.
 import { describe, expect, test } from "vitest";
-import { read, refusal, rows } from "../../../history/testing/read.js";
+import { read, refusal, rows } from "../testing/read.js";
 
 const columns: readonly (readonly string[])[] = [
   ["0", ":invoke", ":write", "4"],

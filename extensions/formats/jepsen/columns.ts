@@ -8,8 +8,8 @@
 //   {"message":"0\t:invoke\t:read\tnil","logger_name":"jepsen.util",…}  logged as JSON
 // A last column holds the error.
 import type { LeftOut, TornLine } from "../../../history/document.js";
-import { Scanner } from "../edn/scanner.js";
-import { SyntaxMistake } from "../edn/tokens.js";
+import { Scanner } from "../../../history/edn/scanner.js";
+import { SyntaxMistake } from "../../../history/edn/tokens.js";
 import { findJsonMistake } from "../../../history/json-mistake.js";
 import { MalformedHistory } from "../../../history/malformed.js";
 import { knownFunction } from "../../../history/meaning/functions.js";

@@ -1,7 +1,7 @@
 // A drain is a dequeue for each element, and one that found nothing, each at some moment of the
 // drain.
 import { expect, test } from "vitest";
-import { read, rows } from "../../../history/testing/read.js";
+import { read, rows } from "../testing/read.js";
 
 const put = (value: number) =>
   `{:type :invoke, :process 9, :f :enqueue, :value ${value}}\n{:type :ok, :process 9, :f :enqueue, :value ${value}}\n`;

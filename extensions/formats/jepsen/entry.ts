@@ -2,8 +2,8 @@
 // an EDN or JSON map, or from a line of history.txt or jepsen.log. This file also has the helpers that look into its
 // forms, which are its parsed EDN values (see edn/cells.ts).
 import type { TextPlace } from "../../../history/document.js";
-import type { Edn } from "../edn/cells.js";
-import { printEdn } from "../edn/values.js";
+import type { Edn } from "../../../history/edn/cells.js";
+import { printEdn } from "../../../history/edn/values.js";
 import { knownFunction } from "../../../history/meaning/functions.js";
 import type { Outcome } from "../../../history/operation.js";
 import type { Packed } from "../../../history/table/packed-values.js";

@@ -5,12 +5,12 @@
 // plain reads and writes of integers that make up most of a long history (plain.ts). Events of the nemesis become
 // runner events, which no model judges. Entries that carry no information are counted and left out.
 import type { Ambiguity, LeftOut, Reading, TextPlace } from "../../../history/document.js";
-import { ednToJson } from "../edn/values.js";
+import { ednToJson } from "../../../history/edn/values.js";
 import type { RunnerEvent } from "../../../history/runner-event.js";
 import type { CompleteEvent, InvokeEvent } from "../../../history/event.js";
 import { MalformedHistory, withEarlierMistakes } from "../../../history/malformed.js";
-import type { Meaning, InterpreterOptions, StatedOperation } from "../../../history/meaning/stated.js";
-import { Interpreter } from "../../../history/meaning/understand.js";
+import type { Meaning, InterpreterOptions, StatedOperation } from "../meaning/stated.js";
+import { Interpreter } from "../meaning/understand.js";
 import { Unjudged } from "../../../history/meaning/unjudged.js";
 import type { JsonValue, TimeNs } from "../../../history/operation.js";
 import { Pairing } from "../../../history/operations.js";

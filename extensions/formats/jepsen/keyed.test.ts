@@ -1,6 +1,6 @@
 // Keys are detected from all calls, never from a completion, and never guessed.
 import { describe, expect, test } from "vitest";
-import { read, refusal, rows } from "../../../history/testing/read.js";
+import { read, refusal, rows } from "../testing/read.js";
 
 /**
  * `write [1 2]` and the like: a call and an answer that repeats it; reads answer

@@ -5,7 +5,7 @@
 // calls give no sign, or both signs, the result is "unclear", and the user must say. Only calls count, because a
 // completion may hold anything, such as :timed-out.
 import type { Reading } from "../../../history/document.js";
-import { nilCell, pairCell, type Edn } from "../edn/cells.js";
+import { nilCell, pairCell, type Edn } from "../../../history/edn/cells.js";
 import { MalformedHistory } from "../../../history/malformed.js";
 import type { Entries } from "./entries.js";
 import { itemsIn, pairOf, excerptOf, untag, type Entry, type Shape } from "./entry.js";

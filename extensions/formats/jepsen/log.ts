@@ -8,8 +8,8 @@
 // A poll does not say at which offset it began. So the reader follows each consumer through its polls, assignments and
 // crashes, and records for each poll where it had to begin.
 import { isSameJson } from "../../../history/canonical.js";
-import type { Edn } from "../edn/cells.js";
-import { ednToJson, printEdn } from "../edn/values.js";
+import type { Edn } from "../../../history/edn/cells.js";
+import { ednToJson, printEdn } from "../../../history/edn/values.js";
 import { MalformedHistory } from "../../../history/malformed.js";
 import type { JsonValue } from "../../../history/operation.js";
 import type { Mutable } from "../../../history/table/history.js";

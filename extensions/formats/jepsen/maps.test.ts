@@ -1,7 +1,7 @@
 // Maps like those of Jepsen's history.edn, as EDN and as JSON: what is read from them, and what is
 // refused.
 import { describe, expect, test } from "vitest";
-import { read, refusal, rows } from "../../../history/testing/read.js";
+import { read, refusal, rows } from "../testing/read.js";
 
 const register = `{:type :invoke, :f :read, :value nil, :process 1, :time 10, :index 0}
 {:index 1, :time 20, :type :invoke, :process 0, :f :write, :value 3}

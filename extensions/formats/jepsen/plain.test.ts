@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { cases, isNightly } from "../../../test/testing/cases.js";
 import type { ReadOptions } from "../../../history/document.js";
-import { readHistory } from "../../../history/read-history.js";
+import { readHistory } from "../read-history.js";
 
 /** A further field takes an operation through all rules of the reader. */
 function read(events: readonly (readonly [string, string, string])[], more: string, options: ReadOptions) {

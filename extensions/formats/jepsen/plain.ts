@@ -3,7 +3,7 @@
 // reader takes them straight from the integers into which they were parsed (their cells; see edn/cells.ts), and makes
 // no `Entry` objects.
 import type { Reading } from "../../../history/document.js";
-import { nilCell, pairCell } from "../edn/cells.js";
+import { nilCell, pairCell } from "../../../history/edn/cells.js";
 import type { Entries } from "./entries.js";
 import type { Shape } from "./entry.js";
 

@@ -18,12 +18,12 @@ import {
   type TornLine,
 } from "../../../history/document.js";
 import { FormReader } from "../edn/forms.js";
-import { Scanner } from "../edn/scanner.js";
-import { ednToJson } from "../edn/values.js";
+import { Scanner } from "../../../history/edn/scanner.js";
+import { ednToJson } from "../../../history/edn/values.js";
 import { MalformedHistory, orMalformed, withEarlierMistakes } from "../../../history/malformed.js";
 import { meaningsByName } from "../../../history/meaning/fields.js";
 import { ignoredFunction, isCounter } from "../../../history/meaning/functions.js";
-import type { InterpreterOptions } from "../../../history/meaning/stated.js";
+import type { InterpreterOptions } from "../meaning/stated.js";
 import { completeLinesOf, type Source } from "../../../history/source.js";
 import { PackedValues } from "../../../history/table/packed-values.js";
 import { transactionFunction } from "../../../history/micro-operation.js";

@@ -2,12 +2,12 @@
 // `Interpreter` (see meaning/stated.ts). This file also has the checks and edits of entries that only Jepsen's files
 // need.
 import type { Reading } from "../../../history/document.js";
-import type { Edn } from "../edn/cells.js";
-import { ednToJson, objectOf, printEdn } from "../edn/values.js";
+import type { Edn } from "../../../history/edn/cells.js";
+import { ednToJson, objectOf, printEdn } from "../../../history/edn/values.js";
 import { MalformedHistory } from "../../../history/malformed.js";
 import { fieldAdvice, KeySuspects, type ExtraField } from "../../../history/meaning/fields.js";
 import { isSet, knownFunction, writingFunctions } from "../../../history/meaning/functions.js";
-import type { StatedOperation } from "../../../history/meaning/stated.js";
+import type { StatedOperation } from "../meaning/stated.js";
 import { reasonIn } from "../../../history/meaning/reasons.js";
 import type { JsonValue, Outcome } from "../../../history/operation.js";
 import { sessionField } from "../../../history/session.js";

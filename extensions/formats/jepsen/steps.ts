@@ -1,5 +1,5 @@
 // The steps of a transaction in Jepsen's notation, such as [[:r :x nil] [:append :y 1]].
-import { ednToJson } from "../edn/values.js";
+import { ednToJson } from "../../../history/edn/values.js";
 import type { JsonValue } from "../../../history/operation.js";
 import { isMicroOperation, type MicroOperation } from "../../../history/micro-operation.js";
 import { itemsIn, nameIn, untag, type Entry } from "./entry.js";

@@ -1,8 +1,8 @@
 // Checks the fields that the event of a transaction has besides Jepsen's own, such as `:committed false` in an `:ok`.
 // To ignore a field that changes what the event means could cause a false verdict, so such a field is refused.
 // All other fields are ignored.
-import type { Edn } from "../edn/cells.js";
-import { ednToJson } from "../edn/values.js";
+import type { Edn } from "../../../history/edn/cells.js";
+import { ednToJson } from "../../../history/edn/values.js";
 import { MalformedHistory } from "../../../history/malformed.js";
 import { fieldAdvice, deniesSuccess, roleOf } from "../../../history/meaning/fields.js";
 import { namesOutcome } from "../../../history/meaning/records.js";

@@ -1,7 +1,7 @@
 // Reads the "Output" of an operation in Porcupine's format. Each program defines its own struct for outputs, with
 // flags, errors and statuses beside the value. The role of each field is guessed from its name (see meaning/fields.ts).
 import type { TextPlace } from "../../../history/document.js";
-import { ednToJson } from "../edn/values.js";
+import { ednToJson } from "../../../history/edn/values.js";
 import { MalformedHistory } from "../../../history/malformed.js";
 import { fieldAdvice, plainName, roleOf } from "../../../history/meaning/fields.js";
 import { flagOf, reasonOf, saysFailed, type Reason } from "../../../history/meaning/reasons.js";

@@ -1,6 +1,6 @@
 // Porcupine's operations, as programs in Go marshal them.
 import { expect, test } from "vitest";
-import { read, refusal, rows } from "../../../history/testing/read.js";
+import { read, refusal, rows } from "../testing/read.js";
 
 const operation = (ClientId: number, Call: number | string, Return: number | string, Input: unknown, Output: unknown) =>
   JSON.stringify({ ClientId, Input, Call: "CALL", Output, Return: "RETURN" })

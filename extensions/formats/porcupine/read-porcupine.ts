@@ -16,14 +16,14 @@ import {
   type ReadOptions,
   type TextPlace,
 } from "../../../history/document.js";
-import type { Edn } from "../edn/cells.js";
+import type { Edn } from "../../../history/edn/cells.js";
 import { FormReader } from "../edn/forms.js";
 import { countIgnored } from "../jepsen/counted.js";
 import { orMalformed } from "../../../history/malformed.js";
 import { meaningsByName } from "../../../history/meaning/fields.js";
 import { ignoredFunction } from "../../../history/meaning/functions.js";
-import type { InterpreterOptions } from "../../../history/meaning/stated.js";
-import { Interpreter } from "../../../history/meaning/understand.js";
+import type { InterpreterOptions } from "../meaning/stated.js";
+import { Interpreter } from "../meaning/understand.js";
 import type { Source } from "../../../history/source.js";
 import { itemAt, lazyList } from "../../../history/table/readonly-list.js";
 import { parseInput } from "./input.js";

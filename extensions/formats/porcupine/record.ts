@@ -4,8 +4,8 @@
 // The reader removes each field that it uses from a map of `Fields`. Whatever is left in the end must be harmless,
 // which stated.ts checks.
 import type { TextPlace } from "../../../history/document.js";
-import type { Edn } from "../edn/cells.js";
-import { ednToJson, printEdn } from "../edn/values.js";
+import type { Edn } from "../../../history/edn/cells.js";
+import { ednToJson, printEdn } from "../../../history/edn/values.js";
 import { excerptOf } from "../jepsen/entry.js";
 import { MalformedHistory, orMalformed } from "../../../history/malformed.js";
 import { fieldAdvice, plainName, wordsOf, type FieldMeaning } from "../../../history/meaning/fields.js";

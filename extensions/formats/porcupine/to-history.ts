@@ -11,7 +11,7 @@ import { createTimeConverter } from "../jepsen/clock.js";
 import { createEventLocator } from "../jepsen/events.js";
 import { numbersAbove } from "../jepsen/pairing.js";
 import { MalformedHistory } from "../../../history/malformed.js";
-import type { Meaning } from "../../../history/meaning/stated.js";
+import type { Meaning } from "../meaning/stated.js";
 import type { JsonValue, TimeNs } from "../../../history/operation.js";
 import { Pairing } from "../../../history/operations.js";
 import { guardLimits } from "../../../history/read-file.js";

@@ -3,9 +3,9 @@
 // A file may have millions of steps, so they never become objects. The scanner parses the file into integers, called
 // cells (see edn/cells.ts, also for "form" and "leaf"). This file converts them into atoms: the integers that stand for
 // keys and values in the builder (see transactions/interning.ts). The reader fills the same `JepsenEvent` each time.
-import { endOf, isList, kindOf, nilCell, untagged, type Leaves } from "../edn/cells.js";
-import * as kinds from "../edn/kinds.js";
-import { ednToJson } from "../edn/values.js";
+import { endOf, isList, kindOf, nilCell, untagged, type Leaves } from "../../../history/edn/cells.js";
+import * as kinds from "../../../history/edn/kinds.js";
+import { ednToJson } from "../../../history/edn/values.js";
 import { nameIn, type Entry } from "../jepsen/entry.js";
 import { noProcess } from "../jepsen/pairing.js";
 import type { TransactionHistoryBuilder } from "../../transactions/history/builder.js";

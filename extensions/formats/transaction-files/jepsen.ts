@@ -5,8 +5,8 @@
 // edn/cells.ts), and makes an `Entry` object only for an event whose further fields need a closer look.
 import { leftOutOf } from "../../../history/cut.js";
 import type { TransactionsRead } from "../../../history/document.js";
-import { endOf, isList, kindOf, nilCell, untagged } from "../edn/cells.js";
-import * as kinds from "../edn/kinds.js";
+import { endOf, isList, kindOf, nilCell, untagged } from "../../../history/edn/cells.js";
+import * as kinds from "../../../history/edn/kinds.js";
 import { FormReader } from "../edn/forms.js";
 import type { HistoryEvent } from "../../../history/event.js";
 import { entryOf, fieldIn, isFinal, noUnit, excerptOf } from "../jepsen/entry.js";

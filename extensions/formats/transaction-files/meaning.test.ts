@@ -1,6 +1,7 @@
 // What a file of transactions means: equal values, long numbers, other fields, and places.
 import { expect, test } from "vitest";
-import { readHistory, type ReadOptions } from "../../../history/index.js";
+import { readHistory } from "../read-history.js";
+import type { ReadOptions } from "../../../history/index.js";
 import { readTransactions } from "../read-transactions.js";
 import { stepsOf, transactionsOf } from "../../transactions/history/operations.js";
 import type { TransactionHistory } from "../../transactions/history/transaction-history.js";

@@ -2,7 +2,7 @@
 // and write registers, but no clock. Their steps may come in any order, so they are kept here until the file has been
 // read, and only then go to the `TransactionHistoryBuilder`.
 import type { TransactionsRead } from "../../../history/document.js";
-import { integerOf } from "../edn/values.js";
+import { integerOf } from "../../../history/edn/values.js";
 import type { JsonValue, Outcome } from "../../../history/operation.js";
 import { TransactionHistoryBuilder } from "../../transactions/history/builder.js";
 import { withMoreCapacity } from "../../../history/table/column.js";

@@ -1,7 +1,8 @@
 // What the direct checks say about histories that no search could judge. The property test proves their verdicts.
 import { expect, test } from "vitest";
 import { createRandom } from "../../../common/index.js";
-import { readHistory, type Operation } from "../../../history/index.js";
+import { readHistory } from "../../formats/read-history.js";
+import type { Operation } from "../../../history/index.js";
 import { tickAtEachClockRead } from "../../../test/testing/clock.js";
 import { linearizable } from "../../../checker/built-in.js";
 import { check } from "../../../checker/check.js";

@@ -1,6 +1,7 @@
 // Each promise of a watch, kept and broken, in a few operations.
 import { expect, test } from "vitest";
-import { readHistory, type JsonValue } from "../../../history/index.js";
+import { readHistory } from "../../formats/read-history.js";
+import type { JsonValue } from "../../../history/index.js";
 import { judgeDocument } from "../../../plan/index.js";
 import { verdictOfSteps, type OperationRow } from "./testing/listed.js";
 

@@ -1,7 +1,8 @@
 import { expect, test } from "vitest";
 import { judgeDocument } from "../../../plan/index.js";
 import { growingRun, groupBy } from "../../../checker/index.js";
-import { fieldOf, History, readHistory } from "../../../history/index.js";
+import { fieldOf, History } from "../../../history/index.js";
+import { readHistory } from "../../formats/read-history.js";
 import { formatEdn } from "../../formats/edn/write-edn.js";
 import { testOptions } from "../../../workloads/testing/options.js";
 import { maxChangesOfEntry } from "./directory.js";

@@ -2,7 +2,8 @@
 import { mkdirSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import type { Random } from "../../../common/index.js";
-import { readHistory, type JsonValue } from "../../../history/index.js";
+import { readHistory } from "../../formats/read-history.js";
+import type { JsonValue } from "../../../history/index.js";
 import { readTransactions } from "../../formats/read-transactions.js";
 import { groupBy } from "../../../checker/common/values.js";
 import { microOperationOf, type Sample, type SampleAccess, type Transaction } from "./generate.js";

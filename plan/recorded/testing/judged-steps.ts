@@ -1,6 +1,7 @@
 // Judges a few steps as a file of Jepsen.
 import { expect } from "vitest";
-import { readHistory, type ReadOptions } from "../../../history/index.js";
+import { readHistory } from "../../../extensions/formats/read-history.js";
+import type { ReadOptions } from "../../../history/index.js";
 import { judgeDocument } from "../judge-document.js";
 
 /** Each step is `function input -> answer, :more fields`, or a whole line. Each event takes 0.1 s. */

@@ -2,7 +2,7 @@
 // change. A list of no meanings says that the records must be refused.
 import type { Random } from "../../../common/index.js";
 import { fieldOf, outcomes, type JsonValue, type Outcome } from "../../../history/index.js";
-import { jsonToEdn } from "../../../extensions/formats/edn/values.js";
+import { jsonToEdn } from "../../../history/edn/values.js";
 import { functionsOf, isRead, type Kind, type HistoryRow } from "./small-history.js";
 
 /** One line. A name such as `Input.Key` stands for a field of a field. */

@@ -1,7 +1,8 @@
 import { expect, test } from "vitest";
 import { groupBy, judge } from "../../../../checker/index.js";
 import { formatEdn } from "../../../formats/edn/write-edn.js";
-import { operationsOf, readHistory } from "../../../../history/index.js";
+import { operationsOf } from "../../../../history/index.js";
+import { readHistory } from "../../../formats/read-history.js";
 import { isNightly } from "../../../../test/testing/cases.js";
 import { nativeStore, type Mistake } from "../../testing/native-store.js";
 import { testOptions } from "../../../../workloads/testing/options.js";

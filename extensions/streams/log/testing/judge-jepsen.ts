@@ -1,5 +1,5 @@
 import { judge, type Verdict } from "../../../../checker/index.js";
-import { readHistory } from "../../../../history/index.js";
+import { readHistory } from "../../../formats/read-history.js";
 import { offsetLog } from "../checker.js";
 
 /** Judges the text of a history of Jepsen's kafka workload. Throws MalformedHistory. */

@@ -3,7 +3,7 @@ import { expect, test } from "vitest";
 import { nodeNames, type ClientReply, type Driver, type JsonValue, type NodeName } from "../../cluster/index.js";
 import { Recorder, runnerEvents, sessionOf } from "../../history/index.js";
 import type { Generator } from "../../workloads/index.js";
-import { RunLoop } from "../../run/execute/run-loop.js";
+import { RunLoop } from "./run-loop.js";
 
 const nodes = nodeNames(2);
 const [n1, n2] = nodes as readonly [NodeName, NodeName];

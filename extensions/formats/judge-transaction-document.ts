@@ -1,18 +1,14 @@
 // Judges another tool's history of transactions, such as one for Elle. Such a history has a form of its own, so it does
 // not take the path of `judge-document.ts`, but it gets a result of the same shape.
 import { isolationLevelNamed, notJudged, whyNoLevel, type Verdict } from "../../checker/index.js";
-import { transactionVerdict } from "../../extensions/transactions/transaction-verdict.js";
-import {
-  eventsOfTransactions,
-  operationsOfTransactions,
-  transactionsOf,
-} from "../../extensions/transactions/history/operations.js";
+import { transactionVerdict } from "../transactions/transaction-verdict.js";
+import { eventsOfTransactions, operationsOfTransactions, transactionsOf } from "../transactions/history/operations.js";
 import type { TransactionDocument } from "../../history/index.js";
-import type { TransactionHistory } from "../../extensions/transactions/history/transaction-history.js";
-import { whyConvergenceIsUnused } from "./check-command.js";
-import type { Advice } from "./choose-model.js";
-import { withVerdictOfRun, type DocumentSettings, type JudgedDocument } from "./judge-document.js";
-import { withoutBlameForInitial } from "./unstated-initial.js";
+import type { TransactionHistory } from "../transactions/history/transaction-history.js";
+import { whyConvergenceIsUnused } from "../../plan/recorded/check-command.js";
+import type { Advice } from "../../plan/recorded/choose-model.js";
+import { withVerdictOfRun, type DocumentSettings, type JudgedDocument } from "../../plan/recorded/judge-document.js";
+import { withoutBlameForInitial } from "../../plan/recorded/unstated-initial.js";
 
 /**
  * A history of up to this many transactions is checked at all isolation levels. If the user asked for a level, a longer

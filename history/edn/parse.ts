@@ -1,6 +1,6 @@
 // Parses a text of EDN or JSON that is in memory, such as one value.
-import { MalformedHistory } from "../../../history/malformed.js";
-import { memorySource, placeIn } from "../../../history/source.js";
+import { MalformedHistory } from "../malformed.js";
+import { memorySource, placeIn } from "../source.js";
 import type { Edn } from "./cells.js";
 import { Scanner } from "./scanner.js";
 import { SyntaxMistake } from "./tokens.js";

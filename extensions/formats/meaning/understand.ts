@@ -8,19 +8,38 @@
 // The readers of all such formats pass through here, so that one rule holds for all: a field that bears on the meaning
 // is either used, or makes Minos refuse the file. Fields named `minos/…` are those that Minos itself writes into
 // history.edn.
-import { canonical, isSameJson } from "../canonical.js";
-import type { Ambiguity } from "../document.js";
-import { answeringFunctions } from "../../extensions/formats/edn/values.js";
-import { fieldOf } from "../field-of.js";
-import { MalformedHistory } from "../malformed.js";
-import type { JsonValue } from "../operation.js";
-import { guardLimits } from "../read-file.js";
-import { some, filter } from "../table/readonly-list.js";
-import { fieldsIn, idIn, isBlank, isErrorCode, classifyAnswer, type AnswerKind } from "./answers.js";
-import { fieldAdvice, fieldHoldingValue, deniesSuccess, roleOf, type ExtraField } from "./fields.js";
-import { otherWritingFunctions, isCounter, emptyValueOf, functionsWithInput, writingFunctions } from "./functions.js";
+import { canonical, isSameJson } from "../../../history/canonical.js";
+import type { Ambiguity } from "../../../history/document.js";
+import { answeringFunctions } from "../../../history/edn/values.js";
+import { fieldOf } from "../../../history/field-of.js";
+import { MalformedHistory } from "../../../history/malformed.js";
+import type { JsonValue } from "../../../history/operation.js";
+import { guardLimits } from "../../../history/read-file.js";
+import { some, filter } from "../../../history/table/readonly-list.js";
+import {
+  fieldsIn,
+  idIn,
+  isBlank,
+  isErrorCode,
+  classifyAnswer,
+  type AnswerKind,
+} from "../../../history/meaning/answers.js";
+import {
+  fieldAdvice,
+  fieldHoldingValue,
+  deniesSuccess,
+  roleOf,
+  type ExtraField,
+} from "../../../history/meaning/fields.js";
+import {
+  otherWritingFunctions,
+  isCounter,
+  emptyValueOf,
+  functionsWithInput,
+  writingFunctions,
+} from "../../../history/meaning/functions.js";
 import { ambiguitiesOfTokens, answersOnlyCodes, lockValuesOf, tokenIn, type LockValues } from "./locks.js";
-import { flagOf, reasonIn, stringOf, type Reason } from "./reasons.js";
+import { flagOf, reasonIn, stringOf, type Reason } from "../../../history/meaning/reasons.js";
 import {
   valueFoundByCas,
   isWrittenValue,
@@ -42,7 +61,7 @@ import {
   type StatedOperation,
   type InterpreterOptions,
 } from "./stated.js";
-import { Unjudged } from "./unjudged.js";
+import { Unjudged } from "../../../history/meaning/unjudged.js";
 
 /**
  * The functions whose answer counts even if it equals their input. For other functions, such an answer is dropped,

@@ -1,6 +1,6 @@
 // What a reader makes of a text, for tests.
-import type { HistoryDocument, ReadOptions } from "../document.js";
-import { MalformedHistory } from "../malformed.js";
+import type { HistoryDocument, ReadOptions } from "../../../history/document.js";
+import { MalformedHistory } from "../../../history/malformed.js";
 import { readHistory } from "../read-history.js";
 
 /** Throws what it refuses. */

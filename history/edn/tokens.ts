@@ -2,7 +2,7 @@
 // JSON means, and a cache of the tokens that have occurred recently. A cell is the 32-bit integer that stands for a
 // parsed token; see cells.ts.
 import { isUtf8 } from "node:buffer";
-import { doubleOf, exactNumber } from "../../../history/exact-number.js";
+import { doubleOf, exactNumber } from "../exact-number.js";
 import type { Edn } from "./cells.js";
 
 /** Makes a table that has for each byte the number of the first pattern that matches it, from 1, or 0 if none does. */

@@ -2,7 +2,7 @@
 // too.
 import { parseEDNString } from "edn-data";
 import { describe, expect, test } from "vitest";
-import { MalformedHistory } from "../../../history/malformed.js";
+import { MalformedHistory } from "../malformed.js";
 import { parseEdn } from "./parse.js";
 import { ednToJson, jsonToEdn, printEdn } from "./values.js";
 

@@ -1,7 +1,7 @@
 // Converts between JSON values and EDN forms, which are parsed EDN values. Forms that JSON lacks (keywords, sets,
 // ratios, big integers, …) become `{"edn": "<canonical text>"}`, and are written back as that text.
-import type { JsonValue } from "../../../history/operation.js";
-import { exactNumber } from "../../../history/exact-number.js";
+import type { JsonValue } from "../operation.js";
+import { exactNumber } from "../exact-number.js";
 import type { Edn } from "./cells.js";
 import { parseEdn } from "./parse.js";
 

@@ -1,9 +1,9 @@
 // The format of a file follows from its events, whatever their strings, stack traces and comments quote.
 import { expect, test } from "vitest";
 import { detectFormat } from "./detect-format.js";
-import { readHistory } from "./index.js";
-import { readTransactions } from "../extensions/formats/read-transactions.js";
-import { memorySource } from "./source.js";
+import { readHistory } from "./read-history.js";
+import { readTransactions } from "./read-transactions.js";
+import { memorySource } from "../../history/source.js";
 
 /** For each format, a file with one operation, in which `quote` stands as the text of an error or a note. */
 const files: Readonly<Record<string, (quote: string) => string>> = {

@@ -1,9 +1,10 @@
 // Broken JSON and EDN are refused with the place and the reason, in the same words for registers and for transactions.
 import { expect, test } from "vitest";
-import { createRandom } from "../common/index.js";
-import { cases } from "../test/testing/cases.js";
-import { MalformedHistory, readHistory } from "./index.js";
-import { readTransactions } from "../extensions/formats/read-transactions.js";
+import { createRandom } from "../../common/index.js";
+import { cases } from "../../test/testing/cases.js";
+import { MalformedHistory } from "../../history/index.js";
+import { readHistory } from "./read-history.js";
+import { readTransactions } from "./read-transactions.js";
 
 const call = '{"type":"invoke","process":0,"f":"txn","value":[["r","x",null],["w","y",1]]}';
 const answer = (value: string): string => `{"type":"ok","process":0,"f":"txn","value":${value}}`;

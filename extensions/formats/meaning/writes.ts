@@ -1,12 +1,12 @@
 // Helpers of the `Interpreter` (understand.ts) for writes: which values a history writes, and what the answer of a
 // write says about its value.
-import { canonical, isSameJson } from "../canonical.js";
-import { fieldOf } from "../field-of.js";
-import type { JsonValue } from "../operation.js";
-import { classifyAnswer } from "./answers.js";
-import { roleOf, type ExtraField } from "./fields.js";
-import { functionsWithInput } from "./functions.js";
-import { reasonIn, stringOf } from "./reasons.js";
+import { canonical, isSameJson } from "../../../history/canonical.js";
+import { fieldOf } from "../../../history/field-of.js";
+import type { JsonValue } from "../../../history/operation.js";
+import { classifyAnswer } from "../../../history/meaning/answers.js";
+import { roleOf, type ExtraField } from "../../../history/meaning/fields.js";
+import { functionsWithInput } from "../../../history/meaning/functions.js";
+import { reasonIn, stringOf } from "../../../history/meaning/reasons.js";
 import { type Meaning, type StatedOperation } from "./stated.js";
 
 /** Whether a value is a list or an object. */

@@ -1,14 +1,14 @@
 // The entry for reading a recorded history: it detects the format, and calls that format's reader.
-import { assertUtf8 } from "./decode.js";
+import { assertUtf8 } from "../../history/decode.js";
 import { detectFormat } from "./detect-format.js";
-import { historyFormats, type HistoryDocument, type ReadOptions } from "./document.js";
-import { readJepsen } from "../extensions/formats/jepsen/read-jepsen.js";
-import { readJsonLines } from "./jsonl.js";
-import { MalformedHistory, orMalformed } from "./malformed.js";
-import { gunzipIfPacked } from "./open-source.js";
-import { readPorcupine } from "../extensions/formats/porcupine/read-porcupine.js";
-import { bytesOf, memorySource, type Source } from "./source.js";
-import { assertOptionsUsed } from "./unused-options.js";
+import { historyFormats, type HistoryDocument, type ReadOptions } from "../../history/document.js";
+import { readJepsen } from "./jepsen/read-jepsen.js";
+import { readJsonLines } from "../../history/jsonl.js";
+import { MalformedHistory, orMalformed } from "../../history/malformed.js";
+import { gunzipIfPacked } from "../../history/open-source.js";
+import { readPorcupine } from "./porcupine/read-porcupine.js";
+import { bytesOf, memorySource, type Source } from "../../history/source.js";
+import { assertOptionsUsed } from "../../history/unused-options.js";
 
 /**
  * Reads a recorded history in any known format. `from` is its text, its bytes, or a source that is already open. The

@@ -8,8 +8,8 @@
 //
 // Most of the time for reading a history is spent here. So the code works on bytes, and finds the cell of a token that
 // it has seen before without making a string (see `RecentTokens`).
-import * as ascii from "../../../history/ascii.js";
-import { withMoreCapacity } from "../../../history/table/column.js";
+import * as ascii from "../ascii.js";
+import { withMoreCapacity } from "../table/column.js";
 import { cellOf, endOf, kindOf, Leaves, nilCell } from "./cells.js";
 import * as kinds from "./kinds.js";
 import * as tokens from "./tokens.js";

@@ -2,7 +2,7 @@
 // client cannot keep that promise, a correct system looks wrong. So a violation that spans such a new connection says so.
 import type { Verdict, Violation } from "../../checker/index.js";
 import { runnerEvents, type History, type ResumedSession } from "../../history/index.js";
-import { maxHints, withHint } from "../../run/judge/client-causes.js";
+import { maxHints, withHint } from "./client-causes.js";
 
 const advice =
   "If the client cannot keep the guarantees of a session after such a change, it must not return a session token (docs/clients.md#sessions).";
