@@ -7,8 +7,7 @@ import { join } from "node:path";
 import { parseArgs } from "node:util";
 import type { Verdict } from "../checker/index.js";
 import { packageInfo, createRandom, type Random } from "../common/index.js";
-import { jsonToEdn } from "../history/edn/values.js";
-import type { JsonValue, Operation } from "../history/index.js";
+import { jsonToEdn, type JsonValue, type Operation } from "../history/index.js";
 import { table } from "./checker-text.js";
 import { machine, writePart } from "./results.js";
 

@@ -1,9 +1,8 @@
 // Generates histories from a database of a given level, and writes them as other tools do.
 import { appendFileSync, writeFileSync } from "node:fs";
 import { createRandom } from "../common/index.js";
-import { jsonToEdn } from "../history/edn/values.js";
 import { TransactionHistoryBuilder } from "../extensions/transactions/history/builder.js";
-import type { MicroOperation, Outcome, TransactionModel } from "../history/index.js";
+import { jsonToEdn, type MicroOperation, type Outcome, type TransactionModel } from "../history/index.js";
 import type { TransactionHistory } from "../extensions/transactions/history/transaction-history.js";
 
 export interface TransactionEvent {

@@ -2,8 +2,14 @@
 // `minos report` judges a recorded history in the same way.
 import { statSync, readdirSync, realpathSync } from "node:fs";
 import { join } from "node:path";
-import { judgeDocument, type JudgedDocument } from "../plan/index.js";
-import { judgeTransactionDocument } from "../extensions/formats/judge-transaction-document.js";
+import {
+  judgeDocument,
+  isHistoryFolder,
+  ofAllFormats,
+  readAnyFormat,
+  readOtherFormat,
+  type JudgedDocument,
+} from "../plan/index.js";
 import { UsageError, messageOf, plainMessageOf, plural } from "../common/index.js";
 import { exitCodeOf, exitCodes, moduleErrorOf, type ExitCode } from "../run/index.js";
 import {
@@ -14,8 +20,6 @@ import {
   OutOfMemory,
   readWithin,
 } from "../history/index.js";
-import { readHistory } from "../extensions/formats/read-history.js";
-import { readTransactions, holdsCobraLogs } from "../extensions/formats/read-transactions.js";
 import type { JudgeSettings } from "./judge-options.js";
 
 /** The result for one file. `judged` is null if the file is not a readable history. */
@@ -37,11 +41,7 @@ export function checkFile(file: string, settings: JudgeSettings, onStatus: (stat
     const document = readWithin(timeMs, () => readDocument(file, settings, onStatus), settings.historyMb);
     if (document instanceof Error) return { file, judged: null, error: document.message, exitCode: exitCodes.unknown };
 
-    // Only a document of transactions has the field `history`. A document of single operations has them in `packed`.
-    const size =
-      "history" in document
-        ? plural(document.history.count, "transaction")
-        : plural(document.packed.length, "operation");
+    const size = "judge" in document ? document.size : plural(document.packed.length, "operation");
     const status = `judging ${file}: ${size}`;
     onStatus(status);
 
@@ -56,8 +56,7 @@ export function checkFile(file: string, settings: JudgeSettings, onStatus: (stat
     const { reading: asked, ownModel, corruptions = {} } = settings;
     const options = { asked, ownModel, corruptions, budget };
 
-    const judged =
-      "history" in document ? judgeTransactionDocument(document, options) : judgeDocument(document, options);
+    const judged = "judge" in document ? document.judge(options) : judgeDocument(document, options);
     return { file, judged, error: null, exitCode: exitCodeOf(judged.verdict) };
   } catch (error) {
     return { file, judged: null, ...describeError(error) };
@@ -85,23 +84,17 @@ function describeError(error: unknown): { readonly error: string; readonly exitC
   return { error: `cannot be read: ${plainMessageOf(error)}`, exitCode: exitCodes.usage };
 }
 
-/** Reads a history of transactions if the file or folder holds one, and otherwise a history of single operations. */
+/** Reads the history in a file or a folder. */
 function readDocument(file: string, { reading }: JudgeSettings, onStatus: (status: string) => void) {
   const onRead = (bytes: number, size: number | null): void => {
     const progress = size === null ? `${Math.floor(bytes / 2 ** 20)} MiB` : `${Math.floor((100 * bytes) / size)} %`;
     onStatus(`reading ${file}: ${progress}`);
   };
 
-  const ofFolder = isDirectory(file) ? readTransactions(file, reading) : null;
-  if (ofFolder !== null) return ofFolder;
-
-  const source = openSource(file, onRead);
-  return readTransactions(source, reading) ?? readHistory(source, reading);
+  const ofFolder = isDirectory(file) ? readOtherFormat(file, reading) : null;
+  return ofFolder ?? readAnyFormat(openSource(file, onRead), reading);
 }
 
-/** In the folder of a run, these files all hold the same history. The first that exists is used, gzipped or not. */
-const historyNamesOfRun = ["history.jsonl", "history.edn", "history.txt", "jepsen.log"] as const;
-const historyExtensions = [".jsonl", ".edn", ".log", ".txt", ".bincode"] as const;
 /** How many levels of subfolders are searched for histories. */
 const maxDepth = 8;
 const maxFiles = 10_000;
@@ -114,7 +107,7 @@ export function historyFiles(paths: readonly string[]): readonly string[] {
     if (files.length === 0)
       throw new UsageError(
         `${path} holds no history file`,
-        `Minos looks for files named ${historyNamesOfRun.join(", ")} and *${historyExtensions.join(", *")}`,
+        `Minos looks for files named ${ofAllFormats("fileNamesOfRun").join(", ")} and *${ofAllFormats("endings").join(", *")}`,
       );
 
     for (const file of files) {
@@ -146,13 +139,16 @@ function realPathOf(path: string): string {
 /** The histories below a folder. Cobra stores one history as a folder of logs, which then counts as one file. */
 function filesIn(folder: string, depth: number): readonly string[] {
   const names = readdirSync(folder).sort();
-  const historyOfRun = historyNamesOfRun.flatMap((name) => [name, `${name}.gz`]).find((name) => names.includes(name));
+  // In the folder of a run, several files hold the same history. The first that exists is used, gzipped or not.
+  const historyOfRun = ofAllFormats("fileNamesOfRun")
+    .flatMap((name) => [name, `${name}.gz`])
+    .find((name) => names.includes(name));
   if (historyOfRun !== undefined) return [join(folder, historyOfRun)];
-  if (holdsCobraLogs(folder)) return [folder];
+  if (isHistoryFolder(folder)) return [folder];
 
   return names.flatMap((name) => {
     const path = join(folder, name);
     if (isDirectory(path)) return depth < maxDepth ? filesIn(path, depth + 1) : [];
-    return historyExtensions.some((ending) => name.replace(/\.gz$/, "").endsWith(ending)) ? [path] : [];
+    return ofAllFormats("endings").some((ending) => name.replace(/\.gz$/, "").endsWith(ending)) ? [path] : [];
   });
 }

@@ -12,11 +12,17 @@ import {
   ignoredFunction,
   knownFunction,
   writeAnswers,
-  historyFormats,
-  sessionFormats,
   type JsonValue,
 } from "../history/index.js";
-import { isModule, loadModel, modelChoices, modelFunctions, modelOfChoice, type Asked } from "../plan/index.js";
+import {
+  isModule,
+  loadModel,
+  modelChoices,
+  modelFunctions,
+  modelOfChoice,
+  ofAllFormats,
+  type Asked,
+} from "../plan/index.js";
 import { durationOption, jsonOption, numberOption } from "./options.js";
 
 /** The options as commander parses them. */
@@ -54,7 +60,7 @@ export function withJudgeOptions(command: Command): Command {
   return command
     .addOption(
       new Option("--format <format>", "The format of the file.")
-        .choices(["auto", ...historyFormats, ...sessionFormats])
+        .choices(["auto", ...ofAllFormats("names")])
         .default("auto"),
     )
     .addOption(

@@ -5,7 +5,6 @@ import type { FieldMeaning } from "./meaning/fields.js";
 import type { MalformedHistory } from "./malformed.js";
 import type { JsonValue, Operation } from "./operation.js";
 import type { History } from "./table/history.js";
-import type { TransactionHistory } from "../extensions/transactions/history/transaction-history.js";
 
 /**
  * The formats that Minos reads.
@@ -100,6 +99,11 @@ export interface LeftOut {
   readonly line: number | null;
 }
 
+/** What a verdict says of a torn line. */
+export function leftOutOf(torn: Pick<TornLine, "line"> | null): readonly LeftOut[] {
+  return torn === null ? [] : [{ count: 1, why: "line that was cut short", line: torn.line }];
+}
+
 /** How a file was interpreted, so that a verdict can state its assumptions. */
 export interface Reading {
   /** Whether keys are judged separately. If `unclear`, the user must decide before judging. */
@@ -112,25 +116,6 @@ export interface Reading {
    */
   readonly clock: "times" | "lines" | "events";
   readonly leftOut: readonly LeftOut[];
-}
-
-/** The result of a reader of transactions. */
-export interface TransactionsRead extends Pick<HistoryDocument, "isRunNotValid"> {
-  readonly history: TransactionHistory;
-  /**
-   * What Jepsen's nemesis did, in order. The time of an event is the number of transactions that were called before it,
-   * and its value is only an excerpt.
-   */
-  readonly nemesis?: readonly HistoryEvent[];
-  /** The questions that the file leaves open. */
-  readonly ambiguities: readonly Ambiguity<TransactionsRead>[];
-  readonly leftOut: readonly LeftOut[];
-  /** What a reader guessed, for people. */
-  readonly warnings: readonly string[];
-}
-
-export interface TransactionDocument extends TransactionsRead {
-  readonly format: HistoryFormat | SessionFormat;
 }
 
 /** Says that a file can be read in two ways. A verdict on it holds only if both readings give that verdict. */

@@ -66,3 +66,8 @@ export * from "./refused-connections.js";
 export * from "./requests.js";
 export * from "./jobs.js";
 export * from "./extension.js";
+export * from "./log-transaction.js";
+export { readOwnHistory } from "./read-own-history.js";
+export type { Source } from "./source.js";
+export { jsonToEdn } from "./edn/values.js";
+export { ednWriter, type WrittenFormats } from "./written-formats.js";

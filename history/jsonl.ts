@@ -1,12 +1,18 @@
 // Reads and writes Minos' own format, `history.jsonl`: one JSON object per line, starting with a header (see event.ts).
 //
-// Unknown fields are kept, unless they contradict their event. A torn last line (cut.ts) is reported and dropped. Any
+// Unknown fields are kept, unless they contradict their event. A torn last line is reported and dropped. Any
 // other problem is an error with a line and a column.
 //
 // A line is read in one of two ways. The slow way parses and validates it, and makes a `LinePattern`, which remembers
 // the names and types of its fields. The fast way only matches a later line against these patterns.
-import { leftOutOf } from "./cut.js";
-import { historyDocument, type HistoryDocument, type Reading, type ReadOptions, type TornLine } from "./document.js";
+import {
+  historyDocument,
+  leftOutOf,
+  type HistoryDocument,
+  type Reading,
+  type ReadOptions,
+  type TornLine,
+} from "./document.js";
 import type { HeaderEvent, HistoryEvent } from "./event.js";
 import { checkEvent, checkHeader, type Timed } from "./event-shape.js";
 import { inexactJson, offsetOfField } from "./json-exact.js";
@@ -15,11 +21,11 @@ import { LinePattern } from "./line-pattern.js";
 import { MalformedHistory, orMalformed } from "./malformed.js";
 import { contradictionIn, foundQueueEmpty, takeRecord, type Fields } from "./meaning/records.js";
 import { Unjudged } from "./meaning/unjudged.js";
-import { isComposite } from "../extensions/formats/meaning/writes.js";
 import { Pairing } from "./operations.js";
 import { guardLimits } from "./read-file.js";
 import { partsOf, type Source } from "./source.js";
 import { History } from "./table/history.js";
+import { isComposite } from "./meaning/json.js";
 
 /** Formats an event as one line, with its newline. */
 export function formatEvent(event: HistoryEvent): string {

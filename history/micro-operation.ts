@@ -2,7 +2,7 @@
 // `[["append", "x", 3], ["r", "y", null]]` appends 3 to the list x, and reads y.
 import { fieldOf } from "./field-of.js";
 import { MalformedHistory } from "./malformed.js";
-import type { JsonValue } from "./operation.js";
+import type { JsonValue, Operation } from "./operation.js";
 
 /**
  * The function of an operation that is a transaction. Its key is null. Its input is a list of
@@ -65,4 +65,11 @@ export function modelOfSteps(steps: readonly MicroOperation[]): TransactionModel
   const write = steps.find(([action]) => action !== "r");
   if (write === undefined) return null;
   return write[0] === "w" ? "rw-register" : "list-append";
+}
+
+/** The model of operations that are all transactions. Null for any others. */
+export function transactionModelOf(operations: readonly Operation[]): TransactionModel | null {
+  if (operations.length === 0 || operations.some(({ function: name }) => name !== transactionFunction)) return null;
+  const steps = operations.flatMap(({ input, output }) => output ?? input).filter(isMicroOperation);
+  return modelOfSteps(steps) ?? (steps.some((step) => Array.isArray(step[2])) ? "list-append" : "rw-register");
 }

@@ -2,6 +2,7 @@
 import type { Checker } from "../checker/index.js";
 import type { SystemChoice, SystemSource } from "../run/index.js";
 import type { Backend } from "../cluster/index.js";
+import type { FileFormats } from "./recorded/file-formats.js";
 
 /** The options of the command line for all backends. Each backend takes those that it knows. */
 export interface ClusterSettings {
@@ -16,6 +17,8 @@ export type BackendFactory = (settings: ClusterSettings) => Backend;
 export interface PlanExtension {
   /** Backends that `--on` then takes by their names, for every system. */
   readonly backends?: readonly BackendFactory[];
+  /** Lets `minos check` and `minos report` read the history files of other tools. */
+  readonly formats?: FileFormats;
   /** The source of the chosen system, or null unless that system belongs to this extension. */
   readonly sourceOf?: (choice: SystemChoice) => SystemSource | null;
   /** The model of each of its workloads, where the two names differ. */

@@ -43,3 +43,4 @@ export { documentReport } from "./recorded/report-document.js";
 export { describeAssumed } from "./recorded/assumed.js";
 export { type Asked, checkCommand } from "./recorded/check-command.js";
 export type { PlanExtension } from "./extension.js";
+export * from "./recorded/file-formats.js";

@@ -2,8 +2,7 @@
 //
 // Most operations have one key, in their field `key`. A transaction has its keys in its steps, such as
 // `[["r", "x", null], ["append", "y", 1]]`. The functions here hide that difference from the checkers.
-import { itemAt, lazyList, ListView, transactionFunction } from "../../history/index.js";
-import { logTransaction } from "../../extensions/formats/jepsen/log.js";
+import { itemAt, lazyList, ListView, transactionFunction, logTransaction } from "../../history/index.js";
 import type { History, JsonValue, Operation, ReadonlyList } from "../../history/index.js";
 import { ByValue } from "./by-value.js";
 import type { KeyHistory } from "./keys.js";

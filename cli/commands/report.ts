@@ -5,12 +5,10 @@ import { existsSync, statSync } from "node:fs";
 import { basename, dirname, relative, resolve } from "node:path";
 import type { Command } from "commander";
 import { rebuildReport } from "../../campaign/index.js";
-import { documentReport } from "../../plan/index.js";
+import { documentReport, isHistoryFolder } from "../../plan/index.js";
 import { UsageError } from "../../common/index.js";
 import { makeFolder, readStoredPlan, runDirectoryAt, writeText } from "../../run/index.js";
 import { processFolder } from "../../cluster/index.js";
-import { ednPieces } from "../../extensions/formats/edn/write-edn.js";
-import { holdsCobraLogs } from "../../extensions/formats/read-transactions.js";
 import { drawPicture, findChromium, writePng, writeReport, type ReportInput } from "../../reports/index.js";
 import { checkFile } from "../check-file.js";
 import type { Session } from "../cli.js";
@@ -20,6 +18,7 @@ import { judgeSettings, withJudgeOptions, type JudgeOptions, type JudgeSettings 
 import { outputOption } from "../options.js";
 import { reportResults } from "../report-results.js";
 import type { Terminal } from "../terminal.js";
+import { ednWriter } from "../../history/index.js";
 
 /** The options that name a file to write. */
 const outputs = {
@@ -124,6 +123,9 @@ async function writePictures(input: ReportInput, { svg, png }: ReportOptions, te
 }
 
 function writeEdn({ events, verdict }: ReportInput, file: string, terminal: Terminal): void {
+  const ednPieces = ednWriter();
+  if (ednPieces === undefined) throw new UsageError("--edn needs the extension formats, which is not installed");
+
   // Only the history of a Minos run has a header. If such a run was not valid, the EDN file notes its verdict. Passing
   // true leaves that note out, as is right for the history of another tool.
   const isOfRun = events.at(0)?.type === "header";
@@ -152,7 +154,7 @@ function runAt(path: string) {
 
 /** The history of another tool may be a folder too. */
 const isFolderOfResults = (path: string): boolean =>
-  path !== "-" && statSync(path).isDirectory() && !holdsCobraLogs(path);
+  path !== "-" && statSync(path).isDirectory() && !isHistoryFolder(path);
 
 /** Judges a recorded history, and writes its page. If the file cannot be judged, `input` is null. */
 function reportFile(file: string, settings: JudgeSettings, html: string | undefined) {

@@ -3,12 +3,12 @@
 import { isolationLevelNamed, notJudged, whyNoLevel, type Verdict } from "../../checker/index.js";
 import { transactionVerdict } from "../transactions/transaction-verdict.js";
 import { eventsOfTransactions, operationsOfTransactions, transactionsOf } from "../transactions/history/operations.js";
-import type { TransactionDocument } from "../../history/index.js";
 import type { TransactionHistory } from "../transactions/history/transaction-history.js";
 import { whyConvergenceIsUnused } from "../../plan/recorded/check-command.js";
 import type { Advice } from "../../plan/recorded/choose-model.js";
 import { withVerdictOfRun, type DocumentSettings, type JudgedDocument } from "../../plan/recorded/judge-document.js";
 import { withoutBlameForInitial } from "../../plan/recorded/unstated-initial.js";
+import type { TransactionDocument } from "../transactions/history/document.js";
 
 /**
  * A history of up to this many transactions is checked at all isolation levels. If the user asked for a level, a longer

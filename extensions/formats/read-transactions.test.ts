@@ -4,13 +4,7 @@ import { join } from "node:path";
 import { describe, expect, onTestFinished, test } from "vitest";
 import { cases } from "../../test/testing/cases.js";
 import { createRandom } from "../../common/index.js";
-import {
-  asWritten,
-  orMalformed,
-  transactionModels,
-  type ReadOptions,
-  type TransactionDocument,
-} from "../../history/index.js";
+import { asWritten, orMalformed, transactionModels, type ReadOptions } from "../../history/index.js";
 import { readHistory } from "./read-history.js";
 import {
   eventsOfTransactions,
@@ -22,6 +16,7 @@ import { formatEdn } from "./edn/write-edn.js";
 import { readTransactions } from "./read-transactions.js";
 import type { TransactionHistory } from "../transactions/history/transaction-history.js";
 import { ednLine, transactionEvents } from "../../bench/transaction-histories.js";
+import type { TransactionDocument } from "../transactions/history/document.js";
 
 function documentOf(from: Parameters<typeof readTransactions>[0], options?: ReadOptions): TransactionDocument {
   const document = readTransactions(from, options);

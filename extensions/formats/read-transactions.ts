@@ -3,9 +3,8 @@
 // dbcop and Cobra only list the transactions of each client, without times.
 import { readdirSync, statSync } from "node:fs";
 import { join } from "node:path";
-import { ambiguityOfLastLine, leftOutOf } from "../../history/cut.js";
 import { beginsAsJson, detectFormat, holdsSteps } from "./detect-format.js";
-import type { ReadOptions, TransactionDocument, TransactionsRead } from "../../history/document.js";
+import { leftOutOf, type ReadOptions } from "../../history/document.js";
 import { FormReader } from "./edn/forms.js";
 import { ednToJson } from "../../history/edn/values.js";
 import { MalformedHistory, orMalformed } from "../../history/malformed.js";
@@ -20,6 +19,8 @@ import { lineOfOpenNumber, readAwdit, readPlume } from "./transaction-files/text
 import { requireWriters } from "../transactions/history/ambiguities.js";
 import { isVersion, transactionModels, type Version } from "../../history/micro-operation.js";
 import { assertOptionsUsed } from "../../history/unused-options.js";
+import { ambiguityOfLastLine } from "./cut.js";
+import type { TransactionDocument, TransactionsRead } from "../transactions/history/document.js";
 
 /** The format is detected from this many bytes at the start of a file. */
 const headBytes = 1 << 16;

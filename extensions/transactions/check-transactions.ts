@@ -17,7 +17,6 @@ import {
   type JsonValue,
   type MicroOperation,
   type Operation,
-  type TransactionDocument,
   type TransactionModel,
 } from "../../history/index.js";
 import { hasStepsBeyond } from "./history/ambiguities.js";
@@ -36,6 +35,7 @@ import { isolationLevels } from "../../checker/common/isolation.js";
 import { withWarnings } from "../../checker/common/verdict.js";
 import { judgeLevelByLevel, unusableResult, withSessionRule } from "./checker/judge-transactions.js";
 import type { TransactionOptions, TransactionResult } from "./checker/result.js";
+import type { TransactionDocument } from "./history/document.js";
 
 /** One transaction, as your test or tool records it. */
 export interface RecordedTransaction {

@@ -31,3 +31,6 @@ export function notJsonIn(value: unknown, depth = 0): string | null {
 export function notJsonMessage(place: string, found: string): string {
   return `${place} must hold only JSON values, and holds ${found}; turn others into strings, lists or plain objects`;
 }
+
+/** Whether a value is an object or a list. */
+export const isComposite = (value: unknown): boolean => typeof value === "object" && value !== null;

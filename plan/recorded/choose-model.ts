@@ -13,9 +13,7 @@ import {
   type Checker,
   type ModelOption,
 } from "../../checker/index.js";
-import { flagOfOption, transactFunction } from "../../history/index.js";
-import { jsonToEdn } from "../../history/edn/values.js";
-import { logTransaction } from "../../extensions/formats/jepsen/log.js";
+import { flagOfOption, transactFunction, logTransaction, jsonToEdn } from "../../history/index.js";
 import type { HistoryDocument, JsonValue, Operation } from "../../history/index.js";
 import { checkerOfModel, fileModelNamed, traitsOf } from "../checkers.js";
 import { formatOptions, type Asked } from "./check-command.js";

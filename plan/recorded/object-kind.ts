@@ -5,8 +5,7 @@
 // - certain: exactly one model fits. Reads, writes and cas of numbers are a `cas-register`.
 // - a choice: the operations do not tell what was promised. A queue may be ordered or not, so the user must say.
 // - no model: Minos has none for these operations.
-import { some, filter, type History, type JsonValue, type Operation } from "../../history/index.js";
-import { transactionModelOf } from "../../extensions/transactions/history/operations.js";
+import { some, filter, transactionModelOf, type History, type JsonValue, type Operation } from "../../history/index.js";
 import {
   isCompound,
   isMicroOperation,

@@ -5,8 +5,7 @@ import { join } from "node:path";
 import { CertificateMismatch, findingsOf, type Verdict } from "../../checker/index.js";
 import { ClusterError } from "../../cluster/index.js";
 import { messageOf } from "../../common/index.js";
-import { formatEdn } from "../../extensions/formats/edn/write-edn.js";
-import { maskedEvent, redactedValue } from "../../history/index.js";
+import { maskedEvent, redactedValue, ednWriter } from "../../history/index.js";
 import { notesOf, sentencesOf, systemOfPlan, writeReport } from "../../reports/index.js";
 import { quoted } from "../command-line.js";
 import { jsonLines, writeText, type RunDirectory } from "../stored-runs/results-folder.js";
@@ -130,8 +129,11 @@ const maxOperationsInEdn = 250_000;
 
 /** Writes the history in Jepsen's format, or tells the user how to get it. */
 function writeEdn({ observer }: RunInput, directory: RunDirectory, { history }: RunRecord, verdict: Verdict): void {
+  const ednPieces = ednWriter();
+  if (ednPieces === undefined) return;
+
   if (history.length <= maxOperationsInEdn) {
-    writeText(directory.ednFile, formatEdn(history.events, verdict.valid));
+    writeText(directory.ednFile, ednPieces(history.events, verdict.valid));
     return;
   }
   observer.note(`a run this long gets no history.edn; to write it: minos report ${quoted(directory.path)} --edn FILE`);

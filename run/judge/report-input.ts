@@ -4,8 +4,7 @@ import { existsSync } from "node:fs";
 import * as v from "valibot";
 import { failuresOf, type Verdict } from "../../checker/index.js";
 import type { StatusSample, TraceDocument, TraceEvent, TraceHeader } from "../../cluster/index.js";
-import { openSource, orMalformed, type HistoryDocument } from "../../history/index.js";
-import { readHistory } from "../../extensions/formats/read-history.js";
+import { openSource, orMalformed, readOwnHistory, type HistoryDocument } from "../../history/index.js";
 import { builtInKinds } from "../../nemesis/index.js";
 import type { ReportInput } from "../../reports/index.js";
 import { asTyped } from "../command-line.js";
@@ -18,9 +17,7 @@ import { readTracedRequests } from "../../extensions/applications/requests/trace
 
 /** Reads the history file of a run. Throws DamagedFile. */
 export function readStoredHistory({ historyFile }: RunDirectory): HistoryDocument {
-  const document = withStoredFile(historyFile, () =>
-    orMalformed(() => readHistory(openSource(historyFile), { format: "jsonl" })),
-  );
+  const document = withStoredFile(historyFile, () => orMalformed(() => readOwnHistory(openSource(historyFile))));
   if (document instanceof Error) throw new DamagedFile(historyFile, `is damaged: ${document.message}`);
   // Only the header names the model to check against. Guessing one could accuse a correct system, so this is an error.
   if (document.header === null) throw new DamagedFile(historyFile, "lacks its header");

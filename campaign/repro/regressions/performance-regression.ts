@@ -10,8 +10,7 @@
 // turns, so that other load on the machine affects both.
 import { readFileSync } from "node:fs";
 import { basename, join } from "node:path";
-import { operationsOf } from "../../../history/index.js";
-import { readHistory } from "../../../extensions/formats/read-history.js";
+import { operationsOf, readOwnHistory } from "../../../history/index.js";
 import { UsageError } from "../../../common/index.js";
 import { readJson, type Plan } from "../../../run/index.js";
 import { deterministicOf, isSimulated, systemNamed, withKnownBad } from "../../../plan/index.js";
@@ -99,7 +98,7 @@ async function measureReal(run: ClusterRun, context: CiContext): Promise<Measure
   if (failure !== null) return failure;
 
   const { history } = ended;
-  const document = typeof history === "string" ? readHistory(readFileSync(history)) : null;
+  const document = typeof history === "string" ? readOwnHistory(readFileSync(history)) : null;
   if (document === null || document instanceof Error)
     return { kind: "crashed", why: "a run left no history that can be read" };
   return { operations: document.operations, counts: null };

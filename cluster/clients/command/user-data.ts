@@ -4,8 +4,7 @@
 // order numbers of 64 bits to the same double on the way, the rule would accuse a correct system. And if it took the
 // application's function `status` for the request of that name, the load would never call that function, and a run
 // would be valid without having looked. A refusal costs the user one line, such as a conversion to a string.
-import { inexactJson, transactFunction, transactionFunction } from "../../../history/index.js";
-import { logTransaction } from "../../../extensions/formats/jepsen/log.js";
+import { inexactJson, transactFunction, transactionFunction, logTransaction } from "../../../history/index.js";
 import { settledFunction } from "../../index.js";
 
 /** The requests that a client with a rule answers because of that rule. */

@@ -7,9 +7,9 @@
 // 5. events.ts decides what each operation means, and writes the history.
 //
 // If a file can be understood in two ways, the stages from 2 on may run again with other options.
-import { ambiguityOfLastLine, ambiguityOfLostEnd, leftOutOf } from "../../../history/cut.js";
 import {
   historyDocument,
+  leftOutOf,
   type Ambiguity,
   type HistoryDocument,
   type Reading,
@@ -27,7 +27,6 @@ import type { InterpreterOptions } from "../meaning/stated.js";
 import { completeLinesOf, type Source } from "../../../history/source.js";
 import { PackedValues } from "../../../history/table/packed-values.js";
 import { transactionFunction } from "../../../history/micro-operation.js";
-import { transactionModelOf } from "../../transactions/history/operations.js";
 import { Calls } from "./calls.js";
 import { clockOf, linesOrTimesAdvice, orderOfTime } from "./clock.js";
 import { readColumns } from "./columns.js";
@@ -39,6 +38,8 @@ import { separateKeys, type Keyed } from "./keyed.js";
 import { asLog } from "./log.js";
 import { ScannedMap } from "./maps.js";
 import { rewriteIncrement, normalizeDrain } from "./stated.js";
+import { ambiguityOfLastLine, ambiguityOfLostEnd } from "../cut.js";
+import { transactionModelOf } from "../../../history/index.js";
 
 export type JepsenFormat = "edn" | "json" | "jepsen-txt" | "jepsen-log";
 

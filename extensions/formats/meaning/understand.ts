@@ -40,14 +40,7 @@ import {
 } from "../../../history/meaning/functions.js";
 import { ambiguitiesOfTokens, answersOnlyCodes, lockValuesOf, tokenIn, type LockValues } from "./locks.js";
 import { flagOf, reasonIn, stringOf, type Reason } from "../../../history/meaning/reasons.js";
-import {
-  valueFoundByCas,
-  isWrittenValue,
-  isComposite,
-  isErrorInsteadOfValue,
-  mismatch,
-  writtenValuesIn,
-} from "./writes.js";
+import { valueFoundByCas, isWrittenValue, isErrorInsteadOfValue, mismatch, writtenValuesIn } from "./writes.js";
 import {
   isFalsy,
   missingValueError,
@@ -62,6 +55,7 @@ import {
   type InterpreterOptions,
 } from "./stated.js";
 import { Unjudged } from "../../../history/meaning/unjudged.js";
+import { isComposite } from "../../../history/meaning/json.js";
 
 /**
  * The functions whose answer counts even if it equals their input. For other functions, such an answer is dropped,

@@ -9,9 +9,6 @@ import { functionsWithInput } from "../../../history/meaning/functions.js";
 import { reasonIn, stringOf } from "../../../history/meaning/reasons.js";
 import { type Meaning, type StatedOperation } from "./stated.js";
 
-/** Whether a value is a list or an object. */
-export const isComposite = (value: unknown): boolean => typeof value === "object" && value !== null;
-
 /**
  * The canonical texts of all values that a history writes. An answer such as "timeout" is an ordinary value if it is
  * among them. A positive number never looks like an error, so those are left out.

@@ -7,9 +7,9 @@
 // case of names, and asks the user about everything else. An operation passes through record.ts (its times and client),
 // input.ts and output.ts (its fields), stated.ts (what those say in the light of the whole file), the
 // `Interpreter` (what it means), and to-history.ts (its events).
-import { ambiguityOfLostEnd, leftOutOf } from "../../../history/cut.js";
 import {
   historyDocument,
+  leftOutOf,
   type Ambiguity,
   type HistoryDocument,
   type LeftOut,
@@ -31,6 +31,7 @@ import { parseOutput } from "./output.js";
 import { mapAsStage, isZero, FieldNames, recordOf, recordsOfEvents, type RecordedOperation } from "./record.js";
 import { parsedOf, FileConventions, type ParsedOperation } from "./stated.js";
 import { toHistory, type Interpreted } from "./to-history.js";
+import { ambiguityOfLostEnd } from "../cut.js";
 
 /** All operations of a file, taken apart but not yet interpreted. */
 interface ParsedFile extends Pick<HistoryDocument, "torn" | "warnings"> {

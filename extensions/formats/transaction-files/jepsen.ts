@@ -3,8 +3,7 @@
 // Unlike the general reader in extensions/formats/jepsen, this one takes a single pass and keeps no events, so it can read files
 // with millions of transactions. It works on the integers into which the scanner parses the file, called cells (see
 // edn/cells.ts), and makes an `Entry` object only for an event whose further fields need a closer look.
-import { leftOutOf } from "../../../history/cut.js";
-import type { TransactionsRead } from "../../../history/document.js";
+import { leftOutOf } from "../../../history/document.js";
 import { endOf, isList, kindOf, nilCell, untagged } from "../../../history/edn/cells.js";
 import * as kinds from "../../../history/edn/kinds.js";
 import { FormReader } from "../edn/forms.js";
@@ -24,6 +23,7 @@ import { TransactionHistoryBuilder, type BuildOptions } from "../../transactions
 import type { Version } from "../../../history/micro-operation.js";
 import { CellAtoms, JepsenEvent } from "./jepsen-event.js";
 import { JepsenPairing } from "./jepsen-pairing.js";
+import type { TransactionsRead } from "../../transactions/history/document.js";
 
 /** The reader remembers at most this many checked values for each field. */
 const maxRemembered = 1000;

@@ -4,10 +4,16 @@
 // No later event can undo such a contradiction, so the same code judges a history that is still growing. Each call of
 // `catchUp` takes only the answers that are new.
 import { addTo, ByValue, arrayOrEmpty, show, type Violation } from "../../../checker/index.js";
-import { committedOffsetFunction, guardLimits, itemAt, lazyList, transactFunction } from "../../../history/index.js";
+import {
+  committedOffsetFunction,
+  guardLimits,
+  itemAt,
+  lazyList,
+  transactFunction,
+  type LogBatch,
+} from "../../../history/index.js";
 import { sessionOf, transactInputOf } from "../../../history/index.js";
 import type { ConsumerIsolation, JsonValue, Operation, ReadonlyList } from "../../../history/index.js";
-import type { LogBatch } from "../../formats/jepsen/log.js";
 import type { Dependency } from "./cycles.js";
 import { Log, type LogRecord, type Send, type Observation } from "./log.js";
 import { Anomalies } from "./anomalies.js";

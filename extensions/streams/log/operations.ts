@@ -16,14 +16,18 @@ import {
   outputValueOf,
   transactFunction,
   transactInputOf,
+  whyAnswerIsSuspect,
+  isLogPairs,
+  logTransaction,
   type ConsumerIsolation,
   type TransactInput,
   type TransactOutput,
   type JsonValue,
   type Operation,
-  whyAnswerIsSuspect,
+  type LogAnswer,
+  type LogBatch,
+  type LogStep,
 } from "../../../history/index.js";
-import { isLogPairs, logTransaction, type LogAnswer, type LogBatch, type LogStep } from "../../formats/jepsen/log.js";
 
 /** The functions that a history of logs may have, beside the transactions of Jepsen's files. */
 export const logFunctions = ["send", "poll", "commit", "list-committed", transactFunction, committedOffsetFunction];

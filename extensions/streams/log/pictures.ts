@@ -4,8 +4,7 @@
 //   send, n1               "m9"
 //   poll, n2    "m7"       missing    "m12"
 import { canonical, nodeOf, show, type Cell, type SideBySide } from "../../../checker/index.js";
-import { transactInputOf, type JsonValue, type Operation } from "../../../history/index.js";
-import type { LogBatch } from "../../formats/jepsen/log.js";
+import { transactInputOf, type JsonValue, type Operation, type LogBatch } from "../../../history/index.js";
 import type { Log, Observation } from "./log.js";
 import { batchesOf, sendsOf, type Pair } from "./operations.js";
 

@@ -13,8 +13,7 @@
 //                                      └────────────────────────────────────┘
 import { arrayOrEmpty } from "../../../checker/index.js";
 import type { ClientRequest } from "../../../cluster/index.js";
-import { fieldOf, originOfOutput, transactFunction } from "../../../history/index.js";
-import { isLogPairs } from "../../formats/jepsen/log.js";
+import { fieldOf, originOfOutput, transactFunction, isLogPairs } from "../../../history/index.js";
 import type { ConsumerIsolation, JsonValue, TransactInput } from "../../../history/index.js";
 import { finalReads } from "../../../workloads/final-reads.js";
 import type { Generator, GeneratorContext, GeneratorStep, GeneratorUpdate } from "../../../workloads/generator.js";

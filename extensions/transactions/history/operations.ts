@@ -8,12 +8,10 @@ import { sessionOf } from "../../../history/session.js";
 import { TransactionHistoryBuilder, type BuildOptions } from "./builder.js";
 import { repeats, requireWriters } from "./ambiguities.js";
 import {
-  isMicroOperation,
   microOperationsIn,
   modelOfSteps,
   transactionFunction,
   type MicroOperation,
-  type TransactionModel,
 } from "../../../history/micro-operation.js";
 import type { TransactionHistory } from "./transaction-history.js";
 
@@ -154,11 +152,4 @@ export function eventsOfTransactions(history: TransactionHistory): (InvokeEvent 
     .reverse()
     .flat()
     .sort((left, right) => left.time - right.time);
-}
-
-/** The model of operations that are all transactions. Null for any others. */
-export function transactionModelOf(operations: readonly Operation[]): TransactionModel | null {
-  if (operations.length === 0 || operations.some(({ function: name }) => name !== transactionFunction)) return null;
-  const steps = operations.flatMap(({ input, output }) => output ?? input).filter(isMicroOperation);
-  return modelOfSteps(steps) ?? (steps.some((step) => Array.isArray(step[2])) ? "list-append" : "rw-register");
 }

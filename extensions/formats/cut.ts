@@ -6,12 +6,7 @@
 // - If the lines are not in the order of time, the lost end may have held a write that an earlier line has read.
 //
 // This file has the `Ambiguity` for each of the two cases.
-import type { Ambiguity, LeftOut, TornLine } from "./document.js";
-
-/** What a verdict says of a torn line. */
-export function leftOutOf(torn: Pick<TornLine, "line"> | null): readonly LeftOut[] {
-  return torn === null ? [] : [{ count: 1, why: "line that was cut short", line: torn.line }];
-}
+import type { Ambiguity } from "../../history/document.js";
 
 /** The question whether a last line that parses is complete. `without` reads the file without that line. */
 export function ambiguityOfLastLine<Document>(
