@@ -1,7 +1,7 @@
 // The table of all commands. The code of a command is imported only when that command runs, which keeps the start of
 // `minos` fast. main.ts uses this file for every command but `check`, which has only-check.ts.
 import "../extensions/install.js";
-import { withHandOver } from "./beside/hand-over.js";
+import { withHandOver } from "../docker/compose/commands/hand-over.js";
 import type { Commands, Register } from "./cli.js";
 import { commandsOfExtensions } from "./extension.js";
 
@@ -11,7 +11,7 @@ const loaders: Readonly<Record<string, () => Promise<Register>>> = {
   run: async () => (await import("./commands/run.js")).registerRun,
   check: async () => (await import("./commands/check.js")).registerCheck,
   hunt: async () => (await import("./commands/hunt.js")).registerHunt,
-  systems: async () => (await import("./commands/systems.js")).registerSystems,
+  systems: async () => (await import("../system/command.js")).registerSystems,
   init: async () => (await import("./commands/init.js")).registerInit,
   "check-system": async () => (await import("./commands/check-system.js")).registerCheckSystem,
   report: async () => (await import("./commands/report.js")).registerReport,

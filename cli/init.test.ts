@@ -6,7 +6,7 @@ import { expect, onTestFinished, test, vi } from "vitest";
 import { parse } from "yaml";
 import * as common from "../common/index.js";
 import { documentOf } from "../test/testing/minos.js";
-import { composeSetup } from "./commands/init-project.js";
+import { composeSetup } from "../docker/compose/commands/init-project.js";
 import { folderWith } from "./testing/perform.js";
 
 /** The file states its roles, so `init` starts no service. */

@@ -13,7 +13,7 @@ import type { OutsideService } from "../extensions/applications/outside-service/
 import type { Traffic } from "./traffic.js";
 import type * as parts from "./parts.js";
 import type { ClusterPlan } from "./plan.js";
-import type { Pods } from "./pods.js";
+import type { Pods } from "../extensions/kubernetes/pods/part.js";
 import type { Runtime } from "./runtime.js";
 import type { NodeStatus } from "./status.js";
 import type { System } from "./system.js";

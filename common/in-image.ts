@@ -1,4 +1,4 @@
-// What a process knows if `minos` has started it in the image of Minos, beside the Docker engine (docker/beside/).
+// What a process knows if `minos` has started it in the image of Minos, beside the Docker engine (docker/compose/beside/).
 import { packageInfo } from "./package-root.js";
 
 /** The user may set this variable to `always` or `never`. In the image, its value is `inside`. */

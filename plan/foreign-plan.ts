@@ -5,7 +5,7 @@
 import * as v from "valibot";
 import { namedContext } from "../extensions/kubernetes/index.js";
 import { parseSchedule } from "../nemesis/index.js";
-import { bugOf } from "../system/index.js";
+import { bugOf } from "./bug-setting.js";
 import { UsageError, orUsageError } from "../common/index.js";
 import {
   assertNotOutdated,

@@ -4,6 +4,7 @@
 // from a file.
 export { checkerOfModel, checkerOfWorkload, modelChoices, modelFunctions, modelOfChoice } from "./checkers.js";
 export { allowingCode, checkedPlan, codeOf, parseContent, assertNoCode, withContext } from "./foreign-plan.js";
+export { bugOf, withBug } from "./bug-setting.js";
 export { exportsOf } from "./load-module.js";
 export {
   backendNamed,
@@ -29,7 +30,6 @@ export {
   type BuildChoice,
 } from "./mutants.js";
 export { controlLine, prepareRun, storedTest, testOf, type PreparedRun } from "./prepare.js";
-export { entryNamed, installClient, installDebian } from "./sources/catalogue.js";
 export { givenOptions, needsOf, assertKnownNames, type PlanRequest } from "./request.js";
 export { rerunLine, rerunOfStored, withRelativePaths } from "./rerun.js";
 export { parseSettingPairs } from "./settings.js";

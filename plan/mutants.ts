@@ -7,7 +7,8 @@
 import { basename, dirname, join } from "node:path";
 import { UsageError } from "../common/index.js";
 import type { Plan, SystemChoice } from "../run/index.js";
-import { bugOf, isPatchFile, findMutant, withBug } from "../system/index.js";
+import { bugOf, withBug } from "./bug-setting.js";
+import { isPatchFile, findMutant } from "../system/index.js";
 import { sourceOf } from "./sources/index.js";
 import { isModule, isPath } from "./sources/paths.js";
 

@@ -2,7 +2,6 @@
 export * from "./store/index.js";
 export * from "./common/entry.js";
 export * from "./common/install/install.js";
-export { password } from "./common/password.js";
 export * from "./common/releases.js";
 export { warningOfStep } from "./common/upgrade-path.js";
 export { Channel as EtcdChannel } from "./etcd/grpc/channel.js";

@@ -1,7 +1,7 @@
 // The election of docs/elections.md against a real etcd.
 import { resolve } from "node:path";
 import { expect, test } from "vitest";
-import { entryNamed } from "../plan/index.js";
+import { entryNamed } from "../system/source.js";
 import { describeInstalled } from "../system/testing/installed.js";
 import { anyLag, documentOf, lenientPlan, minos, temporaryFolder } from "./testing/minos.js";
 

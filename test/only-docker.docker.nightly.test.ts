@@ -5,14 +5,14 @@ import { existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { dirname } from "node:path";
 import { beforeAll, describe, expect, test, vi } from "vitest";
 import { systemFolders } from "../cluster/index.js";
-import { imageNameOf } from "../docker/beside/image.js";
+import { imageNameOf } from "../docker/compose/beside/image.js";
 import {
   asOrdinaryUser,
   dockerGroup,
   ordinaryUser,
   startDistantEngine,
   type DistantEngine,
-} from "../docker/beside/testing/distant-engine.js";
+} from "../docker/compose/beside/testing/distant-engine.js";
 import { outputOf, whatSwarmLacks } from "../docker/testing/swarm.js";
 import type { HistoryEvent } from "../history/index.js";
 import { buildMinosImage } from "../tools/minos-image.js";

@@ -37,5 +37,5 @@ await build({
   external: ["./only-check.js"],
 });
 // The first program of a container shares no state with Minos, so it needs no chunks.
-await build({ ...common, entryPoints: { "docker/beside/entry": "docker/beside/entry.ts" } });
+await build({ ...common, entryPoints: { "docker/beside/entry": "docker/compose/beside/entry.ts" } });
 await buildCheck(common, dist);

@@ -12,7 +12,7 @@ for file in */scripts/*.pl; do
 done
 
 for file in */scripts/*.sh system/*/scripts/*.sh cluster/real/*/program/*.sh \
-  docker/*.sh docker/beside/testing/*.sh extensions/kubernetes/testing/scripts/*.sh examples/kubernetes/stand-ins/*.sh tools/*.sh .ci/run; do
+  docker/*.sh docker/compose/beside/testing/*.sh extensions/kubernetes/testing/scripts/*.sh examples/kubernetes/stand-ins/*.sh tools/*.sh .ci/run; do
   if head -n 1 "$file" | grep -q '^#!/bin/sh'; then shell='sh'; else shell=bash; fi
   "$shell" -n "$file" || status=1
   [ "${1:-}" != --shellcheck ] || shellcheck --external-sources --shell "$shell" "$file" || status=1

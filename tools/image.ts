@@ -1,6 +1,6 @@
 // Builds the image of Minos from this built clone, without a registry: npm run image [-- TAG]
 import { packageInfo } from "../common/index.js";
-import { imageNameOf } from "../docker/beside/image.js";
+import { imageNameOf } from "../docker/compose/beside/image.js";
 import { connectEngine } from "../docker/index.js";
 import { buildMinosImage } from "./minos-image.js";
 

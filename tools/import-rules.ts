@@ -43,15 +43,13 @@ export const modules: Readonly<Record<string, Module>> = {
   "cluster/toxiproxy": { may: value("cluster") },
   "cluster/local": { may: value("cluster", "cluster/toxiproxy") },
   "cluster/clients/command": { may: value("history", "cluster", "cluster/local") },
-  "cluster/roles": { may: value("cluster", "cluster/clients/command") },
   workloads: { may: value("history", "checker", "cluster") },
   nemesis: { may: value("history", "checker", "cluster", "workloads") },
   system: { may: value("history", "cluster") },
   docker: { may: value("cluster", "cluster/toxiproxy") },
   "docker/compose": {
-    may: value("history", "cluster", "cluster/roles", "cluster/clients/command", "nemesis", "docker"),
+    may: value("history", "cluster", "cluster/clients/command", "nemesis", "docker"),
   },
-  "docker/beside": { may: value("cluster", "docker", "docker/compose") },
   reports: { may: { ...value("history", "checker"), ...type("cluster", "nemesis") } },
   run: {
     may: value(
@@ -79,7 +77,7 @@ export const modules: Readonly<Record<string, Module>> = {
   },
   plan: { may: value(...belowPlan) },
   campaign: { may: value(...belowPlan, "plan") },
-  cli: { may: value(...belowPlan, "docker/beside", "plan", "campaign") },
+  cli: { may: value(...belowPlan, "plan", "campaign") },
   library: { may: value(...belowPlan, "plan", "campaign", "cli") },
   bench: { may: value(...belowPlan, "plan", "campaign", "cli") },
 };

@@ -5,7 +5,7 @@ import { existsSync, readFileSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { ClusterError, diskHolderPrograms, findProgram } from "../cluster/index.js";
 import { packArchive, readTree, type ArchiveEntry } from "../docker/archive.js";
-import { dockerfile } from "../docker/beside/image.js";
+import { dockerfile } from "../docker/compose/beside/image.js";
 import { callEngine, connectEngine, readEngine } from "../docker/engine.js";
 import { Images } from "../docker/images.js";
 import { packetToolFiles } from "../docker/packet-rules.js";

@@ -14,7 +14,7 @@ import { parseArgs } from "node:util";
 import { batch, classesOf, shrinkSimulation, type HuntWork } from "../campaign/index.js";
 import { huntOf } from "../extensions/simulation/hunt/hunt.js";
 import { huntPlan } from "../extensions/simulation/hunt/hunt-plan.js";
-import { deterministicOf, systemNamed } from "../plan/index.js";
+import { deterministicOf, systemNamed, withBug } from "../plan/index.js";
 import { parseDuration } from "../common/index.js";
 import { mutants, type Mutant } from "../system/store/mutants/index.js";
 import { machineName } from "./real-rates.js";
@@ -34,7 +34,6 @@ import {
   type Row,
   type Scoreboard,
 } from "./scoreboard.js";
-import { withBug } from "../system/index.js";
 
 /** Enough even on a slow machine. */
 const controlLimitMs = 3_600_000;

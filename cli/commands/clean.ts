@@ -7,7 +7,7 @@ import { exitCodes } from "../../run/index.js";
 import { ClusterError, privateFolders, removeDeadTraces, type CleanReport } from "../../cluster/index.js";
 import { cleanLocal, removeDeadDrafts } from "../../cluster/local/index.js";
 import { cleanKubernetes, namedContext } from "../../extensions/kubernetes/index.js";
-import { documentFromImage } from "../beside/hand-over.js";
+import { documentFromImage } from "../../docker/compose/commands/hand-over.js";
 import type { Session } from "../cli.js";
 import { assertResultsFolder, resultsOption } from "../options.js";
 import type { Terminal } from "../terminal.js";
@@ -117,7 +117,7 @@ async function cleanContainers(
 
 /** Cleans up after the commands that ran in the image. The clean-up on this machine then lists the runs that stay. */
 async function cleanInImage(terminal: Terminal, keepImages = false): Promise<CleanReport> {
-  const { prepareClean } = await import("../../docker/beside/index.js");
+  const { prepareClean } = await import("../../docker/compose/beside/index.js");
   const nothing = { removed: [], kept: [], failed: [] };
 
   try {

@@ -10,13 +10,18 @@ import { composeFileIn, writeRoles } from "../../docker/compose/index.js";
 import { ClusterError } from "../../cluster/index.js";
 import { isInstalledInImage, packageInfo, UsageError } from "../../common/index.js";
 import { failureOf, isInstalledFor, makeFolder, quoted, throughNpx } from "../../run/index.js";
-import { documentFromImage, imageFor } from "../beside/hand-over.js";
+import { documentFromImage, imageFor } from "../../docker/compose/commands/hand-over.js";
 import type { Session } from "../cli.js";
 import { interruptible } from "../interrupt.js";
 import { flagOf, joinRepeated } from "../run-options.js";
 import type { Terminal } from "../terminal.js";
-import { composeSetup, kubernetesSetup, type ProjectFlags } from "./init-project.js";
-import { askForClient, askOnTerminal, languageNames, subjectNames } from "./init-questions.js";
+import { composeSetup, kubernetesSetup, type ProjectFlags } from "../../docker/compose/commands/init-project.js";
+import {
+  askForClient,
+  askOnTerminal,
+  languageNames,
+  subjectNames,
+} from "../../docker/compose/commands/init-questions.js";
 
 type RolesOptions = Parameters<typeof writeRoles>[0];
 

@@ -6,7 +6,7 @@ import { tinySystem } from "../../test/tiny-system/description.js";
 import { builtInWorkloads } from "../../workloads/index.js";
 import { faultsOf } from "../../nemesis/index.js";
 import { rolesOf } from "./file/roles.js";
-import { assertAdminActionsFit, defaultTimeLimitMs } from "../../cluster/roles/index.js";
+import { assertAdminActionsFit, defaultTimeLimitMs } from "./roles/index.js";
 
 test.each([1_000, 2_000, 5_000])(
   "with elections of %i ms, each seed cuts a link within the default time limit",

@@ -15,7 +15,7 @@ import {
   systemWithClient,
   unwrittenClient,
   type ClientChoice,
-} from "../../cluster/roles/index.js";
+} from "./roles/index.js";
 import { abandonedRuns } from "../index.js";
 import { withLoneClient } from "./client-service.js";
 import { ComposeCluster } from "./cluster.js";

@@ -9,7 +9,7 @@ import { setTimeout as elapse } from "node:timers/promises";
 import type Docker from "dockerode";
 import { allTcpSockets, BootInterrupted, ClusterError, hideCommand, nodeName } from "../../cluster/index.js";
 import { systemOfClient, type DescribedClient } from "../../cluster/clients/command/index.js";
-import { describeRoles } from "../../cluster/roles/index.js";
+import { describeRoles } from "./roles/index.js";
 import { callEngine, connectEngine, EngineError, inspectContainer } from "../index.js";
 import { ComposeCluster } from "./cluster.js";
 import { isOnLoopback } from "./relays.js";

@@ -6,7 +6,7 @@
 // (cluster/scripts/tcp-sockets.pl), and undoes what the node has configured (cluster/scripts/network-state.pl).
 import { parseLeftover, type NetworkLeftover, type NodeName, type ResetResult } from "../../cluster/index.js";
 import { namespaceOwnerOf, type Model, type Service } from "./file/model.js";
-import type { Filter } from "../../cluster/index.js";
+import type { Filter } from "./packet-filter/filter.js";
 
 /** Returns the filter of a service, if it has one. */
 export type FilterOf = (service: string) => Promise<Filter> | undefined;

@@ -6,7 +6,7 @@ import { findingOf, readEngine, removeCluster, type Finding } from "../index.js"
 import { findCompose } from "./file/program.js";
 import { readProject } from "./file/project.js";
 import { attachFilter, filterImage } from "./links/filter.js";
-import { filterCommand } from "../../cluster/index.js";
+import { filterCommand } from "./packet-filter/filter-program.js";
 import type { ComposeOptions } from "./composed.js";
 
 /** Runs the checks. The keys of the result are the names that the user sees. */

@@ -4,7 +4,7 @@ import { createServer, type AddressInfo } from "node:net";
 import type Docker from "dockerode";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { nodeName, type Address, type Relay } from "../../cluster/index.js";
-import type { Filter } from "../../cluster/index.js";
+import type { Filter } from "./packet-filter/filter.js";
 import { relaysTo } from "./relays.js";
 
 async function openPort(host: string): Promise<number> {

@@ -8,7 +8,7 @@
 //   random address there.
 import { randomInt } from "node:crypto";
 import { ClusterError, listeningSockets, type RelayTo } from "../../cluster/index.js";
-import type { Filter } from "../../cluster/index.js";
+import type { Filter } from "./packet-filter/filter.js";
 import type { StartedProject } from "./start.js";
 
 /**

@@ -1,7 +1,7 @@
 // Shows the traffic of the services of a compose file (cluster/traffic.ts), through /proc of the engine's machine.
 import { readFile } from "node:fs/promises";
 import { trafficTables, type WatchedContainer } from "../../cluster/index.js";
-import { isUsualCaller } from "../../cluster/roles/index.js";
+import { isUsualCaller } from "./roles/index.js";
 import type { StartedProject } from "./start.js";
 
 /** Lists the services with a network of their own, without `client`, in which the clients run. */

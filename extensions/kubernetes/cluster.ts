@@ -8,15 +8,10 @@ import {
   RealCluster,
   requireBooted,
 } from "../../cluster/index.js";
-import type {
-  Address,
-  BootReport,
-  ClusterEvent,
-  ClusterOptions,
-  Evidence,
-  FilteredLinks,
-} from "../../cluster/index.js";
-import type { NodeName, NodeStatus, Packets, Traffic, Pods, Processes, Programs, Relay } from "../../cluster/index.js";
+import type { Address, BootReport, ClusterEvent, ClusterOptions, Evidence } from "../../cluster/index.js";
+import type { FilteredLinks } from "../../docker/compose/packet-filter/filtered-links.js";
+import type { NodeName, NodeStatus, Packets, Traffic, Processes, Programs, Relay } from "../../cluster/index.js";
+import type { Pods } from "./pods/part.js";
 import { allOrFirstError, deferred, messageOf, unlessAborted, UsageError, within } from "../../common/index.js";
 import type { Deferred } from "../../common/index.js";
 import type { RefusedConnection } from "../../history/index.js";

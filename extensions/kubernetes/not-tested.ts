@@ -1,6 +1,6 @@
 // The entries that only a run on Kubernetes lists, with the rules for their witnesses (witness.ts).
 import type { NotTested } from "../../checker/index.js";
-import type { PlatformService } from "../../cluster/index.js";
+import type { PlatformService } from "./pods/part.js";
 import { nodeEvents } from "../../history/index.js";
 import type { FaultEntry } from "../../run/judge/not-tested/entries.js";
 import type { WitnessRule } from "../../run/judge/not-tested/rule.js";

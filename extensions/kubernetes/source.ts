@@ -2,7 +2,7 @@
 import { kubernetes, kubernetesName, manifestInputs, manifestsOf } from "./index.js";
 import type { SystemChoice, SystemSource } from "../../run/index.js";
 import { kubernetesAdvice } from "../../plan/sources/advice.js";
-import { deployedSource, roleOptionsOf } from "../../plan/sources/deployed.js";
+import { deployedSource, roleOptionsOf } from "../../docker/compose/deployed-source.js";
 
 /** `paths` are files or folders, with commas between them. */
 export function kubernetesSource(paths: string, choice: SystemChoice): SystemSource {

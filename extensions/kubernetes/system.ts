@@ -1,6 +1,6 @@
 // Builds the system and the backend of a test from manifests and a client.
 //
-// cluster/roles/system.ts does what is the same for a compose file. This file adds the times of Kubernetes, where a
+// docker/compose/roles/system.ts does what is the same for a compose file. This file adds the times of Kubernetes, where a
 // scheduler, probes, caches of DNS and perhaps an operator stand between a fault and the recovery from it.
 import { describeClient, type DescribedClient } from "../../cluster/clients/command/index.js";
 import { hideCommand, withholdProjectSecrets, type Backend, type System } from "../../cluster/index.js";
@@ -13,7 +13,7 @@ import {
   unwrittenClient,
   type ClientChoice,
   type RoleChoice,
-} from "../../cluster/roles/index.js";
+} from "../../docker/compose/roles/index.js";
 import { either, UsageError } from "../../common/index.js";
 import type { DescriptionWithFaults, SystemWithFaults } from "../../nemesis/index.js";
 import { Api } from "./api.js";

@@ -7,11 +7,11 @@ import {
   type GroupLayout,
   type NodeName,
   type NodeStatus,
-  type Pods,
   type ProcessObservation,
   type System,
   type Threads,
 } from "../../cluster/index.js";
+import type { Pods } from "../../extensions/kubernetes/pods/part.js";
 
 export interface ClusterView {
   readonly nodes: readonly NodeName[];

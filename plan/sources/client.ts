@@ -2,12 +2,11 @@
 // With `--system`, the command replaces that system's own client. Alone, it talks to a system that already runs, to
 // which Minos can send operations, but which it cannot give any faults. Each case has its `SystemSource`
 // (`run/prepare/source.ts`).
-import { hideSetting, settingsText } from "../../cluster/index.js";
+import { hideSetting, settingsText, password } from "../../cluster/index.js";
 import { describeClient, runningName, runningSystem, withClient } from "../../cluster/clients/command/index.js";
 import { systemOfPlan } from "../../reports/index.js";
 import { unknownName, UsageError } from "../../common/index.js";
 import type { SystemWithParts, SystemChoice, SystemSource } from "../../run/index.js";
-import { password } from "../../system/index.js";
 import { parseSettingPairs } from "../settings.js";
 import { commandAdvice } from "./advice.js";
 import { describeRun, namedSource } from "./named.js";

@@ -4,7 +4,7 @@ import { plural, UsageError } from "../../common/index.js";
 import { systemOfPlan } from "../../reports/index.js";
 import type { Plan, SystemChoice, SystemSource } from "../../run/index.js";
 import { store } from "../../system/index.js";
-import { entryNamed, realSystem } from "./catalogue.js";
+import { entryNamed, realSystem } from "../../system/source.js";
 import { systemOfModule } from "./module.js";
 import { isPath, pathFrom } from "./paths.js";
 

@@ -7,7 +7,7 @@ import { ClientFaults } from "./client-faults.js";
 import { huntPlan } from "../../extensions/simulation/hunt/hunt-plan.js";
 import { simulateAndJudge } from "../../extensions/simulation/run/simulate-and-judge.js";
 import { deterministicOf, systemNamed } from "../../plan/systems.js";
-import { withBug } from "../../system/index.js";
+import { withBug } from "../../plan/index.js";
 import { listedSchedule } from "../../test/testing/schedules.js";
 
 const [n1, n2]: readonly (NodeName | undefined)[] = nodeNames(2);

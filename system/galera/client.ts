@@ -1,7 +1,7 @@
 // The SQL dialect of Galera (system/common/sql.ts), with MariaDB's connector. The server's configuration sets the
 // isolation level.
 import { createConnection } from "mariadb";
-import { password } from "../common/password.js";
+import { password } from "../../cluster/index.js";
 import type { Dialect, Rows } from "../common/sql.js";
 import { doubtingConflicts } from "./doubted-conflicts.js";
 import { errors } from "./errors.js";

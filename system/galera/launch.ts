@@ -8,8 +8,7 @@
 import { existsSync, realpathSync } from "node:fs";
 import { dirname } from "node:path";
 import { scriptText } from "../../common/index.js";
-import { textOf, type Address, type Launch, type NodeContext, type NodeName } from "../../cluster/index.js";
-import { password } from "../common/password.js";
+import { textOf, password, type Address, type Launch, type NodeContext, type NodeName } from "../../cluster/index.js";
 import { createTable } from "../common/sql.js";
 import { shellScript } from "../common/shell-script.js";
 import type { GaleraSettings } from "./index.js";

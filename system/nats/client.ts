@@ -7,6 +7,7 @@ import { connect, type NatsConnection } from "@nats-io/transport-node";
 import {
   libraryClient,
   storedValue,
+  password,
   type Address,
   type Client,
   type Connection,
@@ -14,7 +15,6 @@ import {
 } from "../../cluster/index.js";
 import { watchReads, withWatches, type Directories } from "../../extensions/streams/watch/watching.js";
 import { harmlessFunctions } from "../common/lifecycle.js";
-import { password } from "../common/password.js";
 import { errors } from "./errors.js";
 import { bucketNameOf, groupOfKey, streamNameOf } from "./groups.js";
 import type { StreamSite } from "./housekeeping/index.js";

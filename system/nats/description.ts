@@ -1,10 +1,16 @@
 // How Minos starts NATS, and what it may expect of it. All servers of the cluster hold a replica of each stream.
 import { withLimit } from "../../common/index.js";
-import { isOlder, textOf, type NodeContext, type System, type SystemDescription } from "../../cluster/index.js";
+import {
+  isOlder,
+  textOf,
+  password,
+  type NodeContext,
+  type System,
+  type SystemDescription,
+} from "../../cluster/index.js";
 import { watchFunctions } from "../../extensions/streams/watch/watching.js";
 import { defaultFields, type CatalogueEntry, type Release } from "../common/entry.js";
 import { housekeepingThreshold } from "../common/housekeeping.js";
-import { password } from "../common/password.js";
 import { programOf } from "../common/releases.js";
 import { natsClient, operator, user } from "./client.js";
 import { digest, localPrefix } from "./digest.js";

@@ -1,6 +1,6 @@
 // Which options of NATS the thresholds of a run stand for.
 import { expect, test } from "vitest";
-import { password } from "../common/password.js";
+import { password } from "../../cluster/index.js";
 import { jetStreamOptionsOf, streamOptionsOf } from "./thresholds.js";
 
 test("the servers and the streams each get only their own options", () => {

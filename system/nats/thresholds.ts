@@ -1,9 +1,8 @@
 // The thresholds of NATS: how often the clients keep house, and the options that choose other code of the server without
 // changing what it promises. Each lists the values from which a run draws one.
 import { StoreCompression } from "@nats-io/jetstream";
-import { isOlder, type System, type Thresholds } from "../../cluster/index.js";
+import { isOlder, password, type System, type Thresholds } from "../../cluster/index.js";
 import { housekeepingThreshold } from "../common/housekeeping.js";
-import { password } from "../common/password.js";
 import { settingsOf, thresholdsOfSwitches, type Switches } from "../common/switches.js";
 import { snapshotThreshold } from "./housekeeping/index.js";
 import type { NatsSettings } from "./settings.js";

@@ -3,8 +3,7 @@
 import { existsSync, realpathSync } from "node:fs";
 import { join } from "node:path";
 import { scriptText } from "../../common/index.js";
-import { textOf, namesIn, type Launch, type NodeContext } from "../../cluster/index.js";
-import { password } from "../common/password.js";
+import { textOf, namesIn, password, type Launch, type NodeContext } from "../../cluster/index.js";
 import { shellScript } from "../common/shell-script.js";
 import { memberArgs, urlOf } from "../etcd/member.js";
 import { superuser } from "../postgresql/client.js";

@@ -1,7 +1,6 @@
 // The SQL dialect of PostgreSQL (system/common/sql.ts), with the npm package pg.
 import { Client } from "pg";
-import type { KnownError } from "../../cluster/index.js";
-import { password } from "../common/password.js";
+import { password, type KnownError } from "../../cluster/index.js";
 import type { Dialect, Driver } from "../common/sql.js";
 import type { Isolation } from "./isolation.js";
 

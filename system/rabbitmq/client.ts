@@ -7,13 +7,13 @@ import {
   libraryClient,
   NotSent,
   storedValue,
+  password,
   type Address,
   type Client,
   type ClientInvocation,
   type Connection,
   type JsonValue,
 } from "../../cluster/index.js";
-import { password } from "../common/password.js";
 import { errors } from "./errors.js";
 
 /** The name of the only queue, which is also the first key of a workload. */

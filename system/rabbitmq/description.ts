@@ -5,6 +5,7 @@ import { dirname, join } from "node:path";
 import { text } from "node:stream/consumers";
 import {
   findProgram,
+  password,
   type Address,
   type Launch,
   type NodeContext,
@@ -12,7 +13,6 @@ import {
   type SystemDescription,
 } from "../../cluster/index.js";
 import { defaultFields, type CatalogueEntry, type Release } from "../common/entry.js";
-import { password } from "../common/password.js";
 import { programOf } from "../common/releases.js";
 import { declareQueue, rabbitMqClient } from "./client.js";
 import { homeOf, serverScript } from "./installation.js";

@@ -6,6 +6,7 @@ import { unlessAborted } from "../../common/index.js";
 import {
   libraryClient,
   storedValue,
+  password,
   type Address,
   type Client,
   type ClientRequest,
@@ -13,7 +14,6 @@ import {
   type JsonValue,
 } from "../../cluster/index.js";
 import { harmlessFunctions } from "../common/lifecycle.js";
-import { password } from "../common/password.js";
 import { errors } from "./errors.js";
 import { lifecycleFunctions } from "./lifecycle.js";
 import { nativeWrites } from "./native.js";

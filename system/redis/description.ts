@@ -3,6 +3,7 @@
 import { createHash } from "node:crypto";
 import { unlessAborted, withLimit } from "../../common/index.js";
 import {
+  password,
   type Address,
   type DocumentedWeakness,
   type NodeContext,
@@ -11,7 +12,6 @@ import {
 } from "../../cluster/index.js";
 import { failoverFaults, lossClasses, defaultFields, type CatalogueEntry, type Release } from "../common/entry.js";
 import { Housekeeping, housekeepingThreshold } from "../common/housekeeping.js";
-import { password } from "../common/password.js";
 import { programOf } from "../common/releases.js";
 import { retry } from "../common/retry.js";
 import { settingsOf, thresholdsOfSwitches, type Switches } from "../common/switches.js";

@@ -7,7 +7,7 @@ import * as v from "valibot";
 import { unknownName, UsageError, messageOf } from "../../common/index.js";
 import { processFolder, type System } from "../../cluster/index.js";
 import { maxBytesOf, readBounded } from "../../history/index.js";
-import { bugOf, withBug } from "./bug-setting.js";
+import { bugOf, withBug } from "../../plan/bug-setting.js";
 import { shippedBuild, type SystemBuild } from "./build.js";
 import { storeSystem } from "./description.js";
 import { mutants } from "./mutants/index.js";

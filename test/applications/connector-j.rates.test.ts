@@ -1,6 +1,6 @@
 // Measures how often a hunt finds a mistake of a real driver that shows only if its retry is broken too.
 import { execFileSync } from "node:child_process";
-import { entryNamed } from "../../plan/index.js";
+import { entryNamed } from "../../system/source.js";
 import { describeInstalled } from "../../system/testing/installed.js";
 import { minos, temporaryFolder } from "../testing/minos.js";
 import { measureRate } from "../testing/rates.js";

@@ -1,7 +1,7 @@
 // An election gets the faults of its candidates, even on a system whose own default is to have no faults. Measures how
 // often those find a mistake that leaked-lock.systems.nightly.test.ts finds with a written plan.
 import { execFileSync } from "node:child_process";
-import { entryNamed } from "../../plan/index.js";
+import { entryNamed } from "../../system/source.js";
 import { describeInstalled } from "../../system/testing/installed.js";
 import { measureRate } from "../testing/rates.js";
 import { projectOf } from "./project.js";

@@ -1,6 +1,6 @@
 // Tests that a faster clock neither accuses a correct client nor excuses a crash.
 import { expect, test } from "vitest";
-import { entryNamed } from "../../plan/index.js";
+import { entryNamed } from "../../system/source.js";
 import { describeInstalled } from "../../system/testing/installed.js";
 import { onLocalNode, projectOf } from "./project.js";
 

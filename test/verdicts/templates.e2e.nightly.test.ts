@@ -1,6 +1,6 @@
 // Hunts with each template of `minos init`, in each language: once in a correct server, and once in one with a bug.
 import { expect, test } from "vitest";
-import { languageNames, subjectNames } from "../../cli/commands/init-questions.js";
+import { languageNames, subjectNames } from "../../docker/compose/commands/init-questions.js";
 import { minos, temporaryFolder } from "../testing/minos.js";
 import { filledIn } from "./templates.js";
 

@@ -2,7 +2,7 @@
 import { execFileSync } from "node:child_process";
 import { cpSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import type { LanguageName } from "../../cli/commands/init-questions.js";
+import type { LanguageName } from "../../docker/compose/commands/init-questions.js";
 import { projectOf, type Project } from "./project.js";
 
 interface Language {

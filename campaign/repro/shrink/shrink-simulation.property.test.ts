@@ -5,7 +5,7 @@ import { huntPlan } from "../../../extensions/simulation/hunt/hunt-plan.js";
 import { shrinkSimulation } from "./shrink-simulation.js";
 import { deterministicOf, systemNamed } from "../../../plan/systems.js";
 import { isNightly } from "../../../test/testing/cases.js";
-import { withBug } from "../../../system/index.js";
+import { withBug } from "../../../plan/index.js";
 import { faultsOf } from "../../../nemesis/index.js";
 
 async function prepare(mutant: string | null) {

@@ -2,7 +2,7 @@
 import { readFileSync, writeFileSync } from "node:fs";
 import { dirname, join, resolve } from "node:path";
 import { expect, test } from "vitest";
-import { entryNamed } from "../../../plan/index.js";
+import { entryNamed } from "../../../system/source.js";
 import { describeInstalled } from "../../../system/testing/installed.js";
 import { anyLag, documentOf, lenientPlan, minos, temporaryFolder } from "../../../test/testing/minos.js";
 

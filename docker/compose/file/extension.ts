@@ -1,7 +1,7 @@
 // The schema of `x-minos`, the section of a compose file in which the user tells Minos about the system.
 // docs/compose.md describes each field, and roles.ts interprets them.
 import * as v from "valibot";
-import { flagField, namesField, parseExtension, sharedFields } from "../../../cluster/roles/index.js";
+import { flagField, namesField, parseExtension, sharedFields } from "../roles/index.js";
 import type { Model } from "./model.js";
 
 const expectedShare = "expected a share from 0 to 0.9, such as 0.1";

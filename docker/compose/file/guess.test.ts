@@ -1,7 +1,7 @@
 // The roles of common shapes of compose files. tools/guessed-roles.ts measures the guess on public ones.
 import { expect, test } from "vitest";
 import { parse } from "yaml";
-import { describeRoles } from "../../../cluster/roles/index.js";
+import { describeRoles } from "../roles/index.js";
 import { mocksAmong } from "./guess.js";
 import { rolesFileText } from "../init.js";
 import type { ObservedService, ObservedServices } from "./service-facts.js";

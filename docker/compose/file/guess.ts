@@ -6,7 +6,7 @@
 //
 // 1. Set aside the services that are plainly no part of the system: monitors, tools, and jobs, which do one task and
 //    exit.
-// 2. Among the rest, choose one program as the servers: first by the calls (cluster/roles/calls.ts), and then by names.
+// 2. Among the rest, choose one program as the servers: first by the calls (docker/compose/roles/calls.ts), and then by names.
 // 3. The servers and all services that belong with them are the nodes, except for load balancers.
 //
 // For example, with three Kafka brokers, ZooKeeper and a web UI, step 1 sets the UI aside, step 2 prefers the brokers
@@ -23,7 +23,7 @@ import {
   preferByCalls,
   usesData,
   type ExplainedRoles,
-} from "../../../cluster/roles/index.js";
+} from "../roles/index.js";
 import { restartPolicyOf, type Model } from "./model.js";
 import { factsOf, hasSetupCommand, type ObservedServices, type ServiceFacts } from "./service-facts.js";
 

@@ -5,7 +5,7 @@
 // of the file (extension.ts); and a guess (guess.ts).
 import { unknownName, UsageError, parseDuration } from "../../../common/index.js";
 import { nodeName, nodeNamePattern, type NodeName, type System } from "../../../cluster/index.js";
-import { allowedBy, promisesOf, targetsAmong, type Promises, type RoleChoice } from "../../../cluster/roles/index.js";
+import { allowedBy, promisesOf, targetsAmong, type Promises, type RoleChoice } from "../roles/index.js";
 import { extensionHint, extensionOf, type Extension } from "./extension.js";
 import { guessRoles } from "./guess.js";
 import { jobsOf, replicasOf, unescapeDollars, withSingleContainers, type Model } from "./model.js";

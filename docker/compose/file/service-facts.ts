@@ -13,7 +13,7 @@ import {
   mentionsDatastore,
   wordsIn,
   type Caller,
-} from "../../../cluster/roles/index.js";
+} from "../roles/index.js";
 import { addressHint, tiersOf, type Model, type Service } from "./model.js";
 
 /** What a boot has shown about one service. */

@@ -12,8 +12,8 @@ import type { Project } from "../file/project.js";
 import { factsOf, type ServiceFacts } from "../file/service-facts.js";
 import { openPorts } from "../relays.js";
 import type { StartedProject } from "../start.js";
-import type { Filter } from "../../../cluster/index.js";
-import { filterPort } from "../../../cluster/index.js";
+import type { Filter } from "../packet-filter/filter.js";
+import { filterPort } from "../packet-filter/filter-program.js";
 
 /** The services of an application may share an image too, but they run different programs, and a caller keeps no data. */
 const areOneStore = (from: ServiceFacts, to: ServiceFacts): boolean =>

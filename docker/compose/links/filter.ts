@@ -1,11 +1,12 @@
-// Runs the packet filter of a service (cluster/packet-filter/) in a container, and connects to its input and output.
+// Runs the packet filter of a service (docker/compose/packet-filter/) in a container, and connects to its input and output.
 import { join } from "node:path";
 import { PassThrough, type Duplex } from "node:stream";
 import type Docker from "dockerode";
 import { captureProgram } from "../../../extensions/applications/requests/segments.js";
 import { ClusterError, findProgram } from "../../../cluster/index.js";
 import { callEngine, packetToolFiles, type Images } from "../../index.js";
-import { filterOver, filterPrograms, isFilterable, type Filter } from "../../../cluster/index.js";
+import { filterOver, type Filter } from "../packet-filter/filter.js";
+import { filterPrograms, isFilterable } from "../packet-filter/filter-program.js";
 import { packageInfo } from "../../../common/index.js";
 
 /** The program that holds single connections behind a filter (late-segments.ts). */

@@ -10,7 +10,9 @@
 // connection, so that the receiver's socket stays open. Only a run with this fault has the second queue.
 import type Docker from "dockerode";
 import { allOrFirstError } from "../../../common/index.js";
-import { allTcpSockets, filterOver, type Filter, type LateCounts, type LateQueue } from "../../../cluster/index.js";
+import { allTcpSockets } from "../../../cluster/index.js";
+import { filterOver, type Filter } from "../packet-filter/filter.js";
+import type { LateCounts, LateQueue } from "../packet-filter/filtered-links.js";
 import { runCommandInside, startInteractive } from "../../index.js";
 import { lateProgram } from "./filter.js";
 

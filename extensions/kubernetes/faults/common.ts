@@ -1,8 +1,9 @@
-// What the faults of pods (cluster/pods.ts) share: their time limits, and the sign that a pod is back.
+// What the faults of pods (extensions/kubernetes/pods/part.ts) share: their time limits, and the sign that a pod is back.
 //
 // Minos only begins these faults. Controllers and kubelets then stop, replace and restart pods at their own pace. So
 // the evidence of a start never has a node's `state`, which would claim that the node stays down until the heal.
-import type { NodeName, Pods } from "../../../cluster/index.js";
+import type { NodeName } from "../../../cluster/index.js";
+import type { Pods } from "../pods/part.js";
 import { messageOf } from "../../../common/index.js";
 import type { NoEffect } from "../../../history/index.js";
 import {

@@ -5,15 +5,12 @@
 // each cut: it must fail while the cut's rule counts dropped packets, and succeed again after the heal.
 import {
   isAboutLostConnection,
-  platformServices,
   showsMistake,
   type Cluster,
   type NodeEnd,
   type NodeName,
-  type PlatformService,
-  type Pods,
-  type Reachability,
 } from "../../../cluster/index.js";
+import { platformServices, type PlatformService, type Pods, type Reachability } from "../pods/part.js";
 import { allOrFirstError } from "../../../common/index.js";
 import type { Action } from "../../../nemesis/faults/actions.js";
 import { confirmAll, observationOfNodes, seenAtNode, type Confirmation } from "../../../nemesis/faults/confirmation.js";

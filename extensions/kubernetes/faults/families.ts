@@ -7,7 +7,7 @@
 //   the leader's machine   |-------------------------- cut off ---------------------------|
 //   Kubernetes                                     ^ calls the machine not ready
 //   the other nodes                                          ^ a new leader serves |linger|
-import type { PlatformService } from "../../../cluster/index.js";
+import type { PlatformService } from "../pods/part.js";
 import { hasAppointedLeader } from "../../../nemesis/check-schedule.js";
 import type { Target } from "../../../nemesis/faults/index.js";
 import type { Sequence, Step } from "../../../nemesis/trial.js";

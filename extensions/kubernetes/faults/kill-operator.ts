@@ -3,7 +3,8 @@
 // A failover takes several steps, such as fencing the old leader, promoting a new one and moving a label. The restarted
 // operator must find out from the cluster which of them are done. A kill at any other time shows little, so the
 // evidence says whether a group was between two leaders.
-import type { GroupLayout, NodeStatus, Pods } from "../../../cluster/index.js";
+import type { GroupLayout, NodeStatus } from "../../../cluster/index.js";
+import type { Pods } from "../pods/part.js";
 import type { Action } from "../../../nemesis/faults/actions.js";
 import { defineKind } from "../../../nemesis/faults/definition.js";
 import { statusesOf } from "../../../nemesis/faults/observe.js";

@@ -1,6 +1,7 @@
 // Carries the faults of pods out on a model of Kubernetes, whose calls may also do nothing.
 import { expect, test } from "vitest";
-import { ExpectedExits, type NodeEnd, type NodeName, type Pods } from "../../../cluster/index.js";
+import { ExpectedExits, type NodeEnd, type NodeName } from "../../../cluster/index.js";
+import type { Pods } from "../pods/part.js";
 import { fourStages, n1, n2, never, setUpTrials, type Setup } from "../../../nemesis/testing/fake-executor.js";
 import { createFakePods, podTimesMs } from "../testing/fake-pods.js";
 import type { Sequence, Step } from "../../../nemesis/trial.js";

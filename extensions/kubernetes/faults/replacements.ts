@@ -6,7 +6,8 @@
 // Unlike a restarted process, a new pod has a new address, runs its init containers again, and has lost all files
 // outside its volumes. It may have the name of the old one, so the two are told apart by their uids.
 import * as v from "valibot";
-import type { NodeName, PodRemoval, Pods } from "../../../cluster/index.js";
+import type { NodeName } from "../../../cluster/index.js";
+import type { PodRemoval, Pods } from "../pods/part.js";
 import { allOrFirstError } from "../../../common/index.js";
 import type { Action } from "../../../nemesis/faults/actions.js";
 import {

@@ -1,6 +1,12 @@
 // Collects the evidence about each pod set (pod-sets.ts) from which guess.ts guesses the roles: which Services lead to
 // it, whose configuration mentions those, what it may do in the cluster, where its data is, and the words in its names.
-import { bareImageOf, isDatastore, isNamedLike, mentionsDatastore, type Caller } from "../../../cluster/roles/index.js";
+import {
+  bareImageOf,
+  isDatastore,
+  isNamedLike,
+  mentionsDatastore,
+  type Caller,
+} from "../../../docker/compose/roles/index.js";
 import { asksForLastingVolume } from "./custom-resources.js";
 import { listAt, mapsIn, textAt, textsAt, textsIn, valueAt } from "./fields.js";
 import {

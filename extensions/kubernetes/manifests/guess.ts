@@ -13,7 +13,7 @@ import {
   reachableFrom,
   usesData,
   type ExplainedRoles,
-} from "../../../cluster/roles/index.js";
+} from "../../../docker/compose/roles/index.js";
 import type { SetFacts } from "./facts.js";
 import { isCustom } from "./kinds.js";
 

@@ -2,7 +2,8 @@
 // rules of iptables, whose counters confirm the cut.
 import { randomBytes } from "node:crypto";
 import type { V1Node, V1Pod } from "@kubernetes/client-node";
-import { ClusterError, type NodeName, type PlatformService, type Reachability } from "../../../cluster/index.js";
+import { ClusterError, type NodeName } from "../../../cluster/index.js";
+import type { PlatformService, Reachability } from "../pods/part.js";
 import type { Agent, Agents } from "../agent/agents.js";
 import type { DropRules, MachineFacts, Network, Undo } from "../agent/program/protocol.js";
 import { isTerminating, machineOf, uidOf } from "../pods/pod-facts.js";

@@ -1,10 +1,13 @@
-// Cuts and delays the links between pods, with the packet filters that compose files have too (cluster/packet-filter/).
+// Cuts and delays the links between pods, with the packet filters that compose files have too (docker/compose/packet-filter/).
 //
 // A filter lives in the network of one pod, and knows its peers by their addresses. Both change when a pod is replaced. So
 // each node has a lasting stand-in for its filter, which starts a real one in each new pod, and repeats the settings to it.
 import { isDeepStrictEqual } from "node:util";
 import type { V1Pod, V1Service } from "@kubernetes/client-node";
-import { filterCommand, FilteredLinks, filterOver, type Filter, type NodeName } from "../../../cluster/index.js";
+import { filterCommand } from "../../../docker/compose/packet-filter/filter-program.js";
+import { FilteredLinks } from "../../../docker/compose/packet-filter/filtered-links.js";
+import { filterOver, type Filter } from "../../../docker/compose/packet-filter/filter.js";
+import type { NodeName } from "../../../cluster/index.js";
 import { allOrFirstError, UsageError } from "../../../common/index.js";
 import type { Agents } from "../agent/agents.js";
 import { hasLabels, isTerminating, machineOf, nameOf, uidOf } from "../pods/pod-facts.js";

@@ -3,7 +3,7 @@
 // An operator outside the run's namespace is not Minos' own, so none of its objects is changed or deleted. Its kubelet
 // starts a killed container again, also if Minos is dead by then.
 import type { V1Deployment, V1Pod } from "@kubernetes/client-node";
-import type { OperatorObservation } from "../../../cluster/index.js";
+import type { OperatorObservation } from "./part.js";
 import { UsageError } from "../../../common/index.js";
 import type { Agents } from "../agent/agents.js";
 import type { Api, Watched } from "../api.js";

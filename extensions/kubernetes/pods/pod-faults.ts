@@ -1,7 +1,8 @@
-// The part `pods` of a cluster (cluster/pods.ts). Each method checks the user's consent itself, so that no fault of a user
+// The part `pods` of a cluster (extensions/kubernetes/pods/part.ts). Each method checks the user's consent itself, so that no fault of a user
 // can go around it.
 import type { V1Pod } from "@kubernetes/client-node";
-import { ClusterError, requireBooted, type CapabilityName, type NodeName, type Pods } from "../../../cluster/index.js";
+import { ClusterError, requireBooted, type CapabilityName, type NodeName } from "../../../cluster/index.js";
+import type { Pods } from "./part.js";
 import type { Installation, PodOwner } from "../manifests/types.js";
 import type { RunningPods } from "../running-pods.js";
 import { graceSOf, isReady, isTerminating, machineOf, nameOf, uidOf } from "./pod-facts.js";

@@ -1,6 +1,7 @@
 // Deletes and evicts pods, and restarts all pods of an owner one after another.
 import type { V1Pod, V1StatefulSet } from "@kubernetes/client-node";
-import type { NodeName, PodRemoval } from "../../../cluster/index.js";
+import type { NodeName } from "../../../cluster/index.js";
+import type { PodRemoval } from "./part.js";
 import { unlessStatus, type Api } from "../api.js";
 import type { PodOwner } from "../manifests/types.js";
 import type { RunNamespace } from "../namespace.js";

@@ -1,6 +1,7 @@
 // A model of Kubernetes on top of the fake cluster. Its times exceed the executor's usual limits, as the real ones do.
 // The nodes n1 and n4 share a machine, and so do n2 and n5, and n3 and n6.
-import type { Cluster, NodeName, PodObservation, Pods } from "../../../cluster/index.js";
+import type { Cluster, NodeName } from "../../../cluster/index.js";
+import type { PodObservation, Pods } from "../pods/part.js";
 import type { VirtualTime } from "../../../nemesis/testing/virtual-time.js";
 
 export const podTimesMs = { grace: 30_000, ready: 15_000, machineMissed: 45_000, operatorBack: 80_000 } as const;

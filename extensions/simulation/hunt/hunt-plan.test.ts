@@ -6,7 +6,7 @@ import { UsageError } from "../../../common/index.js";
 import { deterministicOf, systemNamed } from "../../../plan/systems.js";
 import type { Plan } from "../../../run/index.js";
 import { huntPlan, defaultLoad } from "./hunt-plan.js";
-import { withBug } from "../../../system/index.js";
+import { withBug } from "../../../plan/index.js";
 import { faultsOf } from "../../../nemesis/index.js";
 
 async function plans(count: number, settings?: string): Promise<readonly Plan[]> {

@@ -9,7 +9,7 @@ import { huntPlan } from "../hunt/hunt-plan.js";
 import { simulateAndJudge, type JudgedSimulation } from "./simulate-and-judge.js";
 import { drawDamage } from "../nemesis/random-faults.js";
 import { deterministicOf, systemNamed } from "../../../plan/systems.js";
-import { withBug } from "../../../system/index.js";
+import { withBug } from "../../../plan/index.js";
 import type { Plan } from "../../../run/prepare/plan.js";
 import { jsonLines } from "../../../run/stored-runs/results-folder.js";
 import { listedSchedule } from "../../../test/testing/schedules.js";

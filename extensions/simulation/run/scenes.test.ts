@@ -11,7 +11,7 @@ import { drawScenes } from "../nemesis/scenes.js";
 import { parseScenes, type Scene } from "../../../nemesis/index.js";
 import { deterministicOf, systemNamed } from "../../../plan/systems.js";
 import { isNightly } from "../../../test/testing/cases.js";
-import { withBug } from "../../../system/index.js";
+import { withBug } from "../../../plan/index.js";
 import { listedSchedule } from "../../../test/testing/schedules.js";
 
 const draw = (seed: number): readonly Scene[] =>

@@ -5,7 +5,7 @@ import { huntPlan } from "../hunt/hunt-plan.js";
 import { simulateAndJudge } from "./simulate-and-judge.js";
 import { deterministicOf, systemNamed } from "../../../plan/systems.js";
 import { cases } from "../../../test/testing/cases.js";
-import { withBug } from "../../../system/index.js";
+import { withBug } from "../../../plan/index.js";
 
 // The controls look like mutants but are harmless.
 const builds = [

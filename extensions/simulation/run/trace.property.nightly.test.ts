@@ -11,7 +11,7 @@ import { huntPlan } from "../hunt/hunt-plan.js";
 import { simulateAndJudge, type JudgedSimulation } from "./simulate-and-judge.js";
 import { deterministicOf, systemNamed } from "../../../plan/systems.js";
 import { cases, isNightly } from "../../../test/testing/cases.js";
-import { withBug } from "../../../system/index.js";
+import { withBug } from "../../../plan/index.js";
 
 interface Traced extends JudgedSimulation {
   readonly trace: Trace;

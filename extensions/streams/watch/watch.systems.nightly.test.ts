@@ -1,6 +1,6 @@
 // The workload against the real clients.
 import { expect, test } from "vitest";
-import { entryNamed } from "../../../plan/index.js";
+import { entryNamed } from "../../../system/source.js";
 import { describeInstalled } from "../../../system/testing/installed.js";
 import { lenientPlan, minos, temporaryFolder } from "../../../test/testing/minos.js";
 

@@ -5,7 +5,7 @@ import { huntPlan } from "../../../extensions/simulation/hunt/hunt-plan.js";
 import { replayOf } from "../../../campaign/index.js";
 import { deterministicOf, systemNamed } from "../../../plan/index.js";
 import { simulateAndJudge } from "../../../extensions/simulation/run/simulate-and-judge.js";
-import { withBug } from "../../index.js";
+import { withBug } from "../../../plan/bug-setting.js";
 import { expectedOf } from "./testing/expected.js";
 
 const few = "reads=log,snapshot-every=4,sessions=4";

@@ -1,0 +1,210 @@
+// What `minos init` sets up for a compose file or for manifests, and which commands it tells the user to run next. With
+// --test or --language, it writes a client for the user to fill in, and for a compose file a workflow for GitHub Actions.
+import { existsSync, statSync } from "node:fs";
+import { join, relative, resolve } from "node:path";
+import { composeFileIn } from "../index.js";
+import { namedContext, planPodRoles } from "../../../extensions/kubernetes/index.js";
+import { isInstalledInImage, packageInfo, UsageError } from "../../../common/index.js";
+import { artifactPatterns, isInstalledFor, quoted, throughNpx } from "../../../run/index.js";
+import { subjects, type ClientChoice, type LanguageName } from "./init-questions.js";
+
+interface Language {
+  /** The source file of the client, which has the TODOs. */
+  readonly source: string;
+  /** The commands to run after each change of the client. */
+  readonly build: readonly string[];
+  /** What building or starting the client leaves behind, as patterns for `.gitignore`. */
+  readonly generated: readonly string[];
+  /** The command that starts the client. */
+  readonly client: string;
+  /** The lines of the workflow's steps that make the client ready. */
+  readonly setUp: readonly string[];
+}
+
+const goBuild = "go -C minos-client build -o client .";
+
+const languages = {
+  go: {
+    source: "minos-client/main.go",
+    // The client is built once, because `go run` would link it again each time that Minos starts a client process.
+    build: [goBuild],
+    generated: ["/minos-client/client"],
+    client: "minos-client/client",
+    setUp: ["- uses: actions/setup-go@v5", "  with:", "    go-version-file: minos-client/go.mod", `- run: ${goBuild}`],
+  },
+  python: {
+    source: "minos_client.py",
+    build: [],
+    generated: ["__pycache__/"],
+    client: "python3 minos_client.py",
+    setUp: [
+      "- uses: actions/setup-python@v5",
+      "  with:",
+      '    python-version: "3.12"',
+      "# TODO: Install what the client imports.",
+      "# - run: pip install -r requirements.txt",
+    ],
+  },
+  // The workflow installs Node.js and the project's packages anyway.
+  javascript: { source: "minos-client.mjs", build: [], generated: [], client: "node minos-client.mjs", setUp: [] },
+} as const satisfies Record<LanguageName, Language>;
+
+export interface ProjectFlags extends ClientChoice {
+  readonly compose?: string;
+  readonly kubernetes?: string;
+  readonly client?: string;
+  readonly profile?: string;
+  readonly allow?: string;
+}
+
+/**
+ * Plans the setup for the compose file of the options, or else for the one in the folder `path`. Returns null if there
+ * is none. Throws UsageError.
+ */
+export function composeSetup(flags: ProjectFlags, path: string) {
+  const { compose = composeFileIn(path) } = flags;
+  if (compose === undefined) {
+    const stray = (["test", "language", "client", "profile", "allow"] as const).find(
+      (flag) => flags[flag] !== undefined,
+    );
+    if (stray === undefined) return null;
+    throw new UsageError(`--${stray} needs --compose`, "add --compose docker-compose.yml");
+  }
+
+  const files = compose.split(",");
+  const missing = files.find((file) => !existsSync(file) || !statSync(file).isFile());
+  if (missing !== undefined)
+    throw new UsageError(`--compose: there is no file ${missing}`, "name the compose file that starts your system");
+
+  const relativeFiles = pathsFrom(path, files);
+  const { language, ...setup } = clientSetup(flags, path, { compose: relativeFiles, profile: flags.profile });
+  const workflow = language
+    ? [[join(".github", "workflows", "minos.yml"), workflowOf(relativeFiles, language)] as const]
+    : [];
+
+  return {
+    ...setup,
+    written: new Map([...workflow, ...setup.written]),
+    /** The options for finding the roles of the services. */
+    options: {
+      file: files,
+      client: flags.client,
+      profiles: flags.profile?.split(","),
+      allow: flags.allow?.split(","),
+      recoveryBound: flags.recoveryBound,
+      testsEffects: flags.test === "effects",
+    },
+  };
+}
+
+/**
+ * Plans the setup for manifests. It has no workflow, because only the user knows how CI gets a cluster with their images.
+ * Rejects with UsageError.
+ */
+export async function kubernetesSetup(manifests: readonly string[], flags: ProjectFlags, path: string) {
+  const options = { manifests, allow: flags.allow?.split(",") };
+  const roles = await planPodRoles(options, join(path, rolesFile), flags.recoveryBound);
+  const setup = clientSetup(flags, path, { kubernetes: pathsFrom(path, roles.paths) }, namedContext() ?? "NAME");
+  if (roles.text !== null) setup.written.set(rolesFile, roles.text);
+
+  return { ...setup, guide: "kubernetes.md", roleLines: roles.lines };
+}
+
+const rolesFile = "minos.yaml";
+
+/** The next steps run in the new folder, so their paths start there. */
+const pathsFrom = (folder: string, paths: readonly string[]): string =>
+  paths.map((path) => relative(folder, path) || ".").join();
+
+/** Plans the client and the next steps. Each step gets `systemOptions`, and one that starts nodes also gets `context`. */
+function clientSetup(
+  flags: ProjectFlags,
+  path: string,
+  systemOptions: Readonly<Record<string, string | undefined>>,
+  context?: string,
+) {
+  const { test = "store" } = flags;
+  const directory = resolve(path);
+  const languageName = flags.language ?? (flags.test === undefined ? undefined : "python");
+  const language: Language | undefined = languageName && languages[languageName];
+  const client = language?.client ?? flags.client;
+
+  const nextOptions = { ...systemOptions, allow: flags.allow, client, context: client && context };
+  const args: string[] = [];
+  for (const [flag, value] of Object.entries(nextOptions)) if (value) args.push(`--${flag} ${quoted(value)}`);
+  const likelyTest = flags.kubernetes === undefined ? "effects" : "store";
+  const subcommands = client
+    ? ["check-system", "run"]
+    : ["run --dry-run", `init --test ${likelyTest} --language python`];
+  const minos = language && !isInstalledInImage() ? throughNpx : "minos";
+  const commands = subcommands.map((subcommand) => [minos, subcommand, ...args].join(" "));
+
+  // On a Mac, the client of a compose test always runs in the image of Minos, and Go is the only language with a build.
+  const needsLinuxBuild = process.platform === "darwin" && flags.kubernetes === undefined;
+  const build = (language?.build ?? []).map((step) => (needsLinuxBuild ? `GOOS=linux ${step}` : step));
+
+  const written = new Map<string, string>();
+  if (language && !existsSync(join(directory, ".gitignore"))) {
+    const ignored = ["node_modules/", "/store/", ...language.generated];
+    written.set(".gitignore", `${ignored.join("\n")}\n`);
+  }
+
+  return {
+    /** The folders in `examples/` whose files are copied: the part to fill in, and the one that speaks the protocol. */
+    templates: languageName ? [test, "library"].map((part) => join("client-scaffold", part, languageName)) : [],
+    /** The page in `docs/` that explains the next steps. */
+    guide: subjects[test].guide,
+    /** The generated files, by their paths. */
+    written,
+    source: language?.source,
+    /** The commands for the user to run next. */
+    steps: language ? [...installSteps(directory), ...build, ...commands] : commands,
+    language,
+  };
+}
+
+/**
+ * The commands that install Minos in the project in `directory`, unless it is installed there. They pack Minos into an
+ * archive in that folder. A plain `npm install` would only link to this copy of Minos, which does not exist in CI.
+ */
+function installSteps(directory: string): readonly string[] {
+  if (isInstalledInImage() || isInstalledFor(directory)) return [];
+  const archive = `"./$(npm pack --silent --ignore-scripts ${quoted(packageInfo().root)})"`;
+  return [
+    ...(existsSync(join(directory, "package.json")) ? [] : ["npm init --yes"]),
+    `npm install --save-dev --ignore-scripts ${archive}`,
+  ];
+}
+
+/** The text of a workflow for GitHub Actions that tests the compose file. */
+const workflowOf = (
+  file: string,
+  { setUp, client }: Language,
+): string => `# Repeats the regressions, and hunts for new bugs in the system of the compose file.
+name: minos
+on: pull_request
+permissions:
+  contents: read
+jobs:
+  minos:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 20
+    steps:
+      - uses: actions/checkout@v4
+      - uses: actions/setup-node@v4
+        with:
+          node-version: 26
+${["- run: npm ci", ...setUp].map((line) => `      ${line}`).join("\n")}
+      - uses: ./node_modules/minos-suite
+        with:
+          compose: ${JSON.stringify(file)}
+          client: ${client}
+          hunt: --budget 5m
+      - if: always()
+        uses: actions/upload-artifact@v4
+        with:
+          name: minos-store
+          # The nodes' own files cannot be masked, so they are left out.
+          path: |
+${artifactPatterns.map((pattern) => `            ${pattern}`).join("\n")}
+`;

@@ -1,0 +1,30 @@
+// The `SystemSource` (`run/prepare/source.ts`) for `--compose FILE`. The services of the file are the nodes.
+import { compose, composeInputs, composeName, isolatesRuns } from "./index.js";
+import type { SystemChoice, SystemSource } from "../../run/index.js";
+import { parseSettingPairs } from "../../plan/settings.js";
+import { composeAdvice } from "../../plan/sources/advice.js";
+import { deployedSource, roleOptionsOf } from "./deployed-source.js";
+
+/** `file` may be several paths with commas between them. */
+export function composeSource(file: string, choice: SystemChoice): SystemSource {
+  const project = { file: file.split(","), profiles: choice.profile?.split(",") };
+
+  return {
+    ...deployedSource(choice, {
+      option: composeName,
+      paths: project.file,
+      whyNoOtherBackend: "the services of a compose file always run in their containers",
+      build: (options) => compose({ ...options, ...project }),
+      needs: [`the compose file ${file}`],
+      advice: composeAdvice,
+    }),
+    inputs: () => composeInputs({ ...roleOptionsOf(choice), ...project }),
+    isolatesRuns: () => isolatesRuns({ ...roleOptionsOf(choice), ...project }),
+    composeTest: () => ({
+      files: project.file,
+      client: choice.client,
+      settings: Object.fromEntries(parseSettingPairs(choice.settings ?? "")),
+    }),
+    needsDockerFor: "a compose file",
+  };
+}
