@@ -2,12 +2,14 @@
 import { describe, expect, test } from "vitest";
 import { nodeNames } from "../cluster/index.js";
 import { builtInKinds, parseFaults } from "../nemesis/index.js";
+import type { Draw } from "../nemesis/faults/definition.js";
+import { createRandom } from "../common/index.js";
 import type { JsonValue } from "../history/index.js";
 import { capabilitiesByCluster, faultTable } from "./fault-table.js";
 import { problemsOf, systemWith } from "../nemesis/testing/schedule-limits.js";
 
 const nodes = nodeNames(3);
-/** What the parser requires of a kind beyond a target. */
+/** What the parser requires of a kind beyond a target, where the kind cannot draw that itself. */
 const parameters: Partial<Record<string, { readonly [name: string]: JsonValue }>> = {
   partition: { shape: "halves", mode: "stall", group: 0, scope: "group" },
   "crash-point": { how: "hang" },
@@ -18,22 +20,11 @@ const parameters: Partial<Record<string, { readonly [name: string]: JsonValue }>
   "delete-pod": { how: "evict" },
   "cut-off": { from: "dns" },
   "upgrade-node": { to: "next" },
-  restart: { how: "kill" },
-  bandwidth: { rate_kb_per_s: 4 },
-  slicing: { piece_bytes: 8, pause_ms: 4 },
-  "limit-data": { limit_bytes: 500 },
-  reset: { after_ms: 100 },
-  latency: { latency_ms: 100, jitter_ms: 10 },
   "damage-file": { how: "flip" },
-  "packet-loss": { percent: 5 },
   "clock-jump": { offset_ms: 60_000 },
   "clock-drift": { ms_per_s: 100 },
   "clock-strobe": { offset_ms: 5_000, period_ms: 200 },
   "clock-rate": { rate: 0.9 },
-  "cpu-quota": { cores: 0.1 },
-  "memory-limit": {},
-  "duplicate-requests": { copies: 2, every_ms: 10 },
-  "disk-slow": { rate_kb_per_s: 64 },
   "member-add": { target: { by: "name", nodes: ["n3"] } },
   "late-messages": { links: ["n1>n2"], collect_ms: 100 },
   "link-latency": { links: ["n1>n2"], latency_ms: 100 },
@@ -42,10 +33,21 @@ const parameters: Partial<Record<string, { readonly [name: string]: JsonValue }>
   "large-values": { bytes: 1_024, target: { by: "all" } },
   "bulk-load": { writes: 100, keys: 10, bytes: 1_024 },
   "load-pause": { of: "writes", target: { by: "all" } },
-  "slow-close": { delay_ms: 1_000 },
   "outside-service": { how: "refuse", target: { by: "all" } },
 };
 const clusters = capabilitiesByCluster();
+
+/** The mildest choice of each sort, so that a kind which draws its fields needs no row above. */
+const mildestDraw = (): Draw => ({
+  group: 0,
+  members: nodes,
+  random: createRandom(1, "fault table"),
+  adminActions: [],
+  mode: () => "stall",
+  shape: () => "halves",
+  between: (mild) => mild,
+  target: () => ({ by: "leader", group: 0 }),
+});
 
 describe.each(faultTable())("$kind", ({ kind, cells }) => {
   test.each(["simulation", "local", "docker"] as const)("on %s is accepted or refused as the table says", (cluster) => {
@@ -53,7 +55,8 @@ describe.each(faultTable())("$kind", ({ kind, cells }) => {
     const target = ["partition", "link-latency", "late-messages"].includes(kind)
       ? {}
       : { target: { by: "leader", group: 0 } };
-    const fault = { kind, at_ms: 0, for_ms: 1_500, ...target, ...parameters[entry.kind] };
+    const fields = parameters[kind] === undefined ? entry.draw?.(mildestDraw()) : {};
+    const fault = { kind, at_ms: 0, for_ms: 1_500, ...fields, ...target, ...parameters[kind] };
     const problems = problemsOf(parseFaults([fault], builtInKinds()), {
       system: systemWith({}),
       kinds: builtInKinds(),
