@@ -88,9 +88,10 @@ const definitions = [
  */
 export interface KindsOfExtensions {}
 
+type ListsOfKinds = KindsOfExtensions & { readonly standard: typeof definitions };
 type FaultOf<D> = D extends FaultDefinition<infer F> ? F : never;
 /** A fault of a kind that comes with Minos, with the fields of that kind. */
-export type BuiltInFault = FaultOf<(typeof definitions | KindsOfExtensions[keyof KindsOfExtensions])[number]>;
+export type BuiltInFault = FaultOf<ListsOfKinds[keyof ListsOfKinds][number]>;
 /** What breaks, and where. The step that has the fault says when, and for how long (`../trial.ts`). */
 export type Fault = BuiltInFault | TargetedFault;
 
