@@ -1,7 +1,5 @@
 // Everything that consists of many runs: campaigns, hunts, shrinking and regressions. README.md has the terms.
 export { batch } from "./batch/batch.js";
-export { needsWatchdog, withWatchdog, type TryRun } from "./batch/guard.js";
-export { measureVariations, retryCase } from "./repro/variations.js";
 export { classesOf, labelOf, suspicionOf, withLogTail, type Labelled, type RunSummary } from "./batch/run-summary.js";
 export { addRegression, type AddInput } from "./repro/regressions/add-regression.js";
 export * from "./many-runs/campaign-file.js";
@@ -43,7 +41,6 @@ export { assertBugOfBuild, readRepro, type StoredRepro } from "./repro/repro.js"
 export { classesOfSignature } from "./repro/signature.js";
 export { checksOf } from "./repro/regressions/regression-run.js";
 export { performChecks, type Part, type CheckResult } from "./repro/regressions/check.js";
-export { renewRegression, whyRenew } from "./repro/regressions/schedule-regression.js";
 export { measureNames } from "./repro/regressions/measures.js";
 export {
   chosenRegressions,
@@ -52,10 +49,9 @@ export {
   readRegressions,
   type RegressionFile,
 } from "./repro/regressions/regressions.js";
-export * from "./repro/replay-file.js";
+export * from "../extensions/simulation/replay/replay-file.js";
 export { oldRuns, removeDeadLinks, removeRun } from "./browse/old-runs.js";
-export { shrinkSimulation, type ShrinkOptions } from "./repro/shrink/shrink-simulation.js";
-export { shrinkRun, type ShrunkRun } from "./repro/shrink/shrink-run.js";
+export { shrinkRun, type ShrunkRun } from "./repro/shrink-run.js";
 export { trialsOf } from "./repro/trials/candidate.js";
 export { readFind, type Find, type Symptom } from "./repro/trials/find.js";
 export {

@@ -3,7 +3,8 @@
 import { faultsOf, isBackToBack } from "../nemesis/index.js";
 import { relative } from "node:path";
 import { createColors } from "picocolors";
-import { rerunOfReplay, resultsOfRun } from "../campaign/index.js";
+import { rerunOfReplay } from "../extensions/simulation/replay/replay-file.js";
+import { resultsOfRun } from "../campaign/index.js";
 import {
   DamagedFile,
   exitCodeOf,

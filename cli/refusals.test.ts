@@ -1,7 +1,7 @@
 // A command that cannot do what it is asked says why, with exit code 254, before it starts anything.
 import { resolve } from "node:path";
 import { expect, test } from "vitest";
-import { readReplayFile } from "../campaign/index.js";
+import { readReplayFile } from "../extensions/simulation/replay/replay-file.js";
 import { systemNamed } from "../plan/index.js";
 import { folderWith } from "./testing/perform.js";
 

@@ -2,7 +2,7 @@
 import { existsSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { expect, test } from "vitest";
-import { readReplayFile } from "../campaign/index.js";
+import { readReplayFile } from "../extensions/simulation/replay/replay-file.js";
 import { writeJson } from "../run/index.js";
 import { mutants } from "../system/store/mutants/index.js";
 import { cases, isNightly } from "./testing/cases.js";

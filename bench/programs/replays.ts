@@ -1,7 +1,7 @@
 // Whether a seed of a hunt gives the same history in a new process. A further argument gives the number of seeds.
 import { join } from "node:path";
 import { huntOf } from "../../extensions/simulation/hunt/hunt.js";
-import { replayOf } from "../../campaign/index.js";
+import { replayOf } from "../../extensions/simulation/replay/replay-file.js";
 import { simulateAndJudge } from "../../extensions/simulation/run/simulate-and-judge.js";
 import { writeJson } from "../../run/index.js";
 import { minos, raftMutant, table, type Part } from "./part.js";

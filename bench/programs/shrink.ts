@@ -1,5 +1,5 @@
 // How small the cases of four bugs get, and whether each replays.
-import type { ReplayFile } from "../../campaign/index.js";
+import type { ReplayFile } from "../../extensions/simulation/replay/replay-file.js";
 import { minos, raftMutant, table, type Part } from "./part.js";
 
 const bugs = ["no-up-to-date", "duplicate-apply", "local-reads", "small-quorum"];

@@ -8,7 +8,7 @@ import { checkedPlan, parseContent, sourceOf } from "../../plan/index.js";
 import { UsageError } from "../../common/index.js";
 import { noRequirements, readJson, readStoredVerdict, runDirectoryAt, type Plan } from "../../run/index.js";
 import { classesOf } from "../batch/run-summary.js";
-import { readReplayFile, type ReplayFile } from "./replay-file.js";
+import { readReplayFile, type ReplayFile } from "../../extensions/simulation/replay/replay-file.js";
 import { noFailure, signatureOf, type Signature } from "./signature.js";
 
 /** `P` is the form in which a runner takes the plan, such as the path of its file. */

@@ -14,11 +14,10 @@ import {
   isExactEnough,
   measureNames,
   readRegressions,
-  renewRegression,
-  whyRenew,
   type AddInput,
   type RegressionFile,
 } from "../../campaign/index.js";
+import { renewRegression, whyRenew } from "../../extensions/simulation/regressions/schedule-regression.js";
 import { formatDuration, plural, UsageError } from "../../common/index.js";
 import { exitCodes, type ExitCode } from "../../run/index.js";
 import type { Session } from "../cli.js";

@@ -16,7 +16,6 @@ import {
   unknownShareOfCi,
   performChecks,
   readRegressions,
-  replayOf,
   resultsOfCi,
   checksOf,
   defaultRegressions,
@@ -26,6 +25,7 @@ import {
   type CheckResult,
   type Results,
 } from "../../campaign/index.js";
+import { replayOf } from "../../extensions/simulation/replay/replay-file.js";
 import { exitCodes, makeResultsFolder, silentObserver, writeJson, type ExitCode } from "../../run/index.js";
 import { buildOf, loadBuild } from "../../plan/index.js";
 import type { Session } from "../cli.js";

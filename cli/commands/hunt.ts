@@ -14,11 +14,10 @@ import {
   labelOf,
   parseShard,
   recordWorkerError,
-  withWatchdog,
   type HuntWork,
   type Summary,
-  type TryRun,
 } from "../../campaign/index.js";
+import { withWatchdog, type TryRun } from "../../extensions/simulation/hunt/guard.js";
 import { assertRepeatable, fittedLoad, huntOf, huntRunner, argsOfLoad } from "../../extensions/simulation/hunt/hunt.js";
 import { givenOptions, huntsInSimulation, sourceOf } from "../../plan/index.js";
 import { UsageError, parseDuration } from "../../common/index.js";
@@ -29,7 +28,7 @@ import { durationOption, jobOption, largestSeed, numberOption, resultsOption } f
 import { performBatch } from "../perform-batch.js";
 import { addResultOptions } from "../result-files.js";
 import type { Terminal } from "../terminal.js";
-import { keepSuspect, shrinkAndKeep } from "./hunt-case.js";
+import { keepSuspect, shrinkAndKeep } from "../../extensions/simulation/hunt/hunt-case.js";
 import { beginRealHunt, performRealHunt, optionsForRealNodes, prepareRealHunt, printChoices } from "./hunt-real.js";
 
 /** The parsed options. `budget` and `shrinkBudget` are in milliseconds. */

@@ -17,16 +17,18 @@ import {
   readRepro,
   realPlan,
   repeat,
-  rerunOfReplay,
-  retryCase,
   seedsFrom,
-  unpackPlan,
-  withSource,
-  withWatchdog,
-  type ReplayFile,
   type RunKind,
   type StoredRepro,
 } from "../../campaign/index.js";
+import {
+  rerunOfReplay,
+  unpackPlan,
+  withSource,
+  type ReplayFile,
+} from "../../extensions/simulation/replay/replay-file.js";
+import { retryCase } from "../../extensions/simulation/replay/variations.js";
+import { withWatchdog } from "../../extensions/simulation/hunt/guard.js";
 import { argsOfLoad } from "../../extensions/simulation/hunt/hunt.js";
 import { UsageError, plural } from "../../common/index.js";
 import {

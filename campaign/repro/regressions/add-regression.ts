@@ -23,17 +23,17 @@ import {
   withRelativePaths,
 } from "../../../plan/index.js";
 import { UsageError } from "../../../common/index.js";
-import { unpackPlan } from "../replay-file.js";
+import { unpackPlan } from "../../../extensions/simulation/replay/replay-file.js";
 import { assertBugOfBuild, assertViolation, noBuildsToCompare, readRepro, type StoredRepro } from "../repro.js";
 import { withPlanFile, type RepeatObserver } from "../trials/repeater.js";
-import { createCaseRegression } from "./case-regression.js";
+import { createCaseRegression } from "../../../extensions/simulation/regressions/case-regression.js";
 import { createPerformanceRegression } from "./performance-regression.js";
 import type { MeasureName } from "./measures.js";
 import type { CiContext } from "./cluster-runs.js";
 import { regressionFolder, writeRegression, type RegressionDraft, type RegressionFile } from "./regressions.js";
 import { createRepeatsRegression } from "./add-repeats.js";
 import { describePinnedFields } from "./real-regression.js";
-import { createScheduleRegression } from "./schedule-regression.js";
+import { createScheduleRegression } from "../../../extensions/simulation/regressions/schedule-regression.js";
 
 export interface AddInput extends CiContext, RepeatObserver {
   /** The folder of all regressions. */

@@ -7,7 +7,7 @@ import { plural } from "../../../common/index.js";
 import { allowingCode } from "../../../plan/index.js";
 import type { JudgedSimulation } from "../../../extensions/simulation/run/simulate-and-judge.js";
 import type { HistoryEvent } from "../../../history/index.js";
-import { scenesIn, triggersIn } from "../shrink/plan-lists.js";
+import { scenesIn, triggersIn } from "../../../extensions/simulation/shrink/plan-lists.js";
 import { adviceForSuspects, oneLine, type Case, type Results } from "../../results/results.js";
 import { commandOfRegression } from "./regressions.js";
 import { unknownShareOf, parts, reasonOf, seconds, type Outcome, type Part, type CheckResult } from "./check.js";

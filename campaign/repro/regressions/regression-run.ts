@@ -7,13 +7,13 @@ import { simulateAndJudge } from "../../../extensions/simulation/run/simulate-an
 import { subjectOf, systemNamed, workloadNamed } from "../../../plan/index.js";
 import { defaultLoad, huntPlan, type HuntBase } from "../../../extensions/simulation/hunt/hunt-plan.js";
 import { huntFromBase, huntOf, argsOfLoad, type Hunt } from "../../../extensions/simulation/hunt/hunt.js";
-import { performCase } from "./case-regression.js";
+import { performCase } from "../../../extensions/simulation/regressions/case-regression.js";
 import type { CiContext } from "./cluster-runs.js";
 import { performPerformance } from "./performance-regression.js";
 import type { Regression } from "./regressions.js";
 import { performRepeats } from "./real-regression.js";
-import { performSchedule } from "./schedule-regression.js";
-import { commitSeedsCheck, fixedSeedsCheck } from "./seed-checks.js";
+import { performSchedule } from "../../../extensions/simulation/regressions/schedule-regression.js";
+import { commitSeedsCheck, fixedSeedsCheck } from "../../../extensions/simulation/regressions/seed-checks.js";
 import type { Check, Outcome, Part } from "./check.js";
 import {
   canaryOf,

@@ -10,7 +10,7 @@ import { basename, dirname, join } from "node:path";
 import * as v from "valibot";
 import { unknownName, UsageError, orElse } from "../../../common/index.js";
 import { quoted, readJson, writeJson, foldersIn } from "../../../run/index.js";
-import { readReplayFile, type ReplayFile } from "../replay-file.js";
+import { readReplayFile, type ReplayFile } from "../../../extensions/simulation/replay/replay-file.js";
 import { isPath, readPlanFields, withContext } from "../../../plan/index.js";
 import { measureNames } from "./measures.js";
 

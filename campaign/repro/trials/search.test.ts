@@ -3,7 +3,7 @@ import { describe, expect, test } from "vitest";
 import { cases } from "../../../test/testing/cases.js";
 import type { RunSummary } from "../../batch/run-summary.js";
 import { runsWith, simulatedFind, type Bug, inSeries, type RunPlan } from "../../testing/simulated-find.js";
-import { resultOf } from "../shrink/shrink-run.js";
+import { resultOf } from "../shrink-run.js";
 import { measurementIn, Repeater, type RepeaterOptions, type RunPlans } from "./repeater.js";
 import { Search } from "./search.js";
 

@@ -8,7 +8,7 @@ import { SystemFailed, type System } from "../../../cluster/index.js";
 import { deterministicOf, inRealTime, loadBuild, sourceOf, type Build } from "../../../plan/index.js";
 import { UsageError } from "../../../common/index.js";
 import { knownBugsOf, type Plan, type SystemWithParts } from "../../../run/index.js";
-import { assertHasVerdict, needsWatchdog, type TryRun } from "../../../campaign/batch/guard.js";
+import { assertHasVerdict, needsWatchdog, type TryRun } from "./guard.js";
 import type { HuntWork } from "../../../campaign/record/header.js";
 import type { Runner } from "../../../campaign/record/session.js";
 import { huntPlan, defaultLoad, type HuntBase } from "./hunt-plan.js";

@@ -4,9 +4,9 @@ import { nodeNames } from "../../../cluster/index.js";
 import type { Plan } from "../../../run/index.js";
 import type { RunSummary } from "../../../campaign/batch/run-summary.js";
 import { assertRepeatable, huntOf } from "./hunt.js";
-import { withOnlyNodes } from "../../../campaign/repro/shrink/named-faults.js";
-import { faultsIn, operationsIn } from "../../../campaign/repro/shrink/plan-lists.js";
-import { retryCase, variationSeeds } from "../../../campaign/repro/variations.js";
+import { withOnlyNodes } from "../shrink/named-faults.js";
+import { faultsIn, operationsIn } from "../shrink/plan-lists.js";
+import { retryCase, variationSeeds } from "../replay/variations.js";
 
 const load = { system: "store", program: "examples/maelstrom/raft/raft.cjs", nodes: 4 };
 const plan = (await huntOf({ load, first_seed: 1 })).planOf(1);

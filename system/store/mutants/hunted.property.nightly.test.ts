@@ -2,7 +2,7 @@
 // settings that it needs, and a seed that shows it.
 import { expect, test } from "vitest";
 import { huntPlan } from "../../../extensions/simulation/hunt/hunt-plan.js";
-import { replayOf } from "../../../campaign/index.js";
+import { replayOf } from "../../../extensions/simulation/replay/replay-file.js";
 import { deterministicOf, systemNamed } from "../../../plan/index.js";
 import { simulateAndJudge } from "../../../extensions/simulation/run/simulate-and-judge.js";
 import { withBug } from "../../../plan/bug-setting.js";

@@ -2,16 +2,16 @@
 // The other derives its first seed from the commit's hash, so each commit tries new seeds, and a rerun tries the same.
 import { createHash } from "node:crypto";
 import { availableParallelism } from "node:os";
-import { simulateAndJudge } from "../../../extensions/simulation/run/simulate-and-judge.js";
+import { simulateAndJudge } from "../run/simulate-and-judge.js";
 import { plural } from "../../../common/index.js";
 import { noRequirements } from "../../../run/index.js";
-import { kindOfRun, rulesOutGreen } from "../../batch/account.js";
-import { batch } from "../../batch/batch.js";
-import { isOnlySmall, smallRunCodes, type RunSummary } from "../../batch/run-summary.js";
-import type { Hunt } from "../../../extensions/simulation/hunt/hunt.js";
+import { kindOfRun, rulesOutGreen } from "../../../campaign/batch/account.js";
+import { batch } from "../../../campaign/batch/batch.js";
+import { isOnlySmall, smallRunCodes, type RunSummary } from "../../../campaign/batch/run-summary.js";
+import type { Hunt } from "../hunt/hunt.js";
 import { shrinkSimulation, type ShrinkOptions } from "../shrink/shrink-simulation.js";
-import { processorMsSince } from "./regressions.js";
-import { seconds, type Outcome, type Check } from "./check.js";
+import { processorMsSince } from "../../../campaign/repro/regressions/regressions.js";
+import { seconds, type Outcome, type Check } from "../../../campaign/repro/regressions/check.js";
 
 /** A range of consecutive seeds. */
 interface Seeds {

@@ -16,11 +16,11 @@ import {
   type Plan,
   type SystemWithParts,
 } from "../../../run/index.js";
-import { settingsOption } from "../../../extensions/simulation/cluster/index.js";
+import { settingsOption } from "../cluster/index.js";
 import { isConnectivity } from "../../../nemesis/index.js";
 import { workloadNamed } from "../../../plan/index.js";
-import type { JudgedSimulation } from "../../../extensions/simulation/run/simulate-and-judge.js";
-import type { Repro } from "../repro.js";
+import type { JudgedSimulation } from "../run/simulate-and-judge.js";
+import type { Repro } from "../../../campaign/repro/repro.js";
 import {
   faultsIn,
   listedOperationsOf,

@@ -1,13 +1,13 @@
 // Tells whether a bug of a Maelstrom program is fixed. A case is the shrunk failing run that a hunt has found. Any
 // change of the program shifts its timing, so the case alone may pass although the bug is still there. So Minos also
 // runs variations: the same requests and faults with other seeds, which give the nodes and links other random numbers.
-import { noRequirements, type Plan } from "../../run/index.js";
-import { assertHasVerdict, type TryRun } from "../batch/guard.js";
-import { isOnlySmall, suspicionOf } from "../batch/run-summary.js";
-import { allRuns, oneByOne, repeat, seedsFrom, violatedRuns } from "./repeat.js";
+import { noRequirements, type Plan } from "../../../run/index.js";
+import { assertHasVerdict, type TryRun } from "../hunt/guard.js";
+import { isOnlySmall, suspicionOf } from "../../../campaign/batch/run-summary.js";
+import { allRuns, oneByOne, repeat, seedsFrom, violatedRuns } from "../../../campaign/repro/repeat.js";
 import type { ReplayFile } from "./replay-file.js";
-import { noFailure } from "./signature.js";
-import { withoutFaults } from "../../nemesis/index.js";
+import { noFailure } from "../../../campaign/repro/signature.js";
+import { withoutFaults } from "../../../nemesis/index.js";
 
 const variationCount = 50;
 /** The distance between the seeds of variations. It is large, so that they are not the next seeds of the hunt. */

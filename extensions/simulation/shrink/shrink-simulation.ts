@@ -3,14 +3,14 @@
 // Removing anything from a plan shifts the random choices after it, so a smaller plan may pass only by chance. Each
 // candidate therefore gets several seeds, and is kept with the first seed that reproduces the failure.
 import { createHash } from "node:crypto";
-import { simulateAndJudge, type JudgedSimulation } from "../../../extensions/simulation/run/simulate-and-judge.js";
+import { simulateAndJudge, type JudgedSimulation } from "../run/simulate-and-judge.js";
 import { sourceOf } from "../../../plan/index.js";
 import type { Plan, SystemWithParts } from "../../../run/index.js";
-import { needsWatchdog, withWatchdog, type TryRun } from "../../batch/guard.js";
-import { oneByOne, repeat, reproductionIn, type Result } from "../repeat.js";
-import type { Repro } from "../repro.js";
-import { signatureOf, type Signature } from "../signature.js";
-import { variationSeeds } from "../variations.js";
+import { needsWatchdog, withWatchdog, type TryRun } from "../hunt/guard.js";
+import { oneByOne, repeat, reproductionIn, type Result } from "../../../campaign/repro/repeat.js";
+import type { Repro } from "../../../campaign/repro/repro.js";
+import { signatureOf, type Signature } from "../../../campaign/repro/signature.js";
+import { variationSeeds } from "../replay/variations.js";
 import { blackBoxPasses, smallFaults, smallOperations, worldPasses, type SimulatedRepro } from "./passes.js";
 import { shrink } from "./shrink.js";
 

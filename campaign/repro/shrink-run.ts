@@ -2,15 +2,15 @@
 // `shrink` inside the run's own, and says what they show about each fault that is left.
 import { existsSync, mkdirSync } from "node:fs";
 import { join, resolve } from "node:path";
-import { orUsageError } from "../../../common/index.js";
-import type { ClusterSettings } from "../../../plan/index.js";
-import { foldersIn, writeJson } from "../../../run/index.js";
-import { DiskLimit } from "../../disk-limit.js";
-import type { InjectedFault } from "../injected-faults.js";
-import { planFileFor, type Candidate } from "../trials/candidate.js";
-import type { Find, Symptom } from "../trials/find.js";
-import { shrinkFolderOf, shrinkJournalOf } from "../trials/journal.js";
-import { cleanTrialsNeeded, type Measurement } from "../trials/measurement.js";
+import { orUsageError } from "../../common/index.js";
+import type { ClusterSettings } from "../../plan/index.js";
+import { foldersIn, writeJson } from "../../run/index.js";
+import { DiskLimit } from "../disk-limit.js";
+import type { InjectedFault } from "./injected-faults.js";
+import { planFileFor, type Candidate } from "./trials/candidate.js";
+import type { Find, Symptom } from "./trials/find.js";
+import { shrinkFolderOf, shrinkJournalOf } from "./trials/journal.js";
+import { cleanTrialsNeeded, type Measurement } from "./trials/measurement.js";
 import {
   inProcesses,
   measurementIn,
@@ -19,8 +19,8 @@ import {
   type RepeaterOptions,
   type RepeatObserver,
   type RunPlans,
-} from "../trials/repeater.js";
-import { Search, type Attempt } from "../trials/search.js";
+} from "./trials/repeater.js";
+import { Search, type Attempt } from "./trials/search.js";
 
 export interface ShrinkRunOptions extends Pick<RepeaterOptions, "budgetMs" | "signal">, RepeatObserver {
   /** The file of the `minos` program. */

@@ -1,8 +1,8 @@
 // Tests the outcomes of performance regressions.
 import { expect, test } from "vitest";
 import { isNightly } from "../../../test/testing/cases.js";
-import { changeOf, performPerformance } from "./performance-regression.js";
-import { readRegressions } from "./regressions.js";
+import { changeOf, performPerformance } from "../../../campaign/repro/regressions/performance-regression.js";
+import { readRegressions } from "../../../campaign/repro/regressions/regressions.js";
 
 const context = { executable: "", resultsFolder: "store", signal: new AbortController().signal };
 

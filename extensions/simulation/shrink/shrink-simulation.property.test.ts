@@ -1,7 +1,7 @@
 // Shows that shrinking keeps the failure and makes the run smaller, and that a plan that does not
 // fail is left alone.
 import { expect, test } from "vitest";
-import { huntPlan } from "../../../extensions/simulation/hunt/hunt-plan.js";
+import { huntPlan } from "../hunt/hunt-plan.js";
 import { shrinkSimulation } from "./shrink-simulation.js";
 import { deterministicOf, systemNamed } from "../../../plan/systems.js";
 import { isNightly } from "../../../test/testing/cases.js";

@@ -5,27 +5,22 @@
 // For such a system, the file also records how often the case fails with other timings (its variations), and the
 // terminal shows the case in full.
 import { basename, join, resolve } from "node:path";
-import {
-  measureVariations,
-  needsWatchdog,
-  replayOf,
-  rerunOfReplay,
-  shrinkSimulation,
-  type HuntWork,
-  type ShrinkOptions,
-  type TryRun,
-} from "../../campaign/index.js";
-import { notRepeatable } from "../../extensions/simulation/hunt/hunt.js";
-import { plural } from "../../common/index.js";
-import { allowingCode, knownBadOf, sourceOf, storedTest } from "../../plan/index.js";
-import { simulateAndJudge, type JudgedSimulation } from "../../extensions/simulation/run/simulate-and-judge.js";
-import { makeResultsFolder, quoted, run, silentObserver, writeJson } from "../../run/index.js";
-import type { SimulatedRun } from "../../extensions/simulation/run/simulate.js";
-import { fromHere, runReplay } from "../perform-run.js";
-import type { Terminal } from "../terminal.js";
-import { faultSpans, type Cause } from "../../checker/index.js";
-import { callText } from "../explanation-text.js";
-import { visible } from "../visible.js";
+import { measureVariations } from "../replay/variations.js";
+import { needsWatchdog, type TryRun } from "./guard.js";
+import { replayOf, rerunOfReplay } from "../replay/replay-file.js";
+import { shrinkSimulation, type ShrinkOptions } from "../shrink/shrink-simulation.js";
+import type { HuntWork } from "../../../campaign/index.js";
+import { notRepeatable } from "./hunt.js";
+import { plural } from "../../../common/index.js";
+import { allowingCode, knownBadOf, sourceOf, storedTest } from "../../../plan/index.js";
+import { simulateAndJudge, type JudgedSimulation } from "../run/simulate-and-judge.js";
+import { makeResultsFolder, quoted, run, silentObserver, writeJson } from "../../../run/index.js";
+import type { SimulatedRun } from "../run/simulate.js";
+import { fromHere, runReplay } from "../../../cli/perform-run.js";
+import type { Terminal } from "../../../cli/terminal.js";
+import { faultSpans, type Cause } from "../../../checker/index.js";
+import { callText } from "../../../cli/explanation-text.js";
+import { visible } from "../../../cli/visible.js";
 
 /** A run with a violation, and the limits for shrinking it. With a `limitMs` of 0, it is not shrunk. */
 interface Found extends Omit<ShrinkOptions, "onProgress"> {

@@ -3,13 +3,17 @@
 // detects it. To make up for the missing build, the case also runs with other timings, called its variations
 // (`../variations.ts`). A case can be added before or after the fix.
 import { buildOf, loadBuild, sourceOf } from "../../../plan/index.js";
-import { simulateAndJudge } from "../../../extensions/simulation/run/simulate-and-judge.js";
-import { withWatchdog } from "../../batch/guard.js";
-import { notRepeatable } from "../../../extensions/simulation/hunt/hunt.js";
-import { withSource, type ReplayFile } from "../replay-file.js";
-import { retryCase } from "../variations.js";
-import { formatFields, processorMsSince, type RegressionDraft } from "./regressions.js";
-import { reasonOf, type Outcome } from "./check.js";
+import { simulateAndJudge } from "../run/simulate-and-judge.js";
+import { withWatchdog } from "../hunt/guard.js";
+import { notRepeatable } from "../hunt/hunt.js";
+import { withSource, type ReplayFile } from "../replay/replay-file.js";
+import { retryCase } from "../replay/variations.js";
+import {
+  formatFields,
+  processorMsSince,
+  type RegressionDraft,
+} from "../../../campaign/repro/regressions/regressions.js";
+import { reasonOf, type Outcome } from "../../../campaign/repro/regressions/check.js";
 
 /** Runs the case and its variations on the program as it is now. */
 export async function performCase(replay: ReplayFile): Promise<Outcome> {

@@ -5,12 +5,17 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 import { mutants } from "../../../system/store/mutants/index.js";
-import { addRegression } from "./add-regression.js";
-import { junitOf, sarifOf } from "../../results/files.js";
-import { annotationsOf } from "../../results/github.js";
-import { ciLines, exitCodeOfCi, resultsOfCi, type CiResult } from "./ci-report.js";
-import { regressionCheck } from "./regression-run.js";
-import { knownBadBuildOf, readRegressions, type Regression, type ScheduleRegression } from "./regressions.js";
+import { addRegression } from "../../../campaign/repro/regressions/add-regression.js";
+import { junitOf, sarifOf } from "../../../campaign/results/files.js";
+import { annotationsOf } from "../../../campaign/results/github.js";
+import { ciLines, exitCodeOfCi, resultsOfCi, type CiResult } from "../../../campaign/repro/regressions/ci-report.js";
+import { regressionCheck } from "../../../campaign/repro/regressions/regression-run.js";
+import {
+  knownBadBuildOf,
+  readRegressions,
+  type Regression,
+  type ScheduleRegression,
+} from "../../../campaign/repro/regressions/regressions.js";
 import { tryPlan } from "./schedule-regression.js";
 
 const context = { executable: "", resultsFolder: "store", signal: new AbortController().signal };

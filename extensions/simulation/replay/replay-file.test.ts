@@ -2,9 +2,9 @@
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { buildPatched } from "../../system/store/patch.js";
-import { temporaryFolder } from "../../test/testing/minos.js";
-import { UsageError } from "../../common/index.js";
+import { buildPatched } from "../../../system/store/patch.js";
+import { temporaryFolder } from "../../../test/testing/minos.js";
+import { UsageError } from "../../../common/index.js";
 import { readReplayFile } from "./replay-file.js";
 
 const good = readReplayFile("system/store/regressions/m14/replay.json");

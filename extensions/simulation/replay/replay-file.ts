@@ -4,9 +4,9 @@ import { createHash } from "node:crypto";
 import { basename, join } from "node:path";
 import { isDeepStrictEqual } from "node:util";
 import * as v from "valibot";
-import type { fields } from "../../nemesis/index.js";
-import { patchSchema, findMutant } from "../../system/index.js";
-import { UsageError } from "../../common/index.js";
+import type { fields } from "../../../nemesis/index.js";
+import { patchSchema, findMutant } from "../../../system/index.js";
+import { UsageError } from "../../../common/index.js";
 import {
   assertNotOutdated,
   makeFolder,
@@ -15,7 +15,7 @@ import {
   writeText,
   type Plan,
   type SourceOptions,
-} from "../../run/index.js";
+} from "../../../run/index.js";
 import {
   allowingCode,
   checkedPlan,
@@ -24,10 +24,10 @@ import {
   patchFileOf,
   sourceOf,
   withKnownBad,
-} from "../../plan/index.js";
-import { historyHash, type JudgedSimulation } from "../../extensions/simulation/run/simulate-and-judge.js";
-import { classesOf } from "../batch/run-summary.js";
-import { loadSchema } from "../record/header.js";
+} from "../../../plan/index.js";
+import { historyHash, type JudgedSimulation } from "../run/simulate-and-judge.js";
+import { classesOf } from "../../../campaign/batch/run-summary.js";
+import { loadSchema } from "../../../campaign/record/header.js";
 
 /** The format version of a replay file. */
 const replayVersion = 2;

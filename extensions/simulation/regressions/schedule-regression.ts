@@ -8,16 +8,16 @@
 import { relative } from "node:path";
 import { messageOf, UsageError, plural } from "../../../common/index.js";
 import type { TraceEvent } from "../../../cluster/index.js";
-import { Trace } from "../../../extensions/simulation/cluster/index.js";
+import { Trace } from "../cluster/index.js";
 import { finalReadsOption, listOption, type Plan } from "../../../run/index.js";
 import { deterministicOf, isPath, systemNamed, withKnownBad, type BuildChoice } from "../../../plan/index.js";
-import { simulateAndJudge } from "../../../extensions/simulation/run/simulate-and-judge.js";
-import { classesOf, isOnlySmall, suspicionOf } from "../../batch/run-summary.js";
+import { simulateAndJudge } from "../run/simulate-and-judge.js";
+import { classesOf, isOnlySmall, suspicionOf } from "../../../campaign/batch/run-summary.js";
 import { scenesIn, triggersIn, withWorkload } from "../shrink/plan-lists.js";
-import { replayOf } from "../replay-file.js";
-import { matches } from "../signature.js";
-import { loadOf, defaultLoad } from "../../../extensions/simulation/hunt/hunt-plan.js";
-import { huntFromBase } from "../../../extensions/simulation/hunt/hunt.js";
+import { replayOf } from "../replay/replay-file.js";
+import { matches } from "../../../campaign/repro/signature.js";
+import { loadOf, defaultLoad } from "../hunt/hunt-plan.js";
+import { huntFromBase } from "../hunt/hunt.js";
 import { shrinkSimulation } from "../shrink/shrink-simulation.js";
 import {
   formatFields,
@@ -27,8 +27,8 @@ import {
   type RegressionDraft,
   type ScheduleRegression,
   type RegressionFile,
-} from "./regressions.js";
-import { seconds, type Outcome } from "./check.js";
+} from "../../../campaign/repro/regressions/regressions.js";
+import { seconds, type Outcome } from "../../../campaign/repro/regressions/check.js";
 import { findViolation, maxSeeds, shrinkMs } from "./seed-checks.js";
 import { withoutFaults, faultsOf } from "../../../nemesis/index.js";
 

@@ -1,7 +1,7 @@
 // Simpler plans for the failing run of a Maelstrom program. Each function takes the run, and lists candidates of one
 // sort, with the largest simplification first. `passes.ts` tries them, and keeps those that still fail.
 import type { NodeName } from "../../../cluster/index.js";
-import type { JudgedSimulation } from "../../../extensions/simulation/run/simulate-and-judge.js";
+import type { JudgedSimulation } from "../run/simulate-and-judge.js";
 import { listOperations, type Plan } from "../../../run/index.js";
 import { withOnlyNodes, simplerFaultsFor } from "./named-faults.js";
 import { faultsIn, listedOperationsOf, operationsIn } from "./plan-lists.js";

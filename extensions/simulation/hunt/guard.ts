@@ -2,12 +2,12 @@
 // Minos, so an endless loop in the main thread could not be stopped. Each plan is therefore tried first in a worker
 // thread, which a watchdog can end (`watchdog.ts`). A simulation is deterministic, so a plan that has come to an end
 // there will also end in the main thread, where a debugger can see it and its whole history is at hand.
-import { SystemFailed } from "../../cluster/index.js";
-import { buildOf, isSimulated, sourceOf } from "../../plan/index.js";
-import { UsageError } from "../../common/index.js";
-import { type Plan } from "../../run/index.js";
-import type { RunSummary } from "./run-summary.js";
-import { Threads } from "./threads.js";
+import { SystemFailed } from "../../../cluster/index.js";
+import { buildOf, isSimulated, sourceOf } from "../../../plan/index.js";
+import { UsageError } from "../../../common/index.js";
+import type { Plan } from "../../../run/index.js";
+import type { RunSummary } from "../../../campaign/batch/run-summary.js";
+import { Threads } from "../../../campaign/batch/threads.js";
 
 /** Runs a plan in a worker thread. If the watchdog has to stop the run, its summary has the error code `hung`. */
 export type TryRun = (plan: Plan) => Promise<RunSummary>;
