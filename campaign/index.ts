@@ -35,7 +35,6 @@ export {
 } from "./batch/parallel.js";
 export { archivedPlan, archiveOf, type Archive } from "./repro/archive/archive.js";
 export { readReport, readStatuses, rebuildReport, type StoredReport } from "./rebuild-report.js";
-export { realPlan } from "./repro/injected-faults.js";
 export { allRuns, oneByOne, repeat, seedsFrom, violatedRuns } from "./repro/repeat.js";
 export { assertBugOfBuild, readRepro, type StoredRepro } from "./repro/repro.js";
 export { classesOfSignature } from "./repro/signature.js";
@@ -46,10 +45,8 @@ export {
   chosenRegressions,
   commandOfRegression,
   defaultRegressions,
-  readRegressions,
   type RegressionFile,
 } from "./repro/regressions/regressions.js";
-export * from "../extensions/simulation/replay/replay-file.js";
 export { oldRuns, removeDeadLinks, removeRun } from "./browse/old-runs.js";
 export { shrinkRun, type ShrunkRun } from "./repro/shrink-run.js";
 export { trialsOf } from "./repro/trials/candidate.js";
@@ -70,3 +67,8 @@ export { wilson } from "./repro/rates.js";
 export { fixedRunsAtOnce, roomOfMachine } from "./batch/machine-room.js";
 export { addUp, countKinds, kindOfRun, type RunKind } from "./batch/account.js";
 export { codeUnderTest } from "./repro/code-under-test.js";
+export { kindOf, readRegressions } from "./repro/regressions/kinds.js";
+export type { CampaignExtension, EndedRun, Mode } from "./extension.js";
+export { modeOf } from "./modes.js";
+export type { PlanRunner, RunResult } from "./batch/threads.js";
+export { describeRate, percentAtLeast } from "./repro/trials/rate-text.js";

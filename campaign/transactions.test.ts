@@ -4,8 +4,7 @@ import { prepareRun } from "../plan/prepare.js";
 import { testOf } from "../plan/prepare.js";
 import { prepare } from "../run/prepare/prepare.js";
 import type { OptionValues } from "../run/index.js";
-import { readRegressions } from "./repro/regressions/regressions.js";
-import { tryPlan } from "../extensions/simulation/regressions/schedule-regression.js";
+import { scheduleKind, tryPlan } from "../extensions/simulation/regressions/schedule-regression.js";
 
 const planOf = async (flags: OptionValues) =>
   (await prepareRun({ flags: { on: "simulation", ...flags }, file: null }, { toxiproxy: null, baseImage: null })).plan;
@@ -42,8 +41,8 @@ test.each([
   ["M52", /G-single\. Client \d+ saw client \d+'s append .* but not the same transaction's append/],
   ["M53", /lost update\. Client \d+ and client \d+ both read .* and then wrote to it/],
 ])("the regression of %s explains the bug", async (id, summary) => {
-  const regression = readRegressions("system/store/regressions").find(({ name }) => name === id.toLowerCase());
-  if (regression?.kind !== "schedule") throw new Error(`${id} has no schedule`);
+  const name = id.toLowerCase();
+  const regression = scheduleKind.read({ name, folder: `system/store/regressions/${name}` });
   const { verdict } = (await tryPlan(regression.replay.plan, id)).judged;
   expect(verdict.summary).toMatch(summary);
   expect(verdict.violations[0]?.counterexample?.verified).toBe(true);

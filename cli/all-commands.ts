@@ -16,7 +16,7 @@ const loaders: Readonly<Record<string, () => Promise<Register>>> = {
   "check-system": async () => (await import("./commands/check-system.js")).registerCheckSystem,
   report: async () => (await import("./commands/report.js")).registerReport,
   logs: async () => (await import("./commands/logs.js")).registerLogs,
-  replay: async () => (await import("./commands/replay.js")).registerReplay,
+  replay: async () => (await import("./commands/replay.js")).loadReplay(),
   shrink: async () => (await import("./commands/shrink.js")).registerShrink,
   campaign: async () => (await import("./commands/campaign.js")).registerCampaign,
   ci: async () => (await import("./commands/ci.js")).registerCi,

@@ -1,8 +1,14 @@
 // The members of an extension that `cli/` reads.
 import { installedExtensions } from "../common/index.js";
+import type { Command } from "commander";
 import type { Register, Task } from "./cli.js";
+import type { CampaignExtension, Mode, StoredRepro } from "../campaign/index.js";
+import type { ExitCode } from "../run/index.js";
+import type { HuntFlags } from "./commands/hunt.js";
+import type { Terminal } from "./terminal.js";
 
-export interface CliExtension {
+export interface CliExtension extends CampaignExtension {
+  readonly mode?: ModeWithCommands;
   /** Commands of `minos` that the extension adds. */
   readonly commands?: readonly ExtensionCommand[];
 }
@@ -29,6 +35,8 @@ export interface ExtensionCommand extends CommandHelp {
   readonly subcommands?: Readonly<Record<string, CommandHelp>>;
 }
 
+export const modesWithCommands = () => installedExtensions<CliExtension>().flatMap(({ mode }) => mode ?? []);
+
 export const commandsOfExtensions = () => installedExtensions<CliExtension>().flatMap(({ commands = [] }) => commands);
 
 /** The help of an extension's command that is called in this way, such as `minos NAME`. */
@@ -36,4 +44,30 @@ export function helpOfExtension(invocation: string): CommandHelp | undefined {
   const [, name, innerName] = invocation.split(" ");
   const command = commandsOfExtensions().find((candidate) => candidate.name === name);
   return innerName === undefined ? command : command?.subcommands?.[innerName];
+}
+
+/** A mode with its parts of the commands that work differently in each mode. A part is loaded when its command runs. */
+export interface ModeWithCommands extends Mode {
+  loadHunt(): Promise<HuntOfMode>;
+  loadReplay(): Promise<ReplayOfMode>;
+}
+
+/** How `minos hunt` works in one mode. */
+export interface HuntOfMode {
+  /** Whether the hunt that these options begin or resume is of this mode. */
+  takes(flags: HuntFlags): Promise<boolean>;
+  /** Checks the options without making a run, and says what the hunt would do. Throws UsageError. */
+  dryRun(flags: HuntFlags): Promise<{ readonly lines: readonly string[]; readonly document: object }>;
+  /** Begins or resumes the hunt, and prints its summary. */
+  perform(flags: HuntFlags, terminal: Terminal): Promise<ExitCode>;
+}
+
+/** How `minos replay` works in one mode. */
+export interface ReplayOfMode {
+  /** What the mode replays, as in "works only with the folder of a run on real nodes". */
+  readonly subject: string;
+  /** Adds the options that only this mode takes. */
+  addOptions(command: Command): void;
+  /** Repeats the failure with the options that the command has parsed, and prints the result. */
+  perform(repro: StoredRepro, command: Command, terminal: Terminal): Promise<ExitCode>;
 }

@@ -1,2 +1,2 @@
 // What the command of an extension may use of `cli/`.
-export type { CliExtension } from "./extension.js";
+export type { CliExtension, HuntOfMode, ModeWithCommands, ReplayOfMode } from "./extension.js";

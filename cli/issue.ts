@@ -8,8 +8,7 @@ import { spawnSync } from "node:child_process";
 import { readFileSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
 import { gzipSync } from "node:zlib";
-import { archivedPlan, archiveOf, type Archive, type StoredReport } from "../campaign/index.js";
-import { replayOf } from "../extensions/simulation/replay/replay-file.js";
+import { archivedPlan, archiveOf, modeOf, type Archive, type StoredReport } from "../campaign/index.js";
 import { envFileLine, packageInfo, writeAtomically, UsageError } from "../common/index.js";
 import { processFolder } from "../cluster/index.js";
 import { hideInFile, keepReadable, privatePartsOf } from "../history/index.js";
@@ -128,9 +127,11 @@ export async function writeIssue(
   const environment = input.environment as Environment | null;
   // `provenance` says where each option came from. It has a seed only if the run was made from options.
   const hasOptions = "seed" in (environment?.provenance ?? {});
-  const needsReplay = input.plan.on === "simulation" && !hasOptions;
+  const { replayFiles } = modeOf(input.plan);
+  const needsReplay = replayFiles !== undefined && !hasOptions;
   const run = needsReplay && "document" in input ? input.document : null;
-  const planFileOf = (plan: Plan) => (run === null ? plan : replayOf({ plan, run, verdict: input.verdict }));
+  const planFileOf = (plan: Plan) =>
+    (run === null ? null : replayFiles?.contentOf({ plan, run, verdict: input.verdict })) ?? plan;
   const modelFiles = asked.model !== undefined && isModule(asked.model) ? [asked.model] : [];
   const planOrFiles = isHistory ? [subject, asked.transactionOrder ?? [], modelFiles].flat() : subject;
   // The name of a node may be an argument of the client too, and the reader needs it.

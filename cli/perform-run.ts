@@ -3,7 +3,6 @@
 import { faultsOf, isBackToBack } from "../nemesis/index.js";
 import { relative } from "node:path";
 import { createColors } from "picocolors";
-import { rerunOfReplay } from "../extensions/simulation/replay/replay-file.js";
 import { resultsOfRun } from "../campaign/index.js";
 import {
   DamagedFile,
@@ -12,7 +11,6 @@ import {
   progressLine,
   quoted,
   readStoredHistory,
-  run,
   runWith,
   readJsonLines,
   type ExitCode,
@@ -31,12 +29,10 @@ import {
   controlLine,
   rerunLine,
   sourceOf,
-  storedTest,
   type PreparedRun,
   assertTerminates,
 } from "../plan/index.js";
 import { failuresOf, faultSpans } from "../checker/index.js";
-import type { System } from "../cluster/index.js";
 import { plural } from "../common/index.js";
 import { type HistoryEvent, type Operation, type ReadonlyList } from "../history/index.js";
 import { figuresOf } from "../reports/index.js";
@@ -119,15 +115,6 @@ export async function performRun(
     await handlePendingSignals();
     return { ...result, interrupted: signal.aborted };
   });
-}
-
-/** Simulates the plan of a replay file, and stores the run with its report. */
-export function runReplay(
-  file: string,
-  options: { plan: Plan; system: System; resultsFolder: string; observer: RunObserver },
-) {
-  const { plan, system, resultsFolder, observer } = options;
-  return run(storedTest(plan, system), { results: resultsFolder, observer, rerun: () => rerunOfReplay(file, plan) });
 }
 
 /** Runs a plan, prints its result (in detail with --explain), and returns the exit code. */

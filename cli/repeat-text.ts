@@ -1,5 +1,5 @@
 // Shows the runs with which `minos replay`, `shrink` and `ci add` repeat a find, and the rate of its failure.
-import { lowerBoundsOf, type Attempt, type Measurement, type RepeatObserver, type NextRun } from "../campaign/index.js";
+import { type Attempt, type RepeatObserver, type NextRun } from "../campaign/index.js";
 import { formatDuration, plural } from "../common/index.js";
 import { labelled } from "./labelled.js";
 import type { Terminal } from "./terminal.js";
@@ -54,18 +54,4 @@ function describeAttempt(attempt: Attempt): string {
     refused: `cannot run: ${reason}`,
   };
   return `${describeStep(attempt)}, ${formatDuration(tookMs)}: ${results[end]}`;
-}
-
-/** Rounds down, so that neither a bound nor a confidence is ever overstated. */
-export function percentAtLeast(share: number): string {
-  const percent = share * 100;
-  return `${percent >= 10 ? Math.floor(percent) : Math.floor(percent * 10) / 10} %`;
-}
-
-/** As in "10 of 34 trials (at least 15 %), and in 10 of 11 clusters". */
-export function describeRate(measurement: Omit<Measurement, "effects">): string {
-  const { failures, trials, clusters } = measurement;
-  const bound = failures === 0 ? "" : ` (at least ${percentAtLeast(lowerBoundsOf(measurement).ofTrials)})`;
-  const ofTrials = `${failures} of ${plural(trials, "trial")}${bound}`;
-  return trials === clusters ? ofTrials : `${ofTrials}, and in ${failures} of ${plural(clusters, "cluster")}`;
 }

@@ -3,6 +3,7 @@
 // A real run may fail one time and pass the next, so the result consists of counts. Its rate comes only from the last
 // runs, which are called fresh. The earlier runs would overstate it, because the plan was chosen for failing in them.
 import {
+  describeRate,
   classesOfSignature,
   lowerBoundsOf,
   trialsOf,
@@ -17,7 +18,6 @@ import { allowingCode } from "../plan/index.js";
 import { quoted } from "../run/index.js";
 import { folded, labelled } from "./labelled.js";
 import { fromHere } from "./perform-run.js";
-import { describeRate } from "./repeat-text.js";
 
 export type ShrinkDocument = ReturnType<typeof shrinkDocument>;
 

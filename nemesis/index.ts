@@ -29,8 +29,6 @@ export { warmUpMs, type BurstOf, type TimeForChecks, type TrialHooks } from "./e
 export * from "./parse.js";
 export { regexSourceOfGlob } from "./faults/points/coverage.js";
 export { fitsFewElections } from "./families/common/spacing.js";
-export * from "../extensions/simulation/executor/fault-host.js";
-export * from "../extensions/simulation/executor/overlapping.js";
 export { linksCutBy, targetsOfTrigger, parseTriggers, type Notice, type Trigger } from "./triggers.js";
 export { agreedLeader, type ClusterView } from "./faults/view.js";
 export type { Observation } from "./faults/confirmation.js";

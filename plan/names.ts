@@ -91,9 +91,9 @@ export function backendNamed(
   return findByName("backend", name === "auto" ? automaticName : name, backendsOf(system, settings), errorPrefix);
 }
 
-/** Whether the name is that of a backend of Minos with a virtual clock. */
-export const isVirtualBackend = (name: string | undefined): boolean =>
-  backendsOf().some((backend) => backend.name === name && backend.isVirtual === true);
+/** Whether the name is that of a backend with a virtual clock, among those of Minos or of the system. */
+export const isVirtualBackend = (name: string | undefined, system?: SystemWithParts): boolean =>
+  backendsOf(system).some((backend) => backend.name === name && backend.isVirtual === true);
 
 /** One note for the user about each earlier run that was killed, and has left nodes behind on this backend. */
 export async function leftoverNotes(backend: Backend): Promise<readonly string[]> {

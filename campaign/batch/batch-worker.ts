@@ -2,18 +2,11 @@
 // run's summary. The run leaves no files: a caller that needs them repeats the plan.
 import "../../extensions/install.js";
 import { parentPort } from "node:worker_threads";
-import type { Verdict } from "../../checker/index.js";
-import { removeFolderOfRuns, scratchFolder, SystemFailed, type System } from "../../cluster/index.js";
-import { backendNamed, inRealTime, loadBuild, sourceOf, storedTest } from "../../plan/index.js";
-import {
-  historyHash,
-  simulateAndJudge,
-  type JudgedSimulation,
-} from "../../extensions/simulation/run/simulate-and-judge.js";
-import { exitCodeOf, keepModuleErrors, knownBugsOf, run, sizesOf, withKnownBugs, type Plan } from "../../run/index.js";
-import type { SimulatedRun } from "../../extensions/simulation/run/simulate.js";
+import { loadBuild, sourceOf } from "../../plan/index.js";
+import { exitCodeOf, keepModuleErrors } from "../../run/index.js";
 import { withoutProof, summaryOfError, type RunSummary } from "./run-summary.js";
-import type { ThreadRequest, ToThread } from "./threads.js";
+import type { PlanRunner, ThreadRequest, ToThread } from "./threads.js";
+import { modeOf } from "../modes.js";
 
 const port = parentPort;
 if (port === null)
@@ -22,89 +15,13 @@ if (port === null)
 const stop = new AbortController();
 /** Returns, and then forgets, an error that a user's module has thrown outside of any call, such as in a timer. */
 const takeModuleError = keepModuleErrors();
-/** Runs the plan of a request on a system that is already loaded. */
-type PlanRunner = (request: ThreadRequest) => Promise<RunResult>;
 /** The runner for each pair of build and backend. Runners are cached, because loading may mean compiling the system. */
 const runners = new Map<string, Promise<PlanRunner>>();
-
-/** The verdict of a run, and the figures about it that go into its summary. */
-type RunResult = { readonly verdict: Verdict } & Pick<
-  RunSummary,
-  "sizes" | "reached" | "states" | "invariants" | "history_sha256" | "first_ok_ms"
->;
 
 /** Loads the system that a request names, and returns the function that runs plans on it. */
 async function runnerOf({ build, plan: { on } }: ThreadRequest): Promise<PlanRunner> {
   const system = await loadBuild(build, on);
-  if (backendNamed(on, system).isVirtual !== true) return ({ plan }: ThreadRequest) => runOnRealCluster(plan, system);
-
-  // The system's nodes in the form that the simulator can run.
-  const deterministic = await system.deterministic?.();
-  return async ({ plan, isHashed = false, knownBugs }: ThreadRequest): Promise<RunResult> => {
-    const judged = await simulateAndJudge(plan, system, deterministic);
-    // An unknown verdict is normally just reported. But this cause means that the user's program does something that
-    // cannot be simulated, so other seeds would end in the same way. It becomes an error, which ends a hunt.
-    const notSimulated = judged.verdict.unknown.find(({ cause }) => cause === "not-simulated");
-    if (notSimulated !== undefined && judged.verdict.valid !== false)
-      throw new SystemFailed(notSimulated.message, inRealTime(plan));
-
-    const bugs = judged.verdict.valid === true ? [] : knownBugsOf({ system, plan }, knownBugs);
-    const verdict = withKnownBugs(judged.verdict, bugs, judged.run.history);
-    return { ...figuresOf({ ...judged, verdict }), ...(isHashed ? detailsOf(judged) : {}) };
-  };
-}
-
-/** The hash of the history, and the time of the first successful operation. */
-function detailsOf({ run: { events } }: JudgedSimulation): Partial<RunResult> {
-  const first = events.find((event) => event.type === "ok");
-  return { history_sha256: historyHash(events), ...(first?.type === "ok" ? { first_ok_ms: first.time / 1e6 } : {}) };
-}
-
-/** The verdict of a simulated run, its size, the states that it reached, and the invariants that it broke. */
-function figuresOf({ plan, run: simulated, verdict }: JudgedSimulation): RunResult {
-  return {
-    verdict,
-    sizes: sizesOf(verdict, simulated),
-    states: sourceOf(plan).hasStatus === false ? [] : statesOf(simulated),
-    invariants: [...new Set(simulated.violations.map(({ invariant }) => invariant))],
-  };
-}
-
-/**
- * The distinct protocol states that a run has reached. A state describes one group at one moment: the phases of its
- * members ("silent" for one that gave no status), and how many different leaders they name. A hunt counts these
- * states, to show when it stops finding new behaviour.
- */
-function statesOf(run: SimulatedRun): readonly string[] {
-  const states = new Set<string>();
-  const { groups, samples } = run;
-  const nodeCount = run.logs.size;
-  // The samples come in rounds, with one sample for each node.
-  for (let start = 0; start + nodeCount <= samples.length; start += nodeCount) {
-    const round = samples.slice(start, start + nodeCount);
-    for (const { group, members } of groups) {
-      const phases: string[] = [];
-      const leaders = new Set<string>();
-      for (const { node, status } of round) {
-        if (!members.includes(node)) continue;
-        const view = status?.groups.find((candidate) => candidate.group === group);
-        phases.push(view?.phase ?? "silent");
-        if (typeof view?.leader === "string") leaders.add(view.leader);
-      }
-      states.add(`${members.length}: ${phases.toSorted().join(", ")}; ${leaders.size} leaders`);
-    }
-  }
-  return [...states];
-}
-
-async function runOnRealCluster(plan: Plan, system: System): Promise<RunResult> {
-  const resultsFolder = scratchFolder("run");
-  try {
-    const { verdict, reached } = await run(storedTest(plan, system), { results: resultsFolder, signal: stop.signal });
-    return { verdict, reached };
-  } finally {
-    removeFolderOfRuns(resultsFolder);
-  }
+  return modeOf({ on }, system).runnerOf(system, stop.signal);
 }
 
 /** Makes the run of a request. Never rejects: an error is reported in the summary. */

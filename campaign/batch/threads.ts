@@ -6,6 +6,7 @@ import { startWorker } from "../../common/index.js";
 import { inRealTime, isModule, isVirtualBackend, patchFileOf, sourceOf, type Build } from "../../plan/index.js";
 import { exitCodes, type Plan, type Watchdog } from "../../run/index.js";
 import type { RunSummary } from "./run-summary.js";
+import type { Verdict } from "../../checker/index.js";
 
 export interface ThreadRequest {
   readonly plan: Plan;
@@ -16,6 +17,15 @@ export interface ThreadRequest {
   /** Asks for the hash of the history in the summary of a simulated run. */
   readonly isHashed?: boolean;
 }
+
+/** The verdict of a run, and the figures about it that go into its summary. */
+export type RunResult = { readonly verdict: Verdict } & Pick<
+  RunSummary,
+  "sizes" | "reached" | "states" | "invariants" | "history_sha256" | "first_ok_ms"
+>;
+
+/** Runs the plan of a request on a system that is already loaded. */
+export type PlanRunner = (request: ThreadRequest) => Promise<RunResult>;
 
 /** A message to a thread: a run to make, or `stop`, which ends a real run cleanly. */
 export type ToThread = ThreadRequest | "stop";

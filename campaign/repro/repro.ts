@@ -8,8 +8,8 @@ import { checkedPlan, parseContent, sourceOf } from "../../plan/index.js";
 import { UsageError } from "../../common/index.js";
 import { noRequirements, readJson, readStoredVerdict, runDirectoryAt, type Plan } from "../../run/index.js";
 import { classesOf } from "../batch/run-summary.js";
-import { readReplayFile, type ReplayFile } from "../../extensions/simulation/replay/replay-file.js";
 import { noFailure, signatureOf, type Signature } from "./signature.js";
+import { modesOfExtensions } from "../extension.js";
 
 /** `P` is the form in which a runner takes the plan, such as the path of its file. */
 export interface Repro<P = Plan> {
@@ -30,8 +30,8 @@ export interface StoredRepro extends Repro {
   readonly fingerprints?: readonly string[] | undefined;
   /** The recorded violations in full. Only the folder of a run has them. */
   readonly violations?: readonly Violation[];
-  /** The replay file, if the repro comes from one. */
-  readonly replay?: ReplayFile;
+  /** Writes the files that a replay file embeds to a folder below `parent`. Returns the plan, which then names them. */
+  readonly unpack?: (parent: string) => Plan;
 }
 
 const regressionSchema = v.object({
@@ -61,18 +61,11 @@ export function readRepro(path: string): StoredRepro {
 }
 
 function readRecordedRun(path: string): StoredRepro {
-  const replayInFolder = join(path, "replay.json");
-  if (existsSync(replayInFolder)) return readReplay(replayInFolder);
-  return existsSync(join(path, "plan.json")) ? readRunFolder(path) : readReplay(path);
-}
-
-function readReplay(path: string): StoredRepro {
-  const replay = readReplayFile(path);
-  const { plan, valid, summary, classes, fingerprints } = replay;
-  // Normally a signature ignores violations that the system's documentation allows. A replay file does not say whether
-  // the documentation allows its own violation. If it does, that very violation would be ignored. So none is.
-  const signature = { ...signatureOf(classes.map((name) => ({ class: name }))), excludesDocumented: false };
-  return { path, plan, signature, valid, summary, classes, fingerprints, replay };
+  for (const { replayFiles } of modesOfExtensions()) {
+    const repro = replayFiles?.read(path) ?? null;
+    if (repro !== null) return repro;
+  }
+  return readRunFolder(path);
 }
 
 function readRunFolder(path: string): StoredRepro {

@@ -1,4 +1,4 @@
-// `minos shrink` for a find on real nodes. `../trials/` has the search. This file keeps its results in the folder
+// `minos shrink` for a find on real nodes. `trials/` has the search. This file keeps its results in the folder
 // `shrink` inside the run's own, and says what they show about each fault that is left.
 import { existsSync, mkdirSync } from "node:fs";
 import { join, resolve } from "node:path";

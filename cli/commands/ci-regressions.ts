@@ -10,20 +10,18 @@ import {
   addRegression,
   chosenRegressions,
   commandOfRegression,
-  fixedConfidence,
-  isExactEnough,
+  kindOf,
   measureNames,
   readRegressions,
   type AddInput,
   type RegressionFile,
 } from "../../campaign/index.js";
-import { renewRegression, whyRenew } from "../../extensions/simulation/regressions/schedule-regression.js";
-import { formatDuration, plural, UsageError } from "../../common/index.js";
+import { UsageError } from "../../common/index.js";
 import { exitCodes, type ExitCode } from "../../run/index.js";
 import type { Session } from "../cli.js";
 import { interruptible } from "../interrupt.js";
 import { allowCodeOption } from "../options.js";
-import { describeRate, showRepeats } from "../repeat-text.js";
+import { showRepeats } from "../repeat-text.js";
 import type { Terminal } from "../terminal.js";
 
 /** Options of the parent command, minos ci. */
@@ -74,7 +72,7 @@ export function registerRegressionCommands(ci: Command, session: Session): void 
 }
 
 async function performAdd(path: string, flags: AddFlags & SharedFlags, terminal: Terminal): Promise<ExitCode> {
-  const { folder, regression, notes } = await interruptible(terminal, null, (signal) =>
+  const { folder, regression, requirements, notes } = await interruptible(terminal, null, (signal) =>
     showRepeats(terminal, (observer) =>
       addRegression({
         ...flags,
@@ -91,7 +89,7 @@ async function performAdd(path: string, flags: AddFlags & SharedFlags, terminal:
   );
 
   terminal.out(`${folder}: ${regression.title}`);
-  for (const line of requirementsOf(regression)) terminal.out(line);
+  for (const line of requirements) terminal.out(line);
   for (const note of notes) terminal.out(`note     ${note}`);
   terminal.out(`run it   ${commandOfRegression(folder)}`);
   terminal.document({ folder: resolve(folder), regression, notes });
@@ -107,17 +105,17 @@ async function performRenew(names: readonly string[], flags: SharedFlags, termin
   await interruptible(terminal, null, async (signal) => {
     for (const regression of wanted) {
       const { name } = regression;
-      // Only a regression that is one simulated run with a fixed schedule of faults can be renewed.
-      if (regression.kind !== "schedule" || signal.aborted) continue;
+      const { renewal } = kindOf(regression);
+      if (renewal === undefined || signal.aborted) continue;
 
       terminal.status(`${name} …`);
-      const reason = names.length > 0 ? "asked for" : await whyRenew(regression);
+      const reason = names.length > 0 ? "asked for" : await renewal.whyNeeded(regression);
       if (reason === null) continue;
       terminal.err(`${name}: ${reason}`);
 
       try {
         const options = { huntMs: flags.budget ?? defaultRenewMs, signal, onProgress: terminal.status };
-        renewed.push({ name, regression: await renewRegression(regression, options) });
+        renewed.push({ name, regression: await renewal.perform(regression, options) });
         terminal.out(`${name}: renewed`);
       } catch (error) {
         if (!(error instanceof UsageError)) throw error;
@@ -130,43 +128,4 @@ async function performRenew(names: readonly string[], flags: SharedFlags, termin
   if (renewed.length === 0 && !hasFailed) terminal.out("nothing to renew");
   terminal.document({ renewed });
   return hasFailed ? exitCodes.unknown : exitCodes.valid;
-}
-
-/** Describes what `minos ci` will require of a new regression. campaign/repro/regressions/ explains the kinds. */
-function requirementsOf(regression: RegressionFile): readonly string[] {
-  switch (regression.kind) {
-    // One simulated run. It must fail on the known-bad build, and on both builds it must still reach certain
-    // events, which show that its faults still reach the code that had the bug.
-    case "schedule":
-      return [
-        `known bad ${regression.known_bad}: ${regression.classes.join(", ")}`,
-        `has to reach ${Object.keys(regression.events).join("; ")}`,
-      ];
-    // The shrunk run of a Maelstrom program, which only has to pass.
-    case "case":
-      return [];
-    // A real run, which must be valid (clean) in enough trials.
-    case "repeats": {
-      const { classes, measured, clean, effects, known_bad: knownBad, took_ms: tookMs } = regression;
-      const { longer_fault_ms: longerFaultMs } = regression;
-      const needed = `${plural(clean.trials, "clean trial")} in at least ${plural(clean.clusters, "cluster")}`;
-      const roughRateAdvice =
-        "note     the rate is still rough; to need fewer clean trials, remove this regression before you fix the bug, and add the run again with a larger --budget";
-      const confidence = `with ${fixedConfidence * 100} % confidence on a machine like this`;
-      return [
-        knownBad === undefined
-          ? `fails    in ${describeRate(measured)}; until it is fixed, minos ci is red`
-          : `known bad ${knownBad}: ${classes.join(", ")}, in ${describeRate(measured)}`,
-        `fixed    after ${needed}, ${confidence}; these runs take about ${formatDuration(tookMs)} together`,
-        ...(isExactEnough(measured) ? [] : [roughRateAdvice]),
-        ...(effects.length === 0 ? [] : [`a trial  counts only with ${effects.join(", ")}`]),
-        ...(longerFaultMs === undefined
-          ? []
-          : [`longer   a fix must also survive faults of up to ${formatDuration(longerFaultMs)}`]),
-      ];
-    }
-    // A measured cost, which may grow by at most the share `band`.
-    case "performance":
-      return [`known bad ${regression.known_bad}: slower; more than ${regression.band * 100} % counts as a regression`];
-  }
 }

@@ -25,14 +25,11 @@ import {
   type CheckResult,
   type Results,
 } from "../../campaign/index.js";
-import { replayOf } from "../../extensions/simulation/replay/replay-file.js";
-import { exitCodes, makeResultsFolder, silentObserver, writeJson, type ExitCode } from "../../run/index.js";
-import { buildOf, loadBuild } from "../../plan/index.js";
+import { exitCodes, makeResultsFolder, writeJson, type ExitCode } from "../../run/index.js";
 import type { Session } from "../cli.js";
 import { registerRegressionCommands } from "./ci-regressions.js";
 import { interruptible } from "../interrupt.js";
 import { contextOption, durationOption, resultsOption } from "../options.js";
-import { runReplay } from "../perform-run.js";
 import { addResultOptions } from "../result-files.js";
 import type { Terminal } from "../terminal.js";
 
@@ -121,20 +118,18 @@ function parseAllowedUnknown(text: string | undefined): number {
 async function keepViolation(result: CheckResult, resultsFolder: string, terminal: Terminal): Promise<CiResult> {
   const { check, outcome } = result;
   if (outcome.kind !== "violated") return { ...result, replayFile: null, reportFile: null };
-  // Only a simulated run (`simulation`) can become a replay file. A real run has written its report already.
-  const { simulation, report = null } = outcome;
-  if (simulation === null) return { ...result, replayFile: null, reportFile: report };
+  // Only a run that was made in memory becomes a replay file. A real run has written its report already.
+  const { unstored, report = null } = outcome;
+  if (unstored === undefined) return { ...result, replayFile: null, reportFile: report };
 
   const folder = join(resultsFolder, "ci");
   makeResultsFolder(folder);
   const replayFile = join(folder, `${check.name.toLowerCase().replaceAll(/[^a-z0-9]+/g, "-")}.replay.json`);
-  const { plan } = simulation;
-  writeJson(replayFile, replayOf(simulation));
+  writeJson(replayFile, unstored.replayFile());
 
   try {
-    const system = await loadBuild(buildOf(plan), plan.on);
-    const { directory } = await runReplay(replayFile, { plan, system, resultsFolder, observer: silentObserver });
-    return { ...result, replayFile, reportFile: relative(process.cwd(), directory.reportFile) };
+    const reportFile = await unstored.store(replayFile, resultsFolder);
+    return { ...result, replayFile, reportFile: relative(process.cwd(), reportFile) };
   } catch (error) {
     // The violation counts even without a report.
     terminal.err(`no report: ${messageOf(error)}`);

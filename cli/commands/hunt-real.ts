@@ -1,11 +1,11 @@
-// The part of `minos hunt` for a system that cannot be simulated.
+// The part of `minos hunt` for real nodes.
 //
 // Such a hunt starts each run as a campaign does, as a process of `minos run`. But it has no list of runs: each one's
 // size, workloads, faults and speed are chosen when it is about to start (campaign/real-hunt/).
 import { join, relative } from "node:path";
 import { argsOfOptions, cellOf, realHuntOf, realHuntRunner } from "../../campaign/index.js";
-import type { BatchRecord, HuntWork, RealHunt, Summary } from "../../campaign/index.js";
-import { messageOf } from "../../common/index.js";
+import type { HuntWork, RealHunt, Summary } from "../../campaign/index.js";
+import { messageOf, UsageError } from "../../common/index.js";
 import { sourceOf } from "../../plan/index.js";
 import { forgetStates, type ExitCode } from "../../run/index.js";
 import { folded } from "../labelled.js";
@@ -15,6 +15,8 @@ import { openAndPerformBatch, runOptionsOf, sessionOf } from "./campaign.js";
 import type { HuntFlags } from "./hunt.js";
 import { performShrink } from "./shrink.js";
 import { isHitOfRequest } from "../../extensions/applications/requests/kinds.js";
+import type { HuntOfMode } from "../extension.js";
+import { openHunt, type OpenHunt } from "./hunt-folder.js";
 
 /** The options of `minos run` that only a hunt on real nodes takes. */
 // prettier-ignore
@@ -24,25 +26,40 @@ export const optionsForRealNodes = [
   "checker_time_ms", "checker_memory_mb",
 ] as const;
 
+const defaultBudgetMs = 600_000;
+
+export const realHunt: HuntOfMode = { takes: async () => true, dryRun, perform };
+
 /**
  * Prepares a new or resumed hunt from the options for its runs, as the user has typed them. The hunt's folder stores
  * these options in the field `words`.
  */
-export const prepareRealHunt = (runOptions: Readonly<Record<string, string>>) =>
+const prepareRealHunt = (runOptions: Readonly<Record<string, string>>) =>
   realHuntOf(optionsFrom(runOptions), clusterSettingsFrom(runOptions));
 
 /** Prepares a new hunt. Returns it with the fields that its folder stores about its runs. Throws UsageError. */
-export async function beginRealHunt(flags: HuntFlags) {
+async function beginRealHunt(flags: HuntFlags) {
   const runOptions = runOptionsOf({ ...flags, rate: flags.rate?.toString() });
   const hunt = await prepareRealHunt(runOptions);
   const load = { system: hunt.prepared.plan.system, settings: flags.set };
   // Each run states its own speed, because one that follows up a find has the normal speed whatever the user has given.
   const { speed: _speed, ...ofEveryRun } = runOptions;
-  return { hunt, words: runOptions, load, load_words: argsOfOptions(ofEveryRun), build: hunt.build };
+  return { hunt, keep_going: true, words: runOptions, load, load_words: argsOfOptions(ofEveryRun), build: hunt.build };
 }
 
-/** Carries out --dry-run: prints what the hunt would choose from. */
-export function printChoices({ prepared, choices }: RealHunt, terminal: Terminal): void {
+/** Throws UsageError for the folder of a hunt whose mode this copy of Minos lacks. */
+async function resumeRealHunt({ words }: HuntWork) {
+  // Only a hunt on real nodes stores the typed options of its runs.
+  if (words === undefined) throw new UsageError("--resume: this copy of Minos lacks the extension that made the hunt");
+
+  const hunt = await prepareRealHunt(words);
+  return { hunt, build: hunt.build };
+}
+
+/** Says what the hunt would choose from. */
+async function dryRun(flags: HuntFlags) {
+  const { hunt } = await beginRealHunt(flags);
+  const { prepared, choices } = hunt;
   const pairs = choices.flatMap((choice) => choice.pairs);
   const lists = {
     nodes: [...new Set(choices.map(({ nodes }) => nodes))],
@@ -52,27 +69,18 @@ export function printChoices({ prepared, choices }: RealHunt, terminal: Terminal
 
   const { notes = [] } = prepared.on;
   const lines = Object.entries(lists).flatMap(([label, list]) => folded(label, list.join(", ")));
-  for (const line of [...notes, ...lines]) terminal.out(line);
-  terminal.document({ simulated: false, notes, ...lists });
-}
-
-/** A hunt whose folder is open. */
-interface OpenHunt {
-  /** The hunt's folder, and the results in it. */
-  readonly record: BatchRecord;
-  /** What the folder stores about the hunt, such as its first seed and its options. */
-  readonly work: HuntWork;
-  readonly hunt: RealHunt;
-  /** How much longer new runs may start. */
-  readonly leftMs: number;
+  return { lines: [...notes, ...lines], document: { simulated: false, notes, ...lists } };
 }
 
 /** Makes the runs of the hunt, prints its summary, and returns its exit code. */
-export function performRealHunt(flags: HuntFlags, openHunt: OpenHunt, terminal: Terminal): Promise<ExitCode> {
-  const { record, work, hunt, leftMs } = openHunt;
+async function perform(flags: HuntFlags, terminal: Terminal): Promise<ExitCode> {
+  const preparation = { defaultBudgetMs, begin: () => beginRealHunt(flags), resume: resumeRealHunt };
+  const open = await openHunt(flags, preparation, terminal);
+
+  const { record, work, hunt, leftMs } = open;
   const { results, parallel, shrinkBudget } = flags;
   const { speed: _speed, ...ofEveryRun } = work.words ?? {};
-  const words = { ...ofEveryRun, crashPointFile: memoryFileOf(openHunt) };
+  const words = { ...ofEveryRun, crashPointFile: memoryFileOf(open) };
   // An application has no version that would tell a change of its code. So each new hunt breaks all requests again.
   if (record.tally.endedRuns.length === 0) forgetStates(words.crashPointFile, isHitOfRequest);
 
@@ -103,7 +111,7 @@ export function performRealHunt(flags: HuntFlags, openHunt: OpenHunt, terminal: 
 }
 
 /** The file that remembers which crash points were tried. All hunts in the same version of a system share it. */
-function memoryFileOf({ record, hunt }: OpenHunt): string {
+function memoryFileOf({ record, hunt }: OpenHunt<RealHunt>): string {
   const { plan, system } = hunt.prepared;
   const subject = `${relative("", sourceOf(plan).file ?? plan.system)}-${system.version}`;
   const name = subject.replaceAll(/\W+/g, "-").slice(-200);

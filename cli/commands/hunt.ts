@@ -1,35 +1,19 @@
 // minos hunt: searches many short runs for a bug, without any hint from the user. Each run has its own seed, from which
 // its size, workload and faults are drawn. What the user fixes for all runs is called the hunt's load.
 //
-// If the system can be simulated, the runs are simulated in threads, and the first violation is shrunk into a replay
-// file (hunt-case.ts). Any other system gets real runs (hunt-real.ts). Like a campaign, a hunt records its results in a
-// folder, so it can be resumed, or split into parts (shards) for several machines.
-import { availableParallelism } from "node:os";
+// The search itself depends on the hunt's mode: an extension may take the hunt, as the simulation does for a system that
+// it can run. Any other system gets real runs (hunt-real.ts). Like a campaign, a hunt records its results in a folder
+// (hunt-folder.ts), so it can be resumed, or split into parts (shards) for several machines.
 import { Option, type Command } from "commander";
-import {
-  BatchFolder,
-  BatchRecord,
-  assertSameBuild,
-  folderToResume,
-  labelOf,
-  parseShard,
-  recordWorkerError,
-  type HuntWork,
-  type Summary,
-} from "../../campaign/index.js";
-import { withWatchdog, type TryRun } from "../../extensions/simulation/hunt/guard.js";
-import { assertRepeatable, fittedLoad, huntOf, huntRunner, argsOfLoad } from "../../extensions/simulation/hunt/hunt.js";
-import { givenOptions, huntsInSimulation, sourceOf } from "../../plan/index.js";
-import { UsageError, parseDuration } from "../../common/index.js";
-import type { ExitCode } from "../../run/index.js";
+import { recordWorkerError } from "../../campaign/index.js";
+import { UsageError } from "../../common/index.js";
 import type { Session } from "../cli.js";
-import { addClusterOptions, flagOf, optionsFrom, joinRepeated } from "../run-options.js";
+import { modesWithCommands, type HuntOfMode } from "../extension.js";
+import { addClusterOptions, flagOf, joinRepeated } from "../run-options.js";
 import { durationOption, jobOption, largestSeed, numberOption, resultsOption } from "../options.js";
-import { performBatch } from "../perform-batch.js";
 import { addResultOptions } from "../result-files.js";
 import type { Terminal } from "../terminal.js";
-import { keepSuspect, shrinkAndKeep } from "../../extensions/simulation/hunt/hunt-case.js";
-import { beginRealHunt, performRealHunt, optionsForRealNodes, prepareRealHunt, printChoices } from "./hunt-real.js";
+import { realHunt, optionsForRealNodes } from "./hunt-real.js";
 
 /** The parsed options. `budget` and `shrinkBudget` are in milliseconds. */
 export interface HuntFlags {
@@ -58,10 +42,6 @@ export interface HuntFlags {
   readonly dryRun?: true;
   readonly results: string;
 }
-
-const defaultSimulatedSearchMs = 60_000;
-const defaultRealSearchMs = 600_000;
-const defaultShrinkMs = 30_000;
 
 /** A resumed hunt takes these options from its folder, so they cannot be given together with --resume. */
 // prettier-ignore
@@ -186,8 +166,9 @@ export function registerHunt(command: Command, session: Session): void {
       if (flags.dryRun) return printDryHunt(flags, session.terminal);
 
       try {
-        // `tryRun` makes a run in a worker thread, which is stopped if the user's program loops forever.
-        session.exitCode = await withWatchdog((tryRun) => performHunt(flags, tryRun, session.terminal));
+        assertShardFits(flags);
+        const hunt = await huntFor(flags);
+        session.exitCode = await hunt.perform(flags, session.terminal);
       } catch (error) {
         // With --job, the error is also left in the job's folder, where `minos merge` finds it.
         throw recordWorkerError(flags, { kind: "hunt", name: "" }, error);
@@ -199,110 +180,24 @@ export function registerHunt(command: Command, session: Session): void {
   addResultOptions(addClusterOptions(command), session.terminal);
 }
 
+/** The hunt of the first mode that takes these options. Rejects if that needs a system which cannot be loaded. */
+export async function huntFor(flags: HuntFlags): Promise<HuntOfMode> {
+  for (const mode of modesWithCommands()) {
+    const hunt = await mode.loadHunt();
+    if (await hunt.takes(flags)) return hunt;
+  }
+  return realHunt;
+}
+
 async function printDryHunt(flags: HuntFlags, terminal: Terminal): Promise<void> {
-  const isSimulated = await huntsInSimulation({ ...flags, settings: flags.set });
-  if (!isSimulated) return printChoices((await beginRealHunt(flags)).hunt, terminal);
-
-  const { seed = 0 } = flags;
-  const hunt = await huntOf({ load: loadOf(flags), first_seed: seed });
-  const { name } = hunt.planOf(seed).workload;
-  terminal.out(`The hunt would simulate the workload ${name}, with other faults in each run.`);
-  terminal.document({ simulated: true, workloads: [name] });
+  const hunt = await huntFor(flags);
+  const { lines, document } = await hunt.dryRun(flags);
+  for (const line of lines) terminal.out(line);
+  terminal.document(document);
 }
 
-async function performHunt(flags: HuntFlags, tryRun: TryRun, terminal: Terminal): Promise<ExitCode> {
-  const { record, work, hunt, leftMs } = await (flags.resume === undefined
-    ? beginHunt(flags, tryRun)
-    : resumeHunt(flags, flags.resume));
-  const { settings } = work.load;
-  terminal.err(`hunting from seed ${work.first_seed}${settings === undefined ? "" : `, with ${settings}`}`);
-  // Only a hunt on real nodes has the field `choices`, so it tells the two kinds of hunts apart.
-  if ("choices" in hunt) return performRealHunt(flags, { record, work, hunt, leftMs }, terminal);
-
-  // The summary numbers the runs from 1, and run 1 has the first seed, run 2 the next one, and so on.
-  const planOfRun = (run: number) => hunt.planOf(work.first_seed + run - 1);
-  const keepFirstFailures = async ({ results, suspects }: Summary): Promise<object> => {
-    for (const { cause, runs } of suspects.groups) {
-      const [firstRun = 1] = runs;
-      const plan = planOfRun(firstRun);
-      await keepSuspect({ cause, plan, system: hunt.system, resultsFolder: flags.results }, terminal);
-    }
-
-    const found = results.find((row) => labelOf(row) === "violation");
-    if (found === undefined) return { replay: null };
-    const plan = planOfRun(found.run);
-    const options = {
-      tryRun,
-      load: { ...work.load, knownBugs: undefined },
-      resultsFolder: flags.results,
-      limitMs: work.keep_going ? 0 : (flags.shrinkBudget ?? defaultShrinkMs),
-    };
-    return { replay: await shrinkAndKeep({ plan, system: hunt.system, ...options }, terminal) };
-  };
-
-  const untilMs = performance.now() + leftMs;
-  const workers = flags.parallel ?? availableParallelism();
-  return performBatch({ record, runner: huntRunner(work, hunt), workers, untilMs, after: keepFirstFailures }, terminal);
-}
-
-/** The load of a simulated hunt: what the options fix for all its runs. Throws UsageError. */
-export function loadOf(flags: HuntFlags): HuntWork["load"] {
-  const realOnly = optionsForRealNodes
-    .map(flagOf)
-    .find((option) => option.name() !== "on" && option.attributeName() in flags);
-  if (realOnly !== undefined)
-    throw new UsageError(
-      `${realOnly.long} works only in a hunt on real nodes, and this hunt is simulated`,
-      "add --on local to hunt on real nodes, or leave the option out",
-    );
-
-  // `drawsLoad` is set for a Maelstrom program, whose hunt draws the numbers of nodes, clients and keys for each run.
-  const { drawsLoad, options } = sourceOf(flags);
-  const { system = "store", mutant, set, nodes, concurrency, keys, nemesis, timeLimit } = flags;
-  if (!drawsLoad && (nodes ?? concurrency ?? keys ?? nemesis) !== undefined)
-    throw new UsageError(
-      "in a simulated hunt, --nodes, --concurrency, --keys and --nemesis work only together with --program",
-      "leave them out, so that each run chooses its own values, or add --on local to hunt on real nodes",
-    );
-
-  const parsed = givenOptions({
-    flags: { ...optionsFrom({ mutant, set, nodes, concurrency, keys, nemesis }), system },
-    file: null,
-  });
-  // Maelstrom's tutorials give --time-limit in seconds without a unit, so that is accepted for programs.
-  const duration = drawsLoad ? timeLimit?.replace(/^[\d.]+$/, "$&s") : timeLimit;
-
-  return {
-    system,
-    timeLimitMs: duration === undefined ? undefined : parseDuration(duration, "--time-limit"),
-    ratePerS: flags.rate,
-    workload: flags.workload,
-    consistency: flags.consistency,
-    settings: parsed.settings,
-    knownBugs: flags.knownBugs,
-    ...options,
-    nodes: parsed.nodes,
-    concurrency: parsed.concurrency,
-    keys: parsed.keys,
-    nemesis: parsed.nemesis,
-  };
-}
-
-/**
- * Prepares a new simulated hunt, and checks that its first run is deterministic. If a Maelstrom program is slow to
- * start serving, `fittedLoad` adapts the settings to that, and the hunt is prepared again with them.
- */
-async function beginSimulated(flags: HuntFlags, firstSeed: number, tryRun: TryRun) {
-  const requested = loadOf(flags);
-  const unfitted = await huntOf({ load: requested, first_seed: firstSeed });
-  await assertRepeatable(unfitted.planOf(firstSeed), tryRun);
-  const load = await fittedLoad(requested, unfitted.system, tryRun);
-  const hunt = load === requested ? unfitted : await huntOf({ load, first_seed: firstSeed });
-  return { hunt, load, load_words: argsOfLoad(load, "store"), build: hunt.system.buildHash };
-}
-
-/** Prepares a new hunt, and creates its folder. `tryRun` makes a run in a thread that is stopped if it hangs. */
-async function beginHunt(flags: HuntFlags, tryRun: TryRun) {
+/** Throws UsageError if the options for a hunt on many machines are incomplete. */
+function assertShardFits(flags: HuntFlags): void {
   const { seed, runs = null, job = null } = flags;
   if (flags.shard !== undefined && (seed === undefined || runs === null))
     throw new UsageError("--shard needs --seed and --runs, so that all shards share the same seeds");
@@ -311,38 +206,4 @@ async function beginHunt(flags: HuntFlags, tryRun: TryRun) {
       "--job works only together with --shard",
       "add --shard I/N, such as --shard 1/4 (docs/campaigns.md#use-many-machines)",
     );
-
-  const shard = parseShard(flags.shard, runs ?? 0);
-  const firstSeed = seed ?? Math.floor(Math.random() * 2 ** 31);
-  const isSimulated = await huntsInSimulation({ ...flags, settings: flags.set });
-  const { hunt, ...aboutRuns } = await (isSimulated ? beginSimulated(flags, firstSeed, tryRun) : beginRealHunt(flags));
-
-  const work: HuntWork = {
-    kind: "hunt",
-    name: "hunt",
-    runs,
-    first_seed: firstSeed,
-    keep_going: !isSimulated || flags.keepGoing === true,
-    // A valid run with fewer operations or faults than this counts as inconclusive.
-    least: { completed: 0, faults: flags.nemesis === "none" ? 0 : 1 },
-    ...aboutRuns,
-  };
-
-  // A shard that ended early would leave a gap in the seeds, so it has no time limit by default.
-  const defaultSearchMs = isSimulated ? defaultSimulatedSearchMs : defaultRealSearchMs;
-  const searchMs = flags.budget ?? (shard === null ? defaultSearchMs : null);
-  const folder = BatchFolder.begin(flags.results, { work, shard, deal: null, time_ms: searchMs, parallel: null }, job);
-  return { record: new BatchRecord(folder, shard), work, hunt, leftMs: (searchMs ?? Infinity) - folder.ageMs };
-}
-
-async function resumeHunt(flags: HuntFlags, path: string) {
-  const { folder, work } = folderToResume(flags.results, path, "hunt");
-  const record = new BatchRecord(folder);
-  // Only a hunt on real nodes stores the typed options of its runs (`words`).
-  const hunt = await (work.words === undefined ? huntOf(work) : prepareRealHunt(work.words));
-  assertSameBuild(folder.header, "choices" in hunt ? hunt.build : hunt.system.buildHash);
-
-  // The stored time limit of a shard applies only to its worker. A person who resumes it wants all its seeds to be run.
-  const limitMs = folder.header.shards === null ? folder.header.time_ms : null;
-  return { record, work, hunt, leftMs: flags.budget ?? (limitMs ?? Infinity) - record.tally.spent.elapsedMs };
 }

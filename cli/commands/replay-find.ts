@@ -1,6 +1,8 @@
 // minos replay for the folder of a run on real nodes. campaign/repro/trials/ repeats the find, and this file says what
 // came of that: the failure is still there, it is gone with a stated confidence, or nothing is known yet.
 import {
+  describeRate,
+  percentAtLeast,
   countTrials,
   describeLacking,
   inProcesses,
@@ -16,22 +18,36 @@ import { exitCodeOf, exitCodes, quoted, type ExitCode, type Plan } from "../../r
 import { interruptible } from "../interrupt.js";
 import { folded, labelled } from "../labelled.js";
 import { fromHere } from "../perform-run.js";
-import { describeRate, percentAtLeast, showRepeats } from "../repeat-text.js";
+import { showRepeats } from "../repeat-text.js";
 import { joinRepeated, optionsFrom } from "../run-options.js";
 import type { Terminal } from "../terminal.js";
+import type { ReplayOfMode } from "../extension.js";
+import { durationOption } from "../options.js";
+import type { SharedReplayFlags } from "./replay.js";
 
-export interface ReplayFindFlags {
-  readonly results: string;
-  readonly allowCode?: boolean;
+interface ReplayFindFlags extends SharedReplayFlags {
   /** In milliseconds. */
   readonly budget: number;
   readonly systemVersion?: string;
-  readonly set?: string;
-  readonly seed?: number;
 }
 
+export const realReplay: ReplayOfMode = {
+  subject: "the folder of a run on real nodes",
+  addOptions(command) {
+    command
+      .addOption(
+        durationOption("--budget <duration>", "For a run on real nodes, start no new repeat after this time.", "10m"),
+      )
+      .option(
+        "--system-version <version>",
+        "For a run on real nodes, test this version of the system, such as one that has the fix.",
+      );
+  },
+  perform: (repro, command, terminal) => replayOnRealNodes(repro, command.opts<ReplayFindFlags>(), terminal),
+};
+
 /** The exit code is 1 if a run has a violation, 0 if the bug is gone with 95 % confidence, and otherwise 2. */
-export async function replayOnRealNodes(repro: StoredRepro, flags: ReplayFindFlags, terminal: Terminal) {
+async function replayOnRealNodes(repro: StoredRepro, flags: ReplayFindFlags, terminal: Terminal) {
   if (flags.allowCode !== true) assertNoCode(repro.plan, repro.path);
   const find = await readFind({ ...repro, plan: withChanges(repro.plan, flags) });
   for (const line of folded("recorded", find.summary)) terminal.err(line);

@@ -7,7 +7,6 @@
 import { Argument, type Command } from "commander";
 import { UnsupportedFault } from "../../cluster/index.js";
 import { engineNames, jobOf, textFor, type EngineName, type JobRequest } from "./engines.js";
-import { huntOf } from "../simulation/hunt/hunt.js";
 import { readCampaign, realHuntOf } from "../../campaign/index.js";
 import { givenOptions, huntsInSimulation, needsOf, prepareRun, sourceOf, type PlanRequest } from "../../plan/index.js";
 import { UsageError } from "../../common/index.js";
@@ -15,7 +14,7 @@ import { programOf, type Session } from "../../cli/cli.js";
 import { optionsFrom } from "../../cli/run-options.js";
 import { durationOption, largestSeed, numberOption } from "../../cli/options.js";
 import { withCommandLineOptions, registerCampaign, requestsFrom, runOptionsOf } from "../../cli/commands/campaign.js";
-import { loadOf, registerHunt } from "../../cli/commands/hunt.js";
+import { huntFor, registerHunt } from "../../cli/commands/hunt.js";
 
 interface JobsOptions extends Pick<JobRequest, "workers" | "shards" | "image" | "cpus" | "volume"> {
   /** In milliseconds. */
@@ -143,7 +142,8 @@ async function workOfHunt(command: Command) {
   const ofSimulation = { ...sourceOf(command.opts()).options, system, mutant, workload, consistency, set, timeLimit };
   const flags = optionsFrom(isSimulated ? { ...ofSimulation, on: "simulation", knownBugs } : runOptionsOf(options));
 
-  const prepare = () => (isSimulated ? huntOf({ load: loadOf(command.opts()), first_seed: seed }) : realHuntOf(flags));
+  const dryRun = async () => (await huntFor(command.opts())).dryRun(command.opts());
+  const prepare = () => (isSimulated ? dryRun() : realHuntOf(flags));
   return { work: { seeds: runs }, flags, assertRunnable: () => assertWorkersCanRun({ flags, file: null }, prepare) };
 }
 

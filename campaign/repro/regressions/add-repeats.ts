@@ -129,7 +129,7 @@ function draftOf(search: Search, path: string) {
     ...(longerFaultMs !== undefined && { longer_fault_ms: longerFaultMs }),
     clean,
   };
-  return { file, run };
+  return { file, run, runFile: "plan.json" as const };
 }
 
 const kindsOf = ({ best }: Search): string =>

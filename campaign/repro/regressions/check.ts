@@ -6,7 +6,6 @@
 // or as starved if only the machine's slowness is to blame.
 import { failureOf, moduleErrorOf, type ExitCode, type Plan } from "../../../run/index.js";
 import type { Violation } from "../../../checker/index.js";
-import type { JudgedSimulation } from "../../../extensions/simulation/run/simulate-and-judge.js";
 
 /** The groups of checks, as the summary names them. */
 export const parts = ["regressions", "canary", "fixed seeds", "seeds of this commit"] as const;
@@ -35,6 +34,17 @@ export interface Check {
 /** A reported violation. `minos ci` adds its own classes, such as "slower". */
 export type FoundViolation = Pick<Violation, "message" | "fingerprint" | "class"> & Partial<Pick<Violation, "timeNs">>;
 
+/** A violating run that has left no files, but can be repeated exactly. */
+export interface UnstoredRun {
+  readonly operations: number;
+  /** Says which faults were in force at the violation, and how large the run was. */
+  readonly faults: string;
+  /** The content of the run's replay file. */
+  replayFile(): object;
+  /** Repeats the run with a folder, and resolves to the path of its report. `replayPath` names its replay file. */
+  store(replayPath: string, resultsFolder: string): Promise<string>;
+}
+
 /** How a check has ended. `runs` counts the runs that it made, and `share` is the part of them without a verdict. */
 export type Outcome =
   /** `leftOut` says which part of the check there was no time for. */
@@ -43,11 +53,11 @@ export type Outcome =
   | {
       readonly kind: "violated";
       readonly violation: FoundViolation;
-      /** The violating run, if it was simulated. */
-      readonly simulation: JudgedSimulation | null;
+      /** The violating run, if it was made in memory. */
+      readonly unstored?: UnstoredRun;
       /** The command that shows the violation again, for a run that gets no replay file. */
       readonly again?: string;
-      /** The plan of a real run. */
+      /** The plan of the violating run. */
       readonly plan?: Partial<Plan>;
       /** The path of the run's report, if it already has one. */
       readonly report?: string;

@@ -1,9 +1,8 @@
 // Hostile text cannot escape any output format of `minos ci`. Also tests which fault is reported.
 import { expect, test } from "vitest";
-import type { FaultEvent, HistoryEvent } from "../../../history/index.js";
 import { junitOf, sarifOf } from "../../results/files.js";
 import { annotationsOf, jobSummaryOf } from "../../results/github.js";
-import { ciLines, exitCodeOfCi, faultInForce, resultsOfCi, type CiResult } from "./ci-report.js";
+import { ciLines, exitCodeOfCi, resultsOfCi, type CiResult } from "./ci-report.js";
 import type { Outcome, Check } from "./check.js";
 
 const hostile = 'a]]>\n::error::<b>"&\u0000\u001b[31m\ufffe\ud800`````\n## x %0A';
@@ -50,29 +49,6 @@ test("hostile text is text in XML, without characters that XML has no place for"
 test("SARIF names files as URIs", () => {
   const sarif = JSON.stringify(sarifOf("ci", resultsOfCi([result(hostile)]), "0", () => "a b/ü.json"));
   expect(sarif).toContain('"uri":"a%20b/%C3%BC.json"');
-});
-
-test("reports the active fault, or else the last one before the violation", () => {
-  const fault = (time: number, index: number, stage: FaultEvent["stage"], kind: string): HistoryEvent => ({
-    type: "fault",
-    time,
-    fault: index,
-    stage,
-    kind,
-    spec: { kind },
-    targets: ["n1"],
-    evidence: {},
-  });
-  const events = [
-    fault(1, 0, "confirmed-on", "kill"),
-    fault(3, 1, "confirmed-on", "cut"),
-    fault(5, 0, "confirmed-off", "kill"),
-    fault(9, 1, "confirmed-off", "cut"),
-  ];
-  expect(faultInForce(4, events)).toBe("in force kill of n1; cut of n1");
-  expect(faultInForce(6, events)).toBe("in force cut of n1");
-  expect(faultInForce(20, events)).toBe("none in force any more, last cut of n1");
-  expect(faultInForce(0, events)).toBeNull();
 });
 
 const passed: Outcome = { kind: "passed", why: "" };

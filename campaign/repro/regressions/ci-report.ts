@@ -2,12 +2,9 @@
 // cases for JUnit, SARIF and GitHub. The output leads with the worst result, and then lists the other checks that did
 // not pass.
 import { dirname } from "node:path";
-import { combineExitCodes, exitCodes, quoted, type ExitCode, type Plan } from "../../../run/index.js";
+import { combineExitCodes, exitCodes, quoted, type ExitCode } from "../../../run/index.js";
 import { plural } from "../../../common/index.js";
 import { allowingCode } from "../../../plan/index.js";
-import type { JudgedSimulation } from "../../../extensions/simulation/run/simulate-and-judge.js";
-import type { HistoryEvent } from "../../../history/index.js";
-import { scenesIn, triggersIn } from "../../../extensions/simulation/shrink/plan-lists.js";
 import { adviceForSuspects, oneLine, type Case, type Results } from "../../results/results.js";
 import { commandOfRegression } from "./regressions.js";
 import { unknownShareOf, parts, reasonOf, seconds, type Outcome, type Part, type CheckResult } from "./check.js";
@@ -66,7 +63,7 @@ export function whyOf(outcome: Outcome): string {
 /** The command that shows a violation again, or null if there is none. */
 export function rerunCommandOf({ check, outcome, replayFile }: CiResult): string | null {
   if (outcome.kind !== "violated") return null;
-  if (replayFile !== null) return allowingCode(`minos replay ${quoted(replayFile)}`, outcome.simulation?.plan ?? {});
+  if (replayFile !== null) return allowingCode(`minos replay ${quoted(replayFile)}`, outcome.plan ?? {});
   return outcome.again ?? (check.file === null ? null : commandOfRegression(dirname(check.file)));
 }
 
@@ -89,7 +86,7 @@ export const inOrder = (results: readonly CiResult[]): readonly CiResult[] =>
   );
 
 const operationCountOf = (outcome: Outcome): number =>
-  outcome.kind === "violated" ? (outcome.simulation?.verdict.counts.operations ?? 0) : 0;
+  outcome.kind === "violated" ? (outcome.unstored?.operations ?? 0) : 0;
 
 /** The terminal output: a short summary, followed by each check that did not pass. Control characters are removed. */
 export const ciLines = (results: readonly CiResult[], allowed = 0): readonly string[] =>
@@ -169,56 +166,18 @@ function unknownLine({ share, allowed }: UnknownShare): string {
 
 function violationLines(result: CiResult, outcome: Extract<Outcome, { kind: "violated" }>): readonly string[] {
   const { check, reportFile } = result;
-  const { violation, simulation, remarks = [] } = outcome;
+  const { violation, unstored, remarks = [] } = outcome;
   const rerunLabel = result.replayFile === null ? "rerun   " : "replay  ";
 
   const lines = [
     `VIOLATION  ${violation.class} (${violation.fingerprint}) in ${check.name}: ${check.title}`,
     violation.message,
   ];
-  if (simulation !== null) lines.push(`fault    ${faultLine(violation.timeNs ?? null, simulation)}`);
+  if (unstored !== undefined) lines.push(`fault    ${unstored.faults}`);
   lines.push(`${rerunLabel} ${rerunCommandOf(result) ?? ""}`);
-  if (reportFile !== null || simulation !== null)
+  if (reportFile !== null || unstored !== undefined)
     lines.push(`report   ${reportFile ?? "no report could be written; the command in the line above writes one"}`);
   return [...lines, ...remarks.map((remark) => `seen     ${remark}`)];
-}
-
-function faultLine(timeNs: number | null, { plan, verdict, run }: JudgedSimulation): string {
-  const size = `${plural(verdict.counts.operations, "operation")} on ${plural(plan.nodes, "node")}, ${plural(run.faults, "fault")}`;
-  return `${faultInForce(timeNs, run.events) ?? directedFaults(plan)}; the schedule: ${size}`;
-}
-
-/** Describes the faults active at `timeNs`, else the last one before; null if there was none. */
-export function faultInForce(timeNs: number | null, events: readonly HistoryEvent[]): string | null {
-  const active = new Map<number, string>();
-  let last: string | null = null;
-  for (const event of events) {
-    if (event.type !== "fault" || (timeNs !== null && event.time > timeNs)) continue;
-    const description = `${event.kind} of ${event.targets.join(", ")}`;
-    if (event.stage === "confirmed-on") {
-      active.set(event.fault, description);
-      last = description;
-    } else if (event.stage === "confirmed-off") {
-      active.delete(event.fault);
-    }
-  }
-
-  if (active.size > 0) return `in force ${[...active.values()].join("; ")}`;
-  return last === null ? null : `none in force any more, last ${last}`;
-}
-
-/**
- * Describes the faults of a simulated plan that have no fixed times: triggers, which fire on a message, and scenes,
- * which are scripted sequences of faults.
- */
-function directedFaults(plan: Plan): string {
-  const triggers = triggersIn.of(plan).map(({ do: action, on, what: sentOrReceived }) => {
-    const message = typeof on === "string" ? on : "a rare message";
-    return `${action} when ${message} is ${sentOrReceived}`;
-  });
-  const scenes = scenesIn.of(plan).map(({ scene }) => `the scene ${scene}`);
-  const phrases = [...triggers, ...scenes];
-  return phrases.length === 0 ? "none is needed" : phrases.join("; ");
 }
 
 /** The first lines of the output if all is well. `countLine` is the line that counts the checks. */

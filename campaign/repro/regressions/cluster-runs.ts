@@ -1,4 +1,5 @@
 // Runs a regression's plan on a real cluster. Each run is a `minos run` in a process of its own.
+import { readFileSync } from "node:fs";
 import { plural } from "../../../common/index.js";
 import { flagsOfKnownBad, readPlanFields, withContext } from "../../../plan/index.js";
 import { exitCodes, quoted } from "../../../run/index.js";
@@ -7,6 +8,8 @@ import { batch } from "../../batch/batch.js";
 import { isStarved, type Parallel } from "../../batch/parallel.js";
 import { suspicionOf, type RunSummary } from "../../batch/run-summary.js";
 import { reasonOf, type Outcome } from "./check.js";
+import { readOwnHistory } from "../../../history/index.js";
+import type { MeasuredRun } from "./measures.js";
 
 /** What runs on real clusters need. */
 export interface CiContext {
@@ -56,6 +59,19 @@ export async function runOnCluster(run: ClusterRun, context: CiContext): Promise
   return { ...interrupted, outcome: { kind: "crashed", why: "interrupted", exitCode: exitCodes.unknown } };
 }
 
+/** Makes one run, and reads its operations. Returns its outcome instead if it was not valid. */
+export async function measureReal(run: ClusterRun, context: CiContext): Promise<MeasuredRun | Outcome> {
+  const ended = await runOnCluster(run, context);
+  const failure = outcomeOfCurrent([ended.outcome]);
+  if (failure !== null) return failure;
+
+  const { history } = ended;
+  const document = typeof history === "string" ? readOwnHistory(readFileSync(history)) : null;
+  if (document === null || document instanceof Error)
+    return { kind: "crashed", why: "a run left no history that can be read" };
+  return { operations: document.operations, counts: null };
+}
+
 /** The worst outcome of several runs of the current build, with how many had it. Null if every run was valid. */
 export function outcomeOfCurrent(outcomes: readonly Outcome[]): Outcome | null {
   const total = outcomes.length;
@@ -89,7 +105,6 @@ function outcomeOf(run: RunSummary, again: string, planFile: string): Outcome {
     return {
       kind: "violated",
       violation,
-      simulation: null,
       again: withContext(again, readPlanFields(planFile)),
       plan: readPlanFields(planFile),
       ...(report && { report }),

@@ -1,11 +1,24 @@
 // The measures of a performance regression. Each turns a run into one figure for the cost of an operation.
 // In simulation, a build gives the same figures on every machine.
 import type { Operation } from "../../../history/index.js";
+import type { Plan } from "../../../run/index.js";
+import type { Outcome } from "./check.js";
+import type { CiContext, ClusterRun } from "./cluster-runs.js";
 
 export interface MeasuredRun {
   readonly operations: readonly Operation[];
   /** Peer messages and disk writes; null on real clusters, which do not count them. */
   readonly counts: { readonly messages: number; readonly writes: number } | null;
+}
+
+/** How the runs of a mode are measured. */
+export interface Meter {
+  /** Whether a build gives the same figures on every machine. If not, only the ratio of two builds is kept. */
+  readonly isExact: boolean;
+  /** The relative increase that counts as noise. */
+  readonly band: number;
+  /** Makes one run. Returns an outcome instead if the run gives no figure. */
+  measure(run: Required<ClusterRun> & { readonly plan: Plan }, context: CiContext): Promise<MeasuredRun | Outcome>;
 }
 
 export const measureNames = ["messages", "disk-writes", "latency", "slow-latency"] as const;

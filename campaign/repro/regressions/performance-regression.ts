@@ -8,23 +8,31 @@
 //
 // Times on real clusters depend on the machine. So there the figure is the ratio of the two builds, which run in
 // turns, so that other load on the machine affects both.
-import { readFileSync } from "node:fs";
 import { basename, join } from "node:path";
-import { operationsOf, readOwnHistory } from "../../../history/index.js";
 import { UsageError } from "../../../common/index.js";
 import { readJson, type Plan } from "../../../run/index.js";
-import { deterministicOf, isSimulated, systemNamed, withKnownBad } from "../../../plan/index.js";
-import { simulateAndJudge } from "../../../extensions/simulation/run/simulate-and-judge.js";
-import { outcomeOfCurrent, runOnCluster, type CiContext, type ClusterRun } from "./cluster-runs.js";
+import type { CiContext } from "./cluster-runs.js";
 import { figureOf, measures, type MeasuredRun, type MeasureName } from "./measures.js";
 import {
   formatFields,
   knownBadBuildOf,
+  performanceSchema,
   processorMsSince,
+  readRegressionFile,
+  type RegressionKind,
   type PerformanceRegression,
-  type RegressionFile,
 } from "./regressions.js";
 import { reasonOf, type Outcome } from "./check.js";
+import { modeOf } from "../../modes.js";
+
+export const performanceKind: RegressionKind<PerformanceRegression> = {
+  name: "performance",
+  read: (location) => readRegressionFile(performanceSchema, location),
+  requirementsOf: ({ known_bad: knownBad, band }) => [
+    `known bad ${knownBad}: slower; more than ${band * 100} % counts as a regression`,
+  ],
+  perform: performPerformance,
+};
 
 /** How a figure compares with the baseline: `inside` the noise band, `slower` by twice the band, or `between` those. */
 export type Change = "inside" | "between" | "slower";
@@ -54,15 +62,14 @@ interface Comparison {
 /** Measures both builds. Returns an outcome instead if a run gives no figure. */
 async function figuresOf(comparison: Comparison, context: CiContext): Promise<Figures | Outcome> {
   const { plan, planFile, measure, seeds, knownBad } = comparison;
+  const { meter } = modeOf(plan);
   const currentRuns: MeasuredRun[] = [];
   const knownBadRuns: MeasuredRun[] = [];
   // Alternate the builds, so that other load affects both.
   for (const seed of seeds) {
     // Null stands for the current build.
     for (const build of [null, knownBad]) {
-      const run = isSimulated(plan)
-        ? await measureSimulated(withKnownBad({ ...plan, seed }, build))
-        : await measureReal({ planFile, seed, knownBad: build }, context);
+      const run = await meter.measure({ plan, planFile, seed, knownBad: build }, context);
       // Only an `Outcome` has a `kind`. It means that the run gave no figure.
       if ("kind" in run) return build === null ? run : outcomeOfKnownBad(run, build);
       const runsOfBuild = build === null ? currentRuns : knownBadRuns;
@@ -75,33 +82,13 @@ async function figuresOf(comparison: Comparison, context: CiContext): Promise<Fi
   if (costNow === null || costBad === null)
     return { kind: "undecided", why: "no operation was answered that could be measured" };
   // Real times depend on the machine, so both figures are divided by that of the known-bad build.
-  return isSimulated(plan) ? { now: costNow, bad: costBad } : { now: costNow / costBad, bad: 1 };
+  return meter.isExact ? { now: costNow, bad: costBad } : { now: costNow / costBad, bad: 1 };
 }
 
 /** A failure of the known-bad build says nothing about the current one. It only keeps the regression from working. */
 function outcomeOfKnownBad(outcome: Outcome, knownBad: string): Outcome {
   const kind = outcome.kind === "starved" ? "starved" : "ineffective";
   return { kind, why: `the known-bad build ${knownBad}: ${reasonOf(outcome)}` };
-}
-
-async function measureSimulated(plan: Plan): Promise<MeasuredRun | Outcome> {
-  const system = await systemNamed(plan.system, plan);
-  const judged = await simulateAndJudge({ ...plan, build: system.buildHash }, system, await deterministicOf(system));
-  const [violation] = judged.verdict.violations;
-  if (violation !== undefined) return { kind: "violated", violation, simulation: judged };
-  return { operations: operationsOf(judged.run.events), counts: judged.run.counts };
-}
-
-async function measureReal(run: ClusterRun, context: CiContext): Promise<MeasuredRun | Outcome> {
-  const ended = await runOnCluster(run, context);
-  const failure = outcomeOfCurrent([ended.outcome]);
-  if (failure !== null) return failure;
-
-  const { history } = ended;
-  const document = typeof history === "string" ? readOwnHistory(readFileSync(history)) : null;
-  if (document === null || document instanceof Error)
-    return { kind: "crashed", why: "a run left no history that can be read" };
-  return { operations: document.operations, counts: null };
 }
 
 /** Measures both builds, and compares them with the regression's baseline. */
@@ -123,7 +110,6 @@ export async function performPerformance(regression: PerformanceRegression, cont
     return {
       kind: "violated",
       violation: { class: "slower", fingerprint: `slower/${measure}`, message: `It is ${comparison}.` },
-      simulation: null,
       remarks: [`the band is ${percent(band)}, and ${percent(2 * band)} or more is slower`],
       runs: seeds.length,
     };
@@ -147,15 +133,10 @@ function percent(share: number): string {
 }
 
 const formatFigure = (figure: number, plan: Plan, measure: MeasureName): string =>
-  isSimulated(plan)
+  modeOf(plan).meter.isExact
     ? `${figure.toFixed(2)} ${measures[measure].unit}`
     : `${figure.toFixed(2)} times what the slow build takes`;
 
-/**
- * The relative increase that counts as noise. Even a simulation has noise: any change of the code shifts its timing,
- * and with that the number of elections and messages.
- */
-const bands = { simulated: 0.05, real: 0.25 } as const;
 /** A figure is the mean over this many seeds, which evens out some of the noise. */
 const seedCount = 5;
 
@@ -166,15 +147,15 @@ export async function createPerformanceRegression(
   from: string,
   comparison: Omit<Comparison, "seeds">,
   context: CiContext,
-): Promise<RegressionFile> {
+): Promise<Omit<PerformanceRegression, "name" | "folder">> {
   const { plan, knownBad, measure } = comparison;
-  const band = isSimulated(plan) ? bands.simulated : bands.real;
+  const { band, isExact } = modeOf(plan).meter;
   const seeds = Array.from({ length: seedCount }, (_, offset) => plan.seed + offset);
 
   const cpu = process.cpuUsage();
   const beganMs = performance.now();
   const figures = await figuresOf({ ...comparison, seeds }, context);
-  const tookMs = isSimulated(plan) ? processorMsSince(cpu) : Math.ceil(performance.now() - beganMs);
+  const tookMs = isExact ? processorMsSince(cpu) : Math.ceil(performance.now() - beganMs);
   if ("kind" in figures) throw new UsageError(`the performance of ${from} could not be measured: ${reasonOf(figures)}`);
 
   const { now, bad } = figures;

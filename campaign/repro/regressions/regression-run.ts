@@ -1,31 +1,10 @@
-// Lists the checks of `minos ci`. Each regression is one check. Each system or Maelstrom program that has a simulated
-// regression also gets two checks that look for new bugs: one with fixed seeds, and one with seeds that are derived
-// from the commit. A system, unlike a program, gets canaries too: runs in which Minos falsifies answers, to show that
-// the checker would notice a bug.
+// Lists the checks of `minos ci`. Each regression is one check, and the mode of its runs may add further ones.
 import { join } from "node:path";
-import { simulateAndJudge } from "../../../extensions/simulation/run/simulate-and-judge.js";
-import { subjectOf, systemNamed, workloadNamed } from "../../../plan/index.js";
-import { defaultLoad, huntPlan, type HuntBase } from "../../../extensions/simulation/hunt/hunt-plan.js";
-import { huntFromBase, huntOf, argsOfLoad, type Hunt } from "../../../extensions/simulation/hunt/hunt.js";
-import { performCase } from "../../../extensions/simulation/regressions/case-regression.js";
 import type { CiContext } from "./cluster-runs.js";
-import { performPerformance } from "./performance-regression.js";
 import type { Regression } from "./regressions.js";
-import { performRepeats } from "./real-regression.js";
-import { performSchedule } from "../../../extensions/simulation/regressions/schedule-regression.js";
-import { commitSeedsCheck, fixedSeedsCheck } from "../../../extensions/simulation/regressions/seed-checks.js";
-import type { Check, Outcome, Part } from "./check.js";
-import {
-  canaryOf,
-  canaryKinds,
-  canaryNames,
-  withCanary,
-  whyNotApplicable,
-} from "../../../extensions/canaries/index.js";
-import type { CanaryName } from "../../../extensions/canaries/index.js";
-import { huntNemesisName } from "../../../nemesis/index.js";
-import type { Plan } from "../../../run/index.js";
-import { formOf } from "../../../workloads/index.js";
+import type { Check, Part } from "./check.js";
+import { modes } from "../../modes.js";
+import { kindOf } from "./kinds.js";
 
 export function regressionCheck(regression: Regression, context: CiContext): Check {
   const { name, title, folder, took_ms: needMs } = regression;
@@ -36,22 +15,8 @@ export function regressionCheck(regression: Regression, context: CiContext): Che
     file: join(folder, "regression.json"),
     needMs,
     lacksKnownBad: !("known_bad" in regression),
-    perform: () => performRegression(regression, context),
+    perform: () => kindOf(regression).perform(regression, context),
   };
-}
-
-/** Performs a regression. A rejection means that Minos failed, not the system. */
-export function performRegression(regression: Regression, context: CiContext): Promise<Outcome> {
-  switch (regression.kind) {
-    case "schedule":
-      return performSchedule(regression);
-    case "case":
-      return performCase(regression.replay);
-    case "repeats":
-      return performRepeats(regression, context);
-    case "performance":
-      return performPerformance(regression, context);
-  }
 }
 
 /** What `minos ci` is asked to check. */
@@ -67,104 +32,9 @@ export interface CheckChoice {
 /** The checks of the chosen parts, in the order of `choice.parts`. */
 export async function checksOf(choice: CheckChoice, context: CiContext): Promise<readonly Check[]> {
   const { regressions, commit } = choice;
-  const { signal } = context;
-  const subjects = [...(await systemsOf(regressions)), ...(await programsOf(regressions))];
-
-  const simulated = subjects.flatMap(({ name, hunt, canaries }, index) => {
-    const seedSource = commit ?? `build ${hunt.system.buildHash ?? "without a hash"}`;
-    // This subject and those after it share the remaining budget equally, so this one gets the fraction below.
-    const commitSeeds = commitSeedsCheck(hunt, seedSource, 1 / (subjects.length - index), signal);
-    const suffix = subjects.length === 1 ? "" : ` of ${name}`;
-    return [...canaries, fixedSeedsCheck(hunt, signal), commitSeeds].map((check) => ({
-      ...check,
-      name: check.name + suffix,
-    }));
-  });
-
-  const all = [...regressions.map((regression) => regressionCheck(regression, context)), ...simulated];
-  return choice.parts.flatMap((chosenPart) => all.filter(({ part }) => part === chosenPart));
-}
-
-/** A system or a program that has simulated regressions, and so also gets checks of seeds. */
-interface Subject {
-  readonly name: string;
-  /** Draws the plan of each seed. */
-  readonly hunt: Hunt;
-  readonly canaries: readonly Check[];
-}
-
-/** The systems that have a regression of the kind `schedule`, and can be simulated. */
-async function systemsOf(regressions: readonly Regression[]): Promise<readonly Subject[]> {
-  const schedules = regressions.filter((regression) => regression.kind === "schedule");
-  const systemNames = new Set(schedules.map(({ replay }) => replay.plan.system));
-
-  const subjects: Subject[] = [];
-  for (const name of systemNames) {
-    const system = await systemNamed(name);
-    const deterministic = await system.deterministic?.();
-    if (deterministic === undefined) continue;
-    const base = { system, deterministic, ...defaultLoad };
-    subjects.push({ name: subjectOf({ system: system.name }), hunt: huntFromBase(base), canaries: canaryChecks(base) });
-  }
-  return subjects;
-}
-
-/**
- * The Maelstrom programs that have a regression of the kind `case`, which is a failing run from a hunt. A program's
- * seeds run with the options of the hunt that found the case, and it is listed once for each distinct set of options.
- * Default options could report false violations, because the program need not tolerate faults that its user never
- * asked for.
- */
-function programsOf(regressions: readonly Regression[]): Promise<readonly Subject[]> {
-  const cases = regressions.filter((regression) => regression.kind === "case");
-  const loads = cases.map(({ replay }) => replay.hunt).filter((load) => load !== undefined);
-  const byArgs = new Map(loads.map((load) => [argsOfLoad(load, load.system).join(" "), load]));
-  return Promise.all(
-    [...byArgs].map(async ([name, load]) => ({ name, hunt: await huntOf({ load, first_seed: 0 }), canaries: [] })),
+  const further = await Promise.all(
+    modes().map(async (mode) => mode.furtherChecks?.(regressions, commit, context) ?? []),
   );
-}
-
-/** The time that a canary's run takes, measured with the included store. */
-const canaryNeedMs = 400;
-const canaryLoadMs = 5_000;
-const canaryRatePerS = 100;
-/** A canary tries these seeds until it is caught, because a falsified answer may happen to be a legal one. */
-const canarySeeds = [1, 2, 3] as const;
-
-/** One check for each canary that the system's functions allow. */
-function canaryChecks(base: HuntBase): readonly Check[] {
-  const plan = planWithoutFaults(base, 1);
-  const { functions } = formOf(workloadNamed(plan.workload.name, base.system), base.system, plan.workload.options);
-  return canaryNames
-    .filter((canary) => whyNotApplicable(canary, functions, plan.consistency) === null)
-    .map((canary) => ({
-      part: "canary",
-      name: `canary ${canary}`,
-      title: `a falsified answer: ${canaryKinds[canary].meaning}`,
-      file: null,
-      needMs: canaryNeedMs,
-      perform: () => runCanary(base, canary),
-    }));
-}
-
-/** A plan without faults, so that only the canary can cause a violation. */
-function planWithoutFaults(base: HuntBase, seed: number): Plan {
-  const drawn = huntPlan(seed, { ...base, timeLimitMs: canaryLoadMs, ratePerS: canaryRatePerS });
-  return { ...drawn, nemesis: { name: huntNemesisName, type: "overlapping", options: {}, faults: [] } };
-}
-
-async function runCanary(base: HuntBase, canary: CanaryName): Promise<Outcome> {
-  let falsified = 0;
-  for (const seed of canarySeeds) {
-    const system = withCanary(base.system, canary);
-    const { verdict } = await simulateAndJudge(planWithoutFaults(base, seed), system, base.deterministic);
-    const outcome = canaryOf(verdict);
-    if (outcome?.caught === true) return { kind: "passed", why: `found by ${outcome.caught_by}` };
-    falsified += outcome?.falsified ?? 0;
-  }
-  const why =
-    falsified === 0
-      ? "there was no opportunity to falsify an answer"
-      : `no checker noticed any of ${falsified} falsified answers`;
-  return { kind: "ineffective", why: `${why}, in ${canarySeeds.length} runs` };
+  const all = [...regressions.map((regression) => regressionCheck(regression, context)), ...further.flat()];
+  return choice.parts.flatMap((chosenPart) => all.filter(({ part }) => part === chosenPart));
 }

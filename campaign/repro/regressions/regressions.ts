@@ -4,15 +4,17 @@
 // A test that passes proves little if it can no longer fail. So most regressions name a known-bad build: a version of
 // the system that still has the bug. `minos ci` requires that the current build passes, and that the known-bad build
 // fails.
-// The schemas below describe the four kinds of regression.
+// Each kind of regression is a `RegressionKind`, and `kinds.ts` lists them. The schemas below are those of the base.
 import { copyFileSync, existsSync, mkdirSync, rmSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
 import * as v from "valibot";
 import { unknownName, UsageError, orElse } from "../../../common/index.js";
-import { quoted, readJson, writeJson, foldersIn } from "../../../run/index.js";
-import { readReplayFile, type ReplayFile } from "../../../extensions/simulation/replay/replay-file.js";
+import { quoted, readJson, writeJson } from "../../../run/index.js";
 import { isPath, readPlanFields, withContext } from "../../../plan/index.js";
 import { measureNames } from "./measures.js";
+import type { RepeatObserver } from "../trials/repeater.js";
+import type { Outcome } from "./check.js";
+import type { CiContext } from "./cluster-runs.js";
 
 const text = v.pipe(v.string(), v.nonEmpty());
 const strings = v.pipe(v.array(text), v.minLength(1));
@@ -43,26 +45,11 @@ const withKnownBad = {
   known_bad: text,
 };
 
-/** A simulated run with its schedule of faults, in `replay.json`. */
-const schedule = v.object({
-  ...withKnownBad,
-  kind: v.literal("schedule"),
-  /** The known-bad build must show a violation of one of these classes. */
-  classes: strings,
-  /**
-   * The verdict that the current build must get. A shrunk run is often too small to be valid, for example because it
-   * has no final reads. "no violation" also accepts an unknown verdict, if the run's small size is its only reason.
-   */
-  expect: v.picklist(["valid", "no violation"]),
-  /**
-   * How often each event of the simulation, such as `receive Prepare`, must at least occur in both builds. This shows
-   * that the faults still reach the code that had the bug.
-   */
-  events: v.pipe(v.record(v.string(), integerFrom(1)), v.minEntries(1)),
-});
+/** The parts from which each kind builds its schema. */
+export const regressionFields = { common, withKnownBad, strings, integerFrom };
 
 /** The cost of operations under `plan.json`. */
-const performance = v.object({
+export const performanceSchema = v.object({
   ...withKnownBad,
   kind: v.literal("performance"),
   measure: v.picklist(measureNames),
@@ -77,7 +64,7 @@ const performance = v.object({
 });
 
 /** Trials of `plan.json`, which failed on a real cluster. A known-bad build is optional. */
-const repeats = v.object({
+export const repeatsSchema = v.object({
   ...common,
   known_bad: v.exactOptional(withKnownBad.known_bad),
   kind: v.literal("repeats"),
@@ -96,45 +83,54 @@ const repeats = v.object({
   clean: v.object({ trials: integerFrom(1), clusters: integerFrom(1) }),
 });
 
-/** The failing run that a hunt has found in a Maelstrom program, in `replay.json`. It has no known-bad build. */
-const huntedCase = v.object({ ...common, kind: v.literal("case"), classes: strings });
+const commonSchema = v.object({ ...common, kind: text, known_bad: v.exactOptional(withKnownBad.known_bad) });
 
-const regression = v.variant("kind", [schedule, huntedCase, performance, repeats]);
-
-export type RegressionFile = v.InferOutput<typeof regression>;
+/** What every `regression.json` holds. Its kind has further fields. */
+export type RegressionFile = v.InferOutput<typeof commonSchema>;
 
 /** Where a regression is stored. Its name is that of its folder. */
-interface Location {
+export interface RegressionLocation {
   readonly name: string;
   readonly folder: string;
 }
-export type ScheduleRegression = v.InferOutput<typeof schedule> & Location & { readonly replay: ReplayFile };
-export type PerformanceRegression = v.InferOutput<typeof performance> & Location;
-export type RepeatsRegression = v.InferOutput<typeof repeats> & Location;
-export type CaseRegression = v.InferOutput<typeof huntedCase> & Location & { readonly replay: ReplayFile };
-export type Regression = ScheduleRegression | CaseRegression | PerformanceRegression | RepeatsRegression;
 
-/** Whether the regression stores its run as `replay.json`. The other kinds have a `plan.json`. */
-const hasReplay = (file: RegressionFile) => file.kind === "schedule" || file.kind === "case";
+export type Regression = RegressionFile & RegressionLocation;
+export type PerformanceRegression = v.InferOutput<typeof performanceSchema> & RegressionLocation;
+export type RepeatsRegression = v.InferOutput<typeof repeatsSchema> & RegressionLocation;
 
-const maxRegressions = 1_000;
-const namePattern = /^[a-z0-9][a-z0-9-]{0,79}$/;
-
-/** Reads all regressions, sorted by name. Throws UsageError naming the folder. */
-export function readRegressions(root: string): readonly Regression[] {
-  const names = foldersIn(root).toSorted();
-  if (names.length > maxRegressions)
-    throw new UsageError(
-      `${root} holds more than ${maxRegressions} regressions, which is the limit`,
-      "remove those that you no longer need",
-    );
-  if (names.length === 0)
-    throw new UsageError(
-      `the folder "${root}" has no regressions`,
-      "a regression is a failed run that you keep (docs/ci.md); find one with a hunt, and keep it with: minos ci add RUN",
-    );
-  return names.map((name) => readRegression(root, name));
+export interface RenewOptions {
+  /** How long to search for the bug. */
+  readonly huntMs: number;
+  readonly signal: AbortSignal;
+  readonly onProgress: (text: string) => void;
 }
+
+/** A kind of regression. Its methods get only regressions of that kind. */
+export interface RegressionKind<R extends Regression = Regression> {
+  /** The value of `kind` in `regression.json`. */
+  readonly name: R["kind"];
+  /** Reads the regression in a folder. Throws UsageError. */
+  read(location: RegressionLocation): R;
+  /** The lines with which `minos ci add` says what `minos ci` will require of a new regression. */
+  requirementsOf?(regression: R): readonly string[];
+  /** Runs the regression. A rejection means that Minos failed, not the system. */
+  perform(regression: R, context: CiContext): Promise<Outcome>;
+  /** Present if `minos ci renew` can search for another run that shows the bug. */
+  readonly renewal?: {
+    /** Why the regression no longer detects its bug, or null if it still does. */
+    whyNeeded(regression: R): Promise<string | null>;
+    /** Rewrites the regression's folder. Throws UsageError if the bug is not found. */
+    perform(regression: R, options: RenewOptions): Promise<RegressionFile>;
+  };
+}
+
+/** Returns a test of whether a regression is of this kind. */
+export const isOfKind =
+  <R extends Regression>({ name }: RegressionKind<R>) =>
+  (regression: Regression): regression is R =>
+    regression.kind === name;
+
+const namePattern = /^[a-z0-9][a-z0-9-]{0,79}$/;
 
 /** Selects the named regression, or all. Throws UsageError for an unknown name. */
 export function chosenRegressions(regressions: readonly Regression[], only: string | undefined): readonly Regression[] {
@@ -144,21 +140,17 @@ export function chosenRegressions(regressions: readonly Regression[], only: stri
   return regressions.filter(({ name }) => name === only);
 }
 
-function readRegression(root: string, name: string): Regression {
-  const folder = join(root, name);
-  const path = join(folder, "regression.json");
-  const parsed = v.safeParse(regression, readJson(path));
-  if (!parsed.success) {
-    const [issue] = parsed.issues;
-    throw new UsageError(
-      `${path} is not a valid regression: ${v.getDotPath(issue) ?? "file"}: ${issue.message}`,
-      "docs/ci.md describes the fields of each kind of regression",
-    );
-  }
+/** Reads the `regression.json` of a folder by a schema. Throws a UsageError that names the file and the field. */
+export function readRegressionFile<File>(schema: v.GenericSchema<unknown, File>, location: RegressionLocation) {
+  const path = join(location.folder, "regression.json");
+  const parsed = v.safeParse(schema, readJson(path));
+  if (parsed.success) return { ...parsed.output, ...location };
 
-  const file = parsed.output;
-  if (!hasReplay(file)) return { ...file, name, folder };
-  return { ...file, name, folder, replay: readReplayFile(join(folder, "replay.json")) };
+  const [issue] = parsed.issues;
+  throw new UsageError(
+    `${path} is not a valid regression: ${v.getDotPath(issue) ?? "file"}: ${issue.message}`,
+    "docs/ci.md describes the fields of each kind of regression",
+  );
 }
 
 /** The folder of regressions, unless `--regressions` names another one. */
@@ -182,16 +174,36 @@ export function knownBadBuildOf({
 /** A new regression that is not written yet. */
 export interface RegressionDraft {
   readonly file: RegressionFile;
-  /** The replay file of a schedule or a case, or else the plan. */
+  /** The run that showed the bug, and the name of its file. */
   readonly run: unknown;
+  readonly runFile: "plan.json" | "replay.json";
+  /** Sentences that the user should read, such as which paths work only on this machine. */
+  readonly notes?: readonly string[];
 }
 
+/** What a mode needs to make a regression. */
+export interface DraftInput extends CiContext, RepeatObserver {
+  /** The folder that the regression will get. */
+  readonly folder: string;
+  /** The build that has the bug, or null if there is none besides the current one. */
+  readonly knownBad: string | null;
+  /** The time for measuring how often a real run fails. */
+  readonly budgetMs: number;
+}
+
+/** The error for a failed run at `path` that cannot become a regression without a known-bad build. */
+export const noKnownBad = (path: string): UsageError =>
+  new UsageError(
+    `${path} needs a build that still has the bug, so that Minos can confirm that the regression detects it`,
+    "fix the system, and then add --known-bad PATCH.json with a patch that reverts the fix (docs/ci.md)",
+  );
+
 /** Writes a regression's folder, with a copy of the `patch` if there is one. Removes a new folder on failure. */
-export function writeRegression(folder: string, { file, run }: RegressionDraft, patch?: string): void {
+export function writeRegression(folder: string, { file, run, runFile }: RegressionDraft, patch?: string): void {
   const isNew = mkdirSync(folder, { recursive: true }) !== undefined;
   try {
     if (patch !== undefined) copyFileSync(patch, join(folder, basename(patch)));
-    writeJson(join(folder, hasReplay(file) ? "replay.json" : "plan.json"), run);
+    writeJson(join(folder, runFile), run);
     // Written last, because this file makes the folder a regression.
     writeJson(join(folder, "regression.json"), file);
   } catch (error) {

@@ -7,7 +7,7 @@
 import { basename, join, resolve } from "node:path";
 import { measureVariations } from "../replay/variations.js";
 import { needsWatchdog, type TryRun } from "./guard.js";
-import { replayOf, rerunOfReplay } from "../replay/replay-file.js";
+import { replayOf, rerunOfReplay, runReplay } from "../replay/replay-file.js";
 import { shrinkSimulation, type ShrinkOptions } from "../shrink/shrink-simulation.js";
 import type { HuntWork } from "../../../campaign/index.js";
 import { notRepeatable } from "./hunt.js";
@@ -16,7 +16,7 @@ import { allowingCode, knownBadOf, sourceOf, storedTest } from "../../../plan/in
 import { simulateAndJudge, type JudgedSimulation } from "../run/simulate-and-judge.js";
 import { makeResultsFolder, quoted, run, silentObserver, writeJson } from "../../../run/index.js";
 import type { SimulatedRun } from "../run/simulate.js";
-import { fromHere, runReplay } from "../../../cli/perform-run.js";
+import { fromHere } from "../../../cli/perform-run.js";
 import type { Terminal } from "../../../cli/terminal.js";
 import { faultSpans, type Cause } from "../../../checker/index.js";
 import { callText } from "../../../cli/explanation-text.js";

@@ -1,8 +1,11 @@
 // Tests the outcomes of performance regressions.
 import { expect, test } from "vitest";
 import { isNightly } from "../../../test/testing/cases.js";
-import { changeOf, performPerformance } from "../../../campaign/repro/regressions/performance-regression.js";
-import { readRegressions } from "../../../campaign/repro/regressions/regressions.js";
+import {
+  changeOf,
+  performanceKind,
+  performPerformance,
+} from "../../../campaign/repro/regressions/performance-regression.js";
 
 const context = { executable: "", resultsFolder: "store", signal: new AbortController().signal };
 
@@ -17,8 +20,8 @@ test.each([
 
 if (isNightly)
   test("the baseline decides whether a cost passes, is slower, or is undecided", async () => {
-    const found = readRegressions("system/store/regressions").find(({ name }) => name === "accept-after-own-fsync");
-    if (found?.kind !== "performance") throw new Error("the regression is gone");
+    const name = "accept-after-own-fsync";
+    const found = performanceKind.read({ name, folder: `system/store/regressions/${name}` });
     const regression = { ...found, seeds: found.seeds.slice(-1) };
     const kindAt = async (baseline: number) => performPerformance({ ...regression, baseline }, context);
     const slower = await kindAt(0.1);

@@ -10,13 +10,10 @@ import { junitOf, sarifOf } from "../../../campaign/results/files.js";
 import { annotationsOf } from "../../../campaign/results/github.js";
 import { ciLines, exitCodeOfCi, resultsOfCi, type CiResult } from "../../../campaign/repro/regressions/ci-report.js";
 import { regressionCheck } from "../../../campaign/repro/regressions/regression-run.js";
-import {
-  knownBadBuildOf,
-  readRegressions,
-  type Regression,
-  type ScheduleRegression,
-} from "../../../campaign/repro/regressions/regressions.js";
-import { tryPlan } from "./schedule-regression.js";
+import { knownBadBuildOf, type Regression } from "../../../campaign/repro/regressions/regressions.js";
+import { scheduleKind, tryPlan, type ScheduleRegression } from "./schedule-regression.js";
+import { readRegressions } from "../../../campaign/index.js";
+import { violatedBy } from "./violated.js";
 
 const context = { executable: "", resultsFolder: "store", signal: new AbortController().signal };
 
@@ -26,11 +23,7 @@ function folder(): string {
   return path;
 }
 
-function m13(): ScheduleRegression {
-  const found = readRegressions("system/store/regressions").find(({ name }) => name === "m13");
-  if (found?.kind !== "schedule") throw new Error("system/store/regressions/m13 is gone");
-  return found;
-}
+const m13 = (): ScheduleRegression => scheduleKind.read({ name: "m13", folder: "system/store/regressions/m13" });
 
 /**
  * What minos ci would see if the system had the bug: the known-bad build's run in the place of the
@@ -43,7 +36,7 @@ async function violated(regression: ScheduleRegression): Promise<CiResult> {
   if (violation === undefined) throw new Error("no violation");
   return {
     check: regressionCheck(regression, context),
-    outcome: { kind: "violated", violation, simulation: judged },
+    outcome: violatedBy(violation, judged),
     tookMs: 1,
     replayFile: "store/ci/m13.replay.json",
     reportFile: "store/hunt/1/report.html",

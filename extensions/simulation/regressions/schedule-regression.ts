@@ -5,7 +5,8 @@
 // bug. To notice such a miss, the regression also stores some events of the simulator's trace that its faults cause,
 // such as a node receiving a snapshot, and both builds must still reach these events. If a build does not, the
 // regression is ineffective, and `renewRegression` can hunt for a new schedule.
-import { relative } from "node:path";
+import { join, relative } from "node:path";
+import * as v from "valibot";
 import { messageOf, UsageError, plural } from "../../../common/index.js";
 import type { TraceEvent } from "../../../cluster/index.js";
 import { Trace } from "../cluster/index.js";
@@ -14,23 +15,65 @@ import { deterministicOf, isPath, systemNamed, withKnownBad, type BuildChoice } 
 import { simulateAndJudge } from "../run/simulate-and-judge.js";
 import { classesOf, isOnlySmall, suspicionOf } from "../../../campaign/batch/run-summary.js";
 import { scenesIn, triggersIn, withWorkload } from "../shrink/plan-lists.js";
-import { replayOf } from "../replay/replay-file.js";
+import { readReplayFile, replayOf, type ReplayFile } from "../replay/replay-file.js";
 import { matches } from "../../../campaign/repro/signature.js";
 import { loadOf, defaultLoad } from "../hunt/hunt-plan.js";
 import { huntFromBase } from "../hunt/hunt.js";
 import { shrinkSimulation } from "../shrink/shrink-simulation.js";
 import {
   formatFields,
+  readRegressionFile,
+  regressionFields,
+  type RegressionKind,
+  type RegressionLocation,
+  type RenewOptions,
   knownBadBuildOf,
   processorMsSince,
   writeRegression,
   type RegressionDraft,
-  type ScheduleRegression,
   type RegressionFile,
 } from "../../../campaign/repro/regressions/regressions.js";
 import { seconds, type Outcome } from "../../../campaign/repro/regressions/check.js";
 import { findViolation, maxSeeds, shrinkMs } from "./seed-checks.js";
 import { withoutFaults, faultsOf } from "../../../nemesis/index.js";
+import { violatedBy } from "./violated.js";
+
+const { withKnownBad: fieldsWithKnownBad, strings, integerFrom } = regressionFields;
+
+/** A simulated run with its schedule of faults, in `replay.json`. */
+const scheduleSchema = v.object({
+  ...fieldsWithKnownBad,
+  kind: v.literal("schedule"),
+  /** The known-bad build must show a violation of one of these classes. */
+  classes: strings,
+  /**
+   * The verdict that the current build must get. A shrunk run is often too small to be valid, for example because it
+   * has no final reads. "no violation" also accepts an unknown verdict, if the run's small size is its only reason.
+   */
+  expect: v.picklist(["valid", "no violation"]),
+  /**
+   * How often each event of the simulation, such as `receive Prepare`, must at least occur in both builds. This shows
+   * that the faults still reach the code that had the bug.
+   */
+  events: v.pipe(v.record(v.string(), integerFrom(1)), v.minEntries(1)),
+});
+
+type ScheduleFile = v.InferOutput<typeof scheduleSchema>;
+export type ScheduleRegression = ScheduleFile & RegressionLocation & { readonly replay: ReplayFile };
+
+export const scheduleKind: RegressionKind<ScheduleRegression> = {
+  name: "schedule",
+  read: (location) => ({
+    ...readRegressionFile(scheduleSchema, location),
+    replay: readReplayFile(join(location.folder, "replay.json")),
+  }),
+  requirementsOf: ({ known_bad: knownBad, classes, events }) => [
+    `known bad ${knownBad}: ${classes.join(", ")}`,
+    `has to reach ${Object.keys(events).join("; ")}`,
+  ],
+  perform: performSchedule,
+  renewal: { whyNeeded: whyRenew, perform: renewRegression },
+};
 
 /** The trace events of a run, counted by name, such as `cut`, `receive Prepare` or `become leader, accept`. */
 type Events = ReadonlyMap<string, CountedEvent>;
@@ -95,7 +138,7 @@ function describeEvent(event: TraceEvent): Omit<CountedEvent, "count"> & { reado
 /**
  * Checks the regression: the current build must pass, the known-bad build must fail, and both must reach its events.
  */
-export async function performSchedule(regression: ScheduleRegression): Promise<Outcome> {
+async function performSchedule(regression: ScheduleRegression): Promise<Outcome> {
   const { plan } = regression.replay;
   const current = await tryPlan(plan, null);
   const { verdict } = current.judged;
@@ -103,7 +146,7 @@ export async function performSchedule(regression: ScheduleRegression): Promise<O
   if (verdict.valid === false) {
     if (violation === undefined)
       throw new Error("expected a violation in a verdict that is not valid, but its list of violations is empty");
-    return { kind: "violated", violation, simulation: current.judged };
+    return violatedBy(violation, current.judged);
   }
 
   if (suspicionOf(verdict) !== null) return { kind: "suspect", why: verdict.summary };
@@ -226,33 +269,24 @@ export async function createScheduleRegression(from: string, plan: Plan, knownBa
   const replay = replayOf(bad.judged);
   // Store a module's path relative to the working directory, because an absolute one would work only here.
   const system = isPath(plan.system) ? relative(process.cwd(), plan.system) : plan.system;
-  return {
-    file: {
-      ...formatFields,
-      kind: "schedule",
-      title: summary,
-      known_bad: knownBad,
-      classes: [...classesOf({ violations })],
-      expect: verdict.valid === true ? "valid" : "no violation",
-      events,
-      took_ms: tookMs,
-    },
-    run: { ...replay, plan: { ...replay.plan, system } },
+  const file: ScheduleFile = {
+    ...formatFields,
+    kind: "schedule",
+    title: summary,
+    known_bad: knownBad,
+    classes: [...classesOf({ violations })],
+    expect: verdict.valid === true ? "valid" : "no violation",
+    events,
+    took_ms: tookMs,
   };
-}
-
-interface RenewOptions {
-  /** How long to search for a new failing seed. */
-  readonly huntMs: number;
-  readonly signal: AbortSignal;
-  readonly onProgress: (doing: string) => void;
+  return { file, run: { ...replay, plan: { ...replay.plan, system } }, runFile: "replay.json" };
 }
 
 /**
  * Why the regression no longer detects its bug, or null if it needs no new schedule. A regression that the current
  * build fails needs none: the system has to be fixed.
  */
-export async function whyRenew(regression: ScheduleRegression): Promise<string | null> {
+async function whyRenew(regression: ScheduleRegression): Promise<string | null> {
   const outcome = await performSchedule(regression);
   return outcome.kind === "ineffective" ? outcome.why : null;
 }
@@ -261,7 +295,7 @@ export async function whyRenew(regression: ScheduleRegression): Promise<string |
  * Replaces the schedule of an ineffective regression: hunts the known-bad build again, shrinks the failing run, and
  * writes it to the regression's folder. Throws UsageError if the bug is not found, or if the current build fails.
  */
-export async function renewRegression(regression: ScheduleRegression, options: RenewOptions): Promise<RegressionFile> {
+async function renewRegression(regression: ScheduleRegression, options: RenewOptions): Promise<RegressionFile> {
   const { name, folder, replay, known_bad: storedKnownBad, title } = regression;
   const { huntMs, signal, onProgress } = options;
   const knownBad = knownBadBuildOf(regression);

@@ -12,6 +12,7 @@ import type { Hunt } from "../hunt/hunt.js";
 import { shrinkSimulation, type ShrinkOptions } from "../shrink/shrink-simulation.js";
 import { processorMsSince } from "../../../campaign/repro/regressions/regressions.js";
 import { seconds, type Outcome, type Check } from "../../../campaign/repro/regressions/check.js";
+import { violatedBy } from "./violated.js";
 
 /** A range of consecutive seeds. */
 interface Seeds {
@@ -157,9 +158,7 @@ async function shrinkToOutcome(found: Omit<ShrinkOptions, "onProgress">, runs: n
   const size = `${plural(original.run.faults, "fault")} and ${plural(original.verdict.counts.operations, "operation")}`;
   const smaller = shrunk === null ? "not made smaller: no time was left" : `made smaller from ${size}`;
   return {
-    kind: "violated",
-    violation,
-    simulation,
+    ...violatedBy(violation, simulation),
     runs,
     remarks: [`found at seed ${plan.seed} in ${plural(runs, "run")}; ${smaller}`],
   };

@@ -1,6 +1,7 @@
 // Reads and writes replay files. A replay file holds the plan and the result of one simulated run. A simulation is
 // deterministic, so the plan is enough to get the same history again, and the file stores only the history's hash.
 import { createHash } from "node:crypto";
+import { existsSync } from "node:fs";
 import { basename, join } from "node:path";
 import { isDeepStrictEqual } from "node:util";
 import * as v from "valibot";
@@ -12,6 +13,8 @@ import {
   makeFolder,
   quoted,
   readJson,
+  run as runTest,
+  type RunObserver,
   writeText,
   type Plan,
   type SourceOptions,
@@ -23,11 +26,15 @@ import {
   parseContent,
   patchFileOf,
   sourceOf,
+  storedTest,
   withKnownBad,
 } from "../../../plan/index.js";
-import { historyHash, type JudgedSimulation } from "../run/simulate-and-judge.js";
+import { historyHash } from "../run/simulate-and-judge.js";
 import { classesOf } from "../../../campaign/batch/run-summary.js";
 import { loadSchema } from "../../../campaign/record/header.js";
+import type { EndedRun, StoredRepro } from "../../../campaign/index.js";
+import { signatureOf } from "../../../campaign/repro/signature.js";
+import type { System } from "../../../cluster/index.js";
 
 /** The format version of a replay file. */
 const replayVersion = 2;
@@ -85,6 +92,35 @@ export function readReplayFile(path: string): ReplayFile {
   return { format: "minos-replay", version: replayVersion, plan, ...rest };
 }
 
+/** The replay file that a path names: that of a regression's folder, or the path itself. Null for a run's folder. */
+export function replayFileAt(path: string): string | null {
+  const inFolder = join(path, "replay.json");
+  if (existsSync(inFolder)) return inFolder;
+  return existsSync(join(path, "plan.json")) ? null : path;
+}
+
+/** The failure that the replay file at `given` records. Null for a run's folder. Throws UsageError. */
+export function readReplayRepro(given: string): StoredRepro | null {
+  const path = replayFileAt(given);
+  if (path === null) return null;
+
+  const replay = readReplayFile(path);
+  const { plan, valid, summary, classes, fingerprints } = replay;
+  // Normally a signature ignores violations that the system's documentation allows. A replay file does not say whether
+  // the documentation allows its own violation. If it does, that very violation would be ignored. So none is.
+  const signature = { ...signatureOf(classes.map((name) => ({ class: name }))), excludesDocumented: false };
+  return {
+    path,
+    plan,
+    signature,
+    valid,
+    summary,
+    classes,
+    fingerprints,
+    unpack: (parent) => unpackPlan(replay, parent),
+  };
+}
+
 /**
  * Writes the file's patch, if it has one, into a folder below `parent`. Returns the plan, which then names that copy.
  */
@@ -107,10 +143,8 @@ function packPlan(plan: Plan): Pick<ReplayFile, "plan" | "patch"> {
   return path === null ? { plan } : { plan: withKnownBad(plan, basename(path)), patch: findMutant(path).patch };
 }
 
-type Replayed = Omit<JudgedSimulation, "run"> & { readonly run: Pick<JudgedSimulation["run"], "events"> };
-
 /** The content of the replay file for a simulated run that has ended. */
-export function replayOf({ plan, run, verdict }: Replayed): ReplayFile {
+export function replayOf({ plan, run, verdict }: EndedRun): ReplayFile {
   return {
     format: "minos-replay",
     version: replayVersion,
@@ -133,3 +167,16 @@ export const withSource = (file: ReplayFile, options: SourceOptions): ReplayFile
 
 /** The command that replays the file at `path`. */
 export const rerunOfReplay = (path: string, plan: Plan): string => allowingCode(`minos replay ${quoted(path)}`, plan);
+
+/** Simulates the plan of a replay file, and stores the run with its report. */
+export function runReplay(
+  file: string,
+  options: { plan: Plan; system: System; resultsFolder: string; observer: RunObserver },
+) {
+  const { plan, system, resultsFolder, observer } = options;
+  return runTest(storedTest(plan, system), {
+    results: resultsFolder,
+    observer,
+    rerun: () => rerunOfReplay(file, plan),
+  });
+}

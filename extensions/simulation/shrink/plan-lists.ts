@@ -20,7 +20,7 @@ export interface ListIn<T> {
   put(plan: Plan, items: readonly T[]): Plan;
 }
 
-/** The faults of an overlapping schedule, which every simulated hunt has. `../trials/` shrinks trials. */
+/** The faults of an overlapping schedule, which every simulated hunt has. `campaign/repro/trials/` shrinks trials. */
 export const faultsIn: ListIn<ListedFault> = {
   of: ({ nemesis }) => (nemesis.type === "overlapping" ? nemesis.faults : []),
   put: (plan, faults) =>

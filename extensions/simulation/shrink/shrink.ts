@@ -3,10 +3,10 @@
 // A pass proposes smaller plans of one sort, such as those with fewer faults. Each proposal that reproduces the failure
 // becomes the best plan, from which the next proposals start. A failure may need luck, so the passes are repeated in
 // rounds with growing effort: a number that says how many runs a proposal gets. `passes.ts` has the passes. This
-// loop is for simulated runs, which take milliseconds; `../trials/` shrinks those on real nodes.
+// loop is for simulated runs, which take milliseconds; `campaign/repro/trials/` shrinks those on real nodes.
 import type { Repro } from "../../../campaign/repro/repro.js";
 
-/** What a pass works with. `R` is a repro (a failing plan, see `../repro.ts`) with what is known about its run. */
+/** What a pass works with. `R` is a repro (a failing plan, see `campaign/repro/repro.ts`) with what is known about its run. */
 export interface Search<R extends Repro<unknown>> {
   /** The smallest repro so far. */
   readonly best: R;

@@ -1,12 +1,12 @@
 // Shows how a simulated run becomes a plan for a real cluster: its faults as they were carried out,
 // at their times.
 import { expect, test } from "vitest";
-import type { HistoryEvent } from "../../history/index.js";
-import type { Plan } from "../../run/index.js";
-import { huntPlan } from "../../extensions/simulation/hunt/hunt-plan.js";
-import { realPlan } from "./injected-faults.js";
-import { systemNamed } from "../../plan/systems.js";
-import { faultsOf, trialsIn, trialsOfList, type ListedFault } from "../../nemesis/index.js";
+import type { HistoryEvent } from "../../../history/index.js";
+import type { Plan } from "../../../run/index.js";
+import { huntPlan } from "../hunt/hunt-plan.js";
+import { realPlan } from "./real-plan.js";
+import { systemNamed } from "../../../plan/systems.js";
+import { faultsOf, trialsIn, trialsOfList, type ListedFault } from "../../../nemesis/index.js";
 
 const spec: ListedFault = { kind: "kill", at_ms: 500, for_ms: 800, glitch: true, target: { by: "leader", group: 0 } };
 const triggered: ListedFault = {

@@ -1,0 +1,62 @@
+// The members of an extension that `campaign/` reads.
+import type { Verdict } from "../checker/index.js";
+import { installedExtensions } from "../common/index.js";
+import type { HistoryEvent } from "../history/index.js";
+import type { Plan, SystemWithParts } from "../run/index.js";
+import type { PlanRunner } from "./batch/threads.js";
+import type { Check } from "./repro/regressions/check.js";
+import type { CiContext } from "./repro/regressions/cluster-runs.js";
+import type { Meter } from "./repro/regressions/measures.js";
+import type { DraftInput, Regression, RegressionDraft, RegressionKind } from "./repro/regressions/regressions.js";
+import type { StoredRepro } from "./repro/repro.js";
+
+export interface CampaignExtension {
+  /** How the runs on the extension's backends are made in numbers, repeated and kept, if not as those on real nodes. */
+  readonly mode?: Mode;
+}
+
+/**
+ * A way to make many runs, and to repeat a failure. On real nodes, a failure comes again only now and then, so it is
+ * counted (`modes.ts`). In virtual time, a seed repeats it exactly. `modeOf` finds the mode of a plan, and no command
+ * asks which one that is.
+ */
+export interface Mode {
+  /** Whether the runs on the backend `on` are of this mode. A loaded system may bring further backends. */
+  takes(on: string, system?: SystemWithParts): boolean;
+  /** Returns the function with which a worker thread runs plans on the system. `signal` ends a run early. */
+  runnerOf(system: SystemWithParts, signal: AbortSignal): Promise<PlanRunner>;
+  /** Present if a small file is enough to repeat a run exactly. */
+  readonly replayFiles?: ReplayFiles;
+
+  readonly regressionKinds: readonly RegressionKind[];
+  /** Makes a regression of one of these kinds from a failed run. Throws UsageError if it would not detect its bug. */
+  draftRegression(repro: StoredRepro, input: DraftInput): Promise<RegressionDraft>;
+  /** How a performance regression measures the cost of a run. */
+  readonly meter: Meter;
+  /**
+   * The checks that `minos ci` makes besides the regressions themselves. New seeds are derived from `commit`, which is
+   * null outside of a repository.
+   */
+  furtherChecks?(
+    regressions: readonly Regression[],
+    commit: string | null,
+    context: CiContext,
+  ): Promise<readonly Check[]>;
+}
+
+/** A run that has ended, with its history in memory. */
+export interface EndedRun {
+  readonly plan: Plan;
+  readonly run: { readonly events: readonly HistoryEvent[] };
+  readonly verdict: Verdict;
+}
+
+export interface ReplayFiles {
+  /** The content of the file from which `minos replay` repeats the run. */
+  contentOf(run: EndedRun): object;
+  /** Reads the file at `path`, or that of the regression there. Null for the folder of a run. Throws UsageError. */
+  read(path: string): StoredRepro | null;
+}
+
+export const modesOfExtensions = (): readonly Mode[] =>
+  installedExtensions<CampaignExtension>().flatMap(({ mode }) => mode ?? []);

@@ -1,0 +1,67 @@
+// The kind of regression of runs on real nodes. `add-repeats.ts` measures such a regression, and `real-regression.ts`
+// performs it.
+import { join } from "node:path";
+import { formatDuration, plural } from "../../../common/index.js";
+import { sourceOf, withRelativePaths } from "../../../plan/index.js";
+import { describeRate } from "../trials/rate-text.js";
+import { assertBugOfBuild, type StoredRepro } from "../repro.js";
+import { fixedConfidence, isExactEnough } from "../trials/measurement.js";
+import { createRepeatsRegression } from "./add-repeats.js";
+import { describePinnedFields, performRepeats } from "./real-regression.js";
+import {
+  readRegressionFile,
+  repeatsSchema,
+  type DraftInput,
+  type RegressionDraft,
+  type RegressionKind,
+  type RepeatsRegression,
+} from "./regressions.js";
+
+export const repeatsKind: RegressionKind<RepeatsRegression> = {
+  name: "repeats",
+  read: (location) => readRegressionFile(repeatsSchema, location),
+  requirementsOf,
+  perform: performRepeats,
+};
+
+function requirementsOf(regression: RepeatsRegression): readonly string[] {
+  const { classes, measured, clean, effects, known_bad: knownBad, took_ms: tookMs } = regression;
+  const { longer_fault_ms: longerFaultMs } = regression;
+  const needed = `${plural(clean.trials, "clean trial")} in at least ${plural(clean.clusters, "cluster")}`;
+  const roughRateAdvice =
+    "note     the rate is still rough; to need fewer clean trials, remove this regression before you fix the bug, and add the run again with a larger --budget";
+  const confidence = `with ${fixedConfidence * 100} % confidence on a machine like this`;
+  return [
+    knownBad === undefined
+      ? `fails    in ${describeRate(measured)}; until it is fixed, minos ci is red`
+      : `known bad ${knownBad}: ${classes.join(", ")}, in ${describeRate(measured)}`,
+    `fixed    after ${needed}, ${confidence}; these runs take about ${formatDuration(tookMs)} together`,
+    ...(isExactEnough(measured) ? [] : [roughRateAdvice]),
+    ...(effects.length === 0 ? [] : [`a trial  counts only with ${effects.join(", ")}`]),
+    ...(longerFaultMs === undefined
+      ? []
+      : [`longer   a fix must also survive faults of up to ${formatDuration(longerFaultMs)}`]),
+  ];
+}
+
+/** Makes the regression of a failed run on real nodes, with or without a known-bad build. */
+export async function draftRepeats(repro: StoredRepro, input: DraftInput): Promise<RegressionDraft> {
+  if (input.knownBad !== null) return createRepeatsRegression(repro, input);
+
+  assertBugOfBuild(repro);
+  const { folder } = input;
+  const plan = withRelativePaths(repro.plan);
+  const draft = await createRepeatsRegression(repro, input);
+
+  // Paths that lead out of the working directory, and commands with its absolute path, may work only on this machine.
+  const { paths, commands } = sourceOf(plan);
+  const outside = Object.values(paths).filter((path) => path.split("/").includes(".."));
+  const machineSpecific = [...outside, ...commands.filter((command) => command.includes(process.cwd()))];
+  const notes = [
+    ...describePinnedFields(plan, join(folder, "plan.json")).map((pin) => `it runs ${pin}`),
+    ...machineSpecific.map(
+      (path) => `another checkout may lack ${path}: give it a path below this folder in plan.json`,
+    ),
+  ];
+  return { ...draft, notes };
+}

@@ -1,0 +1,139 @@
+// The part of `minos hunt` for a system that can be simulated. The runs are simulated in threads, and the first
+// violation is shrunk into a replay file (hunt-case.ts).
+import { availableParallelism } from "node:os";
+import { folderToResume, isSimulatedHunt, labelOf, type HuntWork, type Summary } from "../../../campaign/index.js";
+import { withWatchdog, type TryRun } from "./guard.js";
+import { assertRepeatable, fittedLoad, huntOf, huntRunner, argsOfLoad, type Hunt } from "./hunt.js";
+import { givenOptions, huntsInSimulation, sourceOf } from "../../../plan/index.js";
+import { UsageError, parseDuration } from "../../../common/index.js";
+import type { ExitCode } from "../../../run/index.js";
+import { flagOf, optionsFrom } from "../../../cli/run-options.js";
+import { performBatch } from "../../../cli/perform-batch.js";
+import type { Terminal } from "../../../cli/terminal.js";
+import { keepSuspect, shrinkAndKeep } from "./hunt-case.js";
+import { optionsForRealNodes } from "../../../cli/commands/hunt-real.js";
+import type { HuntOfMode } from "../../../cli/index.js";
+import { openHunt, type HuntPreparation } from "../../../cli/commands/hunt-folder.js";
+import type { HuntFlags } from "../../../cli/commands/hunt.js";
+
+const defaultBudgetMs = 60_000;
+const defaultShrinkMs = 30_000;
+
+export const simulatedHunt: HuntOfMode = {
+  async takes(flags) {
+    if (flags.resume === undefined) return huntsInSimulation({ ...flags, settings: flags.set });
+    return isSimulatedHunt(folderToResume(flags.results, flags.resume, "hunt").folder.header);
+  },
+
+  async dryRun(flags) {
+    const { seed = 0 } = flags;
+    const hunt = await huntOf({ load: loadOf(flags), first_seed: seed });
+    const { name } = hunt.planOf(seed).workload;
+    return {
+      lines: [`The hunt would simulate the workload ${name}, with other faults in each run.`],
+      document: { simulated: true, workloads: [name] },
+    };
+  },
+
+  // `tryRun` makes a run in a worker thread, which is stopped if the user's program loops forever.
+  perform: (flags, terminal) => withWatchdog((tryRun) => performHunt(flags, tryRun, terminal)),
+};
+
+async function performHunt(flags: HuntFlags, tryRun: TryRun, terminal: Terminal): Promise<ExitCode> {
+  const preparation: HuntPreparation<Hunt> = {
+    defaultBudgetMs,
+    begin: (firstSeed) => beginSimulated(flags, firstSeed, tryRun),
+    async resume(stored) {
+      const resumed = await huntOf(stored);
+      return { hunt: resumed, build: resumed.system.buildHash };
+    },
+  };
+  const { record, work, hunt, leftMs } = await openHunt(flags, preparation, terminal);
+
+  // The summary numbers the runs from 1, and run 1 has the first seed, run 2 the next one, and so on.
+  const planOfRun = (run: number) => hunt.planOf(work.first_seed + run - 1);
+  const keepFirstFailures = async ({ results, suspects }: Summary): Promise<object> => {
+    for (const { cause, runs } of suspects.groups) {
+      const [firstRun = 1] = runs;
+      const plan = planOfRun(firstRun);
+      await keepSuspect({ cause, plan, system: hunt.system, resultsFolder: flags.results }, terminal);
+    }
+
+    const found = results.find((row) => labelOf(row) === "violation");
+    if (found === undefined) return { replay: null };
+    const plan = planOfRun(found.run);
+    const options = {
+      tryRun,
+      load: { ...work.load, knownBugs: undefined },
+      resultsFolder: flags.results,
+      limitMs: work.keep_going ? 0 : (flags.shrinkBudget ?? defaultShrinkMs),
+    };
+    return { replay: await shrinkAndKeep({ plan, system: hunt.system, ...options }, terminal) };
+  };
+
+  const untilMs = performance.now() + leftMs;
+  const workers = flags.parallel ?? availableParallelism();
+  return performBatch({ record, runner: huntRunner(work, hunt), workers, untilMs, after: keepFirstFailures }, terminal);
+}
+
+/** The load of a simulated hunt: what the options fix for all its runs. Throws UsageError. */
+function loadOf(flags: HuntFlags): HuntWork["load"] {
+  const realOnly = optionsForRealNodes
+    .map(flagOf)
+    .find((option) => option.name() !== "on" && option.attributeName() in flags);
+  if (realOnly !== undefined)
+    throw new UsageError(
+      `${realOnly.long} works only in a hunt on real nodes, and this hunt is simulated`,
+      "add --on local to hunt on real nodes, or leave the option out",
+    );
+
+  // `drawsLoad` is set for a Maelstrom program, whose hunt draws the numbers of nodes, clients and keys for each run.
+  const { drawsLoad, options } = sourceOf(flags);
+  const { system = "store", mutant, set, nodes, concurrency, keys, nemesis, timeLimit } = flags;
+  if (!drawsLoad && (nodes ?? concurrency ?? keys ?? nemesis) !== undefined)
+    throw new UsageError(
+      "in a simulated hunt, --nodes, --concurrency, --keys and --nemesis work only together with --program",
+      "leave them out, so that each run chooses its own values, or add --on local to hunt on real nodes",
+    );
+
+  const parsed = givenOptions({
+    flags: { ...optionsFrom({ mutant, set, nodes, concurrency, keys, nemesis }), system },
+    file: null,
+  });
+  // Maelstrom's tutorials give --time-limit in seconds without a unit, so that is accepted for programs.
+  const duration = drawsLoad ? timeLimit?.replace(/^[\d.]+$/, "$&s") : timeLimit;
+
+  return {
+    system,
+    timeLimitMs: duration === undefined ? undefined : parseDuration(duration, "--time-limit"),
+    ratePerS: flags.rate,
+    workload: flags.workload,
+    consistency: flags.consistency,
+    settings: parsed.settings,
+    knownBugs: flags.knownBugs,
+    ...options,
+    nodes: parsed.nodes,
+    concurrency: parsed.concurrency,
+    keys: parsed.keys,
+    nemesis: parsed.nemesis,
+  };
+}
+
+/**
+ * Prepares a new simulated hunt, and checks that its first run is deterministic. If a Maelstrom program is slow to
+ * start serving, `fittedLoad` adapts the settings to that, and the hunt is prepared again with them.
+ */
+async function beginSimulated(flags: HuntFlags, firstSeed: number, tryRun: TryRun) {
+  const requested = loadOf(flags);
+  const unfitted = await huntOf({ load: requested, first_seed: firstSeed });
+  await assertRepeatable(unfitted.planOf(firstSeed), tryRun);
+  const load = await fittedLoad(requested, unfitted.system, tryRun);
+  const hunt = load === requested ? unfitted : await huntOf({ load, first_seed: firstSeed });
+  return {
+    hunt,
+    keep_going: flags.keepGoing === true,
+    load,
+    load_words: argsOfLoad(load, "store"),
+    build: hunt.system.buildHash,
+  };
+}
