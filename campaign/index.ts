@@ -72,3 +72,4 @@ export type { CampaignExtension, EndedRun, Mode } from "./extension.js";
 export { modeOf } from "./modes.js";
 export type { PlanRunner, RunResult } from "./batch/threads.js";
 export { describeRate, percentAtLeast } from "./repro/trials/rate-text.js";
+export { campaignSelfTest, conclusionOfSelfTest, type CampaignSelfTest, type NotApplicable } from "./self-test.js";

@@ -1,7 +1,7 @@
 // Prints the summary of a campaign or a hunt, and writes it to files. `minos merge` uses this too.
 import { join, resolve } from "node:path";
-import { canaryLines, canaryViolationLines } from "../extensions/canaries/canary-summary.js";
 import {
+  conclusionOfSelfTest,
   conclusionLines,
   confidenceLines,
   describeMissingShards,
@@ -58,15 +58,16 @@ function printRow(row: SummaryRow, terminal: Terminal): void {
 /** Prints the summary. With a `directory`, it also writes `summary.json` and `summary.html` there. */
 export function printSummary(summary: Summary, directory: string | null, terminal: Terminal): void {
   const { results, canary, stopped, missing_shards: missing } = summary;
+  const selfTest = conclusionOfSelfTest(canary);
   terminal.out(`\n${describeSummary(summary)}, in ${formatDuration(summary.elapsed_ms)}`);
-  if (canary !== null) for (const line of canaryViolationLines(canary)) terminal.out(line);
+  for (const line of selfTest?.findLines ?? []) terminal.out(line);
   if (stopped !== null && stopped !== timeIsUp && stopped !== "interrupted") terminal.out(`stopped  ${stopped}`);
   if (missing.length > 0) terminal.out(describeMissingShards(missing));
 
   const rows = summary.hunt === null ? results : rowsOfHunt(summary);
   for (const row of rows) printRow(row, terminal);
   for (const line of confidenceLines(summary)) terminal.out(line);
-  if (canary !== null) for (const line of canaryLines(canary)) terminal.out(line);
+  for (const line of selfTest?.lines ?? []) terminal.out(line);
   if (directory === null) return;
 
   makeFolder(directory);

@@ -2,8 +2,7 @@
 // run-end.ts has the shorter form with which a run ends.
 import { asWritten } from "../history/index.js";
 import { plural } from "../common/index.js";
-import { canaryOf } from "../extensions/canaries/index.js";
-import type { Run } from "../run/index.js";
+import { installedSelfTest, type Run } from "../run/index.js";
 import { describeMeasure, type MeasureBound, type MeasureId, type Verdict, type Violation } from "../checker/index.js";
 import { isolationOf, meaningOf, ownerSentences, stillHolding } from "../reports/index.js";
 import { counterexampleLines, levelLines } from "../extensions/transactions/isolation-text.js";
@@ -121,7 +120,7 @@ function requirementText(bound: MeasureBound | null): string {
 /** The --json document of a run. Paths are absolute. */
 export function resultDocument(result: Run, seed: number): Readonly<Record<string, unknown>> {
   const { verdict, directory } = result;
-  const canary = canaryOf(verdict);
+  const canary = installedSelfTest()?.outcomeOf(verdict) ?? null;
   const isolation = isolationOf(verdict);
   return {
     valid: verdict.valid,

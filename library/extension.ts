@@ -1,4 +1,5 @@
 // The entry `minos-suite/extension`: the type of an extension, and all that an extension may use of the base.
+import type { CampaignSelfTest } from "../campaign/index.js";
 import type { CliExtension } from "../cli/index.js";
 import type { ClusterExtension } from "../cluster/index.js";
 import type { NamedExtension } from "../common/index.js";
@@ -30,4 +31,6 @@ export interface Extension
     CliExtension {
   /** The names of the other extensions whose code this one imports. */
   readonly needs?: readonly string[];
+  /** Falsifies answers, to show that a test can fail. Both `run/` and `campaign/` read it, in their `self-test.ts`. */
+  readonly selfTest?: CampaignSelfTest;
 }

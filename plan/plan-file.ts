@@ -28,8 +28,11 @@ const anyObject = v.custom<Fields>(isObject, ({ input }) => `expected fields, go
 const objectWithOnly = <E extends v.ObjectEntries>(entries: E, unknownFieldMessage = "no plan has this field") =>
   v.pipe(anyObject, v.strictObject(entries, unknownFieldMessage));
 
-/** The schema of an option of `minos run`. It allows null, which a stored plan writes where nothing was chosen. */
-const optionSchema = (name: OptionName) => v.nullish(schemaOf(optionNamed(name)));
+/**
+ * The schema of an option of `minos run`. It allows null, which a stored plan writes where nothing was chosen. It is
+ * lazy, because an extension may bring the option's choices.
+ */
+const optionSchema = (name: OptionName) => v.nullish(v.lazy(() => schemaOf(optionNamed(name))));
 
 /**
  * The schema of a workload or a nemesis: a name with options. `workload: set` is short for `workload: { name: set }`.

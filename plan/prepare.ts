@@ -3,16 +3,14 @@
 // - A run request (`request.ts`) leaves many options open. `testOf` turns its names into a system, a backend, a
 //   workload and a nemesis. `prepareRun` then also fills in the defaults and draws the faults.
 // - A stored plan has decided everything already. `storedTest` only looks up its backend and its workload by name.
-import { nameInMessages } from "../cluster/index.js";
 import { isWeaker } from "../checker/index.js";
 import type { System } from "../cluster/index.js";
 import { transactionFunction } from "../history/index.js";
-import { withCanary, onViolationOf, whyNotApplicable } from "../extensions/canaries/index.js";
 import { faults, schedule, huntNemesisName, parseFaults, triggersAndScenesOf, type Nemesis } from "../nemesis/index.js";
-import { UsageError } from "../common/index.js";
 import {
   afterFirstWrite,
   copiedOptions,
+  requireSelfTest,
   parseOption,
   prepare,
   serverCountOf,
@@ -94,15 +92,7 @@ export async function testOf(
   const system = await source.load(isDryRun);
   const { workload, workloadOptions } = chooseWorkload(request, system);
 
-  // A canary is a wrapper around the clients that falsifies some answers, to show that the test can fail. Not every
-  // canary suits every workload.
   const consistency = options.consistency ?? system.defaults?.consistency;
-  const canaryProblem = canary === undefined ? null : whyNotApplicable(canary, workload.functions, consistency);
-  if (canaryProblem !== null)
-    throw new UsageError(
-      `--canary ${canary}: ${canaryProblem} in ${workload.name} on ${nameInMessages(system)}`,
-      "choose another --canary or another --workload",
-    );
   const onViolation = options.on_violation ?? system.defaults?.on_violation ?? "end";
 
   // If a system has transactions, one plan file may be used both for workloads with transactions and for workloads
@@ -111,8 +101,8 @@ export async function testOf(
   const leavesTransactionsUnused = !hasTransactions(workload) && system.functions.includes(transactionFunction);
   const ignoresLevelOfFile = leavesTransactionsUnused && consistency !== "linearizable" && !isWeaker(consistency);
 
-  return {
-    system: canary === undefined ? system : withCanary(system, canary),
+  const test: CompleteTest = {
+    system,
     on: backendNamed(options.on ?? "auto", system, cluster, "--on: "),
     workload,
     nemesis: chooseNemesis(request, system),
@@ -135,16 +125,17 @@ export async function testOf(
     consistency: ignoresLevelOfFile ? request.flags.consistency : options.consistency,
     convergence: options.convergence,
     requirements: request.file?.requirements,
-    onViolation: canary === undefined ? onViolation : onViolationOf(canary, onViolation),
+    onViolation,
     budget: { timeMs: options.checker_time_ms, memoryMb: options.checker_memory_mb },
     knownBugs: options.known_bugs,
     labels: copiedOptions(options),
   };
+  return canary === undefined ? test : requireSelfTest().apply(test, canary);
 }
 
 /**
  * Chooses the workload and its *form*. Some workloads, such as `set`, can use a system's native sets, or build them
- * from registers with compare-and-set. Canaries change the values of registers, so they need the second form.
+ * from registers with compare-and-set. A self-test falsifies the values of registers, so it needs the second form.
  */
 function chooseWorkload(request: PlanRequest, system: SystemWithParts) {
   const options = givenOptions(request);

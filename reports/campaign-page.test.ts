@@ -41,7 +41,7 @@ const page = (runs: readonly CampaignPageRun[], valid: boolean | "unknown" = "un
     finds: [],
     runs,
     lines: ["pairs 3 of 4", "bound"],
-    canary: null,
+    selfTest: null,
   });
 
 const marksIn = (html: string): readonly string[] =>
@@ -103,7 +103,7 @@ test("no text of a run is markup, and the page loads nothing", () => {
     headline: evil,
     finds: [{ title: evil, story: evil, explanation: evil, origin: evil, runs: [1], next: evil }],
     lines: [evil],
-    canary: [{ canary: evil, outcome: "caught", detail: evil }],
+    selfTest: { heading: evil, noun: evil, rows: [{ state: "valid", outcome: evil, name: evil, detail: evil }] },
     runs: [
       run(1, evil, evil, "violation", {
         title: evil,
@@ -152,7 +152,7 @@ test("the page begins with a card for each find: its story, how often it showed,
     finds: [find],
     runs,
     lines: [],
-    canary: null,
+    selfTest: null,
   });
 
   expect(html).toMatch(
@@ -170,7 +170,7 @@ test("a page that is still live does not call its runs valid, and reloads itself
     finds: [],
     runs,
     lines: [],
-    canary: null,
+    selfTest: null,
     live: true,
   });
 
@@ -196,7 +196,7 @@ test("a hunt gets charts only once they can show a trend, and its totals are no 
     const points = Array.from({ length: runCount }, (_, index) => ({ ms: 1000 * (index + 1), count: 7 + index }));
     const reach = { growths: [{ name: "trials", points }], notes: [], pairs: [] };
     const lines = ["untested power cuts", "         clocks"];
-    const hunt = { name: "hunt", valid: true, headline: "", finds: [], runs: [], canary: null };
+    const hunt = { name: "hunt", valid: true, headline: "", finds: [], runs: [], selfTest: null };
     return campaignPage({ ...hunt, allRuns: runCount, reach, lines });
   };
 

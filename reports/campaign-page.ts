@@ -20,7 +20,7 @@ import { findsSection, undecidedSection, type FindCard } from "./campaign-finds.
 import { growthSection, pairsSection, type Growth, type PairCell } from "./campaign-reach.js";
 import { withCode } from "./story/phrases.js";
 import { verdictNames, verdictTitles } from "./verdict-labels.js";
-import { extremesSection, mark, scoresSection, seedMark, type CanaryRow } from "./campaign-sections.js";
+import { extremesSection, mark, scoresSection, seedMark, type ScoreTable } from "./campaign-sections.js";
 
 /** How a run ended: with one of the three verdicts, or without one (`crash`, `bad usage`, `not run`). */
 export type RunState = keyof typeof stateStyles;
@@ -104,8 +104,8 @@ export interface CampaignPage {
    * terminal shows them too.
    */
   readonly lines: readonly string[];
-  /** The results of the canaries: runs in which Minos falsifies answers to show that the test can fail. */
-  readonly canary: readonly CanaryRow[] | null;
+  /** The results of the self-test: runs in which Minos falsifies answers to show that the test can fail. */
+  readonly selfTest: ScoreTable | null;
   /** Whether the campaign may still be under way. If so, the page reloads itself. */
   readonly live?: boolean;
 }
@@ -116,7 +116,7 @@ const statesWorstFirst: readonly RunState[] = ["violation", "crash", "bad usage"
 /** The page as HTML, with all secrets masked. */
 export function campaignPage(unmasked: CampaignPage): string {
   const page = redactedValue(unmasked);
-  const { name, valid, headline, finds, reach, runs, lines, canary, allRuns, combinations = [], live = false } = page;
+  const { name, valid, headline, finds, reach, runs, lines, selfTest, allRuns, combinations = [], live = false } = page;
   // Until the last run has ended, only a violation is certain.
   const isOpen = live && valid !== false;
   const verdict = isOpen ? "Under way" : (page.heading ?? verdictTitles[`${valid}`]);
@@ -137,7 +137,7 @@ export function campaignPage(unmasked: CampaignPage): string {
   if (allRuns !== undefined) {
     const growth = reach !== undefined && growthSection(reach.growths, reach.notes);
     const grids = [reach !== undefined && pairsSection(reach.pairs), countsSection(combinations)];
-    const main = [cards, growth, confidence, grids, undecided, scoresSection([], canary)];
+    const main = [cards, growth, confidence, grids, undecided, scoresSection([], selfTest)];
     return htmlPage({ ...header, main });
   }
 
@@ -148,7 +148,7 @@ export function campaignPage(unmasked: CampaignPage): string {
       section(`${name}: ${plural(runs.length, "run")}, workload by nemesis`, [matrix(runs), legend]),
       undecided,
       repeatedRunsSection(runs),
-      scoresSection(runs, canary),
+      scoresSection(runs, selfTest),
       extremesSection(runs),
       confidence,
       section("Every run", runsTable(runs)),

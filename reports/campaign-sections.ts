@@ -1,18 +1,23 @@
 // The lower half of a campaign's page (`campaign-page.ts`): how many deliberate bugs
-// were detected, and the slowest and the least available runs. A deliberate bug is a canary (see `CanaryRow`) or a
-// mutant, which is a copy of Minos' own store with a bug.
+// were detected, and the slowest and the least available runs. A deliberate bug is a setting of the
+// system, such as a mutant, or the falsified answers of a self-test.
 import { groupBy } from "../checker/index.js";
 import { stateStyles, markup, section, stateSign, table, type Content, type Html } from "./html.js";
 import type { CampaignPageRun, RunState } from "./campaign-page.js";
 
-/** The result of one canary: a run in which Minos falsifies some answers, to show that the checkers notice. */
-export interface CanaryRow {
-  /** The name of the canary. */
-  readonly canary: string;
-  /** `caught` means that the checkers noticed the false answers, and `missed` that they did not. */
-  readonly outcome: "caught" | "missed" | "not injected" | "not finished" | "not applicable";
-  /** The text that explains the outcome. */
-  readonly detail: string;
+/** Says for some deliberate bugs whether the checkers have noticed them. */
+export interface ScoreTable {
+  readonly heading: string;
+  /** What the column of the names is called. */
+  readonly noun: string;
+  readonly rows: readonly {
+    /** The state of a run whose sign and colour the outcome gets. */
+    readonly state: RunState;
+    readonly outcome: string;
+    readonly name: string;
+    /** The text that explains the outcome. */
+    readonly detail: string;
+  }[];
 }
 
 /** A small coloured sign for a run. It links to the run's report, if there is one. */
@@ -43,20 +48,11 @@ const maxListed = 30;
 export const marks = (runs: readonly CampaignPageRun[]): Html =>
   markup`<div class="marks">${runs.slice(0, maxListed).map(seedMark)}</div>`;
 
-/** A canary's outcome is drawn with the sign and colour of a run's state. A missed canary is as bad as a violation. */
-const canaryStates: Readonly<Record<CanaryRow["outcome"], RunState>> = {
-  caught: "valid",
-  missed: "violation",
-  "not injected": "unknown",
-  "not finished": "unknown",
-  "not applicable": "not run",
-};
-
 /**
  * Two tables. The first says, for each setting of the system (such as a mutant), how many of its runs found a
- * violation. The second says which canaries the checkers caught.
+ * violation. The second is that of the self-test.
  */
-export function scoresSection(runs: readonly CampaignPageRun[], canary: readonly CanaryRow[] | null): Content {
+export function scoresSection(runs: readonly CampaignPageRun[], selfTest: ScoreTable | null): Content {
   const runsWithSettings = runs.filter(({ settings }) => settings !== null);
   const runsBySettings = groupBy(runsWithSettings, ({ settings }) => settings ?? "");
   const parts: Html[] = [];
@@ -75,17 +71,13 @@ export function scoresSection(runs: readonly CampaignPageRun[], canary: readonly
     parts.push(markup`<h3>Settings</h3>${table(["settings", "score", "runs"], rows)}`);
   }
 
-  if (canary !== null) {
-    const caught = canary.filter(({ outcome }) => outcome === "caught").length;
-    const applicable = canary.filter(({ outcome }) => outcome !== "not applicable").length;
-    const rows = canary.map(({ canary: name, outcome, detail }) => [
-      markup`${stateSign(canaryStates[outcome])} ${outcome}`,
+  if (selfTest !== null) {
+    const rows = selfTest.rows.map(({ state, outcome, name, detail }) => [
+      markup`${stateSign(state)} ${outcome}`,
       markup`<strong>${name}</strong>`,
       detail,
     ]);
-    parts.push(
-      markup`<h3>Canaries: ${caught} of ${applicable} caught</h3>${table(["outcome", "canary", "how"], rows)}`,
-    );
+    parts.push(markup`<h3>${selfTest.heading}</h3>${table(["outcome", selfTest.noun, "how"], rows)}`);
   }
 
   return parts.length > 0 && section("Settings and canaries", parts);

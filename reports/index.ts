@@ -5,7 +5,7 @@ export { campaignPage, resultsPage, type CampaignPageRun, type MachineLoad } fro
 export type { FindCard } from "./campaign-finds.js";
 export type { Growth, PairCell } from "./campaign-reach.js";
 export { sinceLoad, type ReportStatusSample } from "./nodes.js";
-export type { CanaryRow } from "./campaign-sections.js";
+export type { ScoreTable } from "./campaign-sections.js";
 export { issueParagraphs, markdownList } from "./issue.js";
 export { drawPicture } from "./picture/picture.js";
 export { findChromium, writePng } from "./picture/png.js";

@@ -52,16 +52,7 @@ export const modules: Readonly<Record<string, Module>> = {
   },
   reports: { may: { ...value("history", "checker"), ...type("cluster", "nemesis") } },
   run: {
-    may: value(
-      "history",
-      "checker",
-      "cluster",
-      "extensions/simulation/cluster",
-      "workloads",
-      "nemesis",
-      "reports",
-      "extensions/canaries",
-    ),
+    may: value("history", "checker", "cluster", "extensions/simulation/cluster", "workloads", "nemesis", "reports"),
   },
   maelstrom: {
     may: value(

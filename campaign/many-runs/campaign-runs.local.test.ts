@@ -6,6 +6,7 @@ import { once } from "node:events";
 import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
+import { installedSelfTest } from "../../run/index.js";
 import type { BatchRecord } from "../record/record.js";
 import { performSession } from "../record/session.js";
 import { campaignWork, newRecord, newResultsFolder, resultOf } from "../testing/records.js";
@@ -159,7 +160,7 @@ test("runs are made by the same node and loader as the campaign", async () => {
   });
 });
 
-test("after the time limit only the canary starts", async () => {
+test.runIf(installedSelfTest() !== undefined)("after the time limit only the canary starts", async () => {
   const campaign = campaignWith(2, true);
   campaign.record.started(0, gonePid);
   await campaign.perform(true);

@@ -32,7 +32,7 @@ import { hasFailedChecker } from "../batch/account.js";
 import { runMinosCommand, type ProcessOptions } from "../batch/process.js";
 import { suspicionOf, type RunSummary } from "../batch/run-summary.js";
 import { failureKeyOf } from "../real-hunt/failure-key.js";
-import { canaryResult, whyUnfinished } from "../../extensions/canaries/canary-summary.js";
+import { campaignSelfTest } from "../self-test.js";
 import { cellFlags, cellOf, isJob, isCanaryRun, runNameOf, runsOf, type CampaignWork } from "../record/header.js";
 import { withPathsIn, runSchema, type BatchRecord } from "../record/record.js";
 import type { Runner } from "../record/session.js";
@@ -80,10 +80,7 @@ export function campaignRunner(
     },
     isFinal(run, result, interrupted) {
       const { canary } = cellOf(header, run);
-      if (canary === undefined) return isFinal(result, interrupted);
-
-      const ofCanary = canaryResult(canary, result);
-      return whyUnfinished(ofCanary) === null || ofCanary.violation !== undefined;
+      return canary === undefined ? isFinal(result, interrupted) : campaignSelfTest().isFinal(canary, result);
     },
     async rescue(run, result) {
       const hasDied = result.exit_code === exitCodes.crash || result.error?.code === "killed";

@@ -6,7 +6,6 @@
 import { createHash } from "node:crypto";
 import * as v from "valibot";
 import { placeholder } from "../../history/index.js";
-import { canaryNames } from "../../extensions/canaries/index.js";
 import { optionNamed } from "../../run/index.js";
 import { shardAt, maxShards, type Shard } from "./shards.js";
 
@@ -27,6 +26,9 @@ export const shardSchema = v.pipe(
  */
 const sizeOptions = ["nodes", "replication", "speed", "concurrency", "keys", "rate_per_s", "time_limit_ms"] as const;
 
+/** The name becomes part of the path of a run. */
+const selfTestName = v.pipe(text, v.regex(/^[a-z][a-z0-9-]*$/));
+
 /** The stored form of a `Cell`. A field that is null or absent is taken from the plan. */
 export const cellSchema = v.object({
   workload: v.nullable(text),
@@ -39,7 +41,7 @@ export const cellSchema = v.object({
   /** Which matrix of the campaign file the run comes from, as an index into the campaign's `plans`. */
   entry: v.exactOptional(runNumber),
   /** Makes the run a canary: Minos falsifies some answers in this way, to show that the checkers notice. */
-  canary: v.exactOptional(v.picklist(canaryNames)),
+  canary: v.exactOptional(selfTestName),
   /** Only a hunt on real nodes varies the size, the speed and the load. */
   ...v.entriesFromList(sizeOptions, v.exactOptional(number)),
   /** In such a hunt, the run (counted from 1) whose find this one tries at normal speed (`finds-at-speed.ts`). */
@@ -99,7 +101,7 @@ const campaignSchema = v.object({
   /** One cell for each run. The runs of the canaries come last, after the first `runs` cells. */
   cells: list(cellSchema),
   /** The canaries that no workload allows, each with the reason. Null if the campaign has no canaries. */
-  canaries_not_applicable: v.nullable(list(v.object({ canary: v.picklist(canaryNames), why: text }))),
+  canaries_not_applicable: v.nullable(list(v.object({ canary: selfTestName, why: text }))),
   /** The content of a plan file for each matrix. `Cell.entry` is an index into this list. */
   plans: list(v.record(text, v.unknown())),
   /** The command-line options that every run gets, by their names in camel case, such as `{ timeLimit: "20s" }`. */

@@ -8,16 +8,13 @@ import { readResults } from "../browse/stored-results.js";
 import { campaignWork, newRecord, newResultsFolder, reopened, resultOf, unknownFor } from "../testing/records.js";
 import { BatchFolder } from "./folder.js";
 import type { BatchRecord } from "./record.js";
-import { isShardDone, openRuns, starvedRuns } from "./session.js";
+import { openRuns, starvedRuns } from "./session.js";
 import { summaryPage } from "./summary-page.js";
 import { summaryOfFolders } from "./summary.js";
 
 /** A worker of a job with four runs. Shard 1 has the runs 0 and 2. */
-const worker = (
-  store: string,
-  index: number,
-  { of = 2, ...more }: { of?: number; build?: string; canary?: boolean } = {},
-) => newRecord(store, campaignWork(4, more), { index, of }, "night");
+const worker = (store: string, index: number, { of = 2, ...more }: { of?: number; build?: string } = {}) =>
+  newRecord(store, campaignWork(4, more), { index, of }, "night");
 
 const summaryOfFolder = (directory: string) => summaryOfFolders([BatchFolder.at(directory)]);
 
@@ -28,9 +25,9 @@ function result(exitCode: 0 | 1 | 2, name: string): readonly [RunSummary, boolea
   return exitCode === 2 ? [unknownFor("starved", more), false] : [resultOf(exitCode, more), true];
 }
 
-/** Makes all open runs except those of the canary. */
+/** Makes all open runs. */
 function finish(record: BatchRecord): BatchRecord {
-  for (const run of openRuns(record)) if (run < 4) record.ended(run, ...result(0, "a"));
+  for (const run of openRuns(record)) record.ended(run, ...result(0, "a"));
   return record;
 }
 
@@ -45,26 +42,6 @@ test("a job is valid only when every run is, and names the shards that lack one"
   expect([...openRuns(restarted)]).toEqual([3]);
   finish(restarted);
   expect(summaryOfFolder(directory)).toMatchObject({ valid: true, runs: 4, missing_shards: [] });
-});
-
-test("a job without its canary lacks the first shard", () => {
-  const store = newResultsFolder();
-  const [first] = [1, 2].map((index) => finish(worker(store, index, { canary: true })));
-  expect(summaryOfFolder(first?.folder.directory ?? "")).toMatchObject({ valid: "unknown", missing_shards: [1] });
-});
-
-test("an unfinished canary keeps the first shard open, until its third attempt", () => {
-  const store = newResultsFolder();
-  finish(worker(store, 2, { canary: true }));
-  const first = finish(worker(store, 1, { canary: true }));
-  first.ended(4, resultOf(255), false);
-  expect(summaryOfFolder(first.folder.directory)).toMatchObject({ valid: "unknown", missing_shards: [1] });
-  const done = [null, "the time is up", null].map((stopped) => {
-    const isDone = isShardDone(first, stopped);
-    worker(store, 1, { canary: true }).begin();
-    return isDone;
-  });
-  expect(done).toEqual([false, false, true]);
 });
 
 test.each([

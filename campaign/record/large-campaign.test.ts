@@ -1,6 +1,6 @@
 // The record, the summary and the page of a large campaign stay small, and still count every run.
 import { expect, test } from "vitest";
-import { campaignWork, newRecord, newResultsFolder, reopened, resultOf, unknownFor } from "../testing/records.js";
+import { campaignWork, newRecord, newResultsFolder, reopened, resultOf } from "../testing/records.js";
 import { summaryPage } from "./summary-page.js";
 import { summarise } from "./summary.js";
 
@@ -19,15 +19,6 @@ test("the summary counts all runs, and lists the first of each result and of eac
   expect(summary).toMatchObject({ valid: false, runs: 2_999, not_run: 1, pairs: { seen: 1 }, combinations });
   const page = summaryPage(summary, folder.directory);
   expect([/1,?498<\/td>/.test(page), page.includes("Every run")]).toEqual([true, false]);
-});
-
-test("the record keeps a brief of a run, which still shows that it was starved, and all of a canary run", () => {
-  const record = newRecord(newResultsFolder(), campaignWork(2_001, { canary: true }));
-  record.ended(0, unknownFor("starved", { errors: ["long"] }), false);
-  record.ended(2_001, resultOf(1, { canary: { caught: true, falsified: 3 } }), true);
-  const { tally } = reopened(record);
-  expect(tally.state(0).last).not.toHaveProperty("errors");
-  expect(summarise(tally, null)).toMatchObject({ starved: 1, canary: { caught: 1 } });
 });
 
 test.each([2, 2_001])("a campaign of %s runs lists what no valid run has tested, also when it is reopened", (runs) => {

@@ -11,6 +11,7 @@ import * as v from "valibot";
 import { unknownCodes } from "../../checker/index.js";
 import { maskedValue, maxBytesOf, transitionKinds } from "../../history/index.js";
 import {
+  installedSelfTest,
   DamagedFile,
   exitCodes,
   orDamage,
@@ -37,8 +38,6 @@ const untested = v.optional(
     v.looseObject({ id: text, topic: v.optional(text), advice: v.optional(text), services: v.optional(v.array(text)) }),
   ),
 );
-/** What the canary `stale-read` has measured (see `extensions/canaries/staleness.ts`). */
-const staleness = v.object({ bins: v.array(v.object({ falsified: number, caught: number })) });
 
 /** What a run has reached (see `run/judge/reached.ts`). */
 const reached = v.object({
@@ -70,7 +69,7 @@ export const runSchema = (extraFields: v.ObjectEntries): v.GenericSchema =>
       machine: v.optional(
         v.object({ name: text, processors: number, busy_share: v.nullable(number), load_average: number }),
       ),
-      canary: v.optional(v.object({ caught: v.boolean(), falsified: number, staleness: v.nullish(staleness) })),
+      canary: v.optional(v.lazy(() => installedSelfTest()?.outcomeSchema ?? v.unknown())),
       sizes: v.optional(v.object(v.entriesFromList(sizeNames, number))),
       states: v.optional(v.array(text)),
       reached: v.optional(reached),

@@ -6,7 +6,7 @@ import { transitionKinds } from "../../history/index.js";
 import { campaignPage, type CampaignPageRun, type Growth, type PairCell } from "../../reports/index.js";
 import { asTyped } from "../../run/index.js";
 import { exitLabels } from "../batch/run-summary.js";
-import { canaryRows } from "../../extensions/canaries/canary-summary.js";
+import { conclusionOfSelfTest } from "../self-test.js";
 import { findCardsOf } from "./find-cards.js";
 import { blamesOf } from "./origin.js";
 import { adviceOnTime, transitionTitles, type HuntReach } from "./reach.js";
@@ -41,7 +41,7 @@ export function summaryPage(summary: Summary, directory: string, live = false): 
       counts: combination.counts,
     })),
     lines: confidenceLines(summary, "page"),
-    canary: canary === null ? null : canaryRows(canary),
+    selfTest: conclusionOfSelfTest(canary)?.table ?? null,
     live,
   });
 }

@@ -38,16 +38,6 @@ describe("the verdict of all runs", () => {
     expect(summaryOf(codes, huntWork(4)).exit_code).toBe(ofHunt);
   });
 
-  test("a canary that was asked for and is not there leaves it unknown", () => {
-    expect(summaryOf([0, 0, 0, 0], campaignWork(4, { canary: true })).valid).toBe("unknown");
-  });
-
-  test("a canary that is caught is no violation of the system", () => {
-    const record = recordOf([0, 0, 0, 0], campaignWork(4, { canary: true }));
-    record.ended(4, resultOf(1, { canary: { caught: true, falsified: 3 } }), true);
-    expect(summarise(record.tally, null)).toMatchObject({ valid: true, runs: 4, canary: { caught: 1, of: 1 } });
-  });
-
   test("a hunt is unknown if a module failed, or if all its valid runs are inconclusive", () => {
     const failed = recordOf([0], huntWork(4));
     failed.ended(1, resultOf(2, { error: { code: "module", message: "boom" } }), true);

@@ -6,13 +6,7 @@ import { addUp } from "../batch/account.js";
 import { isStarved } from "../batch/parallel.js";
 import type { Validity } from "../../checker/index.js";
 import { exitLabels, labelOf, type RunSummary, type Untested } from "../batch/run-summary.js";
-import {
-  canaryExitCode,
-  canaryResult,
-  summariseCanary,
-  type CanaryResult,
-  type CanarySummary,
-} from "../../extensions/canaries/canary-summary.js";
+import { campaignSelfTest, conclusionOfSelfTest } from "../self-test.js";
 import { sumCoverage, type CampaignCoverage } from "./coverage.js";
 import { findsAtSpeed, type FindAtSpeed } from "./finds-at-speed.js";
 import { findsOf, suspectGroupsOf, type Find, type SuspectGroup } from "./finds.js";
@@ -118,8 +112,8 @@ export interface Summary {
    * bound, as when one of them had a violation, or a record is damaged.
    */
   readonly violation_rate_below: number | null;
-  /** Null unless this summary covers the canaries of a campaign. */
-  readonly canary: CanarySummary | null;
+  /** The summary of the self-test (`../self-test.ts`). Null unless this summary covers its runs. */
+  readonly canary: object | null;
   /** The time that all processes together have spent on making runs. */
   readonly elapsed_ms: number;
   /** Only for a hunt on real nodes: its distinct failures. */
@@ -184,11 +178,10 @@ function canarySummaryOf(tally: Tally) {
   const { work } = tally.header;
   if (work.kind === "hunt" || work.canaries_not_applicable === null || (tally.shard?.index ?? 1) !== 1) return null;
 
-  const canaries: CanaryResult[] = [];
-  for (const [run, { canary }] of work.cells.entries()) {
-    if (canary !== undefined) canaries.push(canaryResult(canary, tally.state(run).last));
-  }
-  return summariseCanary(canaries, work.canaries_not_applicable);
+  const runs = work.cells.flatMap(({ canary: name }, run) =>
+    name === undefined ? [] : { name, result: tally.state(run).last },
+  );
+  return campaignSelfTest().summarise(runs, work.canaries_not_applicable);
 }
 
 /** How many runs the tally should have in the end, without canaries. Null for a hunt that runs until its time is up. */
@@ -250,7 +243,7 @@ export function summarise(tally: Tally, stopped: string | null): Summary {
   const exitCode = combineExitCodes([
     exitCodeOf({ valid }),
     ...seenCodes.filter((code) => code >= exitCodes.usage),
-    canary === null ? exitCodes.valid : canaryExitCode(canary),
+    conclusionOfSelfTest(canary)?.exitCode ?? exitCodes.valid,
   ]);
 
   return {

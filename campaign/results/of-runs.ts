@@ -5,7 +5,7 @@ import { formatDuration } from "../../common/index.js";
 import { sourceOf } from "../../plan/index.js";
 import { kindOfRun } from "../batch/account.js";
 import { exitLabels, labelOf, suspicionOf } from "../batch/run-summary.js";
-import { canaryLines } from "../../extensions/canaries/canary-summary.js";
+import { conclusionOfSelfTest } from "../self-test.js";
 import { describeMissingShards } from "../record/shards.js";
 import { confidenceLines, describeSummary, headingOf } from "../record/summary-text.js";
 import type { Summary, SummaryRow } from "../record/summary.js";
@@ -94,7 +94,7 @@ export function resultsOfSummary(summary: Summary, file: string | null): Results
     ...(stopped === null ? [] : [`stopped  ${stopped}`]),
     ...(missing.length > 0 ? [describeMissingShards(missing)] : []),
     ...confidenceLines(summary),
-    ...(canary === null ? [] : canaryLines(canary)),
+    ...(conclusionOfSelfTest(canary)?.lines ?? []),
   ];
   const listed = runs.filter(({ state }) => state !== "passed" && state !== "skipped").slice(0, maxLines);
   return {

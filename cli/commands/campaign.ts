@@ -10,6 +10,7 @@
 import { cpus } from "node:os";
 import { Option, type Command } from "commander";
 import {
+  campaignSelfTest,
   AdaptiveParallel,
   assertSameBuild,
   codeUnderTest,
@@ -37,7 +38,6 @@ import {
   type CampaignWork,
   type Cell,
 } from "../../campaign/index.js";
-import { canaryCellsOf } from "../../extensions/canaries/canary-campaign.js";
 import { UsageError, parseDuration, plural } from "../../common/index.js";
 import { exitCodes, ModuleError, onModuleError, parseOption, type ExitCode, type Plan } from "../../run/index.js";
 import {
@@ -322,7 +322,7 @@ async function beginCampaign(options: CampaignOptions, campaign: Campaign, termi
   const prepared = await prepareAll(options, campaign);
   const { name, plans, cells } = campaign;
   const shard = parseShard(options.shard, cells.length);
-  const canaries = campaign.canary ? canaryCellsOf(cells, prepared) : null;
+  const canaries = campaign.canary ? campaignSelfTest().runsFor(cells, prepared) : null;
 
   const work: CampaignWork = {
     kind: "campaign",

@@ -1,9 +1,9 @@
 // Adds the runs of the canaries to a campaign. A canary is a run in which Minos falsifies some answers, to show that
-// the checkers notice (see `extensions/canaries/`). Each kind of canary gets one run. For that, Minos copies one of the
+// the checkers notice. Each kind of canary gets one run. For that, Minos copies one of the
 // campaign's runs (a cell of its matrix) whose workload has the operations that the canary falsifies.
 import { workloadNamed, type PreparedRun } from "../../plan/index.js";
-import { canaryNames, whyNotApplicable, type CanaryName } from "./index.js";
-import type { NotApplicable } from "./canary-summary.js";
+import { canaryNames, whyNotApplicable, type CanaryName } from "./kinds.js";
+import type { NotApplicable } from "../../campaign/index.js";
 import type { Cell } from "../../campaign/record/header.js";
 import { formOf } from "../../workloads/index.js";
 

@@ -1,16 +1,12 @@
-// Summarises the canaries of a campaign. A canary is a run in which Minos falsifies some answers (see `extensions/canaries/`).
+// Summarises the canaries of a campaign. A canary is a run in which Minos falsifies some answers.
 // Each ends in one of four ways: a checker caught it, the checkers missed it, no answer was falsified because no
 // opportunity came, or its run did not finish. Unless all are caught, the campaign's valid runs prove too little.
-import type { CanaryRow } from "../../reports/index.js";
-import { canaryKinds, isOfSystem, type CanaryOutcome, type CanaryName } from "./index.js";
+import type { NotApplicable } from "../../campaign/index.js";
+import type { ScoreTable } from "../../reports/index.js";
+import { isOfSystem, type CanaryOutcome } from "./canary.js";
+import { canaryKinds, type CanaryName } from "./kinds.js";
 import { exitCodes, type ExitCode } from "../../run/index.js";
 import type { RunSummary } from "../../campaign/batch/run-summary.js";
-
-/** A canary that no workload of the campaign allows. */
-export interface NotApplicable {
-  readonly canary: CanaryName;
-  readonly why: string;
-}
 
 export interface CanaryResult {
   readonly canary: CanaryName;
@@ -134,6 +130,22 @@ function describeStaleness({ canaries }: CanarySummary): string {
   return `; ${caught} of ${falsified} stale reads are caught on their own, ${threshold}`;
 }
 
+/** A canary's outcome is drawn with the sign and colour of a run's state. A missed canary is as bad as a violation. */
+const statesByOutcome = {
+  caught: "valid",
+  missed: "violation",
+  "not injected": "unknown",
+  "not finished": "unknown",
+  "not applicable": "not run",
+} as const;
+
+interface CanaryRow {
+  readonly canary: string;
+  readonly outcome: keyof typeof statesByOutcome;
+  /** The text that explains the outcome. */
+  readonly detail: string;
+}
+
 function rowOf(result: CanaryResult): CanaryRow {
   const { canary, outcome } = result;
   const { meaning, oneIn } = canaryKinds[canary];
@@ -154,6 +166,23 @@ export function canaryRows(summary: CanarySummary): readonly CanaryRow[] {
     detail: why,
   }));
   return [...summary.canaries.map(rowOf), ...notApplicable];
+}
+
+/** The table on the campaign's page. */
+export function canaryTable(summary: CanarySummary): ScoreTable {
+  const rows = canaryRows(summary);
+  const caught = rows.filter(({ outcome }) => outcome === "caught").length;
+  const applicable = rows.filter(({ outcome }) => outcome !== "not applicable").length;
+  return {
+    heading: `Canaries: ${caught} of ${applicable} caught`,
+    noun: "canary",
+    rows: rows.map(({ canary, outcome, detail }) => ({
+      state: statesByOutcome[outcome],
+      outcome,
+      name: canary,
+      detail,
+    })),
+  };
 }
 
 /** A headline, and one terminal line per canary. Bad outcomes are in capitals. */

@@ -4,9 +4,10 @@
 //
 // `kinds.ts` has the ways to falsify, and `canary-driver.ts` puts one of them between the run and its clients.
 import { all, isWeaker, withSequences, type Checker, type Verdict, type Violation } from "../../checker/index.js";
-import type { System } from "../../cluster/index.js";
-import { plural } from "../../common/index.js";
-import { canaryKinds, type CanaryName } from "./kinds.js";
+import { nameInMessages, type System } from "../../cluster/index.js";
+import { plural, UsageError } from "../../common/index.js";
+import type { CompleteTest } from "../../run/index.js";
+import { canaryKinds, whyNotApplicable, type CanaryName } from "./kinds.js";
 import { canaryDriver, type FalsifiedAnswer, type CanaryDriver } from "./canary-driver.js";
 import { stalenessOf, type Staleness } from "./staleness.js";
 
@@ -46,11 +47,24 @@ export function withCanary(system: System, canary: CanaryName): System {
   };
 }
 
+/** The test with falsified answers. Throws UsageError if the canary does not suit its workload or its model. */
+export function testWithCanary(test: CompleteTest, canary: CanaryName): CompleteTest {
+  const { system, workload, consistency = system.defaults?.consistency } = test;
+  const problem = whyNotApplicable(canary, workload.functions, consistency);
+  if (problem !== null)
+    throw new UsageError(
+      `--canary ${canary}: ${problem} in ${workload.name} on ${nameInMessages(system)}`,
+      "choose another --canary or another --workload",
+    );
+
+  return { ...test, system: withCanary(system, canary), onViolation: onViolationOf(canary, test.onViolation) };
+}
+
 /**
  * What a canary's run does at its first violation, if the user asked for `wanted`. The canary `stale-read` always
  * continues, to measure many stale reads. No canary freezes the nodes for inspection, because they did nothing wrong.
  */
-export const onViolationOf = (canary: CanaryName, wanted: string): "continue" | "end" =>
+const onViolationOf = (canary: CanaryName, wanted: string | undefined): "continue" | "end" =>
   canary === "stale-read" || wanted === "continue" ? "continue" : "end";
 
 /** What the extra checker of `withCanary` writes into the verdict. */

@@ -1,4 +1,4 @@
 // A canary is a run in which Minos falsifies some answers, to show that the checkers would notice a bug.
 // `withCanary` wraps a system, so the rest of a run needs no code for canaries. `canary.ts` explains the idea.
-export { canaryOf, isOfSystem, withCanary, onViolationOf, type CanaryOutcome } from "./canary.js";
+export { canaryOf, withCanary, type CanaryOutcome } from "./canary.js";
 export { canaryKinds, canaryNames, whyNotApplicable, type CanaryName } from "./kinds.js";

@@ -5,7 +5,7 @@
 // real bug. A canary gets its time and its randomness from a `CanaryContext`, and so works in real and simulated runs.
 import { allowsStaleReads, getOrCreate, arrayOrEmpty } from "../../checker/index.js";
 import type { ClientReply, ClientRequest, Invocation } from "../../cluster/index.js";
-import type { Random } from "../../common/index.js";
+import { unknownName, type Random } from "../../common/index.js";
 import { effectIds, fieldOf, transactFunction, transactInputOf, type JsonValue } from "../../history/index.js";
 
 interface CanaryKind {
@@ -84,6 +84,13 @@ const kinds = {
 export type CanaryName = keyof typeof kinds;
 export const canaryKinds: Readonly<Record<CanaryName, CanaryKind>> = kinds;
 export const canaryNames = Object.keys(kinds) as readonly CanaryName[];
+
+/** Throws UsageError if no canary has this name. */
+export function canaryNamed(name: string): CanaryName {
+  const canary = canaryNames.find((candidate) => candidate === name);
+  if (canary === undefined) throw unknownName("canary", name, canaryNames);
+  return canary;
+}
 
 /** Why these functions or this consistency model do not allow the canary; null if they do. */
 export function whyNotApplicable(canary: CanaryName, functions: readonly string[], model?: string): string | null {

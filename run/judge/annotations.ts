@@ -4,7 +4,6 @@ import { hasSessions } from "../../extensions/weaker-models/checker/has-sessions
 import { withWarnings, type FaultSpan, type Verdict } from "../../checker/index.js";
 import type { GroupLayout } from "../../cluster/index.js";
 import type { History } from "../../history/index.js";
-import { canaryOf } from "../../extensions/canaries/index.js";
 import { servingIn } from "../prepare/prepare.js";
 import type { PreparedTest } from "../prepare/test.js";
 import { withClientCauses, withLibraryFlaws } from "./client-causes.js";
@@ -87,7 +86,7 @@ const annotations: readonly Annotation[] = [
 
 /** Applies all annotations in their order. */
 export function annotate(verdict: Verdict, run: AnnotatedRun): Verdict {
-  const isCanary = canaryOf(verdict) !== null;
+  const isCanary = run.test.plan.canary !== undefined;
 
   let annotated = verdict;
   for (const { apply, skipsCanary = false } of annotations) {

@@ -3,8 +3,19 @@
 import * as v from "valibot";
 import { consistencyModels, consistencyNamed, whyNoLevel } from "../../../checker/index.js";
 import { thresholdsPattern, versionsPattern } from "../../../cluster/index.js";
-import { canaryNames } from "../../../extensions/canaries/index.js";
-import { choice, duration, number, orMax, orPerNode, text, whole, wholeUpTo, type OptionType } from "./types.js";
+import { installedSelfTest } from "../self-test.js";
+import {
+  choice,
+  choiceFrom,
+  duration,
+  number,
+  orMax,
+  orPerNode,
+  text,
+  whole,
+  wholeUpTo,
+  type OptionType,
+} from "./types.js";
 
 /** The headings in `--help-all`, in order. */
 export const optionGroups = [
@@ -192,7 +203,7 @@ export const optionTable = {
     help: "Test a copy of the included store that has a deliberate bug. Give an id from docs/mutants.md, such as M14, or the path of a patch. This is short for --set bug=ID.",
   },
   canary: {
-    type: choice(canaryNames), group: "Self-test",
+    type: choiceFrom((): readonly string[] => installedSelfTest()?.names ?? []), group: "Self-test",
     help: "Falsify some answers in this way, to prove that the test can fail. The checker must then report a violation. See docs/test-strength.md.",
   },
   on_violation: {

@@ -100,6 +100,22 @@ export const choice = <const T extends string>(choices: readonly T[]): OptionTyp
   format: String,
 });
 
+/**
+ * A choice among names that extensions bring, and that are therefore asked for only when they are needed. A stored plan
+ * may have any name, so that its run can still be listed without its extension.
+ */
+export const choiceFrom = (choicesOf: () => readonly string[]): OptionType<string> => ({
+  ...choice([]),
+  stored: v.string(),
+  get allowed() {
+    return choice(choicesOf()).allowed;
+  },
+  get schema() {
+    const choices = choicesOf();
+    return choices.length === 0 ? v.never("no installed extension offers this option") : choice(choices).schema;
+  },
+});
+
 const unchanged = (text: string): string => text;
 
 /** A text that matches the pattern. A refusal quotes the text, after `maskSecrets` has hidden what it must not show. */
