@@ -10,7 +10,7 @@ import { assertNoMountIn, isOwnFolder, logFile, logTimesFile, namesIn, removeFol
 import { orElse, UsageError, writeAtomically } from "../common/index.js";
 import { foldersIn, nodeDataOf, readJson, runDirectoryAt, storedLogsOf, timeOfStamp } from "../run/index.js";
 import type { RunSummary } from "./batch/run-summary.js";
-import { failureKeyOf } from "./real-hunt/failure-key.js";
+import { failureKeyOf } from "./hunt/failure-key.js";
 import { findAtSpeedOf } from "./record/origin.js";
 
 const limitVariable = "MINOS_DISK_LIMIT_MB";

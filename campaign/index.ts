@@ -23,8 +23,8 @@ export { rerunCommandOf, resultsOfCi, unknownShareOfCi, whyOf } from "./repro/re
 export type { CiResult } from "./repro/regressions/ci-report.js";
 export { allowedUnknown, commitHere } from "./repro/regressions/continuous-integration.js";
 export { reachOf, reachSoFar } from "./record/reach.js";
-export { realHuntOf, workloadsSupportedBy, type RealHunt } from "./real-hunt/choices.js";
-export { realHuntRunner } from "./real-hunt/runner.js";
+export { realHuntOf, workloadsSupportedBy, type RealHunt } from "./hunt/choices.js";
+export { realHuntRunner } from "./hunt/runner.js";
 export { distributionOf, type Tally } from "./record/tally.js";
 export {
   AdaptiveParallel,

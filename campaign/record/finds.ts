@@ -1,5 +1,5 @@
 // A hunt on real nodes keeps going after a violation, and often meets the same bug again. A find is one distinct
-// failure, together with all runs that ended in it. `failureKeyOf` in `../real-hunt/failure-key.ts` decides which failures
+// failure, together with all runs that ended in it. `failureKeyOf` in `../hunt/failure-key.ts` decides which failures
 // are the same, and each run stores that key in its field `find`.
 //
 // Suspects are grouped too: by their cause.

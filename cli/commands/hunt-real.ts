@@ -1,7 +1,7 @@
 // The part of `minos hunt` for real nodes.
 //
 // Such a hunt starts each run as a campaign does, as a process of `minos run`. But it has no list of runs: each one's
-// size, workloads, faults and speed are chosen when it is about to start (campaign/real-hunt/).
+// size, workloads, faults and speed are chosen when it is about to start (campaign/hunt/).
 import { join, relative } from "node:path";
 import { argsOfOptions, cellOf, realHuntOf, realHuntRunner } from "../../campaign/index.js";
 import type { HuntWork, RealHunt, Summary } from "../../campaign/index.js";

@@ -1,5 +1,5 @@
 // Lists the distinct things that the system was seen to do in a run, each under the trial in which it first did them.
-// A hunt compares these lists to learn which families of faults still bring something new (campaign/real-hunt/novelty.ts).
+// A hunt compares these lists to learn which families of faults still bring something new (campaign/hunt/novelty.ts).
 //
 // A *behaviour* is one of these, all of which an unmodified system shows:
 //
