@@ -1,9 +1,9 @@
 // What this extension does during a run. It records the calls and the requests of an application, waits for its work
 // after each trial and at the end, and asks the client's own rule.
-import { subjectsOfApplications } from "../../checker/index.js";
-import { progressCheck, questionsOnWork, worksInBackground } from "../../run/execute/between-trials/progress.js";
-import { awaitLateEffects, hasWaitedInVain } from "../../run/execute/late-effects.js";
-import { awaitLateTicks } from "../../run/execute/late-ticks.js";
+import { subjectsOfApplications } from "./progress/stalls.js";
+import { progressCheck, questionsOnWork, worksInBackground } from "./progress/check.js";
+import { awaitLateEffects, hasWaitedInVain } from "./progress/late-effects.js";
+import { awaitLateTicks } from "./progress/late-ticks.js";
 import type { FinalReads, Observer, RunContext } from "../../run/execute/observer.js";
 import { boundOf } from "../../run/prepare/plan.js";
 import type { RunningWorkload } from "../../run/prepare/sharing.js";

@@ -18,7 +18,7 @@ import { damagedFiles, lastingDamage } from "./damage.js";
 import { failedChange, failedRead } from "./disk-errors.js";
 import { earlyRestart } from "./early-restarts.js";
 import { flappingNodes } from "./flapping.js";
-import { lastJobs } from "./last-jobs.js";
+import { lastJobs } from "../../extensions/applications/last-jobs.js";
 import { lastingChange } from "./lasting-changes.js";
 import { leaderChanges } from "./leader-changes.js";
 import { backgroundOfSlowReaders, quietElections, slowReaders } from "./load.js";

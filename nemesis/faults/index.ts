@@ -2,7 +2,7 @@
 // kind is defined.
 import type { CapabilityName } from "../../cluster/index.js";
 import { clientFaults } from "./clients.js";
-import { clientPause } from "./client-pause.js";
+import { clientPause } from "../../extensions/applications/election/client-pause.js";
 import { faultsOfConnections } from "./connections.js";
 import { clockFaults } from "./clocks.js";
 import { crashPoint } from "./crash-point.js";
@@ -13,7 +13,7 @@ import { diskLimitFaults } from "./disk-limits.js";
 import { holdThreads } from "./hold-threads.js";
 import { lateAnswers } from "./late-answers.js";
 import { lateMessages } from "./late-messages.js";
-import { killCaller } from "./kill-caller.js";
+import { killCaller } from "../../extensions/applications/requests/kill-caller.js";
 import { killAfter } from "./kill-after.js";
 import { leftBehind } from "./left-behind.js";
 import { killAgain } from "./kill-again.js";

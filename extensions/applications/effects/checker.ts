@@ -10,7 +10,7 @@
 // At the outside service, each route has its own effects, so these rules hold for each by itself (routes.ts).
 //
 // An id whose submit was indeterminate may have an effect or none. Effects may take any time, so an id counts as lost
-// only if the run has waited for it on a healed system (run/execute/late-effects.ts), and either for a bound that the
+// only if the run has waited for it on a healed system (extensions/applications/progress/late-effects.ts), and either for a bound that the
 // user has stated, or until the client said that no work was left. After any other wait, it is only overdue.
 import { formatDuration, plural } from "../../../common/index.js";
 import {

@@ -6,7 +6,7 @@
 //   The schedule goes on after the faults.       every promise
 //
 // A tick may be late by any time. So the last two rules are broken only if the run has waited in vain on a healed system
-// (run/execute/late-ticks.ts). That is a violation under a bound that the user has stated, and otherwise a suspect.
+// (extensions/applications/progress/late-ticks.ts). That is a violation under a bound that the user has stated, and otherwise a suspect.
 import { formatDuration, plural } from "../../../common/index.js";
 import {
   runnerEvents,

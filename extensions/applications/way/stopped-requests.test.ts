@@ -3,7 +3,7 @@ import { expect, test } from "vitest";
 import type { FaultEvent, HistoryEvent, TracedRequest } from "../../../history/index.js";
 import { nodeEvent } from "../../../history/testing/node-events.js";
 import { decodeReport, sentencesOf } from "../../../reports/index.js";
-import { call, failedId, request, sampleApplication, take } from "../../../reports/testing/sample-application.js";
+import { call, failedId, request, sampleApplication, take } from "../testing/sample-application.js";
 import { operation } from "../../../checker/testing/builders.js";
 
 const timesMs = (fromMs: number, toMs: number, gapMs: number): readonly number[] =>

@@ -1,8 +1,8 @@
 // The ways of ids in small made-up runs: which steps belong to them, where they part, and what their stories say.
 import { expect, test } from "vitest";
 import { decodeReport, issueParagraphs, notesOf, sentencesOf, type ReportInput } from "../../../reports/index.js";
-import { call, failedId, healthyId, laterId, listing, request } from "../../../reports/testing/sample-application.js";
-import { sampleApplication, take, work } from "../../../reports/testing/sample-application.js";
+import { call, failedId, healthyId, laterId, listing, request } from "../testing/sample-application.js";
+import { sampleApplication, take, work } from "../testing/sample-application.js";
 import { rowsOf, type Way } from "./way.js";
 
 const textsOf = (way: Way | null): readonly string[] => (way === null ? [] : rowsOf(way).map(({ text }) => text));

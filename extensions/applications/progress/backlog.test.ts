@@ -1,6 +1,6 @@
 // A caller gives up a held call at 2 s, and the outside service carries that call out only at 4 s.
 import { expect, test } from "vitest";
-import { History, type HistoryEvent, type ServiceCall } from "../../history/index.js";
+import { History, type HistoryEvent, type ServiceCall } from "../../../history/index.js";
 import { backlogOf } from "./backlog.js";
 
 const id = 1_100_000_001;

@@ -1,7 +1,7 @@
 // What the verdict says about each thing that can stand still in an application.
 import { expect, test } from "vitest";
-import { judgeRecoveringRun } from "../testing/recovering-run.js";
-import { runnerEvent } from "../testing/small-run.js";
+import { judgeRecoveringRun } from "../../../checker/testing/recovering-run.js";
+import { runnerEvent } from "../../../checker/testing/small-run.js";
 import { subjectsOfApplications } from "./stalls.js";
 
 function resultOfStall(of: string) {

@@ -3,10 +3,10 @@
 //
 // Each new tick that is needed, and each period that is made up for, starts the bound anew. At the end of a run, the wait
 // also leaves time for the work that may come a second time: that of a killed worker, and that of a disturbed call.
-import { missingPeriodsIn, progressOf, scheduleIn } from "../../extensions/applications/schedule/ticks.js";
-import { ticksOfRecovery } from "../../extensions/applications/schedule/schedule.js";
-import { nodeEvents, runnerEvents, type History, type TimeNs } from "../../history/index.js";
-import { awaitProgress, type Progress } from "./await-progress.js";
+import { missingPeriodsIn, progressOf, scheduleIn } from "../schedule/ticks.js";
+import { ticksOfRecovery } from "../schedule/schedule.js";
+import { nodeEvents, runnerEvents, type History, type TimeNs } from "../../../history/index.js";
+import { awaitProgress, type Progress } from "../../../run/execute/await-progress.js";
 import { clockOfHistory, type LateEffectsOptions } from "./late-effects.js";
 
 /** The lock of a dead scheduler should have run out after this many leases. */

@@ -10,20 +10,20 @@
 //
 // This file only waits and records. extensions/applications/effects/, checker/recovery/progress.ts and the user's rule judge.
 import { canonical, type ProgressSubject } from "../../../checker/index.js";
-import { applicationSubject, electionSubject, firstIdSubject, workSubject } from "../../../checker/index.js";
-import { leadsFunction } from "../../../extensions/applications/election/tenures.js";
+import { applicationSubject, electionSubject, firstIdSubject, workSubject } from "./stalls.js";
+import { leadsFunction } from "../election/tenures.js";
 import { settledFunction, type ClientRequest } from "../../../cluster/index.js";
 import { runnerEvents, type Operation, type RuleJudgement, type TimeNs } from "../../../history/index.js";
-import { boundOf } from "../../prepare/plan.js";
-import type { RunningWorkload } from "../../prepare/sharing.js";
-import { awaitProgress, condition, type Progress } from "../await-progress.js";
-import { backlogOf, calmSinceNs, isFirstIdAtRest, isSettledSince, seemsNotToRetry } from "../backlog.js";
-import { awaitLateEffects, hasWaitedInVain } from "../late-effects.js";
-import { awaitLateTicks } from "../late-ticks.js";
-import { signalOfWait, type CheckContext, type Check } from "./check.js";
+import { boundOf } from "../../../run/prepare/plan.js";
+import type { RunningWorkload } from "../../../run/prepare/sharing.js";
+import { awaitProgress, condition, type Progress } from "../../../run/execute/await-progress.js";
+import { backlogOf, calmSinceNs, isFirstIdAtRest, isSettledSince, seemsNotToRetry } from "./backlog.js";
+import { awaitLateEffects, hasWaitedInVain } from "./late-effects.js";
+import { awaitLateTicks } from "./late-ticks.js";
+import { signalOfWait, type CheckContext, type Check } from "../../../run/execute/between-trials/check.js";
 import { CheckpointRule } from "./checkpoint-rule.js";
 import type { Workload } from "../../../workloads/index.js";
-import type { Questions } from "./questions.js";
+import type { Questions } from "../../../run/execute/between-trials/questions.js";
 
 /** Whether the system under this workload goes on working after its answers. */
 export const worksInBackground = (workload: Workload): boolean =>

@@ -1,6 +1,6 @@
 // The wait for late effects, on a clock that only its pauses move.
 import { expect, test } from "vitest";
-import { Recorder, runnerEvents, type Delivery, type ServiceTrouble } from "../../history/index.js";
+import { Recorder, runnerEvents, type Delivery, type ServiceTrouble } from "../../../history/index.js";
 import { awaitLateEffects } from "./late-effects.js";
 
 interface Case {

@@ -1,6 +1,6 @@
 // The wait for a schedule with a period of one second, on a clock that only its pauses move.
 import { expect, test } from "vitest";
-import { Recorder, runnerEvents } from "../../history/index.js";
+import { Recorder, runnerEvents } from "../../../history/index.js";
 import { awaitLateTicks } from "./late-ticks.js";
 
 const header = {

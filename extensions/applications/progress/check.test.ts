@@ -1,8 +1,8 @@
 // The wait for an application's last job while the load is off, on a clock that only its pauses move.
 import { expect, test } from "vitest";
 import { Recorder, runnerEvents, type OtherRecord } from "../../../history/index.js";
-import type { CheckContext } from "./check.js";
-import { progressCheck } from "./progress.js";
+import type { CheckContext } from "../../../run/execute/between-trials/check.js";
+import { progressCheck } from "./check.js";
 
 const boundMs = 5_000;
 const header = {

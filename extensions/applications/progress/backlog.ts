@@ -1,8 +1,8 @@
 // Reads from a growing history what an application still owes: effects that are missing, and retries that may yet come.
-import { effectsIn, missingEffects, type Effects } from "../../extensions/applications/effects/submissions.js";
-import { firstSeriesOf, restNsOf, whyRestless } from "../../extensions/applications/effects/first-id.js";
-import { settledFunction } from "../../cluster/index.js";
-import { isRefusal, runnerEvents, type History, type TimeNs } from "../../history/index.js";
+import { effectsIn, missingEffects, type Effects } from "../effects/submissions.js";
+import { firstSeriesOf, restNsOf, whyRestless } from "../effects/first-id.js";
+import { settledFunction } from "../../../cluster/index.js";
+import { isRefusal, runnerEvents, type History, type TimeNs } from "../../../history/index.js";
 
 export interface Backlog {
   /** When each id was accepted that has no effect so far. */

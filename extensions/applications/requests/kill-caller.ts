@@ -6,15 +6,15 @@
 // A worker that has taken a job, and has not done it yet, is in that state for a millisecond, so a kill at a random time
 // seldom meets it. These are the crash points of a service that keeps its data elsewhere. Successive faults go through
 // the kinds of its requests (extensions/applications/requests/chooser.ts).
-import type { NodeName } from "../../cluster/index.js";
-import { allOrFirstError, type Random } from "../../common/index.js";
-import type { Action } from "./actions.js";
-import { confirmGathered } from "./confirmation.js";
-import { defineKind, listTargets } from "./definition.js";
-import { planProcessFault } from "./planning.js";
-import { confirmRecovered, confirmStopped, endsWithRestart } from "./processes.js";
-import { maxFirstHitMs, RelayedLinks, requestsField } from "./service-connections.js";
-import { flag, optional } from "./fields.js";
+import type { NodeName } from "../../../cluster/index.js";
+import { allOrFirstError, type Random } from "../../../common/index.js";
+import type { Action } from "../../../nemesis/faults/actions.js";
+import { confirmGathered } from "../../../nemesis/faults/confirmation.js";
+import { defineKind, listTargets } from "../../../nemesis/faults/definition.js";
+import { planProcessFault } from "../../../nemesis/faults/planning.js";
+import { confirmRecovered, confirmStopped, endsWithRestart } from "../../../nemesis/faults/processes.js";
+import { maxFirstHitMs, RelayedLinks, requestsField } from "../../../nemesis/faults/service-connections.js";
+import { flag, optional } from "../../../nemesis/faults/fields.js";
 
 export const killCaller = defineKind("kill-caller", {
   fields: {

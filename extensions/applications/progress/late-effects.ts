@@ -13,9 +13,10 @@
 //
 // An application that is quiet need not be finished. After a call without an answer, Minos therefore waits up to the
 // bound for the retry, which may cause a duplicate. A client that answers `settled` can end all of these waits early.
-import { applicationSubject, workSubject, type ProgressSubject } from "../../checker/index.js";
-import { longestOutageMs } from "../../extensions/applications/effects/calls.js";
-import { formatDuration } from "../../common/index.js";
+import { applicationSubject, workSubject } from "./stalls.js";
+import type { ProgressSubject } from "../../../checker/index.js";
+import { longestOutageMs } from "../effects/calls.js";
+import { formatDuration } from "../../../common/index.js";
 import {
   longOutageMs,
   nodeEvents,
@@ -24,10 +25,10 @@ import {
   type Delivery,
   type EffectsAwaited,
   type History,
-} from "../../history/index.js";
-import { awaitProgress, type Debt, type Progress, type WaitClock } from "./await-progress.js";
+} from "../../../history/index.js";
+import { awaitProgress, type Debt, type Progress, type WaitClock } from "../../../run/execute/await-progress.js";
 import { backlogOf, calmSinceNs, isSettledSince, seemsNotToRetry } from "./backlog.js";
-import type { Recording } from "./recording.js";
+import type { Recording } from "../../../run/execute/recording.js";
 
 export interface LateEffectsOptions {
   readonly history: History;

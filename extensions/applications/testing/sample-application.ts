@@ -1,13 +1,13 @@
 // A made-up run of an application for tests: an API stores jobs in a database, and a worker charges them. The ids that are
 // submitted at 1 s and at 9 s are healthy. A test says what happens to the one that is submitted at 2 s.
-import { effectsModel } from "../../extensions/applications/effects/checker.js";
-import type { Violation } from "../../checker/index.js";
-import { operation } from "../../checker/testing/builders.js";
-import { historyOf } from "../../checker/testing/events-of.js";
-import type { EffectsPromise, HistoryEvent, Operation, ServiceCall, TracedRequest } from "../../history/index.js";
-import { builtInKinds } from "../../nemesis/index.js";
-import type { ReportInput } from "../index.js";
-import { sampleRun } from "./sample-run.js";
+import { effectsModel } from "../effects/checker.js";
+import type { Violation } from "../../../checker/index.js";
+import { operation } from "../../../checker/testing/builders.js";
+import { historyOf } from "../../../checker/testing/events-of.js";
+import type { EffectsPromise, HistoryEvent, Operation, ServiceCall, TracedRequest } from "../../../history/index.js";
+import { builtInKinds } from "../../../nemesis/index.js";
+import type { ReportInput } from "../../../reports/index.js";
+import { sampleRun } from "../../../reports/testing/sample-run.js";
 
 export const healthyId = 1_100_000_001;
 export const failedId = 1_100_000_002;

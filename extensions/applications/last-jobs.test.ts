@@ -1,11 +1,11 @@
 import { expect, test } from "vitest";
 import { nodeName } from "../../cluster/index.js";
 import { allWorkloads } from "../../workloads/index.js";
-import type { ScheduleLimits } from "../check-schedule.js";
-import { exploredFamilies, mixOf } from "../draw/mix.js";
-import { trialsIn } from "../schedule.js";
-import { limitsOf, problemsOfDrawn, systemWith, unable } from "../testing/schedule-limits.js";
-import { stepsOf, type Trial } from "../trial.js";
+import type { ScheduleLimits } from "../../nemesis/check-schedule.js";
+import { exploredFamilies, mixOf } from "../../nemesis/draw/mix.js";
+import { trialsIn } from "../../nemesis/schedule.js";
+import { limitsOf, problemsOfDrawn, systemWith, unable } from "../../nemesis/testing/schedule-limits.js";
+import { stepsOf, type Trial } from "../../nemesis/trial.js";
 
 const services = { n1: "db", n2: "worker", n3: "worker" };
 const application: ScheduleLimits = {
