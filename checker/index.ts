@@ -45,7 +45,6 @@ export { endsUnsettled } from "./checkers/not-settled.js";
 export { bootsPerRestart } from "./recovery/hung-start.js";
 export { violationOfLaggingReplica } from "./recovery/lagging-replicas.js";
 export { replicaSubject, type ProgressSubject } from "./recovery/progress.js";
-export * from "../extensions/applications/progress/stalls.js";
 export { WriteStalls, type WriteStallsOptions, type Written as WrittenSubject } from "./recovery/write-stalls.js";
 export { answers, anyShape, firstRefused, isNotNull, validating, takes } from "./common/shapes.js";
 export { check, checkInSlices, type CheckOptions, type CheckProgress, type RecordedOperation } from "./check.js";

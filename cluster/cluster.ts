@@ -9,7 +9,6 @@ import type { Interceptors, Threads } from "./real/interceptor/contract.js";
 import type { ExpectedExits } from "./expected-exits.js";
 import type { Address, NodeName } from "./names.js";
 import type { AdminActions } from "./admin-actions.js";
-import type { OutsideService } from "../extensions/applications/outside-service/service.js";
 import type { Traffic } from "./traffic.js";
 import type * as parts from "./parts.js";
 import type { ClusterPlan } from "./plan.js";
@@ -20,6 +19,8 @@ import type { System } from "./system.js";
 import type { Thresholds } from "./thresholds.js";
 import type { Versions } from "./upgrades/contract.js";
 import type { Signatures } from "./clients/signature.js";
+import type { HostedService } from "./hosted-service.js";
+import type { ServiceConnections } from "./service-connections.js";
 
 /**
  * One cluster. Besides the methods below, it has a "part" for each thing that faults can target, such as `links` or
@@ -88,7 +89,7 @@ export interface Parts {
   readonly links: parts.Links;
   readonly packets: parts.Packets;
   readonly traffic: Traffic;
-  readonly serviceConnections: parts.ServiceConnections;
+  readonly serviceConnections: ServiceConnections;
   readonly clocks: parts.Clocks;
   readonly disks: parts.Disks;
   readonly power: parts.Power;
@@ -101,7 +102,7 @@ export interface Parts {
   readonly members: parts.Members;
   readonly messages: parts.Messages;
   readonly inspection: parts.Inspection;
-  readonly outsideService: Pick<OutsideService, "desk">;
+  readonly hostedServices: readonly HostedService[];
 }
 
 /** Returns a part of the cluster. Throws a ClusterError if it is missing. */

@@ -7,10 +7,8 @@ import type { Client } from "./client.js";
 import type { DamagedFile } from "./damage.js";
 import type { MemberChange, RemovedNode } from "./membership.js";
 import type { DirectedLink, NodeName } from "./names.js";
-import type { ServiceRelay } from "../extensions/applications/requests/service-relay.js";
 import type { DiskFile } from "./system.js";
 import type { NotReset, PowerCutRecord } from "../history/index.js";
-import type { RequestTrace } from "../extensions/applications/requests/trace.js";
 
 export interface Processes {
   start(node: NodeName): Promise<void>;
@@ -42,18 +40,6 @@ export interface Programs {
   observe(node: NodeName): Promise<readonly { readonly name: string; readonly isPaused: boolean }[]>;
   /** Stops or resumes all processes of the program. Resuming also resumes any other stopped process of the node. */
   setPaused(node: NodeName, name: string, isPaused: boolean): Promise<void>;
-}
-
-/** The connections that nodes open to other nodes as their clients, as an application does to its database. */
-export interface ServiceConnections {
-  /** The links from a caller to a node that it may call. They are known before the boot. */
-  readonly links: readonly DirectedLink[];
-  /** Gathers the requests on these links. */
-  readonly trace: RequestTrace;
-  /** Leads the link's new connections through the relay, and resets those that exist. */
-  divert(link: DirectedLink, relay: ServiceRelay): Promise<void>;
-  /** Lets new connections go directly again, and closes the relay with its connections. */
-  restore(link: DirectedLink): Promise<void>;
 }
 
 /** The directed links between the nodes. */

@@ -205,7 +205,7 @@ class DockerCluster extends RealCluster<NodeContainer, LinkMesh<NodeName>> {
     return allOrFirstError(
       this.nodes.map(async (node) => {
         // Only this node can reach the gateway of its own network.
-        await this.outsideService?.admit(node, nodeLayout(layout, node).gateway);
+        for (const service of this.hostedServices) await service.admit(node, nodeLayout(layout, node).gateway);
         const firstImage = await imageOf(launchOf(node), false);
         // The images of upgrades are fetched now, because a build or a pull must not delay an upgrade under load.
         const upgradeImages = await allOrFirstError(

@@ -3,10 +3,15 @@
 // the user where the name came from.
 import { isWeaker } from "../checker/index.js";
 import type { Backend } from "../cluster/index.js";
-import { fromExtensions, unknownName } from "../common/index.js";
+import { installedExtensions, UsageError, fromExtensions, unknownName } from "../common/index.js";
 import { type SystemWithParts } from "../run/index.js";
-import { combineWorkloads, fittingWorkload, allWorkloads, type Workload } from "../workloads/index.js";
-import { ruleName, ruleWorkload } from "../extensions/applications/rule/workload.js";
+import {
+  type WorkloadsExtension,
+  combineWorkloads,
+  fittingWorkload,
+  allWorkloads,
+  type Workload,
+} from "../workloads/index.js";
 import { familyNames, faults, kindsWith, presetNames, type Nemesis } from "../nemesis/index.js";
 import { local } from "../cluster/local/backend.js";
 import { docker } from "../docker/backend.js";
@@ -32,10 +37,22 @@ function withSystemParts<T>(builtIn: Iterable<T>, ofSystem: readonly T[] = [], s
   return system?.parts?.isClosed === true ? ofSystem : [...builtIn, ...ofSystem];
 }
 
+/** The workloads that extensions make for this system alone. */
+function workloadsMadeFor(system?: SystemWithParts): readonly Workload[] {
+  if (system === undefined) return [];
+
+  const made = installedExtensions<WorkloadsExtension>().flatMap(
+    ({ workloadOfSystem }) => workloadOfSystem?.(system) ?? [],
+  );
+  // Any other workload would pass without asking the rule, which is what the user wants to have tested.
+  if (system.clientRule !== undefined && made.length === 0)
+    throw new UsageError("the client has a rule of its own, and no installed extension can ask it");
+  return made;
+}
+
 /** The workloads that can be named for a system. */
 export function workloadsOf(system?: SystemWithParts): readonly Workload[] {
-  const ofRule = system?.clientRule === undefined ? [] : [ruleWorkload(system.functions, system.clientRule)];
-  return [...withSystemParts(allWorkloads().values(), system?.parts?.workloads, system), ...ofRule];
+  return [...withSystemParts(allWorkloads().values(), system?.parts?.workloads, system), ...workloadsMadeFor(system)];
 }
 
 /** The backends that can be named for a system. */
@@ -63,8 +80,8 @@ function findByName<T extends { readonly name: string }>(
  */
 export function defaultWorkloadOf(system?: SystemWithParts, consistency = system?.defaults?.consistency): string {
   const fitting = system === undefined ? undefined : fittingWorkload(workloadsOf(system), system)?.name;
-  const ofRule = system?.clientRule === undefined ? undefined : ruleName;
-  const name = system?.defaults?.workload ?? ofRule ?? fitting ?? "register";
+  const [made] = workloadsMadeFor(system);
+  const name = system?.defaults?.workload ?? made?.name ?? fitting ?? "register";
 
   // The workload `register` uses compare-and-set, which most weaker models do not define. So a system with a
   // weaker consistency model gets `read-write`.

@@ -2,13 +2,7 @@
 // calls of operations and their ends (`ok`, `fail` or `info`) become compressed columns. Faults, phases and other
 // events become small JSON records. The events may come from a generator, so that millions of them are never in memory
 // at once.
-import {
-  redactedValue,
-  type HistoryEvent,
-  type JsonValue,
-  type ReadonlyList,
-  type TracedRequest,
-} from "../history/index.js";
+import { redactedValue, type HistoryEvent, type JsonValue, type ReadonlyList } from "../history/index.js";
 import { keepsBound, describeMeasure, type Verdict } from "../checker/index.js";
 import type { TraceDocument } from "../cluster/index.js";
 import type { FaultDefinition } from "../nemesis/index.js";
@@ -42,8 +36,8 @@ export interface ReportInput<Events = ReadonlyList<HistoryEvent>> {
   /** The statuses that Minos polled from the nodes. They tell who led which replica group, and who gave no answer. */
   readonly status?: readonly ReportStatusSample[];
   readonly logs?: readonly NodeLog[];
-  /** Reads the requests between services. There may be very many, and only a story needs them. */
-  readonly readRequests?: () => readonly TracedRequest[];
+  /** Reads a JSON Lines file that an extension has left in the run's folder. The lines are not checked. */
+  readonly readLines?: (fileName: string) => readonly unknown[];
   /**
    * The messages and state changes of the nodes. A run has a trace only if Minos itself carries the nodes' messages,
    * which it does in a simulation, and for programs that speak the protocol of Jepsen's Maelstrom.

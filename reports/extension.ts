@@ -4,10 +4,15 @@ import type { HistoryEvent } from "../history/index.js";
 import type { StreamedReport } from "./encode-payload.js";
 import type { OperationEvents } from "./encoding/columns.js";
 import type { FaultRecord, GroupRecord, PanelText } from "./payload.js";
+import type { LogTable } from "./logs/entries.js";
+import type { Story } from "./story/story.js";
+import type { Run } from "./viewer/src/run.js";
 
 export interface ReportsExtension {
   /** The extension's own sections of a report. */
   readonly panels?: readonly Panel<unknown>[];
+  /** Changes the story of the first violation, or returns it as it is. */
+  readonly retell?: (story: Story, sources: StorySources) => Story;
 }
 
 /**
@@ -32,4 +37,12 @@ export interface PanelInput extends Omit<StreamedReport, "events"> {
   readonly operations: readonly OperationEvents[];
   readonly faults: readonly FaultRecord[];
   readonly groups: readonly GroupRecord[];
+}
+
+/** What a story is told from. */
+export interface StorySources {
+  /** The run as the page gets it. */
+  readonly run: Run;
+  readonly logs: LogTable;
+  readonly input: StreamedReport;
 }

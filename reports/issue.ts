@@ -17,7 +17,6 @@ import { faultsDuring, targetText, type Span } from "./viewer/src/faults.js";
 import { letter, plural, seconds } from "./viewer/src/format.js";
 import { describeOperation } from "./viewer/src/describe-operation.js";
 import { badgeOf, coreOf, operationOf, describeClient, type Run } from "./viewer/src/run.js";
-import { mermaidOf } from "../extensions/applications/way/mermaid.js";
 
 /** The issue lists at most this many operations, faults and dependencies. */
 const maxListed = 12;
@@ -83,11 +82,11 @@ export function issueParagraphs(input: ReportInput): readonly string[] {
 
   return [
     `# Violation: ${escapeMarkdown(nameOf(violation))}${titleSuffix}`,
-    story.ways === null ? escapeMarkdown(told) : describeId(story),
+    story.figure === null ? escapeMarkdown(told) : describeBriefly(story),
     escapeMarkdown(`Minos, a fault-injection tester, found: ${findings}.${tested} ${promiseOf(run, violation)}`),
     escapeMarkdown(documented && `The system documents this: ${documented.message} ${documented.source}`),
     escapeMarkdown(known && `Known bug: ${known.title} ${known.link}`),
-    ...section("The way of the id", describeWays(story)),
+    ...describeFigure(story),
     ...section("Advice and notes", [markdownList(notesOf(story))]),
     ...section("Leads", describeLeads(story)),
     ...section("Operations", [
@@ -100,22 +99,17 @@ export function issueParagraphs(input: ReportInput): readonly string[] {
   ].filter(Boolean);
 }
 
-/** The story of an id, with its requests as code and its outcome in bold. */
-function describeId({ circumstances, outcome }: Story): string {
+/** A story that has a figure, with its quotations as code and its outcome in bold. */
+function describeBriefly({ circumstances, outcome }: Story): string {
   const markdownOf = (sentences: readonly string[]): string =>
     withCode(sentences.join(" "), (code) => `\`${oneLine(code)}\``, escapeMarkdown).join("");
   return `${markdownOf(circumstances)} **${markdownOf(outcome)}**`;
 }
 
-function describeWays({ ways }: Story): readonly string[] {
-  if (ways === null) return [];
-  const { failed, other, notes } = ways;
-
-  const comparison =
-    other === null
-      ? []
-      : [escapeMarkdown(`For comparison, this is the way of ${other.id}, which is ${other.title}:`), mermaidOf(other)];
-  return [mermaidOf(failed), ...comparison, escapeMarkdown(notes.join(" "))];
+function describeFigure({ figure }: Story): readonly string[] {
+  if (figure === null) return [];
+  const paragraphs = figure.paragraphs.map((part) => ("text" in part ? escapeMarkdown(part.text) : part.markdown));
+  return section(figure.title, paragraphs);
 }
 
 function describeLeads({ leads }: Story): readonly string[] {

@@ -140,10 +140,9 @@ async function executeAndJudge(input: RunInput, aroundJudging: AroundJudging): P
   const pointMemory = new PointMemory(memory?.read());
   const cluster = await createCluster(input, folder);
   for (const node of cluster.nodes) keepReadable(node);
-  if (cluster.serviceConnections !== undefined) cluster.serviceConnections.trace.kinds.shared = memory;
 
   const cpuBefore = process.cpuUsage();
-  const execution = new Execution({ ...input, pointMemory }, cluster, folder);
+  const execution = new Execution({ ...input, pointMemory, sharedStates: memory }, cluster, folder);
   const record = await execution.perform().catch((error: unknown) => {
     removeOriginalLogs(directory.path);
     throw withKnownEnd(explainBootFailure(directory.path, error, plan.speed), input.bugs ?? []);

@@ -1,5 +1,6 @@
 // The members of an extension that `workloads/` reads.
 import type { Workload } from "./workload.js";
+import type { System } from "../cluster/index.js";
 
 export interface WorkloadsExtension {
   /**
@@ -7,4 +8,9 @@ export interface WorkloadsExtension {
    * `workloads.listAppend` of the library.
    */
   readonly workloads?: Readonly<Record<string, Workload>>;
+  /**
+   * Makes a workload from what a system says about itself, or returns null. Only that system can run it, and it is the
+   * system's default.
+   */
+  readonly workloadOfSystem?: (system: System) => Workload | null;
 }

@@ -3,7 +3,14 @@
 // faults, and the final reads, which follow after the system has recovered.
 import type { Checker, RequirementsBeyond, IsolationLevel, WorkloadSetup } from "../checker/index.js";
 import type { ClientRequest, ClientRule, GroupLayout, NodeName, Signatures } from "../cluster/index.js";
-import { transactFunction, transactionFunction, type JsonValue, type Operation } from "../history/index.js";
+import {
+  type HistoryEvent,
+  type TimeNs,
+  transactFunction,
+  transactionFunction,
+  type JsonValue,
+  type Operation,
+} from "../history/index.js";
 import type { Generator } from "./generator.js";
 
 /** Everything a workload may depend on besides the seed. */
@@ -143,6 +150,15 @@ export interface Workload {
    * length of that lease, from which the lengths of the candidates' faults follow.
    */
   readonly leaseMsOf?: (own: WorkloadOptions["own"]) => number;
+  /** The least time limit that a run needs by default. Takes the workload's own options. */
+  readonly minTimeLimitMsOf?: (own: WorkloadOptions["own"]) => number;
+  /** Why no client with this workload's functions can run on a faster clock, if that is so. */
+  readonly needsRealTime?: string;
+  /**
+   * Set if the system does the work of a request after its answer. Returns when each piece of that work was seen to be done,
+   * so that `minos check-system` can fit its rate to the system.
+   */
+  readonly workDoneTimesIn?: (events: readonly HistoryEvent[]) => readonly TimeNs[];
   /** Returns a fixed schedule (faults as JSON) that replaces the drawn one. With null, the plan decides the faults. */
   readonly ownFaults: ((options: WorkloadOptions) => readonly JsonValue[]) | null;
   /** The minimum work of a meaningful run, if that does not follow from rate and time. */

@@ -12,7 +12,6 @@ import {
   isFavourite,
   trialsIn,
 } from "../../nemesis/index.js";
-import { timeForElectionMs } from "../../extensions/applications/election/family.js";
 import { sourceOf, testOf, workloadsOf, type ClusterSettings } from "../../plan/index.js";
 import {
   hasOwnRule,
@@ -133,19 +132,19 @@ function timeLimitsFor(prepared: PreparedTest, options: OptionValues, speed: num
   // The times of the prepared system are those of the plan's speed.
   const electionTimeoutMs = (system.timing.electionTimeoutMs * (plan.speed ?? 1)) / speed;
   const neededMs = Math.min(maxTimeLimitMs, Math.round(electionTimeoutsPerRun * electionTimeoutMs));
-  const forLeasesMs = timeForElectionMs(workload.leaseMsOf?.(plan.workload.options));
+  const forWorkloadMs = workload.minTimeLimitMsOf?.(plan.workload.options) ?? 0;
   const overheadMs = overheadMsOn(prepared.on);
   return {
     minMs: Math.max(
       minTimeLimitMs,
       Math.round(neededMs / 4),
-      Math.round(forLeasesMs / 2),
+      Math.round(forWorkloadMs / 2),
       Math.round(overheadsPerRun.min * overheadMs),
     ),
-    defaultMs: Math.max(usualTimeLimitMs, neededMs, forLeasesMs, overheadsPerRun.usual * overheadMs),
-    maxMs: Math.max(maxTimeLimitMs, forLeasesMs, overheadsPerRun.max * overheadMs),
+    defaultMs: Math.max(usualTimeLimitMs, neededMs, forWorkloadMs, overheadsPerRun.usual * overheadMs),
+    maxMs: Math.max(maxTimeLimitMs, forWorkloadMs, overheadsPerRun.max * overheadMs),
     // A single node has no elections to wait for, and few families.
-    singleNodeMs: Math.max(singleNodeTimeLimitMs, forLeasesMs, overheadsPerRun.usual * overheadMs),
+    singleNodeMs: Math.max(singleNodeTimeLimitMs, forWorkloadMs, overheadsPerRun.usual * overheadMs),
   };
 }
 

@@ -3,8 +3,7 @@
 // Such an application accepts ids much faster than it works them off, so its answers do not slow the clients down. At a
 // fixed rate, the check would mostly wait for a backlog. So a short run without faults first submits a few ids, and
 // measures how fast their effects arrive.
-import { effectsIn } from "../../extensions/applications/effects/submissions.js";
-import { operationsOf, type HistoryEvent, type TimeNs } from "../../history/index.js";
+import { type TimeNs } from "../../history/index.js";
 import type { PlanRequest } from "../../plan/index.js";
 import { noRequirements } from "../../run/index.js";
 
@@ -25,16 +24,6 @@ export const measuringRunOf = ({ flags, file }: PlanRequest): PlanRequest => ({
     workloadOptions: {},
   },
 });
-
-/** When each id of a history was first seen to have an effect. */
-export function effectTimesIn(events: readonly HistoryEvent[]): readonly TimeNs[] {
-  const timesNs = new Map<string, TimeNs>();
-  for (const { occurrences, listing } of effectsIn(operationsOf(events), events).sequences) {
-    for (const { id, call } of occurrences)
-      if (!timesNs.has(id)) timesNs.set(id, call?.timeNs ?? listing?.returnNs ?? 0);
-  }
-  return [...timesNs.values()];
-}
 
 /** The rate for an application whose effects came at these times. It is `fullRatePerS` if they show no limit. */
 export function fittedRatePerS(effectTimesNs: readonly TimeNs[], fullRatePerS: number): number {

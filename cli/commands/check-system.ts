@@ -1,7 +1,7 @@
 // minos check-system: tests what the user has written about a system (its client, compose file or module), before any
 // verdict relies on that. It makes one smoke test, and prints the flaws that ../check-system/findings.ts finds in it.
 import type { Command } from "commander";
-import { effectTimesIn, fittedRatePerS, measuringRunOf } from "../check-system/fitted-load.js";
+import { fittedRatePerS, measuringRunOf } from "../check-system/fitted-load.js";
 import { fullRatePerS, smokeTestOf, judgeDescription } from "../check-system/smoke-test.js";
 import type { Finding } from "../check-system/findings.js";
 import { linesOnViolation, printResult } from "../check-system/result-text.js";
@@ -74,7 +74,8 @@ async function performCheckSystem(file: string | undefined, options: RunFlags, t
   let { prepared, leftOut } = await prepareAt(fullRatePerS);
   let measured: Run | undefined;
 
-  if (prepared.workload.awaitsEffects === true) {
+  const { workDoneTimesIn } = prepared.workload;
+  if (workDoneTimesIn !== undefined) {
     terminal.err("measuring how fast the application works, in a short run without faults");
     const measuring = await prepareRun(measuringRunOf(smokeTestOf(system, flags)), cluster);
     measured = await performRun(measuring, options.results, terminal);
@@ -84,7 +85,7 @@ async function performCheckSystem(file: string | undefined, options: RunFlags, t
       return exitCodeOf(verdict);
     }
 
-    const ratePerS = fittedRatePerS(effectTimesIn(readStoredHistory(directory).events), fullRatePerS);
+    const ratePerS = fittedRatePerS(workDoneTimesIn(readStoredHistory(directory).events), fullRatePerS);
     terminal.err(`the clients will send ${ratePerS} requests a second`);
     if (ratePerS < fullRatePerS / 2)
       terminal.err(`give your runs and hunts --rate ${ratePerS}, or they will mostly wait for a backlog`);

@@ -14,9 +14,9 @@ import type { Terminal } from "../terminal.js";
 import { openAndPerformBatch, runOptionsOf, sessionOf } from "./campaign.js";
 import type { HuntFlags } from "./hunt.js";
 import { performShrink } from "./shrink.js";
-import { isHitOfRequest } from "../../extensions/applications/requests/kinds.js";
 import type { HuntOfMode } from "../extension.js";
 import { openHunt, type OpenHunt } from "./hunt-folder.js";
+import { isHitOfRequest } from "../../cluster/index.js";
 
 /** The options of `minos run` that only a hunt on real nodes takes. */
 // prettier-ignore

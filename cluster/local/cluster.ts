@@ -219,7 +219,7 @@ class LocalCluster extends RealCluster<NodeProcess, LinkMesh<NodeName>> {
 
     for (const [index, node] of nodes.entries()) {
       const directory = this.directoryOf(node);
-      await this.outsideService?.admit(node, "127.0.0.1");
+      for (const service of this.hostedServices) await service.admit(node, "127.0.0.1");
       const launch = () => this.launchOf(node, ports, join(directory, "data"));
       if (withoutImage(launch().program).kind === "image")
         throw new ClusterError(

@@ -6,7 +6,7 @@
 // listeners get it, so that an exit that a fault has caused is not taken for a crash.
 import { mkdirSync } from "node:fs";
 import { join, resolve } from "node:path";
-import { messageOf, allOrFirstError, withLimit, UsageError } from "../../common/index.js";
+import { installedExtensions, messageOf, allOrFirstError, withLimit, UsageError } from "../../common/index.js";
 import { thresholdsIn, type Thresholds } from "../thresholds.js";
 import { clockRateOf } from "../../history/index.js";
 import { askStatus, Readiness } from "../clients/ask-status.js";
@@ -26,7 +26,6 @@ import { programsOf } from "./node-programs.js";
 import { NodeWatch } from "./node-watch.js";
 import type { DiskUser, LoopDisk } from "./loop-disk.js";
 import type { Address, NodeName } from "../names.js";
-import { needsOutsideService, OutsideService } from "../../extensions/applications/outside-service/service.js";
 import { adminActionsOf, type AdminActions } from "../admin-actions.js";
 import type { Clocks, Disks, Links, Power, Processes } from "../parts.js";
 import { assertValidOptions } from "./unsupported.js";
@@ -37,6 +36,8 @@ import { speedOf } from "../speed.js";
 import type { NodeStatus } from "../status.js";
 import { nodeContext, type Addresses } from "./topology.js";
 import { RealVersions } from "./real-versions.js";
+import type { HostedService } from "../hosted-service.js";
+import type { ClusterExtension } from "../extension.js";
 
 /** The time limit of a request for a node's status. */
 const statusLimitMs = 10_000;
@@ -46,8 +47,8 @@ const readyPollMs = 20;
 export interface RealClusterOptions extends ClusterOptions {
   /** Why the power cannot be cut, or null if it can. Default: detected on this machine. */
   readonly noPowerCuts?: string | null;
-  /** Whether the nodes get the outside service even if the system's client does not need it. Default: false. */
-  readonly namesOutsideService?: boolean;
+  /** The services that Minos plays for the nodes. Default: those that the extensions bring for this system. */
+  readonly hostedServices?: readonly HostedService[] | undefined;
 }
 
 export abstract class RealCluster<Node extends RealNode, Proxies extends LinkProxies> implements Cluster {
@@ -62,8 +63,8 @@ export abstract class RealCluster<Node extends RealNode, Proxies extends LinkPro
   readonly versions: RealVersions;
   /** Decides for each exit of a node whether a fault explains it, or whether it is a crash. */
   readonly exits = new ExpectedExits();
-  /** The service that Minos plays for an application. A subclass admits its nodes before it starts them. */
-  declare readonly outsideService?: OutsideService;
+  /** The services that Minos plays for the nodes. A subclass admits its nodes before it starts them. */
+  readonly hostedServices: readonly HostedService[];
   /** The disks that can lose power. Empty unless the run has power cuts. */
   protected readonly loopDisks = new Map<NodeName, LoopDisk>();
   /** What a power cut resets besides the disks. Empty unless the run has power cuts. */
@@ -103,8 +104,9 @@ export abstract class RealCluster<Node extends RealNode, Proxies extends LinkPro
 
     this.nodes = nodes;
     this.thresholds = thresholdsIn(clusterOptions.plan?.thresholds);
-    if (clusterOptions.namesOutsideService === true || needsOutsideService(system))
-      this.outsideService = new OutsideService();
+    this.hostedServices =
+      clusterOptions.hostedServices ??
+      installedExtensions<ClusterExtension>().flatMap(({ hostedServices }) => hostedServices?.(system) ?? []);
 
     // To judge an exit, `exits` needs two kinds of evidence: what was seen of the node while it ran, and whether the
     // node may exit by design. The second is left out for a node with a damaged disk, to which the rule of
@@ -221,7 +223,7 @@ export abstract class RealCluster<Node extends RealNode, Proxies extends LinkPro
     if (wasRunning) await this.versions.close();
     await this.clients?.close();
     const leftBehind = await this.interceptors.closeAfter(() => this.remove(wasRunning));
-    this.outsideService?.close();
+    for (const service of this.hostedServices) service.close();
     for (const watch of this.#watches.values()) await watch.closeFiles();
     return { teardownMs: performance.now() - beganMs, leftBehind };
   }
@@ -288,7 +290,7 @@ export abstract class RealCluster<Node extends RealNode, Proxies extends LinkPro
 
   async healEverything(): Promise<void> {
     this.#assertRunning();
-    this.outsideService?.desk.endAllFaults();
+    for (const service of this.hostedServices) service.heal();
     // Restore the nodes even if the proxies are gone, and throw the first error afterwards.
     const restored = [...this.realNodes.values()].map(async (member) => {
       await this.interceptors.of(member.node)?.restore();
@@ -371,7 +373,8 @@ export abstract class RealCluster<Node extends RealNode, Proxies extends LinkPro
     this.#contexts.set(node, context);
     const launch = completeLaunch((step ?? system).launch(context));
     this.#configurations.set(node, launch.files);
-    return { ...launch, environment: { ...launch.environment, ...this.outsideService?.environmentOf(node) } };
+    const ofServices = this.hostedServices.flatMap((service) => Object.entries(service.environmentOf(node)));
+    return { ...launch, environment: { ...launch.environment, ...Object.fromEntries(ofServices) } };
   }
 
   /** The directory for the node's log and other files. */

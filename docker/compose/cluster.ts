@@ -55,6 +55,7 @@ import { endedAtBoot, hostOf, type StartedProject } from "./start.js";
 import { tracingHint } from "./tracing.js";
 import { watchedServices } from "./traffic.js";
 import { ServiceVersions } from "./upgrade.js";
+import { OutsideService, outsideServiceOf } from "../../extensions/applications/outside-service/service.js";
 
 export interface ComposeClusterOptions extends ClusterOptions {
   readonly project: Project;
@@ -124,7 +125,9 @@ export class ComposeCluster extends RealCluster<ServiceNode, FilteredLinks> {
     };
     const relays = deferred<RelayTo>();
 
-    const realOptions = { ...options, namesOutsideService: namesOutsideService(options.project) };
+    // A file that names the outside service gets it, even if its client does not need it.
+    const namesService = namesOutsideService(options.project);
+    const realOptions = { ...options, hostedServices: namesService ? [new OutsideService()] : undefined };
     super(realOptions, unsupportedReasonsOf(options.project, options.system), {
       addresses: () => new Map([...nodes, ...servers].map((name) => [name, this.clientAddress(name)])),
       hostnames: serviceNames,
@@ -137,7 +140,7 @@ export class ComposeCluster extends RealCluster<ServiceNode, FilteredLinks> {
     });
 
     this.versions = new ServiceVersions(this, options, (event) => this.emit(event));
-    this.hasReplicatedPeers = !realOptions.namesOutsideService && hasReplicatedPeers(options.project);
+    this.hasReplicatedPeers = !namesService && hasReplicatedPeers(options.project);
 
     const links = callingLinksOf(options.project);
     const trace = new RequestTrace(new RequestKinds(options.system.services));
@@ -150,7 +153,7 @@ export class ComposeCluster extends RealCluster<ServiceNode, FilteredLinks> {
       this.emit({ type: "output", line }),
     );
 
-    this.#redirects = new OutsideRedirects(options.project, this.outsideService, this.#filterOf);
+    this.#redirects = new OutsideRedirects(options.project, outsideServiceOf(this), this.#filterOf);
     this.running = running;
     this.#relays = relays;
     this.#identity = newIdentity(options.runId);
@@ -228,7 +231,7 @@ export class ComposeCluster extends RealCluster<ServiceNode, FilteredLinks> {
       assertionsFileOf: (node) => this.watchOf(node).assertions.path,
     });
     const copied = await withFilledCopies(unfilled, project, run, { signal, onProgress });
-    const { outsideService } = this;
+    const outsideService = outsideServiceOf(this);
     const names = Object.keys(project.model.services);
     const filled = outsideService === undefined ? copied : await withOutsideService(copied, names, outsideService, run);
     const withWrappers = async (model: Model) => {

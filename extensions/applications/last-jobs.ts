@@ -7,9 +7,9 @@ import { tiersOf } from "../../nemesis/faults/view.js";
 import type { Sequence, Step } from "../../nemesis/trial.js";
 import { inTurn, single, type TrialContext } from "../../nemesis/families/common/family.js";
 import { isAllowed } from "../../nemesis/families/common/fit.js";
-import { brokenServiceConnections, killedCallers } from "../../nemesis/families/connections.js";
 import { faultOfOutsideService } from "./outside-service/families.js";
 import { survivesRestart } from "../../nemesis/families/restarts.js";
+import { brokenServiceConnections, killedCallers } from "./requests/families.js";
 
 /** A worker has taken a job after this much of a refusal, and no usual lease has run out yet. */
 const killAfterMs = 300;

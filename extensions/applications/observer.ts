@@ -1,6 +1,5 @@
 // What this extension does during a run. It records the calls and the requests of an application, waits for its work
 // after each trial and at the end, and asks the client's own rule.
-import { subjectsOfApplications } from "./progress/stalls.js";
 import { progressCheck, questionsOnWork, worksInBackground } from "./progress/check.js";
 import { awaitLateEffects, hasWaitedInVain } from "./progress/late-effects.js";
 import { awaitLateTicks } from "./progress/late-ticks.js";
@@ -11,12 +10,15 @@ import { partsOf } from "../../workloads/index.js";
 import { collectServiceCalls } from "./outside-service/service-calls.js";
 import { collectRequests } from "./requests/collector.js";
 import { collectRuleJudgement } from "./rule/rule-judgement.js";
+import { subjectsOfApplications } from "./progress/stalls.js";
+import { Candidates, electionOf } from "./election/candidates.js";
 
 export function observeApplication(run: RunContext): Observer | null {
   const calls = collectServiceCalls(run);
   const requests = collectRequests(run);
   if (calls === null && requests === null && !partsOf(run.test.workload).some(worksInBackground)) return null;
 
+  const election = electionOf(run.test);
   let effects: RunningWorkload | undefined;
   return {
     ...requests,
@@ -26,6 +28,7 @@ export function observeApplication(run: RunContext): Observer | null {
       calls?.beforeLoad?.(load);
       requests?.beforeLoad?.(load);
     },
+    ...(election && { backgroundRequests: (context) => new Candidates({ ...election, ...context }) }),
     betweenTrials: progressCheck,
     prolongFinalReads: (reads) => awaitLateWork(run, reads, effects),
     hasWaitedInVain,

@@ -1,9 +1,32 @@
-// The members of this extension that only a run needs.
+// The members of this extension that only a run and its report need.
 import type { Extension } from "../../library/extension.js";
+import { clientPause } from "./election/client-pause.js";
+import { families } from "./families.js";
 import { observeApplication } from "./observer.js";
 import { capabilities } from "./outside-service/capabilities.js";
+import { outsideServiceFault } from "./outside-service/fault.js";
+import { needsOutsideService, OutsideService } from "./outside-service/service.js";
+import { reachedByApplication } from "./reached.js";
+import { killCaller } from "./requests/kill-caller.js";
+import { ruleWorkload } from "./rule/workload.js";
+import { withTraffic } from "./way/retell.js";
+
+const faults = [killCaller, outsideServiceFault, clientPause] as const;
+
+declare module "../../nemesis/index.js" {
+  interface KindsOfExtensions {
+    applications: typeof faults;
+  }
+}
 
 export const running = {
   capabilities,
+  hostedServices: (system) => (needsOutsideService(system) ? [new OutsideService()] : []),
+  workloadOfSystem: ({ functions, clientRule }) =>
+    clientRule === undefined ? null : ruleWorkload(functions, clientRule),
+  faults,
+  families,
   observe: observeApplication,
+  reached: reachedByApplication,
+  retell: withTraffic,
 } satisfies Partial<Extension>;

@@ -90,9 +90,10 @@ export class KubernetesCluster extends RealCluster<PodNode, FilteredLinks> {
 
   protected async launch(interrupted: AbortSignal): Promise<BootReport["details"]> {
     const { installation, context, runId, system, directory, probes = true } = this.options;
-    if (this.outsideService !== undefined)
+    const [hosted] = this.hostedServices;
+    if (hosted !== undefined)
       throw new UsageError(
-        "the client needs the outside service, but pods cannot call the machine on which Minos runs",
+        `the client needs ${hosted.name}, but pods cannot call the machine on which Minos runs`,
         "let the client list the effects itself (docs/applications.md), or use a compose file",
       );
 

@@ -36,14 +36,14 @@ const connectionFault = (kind: ConnectionFault, nodes: GroupLayout["members"], f
  * A fault for the connections from other nodes to these. A silence must outlast a time-out that Minos does not
  * know, so with `isLong` it has room for the usual ones of up to ten seconds.
  */
-function serviceConnectionFault(kind: ConnectionFault, nodes: GroupLayout["members"], isLong = false): Step {
+export function serviceConnectionFault(kind: ConnectionFault, nodes: GroupLayout["members"], isLong = false): Step {
   const silenceMs = isLong ? 12_000 : 3_000;
   const forMs = kind === "silent-connections" ? silenceMs : meanLengthMs;
   return { kind, of: "services", for_ms: forMs, target: { by: "name", nodes } };
 }
 
 /** The nodes among these that other nodes call, if the cluster can break those connections. */
-const calledAmong = (nodes: GroupLayout["members"], { capabilities, callingLinks = [] }: ScheduleLimits) =>
+export const calledAmong = (nodes: GroupLayout["members"], { capabilities, callingLinks = [] }: ScheduleLimits) =>
   capabilities["service-connections"].able ? nodes.filter((node) => callingLinks.some(({ to }) => to === node)) : [];
 
 /** The four faults take turns, and each is brief. A library that is itself under test gets all four at full length. */
@@ -53,26 +53,6 @@ export function brokenConnections(context: TrialContext): readonly Sequence[] {
 
   const kind = inTurn(connectionFaults, context);
   return kind === undefined ? [] : [single(connectionFault(kind, context.group.members, 500))];
-}
-
-/** The four faults take turns, and in every third round the silence is long. */
-export function brokenServiceConnections(context: TrialContext): readonly Sequence[] {
-  const kind = inTurn(connectionFaults, context);
-  const called = calledAmong(context.group.members, context.limits);
-  if (kind === undefined || called.length === 0) return [];
-
-  const round = Math.floor(context.turn / connectionFaults.length);
-  return [single(serviceConnectionFault(kind, called, round % 3 === 0))];
-}
-
-/** A kill reaches only one kind of request, so a draw has several. */
-const maxKillsPerDraw = 3;
-
-/** Kills some of the nodes that call others, one after the other, and each just after an answer. */
-export function killedCallers({ limits: { callingLinks = [] }, group, random }: TrialContext): readonly Sequence[] {
-  const callers = group.members.filter((node) => callingLinks.some(({ from }) => from === node));
-  const victims = random.shuffle(callers).slice(0, maxKillsPerDraw);
-  return victims.map((victim) => single({ kind: "kill-caller", for_ms: 1, target: { by: "name", nodes: [victim] } }));
 }
 
 /** Draws a long fault of this kind for the clients of all groups, and then one for the connections between services. */

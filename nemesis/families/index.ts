@@ -1,10 +1,9 @@
 // The table of all families of faults. `--nemesis` takes each by its name, and hunts and the preset `explore` go
 // through them all. `common/family.ts` says what a row has, and `../draw/draw.ts` how the families take turns.
 import { hasAppointedLeader, type ScheduleLimits } from "../check-schedule.js";
-import { faultsOfCandidates } from "../../extensions/applications/election/family.js";
 import { wrongClocks } from "./clocks.js";
 import type { Family } from "./common/family.js";
-import { brokenConnections, brokenServiceConnections, killedCallers } from "./connections.js";
+import { brokenConnections } from "./connections.js";
 import {
   compactionsUnderWatchers,
   crashAtPointOfRecovery,
@@ -18,7 +17,6 @@ import { damagedFiles, lastingDamage } from "./damage.js";
 import { failedChange, failedRead } from "./disk-errors.js";
 import { earlyRestart } from "./early-restarts.js";
 import { flappingNodes } from "./flapping.js";
-import { lastJobs } from "../../extensions/applications/last-jobs.js";
 import { lastingChange } from "./lasting-changes.js";
 import { leaderChanges } from "./leader-changes.js";
 import { backgroundOfSlowReaders, quietElections, slowReaders } from "./load.js";
@@ -26,11 +24,6 @@ import { backlogOfFollower, longStallOfLeader } from "./long-outages.js";
 import { lostMessages } from "./lost-messages.js";
 import { changeOfMembers } from "./members.js";
 import { churn, isolatedLeader, staleLeader, stalledLeader, withMinority } from "./outages.js";
-import {
-  failingCalls,
-  outageOfOutsideService,
-  troubleOfOutsideService,
-} from "../../extensions/applications/outside-service/families.js";
 import { overtakenMessages } from "./overtaken-messages.js";
 import {
   cutOffPods,
@@ -159,38 +152,7 @@ const standardFamilies: readonly Family[] = [
     drawsPerTrial: 2,
     draw: brokenConnections,
   },
-  {
-    name: "service-connections",
-    weight: 10,
-    favouriteOf: ["application"],
-    hasLongTrials: true,
-    needsSteadyLoad: true,
-    drawsPerTrial: 4,
-    draw: brokenServiceConnections,
-    drawBackground: failingCalls,
-  },
-  {
-    name: "killed-callers",
-    weight: 6,
-    favouriteOf: ["application"],
-    hasLongTrials: true,
-    needsSteadyLoad: true,
-    drawsPerTrial: 4,
-    draw: killedCallers,
-    drawBackground: failingCalls,
-  },
-  { name: "last-jobs", weight: 6, opensHunt: true, needsSteadyLoad: true, choosesTiers: true, draw: lastJobs },
-  { name: "candidates", weight: 40, needsSteadyLoad: true, opensEachRun: true, draw: faultsOfCandidates },
   { name: "wrong-clocks", weight: 1, slowsRun: true, draw: wrongClocks },
-  {
-    name: "outside-failures",
-    weight: 16,
-    needsSteadyLoad: true,
-    drawsPerTrial: 5,
-    opensEachRun: true,
-    draw: troubleOfOutsideService,
-  },
-  { name: "outside-outages", weight: 20, needsSteadyLoad: true, draw: outageOfOutsideService },
   { name: "own-faults", weight: 3, needsSteadyLoad: true, draw: faultOfUser },
   { name: "early-restarts", weight: 1, beginsRun: true, needsSteadyLoad: true, draw: earlyRestart },
   { name: "damaged-files", weight: 8, endsRun: true, draw: damagedFiles },
@@ -198,11 +160,15 @@ const standardFamilies: readonly Family[] = [
   ...familiesOfPods,
 ];
 
-/** The families of the base, and then those of the extensions. */
-export const allFamilies = fromExtensions((extensions: readonly NemesisExtension[]): readonly Family[] => [
-  ...standardFamilies,
-  ...extensions.flatMap(({ families = [] }) => families),
-]);
+/** The families of the base and of the extensions. Seeds depend on their order. */
+export const allFamilies = fromExtensions((extensions: readonly NemesisExtension[]): readonly Family[] => {
+  const all = [...standardFamilies];
+  for (const family of extensions.flatMap(({ families = [] }) => families)) {
+    const place = all.findIndex(({ name }) => name === family.comesBefore);
+    all.splice(place === -1 ? all.length : place, 0, family);
+  }
+  return all;
+});
 
 /** Whether hunts and the preset `explore` draw a family unasked, as far as the test can take it. */
 export function isExplored(family: Family, limits: ScheduleLimits): boolean {

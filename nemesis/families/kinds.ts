@@ -14,7 +14,8 @@ import { cutModes } from "../faults/partitions.js";
 import { hasMinority, single, type ChosenFamily, type DrawSequences, type TrialContext } from "./common/family.js";
 import { drawOutageMs } from "./common/spacing.js";
 import { briefMs } from "./leader-changes.js";
-import { killedCallers } from "./connections.js";
+import { installedExtensions } from "../../common/index.js";
+import type { NemesisExtension } from "../extension.js";
 
 /** What a kind may draw from. By default: all modes, shapes and values, and one node as the target. */
 export interface Features {
@@ -161,7 +162,6 @@ export const powerCuts: Variants = {
 const variantsByKind: ReadonlyMap<string, Variants> = new Map([
   ["partition", partitions],
   ["kill", kills],
-  ["kill-caller", { main: [spaced("kill-caller", (context) => killedCallers(context).slice(0, 1))], further: [] }],
   ["pause", pauses],
   ["terminate", stopsBy("terminate")],
   ["power-cut", powerCuts],
@@ -175,6 +175,10 @@ const plainRoles: readonly Role[] = ["leader", "follower", "minority"];
 export function variantsOf(kind: string, { kinds }: ScheduleLimits): Variants {
   const variants = variantsByKind.get(kind);
   if (variants !== undefined) return variants;
+
+  const ofExtensions = installedExtensions<NemesisExtension>().flatMap(({ families = [] }) => families);
+  const family = ofExtensions.find(({ drawsKind }) => drawsKind === kind);
+  if (family !== undefined) return { main: [spaced(kind, (context) => family.draw(context).slice(0, 1))], further: [] };
 
   const { draw, layer } = definitionOf({ kind }, kinds);
   if (draw === undefined)

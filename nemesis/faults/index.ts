@@ -2,7 +2,6 @@
 // kind is defined.
 import type { CapabilityName } from "../../cluster/index.js";
 import { clientFaults } from "./clients.js";
-import { clientPause } from "../../extensions/applications/election/client-pause.js";
 import { faultsOfConnections } from "./connections.js";
 import { clockFaults } from "./clocks.js";
 import { crashPoint } from "./crash-point.js";
@@ -13,7 +12,6 @@ import { diskLimitFaults } from "./disk-limits.js";
 import { holdThreads } from "./hold-threads.js";
 import { lateAnswers } from "./late-answers.js";
 import { lateMessages } from "./late-messages.js";
-import { killCaller } from "../../extensions/applications/requests/kill-caller.js";
 import { killAfter } from "./kill-after.js";
 import { leftBehind } from "./left-behind.js";
 import { killAgain } from "./kill-again.js";
@@ -22,7 +20,6 @@ import { loadFaults } from "./load.js";
 import { memberFaults } from "./members.js";
 import { narrowLinkFaults } from "./narrow-links.js";
 import { adminAction } from "./admin-action.js";
-import { outsideServiceFault } from "../../extensions/applications/outside-service/fault.js";
 import { packetLoss } from "./packet-loss.js";
 import { partition } from "./partitions.js";
 import { cutOff, isolateMachine } from "../../extensions/kubernetes/faults/cuts.js";
@@ -63,7 +60,6 @@ const definitions = [
   crashPoint,
   killAgain,
   killAfter,
-  killCaller,
   leftBehind,
   ...memberFaults,
   adminAction,
@@ -73,8 +69,6 @@ const definitions = [
   holdThreads,
   unsyncedNames,
   ...loadFaults,
-  outsideServiceFault,
-  clientPause,
   deletePod,
   rollingRestart,
   cutOff,

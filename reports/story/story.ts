@@ -5,15 +5,14 @@
 //   1.99 s before the read began.
 //
 // The page, the picture, the Markdown, the terminal and the page of a hunt all show this one story. It states only what
-// was recorded, and never says that one thing has caused another. A violation of effects is told as the way of its id
-// (../way/sentences.ts).
+// was recorded, and never says that one thing has caused another. An extension may tell a story anew
+// (`retell` in ../extension.ts).
 import type { Violation } from "../../checker/index.js";
 import type { ReportedKinds } from "../encode-payload.js";
 import { logEntriesOf, type LogTable } from "../logs/entries.js";
 import { outageOf } from "../viewer/src/facts.js";
 import type { Span } from "../viewer/src/faults.js";
 import type { Run } from "../viewer/src/run.js";
-import type { Ways } from "../../extensions/applications/way/way.js";
 import {
   describeFailedWrites,
   describeIndeterminate,
@@ -35,9 +34,9 @@ export interface Story extends Span {
   readonly opensWithOutcome: boolean;
   /** What else a reader should know, such as indeterminate writes on the same key, or an overloaded machine. */
   readonly remarks: readonly string[];
-  /** The way of the violation's id beside that of another one, or null if the violation is not about an id. */
-  readonly ways: Ways | null;
-  /** The advice that stands apart from the story of an id. Any other story has its advice in `outcome`. */
+  /** The picture that an extension shows in place of the operations, or null. A story with a figure is kept short. */
+  readonly figure: StoryFigure | null;
+  /** The advice that stands apart from a story with a figure. Any other story has its advice in `outcome`. */
   readonly advice: readonly string[];
   /** The log lines and events that set this time apart from the rest of the run, the most unusual first. */
   readonly leads: readonly Lead[];
@@ -49,15 +48,24 @@ export interface Story extends Span {
   readonly indeterminateWrites: readonly number[];
 }
 
-/** The sentences of a story in their order, without its leads. */
-export function sentencesOf({ circumstances, outcome, opensWithOutcome, remarks, ways }: Story): readonly string[] {
-  const told = opensWithOutcome ? [...outcome, ...circumstances] : [...circumstances, ...outcome];
-  return ways === null ? [...told, ...remarks] : told;
+export interface StoryFigure<Content = unknown> {
+  /** The page shows `content` by the component with this id in the extension's `viewer/index.tsx`. */
+  readonly id: string;
+  readonly content: Content;
+  /** The heading and the paragraphs of the figure in an issue. A `text` gets escaped there. */
+  readonly title: string;
+  readonly paragraphs: readonly ({ readonly text: string } | { readonly markdown: string })[];
 }
 
-/** The advice and the remarks that `sentencesOf` leaves out, so that the story of an id stays short. */
-export const notesOf = ({ ways, advice, remarks }: Story): readonly string[] =>
-  ways === null ? [] : [...advice, ...remarks];
+/** The sentences of a story in their order, without its leads. */
+export function sentencesOf({ circumstances, outcome, opensWithOutcome, remarks, figure }: Story): readonly string[] {
+  const told = opensWithOutcome ? [...outcome, ...circumstances] : [...circumstances, ...outcome];
+  return figure === null ? [...told, ...remarks] : told;
+}
+
+/** The advice and the remarks that `sentencesOf` leaves out, so that a story with a figure stays short. */
+export const notesOf = ({ figure, advice, remarks }: Story): readonly string[] =>
+  figure === null ? [] : [...advice, ...remarks];
 
 /** This many characters fill about ten lines on a phone. More would push the outcome off its first screen. */
 const maxOpeningLength = 360;
@@ -97,7 +105,7 @@ export function storyOf(run: Run, logs: LogTable, faultKinds: ReportedKinds): St
       ...describeMachine(scene),
       ...nameInLogs(violation, logs),
     ],
-    ways: null,
+    figure: null,
     advice: [],
     leads: logs.coversRun ? leadsOf(scene, logEntriesOf(run, logs), logs) : [],
     faults: [...scene.disturbances.flat(), ...scene.backgrounds].map(({ record }) => record.fault),

@@ -14,9 +14,9 @@ import {
 } from "../../nemesis/index.js";
 import { onlyReads } from "../../workloads/index.js";
 import { getOrCreate } from "../../checker/index.js";
-import { Candidates, type CandidatesContext } from "../../extensions/applications/election/candidates.js";
 import { Breaker, type BreakerMemory } from "./connection-breaker.js";
 import { RetryBreaks } from "./retry-breaks.js";
+import { type BackgroundContext, type BackgroundRequests } from "./background-requests.js";
 
 /** In a simulation, a client dies this long after its request. The time is short so that few answers come first. */
 export const deathAfterNs = 1e6;
@@ -91,8 +91,8 @@ export class ClientFaults implements ClientControl {
   };
   /** Whether any fault of connections has begun in this run. Until then, no breaker needs to hear of writes. */
   #hasBreakers = false;
-  /** Null unless the clients are the candidates of an election. */
-  readonly candidates: Candidates | null;
+  /** Null unless the clients send their requests in the background. */
+  readonly background: BackgroundRequests | null;
 
   /**
    * `kill` is called when a thread's client shall die. That callback must call the method `dies` a moment later, or
@@ -103,19 +103,18 @@ export class ClientFaults implements ClientControl {
     readonly load: LoadControl,
     private readonly kill: (thread: number, afterMs?: number) => void,
     private readonly serversOf: (node: NodeName) => readonly NodeName[] = (node) => [node],
-    election?: Omit<CandidatesContext, "random" | "countsOf">,
+    backgroundOf?: (context: Pick<BackgroundContext, "random" | "countsOf">) => BackgroundRequests | null,
   ) {
     const countsOf = (node: NodeName): NodeClients => this.#clients(node);
-    this.candidates =
-      election === undefined ? null : new Candidates({ ...election, random: this.#memory.random, countsOf });
+    this.background = backgroundOf?.({ random: this.#memory.random, countsOf }) ?? null;
   }
 
   /** Gives the clients of these nodes a fault, or with null ends it. */
   trouble(nodes: readonly NodeName[], trouble: ClientTrouble | null): void {
     const servers = [...new Set(nodes.flatMap((target) => this.serversOf(target)))];
-    if (trouble === null) this.candidates?.heal();
-    else if (this.candidates !== null && (trouble.how === "break" || trouble.how === "pause"))
-      return this.candidates.disturb(servers, trouble);
+    if (trouble === null) this.background?.heal();
+    else if (this.background !== null && (trouble.how === "break" || trouble.how === "pause"))
+      return this.background.disturb(servers, trouble);
 
     this.#hasBreakers ||= trouble?.how === "break";
     for (const node of servers) {

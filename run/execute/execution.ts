@@ -21,6 +21,7 @@ import {
 import { createRandom, messageOf } from "../../common/index.js";
 import { Recorder } from "../../history/index.js";
 import {
+  defaultExecutorLimits,
   kindsWith,
   limitsOf,
   faultsOf,
@@ -33,7 +34,6 @@ import {
   type TrialHooks,
 } from "../../nemesis/index.js";
 import { signaturesOf, type WorkloadRun } from "../../workloads/index.js";
-import { electionOf, limitsOfElection } from "../../extensions/applications/election/candidates.js";
 import { chooseExecutor } from "./choose-executor.js";
 import { historyHeader } from "./cluster-records.js";
 import { createLoad, withLoad } from "./listed-load.js";
@@ -61,11 +61,14 @@ import { WithheldCalls } from "./load/withheld-calls.js";
 import { Bursts } from "./load/bursts.js";
 import { limitEndAfterViolation } from "./end-after-violation.js";
 import { Observers } from "./observers.js";
+import type { SharedStates } from "./observer.js";
 
 export interface ExecutionInput extends PreparedTest, Pick<ExecutorRun, "pointMemory"> {
   /** Interrupts the run, which then heals its faults and stops its nodes. */
   readonly signal: AbortSignal;
   readonly observer: RunObserver;
+  /** What the runs of a hunt pass on to each other. Default: nothing. */
+  readonly sharedStates?: SharedStates | null;
   /** On a violation, freeze all nodes for this long. Default: do not freeze. */
   readonly freezeForMs?: number | null;
   /** Check the history during the run, and end the run at a violation. Default: true. */
@@ -121,7 +124,7 @@ export class Execution {
     /** Where the run keeps its files. Only a run in virtual time can do without a folder. */
     private readonly folder: RunFolder | null,
   ) {
-    const { signal, observer, freezeForMs: waitMs = null } = input;
+    const { signal, observer, sharedStates = null, freezeForMs: waitMs = null } = input;
     const note = (text: string): void => observer.note(text);
     const directory = folder?.directory.path;
     const recording = new Recording(note);
@@ -134,7 +137,7 @@ export class Execution {
     this.#isVirtual = runtime.inside !== undefined;
     this.#readerCount = backgroundReaderCount(input);
 
-    this.#observers = new Observers({ test: input, cluster, runtime, recording, directory });
+    this.#observers = new Observers({ test: input, cluster, runtime, recording, directory, sharedStates });
     this.#watch = new StatusWatch({
       runtime,
       recording,
@@ -316,7 +319,7 @@ export class Execution {
       concurrency: plan.concurrency,
       among: { firstThread: 0, threads: threadCount },
       seed: plan.seed,
-      election: electionOf(this.input),
+      backgroundRequests: (context) => this.#observers.backgroundRequests(context),
       operationTimeoutMs: plan.operation_timeout_ms,
       // A replay file holds the hash of a simulated history, which therefore has only what its model needs.
       recordsSessions: !this.#isVirtual || hasSessions(plan.consistency),
@@ -576,6 +579,7 @@ export class Execution {
       isPaused: () => loop.changes.paused !== null || bursts.loadRests,
     };
 
+    const confirmMs = loop.clients.background?.confirmMs ?? 0;
     const { nowMs, delay } = this.#freeze ?? this.#runtime;
     const options: Omit<ExecutorRun, "schedule"> = {
       plan,
@@ -586,7 +590,7 @@ export class Execution {
       random: createRandom(plan.seed, "nemesis"),
       limits: {
         ...limitsOf(system.timing),
-        ...limitsOfElection(this.input),
+        ...(confirmMs > defaultExecutorLimits.confirmMs && { confirmMs }),
         ...(hasBursts(plan.nemesis) && { pollMs: restingPollMs }),
         recoveryMs: plan.recovery_bound_ms,
         slowRestartMs: bootsPerRestart * this.#bootMs,

@@ -6,7 +6,7 @@
 //   ─────────────────────────  ────────────────────────────────────────────────────────────────────────────────
 //   (nothing runs yet)         observe            creates the observer
 //   boot                       afterBoot
-//   the history begins         wrapLoad
+//   the history begins         backgroundRequests, wrapLoad
 //                              betweenTrials      creates a check, if the plan has trials              ┐
 //                              beforeLoad                                                              │
 //   load, trial 1, trial 2 …     └─► afterTrial   and the check's other hooks (between-trials/check.ts)│ see,
@@ -30,10 +30,13 @@ import type { Bursts } from "./load/bursts.js";
 import type { LoadChanges } from "./load/load-changes.js";
 import type { WithheldCalls } from "./load/withheld-calls.js";
 import type { Recording } from "./recording.js";
+import { type BackgroundContext, type BackgroundRequests } from "./background-requests.js";
 
 export interface Observer {
   /** The nodes are up, and the wait for their leaders is over. The history has not begun. */
   afterBoot?(): void;
+  /** Takes over the faults of clients that send their requests in the background. Only the first such hook of a run is called. */
+  backgroundRequests?(context: BackgroundContext): BackgroundRequests;
   /** Returns the load that takes the place of `load`. The reads between trials do not pass through it. */
   wrapLoad?(load: Generator, context: LoadContext): Generator;
   /** Creates the check that follows each trial. Returns null if the check does not apply to this system or workload. */
@@ -71,6 +74,14 @@ export interface RunContext {
   readonly recording: Recording;
   /** The path of the run's folder. A simulated run may have none. */
   readonly directory: string | undefined;
+  /** Null unless the run belongs to a hunt. */
+  readonly sharedStates: SharedStates | null;
+}
+
+/** The texts that the runs of a hunt pass on to each other (../judge/states.ts). */
+export interface SharedStates {
+  read(): ReadonlyMap<string, number>;
+  add(states: readonly string[]): void;
 }
 
 /** The workloads of a run, and the controls by which its faults steer their load. */

@@ -23,6 +23,7 @@ import { applyLoadChanges } from "./load/changed-load.js";
 import { withholdCalls } from "./load/withheld-calls.js";
 import type { EndOfLoad, FinalReads, Findings, LoadContext, Observe, Observer, RunContext } from "./observer.js";
 import { readBeforeWrites } from "./read-before-write.js";
+import { type BackgroundContext, type BackgroundRequests } from "./background-requests.js";
 
 // Each hook is called for one observer at a time: first for these, then for those of the extensions, and then for the
 // last ones below. So this is also the order of their events, and the first wrapper of the load is the innermost.
@@ -88,6 +89,10 @@ export class Observers {
 
   afterBoot(): void {
     for (const observer of this.#observers) observer.afterBoot?.();
+  }
+
+  backgroundRequests(context: BackgroundContext): BackgroundRequests | null {
+    return this.#observers.find((observer) => "backgroundRequests" in observer)?.backgroundRequests?.(context) ?? null;
   }
 
   wrapLoad(load: Generator, context: LoadContext): Generator {

@@ -303,8 +303,8 @@ async function untilSettled(
 
 /**
  * Gives the final reads new clients if one of them has still no answer after half of the recovery bound. A client that
- * keeps a broken connection looks just like a node that has not recovered. But candidates that answer, and only say that
- * nobody leads, must stay, because their restart could free a leaked lock. Returns the function that cancels this.
+ * keeps a broken connection looks just like a node that has not recovered. But clients that answer must stay, even if
+ * their answers are not the expected ones, because their restart could free a leaked lock. Returns the function that cancels this.
  */
 function reconnectIfReadsFail(options: PhasesOptions): () => void {
   const { plan, runtime, recorder } = options;

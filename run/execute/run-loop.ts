@@ -9,9 +9,9 @@
 // its session goes on too is decided in thread-session.ts.
 import { ClientFailed, neverCalled, type Driver, type NodeName } from "../../cluster/index.js";
 import { countWhile } from "../../common/index.js";
-import type { CallRecord, OtherRecord, Recorder, ReceiveTime, BrokenConnection } from "../../history/index.js";
+import type { CallRecord, Recorder, ReceiveTime, BrokenConnection } from "../../history/index.js";
 import { type Generator, type PlannedOperation, onlyReads } from "../../workloads/index.js";
-import type { CandidatesOptions } from "../../extensions/applications/election/candidates.js";
+import type { BackgroundContext, BackgroundRequests } from "./background-requests.js";
 import { ClientFaults, deathAfterNs } from "./client-faults.js";
 import { LoadChanges } from "./load/load-changes.js";
 import { ThreadSession } from "./thread-session.js";
@@ -38,8 +38,8 @@ export interface RunLoopOptions {
   readonly recordsSessions?: boolean;
   /** The run's seed, from which the sizes of large values are drawn. Default: 0. */
   readonly seed?: number;
-  /** Set if each client is a candidate of an election. */
-  readonly election?: CandidatesOptions | undefined;
+  /** Gives the faults of clients that send their requests in the background. Default: the clients send none. */
+  readonly backgroundRequests?: (context: BackgroundContext) => BackgroundRequests | null;
 }
 
 interface Thread {
@@ -93,12 +93,12 @@ export class RunLoop {
       else driver.soon(die);
     };
     this.changes = new LoadChanges({ driver, seed, operationTimeoutMs, serversOf });
-    const election = options.election && {
-      ...options.election,
-      nowMs: () => driver.now() / 1e6,
-      record: (record: OtherRecord) => options.recorder.record(record),
-    };
-    this.clients = new ClientFaults(this.changes, killClientSoon, serversOf, election);
+    this.clients = new ClientFaults(this.changes, killClientSoon, serversOf, (ofClients) => {
+      const nowMs = (): number => driver.now() / 1e6;
+      return (
+        options.backgroundRequests?.({ ...ofClients, nowMs, record: (event) => options.recorder.record(event) }) ?? null
+      );
+    });
 
     if (nodes.length === 0) throw new Error("the load cannot start, because no node gets clients");
     this.#threads = Array.from({ length: concurrency }, (_, index) => {
@@ -289,8 +289,8 @@ class Drive {
     };
     // A fault that breaks connections must see each answer in time, so it takes precedence over one that slows them.
     const slow = plannedBreak === undefined ? this.loop.changes.beginSlowly(thread.thread, node, hangUp) : undefined;
-    const question = clients.candidates?.begin({ thread: thread.thread, process: thread.process, node });
-    const relayed = (plannedBreak ?? slow ?? question)?.relayed;
+    const watched = clients.background?.begin({ thread: thread.thread, process: thread.process, node });
+    const relayed = (plannedBreak ?? slow ?? watched)?.relayed;
     const isRelayed = relayed !== undefined;
     // If the relay breaks this operation's connection, the client's library may repeat it on a new one unnoticed.
     const mayBreak = plannedBreak !== undefined && plannedBreak.relayed.planned !== null;
@@ -323,11 +323,11 @@ class Drive {
         function: name,
         key,
         input,
-        timeoutMs: slow?.timeoutMs ?? operationTimeoutMs + (clients.candidates?.extraTimeoutMs ?? 0),
+        timeoutMs: slow?.timeoutMs ?? operationTimeoutMs + (clients.background?.extraTimeoutMs ?? 0),
         phase: operation.phase,
         repeat: clients.repeatFor(node),
         relayed,
-        pause: question?.pause,
+        pause: watched?.pause,
         sessionToken: session.token,
       },
       {
@@ -379,7 +379,7 @@ class Drive {
             this.#fail(error);
           }
           slow?.completed(reply.outcome);
-          question?.completed(reply);
+          watched?.completed(reply);
           session.completed(reply);
           if (mayBreak) session.disconnect();
           clients.answered(node, operation, reply);

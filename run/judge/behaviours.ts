@@ -78,23 +78,13 @@ function ordersOfTransitionsIn(events: readonly HistoryEvent[]): readonly Sighti
   });
 }
 
-const brokenRequestsIn = (events: readonly HistoryEvent[]): readonly Sighting[] =>
-  runnerEvents(events, "broken-request").map(({ time, detail: { link, kind, how } }) => ({
-    name: `${link} ${kind} ${how}`,
-    timeNs: time,
-  }));
-
 /** For the number of each trial, the hashes of the behaviours that the run has not shown before that trial. */
 export function behavioursByTrial(
   events: readonly HistoryEvent[],
-  inLogs: readonly Sighting[],
+  /** The sightings in the logs, and those of the extensions. */
+  further: readonly Sighting[],
 ): ReadonlyMap<number, readonly number[]> {
-  const sightings = [
-    ...inLogs,
-    ...crashPointsIn(events),
-    ...ordersOfTransitionsIn(events),
-    ...brokenRequestsIn(events),
-  ];
+  const sightings = [...further, ...crashPointsIn(events), ...ordersOfTransitionsIn(events)];
   const trials = trialsOf(events);
 
   const seen = new Set<string>();

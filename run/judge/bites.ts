@@ -4,8 +4,8 @@
 // 5 s, the same fault is still confirmed, and tests nothing any more. The bug of the retry is still there. So a
 // regression requires of each trial what its faults did while they showed the bug (campaign/repro/trials/measurement.ts).
 // A fault that aims at a call or at a request may also hit another one than before, so its bite names what it has hit.
-import { faultSpans } from "../../checker/index.js";
-import { isRefusal, redacted, runnerEvents, type History, type TimeNs } from "../../history/index.js";
+import { runnerEvents, type History, type TimeNs } from "../../history/index.js";
+import { reachedByExtensions } from "./extension.js";
 
 /** Regressions store these names, so they must not be reworded. */
 export const biteNames = ["abandoned call", "call taken over", "abandoned request", "retry awaited"] as const;
@@ -29,22 +29,6 @@ export interface Bite {
   readonly timeNs: TimeNs;
 }
 
-/** A second worker has made a call for an id while Minos held the call of the first one. */
-function takeoversIn({ others }: History): readonly Bite[] {
-  const calls = runnerEvents(others, "service-call");
-  const holds = faultSpans(others).filter(({ kind }) => kind === "outside-service");
-
-  return holds.flatMap(({ requested, confirmedOff }) => {
-    const during = calls.filter(({ time }) => time >= (requested ?? Infinity) && time <= (confirmedOff ?? Infinity));
-    const held = during.filter(({ detail }) => detail.trouble === "hold");
-    const heldIds = new Set(held.flatMap(({ detail }) => detail.ids));
-    const takeover = during.find(
-      ({ detail }) => detail.caller !== held[0]?.detail.caller && detail.ids.some((id) => heldIds.has(id)),
-    );
-    return takeover === undefined ? [] : { name: "call taken over", timeNs: takeover.time };
-  });
-}
-
 /** A client has stopped waiting on a connection that Minos had made silent. */
 function abandonedRequestsIn(history: History): readonly Bite[] {
   return runnerEvents(history.others, "broken-connection").flatMap(
@@ -56,57 +40,17 @@ function abandonedRequestsIn(history: History): readonly Bite[] {
   );
 }
 
-/** A call has lost its answer, and Minos has seen its retry or knows that none will come. */
-function awaitedRetriesIn({ others }: History): readonly Bite[] {
-  const mayRetryLater = runnerEvents(others, "effects-awaited").some(
-    ({ detail }) => detail.is_retry_unseen === true && detail.is_bound_assumed === true,
-  );
-  const unanswered = runnerEvents(others, "service-call").filter(
-    ({ detail }) => detail.trouble !== undefined && !isRefusal(detail.trouble),
-  );
-  return mayRetryLater ? [] : unanswered.map(({ time }) => ({ name: "retry awaited", timeNs: time }));
-}
-
-/** The calls to the outside service that ask for an effect. Lookups are left out, because a fix often changes them. */
-function callsWithEffectsIn({ others }: History) {
-  return runnerEvents(others, "service-call").flatMap(({ time, detail: { route, result, trouble } }) => {
-    if (route === undefined || result === "lookup" || result === "misaddressed") return [];
-    return { route: redacted(route), timeNs: time, isDisturbed: trouble !== undefined };
-  });
-}
-
-export const routesCalledIn = (history: History): readonly string[] => [
-  ...new Set(callsWithEffectsIn(history).map(({ route }) => route)),
-];
-
-/** The crash points, the requests and the routes that the faults have hit. */
-function hitsIn(history: History): readonly Bite[] {
-  const { others } = history;
-  const atPoints = others.flatMap((event) => {
+/** The crash points that the faults have hit. */
+function hitPointsIn({ others }: History): readonly Bite[] {
+  return others.flatMap((event) => {
     if (event.type !== "fault" || event.stage !== "confirmed-on") return [];
     const points = Object.values(event.evidence.nodes ?? {}).flatMap(({ crash_point: point }) => point ?? []);
     return points.map((point) => ({ name: biteAtPoint(point), timeNs: event.time }));
   });
-  const atRequests = runnerEvents(others, "broken-request").map(({ time, detail: { link, kind } }) => ({
-    name: biteAtRequest({ link, kind: redacted(kind) }),
-    timeNs: time,
-  }));
-  const atRoutes = callsWithEffectsIn(history)
-    .filter(({ isDisturbed }) => isDisturbed)
-    .map(({ route, timeNs }) => ({ name: biteAtRoute(route), timeNs }));
-  return [...atPoints, ...atRequests, ...atRoutes];
 }
 
-export function bitesIn(history: History): readonly Bite[] {
-  const abandonedCalls = runnerEvents(history.others, "abandoned-call").map(({ time }): Bite => ({
-    name: "abandoned call",
-    timeNs: time,
-  }));
-  return [
-    ...abandonedCalls,
-    ...takeoversIn(history),
-    ...abandonedRequestsIn(history),
-    ...awaitedRetriesIn(history),
-    ...hitsIn(history),
-  ];
-}
+export const bitesIn = (history: History): readonly Bite[] => [
+  ...abandonedRequestsIn(history),
+  ...hitPointsIn(history),
+  ...reachedByExtensions(history).flatMap(({ bites = [] }) => bites),
+];

@@ -3,6 +3,11 @@ import type { Verdict } from "../../checker/index.js";
 import type { AnnotatedRun } from "./annotations.js";
 import type { RemedyOf } from "./not-tested/advice.js";
 import type { FaultEntry } from "./not-tested/entries.js";
+import { installedExtensions } from "../../common/index.js";
+import type { History } from "../../history/index.js";
+import type { Sighting } from "./behaviours.js";
+import type { Bite } from "./bites.js";
+import type { Reached } from "./reached.js";
 
 export interface JudgeExtension {
   /** The kinds of bugs that a run may fail to test, by the ids under which a verdict lists them. */
@@ -12,6 +17,8 @@ export interface JudgeExtension {
    * valid, nor remove a violation.
    */
   readonly annotate?: (verdict: Verdict, run: AnnotatedRun) => Verdict;
+  /** Says what a run has reached, as far as only the extension's events show it. Hunts and regressions go by that. */
+  readonly reached?: (history: History) => ReachedByExtension;
 }
 
 /**
@@ -24,3 +31,17 @@ export interface NotTestedEntry extends FaultEntry {
   /** The id of the entry whose advice is the next in value (not-tested/advice.ts). Default: this advice comes last. */
   readonly isAdvisedBefore?: string;
 }
+
+export interface ReachedByExtension {
+  /** How the faults have made the system react (bites.ts). */
+  readonly bites?: readonly Bite[];
+  /** What the checks have looked at (looks.ts). */
+  readonly looks?: readonly string[];
+  /** What the system has done, by which a hunt tells new trials from old ones (behaviours.ts). */
+  readonly behaviours?: readonly Sighting[];
+  /** What a hunt adds up over its runs. */
+  readonly totals?: Pick<Reached, "requests" | "longest_outage_ms"> | undefined;
+}
+
+export const reachedByExtensions = (history: History): readonly ReachedByExtension[] =>
+  installedExtensions<JudgeExtension>().flatMap(({ reached }) => reached?.(history) ?? []);

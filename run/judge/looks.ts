@@ -13,8 +13,8 @@ import type { CheckerResult, Verdict, Violation } from "../../checker/index.js";
 import type { StatusSample } from "../../cluster/index.js";
 import { redacted, runnerEvents, type History, type HistoryEvent } from "../../history/index.js";
 import type { RunRecord } from "../run-record.js";
-import { routesCalledIn } from "./bites.js";
 import { entriesOfStatuses, unseenExitsId } from "./not-tested/entries.js";
+import { reachedByExtensions } from "./extension.js";
 
 export interface LookInput {
   readonly verdict: Pick<Verdict, "violations" | "unknown" | "checkers" | "notTested" | "tested">;
@@ -51,7 +51,7 @@ export function looksOfRun(input: LookInput): readonly string[] {
     ...looksOfAssertions(record.history.others, failures),
     ...looksOfDigests(record.history.others, failures),
     ...answeredFunctions(record.history).map((name) => `answer to ${name}`),
-    ...routesCalledIn(record.history).map(lookAtRoute),
+    ...reachedByExtensions(record.history).flatMap((reached) => reached.looks ?? []),
     ...witnessedKinds(input).map((kind) => `witness of ${kind}`),
     ...coveredEntries(verdict, restsOnOperations).map((id) => `no gap in ${id}`),
     ...(restsOnOperations ? [] : fieldsOfAllStatuses(record.samples).map((field) => `status with ${field}`)),

@@ -3,7 +3,6 @@
 // A hunt claims that a workload has met a family of faults. That claim needs two facts from the same run: a fault of the
 // family's trial was seen to take effect, and the workload's checker came to a verdict with enough strength.
 import { faultSpans, groupBy, type Verdict } from "../../checker/index.js";
-import { longestOutageMs } from "../../extensions/applications/effects/calls.js";
 import {
   runnerEvents,
   trialAt,
@@ -17,7 +16,8 @@ import { countTransitions, type TransitionCounts } from "../../nemesis/index.js"
 import { behavioursByTrial, type Sighting } from "./behaviours.js";
 import { bitesIn } from "./bites.js";
 import { looksAfterTrial, looksOfRun, type LookInput } from "./looks.js";
-import { itemAt, momentOfBreakage, redacted, requestBreakages } from "../../history/index.js";
+import { redacted } from "../../history/index.js";
+import { type ReachedByExtension, reachedByExtensions } from "./extension.js";
 
 /** The trials, the workloads and the transitions of one run. */
 export interface Reached {
@@ -88,7 +88,9 @@ export function reachedBy(
   const consequencesIn = (trial: number): readonly string[] =>
     consequences.flatMap(({ name, timeNs }) => (trialAt(begun, timeNs)?.trial === trial ? [name] : []));
 
-  const behaviours = inLogs === null ? null : behavioursByTrial(events, inLogs);
+  const ofExtensions = reachedByExtensions(history);
+  const sightings = ofExtensions.flatMap((reached) => reached.behaviours ?? []);
+  const behaviours = inLogs === null ? null : behavioursByTrial(events, [...inLogs, ...sightings]);
   const shedTrials = runnerEvents(events, "shed-load").map(({ detail }) => detail.trial);
   const trials = begun.map(({ trial, family, beginNs, confirmedKinds }) => ({
     trial,
@@ -103,15 +105,17 @@ export function reachedBy(
 
   const ofWorkloads = verdict.workloads ?? [{ name: workloadName, valid: verdict.valid }];
   const workloads = ofWorkloads.map(({ name, valid }) => ({ name, judged: valid !== "unknown" }));
-  const requests = requestsIn(history);
+  const totals = ofExtensions.reduce<ReachedByExtension["totals"]>(
+    (all, reached) => ({ ...all, ...reached.totals }),
+    {},
+  );
   return {
     trials,
     looks: looksOfRun(judged),
     workloads,
     fault_kinds: faultKindsIn(history),
     transitions: countTransitions(events),
-    ...(requests.length > 0 && { requests }),
-    ...(runnerEvents(events, "service-call").length > 0 && { longest_outage_ms: longestOutageMs(events) }),
+    ...totals,
   };
 }
 
@@ -123,29 +127,5 @@ function faultKindsIn({ others }: History): readonly TriedKind[] {
     const missed = faults.filter(({ confirmedOn }) => confirmedOn === null);
     const why = missed[0]?.trouble?.why;
     return { kind, faults: faults.length, confirmed: faults.length - missed.length, why: why && redacted(why) };
-  });
-}
-
-function requestsIn({ others }: History): readonly ReachedRequest[] {
-  const keyOf = ({ detail }: { readonly detail: Pick<SeenRequestKind, "link" | "kind"> }): string =>
-    `${detail.link} ${detail.kind}`;
-  const breaksByKind = groupBy(runnerEvents(others, "broken-request"), keyOf);
-
-  return [...groupBy(runnerEvents(others, "request-kind"), keyOf)].map(([key, sightings]) => {
-    const { link, kind, unreadable } = itemAt(sightings, 0).detail;
-    const breaks = (breaksByKind.get(key) ?? []).map(({ detail }) => detail);
-    const possible = requestBreakages.filter((how) =>
-      sightings.some(({ detail }) => detail.moment === momentOfBreakage[how]),
-    );
-    const hit = possible.filter((how) => breaks.some((broken) => broken.how === how));
-
-    return {
-      link,
-      kind: redacted(kind),
-      ...(unreadable && { unreadable }),
-      hit,
-      not_hit: possible.filter((how) => !hit.includes(how)),
-      retry_hits: breaks.filter(({ retry }) => retry).length,
-    };
   });
 }

@@ -1,5 +1,6 @@
 // Reads from a run's folder what its report shows. A run that has just ended uses this, and so do the commands that
 // show a stored run again.
+import { join } from "node:path";
 import { existsSync } from "node:fs";
 import * as v from "valibot";
 import { failuresOf, type Verdict } from "../../checker/index.js";
@@ -13,7 +14,6 @@ import type { Plan } from "../prepare/plan.js";
 import { DamagedFile, orDamage, withStoredFile } from "../stored-runs/damage.js";
 import { limitsOfLog, logSizeIn, readNodeLog } from "../stored-runs/report-logs.js";
 import { readJsonLines, storedLogSources, type RunDirectory } from "../stored-runs/results-folder.js";
-import { readTracedRequests } from "../../extensions/applications/requests/traced-requests.js";
 
 /** Reads the history file of a run. Throws DamagedFile. */
 export function readStoredHistory({ historyFile }: RunDirectory): HistoryDocument {
@@ -55,7 +55,7 @@ export function reportInputOf(run: ReportOfRun): Omit<ReportInput, "events"> {
     faultKinds: builtInKinds(),
     status: samples,
     logs,
-    readRequests: () => readTracedRequests(directory),
+    readLines: (fileName) => readJsonLines(join(directory.path, fileName)),
     ...(trace === null || trace instanceof DamagedFile ? {} : { trace }),
     rerun: asTyped(rerun),
   };

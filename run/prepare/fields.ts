@@ -98,11 +98,12 @@ const workloadSchemas = {
     "awaitsEffects",
     "awaitsTicks",
   ),
-  ...optional(text, "needsIsolation"),
+  ...optional(text, "needsIsolation", "needsRealTime"),
   ...optional(list, "reads", "overwrites", "ownOptions", "parts"),
   ...optional(v.union([method, v.record(text, text)], "expected a sentence for each id"), "notTested"),
   ...optional(object, "listing", "signatures", "native", "withoutCas", "prefers", "requirementsBeyond"),
   ...optional(method, "readsOf", "ownFaults", "requirements", "problemOfOperation", "leaseMsOf"),
+  ...optional(method, "minTimeLimitMsOf", "workDoneTimesIn"),
 } satisfies SchemasOf<Workload>;
 
 /** The objects of a test that a user may have written by hand. */

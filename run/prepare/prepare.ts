@@ -38,7 +38,6 @@ import {
   type Schedule,
   type ScheduleLimits,
 } from "../../nemesis/index.js";
-import { timeForElectionMs } from "../../extensions/applications/election/family.js";
 import {
   defaultThreadsPerNode,
   partsOf,
@@ -408,8 +407,8 @@ export function numbersOf(test: CompleteTest): PlanNumbers {
   const sharedKeys = Math.max(optionTable.keys.default, Math.ceil(defaultOf("keys") / partsOf(test.workload).length));
   const preferredKeys = prefers?.keys ?? Math.min(defaultOf("keys"), sharedKeys, test.nemesis?.maxKeys ?? Infinity);
 
-  const leaseMs = test.workload.leaseMsOf?.(load.options ?? {});
-  const defaultTimeLimitMs = Math.max(defaultOf("time_limit_ms"), timeForElectionMs(leaseMs));
+  const minTimeLimitMs = test.workload.minTimeLimitMsOf?.(load.options ?? {}) ?? 0;
+  const defaultTimeLimitMs = Math.max(defaultOf("time_limit_ms"), minTimeLimitMs);
 
   return {
     ...size,

@@ -1,9 +1,8 @@
 // Decides how fast a test may run. cluster/speed.ts explains what speed is, and which systems can have it.
-import { leadsFunction } from "../../extensions/applications/election/tenures.js";
 import { capabilitiesOf, nodesOn, speedLimitOf, speedOf, type SpeedLimit } from "../../cluster/index.js";
 import { UsageError } from "../../common/index.js";
 import type { RunSpeed } from "../../history/index.js";
-import { partsOf, type Workload } from "../../workloads/index.js";
+import { allWorkloads, partsOf, type Workload } from "../../workloads/index.js";
 import type { Plan } from "./plan.js";
 import type { CompleteTest, PreparedTest } from "./test.js";
 
@@ -16,13 +15,13 @@ interface SizedTest extends Pick<CompleteTest, "system" | "on"> {
  * program that fails to get a faster clock, such as one that needs io_uring; the boot of such a run is refused.
  */
 export async function highestSpeed({ system, on, plan }: SizedTest): Promise<SpeedLimit> {
-  if (system.functions.includes(leadsFunction) && system.clientRule === undefined)
-    return {
-      factor: 1,
-      by: "clock",
-      isPromised: true,
-      why: "the candidates of an election count their leases in real time",
-    };
+  // The functions of a client's own rule share only their names with those of the workloads.
+  const functions = system.clientRule === undefined ? system.functions : [];
+  const fitting = [...allWorkloads().values()].filter((workload) =>
+    workload.functions.every((name) => functions.includes(name)),
+  );
+  const [whyRealTime] = fitting.flatMap(({ needsRealTime }) => needsRealTime ?? []);
+  if (whyRealTime !== undefined) return { factor: 1, by: "clock", isPromised: true, why: whyRealTime };
 
   const nodes = nodesOn(on, plan.nodes);
   const { replication } = plan;

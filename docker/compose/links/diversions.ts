@@ -5,7 +5,13 @@
 // setting, and its check of a certificate still succeeds.
 import { allOrFirstError } from "../../../common/index.js";
 import { ClusterError, linkName, nodeName } from "../../../cluster/index.js";
-import type { DirectedLink, ServiceConnections } from "../../../cluster/index.js";
+import type {
+  BreakOptions,
+  DirectedLink,
+  NodeName,
+  ServiceConnections,
+  ServiceRelays,
+} from "../../../cluster/index.js";
 import type { RequestTrace } from "../../../extensions/applications/requests/trace.js";
 import type { ServiceRelay } from "../../../extensions/applications/requests/service-relay.js";
 import type { Project } from "../file/project.js";
@@ -14,6 +20,7 @@ import { openPorts } from "../relays.js";
 import type { StartedProject } from "../start.js";
 import type { Filter } from "../packet-filter/filter.js";
 import { filterPort } from "../packet-filter/filter-program.js";
+import { relaysOfLinksTo } from "../../../extensions/applications/requests/relayed-links.js";
 
 /** The services of an application may share an image too, but they run different programs, and a caller keeps no data. */
 const areOneStore = (from: ServiceFacts, to: ServiceFacts): boolean =>
@@ -62,6 +69,10 @@ export class Diversions implements ServiceConnections {
     readonly trace: RequestTrace,
     private readonly project: RunningProject,
   ) {}
+
+  relaysTo(callees: readonly NodeName[], options: BreakOptions): ServiceRelays {
+    return relaysOfLinksTo(this, callees, options);
+  }
 
   async divert(link: DirectedLink, relay: ServiceRelay): Promise<void> {
     const diversion: Diversion = { relay, redirections: [] };

@@ -9,7 +9,16 @@ import { problemOfRoutes, type RouteRules } from "../outside-service/routes.js";
 import type { ClientRequest } from "../../../cluster/index.js";
 import type { ProviderSettings } from "../outside-service/ledger.js";
 import { createRandom, type Random } from "../../../common/index.js";
-import { deliveries, effectIds, type Delivery, type EffectsPromise, type JsonValue } from "../../../history/index.js";
+import {
+  operationsOf,
+  type HistoryEvent,
+  type TimeNs,
+  deliveries,
+  effectIds,
+  type Delivery,
+  type EffectsPromise,
+  type JsonValue,
+} from "../../../history/index.js";
 import { generatedWorkload, withoutStaleReads, type LoadContext } from "../../../workloads/generated-workload.js";
 import { keySuccessors } from "../../../workloads/keys.js";
 import { burstOption, pickerOf, shapeOptions } from "../../../workloads/load-shape.js";
@@ -17,6 +26,7 @@ import { flag, oneOf, valueOf, type OptionDeclaration } from "../../../workloads
 import { declareFunctions } from "../../../workloads/signatures.js";
 import { once, TaskLoad, type Task, type TaskSource } from "../../../workloads/task-load.js";
 import type { WorkloadOptions } from "../../../workloads/workload.js";
+import { effectsIn } from "./submissions.js";
 
 const isKeyName = (name: JsonValue): boolean => typeof name === "string" && /^[\w-]+$/.test(name);
 
@@ -171,6 +181,7 @@ export const effects = generatedWorkload(
     functions: ["submit"],
     createsKeys: true,
     awaitsEffects: true,
+    workDoneTimesIn: effectTimesIn,
     prefers: { keys: 4 },
     readsOf: (keys, options) => (isListing(options) ? keys.map(listingOf) : []),
     notTested: { "stale-reads": "effects may come late, so no read is required to be fresh" },
@@ -200,3 +211,13 @@ export const effects = generatedWorkload(
     };
   },
 );
+
+/** When each id of a history was first seen to have an effect. */
+function effectTimesIn(events: readonly HistoryEvent[]): readonly TimeNs[] {
+  const timesNs = new Map<string, TimeNs>();
+  for (const { occurrences, listing } of effectsIn(operationsOf(events), events).sequences) {
+    for (const { id, call } of occurrences)
+      if (!timesNs.has(id)) timesNs.set(id, call?.timeNs ?? listing?.returnNs ?? 0);
+  }
+  return [...timesNs.values()];
+}

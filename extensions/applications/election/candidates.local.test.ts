@@ -6,6 +6,7 @@ import { nodeName, Relay } from "../../../cluster/index.js";
 import type { CandidateTrouble } from "../../../nemesis/index.js";
 import { ClientFaults } from "../../../run/execute/client-faults.js";
 import { LoadChanges } from "../../../run/execute/load/load-changes.js";
+import { Candidates } from "./candidates.js";
 
 const node = nodeName("n1");
 const leaseMs = 1_000;
@@ -28,7 +29,12 @@ async function election() {
   const driver = { ...clock, invoke: () => undefined, retire: () => undefined };
   const load = new LoadChanges({ driver, seed: 0, operationTimeoutMs: 1, serversOf: () => [node] });
   const context = { leaseMs, hasRelays: true, nowMs: () => time.nowMs, record: () => undefined };
-  const faults = new ClientFaults(load, vi.fn<() => void>(), undefined, context);
+  const faults = new ClientFaults(
+    load,
+    vi.fn<() => void>(),
+    undefined,
+    (ofClients) => new Candidates({ ...context, ...ofClients }),
+  );
 
   async function candidateOf(thread: number) {
     const relay = new Relay();
@@ -38,7 +44,7 @@ async function election() {
     socket.on("error", () => undefined).on("data", (bytes) => answers.push(String(bytes)));
 
     function ask() {
-      const question = faults.candidates?.begin({ thread, process: thread, node });
+      const question = faults.background?.begin({ thread, process: thread, node });
       if (question?.relayed !== undefined) relay.carry(question.relayed);
       question?.pause?.onPaused();
       question?.completed({

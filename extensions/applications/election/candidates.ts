@@ -11,13 +11,17 @@
 //                                  requested   confirmed              healed
 //
 // Each fault hits only one candidate. If it hit all, nobody could take over from the leader.
-import { RelayedOperation, type Breakage, type ClientInvocation, type ClientReply } from "../../../cluster/index.js";
+import { type ClientReply, RelayedOperation, type Breakage } from "../../../cluster/index.js";
 import type { HeldRequest, NodeName } from "../../../cluster/index.js";
-import type { Random } from "../../../common/index.js";
-import type { Mutable, OtherRecord } from "../../../history/index.js";
-import { faultsOf, defaultExecutorLimits, isConnectionFault, type ExecutorLimits } from "../../../nemesis/index.js";
-import type { CandidateTrouble, ClientCounts, ConnectionFault } from "../../../nemesis/index.js";
+import { faultsOf, isConnectionFault } from "../../../nemesis/index.js";
+import type { CandidateTrouble, ConnectionFault } from "../../../nemesis/index.js";
 import type { PreparedTest } from "../../../run/prepare/test.js";
+import {
+  type BackgroundContext,
+  type BackgroundRequests,
+  type Caller,
+  type WatchedCall,
+} from "../../../run/execute/background-requests.js";
 
 /** What a run knows of its candidates beforehand. */
 export interface CandidatesOptions {
@@ -35,33 +39,6 @@ export function electionOf({ workload, plan }: PreparedTest): CandidatesOptions 
 
 /** A fault may have to wait for a new leader, and then for several of its renewals. */
 const leasesToConfirm = 4;
-
-/** The limits of the nemesis that depend on the length of the lease. */
-export function limitsOfElection(test: PreparedTest): Partial<ExecutorLimits> {
-  const waitMs = leasesToConfirm * (electionOf(test)?.leaseMs ?? 0);
-  return waitMs > defaultExecutorLimits.confirmMs ? { confirmMs: waitMs } : {};
-}
-
-export interface CandidatesContext extends CandidatesOptions {
-  readonly random: Random;
-  readonly nowMs: () => number;
-  /** The counters of a node's clients, which confirm a fault. */
-  readonly countsOf: (node: NodeName) => Mutable<Omit<ClientCounts, "unanswered">>;
-  /** Writes an event into the history. */
-  readonly record: (record: OtherRecord) => void;
-}
-
-/** The candidate that is about to be asked. */
-interface Asked {
-  readonly thread: number;
-  readonly process: number;
-  readonly node: NodeName;
-}
-
-/** What the run loop adds to a question, and whom it tells the answer. */
-export interface Question extends Pick<ClientInvocation, "relayed" | "pause"> {
-  readonly completed: (reply: ClientReply) => void;
-}
 
 /** The fault that is on. */
 interface Fault {
@@ -111,16 +88,20 @@ const longestPauseInLeases = 4;
 
 const neverAborts = new AbortController().signal;
 
-export class Candidates {
+export class Candidates implements BackgroundRequests {
   /** For each thread whose candidate has answered its last question, whether it leads. */
   readonly #leads = new Map<number, boolean>();
   #fault: Fault | null = null;
 
-  constructor(private readonly context: CandidatesContext) {}
+  constructor(private readonly context: CandidatesOptions & BackgroundContext) {}
 
   /** The time that a question gets beyond the time-out of an operation. */
   get extraTimeoutMs(): number {
     return longestPauseInLeases * this.context.leaseMs;
+  }
+
+  get confirmMs(): number {
+    return leasesToConfirm * this.context.leaseMs;
   }
 
   /** Begins a fault of one candidate of these servers. */
@@ -147,7 +128,7 @@ export class Candidates {
   }
 
   /** Decides what happens to a candidate with its next question. */
-  begin(asked: Asked): Question {
+  begin(asked: Caller): WatchedCall {
     const fault = this.#faultOf(asked);
     const planned = fault?.trouble.how === "break" ? this.#plannedBreakOf(fault, fault.trouble.fault) : null;
     const undisturbed = this.context.hasRelays ? new RelayedOperation(null, neverAborts) : undefined;
@@ -173,7 +154,7 @@ export class Candidates {
   }
 
   /** The fault that is on, if this candidate is its target. The first candidate that fits becomes the target. */
-  #faultOf({ thread, process, node }: Asked): Fault | null {
+  #faultOf({ thread, process, node }: Caller): Fault | null {
     const fault = this.#fault;
     if (fault === null) return null;
 

@@ -29,10 +29,10 @@ const shareOfSingleRequests = 0.5;
 const trialInLeases = Math.ceil(3 * longestInLeases + 2 * quietInLeases);
 
 /**
- * The least time that a run of an election needs by default, or 0 without a lease. No fault may last longer than its
+ * The least time that a run of an election needs by default. No fault may last longer than its
  * run, so in a much shorter run no stall would outlast the lease, and no other family would have its turn.
  */
-export const timeForElectionMs = (leaseMs: number | undefined): number => Math.ceil(trialInLeases * (leaseMs || 0));
+export const timeForElectionMs = (leaseMs: number): number => Math.ceil(trialInLeases * (leaseMs || 0));
 
 export function faultsOfCandidates({ limits, group, random, turn }: TrialContext): readonly Sequence[] {
   const { leaseMs, timeLimitMs } = limits;

@@ -21,6 +21,8 @@ import type { Generator } from "../../../workloads/generator.js";
 import { valueOf, wholeNumber } from "../../../workloads/options.js";
 import { declareFunctions } from "../../../workloads/signatures.js";
 import type { Workload } from "../../../workloads/workload.js";
+import { timeForElectionMs } from "./family.js";
+import type { WorkloadOptions } from "../../../workloads/index.js";
 
 const ownOptions = [
   wholeNumber(
@@ -46,6 +48,8 @@ const declared = declareFunctions({
 
 const hasNoReads = "candidates are asked what they believe, and nothing is read";
 
+const leaseMsOf = (own: WorkloadOptions["own"]): number => Number(valueOf(ownOptions, own, "lease_ms"));
+
 export const election: Workload = generatedWorkload(
   {
     name: "election",
@@ -59,7 +63,9 @@ export const election: Workload = generatedWorkload(
     problemOfOperation: validateElectionOperation,
     ...declared,
     overwrites: [],
-    leaseMsOf: (own) => Number(valueOf(ownOptions, own, "lease_ms")),
+    leaseMsOf,
+    minTimeLimitMsOf: (own) => timeForElectionMs(leaseMsOf(own)),
+    needsRealTime: "the candidates of an election count their leases in real time",
     // The faults of a run's clients either hit one candidate, or the operations of all clients.
     keepsToKeys: false,
     hasOwnFinalReads: true,

@@ -1,10 +1,11 @@
 // What the fault of the outside service needs of a cluster.
 import { nameInMessages, type CapabilityDefinition } from "../../../cluster/index.js";
+import { outsideServiceOf } from "./service.js";
 
 const ofOutsideService: CapabilityDefinition = {
-  part: "outsideService",
-  whyNot: ({ outsideService }, system) =>
-    outsideService === undefined
+  part: "hostedServices",
+  whyNot: (cluster, system) =>
+    outsideServiceOf(cluster) === undefined
       ? `${nameInMessages(system)} does not call the outside service (docs/applications.md)`
       : null,
 };

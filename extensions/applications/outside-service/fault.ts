@@ -1,6 +1,6 @@
 // The fault of the outside service, which Minos plays for an application (extensions/applications/outside-service/). The service itself
 // counts the calls that it has disturbed, and that confirms the fault.
-import { partOf } from "../../../cluster/index.js";
+import { ClusterError } from "../../../cluster/index.js";
 import type { ServiceFault } from "./desk.js";
 import { serviceTroubles, type ServiceTrouble } from "../../../history/index.js";
 import type { Action } from "../../../nemesis/faults/actions.js";
@@ -8,6 +8,7 @@ import { notYet, type Confirmation, type Observation } from "../../../nemesis/fa
 import { defineKind } from "../../../nemesis/faults/definition.js";
 import { oneOf } from "../../../nemesis/faults/fields.js";
 import { alternatives } from "../../../nemesis/faults/phrase.js";
+import { outsideServiceOf } from "./service.js";
 
 const descriptions: Readonly<Record<ServiceTrouble, { readonly title: string; readonly begins: string }>> = {
   "lose-answer": { title: "lost answers of the service", begins: "The outside service loses every second answer" },
@@ -32,7 +33,9 @@ function disturbCalls(trouble: ServiceTrouble): Action {
 
   return {
     async begin(cluster) {
-      fault = partOf(cluster, "outsideService").desk.disturb(trouble);
+      const service = outsideServiceOf(cluster);
+      if (service === undefined) throw new ClusterError("this cluster has no outside service");
+      fault = service.desk.disturb(trouble);
     },
     end: async () => fault?.end(),
     callMustSucceed: true,

@@ -3,10 +3,11 @@
 import { effectsSettingsOf } from "../effects/workload.js";
 import { ownOptionsOf, partsOf } from "../../../workloads/index.js";
 import type { Observer, RunContext } from "../../../run/execute/observer.js";
+import { outsideServiceOf } from "./service.js";
 
 export function collectServiceCalls({ test, cluster, recording }: RunContext): Observer | null {
   const { workload, plan, system } = test;
-  const desk = cluster.outsideService?.desk;
+  const desk = outsideServiceOf(cluster)?.desk;
   const calling = partsOf(workload).find(({ awaitsEffects, awaitsTicks }) => awaitsEffects ?? awaitsTicks);
   if (desk === undefined && calling === undefined) return null;
 

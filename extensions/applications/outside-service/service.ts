@@ -11,12 +11,13 @@ import { once } from "node:events";
 import { connect, createServer, type AddressInfo, type Server, type Socket } from "node:net";
 import { pipeline } from "node:stream";
 import { messageOf } from "../../../common/index.js";
-import { ClusterError } from "../../../cluster/cluster.js";
+import { type Cluster, ClusterError } from "../../../cluster/cluster.js";
 import type { Address } from "../../../cluster/names.js";
 import type { System } from "../../../cluster/system.js";
 import { Desk } from "./desk.js";
 import type { Entrance, Protocol } from "./entrance.js";
 import { httpServerOf } from "./http.js";
+import type { HostedService } from "../../../cluster/hosted-service.js";
 
 /** The environment variable in which a node finds its address of the outside service. */
 export const serviceUrlVariable = "MINOS_SERVICE_URL";
@@ -26,7 +27,14 @@ export const needsOutsideService = ({ functions }: Pick<System, "functions">): b
   (functions.includes("submit") && !functions.includes("effects")) ||
   (functions.includes("scheduler") && !functions.includes("ticks"));
 
-export class OutsideService {
+/** The outside service of a cluster, if it has one. */
+export const outsideServiceOf = ({
+  hostedServices = [],
+}: Pick<Cluster, "hostedServices">): OutsideService | undefined =>
+  hostedServices.find((service) => service instanceof OutsideService);
+
+export class OutsideService implements HostedService {
+  readonly name = "the outside service";
   readonly desk = new Desk();
   /** Tells whether an IP address belongs to the run. A cluster sets this if strangers could reach the service's ports. */
   isOwnAddress: (address: string) => Promise<boolean> = async () => true;
@@ -71,6 +79,10 @@ export class OutsideService {
   environmentOf(caller: string): Readonly<Record<string, string>> {
     const url = this.#urlsByCaller.get(caller);
     return url === undefined ? {} : { [serviceUrlVariable]: url };
+  }
+
+  heal(): void {
+    this.desk.endAllFaults();
   }
 
   close(): void {

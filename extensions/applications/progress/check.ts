@@ -10,7 +10,6 @@
 //
 // This file only waits and records. extensions/applications/effects/, checker/recovery/progress.ts and the user's rule judge.
 import { canonical, type ProgressSubject } from "../../../checker/index.js";
-import { applicationSubject, electionSubject, firstIdSubject, workSubject } from "./stalls.js";
 import { leadsFunction } from "../election/tenures.js";
 import { settledFunction, type ClientRequest } from "../../../cluster/index.js";
 import { runnerEvents, type Operation, type RuleJudgement, type TimeNs } from "../../../history/index.js";
@@ -24,6 +23,7 @@ import { signalOfWait, type CheckContext, type Check } from "../../../run/execut
 import { CheckpointRule } from "./checkpoint-rule.js";
 import type { Workload } from "../../../workloads/index.js";
 import type { Questions } from "../../../run/execute/between-trials/questions.js";
+import { applicationSubject, electionSubject, firstIdSubject, workSubject } from "./stalls.js";
 
 /** Whether the system under this workload goes on working after its answers. */
 export const worksInBackground = (workload: Workload): boolean =>

@@ -13,7 +13,6 @@
 //
 // An application that is quiet need not be finished. After a call without an answer, Minos therefore waits up to the
 // bound for the retry, which may cause a duplicate. A client that answers `settled` can end all of these waits early.
-import { applicationSubject, workSubject } from "./stalls.js";
 import type { ProgressSubject } from "../../../checker/index.js";
 import { longestOutageMs } from "../effects/calls.js";
 import { formatDuration } from "../../../common/index.js";
@@ -29,6 +28,7 @@ import {
 import { awaitProgress, type Debt, type Progress, type WaitClock } from "../../../run/execute/await-progress.js";
 import { backlogOf, calmSinceNs, isSettledSince, seemsNotToRetry } from "./backlog.js";
 import type { Recording } from "../../../run/execute/recording.js";
+import { applicationSubject, workSubject } from "./stalls.js";
 
 export interface LateEffectsOptions {
   readonly history: History;

@@ -2,8 +2,8 @@
 import { expect, test } from "vitest";
 import { createRandom } from "../../../common/index.js";
 import { RequestChooser } from "./chooser.js";
-import type { SharedStates } from "./kinds.js";
 import { link, recordingTrace } from "./testing/recording-trace.js";
+import type { SharedStates } from "../../../run/execute/observer.js";
 
 interface Scenario {
   readonly wanted?: readonly string[];

@@ -7,9 +7,11 @@ import type { Observer, RunContext } from "../../../run/execute/observer.js";
 
 const maxStoredRequests = 200_000;
 
-export function collectRequests({ cluster, recording, directory }: RunContext): Observer | null {
+export function collectRequests({ cluster, recording, directory, sharedStates }: RunContext): Observer | null {
   const trace = cluster.serviceConnections?.trace;
   if (trace === undefined || directory === undefined) return null;
+
+  trace.kinds.shared = sharedStates;
 
   const path = join(directory, requestsFileName);
   let file: WriteStream | undefined;

@@ -6,15 +6,16 @@
 // A worker that has taken a job, and has not done it yet, is in that state for a millisecond, so a kill at a random time
 // seldom meets it. These are the crash points of a service that keeps its data elsewhere. Successive faults go through
 // the kinds of its requests (extensions/applications/requests/chooser.ts).
-import type { NodeName } from "../../../cluster/index.js";
+import { partOf, type NodeName } from "../../../cluster/index.js";
 import { allOrFirstError, type Random } from "../../../common/index.js";
 import type { Action } from "../../../nemesis/faults/actions.js";
 import { confirmGathered } from "../../../nemesis/faults/confirmation.js";
 import { defineKind, listTargets } from "../../../nemesis/faults/definition.js";
 import { planProcessFault } from "../../../nemesis/faults/planning.js";
 import { confirmRecovered, confirmStopped, endsWithRestart } from "../../../nemesis/faults/processes.js";
-import { maxFirstHitMs, RelayedLinks, requestsField } from "../../../nemesis/faults/service-connections.js";
+import { requestsField } from "../../../nemesis/faults/service-connections.js";
 import { flag, optional } from "../../../nemesis/faults/fields.js";
+import { maxFirstHitMs, RelayedLinks } from "./relayed-links.js";
 
 export const killCaller = defineKind("kill-caller", {
   fields: {
@@ -58,13 +59,16 @@ function killAfterAnswer(
     return mayAct;
   };
 
-  const links = new RelayedLinks({ breakages: ["caller-killed"], wanted: fault.requests, random, mayAct: decide });
+  const options = { breakages: ["caller-killed"], wanted: fault.requests, random, mayAct: decide } as const;
+  let relayed: RelayedLinks | undefined;
   const kills = new Map<NodeName, Promise<void>>();
   const areAllKilled = (): boolean => kills.size === nodes.length;
   const message = "its target got no answer from another service in time";
 
   return {
     async begin(cluster, control) {
+      const links = new RelayedLinks(partOf(cluster, "serviceConnections"), options);
+      relayed = links;
       const kill = (caller: NodeName): void => {
         links.freeze(caller);
         const killing = control.stopAndWait(caller, "kill");
@@ -74,17 +78,19 @@ function killAfterAnswer(
       };
 
       try {
-        await links.divert(cluster, ({ from }) => nodes.includes(from), kill);
+        await links.divert(({ from }) => nodes.includes(from), kill);
         await control.pollUntil(areAllKilled, maxFirstHitMs);
         links.stopBreaking();
         await allOrFirstError([...kills.values()]);
       } finally {
-        await links.restore(cluster);
+        await links.restore();
       }
     },
     end: (_, control) => allOrFirstError([...kills.keys()].map((node) => control.startIfDown(node))),
-    chosen: () =>
-      kills.size === 0 ? {} : { requests: links.brokenRequests().flatMap(({ kind }) => kind ?? []), may_act: mayAct },
+    chosen() {
+      if (relayed === undefined || kills.size === 0) return {};
+      return { requests: relayed.brokenRequests().flatMap(({ kind }) => kind ?? []), may_act: mayAct };
+    },
     startsNodes: true,
     hasSteps: true,
     confirmOn: ({ last }) =>

@@ -6,6 +6,8 @@ import { createHash } from "node:crypto";
 import { momentOfBreakage, requestMoments } from "../../../history/index.js";
 import type { RequestBreakage, RequestMoment, Unreadable } from "../../../history/index.js";
 import type { DirectedLink } from "../../../cluster/names.js";
+import { isHitOfRequest, prefixOfHit } from "../../../cluster/service-connections.js";
+import type { SharedStates } from "../../../run/execute/observer.js";
 
 /** A link with more kinds than this has values in their names. Further ones are told apart only by their first words. */
 const maxKindsOfLink = 300;
@@ -31,16 +33,6 @@ interface LastSeen {
   hadData: boolean;
 }
 const neverSeen: Readonly<LastSeen> = { timeMs: -Infinity, hadId: false, hadData: false };
-
-/** The texts that the runs of a hunt pass on to each other (run/judge/states.ts). */
-export interface SharedStates {
-  read(): ReadonlyMap<string, number>;
-  add(states: readonly string[]): void;
-}
-
-const statePrefix = "hit request ";
-/** Whether a shared state says that a kind of request was hit in some way. */
-export const isHitOfRequest = (state: string): boolean => state.includes(statePrefix);
 
 /** The kinds of the links between two tiers. */
 export class LinkKinds {
@@ -128,7 +120,7 @@ export class LinkKinds {
     const hash =
       this.#states.get(kind) ?? createHash("sha256").update(`${this.name} ${kind}`).digest("hex").slice(0, 12);
     this.#states.set(kind, hash);
-    return `${statePrefix}${hash} ${how}`;
+    return `${prefixOfHit}${hash} ${how}`;
   }
 }
 

@@ -5,14 +5,16 @@ import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 import { requestsFileName } from "../../../history/index.js";
 import { readTracedRequests } from "./traced-requests.js";
+import { readJsonLines } from "../../../run/stored-runs/results-folder.js";
 
 test("a missing file has no requests, and a damaged one has those of its intact lines", () => {
   const path = mkdtempSync(join(tmpdir(), "minos-requests-"));
   onTestFinished(() => rmSync(path, { recursive: true }));
-  expect(readTracedRequests({ path })).toEqual([]);
+  const readLines = (fileName: string) => readJsonLines(join(path, fileName));
+  expect(readTracedRequests({ readLines })).toEqual([]);
 
   const request = { time: 1, caller: "api", server: "db", connection: 1, kind: "BEGIN", ids: [] };
   writeFileSync(join(path, requestsFileName), `${JSON.stringify(request)}\n{"time":2}\n{"time":3,"cal`);
 
-  expect(readTracedRequests({ path })).toEqual([request]);
+  expect(readTracedRequests({ readLines })).toEqual([request]);
 });

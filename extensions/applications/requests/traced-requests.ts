@@ -1,9 +1,8 @@
 // Reads the requests between services that a run has recorded (history/requests.ts). The file may be absent, or end in
 // the middle of a line if the run was killed. A report then shows what there is.
-import { join } from "node:path";
 import * as v from "valibot";
 import { requestBreakages, requestsFileName, type TracedRequest } from "../../../history/index.js";
-import { readJsonLines, type RunDirectory } from "../../../run/stored-runs/results-folder.js";
+import type { ReportInput } from "../../../reports/index.js";
 
 const requestSchema: v.GenericSchema<TracedRequest> = v.object({
   time: v.number(),
@@ -18,5 +17,5 @@ const requestSchema: v.GenericSchema<TracedRequest> = v.object({
   broken: v.optional(v.picklist(requestBreakages)),
 });
 
-export const readTracedRequests = ({ path }: Pick<RunDirectory, "path">): readonly TracedRequest[] =>
-  readJsonLines(join(path, requestsFileName), requestSchema) as readonly TracedRequest[];
+export const readTracedRequests = ({ readLines }: Pick<ReportInput, "readLines">): readonly TracedRequest[] =>
+  (readLines?.(requestsFileName) ?? []).filter((line) => v.is(requestSchema, line));

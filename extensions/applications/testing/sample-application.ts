@@ -91,6 +91,6 @@ export function sampleApplication(
     rerun: "",
     events,
     verdict: { ...base.verdict, checkers: [], violations },
-    readRequests: () => all.filter((happening) => "server" in happening),
+    readLines: () => all.filter((happening) => "server" in happening),
   };
 }

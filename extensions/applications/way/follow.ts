@@ -16,6 +16,7 @@ import { decisiveStepOf, isOverlap, stepsUntilViolation, tellWay, type ToldWay }
 import { signatureOf, withFoldedRepeats, withHiddenSteps } from "./shorten.js";
 import { arrowsOf, eventSteps, inOrder, logSteps, requestStep, resetSteps } from "./steps.js";
 import { isArrow, isDisturbed, lifelinesOf, type Step, type Way, type Ways } from "./way.js";
+import { figureOf } from "./figure.js";
 
 /** What a run has recorded about all of its ids. The page does not carry this. */
 export interface Traffic {
@@ -203,7 +204,7 @@ export function withWayOfId(story: Story, scene: Scene, logs: LogTable, traffic:
     // The submits of other ids on the same key have no bearing on this one.
     indeterminateWrites: [],
     remarks: [...describeTrials(violation), ...describeMachine(scene)],
-    ways: followed.ways,
+    figure: figureOf(followed.ways),
     advice: violation.hints ?? [],
   };
 }

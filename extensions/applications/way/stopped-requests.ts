@@ -17,6 +17,7 @@ import { describeFaults } from "../../../reports/story/fault-phrases.js";
 import { listed } from "../../../reports/story/phrases.js";
 import type { Scene } from "../../../reports/story/scene.js";
 import type { Story } from "../../../reports/story/story.js";
+import { waysOf } from "./figure.js";
 
 /** A request to another service, or a call to the outside service. */
 type Sent = Pick<TracedRequest, "time" | "caller" | "kind" | "ids">;
@@ -146,7 +147,7 @@ export function withStoppedRequests(
     .slice(0, limits.faults);
 
   // The story of an id begins with its submit, quotes requests as code, and tells only the faults that the id has met.
-  const isOfId = story.ways !== null;
+  const isOfId = waysOf(story) !== null;
   const beginsNs = isOfId ? windowOf(scene.run, scene.violation).fromNs : story.fromNs;
   const toldFaults = isOfId ? [] : story.faults;
   const quote = isOfId ? "`" : "";

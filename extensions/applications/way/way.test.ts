@@ -4,13 +4,15 @@ import { decodeReport, issueParagraphs, notesOf, sentencesOf, type ReportInput }
 import { call, failedId, healthyId, laterId, listing, request } from "../testing/sample-application.js";
 import { sampleApplication, take, work } from "../testing/sample-application.js";
 import { rowsOf, type Way } from "./way.js";
+import { waysOf } from "./figure.js";
 
 const textsOf = (way: Way | null): readonly string[] => (way === null ? [] : rowsOf(way).map(({ text }) => text));
 
 function told(input: ReportInput) {
   const { story } = decodeReport(input);
-  if (story?.ways == null) throw new Error("the run has no way");
-  return { ...story.ways, sentences: sentencesOf(story), apart: notesOf(story), rows: textsOf(story.ways.failed) };
+  const ways = story && waysOf(story);
+  if (story === null || ways === null) throw new Error("the run has no way");
+  return { ...ways, sentences: sentencesOf(story), apart: notesOf(story), rows: textsOf(ways.failed) };
 }
 
 const refused = { trouble: "refuse", result: "refused" } as const;
@@ -104,7 +106,7 @@ test("a run without recorded requests shows the calls and the lines that name th
   const lines = [`gave up on job_${failedId}`, `checksum ${failedId}7`];
   const logs = [{ node: "worker", lines, timesNs: [3e9, 3e9] }];
 
-  const { rows, notes } = told({ ...sampleApplication([call(2105, failedId, refused)]), logs, readRequests: () => [] });
+  const { rows, notes } = told({ ...sampleApplication([call(2105, failedId, refused)]), logs, readLines: () => [] });
 
   expect(rows).toEqual(["submit", parting, "POST /charges", lines[0]]);
   expect(notes).toEqual([
@@ -279,7 +281,7 @@ test("a later fault on a route that has had its effect does not hide the refusal
 test("the story admits that a broken request is only a guess if no request has named the id", () => {
   const requests = [request(2100, "SELECT * FROM members", { broken: "answer-lost" })];
 
-  const { sentences } = told({ ...sampleApplication(requests), readRequests: () => requests });
+  const { sentences } = told({ ...sampleApplication(requests), readLines: () => requests });
 
   expect(sentences[2]).toContain("No request of worker has named the id");
 });

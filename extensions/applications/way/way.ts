@@ -70,6 +70,9 @@ export interface Ways {
   readonly notes: readonly string[];
 }
 
+/** Connects the figure of a story with its component in the viewer. */
+export const waysId = "ways";
+
 export const isArrow = ({ from, to }: Step): boolean => from !== undefined && to !== undefined;
 export const isRepeatedEffect = ({ effect = 0 }: Step): boolean => effect > 1;
 export const isDisturbed = ({ type, interference }: Step): boolean => type === "event" || interference !== undefined;

@@ -69,6 +69,8 @@ export interface FaultFamily {
 }
 
 export interface Family extends FaultFamily {
+  /** The family before which that of an extension stands in the table. Default: it comes last. */
+  readonly comesBefore?: string;
   /** A trial consists of up to this many draws, which suits quick faults, and races that are often lost. Default: 1. */
   readonly drawsPerTrial?: number;
   /**
@@ -93,6 +95,8 @@ export interface Family extends FaultFamily {
    * turn is tried. A family that draws nothing in any turn is not offered for the test.
    */
   readonly draw: DrawSequences;
+  /** A kind of fault that cannot draw itself. With its name, `--nemesis` takes the first sequence of this family's draws. */
+  readonly drawsKind?: string;
   /** Draws the faults that are on during all sequences of each trial. */
   readonly drawBackground?: (context: TrialContext) => readonly Step[];
 }

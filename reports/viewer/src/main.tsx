@@ -13,7 +13,6 @@ import "./style/timeline.css";
 import "./style/logs.css";
 import "../../../extensions/simulation/viewer/messages.css";
 import "./style/media.css";
-import "../../../extensions/applications/viewer/ways.css";
 import { followAddress } from "./deep-link.js";
 import { watchScrollers } from "./keyboard-scroll.js";
 import { dataElements, isRecorded, pageClock } from "../../payload.js";

@@ -18,7 +18,7 @@ import { storyDrawingOf } from "../story-drawing.js";
 import type { RunViewProperties, SectionProperties } from "../view.js";
 import { SourcedStatement } from "./sourced.js";
 import { SummaryOfRun } from "./summary.js";
-import { WayDiagrams } from "../../../../extensions/applications/viewer/ways.js";
+import { Figure } from "./panels.js";
 
 export function VerdictSign({ valid, size }: { readonly valid: Validity; readonly size: number }) {
   const { shape, mark } = signPaths[`${valid}`];
@@ -109,8 +109,8 @@ function Leads({ story, viewModel }: Omit<StoryProperties, "run">) {
 const prose = (sentences: readonly string[]) =>
   withCode<ComponentChild>(sentences.join(" "), (code) => <code>{code}</code>, String);
 
-function StoryText({ circumstances, outcome, opensWithOutcome, ways }: Story) {
-  if (ways !== null) {
+function StoryText({ circumstances, outcome, opensWithOutcome, figure }: Story) {
+  if (figure !== null) {
     return (
       <p class="circumstances value-text">
         {prose(circumstances)} <strong>{prose(outcome)}</strong>
@@ -199,7 +199,7 @@ export function FirstScreen({ run, story, viewModel }: SectionProperties) {
   const [firstKind, ...otherKinds] = kindsOf(verdict);
   const hasStory = story !== null && violation !== undefined;
   const system = testedSystemOf(run);
-  const ways = story?.ways ?? null;
+  const figure = story?.figure ?? null;
   const remarks = hasStory && <StoryRemarks run={run} story={story} viewModel={viewModel} violation={violation} />;
 
   return (
@@ -211,7 +211,7 @@ export function FirstScreen({ run, story, viewModel }: SectionProperties) {
         {!isRecorded(plan) && <span class="muted value">{run.payload.run.id}</span>}
         <ThemeButton />
       </div>
-      <div class={`verdict verdict-${verdictNames[`${verdict.valid}`]}${ways === null ? "" : " of-id"}`}>
+      <div class={`verdict verdict-${verdictNames[`${verdict.valid}`]}${figure === null ? "" : " of-id"}`}>
         <VerdictSign valid={verdict.valid} size={hasStory ? 40 : 64} />
         <div>
           <h1>
@@ -225,10 +225,10 @@ export function FirstScreen({ run, story, viewModel }: SectionProperties) {
             )}
           </h1>
           {hasStory ? <StoryText {...story} /> : <Meaning run={run} />}
-          {ways === null && remarks}
+          {figure === null && remarks}
         </div>
-        {hasStory && ways === null && <StoryEvidence run={run} story={story} viewModel={viewModel} />}
-        {hasStory && ways !== null && (
+        {hasStory && figure === null && <StoryEvidence run={run} story={story} viewModel={viewModel} />}
+        {hasStory && figure !== null && (
           <>
             {story.advice.length > 0 && (
               <div class="story-advice">
@@ -236,7 +236,7 @@ export function FirstScreen({ run, story, viewModel }: SectionProperties) {
                 <p class="value-text">{prose(story.advice)}</p>
               </div>
             )}
-            <WayDiagrams {...ways} />
+            <Figure {...figure} run={run} story={story} viewModel={viewModel} />
             <div class="below-ways">
               {remarks}
               <Leads story={story} viewModel={viewModel} />

@@ -4,13 +4,14 @@ import type { PanelRecord, PanelText } from "../../../payload.js";
 import { Section } from "../components.js";
 import { Table } from "../table.js";
 import type { SectionProperties } from "../view.js";
+import type { StoryFigure } from "../../../story/story.js";
 
 /** A component that shows a panel's content in its own way. It renders the whole `Section`. */
 export type PanelComponent<Content> = FunctionComponent<SectionProperties & { readonly content: Content }>;
 
 /** What the `viewer/index.tsx` of an extension exports. */
 interface ExtensionViewer {
-  /** The components of the extension's panels, by the ids of those panels. */
+  /** The components of the extension's panels and figures, by their ids. */
   readonly components: Readonly<Record<string, PanelComponent<unknown>>>;
 }
 
@@ -22,6 +23,12 @@ export function componentOf(panel: PanelRecord): FunctionComponent<SectionProper
   const Component = components.get(panel.id);
   if (Component === undefined) return () => <TextPanel {...panel} content={panel.content as PanelText} />;
   return (properties) => <Component {...properties} content={panel.content} />;
+}
+
+/** Shows the figure of a story. */
+export function Figure({ id, content, run, story, viewModel }: SectionProperties & StoryFigure) {
+  const Component = components.get(id);
+  return Component === undefined ? null : <Component run={run} story={story} viewModel={viewModel} content={content} />;
 }
 
 function TextPanel({ id, title, content: { paragraphs, table } }: PanelRecord & { readonly content: PanelText }) {

@@ -1,0 +1,108 @@
+// Says what the run of an application has reached: which calls and requests its faults have hit, and how it has reacted.
+// run/judge/bites.ts explains why a regression needs that.
+import { faultSpans, groupBy } from "../../checker/index.js";
+import { isRefusal, itemAt, momentOfBreakage, redacted, requestBreakages, runnerEvents } from "../../history/index.js";
+import type { History, HistoryEvent, SeenRequestKind } from "../../history/index.js";
+import type { Sighting } from "../../run/judge/behaviours.js";
+import { biteAtRequest, biteAtRoute, type Bite } from "../../run/judge/bites.js";
+import type { ReachedByExtension } from "../../run/judge/extension.js";
+import { lookAtRoute } from "../../run/judge/looks.js";
+import type { ReachedRequest } from "../../run/judge/reached.js";
+import { longestOutageMs } from "./effects/calls.js";
+
+export function reachedByApplication(history: History): ReachedByExtension {
+  const { others } = history;
+  const requests = requestsIn(history);
+  const routes = new Set(callsWithEffectsIn(history).map(({ route }) => route));
+
+  return {
+    bites: [...abandonedCallsIn(history), ...takeoversIn(history), ...awaitedRetriesIn(history), ...hitsIn(history)],
+    looks: [...routes].map(lookAtRoute),
+    behaviours: brokenRequestsIn(others),
+    totals: {
+      ...(requests.length > 0 && { requests }),
+      ...(runnerEvents(others, "service-call").length > 0 && { longest_outage_ms: longestOutageMs(others) }),
+    },
+  };
+}
+
+const abandonedCallsIn = ({ others }: History): readonly Bite[] =>
+  runnerEvents(others, "abandoned-call").map(({ time }) => ({ name: "abandoned call", timeNs: time }));
+
+/** A second worker has made a call for an id while Minos held the call of the first one. */
+function takeoversIn({ others }: History): readonly Bite[] {
+  const calls = runnerEvents(others, "service-call");
+  const holds = faultSpans(others).filter(({ kind }) => kind === "outside-service");
+
+  return holds.flatMap(({ requested, confirmedOff }) => {
+    const during = calls.filter(({ time }) => time >= (requested ?? Infinity) && time <= (confirmedOff ?? Infinity));
+    const held = during.filter(({ detail }) => detail.trouble === "hold");
+    const heldIds = new Set(held.flatMap(({ detail }) => detail.ids));
+    const takeover = during.find(
+      ({ detail }) => detail.caller !== held[0]?.detail.caller && detail.ids.some((id) => heldIds.has(id)),
+    );
+    return takeover === undefined ? [] : { name: "call taken over", timeNs: takeover.time };
+  });
+}
+
+/** A call has lost its answer, and Minos has seen its retry or knows that none will come. */
+function awaitedRetriesIn({ others }: History): readonly Bite[] {
+  const mayRetryLater = runnerEvents(others, "effects-awaited").some(
+    ({ detail }) => detail.is_retry_unseen === true && detail.is_bound_assumed === true,
+  );
+  const unanswered = runnerEvents(others, "service-call").filter(
+    ({ detail }) => detail.trouble !== undefined && !isRefusal(detail.trouble),
+  );
+  return mayRetryLater ? [] : unanswered.map(({ time }) => ({ name: "retry awaited", timeNs: time }));
+}
+
+/** The calls to the outside service that ask for an effect. Lookups are left out, because a fix often changes them. */
+function callsWithEffectsIn({ others }: History) {
+  return runnerEvents(others, "service-call").flatMap(({ time, detail: { route, result, trouble } }) => {
+    if (route === undefined || result === "lookup" || result === "misaddressed") return [];
+    return { route: redacted(route), timeNs: time, isDisturbed: trouble !== undefined };
+  });
+}
+
+/** The requests and the routes that the faults have hit. */
+function hitsIn(history: History): readonly Bite[] {
+  const { others } = history;
+  const atRequests = runnerEvents(others, "broken-request").map(({ time, detail: { link, kind } }) => ({
+    name: biteAtRequest({ link, kind: redacted(kind) }),
+    timeNs: time,
+  }));
+  const atRoutes = callsWithEffectsIn(history)
+    .filter(({ isDisturbed }) => isDisturbed)
+    .map(({ route, timeNs }) => ({ name: biteAtRoute(route), timeNs }));
+  return [...atRequests, ...atRoutes];
+}
+
+const brokenRequestsIn = (events: readonly HistoryEvent[]): readonly Sighting[] =>
+  runnerEvents(events, "broken-request").map(({ time, detail: { link, kind, how } }) => ({
+    name: `${link} ${kind} ${how}`,
+    timeNs: time,
+  }));
+
+function requestsIn({ others }: History): readonly ReachedRequest[] {
+  const keyOf = ({ detail }: { readonly detail: Pick<SeenRequestKind, "link" | "kind"> }): string =>
+    `${detail.link} ${detail.kind}`;
+  const breaksByKind = groupBy(runnerEvents(others, "broken-request"), keyOf);
+
+  return [...groupBy(runnerEvents(others, "request-kind"), keyOf)].map(([key, sightings]) => {
+    const { link, kind, unreadable } = itemAt(sightings, 0).detail;
+    const breaks = (breaksByKind.get(key) ?? []).map(({ detail }) => detail);
+    const possible = requestBreakages.filter((how) =>
+      sightings.some(({ detail }) => detail.moment === momentOfBreakage[how]),
+    );
+    const hit = possible.filter((how) => breaks.some((broken) => broken.how === how));
+
+    return {
+      link,
+      kind: redacted(kind),
+      ...(unreadable && { unreadable }),
+      hit,
+      not_hit: possible.filter((how) => !hit.includes(how)),
+      retry_hits: breaks.filter(({ retry }) => retry).length,
+    };
+  });
+}

@@ -1,0 +1,30 @@
+// Tells the story of a violation anew if the run has tested an application.
+import { filter, History } from "../../../history/index.js";
+import { PackedHistory } from "../../../reports/encoding/pack-events.js";
+import type { StorySources } from "../../../reports/extension.js";
+import { sceneOf } from "../../../reports/story/scene.js";
+import type { Story } from "../../../reports/story/story.js";
+import { effectsModel } from "../effects/checker.js";
+import { effectsIn } from "../effects/submissions.js";
+import { readTracedRequests } from "../requests/traced-requests.js";
+import { oncePerPeriod } from "../schedule/schedule.js";
+import { withWayOfId } from "./follow.js";
+import { withStoppedRequests } from "./stopped-requests.js";
+
+/** Adds to a story what the page does not carry: the requests between services, and the calls to the outside service. */
+export function withTraffic(story: Story, { run, logs, input }: StorySources): Story {
+  const { verdict, events, faultKinds } = input;
+  const [violation] = verdict.violations;
+  const requests = readTracedRequests(input);
+  const isAboutEffects = violation?.checker === effectsModel.checker.name;
+  const isOfApplication = isAboutEffects || violation?.checker === oncePerPeriod.name || requests.length > 0;
+  if (violation === undefined || !isOfApplication) return story;
+
+  const history = events instanceof PackedHistory ? events.history : History.of([...events]);
+  const operations = filter(history, ({ function: name }) => name === "submit" || name === "effects");
+  const scene = sceneOf(run, violation, faultKinds);
+  const told = isAboutEffects
+    ? withWayOfId(story, scene, logs, { effects: effectsIn(operations, history.others), requests })
+    : story;
+  return withStoppedRequests(told, scene, history, requests);
+}
