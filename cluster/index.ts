@@ -86,7 +86,6 @@ export * from "./clients/large-values.js";
 export * from "./clients/rule.js";
 export * from "./clients/signature.js";
 export * from "./clients/stored-value.js";
-export * from "../extensions/streams/watch/watching.js";
 export * from "./unsupported-fault.js";
 export * from "./traffic.js";
 export * from "./real/bundle-program.js";

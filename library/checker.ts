@@ -2,7 +2,6 @@
 //
 // The suite exports this same file as `minos-suite/checker`, so a project needs only one of the two packages. With both,
 // it would hold two copies of classes such as `MalformedHistory`, and `instanceof` would tell them apart.
-import { addExtensions } from "../common/index.js";
 
 export { check } from "../checker/index.js";
 export * from "../extensions/checker.js";
@@ -23,5 +22,3 @@ export { defineModel, replay, type AnyModel, type ModelDefinition, type Operatio
 export { MalformedHistory } from "../history/index.js";
 export { readHistory } from "../extensions/formats/read-history.js";
 export { readTransactions } from "../extensions/formats/read-transactions.js";
-
-addExtensions([]);

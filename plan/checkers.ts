@@ -19,21 +19,10 @@ import type { PlanExtension } from "./extension.js";
 
 const extensions = () => installedExtensions<CheckerExtension & PlanExtension>();
 
-/**
- * The models of those workloads that have a `problemOfOperation`. That function validates an operation from a file, so
- * only these workloads' checkers can judge a history that Minos did not record itself.
- */
-const modelsOfWorkloads = fromExtensions((): readonly FileModel[] =>
-  [...allWorkloads().values()].flatMap(({ checker, problemOfOperation }) =>
-    problemOfOperation === undefined ? [] : [{ checker, validate: problemOfOperation }],
-  ),
-);
-
 /** The models that promise neither linearizability nor an isolation level. Each has a checker of its own. */
-const fileModels = fromExtensions((): readonly FileModel[] => [
-  ...modelsOfWorkloads(),
-  ...extensions().flatMap(({ models = [] }) => models.flatMap((model) => (isSequential(model) ? [] : [model]))),
-]);
+const fileModels = fromExtensions((): readonly FileModel[] =>
+  extensions().flatMap(({ models = [] }) => models.flatMap((model) => (isSequential(model) ? [] : [model]))),
+);
 
 /** The checker of each model that Minos knows. */
 const checkers = fromExtensions((): readonly Checker[] => [

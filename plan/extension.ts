@@ -3,6 +3,7 @@ import type { Checker } from "../checker/index.js";
 import type { SystemChoice, SystemSource } from "../run/index.js";
 import type { Backend } from "../cluster/index.js";
 import type { FileFormats } from "./recorded/file-formats.js";
+import type { Detector } from "./recorded/detector.js";
 
 /** The options of the command line for all backends. Each backend takes those that it knows. */
 export interface ClusterSettings {
@@ -21,6 +22,8 @@ export interface PlanExtension {
   readonly formats?: FileFormats;
   /** The source of the chosen system, or null unless that system belongs to this extension. */
   readonly sourceOf?: (choice: SystemChoice) => SystemSource | null;
+  /** Recognise the histories of its models in files that state no model. */
+  readonly detectors?: readonly Detector[];
   /** The model of each of its workloads, where the two names differ. */
   readonly modelsOfWorkloads?: Readonly<Record<string, string>>;
   /** A checker that is added for every stored history. It judges only the events that this extension records. */

@@ -113,8 +113,6 @@ export const stillImported: readonly string[] = [
 
   "kubernetes",
 
-  "objects",
-
   "simulation",
 
   "streams",

@@ -28,9 +28,10 @@ function play(
 
 const modelOf = ({ checker }: Workload): string => checker.model ?? "cas-register";
 
-/** All workloads but the scenarios, the queue and transactions, which have their own tests. */
+/** The workloads that a map can serve. The scenarios and all others have their own tests. */
 const generated = [...allWorkloads().values()].filter(
-  ({ functions, ownFaults }) => ownFaults === null && functions.includes("get"),
+  ({ functions, ownFaults }) =>
+    ownFaults === null && functions.every((name) => ["get", "put", "cas", "delete"].includes(name)),
 );
 
 describe.each(generated.map((workload) => [workload.name, workload] as const))("%s", (_, workload) => {

@@ -6,9 +6,10 @@
 // checkers do not report a loss.
 //
 // The first half of this file helps clients to change objects. The second half finds their changes in a history.
-import type { ClientReply, ClientRequest, JsonValue } from "../cluster/index.js";
+import type { ClientRequest, JsonValue } from "../cluster/index.js";
 import { fieldOf, type Operation } from "../history/index.js";
 import { getOf } from "./generator.js";
+import { casOf, type Answer } from "./register-requests.js";
 
 /** A parsed object string. */
 export interface ObjectText {
@@ -30,27 +31,11 @@ export const objectText = (objectId: number, content: string): string => `${obje
 /** Parses the content of an object that holds a natural number; null for any other content. */
 export const parseNumber = (text: string): number | null => (/^\d+$/.test(text) ? Number(text) : null);
 
-/** What an `ok` answer to get, put or cas says about its key. */
-export interface Answer {
-  /** The value of the key after the operation. */
-  readonly seen: JsonValue;
-  /** Whether the operation wrote that value. */
-  readonly swapped: boolean;
-  /** When the answer arrived. */
-  readonly atMs: number;
-}
-
 /**
  * The requests of one client, written as a JavaScript generator. Each `yield` sends a request and evaluates to its
  * answer. After any other outcome than `ok`, the generator is not resumed.
  */
 export type Steps<Result = void> = Generator<ClientRequest, Result, Answer>;
-
-export const casOf = (key: string, expected: JsonValue, next: JsonValue): ClientRequest => ({
-  function: "cas",
-  key,
-  input: { expected, new: next },
-});
 
 /** Returns the string that replaces the object, or null for no change. `seenMs` is when the client saw the object. */
 export type Change = (object: ObjectText, seenMs: number) => string | null;
@@ -75,17 +60,6 @@ export function* swap(key: string, change: Change, known: Answer | null = null):
     step = casAfter(answer);
   }
   return false;
-}
-
-/** Interprets the reply to a get, put or cas. Returns null unless its outcome is `ok`. */
-export function answerOf({ outcome, output }: ClientReply, step: ClientRequest, atMs: number): Answer | null {
-  if (outcome !== "ok") return null;
-  if (step.function === "get") return { seen: output, swapped: false, atMs };
-  if (step.function === "delete") return { seen: null, swapped: true, atMs };
-  if (step.function === "put") return { seen: step.input, swapped: true, atMs };
-  return fieldOf(output, "status") === "ok"
-    ? { seen: fieldOf(step.input, "new") ?? null, swapped: true, atMs }
-    : { seen: fieldOf(output, "observed") ?? null, swapped: false, atMs };
 }
 
 /**

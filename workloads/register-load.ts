@@ -17,10 +17,10 @@ import { sizedValue, type Generator, type GeneratorContext, type GeneratorStep }
 import type { GeneratorUpdate, PlannedOperation } from "./generator.js";
 import { keySuccessors } from "./keys.js";
 import { arrivalsOf, pickerOf, type Picker } from "./load-shape.js";
-import { answerOf } from "./objects.js";
 import type { OptionDeclaration } from "./options.js";
 import { SecondSteps } from "../extensions/weaker-models/second-steps.js";
 import type { WorkloadOptions } from "./workload.js";
+import { answerOf } from "./register-requests.js";
 
 /** The parameters in which register workloads differ. */
 export interface RegisterShape {

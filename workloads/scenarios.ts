@@ -21,9 +21,9 @@ import type { ClientRequest } from "../cluster/index.js";
 import { toArray, type JsonValue, type Operation } from "../history/index.js";
 import { finalReads, getsOf, retryAfterMs } from "./final-reads.js";
 import { getOf, type Generator, type GeneratorStep } from "./generator.js";
-import { casOf } from "./objects.js";
 import type { Workload, WorkloadOptions } from "./workload.js";
 import { overRegisters } from "./over-registers.js";
+import { casOf } from "./register-requests.js";
 
 /** The integers from `first` to `last`, both included. */
 const range = (first: number, last: number): readonly number[] =>

@@ -4,12 +4,11 @@
 import type { Checker, RequirementsBeyond, IsolationLevel, WorkloadSetup } from "../checker/index.js";
 import type { ClientRequest, ClientRule, GroupLayout, NodeName, Signatures } from "../cluster/index.js";
 import {
-  type HistoryEvent,
-  type TimeNs,
   transactFunction,
   transactionFunction,
+  type HistoryEvent,
+  type TimeNs,
   type JsonValue,
-  type Operation,
 } from "../history/index.js";
 import type { Generator } from "./generator.js";
 
@@ -96,11 +95,6 @@ export interface Workload {
   readonly notTested?: MissedBugs | ((consistency: string | undefined) => MissedBugs);
   /** What the functions store and answer, and what counts as their effect. `declareFunctions` creates this field. */
   readonly signatures?: Signatures;
-  /**
-   * Says what is wrong with the form of an operation in a file, or returns null. `minos check` can judge the stored
-   * histories of a built-in workload that has this function, and a checker with a `model`.
-   */
-  readonly problemOfOperation?: (operation: Operation) => string | null;
   /**
    * A variant that calls a system's own functions, such as `set-add`, in place of cas. `formOf` chooses between both.
    */

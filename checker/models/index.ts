@@ -7,7 +7,7 @@ import { kvAppend } from "./kv-append.js";
 import { kv } from "./kv.js";
 import { casRegister, register } from "./register.js";
 
-const standardModels = [register, casRegister, kv, kvAppend];
+export const standardModels = [register, casRegister, kv, kvAppend];
 
 const modelsOfExtensions = fromExtensions((extensions: readonly CheckerExtension[]): readonly NamedModel[] =>
   extensions.flatMap(({ models = [] }) => models.filter(isSequential)),

@@ -4,9 +4,18 @@ import { running } from "./running.js";
 import { election } from "./election/workload.js";
 import { effects } from "./effects/workload.js";
 import { schedule } from "./schedule/workload.js";
+import { validateElectionOperation } from "./election/tenures.js";
+import { oneLeader } from "./election/election.js";
+import { effectsModel } from "./effects/checker.js";
+import { oncePerPeriod, problemOfScheduleOperation } from "./schedule/schedule.js";
 
 export const extension = {
   name: "applications",
   workloads: { election, effects, schedule },
+  models: [
+    { checker: oneLeader, validate: validateElectionOperation },
+    effectsModel,
+    { checker: oncePerPeriod, validate: problemOfScheduleOperation },
+  ],
   ...running,
 } satisfies Extension;

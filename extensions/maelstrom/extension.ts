@@ -7,12 +7,14 @@ import type { Extension } from "../../library/extension.js";
 import { recordedMistakes } from "./checkers/checkers.js";
 import { modelsOfWorkloads, programModels } from "./checkers/models.js";
 import { programSource } from "./source.js";
+import { detectors } from "./checkers/detectors.js";
 
 export const extension = {
   name: "maelstrom",
   needs: ["objects", "simulation", "streams", "transactions"],
   sourceOf: programSource,
   models: programModels,
+  detectors,
   modelsOfWorkloads,
   ofEvents: recordedMistakes,
   commands: [

@@ -10,9 +10,11 @@ import { monotonic } from "./workloads/monotonic.js";
 import { queue } from "./workloads/queue.js";
 import { bank } from "./workloads/native/bank.js";
 import { lifecycle } from "./workloads/lifecycle/workload.js";
+import { detectors } from "./detectors.js";
 
 export const extension = {
   name: "objects",
   workloads: { set, counter, mutex, uniqueIds, monotonic, queue, bank, lifecycle },
   models: [...piece.models, ...Object.values(objectModels)],
+  detectors,
 } satisfies Extension;

@@ -17,7 +17,8 @@ import { flagOfOption, transactFunction, logTransaction, jsonToEdn } from "../..
 import type { HistoryDocument, JsonValue, Operation } from "../../history/index.js";
 import { checkerOfModel, fileModelNamed, traitsOf } from "../checkers.js";
 import { formatOptions, type Asked } from "./check-command.js";
-import { describeElementMismatch, jepsenNameOf, type ModelChoice, type ObjectKind } from "./object-kind.js";
+import { describeElementMismatch, jepsenNameOf } from "./object-kind.js";
+import type { ModelChoice, ObjectKind } from "./detector.js";
 
 /** Alternative options for the check, and when they apply. */
 export interface Advice {

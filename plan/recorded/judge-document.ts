@@ -31,10 +31,11 @@ import { assumedOf, type Assumed } from "./assumed.js";
 import { formatOptions, whyConvergenceIsUnused, type Asked } from "./check-command.js";
 import { chooseModel, refuseUnusedOption, type Advice, type ChosenModel, type Refusal } from "./choose-model.js";
 import { withFinalReads } from "./final-reads.js";
-import { objectKind, type ObjectKind } from "./object-kind.js";
+import { objectKind } from "./object-kind.js";
 import { chooseOwnModel, modelExpectsOtherNames, withNamesOfFile } from "./own-model.js";
 import { inputOfRun } from "./own-run.js";
 import { asUnknown, judgeFromInferred, withoutBlameForInitial } from "./unstated-initial.js";
+import type { ObjectKind } from "./detector.js";
 
 export interface DocumentSettings {
   /** The user's options. They override any guess. */

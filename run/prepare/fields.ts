@@ -102,7 +102,7 @@ const workloadSchemas = {
   ...optional(list, "reads", "overwrites", "ownOptions", "parts"),
   ...optional(v.union([method, v.record(text, text)], "expected a sentence for each id"), "notTested"),
   ...optional(object, "listing", "signatures", "native", "withoutCas", "prefers", "requirementsBeyond"),
-  ...optional(method, "readsOf", "ownFaults", "requirements", "problemOfOperation", "leaseMsOf"),
+  ...optional(method, "readsOf", "ownFaults", "requirements", "leaseMsOf"),
   ...optional(method, "minTimeLimitMsOf", "workDoneTimesIn"),
 } satisfies SchemasOf<Workload>;
 

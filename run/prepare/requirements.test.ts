@@ -3,10 +3,11 @@ import { expect, test } from "vitest";
 import { requirementNames, requirementTable } from "../../checker/index.js";
 import { nodeNames } from "../../cluster/index.js";
 import { faults, faultsOf, presetNames, trialsIn, type Step } from "../../nemesis/index.js";
-import { allWorkloads, type WorkloadOptions } from "../../workloads/index.js";
+import { builtInWorkloads, type WorkloadOptions } from "../../workloads/index.js";
 import { prepareRun } from "../../plan/index.js";
 import { requirementsOf, noRequirements } from "./requirements.js";
 import type { CompleteTest } from "./test.js";
+import { waivedBy } from "../../workloads/testing/waived.js";
 
 const under = (...kinds: readonly string[]) => ({ beyondFaults: faults(...kinds).requirementsBeyond ?? {} });
 const defaults = {
@@ -90,37 +91,7 @@ test("a load is exempt only from the requirements that it names", () => {
   const requirements = requirementsOfPreset({ ...defaults, beyondLoad: { mean_concurrency: "one after the other" } });
   expect(requirements.waived["mean_concurrency"]).toBe("one after the other");
   expect(Object.keys(requirements.required)).toHaveLength(every.length);
-  const exempt = [...allWorkloads().values()].flatMap(({ name, requirementsBeyond = {} }) =>
-    Object.keys(requirementsBeyond).map((requirement) => `${name}: ${requirement}`),
-  );
-  expect(exempt).toEqual([
-    "set: mean_concurrency",
-    "counter: mean_concurrency",
-    "mutex: mean_concurrency",
-    "election: mean_concurrency",
-    "election: reads_after_fault",
-    "election: exposing_read_share",
-    "election: exposing_reads_near_faults",
-    "monotonic: mean_concurrency",
-    ...["queue", "log", "log-transactions", "watch", "list-append", "rw-register", "bank"].flatMap((name) =>
-      ["mean_concurrency", "exposing_read_share", "exposing_reads_near_faults"].map(
-        (requirement) => `${name}: ${requirement}`,
-      ),
-    ),
-    "effects: mean_concurrency",
-    "effects: reads_after_fault",
-    "effects: exposing_read_share",
-    "effects: exposing_reads_near_faults",
-    "schedule: mean_concurrency",
-    "schedule: reads_after_fault",
-    "schedule: exposing_read_share",
-    "schedule: exposing_reads_near_faults",
-    "deletes: exposing_read_share",
-    "deletes: exposing_reads_near_faults",
-    "lifecycle: mean_concurrency",
-    "lifecycle: exposing_read_share",
-    "lifecycle: exposing_reads_near_faults",
-  ]);
+  expect(waivedBy(builtInWorkloads)).toEqual({ deletes: ["exposing_read_share", "exposing_reads_near_faults"] });
 });
 
 test.each([

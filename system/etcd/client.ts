@@ -8,7 +8,6 @@ import {
   type ClientInvocation,
   type JsonValue,
 } from "../../cluster/index.js";
-import { watchReads, withWatches } from "../../extensions/streams/watch/watching.js";
 import { harmlessFunctions } from "../common/lifecycle.js";
 import { errors } from "./errors.js";
 import type { Channel } from "./grpc/channel.js";
@@ -19,6 +18,7 @@ import type { EtcdSettings } from "./index.js";
 import { lifecycleFunctions } from "./lifecycle.js";
 import { nativeFunctions, performNative } from "./native.js";
 import { leanDirectories } from "./watch.js";
+import { watchReads, withWatches } from "../../extensions/streams/index.js";
 
 const readFunctions = ["get", ...watchReads, ...harmlessFunctions];
 

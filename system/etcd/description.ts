@@ -1,5 +1,4 @@
 // How Minos starts etcd, and what it may expect of it.
-import { watchFunctions } from "../../extensions/streams/watch/watching.js";
 import type { DocumentedWeakness, LibraryFlaw, NodeContext, SystemDescription } from "../../cluster/index.js";
 import { etcdLogTooLarge, lossClasses, defaultFields, type CatalogueEntry, type Release } from "../common/entry.js";
 import { Housekeeping, housekeepingThreshold } from "../common/housekeeping.js";
@@ -23,6 +22,7 @@ import {
   watchThresholds,
 } from "./thresholds.js";
 import { upgrades } from "./upgrades.js";
+import { watchFunctions } from "../../extensions/streams/index.js";
 
 /** The default of etcd. */
 const electionTimeoutMs = 1_000;

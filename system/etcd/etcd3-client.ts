@@ -10,12 +10,12 @@ import {
   type Connection,
   type JsonValue,
 } from "../../cluster/index.js";
-import { watchReads, withWatches } from "../../extensions/streams/watch/watching.js";
 import { sessionTokenOf } from "./client.js";
 import { errors } from "./errors.js";
 import { etcd3Directories } from "./etcd3-watch.js";
 import type { EtcdSettings } from "./index.js";
 import { urlOf } from "./member.js";
+import { watchReads, withWatches } from "../../extensions/streams/index.js";
 
 export function etcd3Client(address: Address, { reads }: EtcdSettings): Client {
   return libraryClient({ errors, reads: ["get", ...watchReads], open: () => open(address, reads === "serializable") });

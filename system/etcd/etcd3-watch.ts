@@ -1,8 +1,8 @@
 // The workload `watch` with the npm package etcd3. Unlike Minos' own client (watch.ts), this library resumes a watcher
 // by itself after a broken connection, so the run also tests whether it then skips or repeats events.
 import { Etcd3, type IOptions, type IWatchResponse } from "etcd3";
-import { eventOf, type Directories, type EventSink } from "../../extensions/streams/watch/watching.js";
 import { prefixOf } from "./watch.js";
+import { eventOf, type EventSink, type Directories } from "../../extensions/streams/index.js";
 
 /**
  * A back-off policy with which the library reconnects a watcher after a constant `duration` in ms. By default it would

@@ -1,11 +1,11 @@
 // The workload `watch` (extensions/streams/watch/watching.ts) with Minos' own client of etcd, called "lean". A directory of that
 // workload is a prefix of etcd's keys, and an entry is one key below it.
-import { eventOf, type Directories, type EventSink, type WatchEvent } from "../../extensions/streams/watch/watching.js";
 import { storedValue, type Address, type JsonValue } from "../../cluster/index.js";
 import { Channel } from "./grpc/channel.js";
 import { deletion, event, header, pair, put, watchRequest, watchResponse, headerOf } from "./grpc/fields.js";
 import { eachMessage } from "./grpc/messages.js";
 import { Message, type Fields } from "./grpc/protobuf.js";
+import { eventOf, type WatchEvent, type EventSink, type Directories } from "../../extensions/streams/index.js";
 
 export const prefixOf = (key: JsonValue): string => `${JSON.stringify(key)}/`;
 

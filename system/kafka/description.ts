@@ -8,7 +8,7 @@ import {
   type SystemDescription,
   type AdminAction,
 } from "../../cluster/index.js";
-import { committedOffsetFunction, transactFunction } from "../../history/index.js";
+import { transactFunction } from "../../history/index.js";
 import {
   failoverFaults,
   lostMessageClasses,
@@ -25,6 +25,7 @@ import { createTopic, digestOf, electFirst, partitionsOf } from "./partition.js"
 import { partitionCount, transactionalClient } from "./transactions/client.js";
 import { setUpCoordinators } from "./transactions/set-up.js";
 import { adminAt } from "./wire.js";
+import { committedOffsetFunction } from "../../extensions/streams/index.js";
 
 const bootTimeoutMs = 120_000;
 

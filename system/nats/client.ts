@@ -13,7 +13,6 @@ import {
   type Connection,
   type JsonValue,
 } from "../../cluster/index.js";
-import { watchReads, withWatches, type Directories } from "../../extensions/streams/watch/watching.js";
 import { harmlessFunctions } from "../common/lifecycle.js";
 import { errors } from "./errors.js";
 import { bucketNameOf, groupOfKey, streamNameOf } from "./groups.js";
@@ -24,6 +23,7 @@ import { perform, type Key } from "./register.js";
 import type { Reads } from "./settings.js";
 import { logFunctions, performOnLog, tokenOf } from "./stream.js";
 import { bucketDirectories } from "./watch.js";
+import { watchReads, withWatches, type Directories } from "../../extensions/streams/index.js";
 
 export const user = "minos";
 /** The user of the system account, which may remove servers and depose the meta leader. */

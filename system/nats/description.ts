@@ -8,7 +8,6 @@ import {
   type System,
   type SystemDescription,
 } from "../../cluster/index.js";
-import { watchFunctions } from "../../extensions/streams/watch/watching.js";
 import { defaultFields, type CatalogueEntry, type Release } from "../common/entry.js";
 import { housekeepingThreshold } from "../common/housekeeping.js";
 import { programOf } from "../common/releases.js";
@@ -25,6 +24,7 @@ import { adminActions } from "./admin-actions.js";
 import { setUp } from "./set-up.js";
 import { weaknessesOf, type NatsSettings } from "./settings.js";
 import { jetStreamOptionsOf, thresholdChoicesOf } from "./thresholds.js";
+import { watchFunctions } from "../../extensions/streams/index.js";
 
 const bootTimeoutMs = 45_000;
 const whyNoLoneMember = "before 2.15, a stream that is left with one server may stay without a quorum";

@@ -3,9 +3,9 @@
 // library, this file never resumes a watcher after a break, so any gap in its events is the server's doing.
 import { AckPolicy, DeliverPolicy, type JetStreamClient } from "@nats-io/jetstream";
 import { createInbox, headers, nanos, type Msg, type NatsConnection } from "@nats-io/transport-node";
-import { eventOf, type Directories, type EventSink } from "../../extensions/streams/watch/watching.js";
 import type { JsonValue } from "../../cluster/index.js";
 import { tokenOf } from "./stream.js";
+import { eventOf, type EventSink, type Directories } from "../../extensions/streams/index.js";
 
 const heartbeatMs = 1_000;
 /**

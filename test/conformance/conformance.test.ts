@@ -10,11 +10,13 @@ import { conformanceDocument } from "../../tools/conformance-document.js";
 import { allWorkloads } from "../../workloads/index.js";
 import { checked, eventsOf, verdictName } from "./formats.js";
 import { outcomeOf, rules, unwritten } from "./rules.js";
-import { samples, type Sample, type SampleOperation } from "./samples.js";
+import { samples } from "./samples.js";
+import type { Sample, SampleOperation } from "./sample.js";
 
 function sampleOf(model: string): Sample {
   const sample = samples[model];
-  if (sample === undefined) throw new Error(`add a sample of ${model} to test/conformance/samples.ts`);
+  if (sample === undefined)
+    throw new Error(`add a sample of ${model} to its extension's testing/conformance-samples.ts`);
   return sample;
 }
 

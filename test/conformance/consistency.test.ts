@@ -15,7 +15,8 @@ import { finalReadsRule } from "./final-reads-rule.js";
 import { optionsRule } from "./options-rule.js";
 import { emptied, Subject } from "./rule.js";
 import { rules } from "./rules.js";
-import { samples as samplesOfModels, type Sample, type SampleOperation } from "./samples.js";
+import { samples as samplesOfModels } from "./samples.js";
+import type { Sample, SampleOperation } from "./sample.js";
 
 const put = (process: number, input: number): SampleOperation => ({
   role: "write",

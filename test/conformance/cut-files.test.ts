@@ -6,7 +6,8 @@ import type { JsonValue } from "../../history/index.js";
 import type { Asked } from "../../plan/index.js";
 import { isNightly } from "../testing/cases.js";
 import { checkedFile, formats, textOf, type Format } from "./formats.js";
-import { samples, type SampleOperation } from "./samples.js";
+import { samples } from "./samples.js";
+import type { SampleOperation } from "./sample.js";
 
 const put = (input: JsonValue): SampleOperation => ({
   role: "write",

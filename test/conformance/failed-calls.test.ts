@@ -3,7 +3,8 @@
 import { expect, test } from "vitest";
 import { isNightly } from "../testing/cases.js";
 import { checked } from "./formats.js";
-import { samples, type SampleOperation } from "./samples.js";
+import { samples } from "./samples.js";
+import type { SampleOperation } from "./sample.js";
 
 /**
  * The histories in which one call fails once, just before another step or before the call itself is repeated. By day,

@@ -3,7 +3,7 @@
 import { isTransactionModel } from "../../history/index.js";
 import type { Format } from "./formats.js";
 import { changed, earlyReads, emptied, having, notValid, without, type Rule, type Subject } from "./rule.js";
-import type { SampleOperation } from "./samples.js";
+import type { SampleOperation } from "./sample.js";
 
 const withMarks: readonly Format[] = ["jsonl", "edn"];
 

@@ -14,7 +14,7 @@ import { jsonToEdn } from "../../history/edn/values.js";
 import { readTransactions } from "../../extensions/formats/read-transactions.js";
 import { judgeDocument, type Asked } from "../../plan/index.js";
 import { judgeTransactionDocument } from "../../extensions/formats/judge-transaction-document.js";
-import type { SampleOperation } from "./samples.js";
+import type { SampleOperation } from "./sample.js";
 
 /** `export` is the history.edn that Minos writes for a run. */
 export const formats = [...historyFormats, "export", "plume", "awdit"] as const;

@@ -14,7 +14,7 @@ import {
   without,
   type Rule,
 } from "./rule.js";
-import type { Sample, SampleOperation } from "./samples.js";
+import type { Sample, SampleOperation } from "./sample.js";
 
 /** A history, and settings of one option that must not all give the same verdict on it. */
 type Probe = readonly [steps: readonly SampleOperation[], ...settings: Asked[]];

@@ -3,7 +3,7 @@ import { getOrCreate } from "../../checker/index.js";
 import type { Asked } from "../../plan/index.js";
 import { isNightly } from "../testing/cases.js";
 import { checked, type Answer, type Format } from "./formats.js";
-import type { Sample, SampleOperation } from "./samples.js";
+import type { Sample, SampleOperation } from "./sample.js";
 
 /** One format for each reader. The rule about formats tries the others. */
 export const readers: readonly Format[] = [

@@ -18,7 +18,8 @@ import {
   type Rule,
   type Verdicts,
 } from "./rule.js";
-import { samples, type Sample, type SampleOperation } from "./samples.js";
+import { samples } from "./samples.js";
+import type { Sample, SampleOperation } from "./sample.js";
 
 const unanswered = ["fail", "info", "open"] as const;
 
@@ -238,7 +239,8 @@ const outcomes = new Map<string, Outcome>();
 /** Applies a rule to a model, once for each process. */
 export function outcomeOf(model: string, rule: Rule): Outcome {
   const sample = samples[model];
-  if (sample === undefined) return { cell: "", failures: [`add a sample of ${model} to test/conformance/samples.ts`] };
+  if (sample === undefined)
+    return { cell: "", failures: [`add a sample of ${model} to its extension's testing/conformance-samples.ts`] };
   const id = `${model}/${rule.name}`;
   const subject = new Subject(model, sample);
   const outcome = outcomes.get(id) ?? { cell: rule.apply(subject), failures: subject.failures };

@@ -176,7 +176,6 @@ export const effects = generatedWorkload(
       "Clients submit unique ids to an application. For each id, the application must cause [an " +
       "effect](applications.md), such as a charge or a job that runs.",
     checker: effectsModel.checker,
-    problemOfOperation: effectsModel.validate,
     ...declared,
     functions: ["submit"],
     createsKeys: true,

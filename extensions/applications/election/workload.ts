@@ -3,7 +3,7 @@
 // The other workloads make the requests themselves, and judge the answers of the server. Here each client is a
 // *candidate*, whose library talks to the server in the background. The load only asks the candidates, many times a
 // second, what they believe. extensions/applications/election/candidates.ts gives them their faults, and extensions/applications/election/ judges them.
-import { defaultLeaseMs, leadsFunction, problemOfLeadsAnswer, validateElectionOperation } from "./tenures.js";
+import { defaultLeaseMs, leadsFunction, problemOfLeadsAnswer } from "./tenures.js";
 import { oneLeader } from "./election.js";
 import type { ClientRequest } from "../../../cluster/index.js";
 import { createRandom } from "../../../common/index.js";
@@ -60,7 +60,6 @@ export const election: Workload = generatedWorkload(
       "old leader was paused, lacked a processor, or had a wrong clock. [Test an election](elections.md) shows " +
       "how to write such a client.",
     checker: oneLeader,
-    problemOfOperation: validateElectionOperation,
     ...declared,
     overwrites: [],
     leaseMsOf,

@@ -3,7 +3,7 @@
 // Nothing is submitted. The load only asks whether the nodes are up, so that the run knows when they have recovered, and
 // lists the ticks if the client can. Otherwise the ticks arrive at the outside service. extensions/applications/schedule/ judges them.
 import { anyAnswer } from "../../../checker/index.js";
-import { oncePerPeriod, problemOfScheduleOperation } from "./schedule.js";
+import { oncePerPeriod } from "./schedule.js";
 import { schedulerFunction, ticksFunction } from "./ticks.js";
 import type { ClientRequest } from "../../../cluster/index.js";
 import { dueMsOf, type JsonValue } from "../../../history/index.js";
@@ -62,7 +62,6 @@ export const schedule = generatedWorkload(
       "An application starts some work by itself in each period. [That work](jobs.md#once-in-each-period) must not be " +
       "done twice, and must go on after each fault.",
     checker: oncePerPeriod,
-    problemOfOperation: problemOfScheduleOperation,
     ...declared,
     functions: [schedulerFunction],
     overwrites: [],

@@ -13,7 +13,6 @@ import {
   type Recorded,
   type Violation,
 } from "../../../checker/index.js";
-import { objectModels } from "../../objects/checkers/index.js";
 import { typicalCause } from "./advice.js";
 import { eachKey } from "./common.js";
 import { checkEventualCounter } from "./eventual-counter.js";
@@ -23,6 +22,7 @@ import { measureMessages, messageCountsIn } from "./message-counts.js";
 import { checkProtocol, checkReplies } from "./replies.js";
 import { whyStricter, type JudgedRun } from "./stricter.js";
 import { checkWriteCycles } from "./write-cycles.js";
+import { objectModels } from "../../objects/index.js";
 
 /** The checkers of the workloads `echo` and `unique-ids`, and of the eventually consistent sets and counters. */
 export const programCheckers = {

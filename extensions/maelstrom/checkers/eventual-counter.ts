@@ -1,7 +1,6 @@
 // Checks the eventually consistent counter of the workloads `g-counter` and `pn-counter`. Reads during the load may be
 // stale, and are not judged. After a pause without load and faults, each node must show the sum of all acknowledged
 // additions, plus any subset of the indeterminate ones. For a wrong total, the violation also names the likely mistake.
-import { checkCounter } from "../../objects/checkers/counter.js";
 import { resultOf, selectOperations, show, type CheckerResult, type ViolationClass } from "../../../checker/index.js";
 import { toArray, type Operation } from "../../../history/index.js";
 import {
@@ -14,6 +13,7 @@ import {
   type ProgramRun,
 } from "./common.js";
 import { convergenceName as checker, firstReadCounts, type Diagnosis } from "./convergence.js";
+import { checkCounter } from "../../objects/index.js";
 
 const amountOf = ({ input }: Operation): number => Number(input);
 const sumOf = (adds: readonly Operation[]): number => adds.reduce((sum, add) => sum + amountOf(add), 0);

@@ -1,7 +1,6 @@
 // The checkers of Maelstrom's workloads accept what its rules allow, and name each mistake.
 import { describe, expect, test } from "vitest";
 import type { HistoryEvent, JsonValue } from "../../../history/index.js";
-import { objectModels } from "../../objects/checkers/index.js";
 import { resultsOf, type FaultSpan } from "../../../checker/index.js";
 import { last, runOf, shapeOf, type Row } from "../testing/rows.js";
 import { checkEventualCounter } from "./eventual-counter.js";
@@ -9,6 +8,7 @@ import { checkEventualSet } from "./eventual-set.js";
 import { checkOffsetLog } from "../../streams/log/checker.js";
 import { measureMessages } from "./message-counts.js";
 import { checkReplies } from "./replies.js";
+import { objectModels } from "../../objects/index.js";
 
 type Case = readonly [claim: string, rows: readonly Row[], expected: string | boolean];
 

@@ -6,9 +6,9 @@ import type { ClientRequest } from "../../../cluster/index.js";
 import type { Random } from "../../../common/index.js";
 import type { JsonValue, Operation } from "../../../history/index.js";
 import { nearest, precedes, type Generator, type Task, type TaskSource } from "../../../workloads/index.js";
-import { offsetLog } from "../../streams/log/checker.js";
 import { calls } from "../cluster/calls.js";
 import { programWorkload, retireAfter } from "./load.js";
+import { offsetLog } from "../../streams/index.js";
 
 /** An offset for each of some keys. */
 type Offsets = Record<string, number>;

@@ -8,8 +8,10 @@ import { setFull } from "./set-full.js";
 import { totalQueue } from "./total-queue.js";
 import { uniqueIds } from "./unique-ids.js";
 import { monotonicReads, validateMonotonicOperation } from "./monotonic.js";
+import { atLeastOnceQueue, validateDeliveryOperation } from "./delivery.js";
 
 export const objectModels = {
+  atLeastOnceQueue: { checker: atLeastOnceQueue, validate: validateDeliveryOperation },
   monotonic: { checker: monotonicReads, validate: validateMonotonicOperation },
   bank,
   bankWithOverdraft,

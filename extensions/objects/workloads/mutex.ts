@@ -24,7 +24,6 @@ import { getOf } from "../../../workloads/generator.js";
 import { nativeMutex } from "./native/leases.js";
 import { objectWorkload } from "./object-workload.js";
 import {
-  casOf,
   objectText,
   swap,
   transitionsOf,
@@ -35,6 +34,7 @@ import {
 import { wholeNumber } from "../../../workloads/options.js";
 import { checkRising } from "./rising.js";
 import type { Workload } from "../../../workloads/workload.js";
+import { casOf } from "../../../workloads/register-requests.js";
 
 interface Lock {
   /** The fencing token, which rises by one each time the lock is taken. */

@@ -12,11 +12,12 @@ import { getOf } from "../../../workloads/generator.js";
 import { chainsOf } from "../../../workloads/keys.js";
 import { pickerOf, shapeOptions } from "../../../workloads/load-shape.js";
 import { formOption, withFormMessage } from "../../../workloads/form.js";
-import { answerOf, objectText, type Answer } from "../../../workloads/objects.js";
+import { objectText } from "../../../workloads/objects.js";
 import { share, type OptionDeclaration } from "../../../workloads/options.js";
 import { TaskLoad, type Task, type TaskSource } from "../../../workloads/task-load.js";
 import type { Workload } from "../../../workloads/workload.js";
 import { overRegisters } from "../../../workloads/over-registers.js";
+import { answerOf, type Answer } from "../../../workloads/register-requests.js";
 
 /** Yields the requests of one task. It is either `Steps`, whose requests depend on the answers, or a fixed list. */
 type TaskRequests = Iterator<ClientRequest, unknown, Answer>;

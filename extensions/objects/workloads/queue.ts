@@ -4,7 +4,7 @@
 // A queue that holds messages has something to lose, but a system deletes files and resets its state when a queue runs
 // empty. So the queue grows for most of the time, and the consumers catch up at the end of each cycle.
 import { anyAnswer } from "../../../checker/index.js";
-import { validateDeliveryOperation, atLeastOnceQueue } from "../checkers/delivery.js";
+import { atLeastOnceQueue } from "../checkers/delivery.js";
 import type { Random } from "../../../common/index.js";
 import type { JsonValue } from "../../../history/index.js";
 import { returns } from "../../../workloads/effects.js";
@@ -54,7 +54,6 @@ export const queue: Workload = generatedWorkload(
       "that arrives twice is only counted. [The model](models.md#queues-that-deliver-at-least-once) says what a " +
       "client must answer.",
     checker: atLeastOnceQueue,
-    problemOfOperation: validateDeliveryOperation,
     functions,
     signatures,
     notTested: { "message-order": "A queue may deliver a message twice and in any order, so neither was judged." },

@@ -4,14 +4,7 @@
 // No later event can undo such a contradiction, so the same code judges a history that is still growing. Each call of
 // `catchUp` takes only the answers that are new.
 import { addTo, ByValue, arrayOrEmpty, show, type Violation } from "../../../checker/index.js";
-import {
-  committedOffsetFunction,
-  guardLimits,
-  itemAt,
-  lazyList,
-  transactFunction,
-  type LogBatch,
-} from "../../../history/index.js";
+import { guardLimits, itemAt, lazyList, transactFunction, type LogBatch } from "../../../history/index.js";
 import { sessionOf, transactInputOf } from "../../../history/index.js";
 import type { ConsumerIsolation, JsonValue, Operation, ReadonlyList } from "../../../history/index.js";
 import type { Dependency } from "./cycles.js";
@@ -20,6 +13,7 @@ import { Anomalies } from "./anomalies.js";
 import { answerOf, batchesOf, consumedBy, fateOf, isLogTransaction, isolationIn } from "./operations.js";
 import { readsOneLog, sendsOf, validateLogOperation, type SentMessage } from "./operations.js";
 import { Outputs } from "./outputs.js";
+import { committedOffsetFunction } from "./transact.js";
 
 /** The kinds of operations that later stages of the check need again. All but the first two are transactions. */
 type Kind =

@@ -10,10 +10,8 @@
 //   history/transact.ts gives their form.
 import type { ClientRequest } from "../../../cluster/index.js";
 import {
-  committedOffsetFunction,
   consumerIsolations,
   fieldOf,
-  outputValueOf,
   transactFunction,
   transactInputOf,
   whyAnswerIsSuspect,
@@ -21,13 +19,13 @@ import {
   logTransaction,
   type ConsumerIsolation,
   type TransactInput,
-  type TransactOutput,
   type JsonValue,
   type Operation,
   type LogAnswer,
   type LogBatch,
   type LogStep,
 } from "../../../history/index.js";
+import { committedOffsetFunction, outputValueOf, type TransactOutput } from "./transact.js";
 
 /** The functions that a history of logs may have, beside the transactions of Jepsen's files. */
 export const logFunctions = ["send", "poll", "commit", "list-committed", transactFunction, committedOffsetFunction];

@@ -4,9 +4,10 @@
 // The value of any other message is known when its send is called. The value of an output is not, because it depends on
 // what the consumer gets, and a transaction that times out never tells. But the value names its transaction and its
 // input, as in "t7:8:m3". So the `Send` of an output is created when an answer first shows that value.
-import { originOfOutput, transactInputOf } from "../../../history/index.js";
-import type { JsonValue, Operation, OutputOrigin } from "../../../history/index.js";
+import { transactInputOf } from "../../../history/index.js";
+import type { JsonValue, Operation } from "../../../history/index.js";
 import type { Log, Send } from "./log.js";
+import { originOfOutput, type OutputOrigin } from "./transact.js";
 
 /** An output that some answer has named. */
 export interface Output {

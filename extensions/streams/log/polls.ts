@@ -3,11 +3,11 @@
 import { firstProblem, type WrittenKey } from "../../../cluster/index.js";
 import type { Random } from "../../../common/index.js";
 import type { ConsumerIsolation, JsonValue } from "../../../history/index.js";
-import { originOfOutput } from "../../../history/index.js";
 import { returns } from "../../../workloads/effects.js";
 import { rowsIn, type DeclaredFunctions } from "../../../workloads/signatures.js";
 import type { Task } from "../../../workloads/task-load.js";
 import { firstOffsetIn, offsetAfter, pollOf } from "./operations.js";
+import { originOfOutput } from "./transact.js";
 
 /** The chance that a poll begins at a random old offset. */
 const atOldShare = 0.02;

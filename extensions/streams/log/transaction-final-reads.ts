@@ -13,13 +13,14 @@
 //                                      └────────────────────────────────────┘
 import { arrayOrEmpty } from "../../../checker/index.js";
 import type { ClientRequest } from "../../../cluster/index.js";
-import { fieldOf, originOfOutput, transactFunction, isLogPairs } from "../../../history/index.js";
+import { fieldOf, transactFunction, isLogPairs } from "../../../history/index.js";
 import type { ConsumerIsolation, JsonValue, TransactInput } from "../../../history/index.js";
 import { finalReads } from "../../../workloads/final-reads.js";
 import type { Generator, GeneratorContext, GeneratorStep, GeneratorUpdate } from "../../../workloads/generator.js";
 import { FinalPolls, type FinalRequests, type LogToRead } from "./final-polls.js";
 import { isOffset, pollOf } from "./operations.js";
 import { committedOffsetOf, logsOf, type Pipeline } from "./transaction-load.js";
+import { originOfOutput } from "./transact.js";
 
 /** The value of each last message, and the id of its transaction, begins with this. */
 const lastPrefix = "last";

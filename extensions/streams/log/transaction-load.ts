@@ -14,12 +14,7 @@
 // committed offset.
 import type { ClientReply, ClientRequest } from "../../../cluster/index.js";
 import { createRandom, type Random } from "../../../common/index.js";
-import {
-  committedOffsetFunction,
-  transactFunction,
-  type ConsumerIsolation,
-  type TransactInput,
-} from "../../../history/index.js";
+import { transactFunction, type ConsumerIsolation, type TransactInput } from "../../../history/index.js";
 import type { Arrival, ArrivalSource } from "../../../workloads/arrivals.js";
 import { isReadOnlyThread, nextStep, pickReader, type LoadContext } from "../../../workloads/generated-workload.js";
 import type {
@@ -34,6 +29,7 @@ import { arrivalsOf, pickerOf } from "../../../workloads/load-shape.js";
 import type { Task } from "../../../workloads/task-load.js";
 import { isTransactOutput } from "./operations.js";
 import { noteOffset, pollTask, unknownLog, type KnownLog } from "./polls.js";
+import { committedOffsetFunction } from "./transact.js";
 
 /** A transaction consumes at most this many records. */
 const maxConsumed = 5;

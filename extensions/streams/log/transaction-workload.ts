@@ -1,9 +1,9 @@
-// The workload `log-transactions`, for systems with transactions as Kafka has them. history/transact.ts has the form of
+// The workload `log-transactions`, for systems with transactions as Kafka has them. transact.ts has the form of
 // its requests, transaction-load.ts its load, and transaction-final-reads.ts its final reads. The checker is that of
 // all logs (checker.ts).
 import { anyAnswer, arrayOrEmpty, type Effect } from "../../../checker/index.js";
 import type { ClientRequest } from "../../../cluster/index.js";
-import { committedOffsetFunction, fieldOf, transactFunction, type ConsumerIsolation } from "../../../history/index.js";
+import { fieldOf, transactFunction, type ConsumerIsolation } from "../../../history/index.js";
 import { generatedWorkload, withoutStaleReads } from "../../../workloads/generated-workload.js";
 import { shapeOptions } from "../../../workloads/load-shape.js";
 import { share, wholeNumber } from "../../../workloads/options.js";
@@ -14,6 +14,7 @@ import { isCommittedOffset, isolationOf, isTransactOutput, pollOf, transactAnswe
 import { pollSignature, problemOfMessages } from "./polls.js";
 import { TransactionFinalReads } from "./transaction-final-reads.js";
 import { committedOffsetOf, logsOf, pipelinesOf, TransactionLoad, type Pipeline } from "./transaction-load.js";
+import { committedOffsetFunction } from "./transact.js";
 
 const isCommit: Effect["isIn"] = ({ input }) => fieldOf(input, "end") === "commit";
 

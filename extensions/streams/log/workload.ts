@@ -11,7 +11,7 @@ import { TaskLoad, type Task, type TaskSource } from "../../../workloads/task-lo
 import type { Workload } from "../../../workloads/workload.js";
 import { offsetLog } from "./checker.js";
 import { FinalPolls, type FinalRequests } from "./final-polls.js";
-import { isOffset, pollOf, validateLogOperation } from "./operations.js";
+import { isOffset, pollOf } from "./operations.js";
 import { noteOffset, pollSignature, pollTask, unknownLog, type KnownLog } from "./polls.js";
 import { declareFunctions } from "../../../workloads/signatures.js";
 
@@ -72,7 +72,6 @@ export const log: Workload = generatedWorkload(
     functions,
     reads,
     signatures,
-    problemOfOperation: validateLogOperation,
     readsOf,
     hasOwnFinalReads: true,
     notTested: { "stale-reads": "A poll may end before the newest message, so a stale one is no violation." },

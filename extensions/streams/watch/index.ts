@@ -13,7 +13,6 @@ import { shapeOptions } from "../../../workloads/load-shape.js";
 import { share, wholeNumber } from "../../../workloads/options.js";
 import { declareFunctions, rowsIn } from "../../../workloads/signatures.js";
 import type { Workload } from "../../../workloads/workload.js";
-import { validateWatchOperation } from "./calls.js";
 import { orderedWatches } from "./checker.js";
 import { Directory } from "./directory.js";
 import { finalWatches } from "./final-watches.js";
@@ -68,7 +67,6 @@ const generated = generatedWorkload(
     functions,
     reads,
     signatures,
-    problemOfOperation: validateWatchOperation,
     prefers: { keys: 1 },
     requirementsBeyond: {
       mean_concurrency: "a watcher stays open between its operations",

@@ -15,19 +15,18 @@ import {
   type JsonValue,
 } from "../../../cluster/index.js";
 import { withLimit } from "../../../common/index.js";
-import {
-  committedOffsetFunction,
-  outputValueOf,
-  transactFunction,
-  type IsolatedPoll,
-  type TransactInput,
-  type TransactOutput,
-} from "../../../history/index.js";
+import { transactFunction, type TransactInput } from "../../../history/index.js";
 import { openBroker } from "../wire.js";
 import { consume } from "./consumer.js";
 import { Producer } from "./producer.js";
 import { offsetCommit, offsetFetch, type Protocol } from "./requests.js";
 import { Router, type Limits } from "./router.js";
+import {
+  committedOffsetFunction,
+  outputValueOf,
+  type IsolatedPoll,
+  type TransactOutput,
+} from "../../../extensions/streams/index.js";
 
 /** With the default number of keys, each log has a partition of its own. */
 export const partitionCount = 8;

@@ -3,8 +3,9 @@
 import { getOrCreate } from "../../../../checker/index.js";
 import type { ClientRequest } from "../../../../cluster/index.js";
 import type { Random } from "../../../../common/index.js";
-import { outputValueOf, transactInputOf } from "../../../../history/index.js";
-import type { IsolatedPoll, JsonValue, TransactInput } from "../../../../history/index.js";
+import { transactInputOf } from "../../../../history/index.js";
+import type { JsonValue, TransactInput } from "../../../../history/index.js";
+import { outputValueOf, type IsolatedPoll } from "../transact.js";
 
 export type Bug =
   /** A copy of a commit or an abort arrives late, and ends the producer's next transaction (KAFKA-17754). */
