@@ -8,7 +8,7 @@ import { countsOf, listsOf, type CheckerResult, type Recorded } from "../../../c
 import { plural } from "../../../common/index.js";
 import type { Operation } from "../../../history/index.js";
 import { derivedOf, judgeDerived } from "./derived.js";
-import { objectText, swap, transitionsOf, type Change } from "../../../workloads/objects.js";
+import { objectText, swap, transitionsOf, type Change } from "./objects.js";
 import { nativeCounter } from "./native/collections.js";
 import { objectWorkload } from "./object-workload.js";
 import { share, wholeNumber } from "../../../workloads/options.js";

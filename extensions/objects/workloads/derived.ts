@@ -8,7 +8,7 @@
 // A derived operation keeps the index of the recorded operation that decided it, so violations point into the run.
 import { resultOf, unknownReason, type CheckerResult } from "../../../checker/index.js";
 import type { JsonValue, Operation, Outcome } from "../../../history/index.js";
-import type { Transition } from "../../../workloads/objects.js";
+import type { Transition } from "./objects.js";
 
 /** One attempt at a derived operation: a recorded operation that may have carried it out. */
 type Attempt = Transition<unknown>;

@@ -11,15 +11,7 @@ import type { JsonValue } from "../../../cluster/index.js";
 import { judgeDerived } from "./derived.js";
 import { chainsOf } from "../../../workloads/keys.js";
 import { objectWorkload } from "./object-workload.js";
-import {
-  parseNumber,
-  objectText,
-  swap,
-  swapsWithEffect,
-  transitionsOf,
-  type Change,
-  type Steps,
-} from "../../../workloads/objects.js";
+import { parseNumber, objectText, swap, swapsWithEffect, transitionsOf, type Change, type Steps } from "./objects.js";
 import { wholeNumber } from "../../../workloads/options.js";
 import { checkRising, type Observation } from "./rising.js";
 import type { Workload } from "../../../workloads/workload.js";

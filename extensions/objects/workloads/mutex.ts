@@ -23,14 +23,7 @@ import { judgeDerived } from "./derived.js";
 import { getOf } from "../../../workloads/generator.js";
 import { nativeMutex } from "./native/leases.js";
 import { objectWorkload } from "./object-workload.js";
-import {
-  objectText,
-  swap,
-  transitionsOf,
-  type Change,
-  type Steps,
-  type Transition,
-} from "../../../workloads/objects.js";
+import { objectText, swap, transitionsOf, type Change, type Steps, type Transition } from "./objects.js";
 import { wholeNumber } from "../../../workloads/options.js";
 import { checkRising } from "./rising.js";
 import type { Workload } from "../../../workloads/workload.js";

@@ -12,7 +12,7 @@ import { getOf } from "../../../workloads/generator.js";
 import { chainsOf } from "../../../workloads/keys.js";
 import { pickerOf, shapeOptions } from "../../../workloads/load-shape.js";
 import { formOption, withFormMessage } from "../../../workloads/form.js";
-import { objectText } from "../../../workloads/objects.js";
+import { objectText } from "./objects.js";
 import { share, type OptionDeclaration } from "../../../workloads/options.js";
 import { TaskLoad, type Task, type TaskSource } from "../../../workloads/task-load.js";
 import type { Workload } from "../../../workloads/workload.js";

@@ -2,7 +2,7 @@
 // that an answer had shown before the operation was called. The check takes one pass in time order, and needs no
 // search.
 import { describeAnswers, groupBy, violationAt, type Violation, type ViolationClass } from "../../../checker/index.js";
-import type { Transition } from "../../../workloads/objects.js";
+import type { Transition } from "./objects.js";
 
 /** An operation that saw or raised the number of an object. Observations of different objects are not compared. */
 export interface Observation extends Transition<number> {

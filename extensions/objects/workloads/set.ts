@@ -7,7 +7,7 @@ import { countsOf, groupBy, listsOf, type Recorded } from "../../../checker/inde
 import { plural } from "../../../common/index.js";
 import type { Operation } from "../../../history/index.js";
 import { derivedOf, judgeDerived } from "./derived.js";
-import { objectText, swap, transitionsOf, type Change } from "../../../workloads/objects.js";
+import { objectText, swap, transitionsOf, type Change } from "./objects.js";
 import { wholeNumber } from "../../../workloads/options.js";
 import { nativeSet } from "./native/collections.js";
 import { objectWorkload } from "./object-workload.js";

@@ -12,7 +12,7 @@ import {
   transitionsOf,
   type Change,
   type Transition,
-} from "../../../workloads/objects.js";
+} from "./objects.js";
 import { nativeIds } from "./native/collections.js";
 import { objectWorkload } from "./object-workload.js";
 import { checkRising } from "./rising.js";

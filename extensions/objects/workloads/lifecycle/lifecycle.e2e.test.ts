@@ -3,7 +3,13 @@
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { documentOf, lenientPlan, lenientRequirements, minos, temporaryFolder } from "./testing/minos.js";
+import {
+  documentOf,
+  lenientPlan,
+  lenientRequirements,
+  minos,
+  temporaryFolder,
+} from "../../../../test/testing/minos.js";
 
 const client = `
 import json, os, pathlib, sys

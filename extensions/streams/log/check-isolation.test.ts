@@ -1,9 +1,9 @@
 // `--consistency` as the isolation level of the consumers of logs, in `minos check` and in the plan of a run.
 import { expect, test } from "vitest";
-import type { System } from "../cluster/index.js";
-import { consistencyOf } from "../run/index.js";
-import { folderWith } from "./testing/perform.js";
-import { logTransactions } from "../extensions/streams/log/transaction-workload.js";
+import type { System } from "../../../cluster/index.js";
+import { consistencyOf } from "../../../run/index.js";
+import { folderWith } from "../../../cli/testing/perform.js";
+import { logTransactions } from "./transaction-workload.js";
 
 /** Process 1 polls the message of an aborted transaction. */
 const abortedRead = `{:process 0 :type :invoke :f :txn :value [[:send :x 1]]}

@@ -5,9 +5,9 @@ import { createServer, type AddressInfo } from "node:net";
 import { join, resolve } from "node:path";
 import { createInterface } from "node:readline";
 import { expect, onTestFinished, test } from "vitest";
-import { createRandom, messageOf } from "../common/index.js";
-import { TransactionalLog, type Bug } from "../extensions/streams/log/testing/transactional-log.js";
-import { lenientPlan, lenientRequirements, minos, temporaryFolder } from "./testing/minos.js";
+import { createRandom, messageOf } from "../../../common/index.js";
+import { TransactionalLog, type Bug } from "./testing/transactional-log.js";
+import { lenientPlan, lenientRequirements, minos, temporaryFolder } from "../../../test/testing/minos.js";
 
 const { operations_per_node: _, ...requirements } = lenientRequirements;
 

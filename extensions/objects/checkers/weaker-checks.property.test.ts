@@ -1,19 +1,19 @@
 // Compares the checkers that need no search with the linearizability checker, on small random
 // histories. They never reject a linearizable history, and they find most wrong ones.
 import { describe, expect, test } from "vitest";
-import { createRandom, type Random } from "../../common/index.js";
-import { type JsonValue, type Operation } from "../../history/index.js";
-import { Budget } from "../common/budget.js";
-import { judgeOperations } from "../engines/engine.js";
-import { modelNamed } from "../models/index.js";
-import { operation } from "../testing/builders.js";
-import type { CheckerResult } from "../common/verdict.js";
-import { checkCounter } from "../../extensions/objects/checkers/counter.js";
-import { checkFailedButSeen } from "./failed-but-seen.js";
-import { checkMonotonic } from "../../extensions/objects/checkers/monotonic.js";
-import { checkSet } from "../../extensions/objects/checkers/set.js";
-import { cases } from "../../test/testing/cases.js";
-import { splitByKey } from "../common/keys.js";
+import { createRandom, type Random } from "../../../common/index.js";
+import type { JsonValue, Operation } from "../../../history/index.js";
+import { Budget } from "../../../checker/common/budget.js";
+import { judgeOperations } from "../../../checker/engines/engine.js";
+import { modelNamed } from "../../../checker/models/index.js";
+import { operation } from "../../../checker/testing/builders.js";
+import type { CheckerResult } from "../../../checker/common/verdict.js";
+import { checkCounter } from "./counter.js";
+import { checkFailedButSeen } from "../../../checker/checkers/failed-but-seen.js";
+import { checkMonotonic } from "./monotonic.js";
+import { checkSet } from "./set.js";
+import { cases } from "../../../test/testing/cases.js";
+import { splitByKey } from "../../../checker/common/keys.js";
 
 const value = (random: Random) => random.integer(1, 3);
 

@@ -1,14 +1,14 @@
 // Tests the judges of counter, unique-ids, mutex and monotonic on hand-written histories.
 import { describe, expect, test } from "vitest";
-import { resultsOf } from "../checker/index.js";
-import { ownResult } from "./testing/own-result.js";
-import { counter, counterHistory } from "../extensions/objects/workloads/counter.js";
-import { monotonic } from "../extensions/objects/workloads/monotonic.js";
-import { mutex } from "../extensions/objects/workloads/mutex.js";
-import { cas, get, handMade, mismatch, put, type Row } from "./testing/histories.js";
-import { testOptions } from "./testing/options.js";
-import { uniqueIds } from "../extensions/objects/workloads/unique-ids.js";
-import type { Workload } from "./workload.js";
+import { resultsOf } from "../../../checker/index.js";
+import { ownResult } from "../../../workloads/testing/own-result.js";
+import { counter, counterHistory } from "./counter.js";
+import { monotonic } from "./monotonic.js";
+import { mutex } from "./mutex.js";
+import { cas, get, handMade, mismatch, put, type Row } from "../../../workloads/testing/histories.js";
+import { testOptions } from "../../../workloads/testing/options.js";
+import { uniqueIds } from "./unique-ids.js";
+import type { Workload } from "../../../workloads/workload.js";
 
 const judgeOf = (workload: Workload) => (rows: readonly Row[]) => {
   // Keys k0, k1, … whatever the groups.
