@@ -1,9 +1,8 @@
 // The table of all commands. The code of a command is imported only when that command runs, which keeps the start of
 // `minos` fast. main.ts uses this file for every command but `check`, which has only-check.ts.
 import "../extensions/install.js";
-import { withHandOver } from "../docker/compose/commands/hand-over.js";
 import type { Commands, Register } from "./cli.js";
-import { commandsOfExtensions } from "./extension.js";
+import { commandsOfExtensions, partsOfCommands } from "./extension.js";
 
 export { performInProcess } from "./process.js";
 
@@ -11,7 +10,6 @@ const loaders: Readonly<Record<string, () => Promise<Register>>> = {
   run: async () => (await import("./commands/run.js")).registerRun,
   check: async () => (await import("./commands/check.js")).registerCheck,
   hunt: async () => (await import("./commands/hunt.js")).registerHunt,
-  systems: async () => (await import("../system/command.js")).registerSystems,
   init: async () => (await import("./commands/init.js")).registerInit,
   "check-system": async () => (await import("./commands/check-system.js")).registerCheckSystem,
   report: async () => (await import("./commands/report.js")).registerReport,
@@ -29,5 +27,15 @@ const loaders: Readonly<Record<string, () => Promise<Register>>> = {
 /** Loads the command that is named `only`, or none if there is no such command. Without a name, it loads all. */
 export async function loadCommands(only?: string): Promise<Commands> {
   const wanted = Object.entries(loaders).filter(([name]) => only === undefined || name === only);
-  return new Map(await Promise.all(wanted.map(async ([name, load]) => [name, withHandOver(await load())] as const)));
+  return new Map(await Promise.all(wanted.map(async ([name, load]) => [name, await withParts(name, load)] as const)));
+}
+
+/** Loads a command together with what the extensions add to it. */
+async function withParts(name: string, load: () => Promise<Register>): Promise<Register> {
+  const additions = partsOfCommands().flatMap((parts) => parts.load?.(name) ?? []);
+  const registers = await Promise.all([load(), ...additions]);
+
+  return (command, session) => {
+    for (const register of registers) register(command, session);
+  };
 }

@@ -5,7 +5,6 @@
 // here and becomes one of the documented exit codes. process.ts handles what belongs to the process, such as signals.
 import { Command, CommanderError } from "commander";
 import { packageInfo, unknownName } from "../common/index.js";
-import { contextVariable } from "../extensions/kubernetes/index.js";
 import { exitCodes, moduleErrorOf, type ExitCode } from "../run/index.js";
 import { addExamples } from "./examples.js";
 import { printError } from "./print-error.js";
@@ -26,10 +25,10 @@ export type Register = (command: Command, session: Session) => void;
 /** The commands whose code is loaded, by name. The others only appear in the help, and must not be called. */
 export type Commands = ReadonlyMap<string, Register>;
 
-/** Skips the action of a command, because the command has run in the image of Minos (beside/hand-over.ts). */
+/** Skips the action of a command, because an extension has carried the command out (`CommandParts` in extension.ts). */
 export class HandedOver extends Error {
   constructor(readonly exitCode: ExitCode) {
-    super("the command has run in the image of Minos");
+    super("an extension has carried out the command");
   }
 }
 
@@ -140,9 +139,6 @@ export function programOf(commands: Commands, session: Session): Command {
     if (!command.options.some(({ long }) => long === "--json")) command.option("--json", jsonHelp);
     if (command !== program) addShortHelp(command);
     addExamples(command);
-    command.on("option:context", (name: string) => {
-      process.env[contextVariable] = name;
-    });
   }
   return program;
 }
@@ -163,7 +159,6 @@ const summariesByTask = {
     hunt: "search for bugs in many short runs with varied faults",
   },
   "Set up your system": {
-    systems: "list or install the built-in systems, such as etcd",
     init: "write the files for a first test",
     "check-system": "find mistakes in your client, compose file or system module",
   },

@@ -3,7 +3,7 @@ import { groupBy } from "../checker/index.js";
 import { whyUnable } from "../nemesis/index.js";
 import { givenOptions, testOf, workloadNamed } from "../plan/index.js";
 import { prepare, scheduleLimits, type CompleteTest } from "../run/index.js";
-import { faultLines } from "../system/command.js";
+import { faultLines } from "./fault-support.js";
 import { requestFrom, clusterSettingsFrom, type RunFlags } from "./run-options.js";
 import type { Terminal } from "./terminal.js";
 

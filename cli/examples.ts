@@ -10,7 +10,6 @@ const examplesByCommand: Readonly<Record<string, readonly string[]>> = {
   ],
   "minos check": ["minos check history.edn", "minos check history.edn --consistency snapshot-isolation --explain"],
   "minos hunt": ["minos hunt --system etcd", 'minos hunt --compose compose.yaml --client "python client.py"'],
-  "minos systems": ["minos systems", "minos systems etcd", "minos systems etcd --install 3.5.16"],
   "minos init": ["minos init", "minos init --compose compose.yaml --test store --language go"],
   "minos check-system": [
     'minos check-system --compose compose.yaml --client "python client.py"',

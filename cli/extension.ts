@@ -3,14 +3,38 @@ import { installedExtensions } from "../common/index.js";
 import type { Command } from "commander";
 import type { Register, Task } from "./cli.js";
 import type { CampaignExtension, Mode, StoredRepro } from "../campaign/index.js";
+import type { CleanReport } from "../cluster/index.js";
 import type { ExitCode } from "../run/index.js";
 import type { HuntFlags } from "./commands/hunt.js";
+import type { Checks, DoctorFlags } from "./findings.js";
 import type { Terminal } from "./terminal.js";
 
 export interface CliExtension extends CampaignExtension {
   readonly mode?: ModeWithCommands;
   /** Commands of `minos` that the extension adds. */
   readonly commands?: readonly ExtensionCommand[];
+  /** The extension's share in the commands of others. */
+  readonly commandParts?: CommandParts;
+}
+
+/** Each function imports its code on demand, so that a command loads only its own parts. */
+export interface CommandParts {
+  /**
+   * Returns what the extension adds to the command of this name, after that has declared its own options and its action.
+   * The addition may declare further options. In the hook `preAction`, it may carry the command out by itself, and then
+   * throw `HandedOver`.
+   */
+  load?(name: string): Promise<Register>;
+  /** What `minos doctor` checks for the extension, or null if the flags ask about something else. */
+  checks?(flags: DoctorFlags): Checks | null;
+  /** Removes what the extension's killed runs have left behind. `minos clean` calls this before its own clean-up. */
+  clean?(options: CleanRequest, terminal: Terminal): Promise<readonly CleanReport[]>;
+}
+
+export interface CleanRequest {
+  /** The runs of other machines of which the user has said that they have ended. */
+  readonly ended?: readonly string[];
+  readonly keepImages?: boolean;
 }
 
 /** What the help of a command shows, besides what the command's own code declares. */
@@ -38,6 +62,9 @@ export interface ExtensionCommand extends CommandHelp {
 export const modesWithCommands = () => installedExtensions<CliExtension>().flatMap(({ mode }) => mode ?? []);
 
 export const commandsOfExtensions = () => installedExtensions<CliExtension>().flatMap(({ commands = [] }) => commands);
+
+export const partsOfCommands = (): readonly CommandParts[] =>
+  installedExtensions<CliExtension>().flatMap(({ commandParts }) => commandParts ?? []);
 
 /** The help of an extension's command that is called in this way, such as `minos NAME`. */
 export function helpOfExtension(invocation: string): CommandHelp | undefined {

@@ -101,7 +101,9 @@ test("on a Mac, a client in Go is built for the Linux of the image", () => {
   const platform = vi.spyOn(process, "platform", "get").mockReturnValue("darwin");
   onTestFinished(() => platform.mockRestore());
 
-  expect(composeSetup({ language: "go" }, cwd)?.steps).toContainEqual(expect.stringMatching(/^GOOS=linux go /));
+  expect(composeSetup(join(cwd, "compose.yml"), { language: "go" }, cwd).steps).toContainEqual(
+    expect.stringMatching(/^GOOS=linux go /),
+  );
 });
 
 test("after docker run, the next steps need no Node.js", () => {
@@ -109,7 +111,9 @@ test("after docker run, the next steps need no Node.js", () => {
   const isInImage = vi.spyOn(common, "isInstalledInImage").mockReturnValue(true);
   onTestFinished(() => isInImage.mockRestore());
 
-  const programs = composeSetup({ language: "python" }, cwd)?.steps.map((step) => step.split(" ")[0]);
+  const programs = composeSetup(join(cwd, "compose.yml"), { language: "python" }, cwd).steps.map(
+    (step) => step.split(" ")[0],
+  );
 
   expect(programs).toEqual(["minos", "minos"]);
 });

@@ -80,7 +80,7 @@ export const allowCodeOption = (): Option =>
     "Allow a replay file or a stored plan.json to run the module, command or patch that it names. That code runs with your rights, so use this option only for files that you trust. See docs/security.md.",
   );
 
-/** For commands that may reach a cluster of Kubernetes. cli.ts passes the value on (extensions/kubernetes/named-context.ts). */
+/** For commands that may reach a cluster of Kubernetes. That extension reads the value, and no plan holds it. */
 export const contextOption = (): Option =>
   new Option(
     "--context <name>",

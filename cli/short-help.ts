@@ -9,7 +9,6 @@ const commonOptionsByCommand: Readonly<Record<string, readonly string[]>> = {
   "minos run": ["system", "compose", "client", "workload", "nemesis", "nodes", "time-limit", "seed"],
   "minos check": ["model", "consistency", "initial", "explain"],
   "minos hunt": ["system", "compose", "kubernetes", "client", "program", "workload", "budget", "resume"],
-  "minos systems": ["install"],
   "minos init": ["compose", "kubernetes", "test", "language", "client"],
   "minos check-system": ["compose", "kubernetes", "client", "workload", "nodes"],
   "minos report": ["issue", "html", "svg", "png"],

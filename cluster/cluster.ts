@@ -12,7 +12,6 @@ import type { AdminActions } from "./admin-actions.js";
 import type { Traffic } from "./traffic.js";
 import type * as parts from "./parts.js";
 import type { ClusterPlan } from "./plan.js";
-import type { Pods } from "../extensions/kubernetes/pods/part.js";
 import type { Runtime } from "./runtime.js";
 import type { NodeStatus } from "./status.js";
 import type { System } from "./system.js";
@@ -97,7 +96,7 @@ export interface Parts {
   readonly threads: Threads;
   readonly adminActions: AdminActions;
   readonly versions: Versions;
-  readonly pods: Pods;
+  readonly platform: parts.Platform;
   readonly resources: parts.Resources;
   readonly members: parts.Members;
   readonly messages: parts.Messages;

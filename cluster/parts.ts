@@ -374,3 +374,13 @@ export type ClockTrouble =
   | { readonly how: "jump"; readonly offsetMs: number }
   | { readonly how: "drift"; readonly msPerS: number }
   | { readonly how: "strobe"; readonly offsetMs: number; readonly periodMs: number };
+
+/** The part of a cluster whose nodes a platform such as Kubernetes starts and replaces, at its own pace. */
+export interface Platform {
+  /** How long the platform may take until it has ended these nodes and begins to start their successors. */
+  timeToReplaceMs(nodes: readonly NodeName[]): number;
+  /** Whether an operator manages the nodes, even if Minos may not kill it. That is known before the boot. */
+  readonly hasOperator: boolean;
+  /** Aborts when Minos has lost control of the nodes. That ends the run, and no wait for a confirmation is of use then. */
+  readonly lost?: AbortSignal | undefined;
+}

@@ -45,15 +45,15 @@ export interface ScheduleLimits {
   readonly callingLinks?: readonly DirectedLink[] | undefined;
   /** See `Cluster.hasReplicatedPeers`. */
   readonly hasReplicatedPeers?: boolean | undefined;
-  /** Whether the nodes are the pods of a Kubernetes. */
-  readonly hasPods?: boolean | undefined;
+  /** Whether a platform such as Kubernetes manages the nodes. */
+  readonly hasPlatform?: boolean | undefined;
   /** The versions of `--upgrade-to`. Default: none. */
   readonly upgradeTo?: readonly string[] | undefined;
 }
 
 /** Whether an operator appoints the leader. It may by design keep one that is paused, or cut off from its peers. */
-export const hasAppointedLeader = ({ hasPods, system, capabilities }: ScheduleLimits): boolean =>
-  hasPods === true && system.electsLeaders !== false && !capabilities["replace-leader"].able;
+export const hasAppointedLeader = ({ hasPlatform, system, capabilities }: ScheduleLimits): boolean =>
+  hasPlatform === true && system.electsLeaders !== false && !capabilities["replace-leader"].able;
 
 /** A generator of schedules leaves this much time after a fault, for confirming the fault's start and its end. */
 export const confirmationMs = 1_200;

@@ -15,7 +15,7 @@ import * as crashes from "./families/crashes.js";
 import { failedReadOfStart } from "./families/disk-errors.js";
 import { assertCanDamage, repeatedDamage } from "./families/damage.js";
 import * as flapping from "./families/flapping.js";
-import { allFamilies, familiesOfPods, isExplored } from "./families/index.js";
+import { allFamilies, isExplored } from "./families/index.js";
 import {
   kills,
   ofKind,
@@ -185,15 +185,15 @@ export const openingFamilies = (): readonly ChosenFamily[] =>
 /** The share of the runs of `explore` on real nodes that have their first fault before the first success. */
 const earlyFaultChance = 1 / 3;
 
-/** A run has time for only some families, so on Kubernetes it begins with those that no other cluster can take. */
+/** A run has time for only some families, so on a platform it begins with those that no other cluster can take. */
 function explore(limits: ScheduleLimits, random: Random): Order {
   // An application needs its warm-up, which shows whether it works at all. In a hunt, an earlier run has shown that.
   const mayBeginEarly = suitsBursts(limits) && random.fork("early fault").chance(earlyFaultChance);
   const early = allFamilies().filter(({ beginsRun }) => beginsRun === true && mayBeginEarly);
   const explored = allFamilies().filter((family) => isExplored(family, limits) && family.beginsRun !== true);
-  const ofPods = explored.filter((family) => familiesOfPods.includes(family));
-  const withConsent = ofPods.filter(({ needsConsent }) => needsConsent);
-  return [openingFamilies(), ...[withConsent, ofPods, explored, early].map((rows) => rows.map(asInHunt))];
+  const ofPlatform = explored.filter(({ needsPlatform }) => needsPlatform);
+  const withConsent = ofPlatform.filter(({ needsConsent }) => needsConsent);
+  return [openingFamilies(), ...[withConsent, ofPlatform, explored, early].map((rows) => rows.map(asInHunt))];
 }
 
 /** What a run with families of a hunt has by default. */

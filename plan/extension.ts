@@ -1,7 +1,7 @@
 // The members of an extension that `plan/` reads.
 import type { Checker } from "../checker/index.js";
 import type { SystemChoice, SystemSource } from "../run/index.js";
-import type { Backend } from "../cluster/index.js";
+import type { Backend, System } from "../cluster/index.js";
 import type { FileFormats } from "./recorded/file-formats.js";
 import type { Detector } from "./recorded/detector.js";
 
@@ -15,7 +15,26 @@ export interface ClusterSettings {
 
 export type BackendFactory = (settings: ClusterSettings) => Backend;
 
+/** A system that `--system` takes by its name. */
+export interface NamedSystem {
+  readonly name: string;
+  /** Loads the system with the version and the settings of the choice. Rejects with UsageError. */
+  load(choice: SystemChoice): Promise<System>;
+  /**
+   * Set if the system's code is part of Minos. A machine then needs nothing else to run it, `--system-version` has
+   * nothing to choose, and a hunt uses the simulation.
+   */
+  readonly isIncluded?: true;
+  /**
+   * Present if the system takes a deliberate bug in its setting `bug` (mutants.ts). Finds a mutant by its id, and throws
+   * UsageError if there is none.
+   */
+  readonly findMutant?: (id: string) => { readonly description?: string };
+}
+
 export interface PlanExtension {
+  /** Systems that `--system` then takes by their names, also as the client of a compose file or of manifests. */
+  readonly systems?: readonly NamedSystem[];
   /** Backends that `--on` then takes by their names, for every system. */
   readonly backends?: readonly BackendFactory[];
   /** Lets `minos check` and `minos report` read the history files of other tools. */

@@ -3,7 +3,6 @@
 // rights. So Minos validates such a file as strictly as a handwritten plan file, and runs code that it names only with
 // `--allow-code` (docs/security.md).
 import * as v from "valibot";
-import { namedContext } from "../extensions/kubernetes/index.js";
 import { parseSchedule } from "../nemesis/index.js";
 import { bugOf } from "./bug-setting.js";
 import { UsageError, orUsageError } from "../common/index.js";
@@ -60,8 +59,10 @@ export function assertNoCode(plan: NamesCode, path: string): void {
 }
 
 /** Adds `--context` to a command that repeats the plan, if it needs one. No plan holds its context. */
-export const withContext = (command: string, plan: SystemChoice, context = namedContext() ?? "NAME"): string =>
-  sourceOf(plan).needsContext ? `${command} --context ${quoted(context)}` : command;
+export function withContext(command: string, plan: SystemChoice, context?: string): string {
+  const source = sourceOf(plan);
+  return source.needsContext ? `${command} --context ${quoted(context ?? source.context ?? "NAME")}` : command;
+}
 
 /** Adds `--allow-code` and `--context` to a command that repeats the plan, as far as it needs them. */
 export const allowingCode = (command: string, plan: NamesCode, context?: string): string =>

@@ -18,6 +18,7 @@ export {
   type ClusterSettings,
 } from "./names.js";
 export { parsePlanFile, planFileOf, readPlanFields, readPlanFile } from "./plan-file.js";
+export { patchSchema, readPatch, type Patch } from "./patch-file.js";
 export { assertNotRetired } from "./retired.js";
 export {
   flagsOfKnownBad,
@@ -42,5 +43,5 @@ export { loadModel } from "./recorded/own-model.js";
 export { documentReport } from "./recorded/report-document.js";
 export { describeAssumed } from "./recorded/assumed.js";
 export { type Asked, checkCommand } from "./recorded/check-command.js";
-export type { PlanExtension } from "./extension.js";
+export type { NamedSystem, PlanExtension } from "./extension.js";
 export * from "./recorded/file-formats.js";

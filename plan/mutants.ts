@@ -1,26 +1,30 @@
 // Builds of a system that are known to have a bug. A regression, which is a failed run that `minos ci` repeats, is also
 // run on such a build, to show that the test can still fail.
 //
-// A known-bad build is named in one of three ways: by the id of a mutant, by the path of a patch for the included
-// store, or by the path of a module that describes a faulty system. The first two become the store's setting `bug`, and
-// the third replaces the plan's `system`. So all other code sees only a system with settings.
+// A known-bad build is named in one of three ways: by the id of a mutant, by the path of a patch for a system that
+// takes mutants, as the included store does, or by the path of a module that describes a faulty system. The first two
+// become the setting `bug`, and the third replaces the plan's `system`. So all other code sees only a system with
+// settings.
 import { basename, dirname, join } from "node:path";
 import { UsageError } from "../common/index.js";
 import type { Plan, SystemChoice } from "../run/index.js";
 import { bugOf, withBug } from "./bug-setting.js";
-import { isPatchFile, findMutant } from "../system/index.js";
+import { isPatchFile } from "./patch-file.js";
 import { sourceOf } from "./sources/index.js";
+import { namedSystems } from "./sources/named.js";
 import { isModule, isPath } from "./sources/paths.js";
 
 /** The fields of a plan that choose a build. */
 export type BuildChoice = Pick<Plan, "system" | "settings">;
 
+const takesMutants = (system: string): boolean => namedSystems().get(system)?.findMutant !== undefined;
+
 /**
- * Turns `--mutant BUG` into the setting `bug=BUG`, for which it is short. Throws UsageError for another system than the
- * store.
+ * Turns `--mutant BUG` into the setting `bug=BUG`, for which it is short. Throws UsageError for a system that takes no
+ * mutants.
  */
 export function settingOfMutant(system: string, mutant: string): string {
-  if (system === "store") return withBug("", mutant);
+  if (takesMutants(system)) return withBug("", mutant);
   throw new UsageError(
     "--mutant works only with the store that comes with Minos",
     "leave --mutant out; to try a bug in your own system, edit its sources",
@@ -50,7 +54,7 @@ export function flagsOfKnownBad(knownBad: string | null): readonly string[] {
 
 /** The mutant or the patch that a plan names, or null. */
 export const knownBadOf = ({ system, settings }: BuildChoice): string | null =>
-  system === "store" ? bugOf(settings) : null;
+  takesMutants(system) ? bugOf(settings) : null;
 
 /** The path of the user's patch that a plan names, or null. */
 export function patchFileOf(plan: BuildChoice): string | null {
@@ -64,15 +68,15 @@ export function patchFileOf(plan: BuildChoice): string | null {
  */
 export function assertKnownMutant(plan: BuildChoice): void {
   const bug = knownBadOf(plan);
-  if (bug !== null && !isPatchFile(bug)) findMutant(bug);
+  if (bug !== null && !isPatchFile(bug)) namedSystems().get(plan.system)?.findMutant?.(bug);
 }
 
 /** Matches a text up to the first full stop or colon that a space follows, or that ends the text. */
 const firstSentencePattern = /^[^]*?[.:](?= |$)/;
 
 /** The first sentence of a mutant's description. Null for a patch or a module, which have no description. */
-export function descriptionOf(knownBad: string): string | null {
-  const description = isPath(knownBad) ? undefined : findMutant(knownBad).description;
+export function descriptionOf(system: string, knownBad: string): string | null {
+  const description = isPath(knownBad) ? undefined : namedSystems().get(system)?.findMutant?.(knownBad).description;
   if (description === undefined) return null;
 
   const firstSentence = firstSentencePattern.exec(description)?.[0];

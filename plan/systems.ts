@@ -3,7 +3,7 @@
 import type { DeterministicSystem, System } from "../cluster/index.js";
 import type { ReportSubject } from "../reports/index.js";
 import { quoted, type Plan, type SystemWithParts, type SystemChoice } from "../run/index.js";
-import { notSimulated } from "../system/source.js";
+import { notSimulated } from "./sources/named.js";
 import { sourceOf } from "./sources/index.js";
 
 /** Finds a system by name, or by the path of a module (`docs/system-module.md`). */

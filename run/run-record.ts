@@ -28,8 +28,8 @@ export interface RunRecord {
 
   /** Which faults the cluster could have injected. */
   readonly capabilities: Capabilities;
-  /** Present if the nodes were the pods of a Kubernetes. */
-  readonly pods?: { readonly hasOperator: boolean } | undefined;
+  /** Present if a platform such as Kubernetes managed the nodes. */
+  readonly platform?: { readonly hasOperator: boolean } | undefined;
   /** The replication groups, with the members that the nodes reported last. */
   readonly groups: readonly GroupLayout[];
   /** The statuses that the nodes reported since the load began. */

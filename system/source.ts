@@ -16,6 +16,7 @@ import {
   type CatalogueEntry,
   type Release,
 } from "./index.js";
+import { notSimulated } from "../plan/sources/named.js";
 import { allWorkloads } from "../workloads/index.js";
 import { chosenSettings, parseSettingPairs } from "../plan/settings.js";
 
@@ -26,10 +27,6 @@ export async function entryNamed(name: string): Promise<CatalogueEntry> {
   if (entry === undefined) throw unknownName("system", name, ["store", ...entries.map((known) => known.name)]);
   return entry;
 }
-
-/** The error for a system that cannot be simulated. `flags` are the options that name the system. */
-export const notSimulated = (name: string, flags: string): UsageError =>
-  new UsageError(`${name} cannot be simulated`, `search with real runs instead: minos hunt ${flags}`);
 
 /**
  * Loads an entry of the catalogue. Throws UsageError for an unknown setting, or if the server or its client is missing.

@@ -22,7 +22,6 @@ const guides: Readonly<Record<string, string>> = {
   "minos report": "debug.md#the-report",
   "minos logs": "debug.md#the-logs",
   "minos init": "own-system.md",
-  "minos systems": "systems.md",
   "minos check-system": "own-system.md#4-check-the-setup-and-run",
   "minos merge": "campaigns.md#use-many-machines",
   "minos ci": "ci.md",

@@ -107,17 +107,11 @@ export const isEntry = (path: string): boolean =>
 export const stillImported: readonly string[] = [
   "canaries",
 
-  "compose",
-
   "formats",
-
-  "kubernetes",
 
   "simulation",
 
   "streams",
-
-  "system",
 
   "transactions",
 

@@ -14,6 +14,7 @@ import {
   parsePlanFile,
   planFileOf,
   settingOfMutant,
+  withBug,
   sourceOf,
   type PlanRequest,
 } from "../../plan/index.js";
@@ -251,7 +252,7 @@ function withoutExcluded(
   for (const [index, entry] of exclude.entries()) {
     const { mutant, ...wanted } = entry;
     // A cell has no field `mutant`. It has its mutant as a setting (see `expandMatrix`), so compare that setting.
-    if (mutant !== undefined) wanted.settings = mutant === null ? null : settingOfMutant("store", String(mutant));
+    if (mutant !== undefined) wanted.settings = mutant === null ? null : withBug("", String(mutant));
     const conditions = Object.entries(wanted);
     const matching = cells.filter((cell) => conditions.every(([field, value]) => cell[field as keyof Cell] === value));
 

@@ -4,11 +4,10 @@ import type { Command } from "commander";
 import { oldRuns, removeDeadLinks, removeRun } from "../../campaign/index.js";
 import { UsageError, parseDuration } from "../../common/index.js";
 import { exitCodes } from "../../run/index.js";
-import { ClusterError, privateFolders, removeDeadTraces, type CleanReport } from "../../cluster/index.js";
+import { privateFolders, removeDeadTraces, type CleanReport } from "../../cluster/index.js";
 import { cleanLocal, removeDeadDrafts } from "../../cluster/local/index.js";
-import { cleanKubernetes, namedContext } from "../../extensions/kubernetes/index.js";
-import { documentFromImage } from "../../docker/compose/commands/hand-over.js";
 import type { Session } from "../cli.js";
+import { partsOfCommands, type CleanRequest } from "../extension.js";
 import { assertResultsFolder, resultsOption } from "../options.js";
 import type { Terminal } from "../terminal.js";
 
@@ -25,10 +24,6 @@ export function registerClean(command: Command, session: Session): void {
       "--ended <runs...>",
       "Also clean up after these runs, which were started on another machine or in a container. Minos cannot see whether such a run has ended, so it needs your word.",
     )
-    .option(
-      "--context <name>",
-      "Clean up in this context of Kubernetes. (default: the variable MINOS_CONTEXT, or the contexts of this machine's killed runs)",
-    )
     .option("--keep-images", "Keep the images that Minos has built, so that the next run need not build them again.")
     .addOption(resultsOption())
     .option("--dry-run", "With --older, list what would be removed, but remove nothing.")
@@ -42,7 +37,7 @@ export function registerClean(command: Command, session: Session): void {
         );
 
       const reports = [
-        ...(await cleanKubernetes({ context: namedContext(), ended: options.ended })),
+        ...(await cleanExtensions(options, terminal)),
         await cleanLocal(options.ended),
         // A draft is a file or folder that a killed process was still writing under a temporary name.
         ...[...privateFolders(), options.results].map(removeDeadDrafts),
@@ -65,10 +60,8 @@ export function registerClean(command: Command, session: Session): void {
     });
 }
 
-interface CleanOptions {
+interface CleanOptions extends CleanRequest {
   readonly older?: string;
-  readonly ended?: readonly string[];
-  readonly keepImages?: boolean;
   readonly results: string;
   readonly dryRun?: boolean;
 }
@@ -102,6 +95,12 @@ function parseAgeMs(text: string): number {
   return days === undefined ? parseDuration(text, "--older") : Number(days) * msPerDay;
 }
 
+async function cleanExtensions(options: CleanRequest, terminal: Terminal): Promise<readonly CleanReport[]> {
+  const reports: CleanReport[] = [];
+  for (const parts of partsOfCommands()) reports.push(...((await parts.clean?.(options, terminal)) ?? []));
+  return reports;
+}
+
 /** Cleans up Docker. A missing engine is reported, but is not a failure. */
 async function cleanContainers(
   terminal: Terminal,
@@ -112,22 +111,5 @@ async function cleanContainers(
     terminal.err("Docker is not reachable, so Minos did not look for containers to remove");
     return [];
   }
-  return [await cleanInImage(terminal, keepImages), await cleanDocker({ ended, keepImages })];
-}
-
-/** Cleans up after the commands that ran in the image. The clean-up on this machine then lists the runs that stay. */
-async function cleanInImage(terminal: Terminal, keepImages = false): Promise<CleanReport> {
-  const { prepareClean } = await import("../../docker/compose/beside/index.js");
-  const nothing = { removed: [], kept: [], failed: [] };
-
-  try {
-    const image = await prepareClean();
-    if (image === undefined) return nothing;
-
-    const args = keepImages ? ["clean", "--keep-images"] : ["clean"];
-    return { ...(await documentFromImage<CleanReport>({ image, args, cwd: "/", paths: [] }, terminal)), kept: [] };
-  } catch (error) {
-    if (!(error instanceof ClusterError)) throw error;
-    return { ...nothing, failed: [`the clean-up in the image of Minos: ${error.message}`] };
-  }
+  return [await cleanDocker({ ended, keepImages })];
 }

@@ -1,64 +1,31 @@
 // minos doctor: says what works on this machine, and what is missing.
 //
-// The command first checks what the user's compose file or system needs, and then what only some faults need. Last, it
-// tests Minos itself: that the simulation is deterministic, and that the checker accepts a correct history and rejects
-// one with a falsified answer.
-import { Option, type Command } from "commander";
-import { huntPlan } from "../../extensions/simulation/hunt/hunt-plan.js";
-import { backendNamed, systemNamed } from "../../plan/index.js";
-import { simulateAndJudge } from "../../extensions/simulation/run/simulate-and-judge.js";
-import { exitCodes, jsonLines, type ExitCode } from "../../run/index.js";
+// The command first checks what the user's system needs, and then what only some faults need. The checks of the
+// extensions follow. Last, it tests that the checker accepts a correct history and rejects one with a falsified answer.
+import type { Command } from "commander";
 import { judge, linearizable } from "../../checker/index.js";
+import { capabilitiesOf, nodeNames } from "../../cluster/index.js";
 import { formatDuration } from "../../common/index.js";
-import { capabilitiesOf, whyNoClocks, nodeNames } from "../../cluster/index.js";
-import { whyNoDiskHolder, whyNoInterceptors } from "../../cluster/index.js";
-import { composeFileIn, probeCompose } from "../../docker/compose/index.js";
 import type { HistoryEvent, JsonValue } from "../../history/index.js";
-import type { Finding as ProbeFinding } from "../../docker/index.js";
-import { kubernetesChecks, namedContext } from "../../extensions/kubernetes/index.js";
+import { backendNamed, systemNamed } from "../../plan/index.js";
+import { exitCodes, type ExitCode } from "../../run/index.js";
 import type { Session } from "../cli.js";
-import { flagOf, joinRepeated } from "../run-options.js";
+import { partsOfCommands } from "../extension.js";
+import {
+  findingsOfProbes,
+  machineFindings,
+  optionalAbility,
+  type DoctorFlags,
+  type Finding,
+  type Show,
+} from "../findings.js";
 import type { Terminal } from "../terminal.js";
-
-interface DoctorFlags {
-  readonly system?: string;
-  /** `compose`, `kubernetes`, `profile` and `allow` may each hold several values, separated by commas. */
-  readonly compose?: string;
-  readonly kubernetes?: string;
-  readonly context?: string;
-  readonly profile?: string;
-  readonly allow?: string;
-}
-
-/** One line of the output, and one entry of the document of `--json`. */
-interface Finding {
-  /** The name of what was checked, such as "docker: engine". */
-  readonly what: string;
-  readonly works: boolean;
-  /** What was found, or why it does not work. */
-  readonly detail: string;
-  /** Whether the user's test can run even if this does not work. */
-  readonly optional: boolean;
-}
 
 export function registerDoctor(command: Command, session: Session): void {
   command
     .description(
       "Check which backends and faults work on this machine, and say what to install for the others. The needs of your compose file or system come first. Minos also confirms that its checker detects a falsified answer.",
     )
-    .option(
-      "--compose <file>",
-      "Check what this compose file needs. (default: the compose file in the current folder)",
-      joinRepeated,
-    )
-    .addOption(
-      new Option("--kubernetes <path>", "Check what these manifests need.")
-        .argParser(joinRepeated)
-        .conflicts("compose"),
-    )
-    .addOption(new Option("--context <name>", "Check your rights in this context of Kubernetes.").conflicts("compose"))
-    .addOption(flagOf("profile"))
-    .addOption(flagOf("allow"))
     .option("--system <name>", "Check what this system needs, and list the faults that it does not support.")
     .action(async (flags: DoctorFlags) => {
       session.exitCode = await performDoctor(flags, session.terminal);
@@ -76,10 +43,10 @@ async function performDoctor(flags: DoctorFlags, terminal: Terminal): Promise<Ex
     return found.every(({ works }) => works);
   };
 
-  const isForKubernetes = (flags.kubernetes ?? flags.context) !== undefined;
-  await (isForKubernetes ? checkKubernetes(flags, show) : checkMachine(flags, show, terminal));
+  const ofExtensions = partsOfCommands().flatMap((parts) => parts.checks?.(flags) ?? []);
+  if (!ofExtensions.some(({ isOfSubject }) => isOfSubject)) await checkMachine(flags, show, terminal);
+  for (const checks of ofExtensions) await checks.perform(show, terminal);
 
-  show([await storeFinding()]);
   const isCheckerSound = show(selfTest());
 
   const tookMs = Math.round(performance.now() - startedMs);
@@ -91,73 +58,24 @@ async function performDoctor(flags: DoctorFlags, terminal: Terminal): Promise<Ex
   return lacksRequirement ? exitCodes.unknown : exitCodes.valid;
 }
 
-/** Prints and collects some findings, and returns whether all of them work. */
-type Show = (found: readonly Finding[]) => boolean;
-
-async function checkMachine(
-  { system, compose, profile, allow }: DoctorFlags,
-  show: Show,
-  terminal: Terminal,
-): Promise<void> {
-  const file = compose ?? (system === undefined ? composeFileIn(".") : undefined);
-  const project = { file: file?.split(",") ?? [], profiles: profile?.split(","), allow: allow?.split(",") };
-  const isDockerOptional = file === undefined;
-
+async function checkMachine({ system }: DoctorFlags, show: Show, terminal: Terminal): Promise<void> {
   const { probeDocker, probeEngine, probePackets } = await import("../../docker/index.js");
-  if (file === undefined && system !== undefined) show(await systemFindings(system));
+  if (system !== undefined) show(await systemFindings(system));
 
   const engine = await probeEngine((line) => terminal.err(line));
-  const hasEngine = show(findingsOfProbes("docker", { engine }, isDockerOptional));
+  const hasEngine = show(findingsOfProbes("docker", { engine }, true));
   if (hasEngine) {
-    const ofCompose = await probeCompose(file === undefined ? undefined : project);
-    show(findingsOfProbes("compose", ofCompose, isDockerOptional));
-  }
-  // These probes test what --on docker needs. They are slow, so they are skipped for a compose file, which does not use
-  // that backend.
-  if (hasEngine && file === undefined) {
     const ofDocker = { ...(await probeDocker()), "packet rules": await probePackets() };
     show(findingsOfProbes("docker", ofDocker, true));
   }
 
-  show(machineFindings(file === undefined));
-}
-
-/** Each check builds on the ones before it, so the first failure ends them. */
-async function checkKubernetes({ kubernetes, allow }: DoctorFlags, show: Show): Promise<void> {
-  const { findingOf } = await import("../../docker/index.js");
-  const options = kubernetes === undefined ? undefined : { manifests: kubernetes.split(","), allow: allow?.split(",") };
-
-  for (const [name, check] of Object.entries(await kubernetesChecks(namedContext(), options))) {
-    const works = show(findingsOfProbes("kubernetes", { [name]: await findingOf(check) }, false));
-    if (!works) return;
-  }
+  show(machineFindings(true));
 }
 
 function markOf({ works, optional }: Finding, { colors }: Terminal): string {
   if (works) return colors.green("✓");
   return optional ? colors.yellow("–") : colors.red("✗");
 }
-
-/** Turns the results of Docker's probes, by name, into findings whose names begin with `area`. */
-const findingsOfProbes = (
-  area: string,
-  probed: Readonly<Record<string, ProbeFinding>>,
-  optional: boolean,
-): readonly Finding[] =>
-  Object.entries(probed).map(([what, probe]) => ({
-    what: `${area}: ${what}`,
-    works: probe.works,
-    detail: probe.works ? probe.detail : probe.reason,
-    optional,
-  }));
-
-/** The finding about something that only some faults need. `whyMissing` is null if this machine has it. */
-const optionalAbility = (what: string, whyMissing: string | null): Finding => ({
-  what,
-  works: whyMissing === null,
-  detail: whyMissing ?? "this machine has the programs for them",
-  optional: true,
-});
 
 /** Finds out whether the system is installed, and which faults it does not support on local nodes. Starts no node. */
 async function systemFindings(name: string): Promise<readonly Finding[]> {
@@ -173,32 +91,6 @@ async function systemFindings(name: string): Promise<readonly Finding[]> {
     return `${system.name} ${system.version}`;
   });
   return [...findingsOfProbes("system", { [name]: loaded }, false), ...unsupported];
-}
-
-/** Whether this machine has the programs for the faults that work inside a node's process or on its disk. */
-const machineFindings = (withClocks: boolean): readonly Finding[] => [
-  optionalAbility("crash points", whyNoInterceptors()),
-  optionalAbility("power cuts", whyNoDiskHolder()),
-  ...(withClocks ? [optionalAbility("clock faults", whyNoClocks())] : []),
-  { what: "Node.js", works: true, detail: process.version, optional: false },
-];
-
-/** Simulates one seed of the included store twice. Both runs must give the same history, without a violation. */
-async function storeFinding(): Promise<Finding> {
-  const system = await systemNamed("store");
-  const deterministic = await system.deterministic?.();
-  if (deterministic === undefined)
-    return { what: "store", works: false, detail: "it cannot be simulated", optional: false };
-
-  const plan = huntPlan(1, { system, deterministic, timeLimitMs: 2_000, ratePerS: 50 });
-  const first = await simulateAndJudge(plan, system, deterministic);
-  const second = await simulateAndJudge(plan, system, deterministic);
-
-  const isSameHistory = jsonLines(first.run.events) === jsonLines(second.run.events);
-  const works = isSameHistory && first.verdict.valid !== false;
-  const problem = isSameHistory ? first.verdict.summary : "two simulations of the same seed gave different histories";
-  const detail = works ? "simulated seed 1 twice, with the same history" : problem;
-  return { what: "store", works, detail, optional: false };
 }
 
 /** A history of two puts and a read that returns `last`. */

@@ -1,35 +1,33 @@
 // minos init: writes the files for a first test of the user's own system, and never overwrites one.
 //
-// With a compose file or manifests, it finds the role of each part, such as serving clients, and can write a client
-// (init-project.ts). Otherwise, it writes a module that describes a toy server, which the user then replaces with the
-// real system.
+// The command writes a module that describes a toy server, which the user then replaces with the real system. An
+// extension that finds its own sort of system, such as a compose file, plans another `Setup` and has that written.
 import { existsSync, readdirSync, readFileSync, statSync, writeFileSync } from "node:fs";
 import { basename, dirname, join, relative, resolve } from "node:path";
-import { Option, type Command } from "commander";
-import { composeFileIn, writeRoles } from "../../docker/compose/index.js";
-import { ClusterError } from "../../cluster/index.js";
+import type { Command } from "commander";
 import { isInstalledInImage, packageInfo, UsageError } from "../../common/index.js";
-import { failureOf, isInstalledFor, makeFolder, quoted, throughNpx } from "../../run/index.js";
-import { documentFromImage, imageFor } from "../../docker/compose/commands/hand-over.js";
+import { isInstalledFor, makeFolder, quoted, throughNpx } from "../../run/index.js";
 import type { Session } from "../cli.js";
-import { interruptible } from "../interrupt.js";
-import { flagOf, joinRepeated } from "../run-options.js";
 import type { Terminal } from "../terminal.js";
-import { composeSetup, kubernetesSetup, type ProjectFlags } from "../../docker/compose/commands/init-project.js";
-import {
-  askForClient,
-  askOnTerminal,
-  languageNames,
-  subjectNames,
-} from "../../docker/compose/commands/init-questions.js";
 
-type RolesOptions = Parameters<typeof writeRoles>[0];
-
-/**
- * Of all steps, only the search for roles starts containers, so only that one may need the image of Minos. There, this
- * variable holds its options as JSON.
- */
-const rolesVariable = "MINOS_INIT_ROLES";
+/** What `minos init` writes, and what it tells the user to do next. */
+export interface Setup {
+  /** The folders in `examples/` whose files are copied. */
+  readonly templates: readonly string[];
+  /** The generated files, by their paths. */
+  readonly written: ReadonlyMap<string, string>;
+  /** The commands for the user to run next. */
+  readonly steps: readonly string[];
+  /** Present if the user's own files start the system. */
+  readonly project?: {
+    /** The page in `docs/` that explains the next steps. */
+    readonly guide: string;
+    /** The written file that has TODOs, if any. */
+    readonly source: string | undefined;
+    /** Finds the roles of the system's parts, and returns the lines to print. It is called before any file is written. */
+    findRoles(writesFiles: boolean): Promise<readonly string[]>;
+  };
+}
 
 export function registerInit(command: Command, session: Session): void {
   command
@@ -37,54 +35,21 @@ export function registerInit(command: Command, session: Session): void {
       "Write the files for a first test of your own system.\n\nWith a compose file, Minos writes down which services get faults and which get clients. To learn that, it starts the services once if their images are on this machine. It can also write a client for you to complete, and a GitHub workflow. With --kubernetes, it writes the roles and the client for manifests, and starts nothing. Without either, it writes a system module in JavaScript and a toy server, which you replace with your system step by step.",
     )
     .argument("[directory]", "The folder to write the files to. Minos never overwrites a file.", ".")
-    .option(
-      "--compose <file>",
-      "The compose file that starts your system. Minos does not change it. (default: the compose file in the folder)",
-      joinRepeated,
-    )
-    .addOption(
-      new Option("--kubernetes <path>", "The manifests that start your system. Minos does not change them.")
-        .argParser(joinRepeated)
-        .conflicts(["compose", "profile"]),
-    )
-    .addOption(
-      new Option(
-        "--test <subject>",
-        "What the new client tests: that reads return what was written (store), that payments or jobs take effect once (effects), that only one instance leads (election), or a rule of your own (rule). (default: Minos asks, or takes store if there is no terminal)",
-      ).choices(subjectNames),
-    )
-    .addOption(
-      new Option(
-        "--language <name>",
-        "The language of the new client. (default: Minos asks, or takes python if there is no terminal)",
-      ).choices(languageNames),
-    )
-    .addOption(
-      new Option(
-        "--client <command>",
-        "The command of a client that you already have. Minos then writes no client, and uses yours to find out which services answer requests.",
-      ).conflicts(["test", "language"]),
-    )
-    .addOption(flagOf("profile"))
-    .addOption(flagOf("allow"))
-    .action((path: string, flags: ProjectFlags) => performInit(path, flags, session.terminal));
+    .action((path: string) => performInit(path, session.terminal, moduleSetup));
 }
 
-async function performInit(path: string, flags: ProjectFlags, terminal: Terminal): Promise<void> {
-  const step = process.env[rolesVariable];
-  if (step !== undefined)
-    return terminal.document({ roles: await rolesOf(JSON.parse(step) as RolesOptions, terminal) });
-
+/** Writes a setup into the folder `path`. `planSetup` gets the absolute path of that folder, which need not exist. */
+export async function performInit(
+  path: string,
+  terminal: Terminal,
+  planSetup: (directory: string) => Setup | Promise<Setup>,
+): Promise<void> {
   const directory = resolve(path);
   if (existsSync(directory) && !statSync(directory).isDirectory())
     throw new UsageError(`${path} is not a folder`, "name a folder; it need not exist");
 
-  const answered = await withAnswers(flags, path, terminal);
-  const manifests = flags.kubernetes?.split(",");
-  const kubernetes = manifests === undefined ? null : await kubernetesSetup(manifests, answered, path);
-  const compose = kubernetes === null ? composeSetup(answered, path) : null;
-  const project = kubernetes ?? compose;
-  const setup = project ?? moduleSetup(directory);
+  const setup = await planSetup(directory);
+  const { project } = setup;
   const templates = setup.templates.flatMap((folder) => [...readTemplates(folder)]);
   const files = new Map([...templates, ...setup.written]);
   const existing = [...files.keys()].filter((file) => existsSync(join(directory, file)));
@@ -93,7 +58,7 @@ async function performInit(path: string, flags: ProjectFlags, terminal: Terminal
     throw new UsageError(message, "move these files away, or name another folder, as in: minos init my-test");
   }
 
-  const roles = kubernetes?.roleLines ?? (compose && (await findRoles(compose.options, files.size > 0, terminal)));
+  const roles = (await project?.findRoles(files.size > 0)) ?? null;
   for (const line of roles ?? []) terminal.out(line);
 
   for (const [file, content] of files) {
@@ -107,7 +72,7 @@ async function performInit(path: string, flags: ProjectFlags, terminal: Terminal
   const relativeDirectory = relative(process.cwd(), directory);
   const steps = relativeDirectory === "" ? setup.steps : [`cd ${quoted(relativeDirectory)}`, ...setup.steps];
   const docs = isInstalledInImage() ? "docs" : join(packageInfo().root, "docs");
-  if (project === null) {
+  if (project === undefined) {
     terminal.out(`\ntry it   ${steps.join(" && ")}`);
     terminal.out(`then     replace server/ by your system, step by step: ${join(docs, "system-module.md")}`);
   } else {
@@ -121,47 +86,8 @@ async function performInit(path: string, flags: ProjectFlags, terminal: Terminal
   terminal.document({ directory, files: [...files.keys()], roles, next: steps });
 }
 
-/** On a terminal, asks which client to write for a compose file or manifests, unless the user has one. */
-async function withAnswers(flags: ProjectFlags, path: string, terminal: Terminal): Promise<ProjectFlags> {
-  const canAsk = terminal.live && process.stdin.isTTY && !terminal.json;
-  const needsClient =
-    flags.client === undefined && (flags.kubernetes ?? flags.compose ?? composeFileIn(path)) !== undefined;
-  return canAsk && needsClient ? { ...flags, ...(await askForClient(flags, askOnTerminal)) } : flags;
-}
-
-/**
- * Finds the role of each service of the compose file, writes the roles, and returns the lines to print. With `mayFail`,
- * a problem of the machine only becomes such a line, so that the other files are still written. A file that is refused
- * is always an error, because none of the next steps would work.
- */
-function findRoles(options: RolesOptions, mayFail: boolean, terminal: Terminal): Promise<readonly string[]> {
-  return rolesOf(options, terminal).catch((error: unknown) => {
-    const { code, message, hint } = failureOf(error);
-    if (!mayFail || code !== "machine") throw error;
-    const reason = `no roles are written: ${message}`;
-    // The last lines of a failed build or boot usually name its cause.
-    const lastLines = error instanceof ClusterError ? error.logTail.map((line) => `  ${line}`) : [];
-    return [hint === null ? reason : `${reason}; ${hint}`, ...lastLines];
-  });
-}
-
-/** Calls `writeRoles` here, or in the image of Minos. */
-async function rolesOf(options: RolesOptions, terminal: Terminal): Promise<readonly string[]> {
-  const files = [options.file].flat();
-  const place = await imageFor([{ files, client: options.client }], terminal);
-  if (place === null) {
-    const find = (signal: AbortSignal) => writeRoles(options, { signal, onProgress: terminal.err });
-    return interruptible(terminal, "removing the services", find);
-  }
-
-  const cwd = process.cwd();
-  const paths = [...place.paths, { path: cwd, isWritable: false }, { path: dirname(files[0] ?? ""), isWritable: true }];
-  const command = { ...place, args: ["init"], cwd, paths, environment: { [rolesVariable]: JSON.stringify(options) } };
-  return (await documentFromImage<{ readonly roles: readonly string[] }>(command, terminal)).roles;
-}
-
-/** Plans the setup without a compose file. An existing npm project keeps its package.json and tsconfig.json. */
-function moduleSetup(directory: string) {
+/** Plans the setup of a module. An existing npm project keeps its package.json and tsconfig.json. */
+function moduleSetup(directory: string): Setup {
   const isProject = existsSync(join(directory, "package.json"));
   const isInstalled = isInstalledFor(directory);
   const install = isProject ? `npm install --save-dev ${quoted(packageInfo().root)}` : "npm install";

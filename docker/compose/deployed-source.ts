@@ -100,19 +100,3 @@ async function loadDeployed(
   });
   return { ...system, parts: { ...system.parts, backends: [on] } };
 }
-
-/** Throws UsageError if the choice names both sorts of files, or has an option for files that it does not name. */
-export function assertOptionsFitFiles(choice: SystemChoice): void {
-  const { compose, kubernetes, profile } = choice;
-  if (compose !== undefined && kubernetes !== undefined)
-    throw new UsageError("--compose cannot be combined with --kubernetes", "leave one of them out");
-  if (compose === undefined && profile !== undefined)
-    throw new UsageError("--profile applies only to a compose file", "add --compose FILE");
-
-  const roleOption = serviceOptions.find((option) => choice[option] !== undefined);
-  if ((compose ?? kubernetes) === undefined && roleOption !== undefined)
-    throw new UsageError(
-      `--${roleOption} applies only to a compose file or to manifests`,
-      "add --compose FILE or --kubernetes PATH",
-    );
-}

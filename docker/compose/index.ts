@@ -8,6 +8,16 @@ import type { Composed, ComposeOptions } from "./composed.js";
 export type { Composed, ComposeOptions };
 export { composeFileIn } from "./file/files.js";
 
+// The extension for Kubernetes shares these.
+export { composeAdvice } from "./advice.js";
+export { clientSetup, pathsFrom, type ProjectFlags } from "./commands/init-project.js";
+export { withAnswers } from "./commands/init-questions.js";
+export { deployedSource, roleOptionsOf } from "./deployed-source.js";
+export * from "./packet-filter/filter.js";
+export * from "./packet-filter/filter-program.js";
+export * from "./packet-filter/filtered-links.js";
+export * from "./roles/index.js";
+
 const load = () => import("./on-demand.js");
 
 /** The name of the backend, and of a system that only a compose file and a client describe. */

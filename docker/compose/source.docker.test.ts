@@ -11,6 +11,8 @@ await describeWithCompose("the source of a compose file", () => {
     const file = join(temporaryFolder(), "compose.yml");
     writeFileSync(file, "services: { a: { image: db }, b: { image: db }, c: { image: db, profiles: [b] } }");
     const known = option === "allow" ? "external-volumes" : "b";
-    await expect(composeSource(file, { [option]: `${known},misspelt` }).inputs?.()).rejects.toThrow('"misspelt"');
+    await expect(composeSource({ compose: file, [option]: `${known},misspelt` })?.inputs?.()).rejects.toThrow(
+      '"misspelt"',
+    );
   });
 });

@@ -2,11 +2,14 @@
 import { compose, composeInputs, composeName, isolatesRuns } from "./index.js";
 import type { SystemChoice, SystemSource } from "../../run/index.js";
 import { parseSettingPairs } from "../../plan/settings.js";
-import { composeAdvice } from "../../plan/sources/advice.js";
+import { composeAdvice } from "./advice.js";
 import { deployedSource, roleOptionsOf } from "./deployed-source.js";
 
-/** `file` may be several paths with commas between them. */
-export function composeSource(file: string, choice: SystemChoice): SystemSource {
+/** Returns null unless the choice names a compose file, or several with commas between them. */
+export function composeSource(choice: SystemChoice): SystemSource | null {
+  const { compose: file } = choice;
+  if (file === undefined) return null;
+
   const project = { file: file.split(","), profiles: choice.profile?.split(",") };
 
   return {

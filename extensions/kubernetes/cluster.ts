@@ -3,20 +3,32 @@ import { resolve } from "node:path";
 import type { V1Pod, VersionInfo } from "@kubernetes/client-node";
 import {
   capabilitiesOfRealNodes,
-  type CapabilityName,
   ClusterError,
   RealCluster,
   requireBooted,
+  type CapabilityName,
+  type Address,
+  type BootReport,
+  type ClusterEvent,
+  type ClusterOptions,
+  type Evidence,
+  type NodeName,
+  type NodeStatus,
+  type Packets,
+  type Traffic,
+  type Processes,
+  type Programs,
+  type Relay,
+  type Platform,
 } from "../../cluster/index.js";
-import type { Address, BootReport, ClusterEvent, ClusterOptions, Evidence } from "../../cluster/index.js";
-import type { FilteredLinks } from "../../docker/compose/packet-filter/filtered-links.js";
-import type { NodeName, NodeStatus, Packets, Traffic, Processes, Programs, Relay } from "../../cluster/index.js";
+import type { FilteredLinks } from "../../docker/compose/index.js";
 import type { Pods } from "./pods/part.js";
 import { allOrFirstError, deferred, messageOf, unlessAborted, UsageError, within } from "../../common/index.js";
 import type { Deferred } from "../../common/index.js";
 import type { RefusedConnection } from "../../history/index.js";
 import { Api } from "./api.js";
 import { Boot, ObstacleWatch } from "./boot.js";
+import { platformOf } from "./faults/common.js";
 import { withRefusals } from "./firewall/refusals.js";
 import type { Installation } from "./manifests/types.js";
 import { removeRun, RunNamespace } from "./namespace.js";
@@ -44,6 +56,7 @@ const lastRefusalsWithinMs = 3_000;
 export class KubernetesCluster extends RealCluster<PodNode, FilteredLinks> {
   readonly capabilities: readonly CapabilityName[] = [...capabilitiesOfRealNodes, "count-lost-bytes", "packet-loss"];
   readonly pods: Pods;
+  readonly platform: Platform;
   readonly processes: Processes = this.realProcesses;
   readonly #tunnels = new Tunnels();
   /** The variables of `x-minos.client_secrets`. A client command starts only when they are known. */
@@ -68,7 +81,8 @@ export class KubernetesCluster extends RealCluster<PodNode, FilteredLinks> {
 
     this.#clientSecrets = clientSecrets;
     const faults = podFaultsOf(installation, this.#booted, (name) => this.assertCapable(name));
-    this.pods = { ...faults, lost: this.#failure.signal };
+    this.pods = faults;
+    this.platform = platformOf(faults, this.#failure.signal);
   }
 
   readonly #booted = (): RunningPods => requireBooted(this.#running, "pods");

@@ -4,7 +4,7 @@ import { nodeEvent } from "../../history/testing/node-events.js";
 import { limitsOf, unable } from "../../nemesis/testing/schedule-limits.js";
 import { listedSchedule } from "../../test/testing/schedules.js";
 import { withAdvice } from "../../run/judge/not-tested/advice.js";
-import { beyondPods, entriesOfPods } from "./not-tested.js";
+import { notTested as entriesOfPods } from "./not-tested.js";
 import {
   fault,
   get,
@@ -15,7 +15,7 @@ import {
   type Setup,
 } from "../../run/judge/not-tested/testing/records.js";
 
-const onKubernetes = { pods: { hasOperator: true } };
+const onKubernetes = { platform: { hasOperator: true } };
 const newPod = { off: { nodes: { n1: { has_new_pod: true } } } };
 const newLeader: EventMaker = (timeNs) => [nodeEvent("leader-change", "n1", timeNs)];
 const lostMachine = (wasMissed: boolean) =>
@@ -42,11 +42,11 @@ test.each<[claim: string, step: EventMaker, ids: readonly string[]]>([
 });
 
 test("a run lists the entries of pods and of an operator only if it has them", () => {
-  const ids = [...Object.keys(entriesOfPods), beyondPods.id];
+  const ids = Object.keys(entriesOfPods);
   const listedIn = (setup: Setup) => ids.filter((id) => judgeRecord([put, get], setup).listed(id) !== undefined);
 
   expect(listedIn(onKubernetes)).toEqual(ids);
-  expect(listedIn({ pods: { hasOperator: false } })).toEqual(ids.filter((id) => id !== "killed-operators"));
+  expect(listedIn({ platform: { hasOperator: false } })).toEqual(ids.filter((id) => id !== "killed-operators"));
   expect(listedIn({})).toEqual([]);
 });
 

@@ -1,12 +1,12 @@
 // The entries that only a run on Kubernetes lists, with the rules for their witnesses (witness.ts).
-import type { NotTested } from "../../checker/index.js";
 import type { PlatformService } from "./pods/part.js";
 import { nodeEvents } from "../../history/index.js";
-import type { FaultEntry } from "../../run/judge/not-tested/entries.js";
+import type { NotTestedEntry } from "../../run/judge/extension.js";
+import { nemesisIf, type RemedyOf } from "../../run/judge/not-tested/advice.js";
 import type { WitnessRule } from "../../run/judge/not-tested/rule.js";
 import { isDuring, type WitnessInput } from "../../run/judge/not-tested/run-facts.js";
 
-const hasPods = ({ pods }: WitnessInput): boolean => pods !== undefined;
+const hasPods = ({ platform }: WitnessInput): boolean => platform !== undefined;
 
 const whyNoNewPod: WitnessRule = ({ fault, node, facts }) =>
   facts.evidenceAt(fault, "confirmed-off").nodes?.[node]?.has_new_pod === true
@@ -34,50 +34,69 @@ const whyNoFailover: WitnessRule = ({ fault, facts }) => {
   return lackedLeader && hasNewLeader ? null : { why: "no failover was under way" };
 };
 
-export const entriesOfPods = {
+const byReplacements: RemedyOf = ({ can }) => nemesisIf(can("replace-pods"), "replaced-pods");
+const byCuts: RemedyOf = ({ can }) => nemesisIf(can("cut-off-pods"), "cut-off-pods");
+
+export const notTested: Readonly<Record<string, NotTestedEntry>> = {
   "replaced-pods": {
     topic: "replaced pods",
     message: "A node that returns in a new pod was not tested. That takes a pod that is deleted or evicted.",
     applies: hasPods,
     whyNoEffect: whyNoNewPod,
+    remedy: byReplacements,
+    isAdvisedBefore: "missing-fsyncs",
   },
   "rolling-restarts": {
     topic: "rolling restarts",
     message: "A rolling restart was not tested. That takes a new pod for each replica, one after another.",
     applies: hasPods,
     whyNoEffect: whyNoNewPod,
+    remedy: byReplacements,
+    isAdvisedBefore: "missing-fsyncs",
   },
   "lost-api-server": {
     topic: "pods without the API server",
     message: "A node that loses the API server was not tested. That takes a cut between its pod and the API server.",
     applies: hasPods,
     whyNoEffect: whyNotCutFrom("api-server"),
+    remedy: byCuts,
+    isAdvisedBefore: "missing-fsyncs",
   },
   "lost-dns": {
     topic: "pods without DNS",
     message: "A node that cannot resolve names was not tested. That takes a cut between its pod and DNS.",
     applies: hasPods,
     whyNoEffect: whyNotCutFrom("dns"),
+    remedy: byCuts,
+    isAdvisedBefore: "thread-races",
   },
   "lost-machines": {
     topic: "lost machines",
     message: "The loss of a machine was not tested. That takes a cut that lasts until Kubernetes calls it not ready.",
     applies: hasPods,
     whyNoEffect: whyMachineNotMissed,
+    remedy: ({ can }) =>
+      can("cut-off-machines") ? { nemesis: "lost-machines" } : { change: "--nemesis lost-machines --allow machines" },
+    isAdvisedBefore: "replaced-pods",
   },
   "killed-operators": {
     topic: "crashes of the operator",
     message: "A crash of the operator was not tested. That takes a kill of the operator in the middle of a failover.",
-    applies: ({ pods }) => pods?.hasOperator === true,
+    applies: ({ platform }) => platform?.hasOperator === true,
     concernsAllNodes: true,
     whyNoEffect: whyNoFailover,
+    remedy({ system, replicas, can }) {
+      if (system.electsLeaders === false || replicas < 2) return null;
+      if (can("kill-operator")) return { nemesis: "killed-operators" };
+      return { change: "--nemesis killed-operators --allow operator, with its name in `x-minos.operator`" };
+    },
+    isAdvisedBefore: "replaced-pods",
   },
-} as const satisfies Record<string, FaultEntry>;
-
-/** What no run on Kubernetes can test. */
-export const beyondPods: NotTested = {
-  id: "kubernetes-limits",
-  topic: "failures of volumes and of the control plane",
-  message:
-    "On Kubernetes, Minos has no faults of disks, clocks, members or versions. Nor does it reboot a machine, take a volume away, or disturb the control plane itself.",
+  // No run on Kubernetes can test this entry.
+  "kubernetes-limits": {
+    topic: "failures of volumes and of the control plane",
+    message:
+      "On Kubernetes, Minos has no faults of disks, clocks, members or versions. Nor does it reboot a machine, take a volume away, or disturb the control plane itself.",
+    applies: hasPods,
+  },
 };

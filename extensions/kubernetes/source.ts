@@ -1,11 +1,14 @@
 // The `SystemSource` (`run/prepare/source.ts`) for `--kubernetes PATH`. The pods of the manifests are the nodes.
-import { kubernetes, kubernetesName, manifestInputs, manifestsOf } from "./index.js";
+import { kubernetes, kubernetesName, manifestInputs, manifestsOf, namedContext } from "./index.js";
 import type { SystemChoice, SystemSource } from "../../run/index.js";
-import { kubernetesAdvice } from "../../plan/sources/advice.js";
-import { deployedSource, roleOptionsOf } from "../../docker/compose/deployed-source.js";
+import { kubernetesAdvice } from "./advice.js";
+import { deployedSource, roleOptionsOf } from "../../docker/compose/index.js";
 
-/** `paths` are files or folders, with commas between them. */
-export function kubernetesSource(paths: string, choice: SystemChoice): SystemSource {
+/** Returns null unless the choice names manifests: files or folders, with commas between them. */
+export function kubernetesSource(choice: SystemChoice): SystemSource | null {
+  const { kubernetes: paths } = choice;
+  if (paths === undefined) return null;
+
   const manifests = paths.split(",");
 
   return {
@@ -26,5 +29,6 @@ export function kubernetesSource(paths: string, choice: SystemChoice): SystemSou
       return names.length === 0 ? null : `each run may reach beyond its namespace (allow: ${names.join(", ")})`;
     },
     needsContext: true,
+    context: namedContext(),
   };
 }

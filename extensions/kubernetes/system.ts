@@ -13,7 +13,7 @@ import {
   unwrittenClient,
   type ClientChoice,
   type RoleChoice,
-} from "../../docker/compose/roles/index.js";
+} from "../../docker/compose/index.js";
 import { either, UsageError } from "../../common/index.js";
 import type { DescriptionWithFaults, SystemWithFaults } from "../../nemesis/index.js";
 import { Api } from "./api.js";

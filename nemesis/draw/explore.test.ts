@@ -39,8 +39,8 @@ test.for([
   ["one node", limitsOf(1, 1)],
   ["four nodes", limitsOf(4, 4)],
   ["an election", election],
-  ["pods", { ...limits, hasPods: true }],
-  ["a single pod", { ...limitsOf(1, 1), hasPods: true }],
+  ["pods", { ...limits, hasPlatform: true }],
+  ["a single pod", { ...limitsOf(1, 1), hasPlatform: true }],
   ["two groups", limitsOf(6, 3)],
   ["a system without a leader", { ...limits, system: systemWith({ electsLeaders: false }) }],
   ["a cluster without crash points", { ...limits, capabilities: unable("crash-points") }],
@@ -122,7 +122,7 @@ test("most trials get bursts, and some a steady or a heavy load", () => {
 test.for([
   ["a family that needs a backlog", "slow-readers", takingAll],
   ["an application", "restarts", application],
-  ["an appointed leader", "restarts", { ...takingAll, hasPods: true, capabilities: unable("replace-leader") }],
+  ["an appointed leader", "restarts", { ...takingAll, hasPlatform: true, capabilities: unable("replace-leader") }],
   ["a simulation", "restarts", { ...takingAll, isVirtual: true }],
 ] as const)("%s always gets a steady load", ([, family, other]) => {
   expect(new Set(loadsOf(family, other))).toEqual(new Set(["steady"]));
@@ -192,7 +192,7 @@ const offers = new Map(
     takingAll,
     election,
     application,
-    { ...limits, hasPods: true },
+    { ...limits, hasPlatform: true },
     { ...limits, workload: allWorkloads().get("register") },
   ].map((other) => [other, namesFor(other)]),
 );

@@ -45,7 +45,6 @@ import { runTrials } from "./trials.js";
 import { ExactSequences, type RequestedStep, type StepRequest } from "./exact-sequence.js";
 import { isExactStep, overlapsOthers } from "../written-list.js";
 import { beginsAtOnce } from "../trial.js";
-import { graceMsOf, reactionMs } from "../../extensions/kubernetes/faults/common.js";
 import { noCrashPointEvidence, pointsChecker } from "../faults/points/checker.js";
 import { numbered, numberedStepsOf, type NumberedStep, type NumberedTrial, type RecordedFault } from "./numbering.js";
 import { confirmFlowing, type Observation, type Confirmation } from "../faults/confirmation.js";
@@ -413,10 +412,10 @@ class ConfirmingExecutor implements Executor {
   /** How long the end of this fault may take to show, if that can exceed the usual limit. Otherwise 0. */
   #timeToEndMs({ spec, action }: OpenFault): number {
     const { bootMs } = this.#limits;
-    const { pods, nodes } = this.#cluster;
+    const { platform, nodes } = this.#cluster;
     if (action.timeToEndMs !== undefined) return action.timeToEndMs(bootMs);
-    // A kubelet or an operator may answer any fault of a node by replacing its container or its pod.
-    if (pods !== undefined && !this.#isOfClients(spec)) return graceMsOf(pods, nodes) + reactionMs + bootMs;
+    // A platform or its operator may answer any fault of a node by replacing that node.
+    if (platform !== undefined && !this.#isOfClients(spec)) return platform.timeToReplaceMs(nodes) + bootMs;
     return action.startsNodes === true || overlapsOthers(spec) ? bootMs : 0;
   }
 
@@ -496,7 +495,7 @@ class ConfirmingExecutor implements Executor {
       leaders: new Map(groups.map(({ group }) => [group, this.#options.leaderOf(group)])),
       processes: new Map(nodes.map((node) => [node, sample.processes.get(node)?.state ?? "never-started"])),
       threads: this.#cluster.threads,
-      pods: this.#cluster.pods,
+      parts: this.#cluster,
       needsSurvivor: this.#options.needsSurvivor,
       busyLinks: new Set(links.map(linkName)),
       lost: new Set([...this.#control.corrupt, ...damaged.filter((node) => !sample.ready.get(node))]),
@@ -557,7 +556,7 @@ class ConfirmingExecutor implements Executor {
    * A node that does not come back would otherwise keep an interrupted run alive for the whole time limit of a boot.
    */
   #isRunOver(): boolean {
-    if (this.#cluster.pods?.lost?.aborted === true) return true;
+    if (this.#cluster.platform?.lost?.aborted === true) return true;
     if (this.#options.interrupted?.aborted !== true) return false;
     this.#interruptSeenMs ??= this.#nowMs();
     return this.#nowMs() - this.#interruptSeenMs >= maxWaitAfterInterruptMs;

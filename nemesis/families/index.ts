@@ -2,7 +2,7 @@
 // through them all. `common/family.ts` says what a row has, and `../draw/draw.ts` how the families take turns.
 import { hasAppointedLeader, type ScheduleLimits } from "../check-schedule.js";
 import { wrongClocks } from "./clocks.js";
-import type { Family } from "./common/family.js";
+import type { DrawSequences, Family } from "./common/family.js";
 import { brokenConnections } from "./connections.js";
 import {
   compactionsUnderWatchers,
@@ -25,13 +25,6 @@ import { lostMessages } from "./lost-messages.js";
 import { changeOfMembers } from "./members.js";
 import { churn, isolatedLeader, staleLeader, stalledLeader, withMinority } from "./outages.js";
 import { overtakenMessages } from "./overtaken-messages.js";
-import {
-  cutOffPods,
-  killedOperator,
-  lostMachine,
-  replacedPods,
-  unlessPods,
-} from "../../extensions/kubernetes/faults/families.js";
 import { restartOfAll } from "./restarts.js";
 import {
   faultOfClients,
@@ -55,15 +48,11 @@ import {
 import { fromExtensions } from "../../common/index.js";
 import type { NemesisExtension } from "../extension.js";
 
-/** Kubernetes acts at its own times, which no burst around a step would meet. So these families need a steady load. */
-const ofPods = { favouriteOf: ["pods"], hasLongTrials: true, needsSteadyLoad: true } as const;
-
-export const familiesOfPods: readonly Family[] = [
-  { name: "lost-machines", weight: 16, ...ofPods, needsConsent: true, draw: lostMachine },
-  { name: "killed-operators", weight: 8, ...ofPods, needsConsent: true, draw: killedOperator },
-  { name: "replaced-pods", weight: 12, ...ofPods, draw: replacedPods },
-  { name: "cut-off-pods", weight: 10, ...ofPods, draw: cutOffPods },
-];
+/** A platform lets no file call of a node fail. A family of such errors would be left with the outages that prepare them. */
+const unlessOnPlatform =
+  (draw: DrawSequences): DrawSequences =>
+  (context) =>
+    context.limits.hasPlatform === true ? [] : draw(context);
 
 const standardFamilies: readonly Family[] = [
   { name: "stale-leaders", weight: 16, awaitsElections: true, drawsPerTrial: 3, draw: withMinority(staleLeader) },
@@ -94,14 +83,14 @@ const standardFamilies: readonly Family[] = [
     weight: 3,
     favouriteOf: ["single-node"],
     interceptsFiles: true,
-    draw: unlessPods(failedChange),
+    draw: unlessOnPlatform(failedChange),
   },
   {
     name: "failed-reads",
     weight: 3,
     favouriteOf: ["single-node"],
     interceptsFiles: true,
-    draw: unlessPods(failedRead),
+    draw: unlessOnPlatform(failedRead),
   },
   { name: "admin-actions", weight: 12, interceptsFiles: true, drawsPerTrial: 2, draw: crashDuringAdminAction },
   { name: "compactions", weight: 10, draw: compactionsUnderWatchers },
@@ -157,7 +146,6 @@ const standardFamilies: readonly Family[] = [
   { name: "early-restarts", weight: 1, beginsRun: true, needsSteadyLoad: true, draw: earlyRestart },
   { name: "damaged-files", weight: 8, endsRun: true, draw: damagedFiles },
   { name: "lasting-damage", weight: 1, slowsRun: true, endsRun: true, draw: lastingDamage },
-  ...familiesOfPods,
 ];
 
 /** The families of the base and of the extensions. Seeds depend on their order. */
@@ -172,7 +160,7 @@ export const allFamilies = fromExtensions((extensions: readonly NemesisExtension
 
 /** Whether hunts and the preset `explore` draw a family unasked, as far as the test can take it. */
 export function isExplored(family: Family, limits: ScheduleLimits): boolean {
-  if (familiesOfPods.includes(family)) return limits.hasPods === true;
+  if (family.needsPlatform === true) return limits.hasPlatform === true;
   return family.awaitsElections !== true || !hasAppointedLeader(limits);
 }
 

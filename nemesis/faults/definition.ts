@@ -62,13 +62,7 @@ export type TestedByFault =
   | "failed-writes"
   | "failed-syncs"
   | "failed-reads"
-  | "broken-connections"
-  | "replaced-pods"
-  | "rolling-restarts"
-  | "lost-api-server"
-  | "lost-dns"
-  | "lost-machines"
-  | "killed-operators";
+  | "broken-connections";
 
 /** The fields of a fault other than its kind. */
 type FieldsOf<F> = F extends unknown ? Omit<F, "kind"> : never;

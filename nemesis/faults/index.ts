@@ -22,9 +22,6 @@ import { narrowLinkFaults } from "./narrow-links.js";
 import { adminAction } from "./admin-action.js";
 import { packetLoss } from "./packet-loss.js";
 import { partition } from "./partitions.js";
-import { cutOff, isolateMachine } from "../../extensions/kubernetes/faults/cuts.js";
-import { killOperator } from "../../extensions/kubernetes/faults/kill-operator.js";
-import { deletePod, rollingRestart } from "../../extensions/kubernetes/faults/replacements.js";
 import { powerCut, unsyncedNames } from "./power-cut.js";
 import { processFaults } from "./processes.js";
 import { resourceFaults } from "./resources.js";
@@ -69,11 +66,6 @@ const definitions = [
   holdThreads,
   unsyncedNames,
   ...loadFaults,
-  deletePod,
-  rollingRestart,
-  cutOff,
-  isolateMachine,
-  killOperator,
 ] as const;
 
 /**

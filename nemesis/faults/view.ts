@@ -7,11 +7,11 @@ import {
   type GroupLayout,
   type NodeName,
   type NodeStatus,
+  type Parts,
   type ProcessObservation,
   type System,
   type Threads,
 } from "../../cluster/index.js";
-import type { Pods } from "../../extensions/kubernetes/pods/part.js";
 
 export interface ClusterView {
   readonly nodes: readonly NodeName[];
@@ -24,8 +24,8 @@ export interface ClusterView {
   readonly processes: ReadonlyMap<NodeName, ProcessObservation["state"]>;
   /** Says on which nodes no thread can be held. */
   readonly threads?: Pick<Threads, "whyImpossible"> | undefined;
-  /** Says where the nodes' pods are, if they have any. */
-  readonly pods?: Pods | undefined;
+  /** The parts of the cluster, from which the fault of an extension learns what only that extension's part knows. */
+  readonly parts?: Partial<Parts> | undefined;
   /** See `System.needsSurvivor`. Only the running cluster shows how many nodes the loss of a machine takes out. */
   readonly needsSurvivor?: boolean | undefined;
   /** Links ("n1>n2") that an active fault cuts, delays or throttles. */

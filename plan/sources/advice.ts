@@ -1,6 +1,6 @@
 // What `minos check-system` advises about each mistake that it finds in a setup. The advice must speak of what the user
-// wrote, which is a module in JavaScript, a client command, a compose file or manifests. `moduleAdvice` is complete,
-// and the others replace what differs.
+// wrote, which is a module in JavaScript, or a client command. `moduleAdvice` is complete, and each other
+// source replaces what differs.
 import type { SetupAdvice } from "../../run/index.js";
 
 /** The advice for a system that a module describes (docs/system-module.md). */
@@ -46,52 +46,4 @@ export const commandAdvice: Partial<SetupAdvice> = {
   lateOutcome: "give the client's library the `timeout_ms` of `open` as its time-out",
   brokenClient: "answer each request with one line of JSON, catch each error, and print logs to standard error",
   malformedAnswers: "docs/clients.md says what each function answers",
-};
-
-/** The advice that differs from `moduleAdvice` if the nodes are the services of a compose file. */
-export const composeAdvice: Partial<SetupAdvice> = {
-  subject: "the setup",
-  nodesDependOnEachOther: true,
-  withoutStatus: [
-    "the client has no `status`, so faults target random services",
-    "if the system elects a leader, add `status` (docs/clients.md): faults then aim at it",
-  ],
-  electionTimeout: "`x-minos.election_timeout`",
-  bootTimeout: "`x-minos.boot_timeout`",
-  noStatus: "correct the service's healthcheck, or the client's `status`, which must answer within a second",
-  statusWhileDown: "let the client's `status` ask only the node that `open` has named",
-  noLeader: "the client has `status`, and it never named a `leader`",
-  nameLeader: "answer with the leader's name or address, or take `status` out of `functions`",
-  // A slow stop does no harm, because a kill follows it.
-  stopTimeout: null,
-  unexpectedExit:
-    "; if it is a job, list it in `x-minos.exclude`; if it ends by design when something fails, list it in `x-minos.may_exit`",
-  faults: {
-    kill: "the service must start again on its old data, and be healthy within `x-minos.boot_timeout`",
-    terminate:
-      "the service must end on its stop signal, start again on its old data, and be healthy within `x-minos.boot_timeout`",
-    pause: "read the service's log: after a pause, the service must continue and become healthy again",
-    partition:
-      "list in `x-minos.nodes` the services that talk to each other; Minos can confirm a cut only on a link that carries traffic",
-  },
-};
-
-/** The advice that differs from `moduleAdvice` if the nodes are pods. */
-export const kubernetesAdvice: Partial<SetupAdvice> = {
-  ...composeAdvice,
-  withoutStatus: [
-    "neither a label nor the client's `status` names a leader, so faults target random pods",
-    "if the system has a leader, name its label in `x-minos.leader`, or add `status` (docs/clients.md)",
-  ],
-  noStatus: "correct the pod's readiness probe, or the client's `status`, which must answer within a second",
-  noLeader: "neither the label of `x-minos.leader` nor the client's `status` ever named a leader",
-  nameLeader: "compare `x-minos.leader` with the labels of the leader's pod, or let `status` answer with its name",
-  faults: {
-    kill: "the container must start again on its old data, and be ready within `x-minos.boot_timeout`",
-    terminate:
-      "the container must end on its stop signal, start again on its old data, and be ready within `x-minos.boot_timeout`",
-    pause: "read the pod's log: after a pause, it must continue and become ready again",
-    partition:
-      "list in `x-minos.nodes` the pods that talk to each other; Minos can confirm a cut only on a link that carries traffic",
-  },
 };

@@ -1,5 +1,5 @@
-// Finds the source of a system. `run/prepare/source.ts` has the interface. The extensions, such as that for Maelstrom
-// programs, are asked first. Then `--compose`, `--kubernetes`, `--client` and `--system` decide, in that order.
+// Finds the source of a system. `run/prepare/source.ts` has the interface. `--program` decides first, and then the
+// other extensions are asked in the order of their names. Without an answer of theirs, `--client` and `--system` decide.
 import { dirname, join } from "node:path";
 import {
   hideCommand,
@@ -10,13 +10,10 @@ import {
   withholdProjectSecrets,
 } from "../../cluster/index.js";
 import { installedExtensions, UsageError } from "../../common/index.js";
-import type { SystemWithParts, SystemChoice, SystemSource } from "../../run/index.js";
+import { serviceOptions, type SystemWithParts, type SystemChoice, type SystemSource } from "../../run/index.js";
 import type { PlanExtension } from "../extension.js";
 import { clientSource, meansRunningSystem, runningSource } from "./client.js";
-import { composeSource } from "../../docker/compose/source.js";
-import { assertOptionsFitFiles } from "../../docker/compose/deployed-source.js";
-import { kubernetesSource } from "../../extensions/kubernetes/source.js";
-import { namedSource } from "./named.js";
+import { namedSource, namedSystems } from "./named.js";
 import { isPath } from "./paths.js";
 import { withWorkloadModules } from "./workload-module.js";
 
@@ -59,18 +56,17 @@ function withProgramsBeside(module: string): readonly string[] {
 }
 
 function selectSource(choice: SystemChoice): SystemSource {
-  const [extensionSource] = installedExtensions<PlanExtension>().flatMap(
-    (extension) => extension.sourceOf?.(choice) ?? [],
-  );
-  if (extensionSource !== undefined) return extensionSource;
+  const ofExtensions = installedExtensions<PlanExtension>().flatMap((extension) => extension.sourceOf?.(choice) ?? []);
+  // A program brings its own workloads, and has its own words for the options that do not suit it.
+  const ofProgram = ofExtensions.find(({ options }) => options.program !== undefined);
+  if (ofProgram !== undefined) return ofProgram;
 
-  const source = withWorkloadModules(selectBuiltInSource(choice), choice);
+  const source = withWorkloadModules(ofExtensions[0] ?? selectBuiltInSource(choice), choice);
   return {
     ...source,
     // Finding a source must not fail, so options that do not apply are refused only when the system is loaded.
     async load(isDryRun) {
-      if (choice.program !== undefined)
-        throw new UsageError("--program: this build of Minos cannot run Maelstrom programs");
+      assertOptionsAreAnswered(choice, ofExtensions);
       assertOptionsFitFiles(choice);
       return source.load(isDryRun);
     },
@@ -78,11 +74,41 @@ function selectSource(choice: SystemChoice): SystemSource {
 }
 
 function selectBuiltInSource(choice: SystemChoice): SystemSource {
-  const { compose, kubernetes, client } = choice;
-  if (compose !== undefined) return composeSource(compose, choice);
-  if (kubernetes !== undefined) return kubernetesSource(kubernetes, choice);
+  const { client } = choice;
   if (client === undefined) return namedSource(choice);
   return meansRunningSystem(choice) ? runningSource(client, choice) : clientSource(client, choice);
+}
+
+/** The options that only the source of an extension understands, and what each of them names. */
+const optionsOfExtensions = [
+  ["program", "Maelstrom programs"],
+  ["compose", "compose files"],
+  ["kubernetes", "manifests"],
+] as const;
+
+/** Throws UsageError if the extension for an option is missing, because the run would silently test another system. */
+function assertOptionsAreAnswered(choice: SystemChoice, sources: readonly SystemSource[]): void {
+  for (const [option, subject] of optionsOfExtensions) {
+    const isAnswered = sources.some(({ options }) => options[option] !== undefined);
+    if (choice[option] !== undefined && !isAnswered)
+      throw new UsageError(`--${option}: this build of Minos cannot run ${subject}`);
+  }
+}
+
+/** Throws UsageError if the choice names both sorts of files, or has an option for files that it does not name. */
+function assertOptionsFitFiles(choice: SystemChoice): void {
+  const { compose, kubernetes, profile } = choice;
+  if (compose !== undefined && kubernetes !== undefined)
+    throw new UsageError("--compose cannot be combined with --kubernetes", "leave one of them out");
+  if (compose === undefined && profile !== undefined)
+    throw new UsageError("--profile applies only to a compose file", "add --compose FILE");
+
+  const roleOption = serviceOptions.find((option) => choice[option] !== undefined);
+  if ((compose ?? kubernetes) === undefined && roleOption !== undefined)
+    throw new UsageError(
+      `--${roleOption} applies only to a compose file or to manifests`,
+      "add --compose FILE or --kubernetes PATH",
+    );
 }
 
 /**
@@ -96,7 +122,7 @@ export async function huntsInSimulation(choice: SystemChoice): Promise<boolean> 
   // Only the source of a Maelstrom program has `drawsLoad`, and its hunts run in virtual time.
   if (source.drawsLoad) return true;
   if ((compose ?? kubernetes ?? client) !== undefined) return false;
-  if (!isPath(source.name)) return source.name === "store";
+  if (!isPath(source.name)) return namedSystems().get(source.name)?.isIncluded === true;
 
   // A user's module can be simulated if it brings code for simulated nodes, in its field `deterministic`.
   const system = await source.load();

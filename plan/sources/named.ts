@@ -1,12 +1,17 @@
-// Builds the `SystemSource` (`run/prepare/source.ts`) of a system that `--system` names. That is the store that comes
-// with Minos, a real system from Minos' catalogue such as etcd, or the path of a user's module.
-import { plural, UsageError } from "../../common/index.js";
+// Builds the `SystemSource` (`run/prepare/source.ts`) of a system that `--system` names. That is a system of an
+// extension, such as the included store or etcd, or the path of a user's module.
+import { fromExtensions, plural, unknownName, UsageError } from "../../common/index.js";
 import { systemOfPlan } from "../../reports/index.js";
 import type { Plan, SystemChoice, SystemSource } from "../../run/index.js";
-import { store } from "../../system/index.js";
-import { entryNamed, realSystem } from "../../system/source.js";
+import type { NamedSystem, PlanExtension } from "../extension.js";
 import { systemOfModule } from "./module.js";
 import { isPath, pathFrom } from "./paths.js";
+
+/** The systems that `--system` takes by their names. */
+export const namedSystems = fromExtensions((extensions: readonly PlanExtension[]): ReadonlyMap<string, NamedSystem> => {
+  const rows = extensions.flatMap(({ systems = [] }) => systems);
+  return new Map(rows.map((system) => [system.name, system]));
+});
 
 /**
  * Begins the first line that a run prints, as in `etcd 3.5.9, register on local: 3 nodes,`. A `title` of null leaves
@@ -26,7 +31,7 @@ export const isVariant = (plan: Plan): boolean =>
   (plan.system_version ?? plan.upgrade_to ?? plan.settings) !== undefined;
 
 export function namedSource(choice: SystemChoice): SystemSource {
-  const { system: name = "store", settings } = choice;
+  const { system: name = "store" } = choice;
   const common = {
     name,
     options: {},
@@ -46,8 +51,12 @@ export function namedSource(choice: SystemChoice): SystemSource {
     );
   };
 
-  if (name === "store") return { ...common, needs: [], load: withoutVersions(() => store({ settings })) };
-  if (!isPath(name)) return { ...common, load: async () => realSystem(await entryNamed(name), choice) };
+  const known = namedSystems().get(name);
+  if (known?.isIncluded) return { ...common, needs: [], load: withoutVersions(() => known.load(choice)) };
+  if (known !== undefined) return { ...common, load: () => known.load(choice) };
+  if (!isPath(name))
+    return { ...common, load: () => Promise.reject(unknownName("system", name, namedSystems().keys())) };
+
   return {
     ...common,
     load: withoutVersions(() => systemOfModule(name, choice)),
@@ -57,3 +66,7 @@ export function namedSource(choice: SystemChoice): SystemSource {
     file: name,
   };
 }
+
+/** The error for a system that cannot be simulated. `flags` are the options that name the system. */
+export const notSimulated = (name: string, flags: string): UsageError =>
+  new UsageError(`${name} cannot be simulated`, `search with real runs instead: minos hunt ${flags}`);

@@ -223,7 +223,7 @@ export class Execution {
       ],
       awaits: this.#observers.awaits,
       capabilities: capabilitiesOf(this.cluster, this.input.system),
-      pods: this.cluster.pods && { hasOperator: this.cluster.pods.hasOperator },
+      platform: this.cluster.platform && { hasOperator: this.cluster.platform.hasOperator },
       untriedPoints: executor?.checker?.untriedPoints?.() ?? [],
       observedPoints: executor?.checker?.observedPoints?.() ?? [],
       seenLive: this.#seenLive,

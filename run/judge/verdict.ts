@@ -140,7 +140,7 @@ function listTested(record: RunRecord, test: PreparedTest, history: History, fau
     consistency: test.plan.consistency,
     groups: record.groups,
     faults: hasDownNodeAnswered ? [] : faults,
-    pods: record.pods,
+    platform: record.platform,
     samples: record.samples,
     snapshots: record.snapshots,
     untriedPoints: record.untriedPoints,

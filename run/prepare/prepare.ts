@@ -474,7 +474,7 @@ export async function scheduleLimits(test: TestToSchedule): Promise<ScheduleLimi
     adminActions: cluster.adminActions?.offered ?? [],
     callingLinks: cluster.serviceConnections?.links,
     hasReplicatedPeers: cluster.hasReplicatedPeers,
-    hasPods: cluster.pods !== undefined,
+    hasPlatform: cluster.platform !== undefined,
     upgradeTo: plan.upgrade_to?.split(","),
   };
 }

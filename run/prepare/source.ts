@@ -4,7 +4,7 @@
 // machine needs, how to name it in a report. So no other code asks whether a system is a program or a compose file, and
 // `tools/check-imports.ts` enforces that.
 //
-// The sources are in `plan/sources/`, and each extension may bring its own.
+// The sources of the base are in `plan/sources/`, and each extension may bring its own.
 import type { SystemWithParts } from "./parts.js";
 import type { Plan } from "./plan.js";
 import type { SetupAdvice } from "./setup-advice.js";
@@ -110,6 +110,8 @@ export interface SystemSource {
   whyRunsAlone?(): Promise<string | null>;
   /** The nodes run in the cluster that `--context` names, so the load of this machine says nothing about their room. */
   readonly needsContext?: true;
+  /** The context that the user has named for this command, if any. */
+  readonly context?: string | undefined;
   /** What a machine must have besides Minos, such as "the system etcd". */
   readonly needs: readonly string[];
   /** Present if a run needs a Docker engine whatever `--on` says. It names the reason, such as "a compose file". */

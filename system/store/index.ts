@@ -4,5 +4,4 @@
 export { buildSystem, copyCodec, hashSources, readBuild, shippedBuild, shippedSources } from "./build.js";
 export type { SystemBuild } from "./build.js";
 export { loadClient, storeSystem } from "./description.js";
-export { patchSchema, type Patch } from "./patch.js";
-export { isPatchFile, findMutant, store, type StoreOptions } from "./store.js";
+export { findMutant, store, type StoreOptions } from "./store.js";

@@ -3,20 +3,9 @@
 // switches that turn bugs on.
 import { cpSync, existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { dirname, join, relative } from "node:path";
-import * as v from "valibot";
 import { UsageError } from "../../common/index.js";
+import type { Patch } from "../../plan/patch-file.js";
 import { buildSystem, shippedSources, type SystemBuild } from "./build.js";
-
-/** A change in one place: the text `find` must occur exactly once in `file`, and is replaced by `replace`. */
-export interface Patch {
-  /** The path from the store's folder, with `/` as the separator, such as "core/ballot.ts". */
-  readonly file: string;
-  readonly find: string;
-  readonly replace: string;
-}
-
-/** The content of a patch file. */
-export const patchSchema = v.object({ file: v.string(), find: v.string(), replace: v.string() });
 
 /** Applies a patch. Throws UsageError unless `find` occurs exactly once and the text changes. */
 export function applyPatch(source: string, { file, find, replace }: Patch): string {

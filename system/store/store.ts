@@ -3,15 +3,14 @@
 import { createHash } from "node:crypto";
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
-import * as v from "valibot";
 import { unknownName, UsageError, messageOf } from "../../common/index.js";
 import { processFolder, type System } from "../../cluster/index.js";
-import { maxBytesOf, readBounded } from "../../history/index.js";
+import { isPatchFile, readPatch, type Patch } from "../../plan/patch-file.js";
 import { bugOf, withBug } from "../../plan/bug-setting.js";
 import { shippedBuild, type SystemBuild } from "./build.js";
 import { storeSystem } from "./description.js";
 import { mutants } from "./mutants/index.js";
-import { buildPatched, patchSchema, type Patch } from "./patch.js";
+import { buildPatched } from "./patch.js";
 import { parseSettings, settingsHelp } from "./runtime/settings.js";
 import { upgradesOf } from "./versions.js";
 
@@ -125,26 +124,11 @@ export interface StoreMutant {
   readonly description?: string;
 }
 
-/** Whether the name of a bug is the path of a user's patch file, and not the id of a mutant in the catalogue. */
-export const isPatchFile = (name: string): boolean => name.endsWith(".json");
-
 /** Finds a mutant by its id, or reads it from a patch file. Throws UsageError. */
 export function findMutant(name: string): StoreMutant {
   const bug = isPatchFile(name) ? { patch: readPatch(name) } : mutants.get(name);
   if (bug === undefined) throw unknownName("mutant", name, mutants.keys());
   return bug;
-}
-
-function readPatch(path: string): Patch {
-  try {
-    return v.parse(patchSchema, JSON.parse(readBounded(path, maxBytesOf.document).toString()));
-  } catch (error) {
-    const reason = v.isValiError(error) ? 'expected {"file": …, "find": …, "replace": …}' : messageOf(error);
-    throw new UsageError(
-      `the patch ${path} cannot be read: ${reason}`,
-      "docs/simulation.md shows how to write a patch",
-    );
-  }
 }
 
 /** The builds of this process, by a hash of their patch. A search over many seeds asks for the same build for each. */

@@ -3,7 +3,8 @@
 import { completeSystem, type Backend, type System } from "../../cluster/index.js";
 import { whyUnable, type ScheduleLimits } from "../../nemesis/index.js";
 import { scheduleLimits } from "../../run/index.js";
-import { catalogue, type CatalogueEntry, type FaultSupport } from "../../system/index.js";
+import { catalogue, type CatalogueEntry } from "../../system/index.js";
+import type { FaultSupport } from "../../cli/fault-support.js";
 import { equippedBackends } from "../fault-table.js";
 import { merged, table } from "../table.js";
 

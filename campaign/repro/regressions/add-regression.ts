@@ -85,7 +85,7 @@ export async function addRegression(input: AddInput): Promise<AddedRegression> {
   const patch = knownBad !== null && isPath(knownBad) && !isModule(knownBad) ? knownBad : undefined;
   const named =
     knownBad === null ? {} : { known_bad: patch === undefined ? knownBadFrom(folder, knownBad) : basename(patch) };
-  const title = input.title ?? (knownBad === null ? null : descriptionOf(knownBad)) ?? draft.file.title;
+  const title = input.title ?? (knownBad === null ? null : descriptionOf(plan.system, knownBad)) ?? draft.file.title;
   const regression = { ...draft.file, ...named, title };
   writeRegression(folder, { ...draft, file: regression }, patch);
 

@@ -130,7 +130,7 @@ test("a shrunk schedule of overlapping faults stays overlapping, and its trigger
 test.for(["lost-machines", "killed-operators", "replaced-pods", "cut-off-pods"])(
   "a trial of %s is repeated with the same steps, and each step can run alone",
   (nemesis) => {
-    const onPods = { ...limitsOf(3, 3, 60_000), hasPods: true };
+    const onPods = { ...limitsOf(3, 3, 60_000), hasPlatform: true };
     const trials = drawnTrials({ ...onPods, seed: 1, nemesis }).slice(0, 1);
     const plan = { ...prepared.plan, nemesis: { name: nemesis, type: "trials", options: {}, trials } as const };
     const injected = plannedFaults(plan);

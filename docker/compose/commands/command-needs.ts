@@ -6,7 +6,8 @@ import { folderToResume, readCampaign, readRepro } from "../../../campaign/index
 import { namesIn } from "../../../cluster/index.js";
 import { orElse } from "../../../common/index.js";
 import type { ComposeTest, SharedPath } from "../beside/index.js";
-import { composeFileIn, hasCompose } from "../index.js";
+import { hasCompose } from "../index.js";
+import { fileToCheck } from "./file-to-check.js";
 import { placeholder } from "../../../history/index.js";
 import { isPath, planFileOf, readPlanFile, sourceOf } from "../../../plan/index.js";
 import type { SystemChoice } from "../../../run/index.js";
@@ -55,11 +56,7 @@ const ofReport: StoredChoices = async (run = "store/latest", flags) => {
   return hasMaskedOption || !(await hasCompose()) ? [plan] : [];
 };
 
-/** Unless an option names something else to check, `minos doctor` checks the compose file of the working folder. */
-const ofDoctor: StoredChoices = (_, flags) => {
-  const hasSubject = ["system", "kubernetes", "context"].some((name) => name in flags);
-  return [hasSubject ? {} : { compose: composeFileIn(".") }];
-};
+const ofDoctor: StoredChoices = (_, flags) => [{ compose: fileToCheck(flags) }];
 
 /** The commands that may start or read a compose file, by their last word. `init` and `clean` hand over only one step. */
 const storedChoices: Readonly<Record<string, StoredChoices>> = {

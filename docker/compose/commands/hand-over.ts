@@ -13,22 +13,19 @@ import type { CommandTerminal, Terminal } from "../../../cli/terminal.js";
 import { composeTestsOf, outputFoldersOf, pathsOf } from "./command-needs.js";
 
 /** Lets a command run in the image in place of its action, if it starts a compose file that cannot be tested here. */
-export const withHandOver =
-  (register: Register): Register =>
-  (command, session) => {
-    register(command, session);
-    command.hook("preAction", async (_, chosen) => {
-      // The runs of a batch stay where their parent is.
-      if (runsInImage() || batchVariable in process.env) return;
+export const addHandOver: Register = (command, session) => {
+  command.hook("preAction", async (_, chosen) => {
+    // The runs of a batch stay where their parent is.
+    if (runsInImage() || batchVariable in process.env) return;
 
-      const place = await imageFor(await composeTestsOf(chosen), session.terminal);
-      if (place === null) return;
+    const place = await imageFor(await composeTestsOf(chosen), session.terminal);
+    if (place === null) return;
 
-      // The types of commander lack this field, which begins with the paths of Node.js and of the program.
-      const { rawArgs } = command.parent as Command & { readonly rawArgs: readonly string[] };
-      throw new HandedOver(await handOver(chosen, { ...place, args: rawArgs.slice(2) }, session.terminal));
-    });
-  };
+    // The types of commander lack this field, which begins with the paths of Node.js and of the program.
+    const { rawArgs } = command.parent as Command & { readonly rawArgs: readonly string[] };
+    throw new HandedOver(await handOver(chosen, { ...place, args: rawArgs.slice(2) }, session.terminal));
+  });
+};
 
 /** Returns the image for these tests with the paths that they read, and says so. Returns null if they run here. */
 export async function imageFor(

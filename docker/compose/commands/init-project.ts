@@ -2,11 +2,9 @@
 // --test or --language, it writes a client for the user to fill in, and for a compose file a workflow for GitHub Actions.
 import { existsSync, statSync } from "node:fs";
 import { join, relative, resolve } from "node:path";
-import { composeFileIn } from "../index.js";
-import { namedContext, planPodRoles } from "../../../extensions/kubernetes/index.js";
 import { isInstalledInImage, packageInfo, UsageError } from "../../../common/index.js";
 import { artifactPatterns, isInstalledFor, quoted, throughNpx } from "../../../run/index.js";
-import { subjects, type ClientChoice, type LanguageName } from "./init-questions.js";
+import { subjects, type ClientChoice, type LanguageName, type Subject } from "./init-questions.js";
 
 interface Language {
   /** The source file of the client, which has the TODOs. */
@@ -57,27 +55,19 @@ export interface ProjectFlags extends ClientChoice {
   readonly allow?: string;
 }
 
-/**
- * Plans the setup for the compose file of the options, or else for the one in the folder `path`. Returns null if there
- * is none. Throws UsageError.
- */
-export function composeSetup(flags: ProjectFlags, path: string) {
-  const { compose = composeFileIn(path) } = flags;
-  if (compose === undefined) {
-    const stray = (["test", "language", "client", "profile", "allow"] as const).find(
-      (flag) => flags[flag] !== undefined,
-    );
-    if (stray === undefined) return null;
-    throw new UsageError(`--${stray} needs --compose`, "add --compose docker-compose.yml");
-  }
-
+/** Plans the setup in the folder `path` for a compose file, or several with commas between them. Throws UsageError. */
+export function composeSetup(compose: string, flags: ProjectFlags, path: string) {
   const files = compose.split(",");
   const missing = files.find((file) => !existsSync(file) || !statSync(file).isFile());
   if (missing !== undefined)
     throw new UsageError(`--compose: there is no file ${missing}`, "name the compose file that starts your system");
 
   const relativeFiles = pathsFrom(path, files);
-  const { language, ...setup } = clientSetup(flags, path, { compose: relativeFiles, profile: flags.profile });
+  const { language, ...setup } = clientSetup(flags, path, {
+    options: { compose: relativeFiles, profile: flags.profile },
+    likelyTest: "effects",
+    runsInImageOnMac: true,
+  });
   const workflow = language
     ? [[join(".github", "workflows", "minos.yml"), workflowOf(relativeFiles, language)] as const]
     : [];
@@ -97,50 +87,42 @@ export function composeSetup(flags: ProjectFlags, path: string) {
   };
 }
 
-/**
- * Plans the setup for manifests. It has no workflow, because only the user knows how CI gets a cluster with their images.
- * Rejects with UsageError.
- */
-export async function kubernetesSetup(manifests: readonly string[], flags: ProjectFlags, path: string) {
-  const options = { manifests, allow: flags.allow?.split(",") };
-  const roles = await planPodRoles(options, join(path, rolesFile), flags.recoveryBound);
-  const setup = clientSetup(flags, path, { kubernetes: pathsFrom(path, roles.paths) }, namedContext() ?? "NAME");
-  if (roles.text !== null) setup.written.set(rolesFile, roles.text);
-
-  return { ...setup, guide: "kubernetes.md", roleLines: roles.lines };
-}
-
-const rolesFile = "minos.yaml";
-
 /** The next steps run in the new folder, so their paths start there. */
-const pathsFrom = (folder: string, paths: readonly string[]): string =>
+export const pathsFrom = (folder: string, paths: readonly string[]): string =>
   paths.map((path) => relative(folder, path) || ".").join();
 
-/** Plans the client and the next steps. Each step gets `systemOptions`, and one that starts nodes also gets `context`. */
-function clientSetup(
-  flags: ProjectFlags,
-  path: string,
-  systemOptions: Readonly<Record<string, string | undefined>>,
-  context?: string,
-) {
+/** What the next steps must know about the files that start the system. */
+interface SystemFiles {
+  /** The options that name the files, which each step gets. */
+  readonly options: Readonly<Record<string, string | undefined>>;
+  /** The value of `--context` for the steps that start nodes. */
+  readonly context?: string;
+  /** The subject to suggest to a user who has no client yet. */
+  readonly likelyTest: Subject;
+  /** Whether the client runs in the image of Minos on a Mac, so that it must be built for Linux. */
+  readonly runsInImageOnMac: boolean;
+}
+
+/** Plans the client and the next steps. */
+export function clientSetup(flags: ProjectFlags, path: string, systemFiles: SystemFiles) {
+  const { options, context, likelyTest, runsInImageOnMac } = systemFiles;
   const { test = "store" } = flags;
   const directory = resolve(path);
   const languageName = flags.language ?? (flags.test === undefined ? undefined : "python");
   const language: Language | undefined = languageName && languages[languageName];
   const client = language?.client ?? flags.client;
 
-  const nextOptions = { ...systemOptions, allow: flags.allow, client, context: client && context };
+  const nextOptions = { ...options, allow: flags.allow, client, context: client && context };
   const args: string[] = [];
   for (const [flag, value] of Object.entries(nextOptions)) if (value) args.push(`--${flag} ${quoted(value)}`);
-  const likelyTest = flags.kubernetes === undefined ? "effects" : "store";
   const subcommands = client
     ? ["check-system", "run"]
     : ["run --dry-run", `init --test ${likelyTest} --language python`];
   const minos = language && !isInstalledInImage() ? throughNpx : "minos";
   const commands = subcommands.map((subcommand) => [minos, subcommand, ...args].join(" "));
 
-  // On a Mac, the client of a compose test always runs in the image of Minos, and Go is the only language with a build.
-  const needsLinuxBuild = process.platform === "darwin" && flags.kubernetes === undefined;
+  // Go is the only language with a build.
+  const needsLinuxBuild = process.platform === "darwin" && runsInImageOnMac;
   const build = (language?.build ?? []).map((step) => (needsLinuxBuild ? `GOOS=linux ${step}` : step));
 
   const written = new Map<string, string>();

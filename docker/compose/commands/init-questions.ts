@@ -1,5 +1,6 @@
 // What a user can test with a client that `minos init` writes, and the questions by which a terminal asks for it.
 import { createInterface } from "node:readline/promises";
+import type { Terminal } from "../../../cli/terminal.js";
 import { orElse, parseDuration, UsageError } from "../../../common/index.js";
 
 /** Each subject has templates in examples/client-scaffold/, in a folder of its name, and a guide in docs/. */
@@ -25,6 +26,15 @@ export interface ClientChoice {
 
 /** Shows a prompt, and resolves to the line that the user types. */
 export type Ask = (prompt: string) => Promise<string>;
+
+/** On a terminal, asks which client to write, unless the user has one. */
+export async function withAnswers<Flags extends ClientChoice & { readonly client?: string }>(
+  flags: Flags,
+  terminal: Terminal,
+): Promise<Flags> {
+  const canAsk = terminal.live && process.stdin.isTTY && !terminal.json;
+  return canAsk && flags.client === undefined ? { ...flags, ...(await askForClient(flags, askOnTerminal)) } : flags;
+}
 
 /** Asks for what the options have left open. */
 export async function askForClient(given: ClientChoice, ask: Ask): Promise<ClientChoice> {
@@ -73,7 +83,7 @@ async function choose<Name extends string>(
 }
 
 /** Asks on the terminal. Rejects with UsageError if the user ends the input, as with Ctrl-C. */
-export const askOnTerminal: Ask = (prompt) => {
+const askOnTerminal: Ask = (prompt) => {
   const lines = createInterface({ input: process.stdin, output: process.stderr });
   const ended = new UsageError(
     "the input ended before the question was answered, so nothing was written",

@@ -2,7 +2,7 @@
 //
 // Minos only begins these faults. Controllers and kubelets then stop, replace and restart pods at their own pace. So
 // the evidence of a start never has a node's `state`, which would claim that the node stays down until the heal.
-import type { NodeName } from "../../../cluster/index.js";
+import type { NodeName, Platform } from "../../../cluster/index.js";
 import type { Pods } from "../pods/part.js";
 import { messageOf } from "../../../common/index.js";
 import type { NoEffect } from "../../../history/index.js";
@@ -27,10 +27,17 @@ export function graceMsOf(pods: Pods, nodes: readonly NodeName[]): number {
   return Math.max(0, ...periodsMs);
 }
 
+/** What the base must know about Kubernetes. `lost` aborts when Minos has lost control of the pods. */
+export const platformOf = (pods: Pods, lost?: AbortSignal): Platform => ({
+  timeToReplaceMs: (nodes) => graceMsOf(pods, nodes) + reactionMs,
+  hasOperator: pods.hasOperator,
+  lost,
+});
+
 /** A schedule is checked before its run, so only a cluster with pods gets these faults. */
-export function podsIn({ pods }: ClusterView): Pods {
-  if (pods === undefined) throw new Error("this cluster has no pods");
-  return pods;
+export function podsIn({ parts }: ClusterView): Pods {
+  if (parts?.pods === undefined) throw new Error("this cluster has no pods");
+  return parts.pods;
 }
 
 /** Confirms that each node is ready by its own status, and also in the eyes of Kubernetes. */

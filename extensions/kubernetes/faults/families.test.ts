@@ -4,7 +4,7 @@ import type { ScheduleLimits } from "../../../nemesis/check-schedule.js";
 import { exploredFamilies } from "../../../nemesis/draw/mix.js";
 import { drawn, drawnTrials, limitsOf, systemWith, unable } from "../../../nemesis/testing/schedule-limits.js";
 
-const limits: ScheduleLimits = { ...limitsOf(3, 3), hasPods: true };
+const limits: ScheduleLimits = { ...limitsOf(3, 3), hasPlatform: true };
 const namesFor = (other: ScheduleLimits) => exploredFamilies(other).map(({ name }) => name);
 
 test("explore begins with what the user has allowed, and then with the other faults of pods", () => {

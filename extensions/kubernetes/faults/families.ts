@@ -16,7 +16,7 @@ import {
   inTurn,
   newSequence,
   single,
-  type DrawSequences,
+  type Family,
   type TrialContext,
 } from "../../../nemesis/families/common/family.js";
 import { canInject } from "../../../nemesis/families/common/fit.js";
@@ -47,14 +47,8 @@ function drawVictim(context: TrialContext, followerChance: number): string {
   return context.random.chance(followerChance) ? follower : leader;
 }
 
-/** No file call of a pod can be made to fail. A family of such errors would be left with the outages that prepare them. */
-export const unlessPods =
-  (draw: DrawSequences): DrawSequences =>
-  (context) =>
-    context.limits.hasPods === true ? [] : draw(context);
-
 /** Deletes a pod, evicts one, and replaces them all, in turn. */
-export function replacedPods(context: TrialContext): readonly Sequence[] {
+function replacedPods(context: TrialContext): readonly Sequence[] {
   const how = inTurn(["delete", "evict", "roll"] as const, context) ?? "delete";
   const target = { by: context.random.chance(0.7) ? "leader" : "follower", group: context.group.group } as const;
 
@@ -73,7 +67,7 @@ const cuts: readonly { readonly from: PlatformService; readonly along?: "partiti
 ];
 
 /** Cuts a node off from the API server or from DNS. It may also lose its peers, or have to start without the service. */
-export function cutOffPods(context: TrialContext): readonly Sequence[] {
+function cutOffPods(context: TrialContext): readonly Sequence[] {
   const { from = "api-server", along } = inTurn(cuts, context) ?? {};
   const builder = newSequence(context);
   const victim = drawVictim(context, 0.2);
@@ -96,7 +90,7 @@ export function cutOffPods(context: TrialContext): readonly Sequence[] {
 }
 
 /** Cuts a machine off until Kubernetes and the system have reacted. Such trials are few, so nearly all hit the leader. */
-export function lostMachine(context: TrialContext): readonly Sequence[] {
+function lostMachine(context: TrialContext): readonly Sequence[] {
   const target = named(drawVictim(context, 0.1));
   const times = { for_ms: maxMachineLossMs, until: "machine-missed", linger_ms: drawLingerMs(context) } as const;
   return together([{ kind: "isolate-machine", target, ...times }], context);
@@ -106,7 +100,7 @@ export function lostMachine(context: TrialContext): readonly Sequence[] {
  * Kills the leader, and then the operator: when the nodes show the failover, or at a drawn time before they do. The
  * leader stays down until it is replaced, because the operator could otherwise just wait for it.
  */
-export function killedOperator(context: TrialContext): readonly Sequence[] {
+function killedOperator(context: TrialContext): readonly Sequence[] {
   const { limits, group, random } = context;
   if (limits.system.electsLeaders === false || group.members.length < 2) return [];
 
@@ -123,3 +117,13 @@ export function killedOperator(context: TrialContext): readonly Sequence[] {
   ];
   return together(steps, context);
 }
+
+/** Kubernetes acts at its own times, which no burst around a step would meet. So these families need a steady load. */
+const ofPods = { needsPlatform: true, favouriteOf: ["platform"], hasLongTrials: true, needsSteadyLoad: true } as const;
+
+export const families: readonly Family[] = [
+  { name: "lost-machines", weight: 16, ...ofPods, needsConsent: true, draw: lostMachine },
+  { name: "killed-operators", weight: 8, ...ofPods, needsConsent: true, draw: killedOperator },
+  { name: "replaced-pods", weight: 12, ...ofPods, draw: replacedPods },
+  { name: "cut-off-pods", weight: 10, ...ofPods, draw: cutOffPods },
+];

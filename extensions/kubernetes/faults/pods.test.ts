@@ -3,6 +3,7 @@ import { expect, test } from "vitest";
 import { ExpectedExits, type NodeEnd, type NodeName } from "../../../cluster/index.js";
 import type { Pods } from "../pods/part.js";
 import { fourStages, n1, n2, never, setUpTrials, type Setup } from "../../../nemesis/testing/fake-executor.js";
+import { platformOf } from "./common.js";
 import { createFakePods, podTimesMs } from "../testing/fake-pods.js";
 import type { Sequence, Step } from "../../../nemesis/trial.js";
 import type { ClientControl } from "../../../nemesis/faults/client-control.js";
@@ -20,7 +21,8 @@ function setUpPods(sequence: Sequence, { stubs, ...setup }: PodSetup = {}) {
   const run = setUpTrials([{ family: "listed", at_ms: 0, sequences: [sequence] }], setup);
   const pods = createFakePods(run.cluster, run.time);
   const exits = new ExpectedExits();
-  Object.assign(run.cluster, { exits, pods: { ...pods, ...stubs?.(pods) } });
+  const stubbed = { ...pods, ...stubs?.(pods) };
+  Object.assign(run.cluster, { exits, pods: stubbed, platform: platformOf(stubbed) });
   return { ...run, exits, finish: () => run.time.drive(run.nemesis.run(never), 600_000).then(() => run) };
 }
 

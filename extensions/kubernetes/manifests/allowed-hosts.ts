@@ -1,6 +1,6 @@
 // Reads the consents of a run. Most are plain names. The consent `host:NAME[:PORT]` lets the pods reach one further host.
 import { BlockList, isIP } from "node:net";
-import { allowedBy, type RoleChoice } from "../../../docker/compose/roles/index.js";
+import { allowedBy, type RoleChoice } from "../../../docker/compose/index.js";
 import { UsageError } from "../../../common/index.js";
 import type { Extension } from "./extension.js";
 import { consents, type AllowedHost, type Consent, type Installation } from "./types.js";

@@ -1,7 +1,7 @@
 // The schema of `x-minos`, the document among the manifests in which the user tells Minos about the system.
 // docs/kubernetes.md describes each field.
 import * as v from "valibot";
-import { flagField, namesField, parseExtension, sharedFields } from "../../../docker/compose/roles/index.js";
+import { flagField, namesField, parseExtension, sharedFields } from "../../../docker/compose/index.js";
 import type { Labels } from "./types.js";
 
 export const extensionHint = "see docs/kubernetes.md";

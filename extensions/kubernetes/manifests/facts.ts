@@ -6,7 +6,7 @@ import {
   isNamedLike,
   mentionsDatastore,
   type Caller,
-} from "../../../docker/compose/roles/index.js";
+} from "../../../docker/compose/index.js";
 import { asksForLastingVolume } from "./custom-resources.js";
 import { listAt, mapsIn, textAt, textsAt, textsIn, valueAt } from "./fields.js";
 import {

@@ -13,7 +13,7 @@ import {
   reachableFrom,
   usesData,
   type ExplainedRoles,
-} from "../../../docker/compose/roles/index.js";
+} from "../../../docker/compose/index.js";
 import type { SetFacts } from "./facts.js";
 import { isCustom } from "./kinds.js";
 

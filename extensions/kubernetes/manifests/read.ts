@@ -3,7 +3,7 @@
 //   files.ts ─► documents.ts ─► isolate.ts ─► pod-sets.ts ─┬─► known-kinds.ts ─► safety.ts ─► move.ts   the objects to create
 //                                                          └─► facts.ts ─► roles.ts              the nodes and the servers
 import { createHash } from "node:crypto";
-import { describeRoles, promisesOf, type Promises, type RoleChoice } from "../../../docker/compose/roles/index.js";
+import { describeRoles, promisesOf, type Promises, type RoleChoice } from "../../../docker/compose/index.js";
 import { consentsOf, covers, describeHost } from "./allowed-hosts.js";
 import { mayHavePods } from "./custom-resources.js";
 import { readDocuments } from "./documents.js";

@@ -1,6 +1,6 @@
 // Registers the secrets of manifests, so that Minos masks them in all that it writes (history/withheld-values.ts).
 import { withholdArguments, withholdSecretsOfFile } from "../../../cluster/index.js";
-import { bareImageOf } from "../../../docker/compose/roles/index.js";
+import { bareImageOf } from "../../../docker/compose/index.js";
 import { orElse } from "../../../common/index.js";
 import {
   isSecretName,

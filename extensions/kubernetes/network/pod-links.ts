@@ -4,9 +4,7 @@
 // each node has a lasting stand-in for its filter, which starts a real one in each new pod, and repeats the settings to it.
 import { isDeepStrictEqual } from "node:util";
 import type { V1Pod, V1Service } from "@kubernetes/client-node";
-import { filterCommand } from "../../../docker/compose/packet-filter/filter-program.js";
-import { FilteredLinks } from "../../../docker/compose/packet-filter/filtered-links.js";
-import { filterOver, type Filter } from "../../../docker/compose/packet-filter/filter.js";
+import { filterCommand, FilteredLinks, filterOver, type Filter } from "../../../docker/compose/index.js";
 import type { NodeName } from "../../../cluster/index.js";
 import { allOrFirstError, UsageError } from "../../../common/index.js";
 import type { Agents } from "../agent/agents.js";

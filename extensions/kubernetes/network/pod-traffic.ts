@@ -1,7 +1,7 @@
 // Shows the traffic of the pods of a run (cluster/traffic.ts). An agent reads the tables in the network of each pod.
 import type { V1Pod } from "@kubernetes/client-node";
 import { trafficTables, type WatchedContainer } from "../../../cluster/index.js";
-import { isUsualCaller } from "../../../docker/compose/roles/index.js";
+import { isUsualCaller } from "../../../docker/compose/index.js";
 import type { Agents } from "../agent/agents.js";
 import { machineOf, mainContainerOf, nameOf, uidOf } from "../pods/pod-facts.js";
 import { addressesOf, type PodLinksOptions } from "./pod-links.js";

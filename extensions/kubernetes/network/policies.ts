@@ -1,7 +1,7 @@
 // Lets Minos' own packets pass the NetworkPolicies of a run: the connections of clients, which come from the agents, and
 // the probes between the packet filters. Policies only ever add to what is allowed, so the user's stay as they are.
 import type { V1LabelSelector } from "@kubernetes/client-node";
-import { filterPort } from "../../../docker/compose/packet-filter/filter-program.js";
+import { filterPort } from "../../../docker/compose/index.js";
 import { admissionPort } from "../agent/program/protocol.js";
 import { agentLabel, runLabel, type RunNamespace } from "../namespace.js";
 

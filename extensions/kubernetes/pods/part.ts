@@ -1,4 +1,4 @@
-// The part of a cluster whose nodes are the pods of a Kubernetes. Like the parts in parts.ts, it has methods that change
+// The part of a cluster whose nodes are the pods of a Kubernetes. Like those in cluster/parts.ts, it has methods that change
 // something, and methods with which a fault confirms the change.
 //
 // Kubernetes calls its machines nodes. Minos does not: a node is a member of the system under test, and keeps its name
@@ -69,12 +69,15 @@ export interface Pods {
   /** Tries a connection from the machine to the API server. `isReady` is what Kubernetes thinks of the machine. */
   probeMachine(machine: string): Promise<Reachability & { readonly isReady: boolean }>;
 
-  /** Aborts when Minos has lost control of the pods. That ends the run, and no wait for a confirmation is of use then. */
-  readonly lost?: AbortSignal;
-
   /** Whether an operator manages the nodes, even if Minos may not kill it. That is known before the boot. */
   readonly hasOperator: boolean;
   /** Kills the operator's containers with SIGKILL. Their kubelets start them again. */
   killOperator(): Promise<void>;
   observeOperator(): Promise<OperatorObservation>;
+}
+
+declare module "../../../cluster/index.js" {
+  interface Parts {
+    readonly pods: Pods;
+  }
 }

@@ -6,7 +6,18 @@ import { basename, join } from "node:path";
 import { isDeepStrictEqual } from "node:util";
 import * as v from "valibot";
 import type { fields } from "../../../nemesis/index.js";
-import { patchSchema, findMutant } from "../../../system/index.js";
+import {
+  patchSchema,
+  readPatch,
+  allowingCode,
+  checkedPlan,
+  isVirtualBackend,
+  parseContent,
+  patchFileOf,
+  sourceOf,
+  storedTest,
+  withKnownBad,
+} from "../../../plan/index.js";
 import { UsageError } from "../../../common/index.js";
 import {
   assertNotOutdated,
@@ -19,16 +30,6 @@ import {
   type Plan,
   type SourceOptions,
 } from "../../../run/index.js";
-import {
-  allowingCode,
-  checkedPlan,
-  isVirtualBackend,
-  parseContent,
-  patchFileOf,
-  sourceOf,
-  storedTest,
-  withKnownBad,
-} from "../../../plan/index.js";
 import { historyHash } from "../run/simulate-and-judge.js";
 import { classesOf } from "../../../campaign/batch/run-summary.js";
 import { loadSchema } from "../../../campaign/record/header.js";
@@ -140,7 +141,7 @@ export function unpackPlan({ plan, patch }: ReplayFile, parent: string): Plan {
 /** Embeds the patch that a plan names. A path would work on one machine only, and only until the patch changes. */
 function packPlan(plan: Plan): Pick<ReplayFile, "plan" | "patch"> {
   const path = patchFileOf(plan);
-  return path === null ? { plan } : { plan: withKnownBad(plan, basename(path)), patch: findMutant(path).patch };
+  return path === null ? { plan } : { plan: withKnownBad(plan, basename(path)), patch: readPatch(path) };
 }
 
 /** The content of the replay file for a simulated run that has ended. */

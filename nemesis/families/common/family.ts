@@ -91,6 +91,11 @@ export interface Family extends FaultFamily {
    */
   readonly awaitsElections?: true;
   /**
+   * The family disturbs the platform that manages the nodes (`Platform` in cluster/parts.ts). Only a cluster with one gets
+   * the family unasked, and the preset `explore` then begins with it.
+   */
+  readonly needsPlatform?: true;
+  /**
    * Draws the sequences of a trial, with `single` or `newSequence`. If nothing that the test allows is drawn, the next
    * turn is tried. A family that draws nothing in any turn is not offered for the test.
    */

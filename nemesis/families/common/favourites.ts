@@ -29,8 +29,8 @@ const clusterTraits = {
   /** The services keep their state elsewhere, so they lose work between two requests, or when their database crashes. */
   application: ({ callingLinks = [], system }) => callingLinks.length > 0 && system.electsLeaders !== true,
   "client-library": testsClientLibrary,
-  /** The makers of a system have tested its crashes and partitions, but seldom with these manifests or this operator. */
-  pods: ({ hasPods }) => hasPods === true,
+  /** The makers of a system have tested its crashes and partitions, but seldom under this platform or this operator. */
+  platform: ({ hasPlatform }) => hasPlatform === true,
 } as const satisfies Record<string, (limits: ScheduleLimits) => boolean>;
 
 export type ClusterTrait = keyof typeof clusterTraits;

@@ -74,16 +74,6 @@ const standardRemedies: Readonly<Record<string, RemedyOf>> = {
     const hasRegisters = system.functions.includes("get") && system.functions.includes("put");
     return hasRegisters && !allowsStaleReads(plan.consistency) ? { change: "--workload read-write" } : null;
   },
-  "lost-machines": ({ can }) =>
-    can("cut-off-machines") ? { nemesis: "lost-machines" } : { change: "--nemesis lost-machines --allow machines" },
-  "killed-operators"({ system, replicas, can }) {
-    if (system.electsLeaders === false || replicas < 2) return null;
-    if (can("kill-operator")) return { nemesis: "killed-operators" };
-    return { change: "--nemesis killed-operators --allow operator, with its name in `x-minos.operator`" };
-  },
-  "replaced-pods": ({ can }) => nemesisIf(can("replace-pods"), "replaced-pods"),
-  "rolling-restarts": ({ can }) => nemesisIf(can("replace-pods"), "replaced-pods"),
-  "lost-api-server": ({ can }) => nemesisIf(can("cut-off-pods"), "cut-off-pods"),
   "missing-fsyncs"(facts) {
     if (!facts.noticesLoss || !mayCutPower(facts)) return null;
     return { nemesis: "power-cut", note: facts.system.claimsDurability === undefined ? durabilityNote : undefined };
@@ -117,7 +107,6 @@ const standardRemedies: Readonly<Record<string, RemedyOf>> = {
   "damaged-disks": ({ noticesLoss, replicas, can }) =>
     nemesisIf(noticesLoss && replicas >= 3 && can("damage-file"), "damage"),
   "full-disks": ({ noticesLoss, can }) => nemesisIf(noticesLoss && can("disk-full"), "disk-full"),
-  "lost-dns": ({ can }) => nemesisIf(can("cut-off-pods"), "cut-off-pods"),
   "thread-races": ownAdvice,
 };
 

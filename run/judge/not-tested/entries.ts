@@ -24,7 +24,6 @@ import {
   whyNoLateMessage,
   whyNotLeader,
 } from "./fault-rules.js";
-import { entriesOfPods } from "../../../extensions/kubernetes/not-tested.js";
 import {
   lossOfUnsyncedData,
   whyFsyncNotTested,
@@ -158,7 +157,6 @@ const standardEntries: Readonly<Record<TestedByFault, FaultEntry>> = {
     message:
       "Requests that come twice or late, and clients that reconnect, were not tested. That takes a fault of a client's connection.",
   },
-  ...entriesOfPods,
 };
 
 /** No fault of Minos can be a witness of these entries, so every run lists them. */

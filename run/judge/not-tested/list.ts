@@ -21,7 +21,6 @@ import {
 } from "./entries.js";
 import { whyBypassed } from "./fault-rules.js";
 import { warnOfMissingFlushes } from "./flushes.js";
-import { beyondPods } from "../../../extensions/kubernetes/not-tested.js";
 import { hasDataOnDisk } from "./power-cuts.js";
 import type { Candidate, Rejection } from "./rule.js";
 import { nodesOf, RunFacts, serviceOf, type WitnessInput } from "./run-facts.js";
@@ -75,7 +74,6 @@ export function testedIn(input: ListInput): TestedLists {
   if (input.mayMissNodes === true) notTested.push(entriesOfStatuses.otherCopy);
   notTested.push(...(input.furtherEntries ?? []), ...beyondFaultsOfExtensions(input), ...unseenExitsIn(input));
   for (const [id, entry] of Object.entries(entriesWithoutFault)) notTested.push({ id, ...entry });
-  if (input.pods !== undefined) notTested.push(beyondPods);
   notTested.push(...notTestedByStatuses(input), ...unmetAssertions(input.history.others));
 
   // Only a system that denies being durable has no reason to flush. A user who cuts the power of any other wants to know.

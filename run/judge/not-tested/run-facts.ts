@@ -24,7 +24,7 @@ export interface WitnessInput {
   readonly untriedPoints?: readonly string[] | undefined;
   /** Whether the run was simulated. A simulated node can keep its data nowhere but on its simulated disk. */
   readonly isVirtual: boolean;
-  readonly pods?: RunRecord["pods"];
+  readonly platform?: RunRecord["platform"];
 }
 
 /** The time in which a fault kept its targets from working. */

@@ -36,7 +36,7 @@ const faultAtPoint = (point: string | null) => fault("crash-point", { on: { node
 test("a run without faults lists every entry, and is not unknown", () => {
   const allIds = [...entriesOfFaults().keys(), ...Object.keys(entriesWithoutFault)];
 
-  const { notTested, tested, whyUnknown } = judgeRecord([put, get], { pods: { hasOperator: true } });
+  const { notTested, tested, whyUnknown } = judgeRecord([put, get], { platform: { hasOperator: true } });
 
   expect(notTested.map(({ id }) => id)).toEqual(expect.arrayContaining(allIds));
   expect(tested).toEqual([]);

@@ -1,7 +1,7 @@
 // Builds small manifests for the tests of this folder.
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
-import type { RoleChoice } from "../../../../docker/compose/roles/index.js";
+import type { RoleChoice } from "../../../../docker/compose/index.js";
 import { temporaryFolder } from "../../../../test/testing/minos.js";
 import { readManifests, type Manifests } from "../read.js";
 

@@ -1,0 +1,118 @@
+// `minos init` for a compose file. It finds the role of each service, such as serving clients, and can write a client
+// (init-project.ts).
+import { dirname } from "node:path";
+import { Option } from "commander";
+import { HandedOver, type Register } from "../../../cli/cli.js";
+import { performInit, type Setup } from "../../../cli/commands/init.js";
+import { interruptible } from "../../../cli/interrupt.js";
+import { flagOf, joinRepeated } from "../../../cli/run-options.js";
+import type { Terminal } from "../../../cli/terminal.js";
+import { ClusterError } from "../../../cluster/index.js";
+import { UsageError } from "../../../common/index.js";
+import { exitCodes, failureOf } from "../../../run/index.js";
+import { composeFileIn, writeRoles } from "../index.js";
+import { documentFromImage, imageFor } from "./hand-over.js";
+import { composeSetup, type ProjectFlags } from "./init-project.js";
+import { languageNames, subjectNames, withAnswers } from "./init-questions.js";
+
+type RolesOptions = Parameters<typeof writeRoles>[0];
+
+/**
+ * Of all steps, only the search for roles starts containers, so only that one may need the image of Minos. There, this
+ * variable holds its options as JSON.
+ */
+const rolesVariable = "MINOS_INIT_ROLES";
+
+export const addToInit: Register = (command, { terminal }) => {
+  command
+    .option(
+      "--compose <file>",
+      "The compose file that starts your system. Minos does not change it. (default: the compose file in the folder)",
+      joinRepeated,
+    )
+    .addOption(
+      new Option(
+        "--test <subject>",
+        "What the new client tests: that reads return what was written (store), that payments or jobs take effect once (effects), that only one instance leads (election), or a rule of your own (rule). (default: Minos asks, or takes store if there is no terminal)",
+      ).choices(subjectNames),
+    )
+    .addOption(
+      new Option(
+        "--language <name>",
+        "The language of the new client. (default: Minos asks, or takes python if there is no terminal)",
+      ).choices(languageNames),
+    )
+    .addOption(
+      new Option(
+        "--client <command>",
+        "The command of a client that you already have. Minos then writes no client, and uses yours to find out which services answer requests.",
+      ).conflicts(["test", "language"]),
+    )
+    .addOption(flagOf("profile"))
+    .addOption(flagOf("allow"))
+    .hook("preAction", async () => {
+      const [path = "."] = command.args;
+      if (await initProject(path, command.opts<ProjectFlags>(), terminal)) throw new HandedOver(exitCodes.valid);
+    });
+};
+
+/** Carries out `minos init` if it is about a compose file, and returns whether it was. */
+async function initProject(path: string, flags: ProjectFlags, terminal: Terminal): Promise<boolean> {
+  const step = process.env[rolesVariable];
+  if (step !== undefined) {
+    terminal.document({ roles: await rolesOf(JSON.parse(step) as RolesOptions, terminal) });
+    return true;
+  }
+  if (flags.kubernetes !== undefined) return false;
+
+  const file = flags.compose ?? composeFileIn(path);
+  if (file === undefined) {
+    assertNoProjectFlags(flags);
+    return false;
+  }
+
+  await performInit(path, terminal, async (): Promise<Setup> => {
+    const { options, guide, source, ...setup } = composeSetup(file, await withAnswers(flags, terminal), path);
+    return {
+      ...setup,
+      project: { guide, source, findRoles: (writesFiles) => findRoles(options, writesFiles, terminal) },
+    };
+  });
+  return true;
+}
+
+function assertNoProjectFlags(flags: ProjectFlags): void {
+  const stray = (["test", "language", "client", "profile", "allow"] as const).find((flag) => flags[flag] !== undefined);
+  if (stray !== undefined) throw new UsageError(`--${stray} needs --compose`, "add --compose docker-compose.yml");
+}
+
+/**
+ * Finds the role of each service of the compose file, writes the roles, and returns the lines to print. With `mayFail`,
+ * a problem of the machine only becomes such a line, so that the other files are still written. A file that is refused
+ * is always an error, because none of the next steps would work.
+ */
+function findRoles(options: RolesOptions, mayFail: boolean, terminal: Terminal): Promise<readonly string[]> {
+  return rolesOf(options, terminal).catch((error: unknown) => {
+    const { code, message, hint } = failureOf(error);
+    if (!mayFail || code !== "machine") throw error;
+    const reason = `no roles are written: ${message}`;
+    // The last lines of a failed build or boot usually name its cause.
+    const lastLines = error instanceof ClusterError ? error.logTail.map((line) => `  ${line}`) : [];
+    return [hint === null ? reason : `${reason}; ${hint}`, ...lastLines];
+  });
+}
+
+/** Calls `writeRoles` here, or in the image of Minos. */
+async function rolesOf(options: RolesOptions, terminal: Terminal): Promise<readonly string[]> {
+  const files = [options.file].flat();
+  const place = await imageFor([{ files, client: options.client }], terminal);
+  if (place === null) {
+    const find = (signal: AbortSignal) => writeRoles(options, { signal, onProgress: terminal.err });
+    return interruptible(terminal, "removing the services", find);
+  }
+
+  const cwd = process.cwd();
+  const paths = [...place.paths, { path: cwd, isWritable: false }, { path: dirname(files[0] ?? ""), isWritable: true }];
+  const command = { ...place, args: ["init"], cwd, paths, environment: { [rolesVariable]: JSON.stringify(options) } };
+  return (await documentFromImage<{ readonly roles: readonly string[] }>(command, terminal)).roles;
+}

@@ -1,0 +1,46 @@
+// `minos init --kubernetes`: writes the roles of the pods, and a client. It writes no workflow, because only the user
+// knows how CI gets a cluster with their images.
+import { join } from "node:path";
+import { Option } from "commander";
+import { HandedOver, type Register } from "../../../cli/cli.js";
+import { performInit, type Setup } from "../../../cli/commands/init.js";
+import { joinRepeated } from "../../../cli/run-options.js";
+import { clientSetup, pathsFrom, withAnswers, type ProjectFlags } from "../../../docker/compose/index.js";
+import { exitCodes } from "../../../run/index.js";
+import { namedContext, planPodRoles } from "../index.js";
+
+const rolesFile = "minos.yaml";
+
+export const addToInit: Register = (command, { terminal }) => {
+  command
+    .addOption(
+      new Option("--kubernetes <path>", "The manifests that start your system. Minos does not change them.")
+        .argParser(joinRepeated)
+        .conflicts(["compose", "profile"]),
+    )
+    .hook("preAction", async () => {
+      const flags = command.opts<ProjectFlags>();
+      const manifests = flags.kubernetes?.split(",");
+      if (manifests === undefined) return;
+
+      const [path = "."] = command.args;
+      await performInit(path, terminal, async () => planSetup(manifests, await withAnswers(flags, terminal), path));
+      throw new HandedOver(exitCodes.valid);
+    });
+};
+
+/** Rejects with UsageError. */
+async function planSetup(manifests: readonly string[], flags: ProjectFlags, path: string): Promise<Setup> {
+  const options = { manifests, allow: flags.allow?.split(",") };
+  const roles = await planPodRoles(options, join(path, rolesFile), flags.recoveryBound);
+
+  const setup = clientSetup(flags, path, {
+    options: { kubernetes: pathsFrom(path, roles.paths) },
+    context: namedContext() ?? "NAME",
+    likelyTest: "store",
+    runsInImageOnMac: false,
+  });
+  if (roles.text !== null) setup.written.set(rolesFile, roles.text);
+
+  return { ...setup, project: { guide: "kubernetes.md", source: setup.source, findRoles: async () => roles.lines } };
+}

@@ -1,0 +1,26 @@
+// The members of this extension that only a run needs.
+import type { Extension } from "../library/extension.js";
+import type { NamedSystem } from "../plan/index.js";
+import { catalogueNames } from "./catalogue.js";
+import { entryNamed, realSystem } from "./source.js";
+import { findMutant, store } from "./store/index.js";
+
+const systems: readonly NamedSystem[] = [
+  { name: "store", load: ({ settings }) => store({ settings }), isIncluded: true, findMutant },
+  ...catalogueNames.map((name): NamedSystem => ({
+    name,
+    load: async (choice) => realSystem(await entryNamed(name), choice),
+  })),
+];
+
+export const running = {
+  systems,
+  commandParts: {
+    checks: () => ({
+      async perform(show) {
+        const { storeFinding } = await import("./doctor.js");
+        show([await storeFinding()]);
+      },
+    }),
+  },
+} satisfies Partial<Extension>;
