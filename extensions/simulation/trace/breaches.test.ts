@@ -2,7 +2,7 @@
 // `extensions/simulation/run/trace.property.nightly.test.ts` tests the rules on the store and its bugs.
 import { describe, expect, test } from "vitest";
 import type { TraceDocument } from "../../../cluster/index.js";
-import { command, lateAccept, membership, TraceWriter } from "../../../reports/testing/sample-trace.js";
+import { command, lateAccept, membership, TraceWriter } from "./testing/sample-trace.js";
 import { findBreaches } from "./breaches.js";
 
 const a1 = command("put a = 1", "1/1");

@@ -4,7 +4,7 @@ import type { TraceEvent } from "../../../cluster/index.js";
 import type { Violation } from "../../../checker/index.js";
 import { builtInKinds, describeFault } from "../../../nemesis/index.js";
 import type { FaultRecord } from "../../../reports/payload.js";
-import { command, lateAccept, TraceWriter } from "../../../reports/testing/sample-trace.js";
+import { command, lateAccept, TraceWriter } from "./testing/sample-trace.js";
 import { buildDiagram, isHeartbeat, selectEvents } from "./diagram.js";
 import { filterTrace } from "./filter.js";
 import { traceText } from "./text.js";

@@ -1,6 +1,6 @@
 // Tests that an event's causal cone holds exactly the events that messages connect to it.
 import { expect, test } from "vitest";
-import { TraceWriter } from "../../../reports/testing/sample-trace.js";
+import { TraceWriter } from "../trace/testing/sample-trace.js";
 import { buildDiagram } from "../trace/diagram.js";
 import { coneOf, onNodes, withinCone } from "./cone.js";
 import { shapesOf, type Shapes } from "./shapes.js";

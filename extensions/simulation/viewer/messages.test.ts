@@ -1,7 +1,7 @@
 // Tests the shapes, the time axis and the visible part of the space-time diagram.
 import { expect, test } from "vitest";
 import { buildDiagram, type Diagram } from "../trace/diagram.js";
-import { lateAccept, TraceWriter } from "../../../reports/testing/sample-trace.js";
+import { lateAccept, TraceWriter } from "../trace/testing/sample-trace.js";
 import { messageAxis, sampled, captionHeight } from "./axis.js";
 import { inView, itemsOf, type Topic } from "./in-view.js";
 import { shapesOf } from "./shapes.js";

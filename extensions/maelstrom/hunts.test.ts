@@ -1,9 +1,9 @@
 // Hunts in programs that use files and clocks: no correct one is accused, and each wrong one is found.
 import { resolve } from "node:path";
 import { expect, test } from "vitest";
-import { simulateAndJudge } from "../extensions/simulation/run/simulate-and-judge.js";
-import { sourceOf } from "../plan/index.js";
-import { isNightly } from "./testing/cases.js";
+import { simulateAndJudge } from "../simulation/run/simulate-and-judge.js";
+import { sourceOf } from "../../plan/index.js";
+import { isNightly } from "../../test/testing/cases.js";
 
 const timeout = 300_000;
 

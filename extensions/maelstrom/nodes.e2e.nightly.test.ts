@@ -2,8 +2,8 @@
 // The tests in maelstrom/ prove each rule without a process.
 import { resolve } from "node:path";
 import { expect, test } from "vitest";
-import { mistaken } from "./testing/maelstrom-mistakes.js";
-import { documentOf, minos, temporaryFolder } from "./testing/minos.js";
+import { mistaken } from "./testing/mistakes.js";
+import { documentOf, minos, temporaryFolder } from "../../test/testing/minos.js";
 
 async function run(program: string, args: string) {
   const cwd = temporaryFolder();

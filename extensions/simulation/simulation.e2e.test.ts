@@ -3,8 +3,8 @@
 import { copyFileSync, existsSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { expect, test } from "vitest";
-import { documentOf, minos, temporaryFolder } from "./testing/minos.js";
-import { isNightly } from "./testing/cases.js";
+import { documentOf, minos, temporaryFolder } from "../../test/testing/minos.js";
+import { isNightly } from "../../test/testing/cases.js";
 
 if (isNightly)
   test("minos run --on simulation gives a verdict, a report, and the same history for the same seed", async () => {

@@ -2,11 +2,11 @@
 // find them are in maelstrom-virtual.test.ts.
 import { readFileSync } from "node:fs";
 import { expect, test } from "vitest";
-import { judge } from "../checker/index.js";
-import type { HistoryEvent } from "../history/index.js";
-import { recordedMistakes } from "../extensions/maelstrom/checkers/checkers.js";
-import { programWorkloads } from "../extensions/maelstrom/workloads/registry.js";
-import { mistakes } from "./testing/maelstrom-mistakes.js";
+import { judge } from "../../checker/index.js";
+import type { HistoryEvent } from "../../history/index.js";
+import { recordedMistakes } from "./checkers/checkers.js";
+import { programWorkloads } from "./workloads/registry.js";
+import { mistakes } from "./testing/mistakes.js";
 
 test.each(mistakes)("%s: the verdict on a recorded history names the node's mistake", (workload, message) => {
   const lines = readFileSync(`test/histories/maelstrom-mistakes/${workload}.jsonl`, "utf8").trimEnd().split("\n");

@@ -1,10 +1,10 @@
 // The report of a real program's run, in a browser. Skipped without Chromium.
 import { resolve } from "node:path";
 import { expect, test } from "vitest";
-import { rebuildReport } from "../campaign/index.js";
-import { runDirectoryAt } from "../run/index.js";
-import { describeInBrowser } from "../reports/testing/browser-suite.js";
-import { documentOf, minos, temporaryFolder } from "./testing/minos.js";
+import { rebuildReport } from "../../campaign/index.js";
+import { runDirectoryAt } from "../../run/index.js";
+import { describeInBrowser } from "../../reports/testing/browser-suite.js";
+import { documentOf, minos, temporaryFolder } from "../../test/testing/minos.js";
 
 describeInBrowser("the report of a program", (suite) => {
   test("draws a lost broadcast from its request, over the dropped message, to the read that lacks it", async () => {

@@ -1,12 +1,12 @@
 // Shows how the plan of a program gets simpler, and when its case counts as fixed.
 import { expect, test } from "vitest";
-import { nodeNames } from "../../../cluster/index.js";
-import type { Plan } from "../../../run/index.js";
-import type { RunSummary } from "../../../campaign/batch/run-summary.js";
-import { assertRepeatable, huntOf } from "./hunt.js";
-import { withOnlyNodes } from "../shrink/named-faults.js";
-import { faultsIn, operationsIn } from "../shrink/plan-lists.js";
-import { retryCase, variationSeeds } from "../replay/variations.js";
+import { nodeNames } from "../../cluster/index.js";
+import type { Plan } from "../../run/index.js";
+import type { RunSummary } from "../../campaign/batch/run-summary.js";
+import { assertRepeatable, huntOf } from "../simulation/hunt/hunt.js";
+import { withOnlyNodes } from "../simulation/shrink/named-faults.js";
+import { faultsIn, operationsIn } from "../simulation/shrink/plan-lists.js";
+import { retryCase, variationSeeds } from "../simulation/replay/variations.js";
 
 const load = { system: "store", program: "examples/maelstrom/raft/raft.cjs", nodes: 4 };
 const plan = (await huntOf({ load, first_seed: 1 })).planOf(1);

@@ -2,14 +2,14 @@
 import { readFileSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { expect, test } from "vitest";
-import { folderWith } from "../cli/testing/perform.js";
-import { faultsOf, parseTriggers } from "../nemesis/index.js";
-import { prepareRun, type PlanRequest } from "../plan/index.js";
-import { simulateAndJudge } from "../extensions/simulation/run/simulate-and-judge.js";
-import { planFileOf } from "../plan/plan-file.js";
-import { sourceOf } from "../plan/index.js";
-import { cases, isNightly } from "./testing/cases.js";
-import { mistaken, mistakes } from "./testing/maelstrom-mistakes.js";
+import { folderWith } from "../../../cli/testing/perform.js";
+import { faultsOf, parseTriggers } from "../../../nemesis/index.js";
+import { prepareRun, type PlanRequest } from "../../../plan/index.js";
+import { simulateAndJudge } from "../../simulation/run/simulate-and-judge.js";
+import { planFileOf } from "../../../plan/plan-file.js";
+import { sourceOf } from "../../../plan/index.js";
+import { cases, isNightly } from "../../../test/testing/cases.js";
+import { mistaken, mistakes } from "../testing/mistakes.js";
 
 const raft = resolve("examples/maelstrom/raft/raft.cjs");
 const small = { program: raft, on: "simulation", nodes: 3, seed: 1, time_limit_ms: 2_000, rate_per_s: 10 };

@@ -4,8 +4,8 @@ import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { promisify } from "node:util";
 import { expect, test } from "vitest";
-import { packageInfo } from "../common/index.js";
-import { documentOf, minos, startMinos, temporaryFolder } from "./testing/minos.js";
+import { packageInfo } from "../../common/index.js";
+import { documentOf, minos, startMinos, temporaryFolder } from "../../test/testing/minos.js";
 
 const { root } = packageInfo();
 const raft = readFileSync(join(root, "examples/maelstrom/raft/raft.cjs"), "utf8");

@@ -1,9 +1,9 @@
 // Tests the space-time diagram in a browser, with a hand-written trace. Skipped without Chromium.
 import { expect, test } from "vitest";
-import { describeInBrowser } from "./testing/browser-suite.js";
-import type { OpenOptions } from "./testing/browser.js";
-import { sampleRun } from "./testing/sample-run.js";
-import { command, lateAccept, TraceWriter } from "./testing/sample-trace.js";
+import { describeInBrowser } from "../../reports/testing/browser-suite.js";
+import type { OpenOptions } from "../../reports/testing/browser.js";
+import { sampleRun } from "../../reports/testing/sample-run.js";
+import { command, lateAccept, TraceWriter } from "./trace/testing/sample-trace.js";
 
 describeInBrowser("the space-time diagram in a browser", (suite) => {
   const run = sampleRun({ outcome: "stale read", ratePerSecond: 50 });

@@ -3,8 +3,8 @@ import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { build } from "esbuild";
 import { describe, expect, test } from "vitest";
-import { mistaken } from "./testing/maelstrom-mistakes.js";
-import { documentOf, minos, lenientPlan, startMinos, temporaryFolder, type Ended } from "./testing/minos.js";
+import { mistaken } from "./testing/mistakes.js";
+import { documentOf, minos, lenientPlan, startMinos, temporaryFolder, type Ended } from "../../test/testing/minos.js";
 
 const withDocument = (ended: Ended) => ({
   ...ended,

@@ -2,7 +2,7 @@
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { mistaken } from "./testing/maelstrom-mistakes.js";
+import { mistaken } from "./testing/mistakes.js";
 import {
   documentOf,
   isolateCleaning,
@@ -11,7 +11,7 @@ import {
   processesWith,
   startMinos,
   temporaryFolder,
-} from "./testing/minos.js";
+} from "../../test/testing/minos.js";
 
 test("nodes that ask a service are valid", async () => {
   const plan = lenientPlan({ workload: "lin-kv", nodes: 2, time_limit_ms: "1s", operation_timeout_ms: "10s", seed: 1 });

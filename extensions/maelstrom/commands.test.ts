@@ -1,11 +1,11 @@
 // The commands of Maelstrom's tutorial and of the Gossip Glomers challenges give plans, with Maelstrom's faults.
 import { Command } from "commander";
 import { expect, test } from "vitest";
-import { optionsFrom } from "../cli/run-options.js";
-import { declareCommand } from "../extensions/maelstrom/command.js";
-import { prepareRun } from "../plan/index.js";
-import { exitCodes, type Plan } from "../run/index.js";
-import { flatFaultsOf } from "./testing/schedules.js";
+import { optionsFrom } from "../../cli/run-options.js";
+import { declareCommand } from "./command.js";
+import { prepareRun } from "../../plan/index.js";
+import { exitCodes, type Plan } from "../../run/index.js";
+import { flatFaultsOf } from "../../test/testing/schedules.js";
 
 /** The plan of the command's first test. Nothing runs. */
 async function planOf(args: string, start = "test --bin"): Promise<Plan> {

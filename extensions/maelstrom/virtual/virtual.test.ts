@@ -2,15 +2,15 @@
 import { readFileSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { describe, expect, test } from "vitest";
-import { folderWith } from "../cli/testing/perform.js";
-import { schedule } from "../nemesis/index.js";
-import { simulateAndJudge } from "../extensions/simulation/run/simulate-and-judge.js";
-import type { PlanRequest } from "../plan/index.js";
-import { testOf } from "../plan/prepare.js";
-import { prepare, run } from "../run/index.js";
-import { flatFaultsOf, listedSchedule } from "./testing/schedules.js";
-import { cases, isNightly } from "./testing/cases.js";
-import { mistaken, mistakes } from "./testing/maelstrom-mistakes.js";
+import { folderWith } from "../../../cli/testing/perform.js";
+import { schedule } from "../../../nemesis/index.js";
+import { simulateAndJudge } from "../../simulation/run/simulate-and-judge.js";
+import type { PlanRequest } from "../../../plan/index.js";
+import { testOf } from "../../../plan/prepare.js";
+import { prepare, run } from "../../../run/index.js";
+import { flatFaultsOf, listedSchedule } from "../../../test/testing/schedules.js";
+import { cases, isNightly } from "../../../test/testing/cases.js";
+import { mistaken, mistakes } from "../testing/mistakes.js";
 
 type Flags = PlanRequest["flags"];
 const raft = resolve("examples/maelstrom/raft/raft.cjs");
