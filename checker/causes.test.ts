@@ -94,14 +94,6 @@ const cases: Record<Exclude<StandardCause, "missing-extension">, Case> = {
     /for 9\d % of the load, the faults left no quorum/,
     /fewer or shorter ones/,
   ],
-  "not-simulated": [
-    {
-      interrupted: "n0 needs net",
-      checker: saying({ valid: "unknown", unknown: [unknownReason("not-simulated", "n0 needs net")] }),
-    },
-    /needs net/,
-    /in real time/,
-  ],
   "cut-short": [{ interrupted: "Ctrl-C" }, /Ctrl-C/, /what ended the run early/],
   "client-broke-contract": [
     waitedOut(

@@ -1,7 +1,7 @@
 // The contracts between Minos and what it tests. `System` and `Client` describe a system.
 // `Cluster` says where it runs and which faults are possible there.
 //
-// extensions/simulation/cluster/, cluster/local/ and docker/ implement `Cluster` and pass the suites in `cluster/testing`.
+// cluster/local/ and docker/ implement `Cluster` and pass the suites in `cluster/testing`.
 // This folder also holds the helpers that they share.
 export * from "./clients/ask-status.js";
 export * from "./clients/asking/pooled-requester.js";

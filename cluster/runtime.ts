@@ -36,6 +36,15 @@ export interface Runtime {
   readonly inside?: Inside;
 }
 
+/** A simulated run that has a folder, and whose nodes have stopped. */
+export interface EndedSimulation {
+  readonly directory: { readonly path: string; readonly traceFile: string };
+  readonly nodes: readonly NodeName[];
+  readonly samples: readonly StatusSample[];
+  /** The processor time that the run took. */
+  readonly cpu: NodeJS.CpuUsage;
+}
+
 /** A direct view into simulated nodes. They live in the run's own process, so each call answers at once. */
 export interface Inside {
   /** Returns null if the node would not answer. */
@@ -47,8 +56,8 @@ export interface Inside {
   /** Reports that a group has elected no leader although no fault has begun. Absent if the system needs no leader. */
   leaderless?(group: GroupLayout): void;
   logOf(node: NodeName): readonly string[];
-  /** The content of `trace.jsonl`. */
-  trace(): string;
+  /** Writes the nodes' files and the trace into the run's folder. Returns a note on the simulation's size and speed. */
+  store(run: EndedSimulation): string;
   /** How many events the simulation has processed, and how many messages and disk writes the nodes have made. */
   counts(): { readonly events: number; readonly messages: number; readonly writes: number };
   /**

@@ -15,7 +15,6 @@ import { gatherNodes, sinceLoad, type ReportStatusSample } from "./nodes.js";
 import { EventPacker, PackedHistory, type PackedEvents } from "./encoding/pack-events.js";
 import { payloadVersion, type ExactTimes, type ReportSubject } from "./payload.js";
 import type { PanelRecord, Payload, PayloadVerdict, RecordedFile, ReportPlan } from "./payload.js";
-import { buildDiagram } from "../extensions/simulation/trace/diagram.js";
 import { installedExtensions } from "../common/index.js";
 import type { PanelInput, ReportsExtension } from "./extension.js";
 
@@ -58,7 +57,7 @@ const linearizationsSection = 1;
 interface PackedRun extends PackedEvents {
   /** The exact times of the operations that a violation names. */
   readonly exact: readonly ExactTimes[];
-  /** All operations if the run has a trace, because the diagram of messages needs them. Otherwise the list is empty. */
+  /** All operations if the run has a trace, because a panel that shows the trace needs them. Otherwise the list is empty. */
   readonly operations: readonly OperationEvents[];
 }
 
@@ -133,7 +132,7 @@ export function encodePayload(input: StreamedReport): Uint8Array {
   const { packer, dictionaries, otherEvents, exact, positions, endNs, operations } = packEvents(input);
   const { verdict, linearizations } = splitVerdict(input.verdict, positions);
   const header = otherEvents.find((event) => event.type === "header");
-  const { plan, trace } = input;
+  const { plan } = input;
   const faults = gatherFaults(otherEvents);
   const samples = sinceLoad(input.status ?? []);
   const groups = gatherGroups(samples);
@@ -161,8 +160,6 @@ export function encodePayload(input: StreamedReport): Uint8Array {
     nodes: gatherNodes(samples),
     marks: gatherMarks(otherEvents),
     exact,
-    diagram:
-      trace === undefined ? null : buildDiagram({ trace, violations: verdict.violations, operations, faults, groups }),
     panels: panelsOf({ ...input, others: otherEvents, operations, faults, groups }),
     operations: dictionaries,
   };

@@ -18,7 +18,6 @@ import type { Measure, MeasureDescription, Verdict } from "../checker/index.js";
 import type { StoredSchedule } from "../nemesis/index.js";
 import type { Dictionaries } from "./encoding/columns.js";
 import type { NodeSeries } from "./nodes.js";
-import type { Diagram } from "../extensions/simulation/trace/diagram.js";
 
 export const payloadVersion = 7;
 /**
@@ -231,8 +230,6 @@ export interface Payload {
   readonly marks: readonly MarkRecord[];
   /** The exact times of the operations that a violation names. */
   readonly exact: readonly ExactTimes[];
-  /** The data for the diagram of messages, or null if the run has no trace. */
-  readonly diagram: Diagram | null;
   readonly panels: readonly PanelRecord[];
   /** The strings and sizes that are needed to decode the columns of the operations. */
   readonly operations: Dictionaries;

@@ -30,7 +30,6 @@ import { isPrepared, type PreparedTest, type Test } from "./prepare/test.js";
 import { noProgress, silentObserver, type RunObserver } from "./progress.js";
 import { RunFolder } from "./run-folder.js";
 import type { RunInput, RunOptions } from "./run-options.js";
-import { describeSpeed, storeSimulatedFiles } from "../extensions/simulation/run/node-files.js";
 import { trimData, writeJson, type RunDirectory } from "./stored-runs/results-folder.js";
 
 /** What `run` resolves to. */
@@ -150,8 +149,8 @@ async function executeAndJudge(input: RunInput, aroundJudging: AroundJudging): P
   // Only a simulated cluster lets Minos look inside its nodes.
   const inside = cluster.runtime?.inside;
   if (inside !== undefined) {
-    observer.note(describeSpeed(inside, record, process.cpuUsage(cpuBefore)));
-    storeSimulatedFiles(inside, cluster.nodes, directory, record);
+    const cpu = process.cpuUsage(cpuBefore);
+    observer.note(inside.store({ directory, nodes: cluster.nodes, samples: record.samples, cpu }));
   }
 
   const zeroMs = folder.environment.clock_zero_unix_ms ?? null;

@@ -119,14 +119,6 @@ const standardCauses = {
     meaning: "A node on Kubernetes ended because Minos had kept it from reaching a host outside the run.",
     advice: "add that host's service to the manifests, or let the test use it with `--allow host:NAME:PORT`",
   },
-  "not-simulated": {
-    owner: "setup",
-    code: "not-applicable",
-    meaning:
-      "A program needs something that the simulation does not offer, or it never waits, so that virtual time cannot " +
-      "advance.",
-    advice: "test the program in real time: minos maelstrom --program FILE",
-  },
   "cut-short": {
     owner: "machine",
     code: "interrupted",

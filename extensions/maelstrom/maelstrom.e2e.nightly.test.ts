@@ -22,7 +22,7 @@ async function lenientRun(program: string, args: string, cwd = temporaryFolder()
   return withDocument(await minos(["run", "--program", program, ...lenientPlan(), ...options], { cwd }));
 }
 
-// maelstrom-virtual.test.ts runs each mistaken node and its correct twin in virtual time.
+// virtual/virtual.test.ts runs each mistaken node and its correct twin in virtual time.
 describe("transactions on lists", () => {
   const workload = "txn-list-append";
   // The mistake shows only in one of many requests. The latency of the services makes transactions overlap on any machine.

@@ -1,5 +1,5 @@
 // Judges a recorded history of each mistaken node. Several mistakes need a race, so the runs that
-// find them are in maelstrom-virtual.test.ts.
+// find them are in virtual/virtual.test.ts.
 import { readFileSync } from "node:fs";
 import { expect, test } from "vitest";
 import { judge } from "../../checker/index.js";

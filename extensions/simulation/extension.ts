@@ -1,9 +1,14 @@
 // Runs a system in virtual time, where a seed repeats a run exactly. README.md describes the parts.
 import type { Extension } from "../../library/extension.js";
+import { notSimulated } from "./causes.js";
 import { running } from "./running.js";
+import { messagesPanel } from "./trace/panel.js";
 
 export const extension = {
   name: "simulation",
+  needs: ["canaries"],
+  causes: [notSimulated],
+  panels: [messagesPanel],
   commands: [
     {
       name: "trace",

@@ -2,8 +2,18 @@
 import type { Extension } from "../../library/extension.js";
 import { simulation } from "./cluster/backend.js";
 import { simulatedMode } from "./mode.js";
+import { failFsync } from "./nemesis/fail-fsync.js";
+
+const faults = [failFsync] as const;
+
+declare module "../../nemesis/index.js" {
+  interface KindsOfExtensions {
+    simulation: typeof faults;
+  }
+}
 
 export const running = {
+  faults,
   backends: [simulation],
   mode: simulatedMode,
 } satisfies Partial<Extension>;

@@ -26,7 +26,6 @@ import { powerCut, unsyncedNames } from "./power-cut.js";
 import { processFaults } from "./processes.js";
 import { resourceFaults } from "./resources.js";
 import { shortConnectionFaults } from "./short-connections.js";
-import { failFsync } from "./simulated-disks.js";
 import { slowClose } from "./slow-close.js";
 import { partialPauseFaults } from "./partial-pause.js";
 import { upgradeNode } from "./upgrade-node.js";
@@ -52,7 +51,6 @@ const definitions = [
   ...diskLimitFaults,
   damageFile,
   ...diskDamageFaults,
-  failFsync,
   powerCut,
   crashPoint,
   killAgain,

@@ -1,23 +1,9 @@
-// The faults of a simulated disk: an fsync that fails, a disk that is full, and fsyncs that hang.
-//
-// Such faults find nodes that acknowledge a write although it has not become durable. Only a simulated disk has
-// `fail-fsync`. Real nodes have `disk-full` and `slow-call` too, so these kinds are defined beside their real actions,
-// and take the simulated one from here. The simulated disk itself tells whether it has the fault.
+// The faults that a disk carries out by itself, if its cluster offers that (`Disks.setFault`), as a simulated one does.
+// Real nodes have `disk-full` and `slow-call` too, so these kinds are defined beside their real actions, and take the
+// other action from here. The disk itself tells whether it has the fault.
 import { hasSimulatedDisks, partOf, type DiskFault, type Disks, type NodeName } from "../../cluster/index.js";
 import type { Action } from "./actions.js";
-import { defineKind, subjects } from "./definition.js";
-import { planOnNodes } from "./planning.js";
 import { confirmNodes, seenAtNode } from "./confirmation.js";
-
-export const failFsync = defineKind("fail-fsync", {
-  description:
-    "Makes the next fsync of the target's simulated disk fail. A node that has met the error restarts afterwards.",
-  confirmedOn: "the simulated disk has the fault",
-  confirmedOff: "the disk no longer has the fault, and the node runs",
-  needs: ["simulated-disk"],
-  subject: subjects.disks,
-  plan: planOnNodes((nodes) => setFault(nodes, "fail-fsync")),
-});
 
 /**
  * The action that gives simulated disks the fault `kind`, and carries out `realAction` on all other disks. A fault is
@@ -29,7 +15,7 @@ export function onAnyDisk(nodes: readonly NodeName[], kind: DiskFault, realActio
   return {
     ...realAction,
     begin(cluster, control) {
-      if (hasSimulatedDisks(cluster)) action = setFault(nodes, kind);
+      if (hasSimulatedDisks(cluster)) action = setDiskFault(nodes, kind);
       return action.begin(cluster, control);
     },
     end: (cluster, control) => action.end(cluster, control),
@@ -38,7 +24,8 @@ export function onAnyDisk(nodes: readonly NodeName[], kind: DiskFault, realActio
   };
 }
 
-function setFault(nodes: readonly NodeName[], kind: DiskFault): Action {
+/** The action that gives the disks of these nodes the fault `kind`. */
+export function setDiskFault(nodes: readonly NodeName[], kind: DiskFault): Action {
   /** The cluster's disks. `begin` stores them here, because a confirmation gets no access to the cluster. */
   let disks: Disks | undefined;
 

@@ -22,7 +22,7 @@ import {
 import { createRandom } from "../../../common/index.js";
 import { roughOptions } from "../rough/rounds.js";
 import { quoted } from "../../../run/index.js";
-import { createSimulatedDriver, type DrivenClient } from "../../simulation/index.js";
+import { createSimulatedDriver, notSimulated, storeSimulation, type DrivenClient } from "../../simulation/index.js";
 import { ProgramCluster, type Program } from "../cluster/cluster.js";
 import { commandText } from "../cluster/command.js";
 import type { NodeHooks } from "../cluster/node.js";
@@ -82,7 +82,7 @@ export class VirtualCluster extends ProgramCluster<VirtualNode, VirtualClock> {
 
   override get checker(): Checker {
     if (this.#notSimulated === null) return super.checker;
-    const unknown = [{ ...unknownReason("not-simulated", this.#notSimulated), advice: this.#advice }];
+    const unknown = [{ ...unknownReason(notSimulated.name, this.#notSimulated), advice: this.#advice }];
     return all(super.checker, { name: "virtual-time", check: () => ({ valid: "unknown", unknown }) });
   }
 
@@ -144,7 +144,7 @@ export class VirtualCluster extends ProgramCluster<VirtualNode, VirtualClock> {
       this.programOf(node)
         .options.log.lines()
         .map(({ atNs, text }) => `${((atNs - this.#originNs) / 1e9).toFixed(6)} ${text}`),
-    trace: () => this.router.journal.text(),
+    store: (run) => storeSimulation(this.#inside, this.router.journal.text(), run),
     counts: () => ({
       events: this.clock.queue.done,
       messages: this.router.counts.sent,

@@ -1,6 +1,6 @@
 // The `Watchdog` of a user's program. In virtual time the program runs inside a thread of Minos, so only another thread
 // can stop its endless loop.
-import { assertHasVerdict, needsWatchdog, withWatchdog } from "../../simulation/hunt/guard.js";
+import { assertHasVerdict, needsWatchdog, withWatchdog } from "../../simulation/index.js";
 import type { Plan, Watchdog } from "../../../run/index.js";
 import { Turns, turns } from "./turns.js";
 import { isDebugged, maxMemoryMb, tooMuchMemory, watchProgram } from "./watchdog.js";

@@ -19,6 +19,7 @@ import type { SimulatedNode } from "./node.js";
 import { parseSettings } from "./settings.js";
 import type { Trace } from "./trace.js";
 import { World } from "./world.js";
+import { storeSimulation } from "../run/node-files.js";
 
 export interface WorldClusterOptions extends Omit<ClusterOptions, "runId" | "directory"> {
   readonly deterministic: DeterministicSystem;
@@ -122,7 +123,7 @@ export class WorldCluster extends SimulatedCluster {
       invariants.serves(this.world.nodeNamed(member), false, () => message);
     },
     logOf: (name) => this.world.log(name),
-    trace: () => this.options.trace?.text() ?? "",
+    store: (run) => storeSimulation(this.#inside, this.options.trace?.text() ?? "", run),
     counts: () => this.world.counts,
     onSnapshot: (listener) => {
       this.#onSnapshot = listener;

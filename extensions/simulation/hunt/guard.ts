@@ -1,6 +1,6 @@
 // Guards against a user's Maelstrom program that never ends. In simulation such a program runs inside a thread of
 // Minos, so an endless loop in the main thread could not be stopped. Each plan is therefore tried first in a worker
-// thread, which a watchdog can end (`watchdog.ts`). A simulation is deterministic, so a plan that has come to an end
+// thread, which a watchdog can end (`SystemSource.watchdog`). A simulation is deterministic, so a plan that has come to an end
 // there will also end in the main thread, where a debugger can see it and its whole history is at hand.
 import { SystemFailed } from "../../../cluster/index.js";
 import { buildOf, isSimulated, sourceOf } from "../../../plan/index.js";

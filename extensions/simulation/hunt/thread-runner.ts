@@ -5,6 +5,7 @@ import { inRealTime, sourceOf } from "../../../plan/index.js";
 import { knownBugsOf, sizesOf, withKnownBugs, type SystemWithParts } from "../../../run/index.js";
 import { historyHash, simulateAndJudge, type JudgedSimulation } from "../run/simulate-and-judge.js";
 import type { SimulatedRun } from "../run/simulate.js";
+import { notSimulated } from "../causes.js";
 
 export async function runnerOf(system: SystemWithParts): Promise<PlanRunner> {
   // The system's nodes in the form that the simulator can run.
@@ -13,9 +14,9 @@ export async function runnerOf(system: SystemWithParts): Promise<PlanRunner> {
     const judged = await simulateAndJudge(plan, system, deterministic);
     // An unknown verdict is normally just reported. But this cause means that the user's program does something that
     // cannot be simulated, so other seeds would end in the same way. It becomes an error, which ends a hunt.
-    const notSimulated = judged.verdict.unknown.find(({ cause }) => cause === "not-simulated");
-    if (notSimulated !== undefined && judged.verdict.valid !== false)
-      throw new SystemFailed(notSimulated.message, inRealTime(plan));
+    const reason = judged.verdict.unknown.find(({ cause }) => cause === notSimulated.name);
+    if (reason !== undefined && judged.verdict.valid !== false)
+      throw new SystemFailed(reason.message, inRealTime(plan));
 
     const bugs = judged.verdict.valid === true ? [] : knownBugsOf({ system, plan }, knownBugs);
     const verdict = withKnownBugs(judged.verdict, bugs, judged.run.history);

@@ -1,6 +1,6 @@
 // Prepares the data for the report's diagram of messages. A whole trace, with every message and disk write of a run, is
 // too large for a report. So this file finds the causal trace, the few numbered steps that explain the violation
-// (`causal-trace.ts`), and keeps the events that are nearest to those steps in time. `viewer/src/messages/` draws them.
+// (`causal-trace.ts`), and keeps the events that are nearest to those steps in time. `../viewer/` draws them.
 import type { Rule } from "./steps.js";
 import type { TraceDocument, TraceEvent } from "../../../cluster/index.js";
 import type { Violation } from "../../../checker/index.js";

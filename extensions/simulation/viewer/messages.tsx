@@ -36,10 +36,7 @@ const stepMarginNs = 1.5e6;
  */
 const targetStopCount = 26;
 
-export function Messages({ run }: { readonly run: Run }) {
-  const { diagram } = run.payload;
-  if (diagram === null) return null;
-
+export function Messages({ run, content: diagram }: { readonly run: Run; readonly content: Diagram }) {
   const subject = hasStatus(run) ? "what happened inside, in virtual time" : "what the nodes sent and logged";
   const omission = diagram.leftOut > 0 ? ` · ${plural(diagram.leftOut, "event")} further away are left out` : "";
   const about = subject + omission;

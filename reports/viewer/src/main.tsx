@@ -11,7 +11,6 @@ import "./style/top.css";
 import "./style/why.css";
 import "./style/timeline.css";
 import "./style/logs.css";
-import "../../../extensions/simulation/viewer/messages.css";
 import "./style/media.css";
 import { followAddress } from "./deep-link.js";
 import { watchScrollers } from "./keyboard-scroll.js";
@@ -22,7 +21,6 @@ import { hasStatus, decodeRun, isVirtual, type Run } from "./run.js";
 import { watchPageScroll } from "./navigate.js";
 import { watchPalette } from "./palette.js";
 import { Logs } from "./logs/logs.js";
-import { Messages } from "../../../extensions/simulation/viewer/messages.js";
 import { Nodes } from "./nodes/nodes.js";
 import { Performance } from "./performance/performance.js";
 import { Faults } from "./sections/faults.js";
@@ -67,7 +65,7 @@ interface PageSection {
 
 /** The sections that have something to show for this run, in their order on the page. */
 function sectionsOf(run: Run): readonly PageSection[] {
-  const { plan, verdict, diagram, panels } = run.payload;
+  const { plan, verdict, panels } = run.payload;
   const hasViolation = verdict.violations.length > 0;
   const hasIsolation = isolationOf(verdict) !== undefined;
   const hasOnlyTransactions = hasIsolation && verdict.workloads === undefined;
@@ -82,10 +80,8 @@ function sectionsOf(run: Run): readonly PageSection[] {
     sections.push({ id, title, Component });
   };
 
-  // "Messages" and "Isolation" come before the timeline if they explain the verdict, and otherwise after it. The
-  // messages explain a violation, and the table of isolation levels explains a verdict without one.
+  // A panel comes before the timeline if it explains the verdict, and otherwise after it.
   if (hasViolation) add("why", "Why", Why);
-  if (hasViolation && diagram !== null) add("messages", "Messages", Messages);
   if (!hasViolation && hasIsolation) add("isolation", "Isolation", Isolation);
   for (const panel of panels) if (panel.explains) add(panel.id, panel.title, componentOf(panel));
   add("timeline", "Timeline", Timeline);
@@ -96,7 +92,6 @@ function sectionsOf(run: Run): readonly PageSection[] {
   if (hasViolation) add("summary", "Summary", Summary);
   if (hasViolation && hasIsolation) add("isolation", "Isolation", Isolation);
   if (hasRealTimes) add("performance", "Latency", Performance);
-  if (!hasViolation && diagram !== null) add("messages", "Messages", Messages);
   for (const panel of panels) if (!panel.explains) add(panel.id, panel.title, componentOf(panel));
   if (wasRunByMinos) add("faults", "Faults", Faults);
   if (hasKeys) add("keys", "Keys", Keys);
