@@ -8,7 +8,7 @@ import {
   type ShownTransaction,
 } from "../../checker/index.js";
 import { canonical, type MicroOperation } from "../../history/index.js";
-import { stepFormatter } from "./history/step-formatter.js";
+import { stepFormatter } from "../../history/step-formatter.js";
 import { folded } from "../../cli/labelled.js";
 
 const maxLines = 12;

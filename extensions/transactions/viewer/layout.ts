@@ -13,7 +13,7 @@ import type { Counterexample, Dependency, ShownTransaction } from "../../../chec
 import type { JsonValue, MicroOperation } from "../../../history/index.js";
 import { textWidth, wrapped } from "../../../reports/picture/shapes.js";
 import { letter, plural } from "../../../reports/viewer/src/format.js";
-import { stepText, valueText } from "./steps.js";
+import { stepText, valueText } from "../../../reports/viewer/src/steps.js";
 
 /** The height of a line of text. */
 export const linePx = 18;

@@ -12,7 +12,7 @@ import { search } from "../../../reports/viewer/src/search.js";
 import { historyFile } from "../../../reports/viewer/src/timeline/history-file.js";
 import { operationsInView } from "../../../reports/viewer/src/timeline/rows.js";
 import { conclusionOf, layOutCycle, stepStyle, type Area } from "./layout.js";
-import { stepText } from "./steps.js";
+import { stepText } from "../../../reports/viewer/src/steps.js";
 
 const loaded = (example: Counterexample) => decodeRun(unpackSections(encodePayload(sampleTransactions(example))));
 const upTo = (length: number): number[] => Array.from({ length }, (_, place) => place + 1);

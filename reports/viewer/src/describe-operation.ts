@@ -7,7 +7,7 @@ import { transactionFunction } from "../../../history/micro-operation.js";
 import { outcomeOk, outcomes } from "../../encoding/columns.js";
 import { abridgedOutput } from "./long-lists.js";
 import { operationOf, type Run } from "./run.js";
-import { transactionText } from "../../../extensions/transactions/viewer/steps.js";
+import { transactionText } from "./steps.js";
 
 /** What was asked and what was answered. */
 export interface Description {

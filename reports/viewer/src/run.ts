@@ -9,7 +9,7 @@ import { pageClock, payloadVersion, type Payload } from "../../payload.js";
 import type { KeyResult, Verdict, Violation } from "../../../checker/index.js";
 import { faultSpans, type FaultSpan } from "./faults.js";
 import { letter, setPageClock } from "./format.js";
-import { withStepKeys } from "../../../extensions/transactions/viewer/steps.js";
+import { withStepKeys } from "./steps.js";
 
 /** One row of the table of keys: a key's result, and the name of the checker that gave it. */
 export interface KeyRow extends Omit<KeyResult, "linearization"> {

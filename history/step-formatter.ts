@@ -1,6 +1,6 @@
 // Formats the steps of transactions for the checker, the terminal and the report.
-import type { JsonValue } from "../../../history/operation.js";
-import type { MicroOperation } from "../../../history/micro-operation.js";
+import type { JsonValue } from "./operation.js";
+import type { MicroOperation } from "./micro-operation.js";
 
 /** The most elements of a list that are all shown. A longer list shows only its end, and the elements that matter. */
 const maxElements = 4;

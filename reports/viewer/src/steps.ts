@@ -3,9 +3,9 @@
 import { asWritten } from "../../../history/canonical.js";
 import type { JsonValue, MicroOperation } from "../../../history/index.js";
 import { transactionFunction } from "../../../history/micro-operation.js";
-import { stepFormatter } from "../history/step-formatter.js";
-import { outcomeOk, type Operations } from "../../../reports/encoding/columns.js";
-import { Dictionary } from "../../../reports/encoding/dictionary.js";
+import { stepFormatter } from "../../../history/step-formatter.js";
+import { outcomeOk, type Operations } from "../../encoding/columns.js";
+import { Dictionary } from "../../encoding/dictionary.js";
 
 const maxLetters = 24;
 

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { canonical } from "../../../history/canonical.js";
+import { canonical } from "./canonical.js";
 import { stepFormatter } from "./step-formatter.js";
 
 test.each([
