@@ -1,26 +1,21 @@
-// The checkers that a workload can choose from: linearizability and isolation levels.
-// Each wraps an algorithm from another folder in the `Checker` interface, and declares the name of its model, so
-// that `minos check` can judge the stored history of a run in the same way.
-import { transactionFunction, transactionModels, type TransactionModel } from "../history/index.js";
-import { checkDurability } from "../extensions/transactions/durability.js";
+// The checker of linearizability as a workload chooses it. It wraps the search in the `Checker` interface, and declares
+// the name of its model, so that `minos check` can judge the stored history of a run in the same way.
 import { checkFailedButSeen } from "./checkers/failed-but-seen.js";
-import { checkFinalReads, checkIsolation } from "../extensions/transactions/isolation.js";
 import { attemptsOf, leaderChanges, startOfPhase } from "./common/events.js";
 import { composeResults, resultsOf, type Checker } from "./common/checker.js";
 import { isWeaker } from "./common/consistency.js";
-import { isolationLevels, type IsolationLevel } from "./common/isolation.js";
 import type { Recorded } from "./common/judge-input.js";
 import { keysIn } from "./common/keys.js";
-import { anyValue, emptyList, withModel, type ModelOption } from "./common/model-traits.js";
+import { anyValue, withModel, type ModelOption } from "./common/model-traits.js";
 import type { AnyModel } from "./common/model.js";
-import { copyOfRun, listsOf, withSequences } from "./common/packed-run.js";
+import { listsOf, withSequences } from "./common/packed-run.js";
 import { canonical, getOrCreate } from "./common/values.js";
-import type { CheckerResult, KeyResult, Result, Violation } from "./common/verdict.js";
+import type { CheckerResult, KeyResult, Violation } from "./common/verdict.js";
 import { GrowingHistory } from "./linearizability/growing-history.js";
 import { checkLinearizability, type LinearizabilityResult } from "./linearizability/linearizability.js";
 import * as models from "./models/index.js";
 import { measureCorruptions } from "./strength/corruptions.js";
-import { checkWeaker, withModelsThatHold } from "../extensions/weaker-models/checker/check-weaker.js";
+import { weakerModelsChecker } from "./common/weaker-models.js";
 
 /**
  * Returns a checker which requires that each key behaves like a single copy of the model, and that each operation takes
@@ -59,7 +54,8 @@ export function linearizable(model: string | AnyModel): Checker {
       provesWrite: () => true,
     },
     checkPrefix(run) {
-      if (isWeaker(run.consistency)) return checkWeaker(withSequences(run), resolvedModel, run.consistency, true);
+      if (isWeaker(run.consistency))
+        return weakerModelsChecker().check(withSequences(run), resolvedModel, run.consistency, true);
 
       const { operations } = listsOf(run);
       const history = getOrCreate(growingHistories, operations, () => new GrowingHistory(resolvedModel, run.initial));
@@ -67,7 +63,8 @@ export function linearizable(model: string | AnyModel): Checker {
     },
     check(run) {
       const { consistency = "linearizable" } = run;
-      if (consistency !== "linearizable") return checkWeaker(withSequences(run), resolvedModel, consistency);
+      if (consistency !== "linearizable")
+        return weakerModelsChecker().check(withSequences(run), resolvedModel, consistency);
 
       const searchChecker: Checker = {
         name: "linearizability",
@@ -85,7 +82,7 @@ export function linearizable(model: string | AnyModel): Checker {
  */
 function searchAndMeasure(run: Recorded, model: AnyModel): CheckerResult {
   const result = search(run, model);
-  if (result.valid !== true) return withModelsThatHold(result, withSequences(run), model);
+  if (result.valid !== true) return weakerModelsChecker().withModelsThatHold(result, withSequences(run), model);
   return { ...result, measures: measureCorruptions(withSequences(run), model, result.keys) };
 }
 
@@ -144,59 +141,4 @@ function withoutRepeats(result: CheckerResult, knownViolations: readonly Violati
   const idOf = ({ class: name, key }: Violation): string => `${name} ${canonical(key)}`;
   const knownIds = new Set(knownViolations.map(idOf));
   return { ...result, violations: result.violations.filter((violation) => !knownIds.has(idOf(violation))) };
-}
-
-const durability: Checker = { name: "durability", check: (run) => checkDurability(withSequences(run)) };
-
-/**
- * Returns a checker which requires that transactions satisfy an isolation level, such as "serializable". The special
- * level "planned" stands for the one in the test's `consistency`. `model` says whether the transactions append to lists
- * or write registers.
- *
- * Throws an Error for an unknown level or model.
- *
- * @example
- * ```ts
- * import { isolation } from "minos-suite";
- *
- * // The `checker` of a workload whose transactions read and write registers.
- * const checker = isolation("snapshot-isolation", "rw-register");
- * ```
- */
-export function isolation(level: IsolationLevel | "planned", model: TransactionModel = "list-append"): Checker {
-  if (level !== "planned" && !isolationLevels.includes(level))
-    throw new Error(`isolation level "${level}" is not one of ${isolationLevels.join(", ")}`);
-  if (!transactionModels.includes(model))
-    throw new Error(`model "${model}" is not one of ${transactionModels.join(", ")}`);
-
-  const name = "isolation";
-  const atLevel = (run: Recorded): Recorded => (level === "planned" ? run : copyOfRun(run, { consistency: level }));
-  const check = (run: Recorded): Result => checkIsolation(atLevel(run), model);
-
-  return withModel(model, {
-    name,
-    question: `whether the transactions of the model \`${model}\` satisfy the isolation level`,
-    functions: [transactionFunction],
-    traits: { initial: model === "list-append" ? emptyList : anyValue, options: ["consistency", "convergence"] },
-    ...(level === "planned" ? {} : { level }),
-    checkPrefix: (run) => checkIsolation(atLevel(run), model, true),
-    check(run) {
-      const results = resultsOf({ name, check }, run);
-      const heldLevel = results.every(({ valid }) => valid === true) ? results[0]?.level : undefined;
-      if (heldLevel === undefined || run.convergence === "off") return composeResults(results);
-
-      const isRunOfMinos = run.mode === "run" || listsOf(run).others.some(({ type }) => type === "phase");
-      if (!isRunOfMinos) {
-        const ofFinalReads = checkFinalReads(run, model, heldLevel);
-        return composeResults(ofFinalReads === null ? results : [...results, ofFinalReads]);
-      }
-
-      // In a run, durability is checked only for lists, because a list shows all earlier appends and a register only the last
-      // write. It is not checked if the system had not recovered by the final reads, because an append that those reads
-      // miss may then still exist.
-      const mustShowAllAppends = model === "list-append" && run.isUnsettled !== true;
-      const durabilityResults = mustShowAllAppends ? resultsOf(durability, run) : [];
-      return composeResults([...results, ...durabilityResults]);
-    },
-  });
 }

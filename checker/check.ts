@@ -42,7 +42,7 @@ import { modelNamed, resolveModel } from "./models/index.js";
 import { problemOfInitial, anyValue } from "./common/model-traits.js";
 import type { AnyModel } from "./common/model.js";
 import { withWarnings } from "./common/verdict.js";
-import { checkWeaker, withModelsThatHold } from "../extensions/weaker-models/checker/check-weaker.js";
+import { weakerModelsChecker } from "./common/weaker-models.js";
 
 export type { RecordedOperation };
 
@@ -216,7 +216,7 @@ function* checkOneReading(
 
   const { consistency = promisedConsistencyIn(events) ?? "linearizable" } = options;
   if (consistency !== "linearizable") {
-    const result = deadline.during(() => checkWeaker(input, model, consistency));
+    const result = deadline.during(() => weakerModelsChecker().check(input, model, consistency));
     // `byClock` rewords the messages for a history that has only an order of events, and no real times.
     return byClock({ ...result, keys: [] }, operations, clock);
   }
@@ -248,7 +248,8 @@ function* checkOneReading(
 
   for (;;) {
     const result = deadline.enforced(judgeSlice) ?? resultAfterTimeout();
-    if (result !== "unfinished") return byClock(withModelsThatHold(result, input, model), operations, clock);
+    if (result !== "unfinished")
+      return byClock(weakerModelsChecker().withModelsThatHold(result, input, model), operations, clock);
     yield;
     signal?.throwIfAborted();
   }

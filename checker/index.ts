@@ -3,12 +3,13 @@
 // `checkLinearizability` is its synchronous form. verifier/ checks the checkers' answers again, with independent code.
 export type { BudgetLimits, WatchedLimits } from "./common/budget.js";
 export { runStoppable } from "./common/deadline.js";
-export { isolation, linearizable } from "./built-in.js";
+export { linearizable } from "./built-in.js";
 export {
   addsOrShowsElement,
   problemOfInitial,
   problemOfLevel,
   withModel,
+  type MissedBugs,
   type ModelOption,
 } from "./common/model-traits.js";
 export { ByValue } from "./common/by-value.js";
@@ -72,8 +73,6 @@ export * from "./common/isolation.js";
 export * from "./common/consistency.js";
 export { FinalReadRule, marksFinalReads, reasonOfDoubt, recoveryNs, type Doubt } from "./common/final-reads.js";
 export { consistencyNamed, isolationLevelNamed, whyNoLevel } from "./common/level-names.js";
-export * from "../extensions/transactions/checker/result.js";
-export * from "../extensions/transactions/check-transactions.js";
 export {
   adviceOf,
   allCauses,

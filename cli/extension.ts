@@ -8,6 +8,7 @@ import type { ExitCode } from "../run/index.js";
 import type { HuntFlags } from "./commands/hunt.js";
 import type { Checks, DoctorFlags } from "./findings.js";
 import type { Terminal } from "./terminal.js";
+import type { Verdict, Violation } from "../checker/index.js";
 
 export interface CliExtension extends CampaignExtension {
   readonly mode?: ModeWithCommands;
@@ -15,6 +16,8 @@ export interface CliExtension extends CampaignExtension {
   readonly commands?: readonly ExtensionCommand[];
   /** The extension's share in the commands of others. */
   readonly commandParts?: CommandParts;
+  /** Words those details of a verdict that only this extension understands. */
+  readonly verdictText?: VerdictText;
 }
 
 /** Each function imports its code on demand, so that a command loads only its own parts. */
@@ -35,6 +38,13 @@ export interface CleanRequest {
   /** The runs of other machines of which the user has said that they have ended. */
   readonly ended?: readonly string[];
   readonly keepImages?: boolean;
+}
+
+export interface VerdictText {
+  /** The lines below the message of a violation. */
+  readonly ofViolation: (violation: Violation) => readonly string[];
+  /** The lines with which the verdict ends. */
+  readonly ofVerdict: (verdict: Verdict) => readonly string[];
 }
 
 /** What the help of a command shows, besides what the command's own code declares. */

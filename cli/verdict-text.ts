@@ -1,12 +1,12 @@
 // Formats a verdict in detail, for `minos check`, `minos replay` and --explain, and as the document of --json.
 // run-end.ts has the shorter form with which a run ends.
 import { asWritten } from "../history/index.js";
-import { plural } from "../common/index.js";
 import { installedSelfTest, type Run } from "../run/index.js";
+import { plural, installedExtensions } from "../common/index.js";
 import { describeMeasure, type MeasureBound, type MeasureId, type Verdict, type Violation } from "../checker/index.js";
 import { isolationOf, meaningOf, ownerSentences, stillHolding } from "../reports/index.js";
-import { counterexampleLines, levelLines } from "../extensions/transactions/isolation-text.js";
 import type { Terminal } from "./terminal.js";
+import type { CliExtension } from "./extension.js";
 
 const maxViolations = 5;
 
@@ -25,13 +25,13 @@ export const withModel = ({ consistency }: Verdict, text: string): string =>
 export function printVerdict(verdict: Verdict, terminal: Terminal, advice = verdict.unknown[0]?.advice): void {
   const { colors } = terminal;
   const isolation = isolationOf(verdict);
+  const texts = installedExtensions<CliExtension>().flatMap(({ verdictText }) => verdictText ?? []);
 
   const lines = verdict.valid === true ? [meaningOf(verdict)] : [];
   if (isolation?.valid === false) lines.push(`The transactions do not satisfy ${isolation.level ?? ""}.`);
   for (const violation of verdict.violations.slice(0, maxViolations)) {
-    const { counterexample } = violation;
     lines.push(`${violationTitle(violation, colors.red)}: ${violation.message}`);
-    if (counterexample !== undefined) lines.push(...counterexampleLines(counterexample).map((line) => `  ${line}`));
+    lines.push(...texts.flatMap(({ ofViolation }) => ofViolation(violation)).map((line) => `  ${line}`));
   }
   const more = verdict.violations.length - maxViolations;
   if (more > 0) lines.push(`and ${more} more`);
@@ -51,7 +51,7 @@ export function printVerdict(verdict: Verdict, terminal: Terminal, advice = verd
   for (const anomaly of isolation?.allowed ?? [])
     terminal.out(`  breaks other levels: ${violationTitle(anomaly)}: ${anomaly.message}`);
   for (const warning of verdict.warnings) terminal.out(`  ${colors.yellow("warning")}: ${warning}`);
-  if (isolation !== undefined) for (const line of ["", ...levelLines(isolation)]) terminal.out(line);
+  for (const line of texts.flatMap(({ ofVerdict }) => ofVerdict(verdict))) terminal.out(line);
 }
 
 /**

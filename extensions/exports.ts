@@ -4,3 +4,4 @@ export * from "./kubernetes/exports.js";
 export * from "./objects/exports.js";
 export * from "./simulation/exports.js";
 export * from "../system/exports.js";
+export * from "./transactions/exports.js";

@@ -48,8 +48,6 @@ export * from "./table/readonly-list.js";
 export { kindOfReason, ReasonTally, type CountedReason } from "./tally.js";
 export { withMoreCapacity } from "./table/column.js";
 export * from "./micro-operation.js";
-export * from "../extensions/transactions/history/operations.js";
-export * from "../extensions/transactions/history/transaction-history.js";
 export * from "./trials.js";
 export { flagOfOption } from "./unused-options.js";
 export { brokenContract, brokenContractIn, lackedProcess, noProcess, noReply, notSent } from "./broken-contract.js";

@@ -5,11 +5,6 @@
 
 export { check } from "../checker/index.js";
 export * from "../extensions/checker.js";
-export {
-  checkTransactions,
-  type CheckTransactionsOptions,
-  type RecordedTransaction,
-} from "../extensions/transactions/check-transactions.js";
 export type {
   Checker,
   CheckOptions,
@@ -17,8 +12,5 @@ export type {
   LinearizabilityResult,
   RecordedOperation,
 } from "../checker/index.js";
-export type { TransactionResult } from "../extensions/transactions/checker/result.js";
 export { defineModel, replay, type AnyModel, type ModelDefinition, type OperationOf } from "../checker/index.js";
 export { MalformedHistory } from "../history/index.js";
-export { readHistory } from "../extensions/formats/read-history.js";
-export { readTransactions } from "../extensions/formats/read-transactions.js";

@@ -2,7 +2,7 @@
 import "../extensions/install.js";
 export { defineCampaign } from "../campaign/index.js";
 export { prepare, run, type Load, type Run, type RunOptions, type Test } from "../run/index.js";
-export { all, defineModel, isolation, linearizable } from "../checker/index.js";
+export { all, defineModel, linearizable } from "../checker/index.js";
 export type { Checker, Recorded, Result, Verdict } from "../checker/index.js";
 export { libraryClient } from "../cluster/index.js";
 export type { Address, Backend, Cluster, JsonValue, NodeContext, NodeStatus } from "../cluster/index.js";

@@ -4,7 +4,6 @@ import { ownChecker } from "../run/index.js";
 import {
   all,
   byWorkload,
-  isolation,
   linearizable,
   modelNames,
   isSequential,
@@ -12,14 +11,14 @@ import {
   type FileModel,
   type CheckerExtension,
 } from "../checker/index.js";
-import { transactionModels, type HeaderWorkload } from "../history/index.js";
+import type { HeaderWorkload } from "../history/index.js";
 import { allWorkloads } from "../workloads/index.js";
 import { fromExtensions, installedExtensions } from "../common/index.js";
 import type { PlanExtension } from "./extension.js";
 
 const extensions = () => installedExtensions<CheckerExtension & PlanExtension>();
 
-/** The models that promise neither linearizability nor an isolation level. Each has a checker of its own. */
+/** The models that do not promise linearizability. Each has a checker of its own. */
 const fileModels = fromExtensions((): readonly FileModel[] =>
   extensions().flatMap(({ models = [] }) => models.flatMap((model) => (isSequential(model) ? [] : [model]))),
 );
@@ -27,7 +26,6 @@ const fileModels = fromExtensions((): readonly FileModel[] =>
 /** The checker of each model that Minos knows. */
 const checkers = fromExtensions((): readonly Checker[] => [
   ...modelNames().map((name) => linearizable(name)),
-  ...transactionModels.map((model) => isolation("planned", model)),
   ...fileModels().map(({ checker }) => checker),
 ]);
 
@@ -66,9 +64,9 @@ export function checkerOfModel(model: string): Checker | null {
 export const traitsOf = (model: string): NonNullable<Checker["traits"]> =>
   checkers().find((checker) => checker.model === model)?.traits ?? {};
 
-/** The model with this name among `fileModels`. Null for any other, such as `register` or `list-append`. */
+/** The model with this name among `fileModels`, if it has a `validate`. Null for any other, such as `register`. */
 export const fileModelNamed = (model: string): FileModel | null =>
-  fileModels().find(({ checker }) => checker.model === model) ?? null;
+  fileModels().find(({ checker, validate }) => checker.model === model && validate !== undefined) ?? null;
 
 /** The checker of the workload with this name, if its runs write histories of that model. Otherwise null. */
 export function checkerOfWorkload(name: string, model: string): Checker | null {
@@ -114,7 +112,7 @@ export const modelChoices = fromExtensions((): readonly string[] => [
 export const modelFunctions = fromExtensions((): readonly string[] => [
   ...new Set([
     ...checkers().flatMap(({ functions = [] }) => functions),
-    ...fileModels().flatMap(({ validate }) => validate.functions ?? []),
+    ...fileModels().flatMap(({ validate }) => validate?.functions ?? []),
   ]),
 ]);
 

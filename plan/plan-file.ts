@@ -60,7 +60,9 @@ const planFileSchema = objectWithOnly({
   }),
   faults: v.optional(v.unknown()),
   requirements: v.optional(
-    objectWithOnly(v.entriesFromList(requirementNames, requirementSchema), "no such test-strength requirement"),
+    v.lazy(() =>
+      objectWithOnly(v.entriesFromList(requirementNames(), requirementSchema), "no such test-strength requirement"),
+    ),
     {},
   ),
   checker: v.optional(

@@ -7,6 +7,7 @@ import type { FaultRecord, GroupRecord, PanelText } from "./payload.js";
 import type { LogTable } from "./logs/entries.js";
 import type { Story } from "./story/story.js";
 import type { Run } from "./viewer/src/run.js";
+import type { Drawn } from "./picture/core.js";
 
 export interface ReportsExtension {
   /** The extension's own sections of a report. */
@@ -27,6 +28,16 @@ export interface Panel<Content = PanelText> {
   contentOf(run: PanelInput): Content | null;
   /** Whether the panel explains this verdict, so that it comes before the timeline. Default: it follows the latencies. */
   explains?(verdict: Verdict): boolean;
+  /** The panel's parts of the picture of a run, from top to bottom. Each returns null if this run does not need it. */
+  readonly drawings?: readonly ((input: DrawingInput) => Drawn | null)[];
+}
+
+export interface DrawingInput {
+  readonly verdict: Verdict;
+  readonly operations: readonly OperationEvents[];
+  /** Where the drawing begins, and how wide the picture is, in pixels. */
+  readonly top: number;
+  readonly width: number;
 }
 
 /** What a panel may know of a run. */

@@ -67,7 +67,9 @@ function planFields(): Schema {
       workload: orFields(workload, { name: workload, options: { type: "object" } }, { required: ["name"] }),
       nemesis: orFields(nemesis, { name: nemesis, options: { type: "object" }, faults }),
       faults,
-      requirements: fields(Object.fromEntries(requirementNames.map((name) => [name, { type: "number", minimum: 0 }]))),
+      requirements: fields(
+        Object.fromEntries(requirementNames().map((name) => [name, { type: "number", minimum: 0 }])),
+      ),
       checker: fields(checker),
       version: { description: "Written into stored plans. An outdated one is refused." },
       build: { description: "Written into stored plans; ignored." },

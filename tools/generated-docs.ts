@@ -38,8 +38,8 @@ function quantityOf(name: string, unit: string): string {
 }
 
 function strengthDocument(): string {
-  const items = requirementNames.map((key) => {
-    const { description, default: given, isOfPresets = false } = requirementTable[key];
+  const items = requirementNames().map((key) => {
+    const { description, default: given, isOfPresets = false } = requirementTable()[key];
     const [unit, name, meaning] = description;
 
     // Verdicts call a measure by its name, so the page gives that name too.
@@ -58,7 +58,9 @@ function strengthDocument(): string {
 
 /** The rest of this schema is written by hand. */
 function verdictSchemaText(): string {
-  const ids = measureIds.map((id) => `\n            "${id}"`).join(",");
+  const ids = measureIds()
+    .map((id) => `\n            "${id}"`)
+    .join(",");
   const text = readFileSync("docs/schemas/verdict.schema.json", "utf8");
   return text.replace(/("measure": \{.*?"enum": \[)[^\]]*/s, `$1${ids}\n          `);
 }

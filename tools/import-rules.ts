@@ -107,15 +107,9 @@ export const isEntry = (path: string): boolean =>
 export const stillImported: readonly string[] = [
   "canaries",
 
-  "formats",
-
   "simulation",
 
   "streams",
-
-  "transactions",
-
-  "weaker-models",
 ];
 
 /** One line imports each of these folders, so that deleting the folder breaks nothing else. */

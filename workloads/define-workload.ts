@@ -9,7 +9,6 @@ import { generatedWorkload, nextStep, withoutStaleReads, type LoadContext } from
 import type { Generator, GeneratorUpdate } from "./generator.js";
 import { arrivalsOf, burstOption, pickerOf, shapeOptions } from "./load-shape.js";
 import { builtInSignatures } from "./registry.js";
-import { limitsOfTransactions } from "../extensions/transactions/workloads.js";
 import type { MissedBugs, Workload } from "./workload.js";
 
 /** What a client may look at when it chooses its next operation. */
@@ -164,8 +163,8 @@ function finalReadsOf(definition: WorkloadDefinition, keys: readonly string[]): 
 }
 
 /** The bugs that a checker is taken to miss, unless its workload says otherwise. */
-function bugsMissedBy({ model, functions }: Checker) {
-  if (model === "list-append" || model === "rw-register") return limitsOfTransactions(model).notTested;
+function bugsMissedBy({ model, functions, traits }: Checker) {
+  if (model !== undefined && traits?.missedBugs !== undefined) return traits.missedBugs;
 
   const isUnknownToMinos = model === undefined && functions === undefined;
   return isUnknownToMinos ? { "lost-writes": whyLostWritesAreUntested } : {};

@@ -1,6 +1,7 @@
 // The members of an extension that `workloads/` reads.
 import type { Workload } from "./workload.js";
 import type { System } from "../cluster/index.js";
+import type { SecondSteps, SecondStepsOptions } from "./second-steps.js";
 
 export interface WorkloadsExtension {
   /**
@@ -13,4 +14,6 @@ export interface WorkloadsExtension {
    * system's default.
    */
   readonly workloadOfSystem?: (system: System) => Workload | null;
+  /** Makes the second operations of a load of registers whose consistency model allows stale reads. */
+  readonly secondSteps?: (options: SecondStepsOptions) => SecondSteps;
 }

@@ -9,7 +9,7 @@
 // Under a consistency model that allows stale reads, each arrival has a second operation (second-steps.ts).
 import { allowsStaleReads, groupBy } from "../checker/index.js";
 import type { NodeName } from "../cluster/index.js";
-import { createRandom, type Random } from "../common/index.js";
+import { createRandom, installedExtensions, type Random } from "../common/index.js";
 import { type JsonValue } from "../history/index.js";
 import type { Arrival, ArrivalSource } from "./arrivals.js";
 import { nextStep, pickReader, isReadOnlyThread, type LoadContext, type NumberOption } from "./generated-workload.js";
@@ -18,9 +18,10 @@ import type { GeneratorUpdate, PlannedOperation } from "./generator.js";
 import { keySuccessors } from "./keys.js";
 import { arrivalsOf, pickerOf, type Picker } from "./load-shape.js";
 import type { OptionDeclaration } from "./options.js";
-import { SecondSteps } from "../extensions/weaker-models/second-steps.js";
 import type { WorkloadOptions } from "./workload.js";
 import { answerOf } from "./register-requests.js";
+import type { SecondSteps } from "./second-steps.js";
+import type { WorkloadsExtension } from "./extension.js";
 
 /** The parameters in which register workloads differ. */
 export interface RegisterShape {
@@ -105,16 +106,20 @@ export class RegisterLoad implements Generator {
     const random = createRandom(seed, shape.name);
     this.#random = random.fork("choices");
     this.#pick = pickerOf(options);
-    this.#secondSteps = allowsStaleReads(options.consistency)
-      ? new SecondSteps({
-          keys,
-          nodes: options.nodes,
-          random: random.fork("second steps"),
-          pick: this.#pick,
-          readShare: numberOption("read_share"),
-          uniqueValue: () => this.#uniqueValue(),
-        })
-      : null;
+    const makeSecondSteps = installedExtensions<WorkloadsExtension>().find(
+      ({ secondSteps }) => secondSteps,
+    )?.secondSteps;
+    this.#secondSteps =
+      allowsStaleReads(options.consistency) && makeSecondSteps !== undefined
+        ? makeSecondSteps({
+            keys,
+            nodes: options.nodes,
+            random: random.fork("second steps"),
+            pick: this.#pick,
+            readShare: numberOption("read_share"),
+            uniqueValue: () => this.#uniqueValue(),
+          })
+        : null;
 
     this.#operationsPerArrival = this.#secondSteps === null ? 1 : 2;
     const ratePerS = options.ratePerS / this.#operationsPerArrival;

@@ -1,7 +1,7 @@
 // A workload says what the clients do, and what makes their answers right or wrong. A `Workload` is a fixed
 // description. For each run, its `create` returns a `WorkloadRun` with two generators: the load, which runs during the
 // faults, and the final reads, which follow after the system has recovered.
-import type { Checker, RequirementsBeyond, IsolationLevel, WorkloadSetup } from "../checker/index.js";
+import type { Checker, RequirementsBeyond, IsolationLevel, WorkloadSetup, MissedBugs } from "../checker/index.js";
 import type { ClientRequest, ClientRule, GroupLayout, NodeName, Signatures } from "../cluster/index.js";
 import {
   transactFunction,
@@ -63,12 +63,7 @@ export interface WorkloadRequirements {
   readonly operationsPerNode: number;
 }
 
-/**
- * The bugs that a workload cannot find: for each id, such as `stale-reads`, a sentence that says why. Every run lists
- * them as not tested. A workload that misses `lost-writes` cannot test recovery, fsyncs or disks either, whatever its
- * faults. docs/not-tested.md lists the other ids that Minos knows, and you may add your own.
- */
-export type MissedBugs = Readonly<Record<string, string>>;
+export type { MissedBugs };
 
 export interface Workload {
   readonly name: string;

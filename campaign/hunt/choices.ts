@@ -2,8 +2,7 @@
 // one, the families of faults that each workload allows at each size, and the highest speed. Every combination is
 // prepared once here, so one that the system refuses is dropped before it can cost a run. `rotation.ts` then takes
 // them in turn.
-import { defaultIsolation, isolationLevelNamed } from "../../checker/index.js";
-import { implies } from "../../extensions/transactions/checker/common/levels.js";
+import { defaultIsolation, isolationLevelNamed, implies } from "../../checker/index.js";
 import { overheadMsOn, type System } from "../../cluster/index.js";
 import {
   exploredFamilies,

@@ -1,10 +1,11 @@
 // A checker may be a user's code. Whatever it does wrong, the verdict is not valid.
 import { expect, test } from "vitest";
 import { OutOfMemory } from "../../history/index.js";
-import { isolation, linearizable } from "../built-in.js";
+import { linearizable } from "../built-in.js";
 import { judged, names, simple } from "../testing/judged.js";
 import { all, type Checker } from "./checker.js";
 import type { Result } from "./verdict.js";
+import { isolation } from "../../extensions/transactions/isolation.js";
 
 const saying = (result: unknown, name = "mine"): Checker => ({ name, check: () => result as Result });
 const violations = [{ class: "odd", message: "It is odd." }];

@@ -1,5 +1,5 @@
 // The consistency models that a system can promise, by the names of jepsen.io/consistency. docs/models.md defines them.
-import { guaranteeNames, isGuarantee, isolationLevels, type GuaranteeName } from "./isolation.js";
+import { guaranteeNames, isGuarantee, isolationLevels, implies, type GuaranteeName } from "./isolation.js";
 
 /** The models that order the operations of different keys, so that no key can be judged alone. Strongest first. */
 export const modelsAcrossKeys = ["ordered-sequential", "sequential", "causal", ...guaranteeNames] as const;
@@ -38,3 +38,12 @@ export const spansKeys = (model: WeakerModel): model is ModelAcrossKeys =>
 
 /** Whether a `get` may miss a `put` that was acknowledged before it began. */
 export const allowsStaleReads = (name: string | undefined): boolean => isWeaker(name) && name !== "regular";
+
+/** Whether the model orders the operations of a session. A model that follows real time needs no sessions for that. */
+export function hasSessions(name: string | undefined): boolean {
+  const level = isolationLevels.find((candidate) => candidate === name);
+  if (level === undefined) return allowsStaleReads(name) && name !== "eventual";
+
+  const followsRealTime = implies(level, "strong-snapshot-isolation");
+  return !followsRealTime && guaranteeNames.some((guarantee) => implies(level, guarantee));
+}

@@ -1,6 +1,5 @@
-// Isolation levels, and the anomalies that break them. The names are those of Elle and of Adya's
-// thesis "Weak Consistency" (1999).
-import type { JsonValue, MicroOperation, Outcome } from "../../history/index.js";
+// The names of the isolation levels that a system can promise, and which of them implies which. The names are those of
+// Elle and of Adya's thesis "Weak Consistency" (1999). The extension `transactions` defines and checks the levels.
 
 /** The four session guarantees, which are models for gets and puts as well as isolation levels. */
 export const guaranteeNames = [
@@ -35,62 +34,37 @@ export type IsolationLevel = (typeof isolationLevels)[number];
 /** The level of a verdict if neither the user nor the system names one. */
 export const defaultIsolation = "strict-serializable" satisfies IsolationLevel;
 
-/**
- * The first four are reads that no order of transactions explains: of a value that nobody wrote, of an element twice,
- * of lists that are not prefixes of each other, or against the transaction's own steps. G1a is a read of an aborted
- * write, and G1b of an intermediate one. The other G classes are cycles of dependencies, and their suffix says that
- * the cycle needs the order of a client's transactions, or that of real time.
- */
-export type AnomalyClass =
-  | "garbage"
-  | "duplicate"
-  | "incompatible orders"
-  | "internal"
-  | "G1a"
-  | "G1b"
-  | "lost update"
-  | `${"G0" | "G1c" | "G-single" | "G-nonadjacent" | "G2-item"}${"" | "-process" | "-realtime"}`;
+/** For each level, the next weaker ones. Serializable and repeatable read differ only in reads with predicates. */
+const nextWeaker: Readonly<Record<IsolationLevel, readonly IsolationLevel[]>> = {
+  "strict-serializable": ["strong-session-serializable", "strong-snapshot-isolation"],
+  "strong-session-serializable": ["serializable", "strong-session-snapshot-isolation"],
+  serializable: ["repeatable-read", "snapshot-isolation"],
+  "repeatable-read": ["serializable"],
+  "strong-snapshot-isolation": ["strong-session-snapshot-isolation"],
+  "strong-session-snapshot-isolation": ["snapshot-isolation", "parallel-snapshot-isolation"],
+  "snapshot-isolation": ["read-atomic"],
+  "parallel-snapshot-isolation": ["causal"],
+  causal: ["read-atomic", "read-your-writes", "monotonic-reads", "monotonic-writes", "writes-follow-reads"],
+  "read-atomic": ["monotonic-atomic-view"],
+  "monotonic-atomic-view": ["read-committed"],
+  "read-committed": ["read-uncommitted"],
+  "read-uncommitted": [],
+  "read-your-writes": [],
+  "monotonic-reads": [],
+  "monotonic-writes": [],
+  "writes-follow-reads": [],
+};
 
-/** A transaction of a counterexample, with only the steps that matter. */
-export interface ShownTransaction {
-  /** The `index` of the transaction's operation in the history. */
-  readonly index: number;
-  readonly process: number;
-  /** Where the transaction stands in its file, such as "line 12" or ":index 7". */
-  readonly place?: string;
-  readonly outcome: Outcome;
-  /** Null if the history has no clock. */
-  readonly callNs: number | null;
-  readonly returnNs: number | null;
-  readonly steps: readonly MicroOperation[];
-  readonly omittedSteps: number;
-}
+/** By level: all levels that it implies, directly or not. */
+const implied = new Map(
+  isolationLevels.map((level) => {
+    const reached = new Set([level]);
+    for (const stronger of reached) for (const weaker of nextWeaker[stronger]) reached.add(weaker);
+    return [level, reached];
+  }),
+);
 
-/** `from` must come before `to`. Both are positions in the counterexample's transactions. */
-export interface Dependency {
-  readonly from: number;
-  readonly to: number;
-  /** `ww`: `to` overwrote a write of `from`. `wr`: `to` read one. `rw`: `to` overwrote what `from` had read. */
-  readonly kind: "ww" | "wr" | "rw" | "process" | "realtime";
-  readonly key: JsonValue;
-  /** The positions of the two steps that conflict. Null for `process` and `realtime`. */
-  readonly fromStep: number | null;
-  readonly toStep: number | null;
-  /** What `from` did, such as "read y before client 3 appended 7". */
-  readonly reason: string;
-}
-
-/** A small history that breaks a level on its own. */
-export interface Counterexample {
-  readonly class: AnomalyClass;
-  /** The common name of the anomaly, such as "write skew". */
-  readonly name: string;
-  /** A description that begins with what a client saw, and then says why that cannot be. */
-  readonly message: string;
-  /** The transactions of the cycle come first, in its order. Any others show in which order a key's writes happened. */
-  readonly transactions: readonly ShownTransaction[];
-  /** The cycle. An anomaly without a cycle has at most the edge from a writer to its reader. */
-  readonly edges: readonly Dependency[];
-  /** Whether the verifier confirmed it. False if the verifier did not finish. */
-  readonly verified: boolean;
+/** Whether every history that satisfies `level` satisfies `weakerLevel`. A level implies itself. */
+export function implies(level: IsolationLevel, weakerLevel: IsolationLevel): boolean {
+  return implied.get(level)?.has(weakerLevel) === true;
 }

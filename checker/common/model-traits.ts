@@ -19,6 +19,13 @@ export interface InitialValues {
 /** The options of `minos check` that only some models use. */
 export type ModelOption = "consistency" | "convergence" | "failedCas" | "writeAnswer";
 
+/**
+ * The bugs that a workload cannot find: for each id, such as `stale-reads`, a sentence that says why. Every run lists
+ * them as not tested. A workload that misses `lost-writes` cannot test recovery, fsyncs or disks either, whatever its
+ * faults. docs/not-tested.md lists the other ids that Minos knows, and you may add your own.
+ */
+export type MissedBugs = Readonly<Record<string, string>>;
+
 export interface ModelTraits {
   /** The values with which an object can begin. Default: an object always begins empty. */
   readonly initial?: InitialValues | undefined;
@@ -32,6 +39,8 @@ export interface ModelTraits {
    * Default: every function but `get` counts as a write.
    */
   readonly provesWrite?: (operation: Operation, initial: JsonValue) => boolean;
+  /** The bugs that the model cannot reveal under a consistency model, whatever the workload. Default: none. */
+  readonly missedBugs?: (consistency?: string) => MissedBugs;
 }
 
 export const anyValue: InitialValues = { fits: () => true, what: "any value" };

@@ -4,12 +4,11 @@
 // For example, a client may have written 1 and then read the initial value. If the file gives each operation a process
 // of its own, that looks like a harmless stale read by somebody else. A violation still counts, because the checkers
 // order only those operations whose session is known.
-import { History, outcomes, sessionOf } from "../../history/index.js";
+import { History, sessionOf } from "../../history/index.js";
 import type { Operation, Outcome, ReadonlyList } from "../../history/index.js";
-import type { TransactionHistory } from "../../extensions/transactions/history/transaction-history.js";
 import type { Result, UnknownReason } from "./verdict.js";
 
-const unnamedSessions: UnknownReason = {
+export const unnamedSessions: UnknownReason = {
   code: "nothing-to-judge",
   message:
     "the model needs sessions, but the history does not show for each operation which client made it, and in which order",
@@ -17,7 +16,7 @@ const unnamedSessions: UnknownReason = {
     'give each client a "ClientId" of its own, and list the operations of each client in the order in which it made them (docs/models.md#sessions)',
 };
 
-const trivialSessions: UnknownReason = {
+export const trivialSessions: UnknownReason = {
   code: "nothing-to-judge",
   message: "the model needs sessions, but no client made another operation after an acknowledged one",
   advice:
@@ -25,7 +24,11 @@ const trivialSessions: UnknownReason = {
 };
 
 /** Whether the order of some session relates two of the `count` operations, which are numbered in order of call. */
-function ordersAnyPair(count: number, sessionAt: (index: number) => number, outcomeAt: (index: number) => Outcome) {
+export function ordersAnyPair(
+  count: number,
+  sessionAt: (index: number) => number,
+  outcomeAt: (index: number) => Outcome,
+) {
   const sessionsWithPast = new Set<number>();
   for (let index = 0; index < count; index++) {
     const outcome = outcomeAt(index);
@@ -48,13 +51,6 @@ export function whySessionsAreUnknown(operations: ReadonlyList<Operation>): Unkn
   const sessions = inOrder.map(sessionOf);
   const outcomeAt = (index: number) => inOrder[index]?.outcome ?? "fail";
   return ordersAnyPair(inOrder.length, (index) => sessions[index] ?? 0, outcomeAt) ? null : trivialSessions;
-}
-
-/** Like `whySessionsAreUnknown`, for transactions in columns. */
-export function whyTransactionSessionsAreUnknown(history: TransactionHistory): UnknownReason | null {
-  if (history.hasUnknownSessions === true) return unnamedSessions;
-  const outcomeAt = (index: number) => outcomes[history.outcome[index] ?? 0] ?? "fail";
-  return ordersAnyPair(history.count, (index) => history.process[index] ?? 0, outcomeAt) ? null : trivialSessions;
 }
 
 /** For a model that needs sessions: turns any result but a violation into unknown if the sessions are not known. */

@@ -8,7 +8,7 @@ import type { JsonValue, Operation, RunSpeed, TrialMark } from "../../history/in
 import { unknownReason, type Cause, type Owner } from "./causes.js";
 import type { ErrorCount } from "./errors.js";
 import type { Claim } from "../explain/claims.js";
-import type { Counterexample, IsolationLevel } from "./isolation.js";
+import type { IsolationLevel } from "./isolation.js";
 import type { Measure } from "../strength/measure.js";
 import type { SideBySide } from "./side-by-side.js";
 
@@ -124,6 +124,21 @@ export interface SplitBrain {
   readonly toNs: number;
 }
 
+/**
+ * A small history that breaks a model on its own, and whose operations contradict each other in a cycle. The extension
+ * that has found it adds further fields, and shows it on the terminal and in the report.
+ */
+export interface CounterexampleOutline {
+  /** The common name of the anomaly, such as "write skew". */
+  readonly name: string;
+  /** The operations, beginning with those of the cycle in its order. */
+  readonly transactions: readonly { readonly index: number }[];
+  /** `from` must come before `to`, because of what it did. Both are positions in `transactions`. */
+  readonly edges: readonly { readonly from: number; readonly to: number; readonly reason: string }[];
+  /** Whether the verifier confirmed the counterexample. False if the verifier did not finish. */
+  readonly verified: boolean;
+}
+
 /** One thing that went wrong, with what a person needs to see why. */
 export interface Violation {
   readonly class: ViolationClass;
@@ -160,8 +175,7 @@ export interface Violation {
   readonly certificate?: ViolationCertificate;
   /** linearizability only. Only the first violations get one, until the time for explaining is used up. */
   readonly explanation?: Explanation;
-  /** isolation only. */
-  readonly counterexample?: Counterexample;
+  readonly counterexample?: CounterexampleOutline;
   /** A picture of the sequences that disagree. */
   readonly sideBySide?: SideBySide;
   /**

@@ -3,7 +3,7 @@
 // explain-register.ts or explain-model.ts finds the core (the few operations that contradict each other) and the class.
 // This file adds the details: how stale a read was, partial linearizations, the weaker models that still hold, and a
 // legend of all operations that these mention.
-import { toArray, type JsonValue, type Operation, type ReadonlyList } from "../../history/index.js";
+import { toArray, type Operation, type ReadonlyList } from "../../history/index.js";
 import type { EngineAnswer } from "../engines/engine.js";
 import type { AnyModel } from "../common/model.js";
 import type { Contradiction } from "../engines/register/columns.js";
@@ -14,24 +14,13 @@ import {
   type NormalisedRegister,
   type RegisterOperation,
 } from "../engines/register/normalise.js";
-import type { Explanation, Violation, WeakerModels } from "../common/verdict.js";
+import type { Explanation, Violation } from "../common/verdict.js";
 import { explainModel, withCore } from "./explain-model.js";
 import { explainRegister, type ExplainInput } from "./explain-register.js";
 import { describeViolation, legendOf, undescribed } from "./describe-violation.js";
 import { partialLinearizations, type ViolatedKey } from "./partials.js";
 import type { Found } from "../common/direct-check.js";
-
-/**
- * Finds the consistency models below linearizability that a key still satisfies. The caller supplies this function,
- * because its implementation in `extensions/weaker-models/checker/` imports this folder, which therefore must not import it.
- */
-export type WeakerModelsJudge = (
-  model: AnyModel,
-  operations: readonly Operation[],
-  initial: JsonValue,
-  timeMs: number,
-  normalised: NormalisedRegister | Contradiction | null,
-) => WeakerModels;
+import type { WeakerModelsJudge } from "../common/weaker-models.js";
 
 export interface ViolationInput extends ExplainInput {
   readonly judgeWeaker: WeakerModelsJudge;

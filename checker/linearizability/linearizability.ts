@@ -6,7 +6,6 @@ import { toArray, ListView, type JsonValue, type Operation, type ReadonlyList } 
 import { Budget, BudgetExhausted, withinBudget, type WatchedLimits } from "../common/budget.js";
 import { CertificateMismatch } from "../common/certificate.js";
 import { Deadline, timeLeftMs } from "../common/deadline.js";
-import { judgeWeakerIfSessionsKnown as judgeWeaker } from "../../extensions/weaker-models/checker/judge-weaker.js";
 import {
   EngineDoesNotApply,
   firstEngine,
@@ -35,6 +34,7 @@ import {
   type Violation,
 } from "../common/verdict.js";
 import { runToCompletion, show } from "../common/values.js";
+import { weakerModelsChecker } from "../common/weaker-models.js";
 
 /** What a run knows apart from its operations. It is used only to classify a violation. */
 type Circumstances = Pick<ExplainInput, "attemptsOf" | "leaderChangesNs" | "settledNs">;
@@ -323,6 +323,7 @@ function explainKey(
   timeMs: number,
 ): readonly Violation[] {
   const { initial, attemptsOf = () => null, leaderChangesNs = [], settledNs = null, logOnKey = () => null } = options;
+  const judgeWeaker = weakerModelsChecker().judgeKey;
   const input = { key, initial, attemptsOf, leaderChangesNs, settledNs, log: logOnKey(key), timeMs, judgeWeaker };
   const violations =
     found.found === undefined

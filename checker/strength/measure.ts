@@ -4,6 +4,8 @@
 // descriptions.
 import {
   requirementOfMeasure,
+  measureIdOf,
+  requirementNames,
   type RequirementName,
   type RequirementUnit,
   type MeasureOfRequirement,
@@ -54,12 +56,13 @@ const measures = {
 export type MeasureId = keyof typeof measures | MeasureOfRequirement;
 type Unit = (typeof measures)[keyof typeof measures][0] | RequirementUnit;
 
-export const measureIds = [...requirementOfMeasure.keys(), ...Object.keys(measures)] as readonly MeasureId[];
+export const measureIds = () =>
+  [...requirementNames().map(measureIdOf), ...Object.keys(measures)] as readonly MeasureId[];
 
 type DescriptionRow = readonly [unit: Unit, name: string, meaning: string];
 
 function descriptionOf(id: MeasureId): DescriptionRow {
-  return (requirementOfMeasure.get(id)?.description ?? measures[id as keyof typeof measures]) as DescriptionRow;
+  return (requirementOfMeasure(id)?.description ?? measures[id as keyof typeof measures]) as DescriptionRow;
 }
 
 function unitOf(id: MeasureId): Unit {

@@ -7,9 +7,9 @@
 import type { Cause } from "../common/causes.js";
 import { roundedRatio } from "../common/values.js";
 import * as onLogs from "../../extensions/streams/log/strength.js";
-import { dependentReads } from "../../extensions/weaker-models/dependent-reads.js";
 import * as measure from "./measurements.js";
 import { runnerLag } from "./runner-lag.js";
+import { fromExtensions } from "../../common/index.js";
 
 /** What is known of a test before it runs. The defaults depend on nothing else. */
 export interface PlannedTest {
@@ -114,7 +114,7 @@ const maxInfoShareOfWorkload = 0.5;
 
 // Each of the next two is an `ofWorkload`.
 const unchanged = (value: number): number => value;
-const byRateShare = (count: number, { rateShare }: PlannedShare): number =>
+export const byRateShare = (count: number, { rateShare }: PlannedShare): number =>
   Math.max(Math.min(count, minCountOfWorkload), Math.floor(count * rateShare));
 
 /** The default limit for the longest time that Minos itself may wait for a processor. */
@@ -291,22 +291,6 @@ export const optionalRequirements = {
     default: ({ hasLogTransactions }) => (hasLogTransactions ? 1 : undefined),
     cause: "too-short",
   },
-  dependent_reads: {
-    description: [
-      "reads",
-      "dependent reads",
-      "a read counts if its session saw another session's write, and then read the key that this writer had used just before",
-    ],
-    measure: ({ history }) => dependentReads(history),
-    // The built-in load makes about one in 15 operations such a read, so this minimum leaves room for faults.
-    default({ ordersAcrossKeys, isBackToBack, mustRecover, operations }) {
-      if (!ordersAcrossKeys) return undefined;
-      return isBackToBack || !mustRecover ? 1 : Math.max(1, Math.floor(operations / 500));
-    },
-    cause: "load-shows-little",
-    excusesOutages: true,
-    ofWorkload: (count, share) => (share.ordersAcrossKeys ? byRateShare(count, share) : undefined),
-  },
   in_flight_at_fault: {
     description: [
       "operations",
@@ -446,12 +430,30 @@ export const optionalRequirements = {
   },
 } as const satisfies Record<string, Requirement>;
 
-const rows = { ...requiredRequirements, ...optionalRequirements };
-export type RequirementName = keyof typeof rows;
-export type RequirementUnit = (typeof rows)[RequirementName]["description"][0];
-export const requirementTable: Readonly<Record<RequirementName, Requirement>> = rows;
+/** An extension adds the name of each of its requirements as a key, by declaration merging. */
+export interface RequirementsOfExtensions {}
+
+const ownRows = { ...requiredRequirements, ...optionalRequirements };
+export type RequirementName = keyof typeof ownRows | keyof RequirementsOfExtensions;
+export type RequirementUnit = (typeof ownRows)[keyof typeof ownRows]["description"][0];
+
+/**
+ * All requirements by their names. The first one that a run misses is the reason of its verdict. So those of the
+ * extensions, which are about the load, come before those about the faults.
+ */
+export const requirementTable = fromExtensions(
+  (extensions: readonly { requirements?: Readonly<Record<string, Requirement>> }[]) => {
+    const own = Object.entries<Requirement>(ownRows);
+    const added = extensions.flatMap(({ requirements = {} }) => Object.entries(requirements));
+    const firstAboutFaults = own.findIndex(([, row]) => row === ownRows.in_flight_at_fault);
+    return Object.fromEntries(own.toSpliced(firstAboutFaults, 0, ...added)) as Readonly<
+      Record<RequirementName, Requirement>
+    >;
+  },
+);
+
 /** What `requirements` of a test or a plan file may name. */
-export const requirementNames = Object.keys(rows) as readonly RequirementName[];
+export const requirementNames = () => Object.keys(requirementTable()) as readonly RequirementName[];
 
 /** The minimums and limits of a plan. A run that misses one is unknown (docs/test-strength.md). */
 export type Requirements = Readonly<
@@ -465,6 +467,7 @@ export type MeasureOfRequirement<Name = RequirementName> = Name extends `max_${i
 export const measureIdOf = (name: RequirementName) => name.replace(/^max_/, "") as MeasureOfRequirement;
 
 /** The requirement of a measure, if it has one. */
-export const requirementOfMeasure: ReadonlyMap<string, Requirement> = new Map(
-  requirementNames.map((name) => [measureIdOf(name), requirementTable[name]]),
-);
+export function requirementOfMeasure(id: string): Requirement | undefined {
+  const name = requirementNames().find((candidate) => measureIdOf(candidate) === id);
+  return name === undefined ? undefined : requirementTable()[name];
+}

@@ -15,7 +15,6 @@ import {
   requirementOfMeasure,
   requirementTable,
   measureIdOf,
-  optionalRequirements,
   requiredRequirements,
   type RequirementName,
   type Requirements,
@@ -76,11 +75,11 @@ function requirementsAfterOutages(input: StrengthInput): Partial<Requirements> {
   const loadedShare = 1 - restedShareOf(history);
 
   const lowered: Partial<Record<RequirementName, number>> = {};
-  for (const name of requirementNames) {
+  for (const name of requirementNames()) {
     const minimum = requirements[name];
     if (minimum === undefined) continue;
 
-    if (requirementTable[name].excusesOutages === true)
+    if (requirementTable()[name].excusesOutages === true)
       lowered[name] = Math.ceil(minimum * (1 - outages.share) * loadedShare);
     else if (name === "completed_share") lowered[name] = minimum * loadedShare;
     // A rest may use up the time of further trials. But each fault that has begun must still be confirmed.
@@ -126,10 +125,10 @@ const measureRequired = (name: keyof typeof requiredRequirements, run: RunWithRe
 /** Measures each optional requirement that is set, or that is waived with a reason. */
 export function measureOptional(run: RunWithRequirements): readonly RunMeasure[] {
   const measures: RunMeasure[] = [];
-  for (const name of requirementNames) {
-    const { measure } = requirementTable[name];
+  for (const name of requirementNames()) {
+    const { measure } = requirementTable()[name];
     const bound = boundOf(name, run);
-    if (!(name in optionalRequirements) || measure === null || bound === null) continue;
+    if (name in requiredRequirements || measure === null || bound === null) continue;
 
     const rounded = Math.round(measure(run) * 10_000) / 10_000;
     measures.push(measureRun(measureIdOf(name), rounded, bound));
@@ -209,7 +208,7 @@ export function missedRequirements(
 
     const side = bound.kind === "at-least" ? "below the minimum" : "above the limit";
     const message = `${describeMeasure(measure).name}: ${value} ${unit}, ${side} of ${bound.value}`;
-    const declaredCause = requirementOfMeasure.get(id)?.cause ?? "too-short";
+    const declaredCause = requirementOfMeasure(id)?.cause ?? "too-short";
     if (declaredCause === "runner-starved") {
       reasons.push(unknownReason(declaredCause, `${message}${throttleNote}`));
     } else if (typeof declaredCause === "string") {
@@ -229,7 +228,7 @@ export function missedRequirements(
 export function runnerStrain(strength: readonly Measure[]): number {
   let strain = 0;
   for (const { id, value, bound } of strength) {
-    const isRunnerLag = requirementOfMeasure.get(id)?.cause === "runner-starved";
+    const isRunnerLag = requirementOfMeasure(id)?.cause === "runner-starved";
     if (isRunnerLag && bound?.kind === "at-most" && value > 0) strain = Math.max(strain, value / bound.value);
   }
   return strain;

@@ -4,8 +4,7 @@
 // gives them. test-command.ts adds `minos maelstrom test`, which reads a command that was written for Maelstrom itself.
 import { existsSync } from "node:fs";
 import { Option, type Command } from "commander";
-import { implies } from "../transactions/checker/common/levels.js";
-import { isolationLevelNamed, whyNoLevel } from "../../checker/index.js";
+import { isolationLevelNamed, whyNoLevel, implies } from "../../checker/index.js";
 import { UsageError } from "../../common/index.js";
 import { exitCodes, optionTable, quoted, type ExitCode, type Plan } from "../../run/index.js";
 import { hasTransactions } from "../../workloads/index.js";

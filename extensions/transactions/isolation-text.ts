@@ -1,21 +1,29 @@
 // Formats the result of a check of transactions for the terminal: a counterexample, such as a cycle of dependencies
 // as in Elle, and the isolation levels that the history satisfies.
-import {
-  isolationLevels,
-  show,
-  type CheckerResult,
-  type Counterexample,
-  type ShownTransaction,
-} from "../../checker/index.js";
+import { isolationLevels, show, type CheckerResult } from "../../checker/index.js";
 import { canonical, type MicroOperation } from "../../history/index.js";
 import { stepFormatter } from "../../history/step-formatter.js";
 import { folded } from "../../cli/labelled.js";
+import { counterexampleOf, type Counterexample, type ShownTransaction } from "./counterexample.js";
+import { isolationOf } from "../../reports/verdict-labels.js";
+import type { VerdictText } from "../../cli/extension.js";
 
 const maxLines = 12;
 const { stepText } = stepFormatter(show);
 
+export const verdictText: VerdictText = {
+  ofViolation(violation) {
+    const example = counterexampleOf(violation);
+    return example === undefined ? [] : counterexampleLines(example);
+  },
+  ofVerdict(verdict) {
+    const result = isolationOf(verdict);
+    return result === undefined ? [] : ["", ...levelLines(result)];
+  },
+};
+
 /** A line for each transaction of a counterexample, then a line for each dependency (edge) between them. */
-export function counterexampleLines({ transactions, edges, verified }: Counterexample): readonly string[] {
+function counterexampleLines({ transactions, edges, verified }: Counterexample): readonly string[] {
   const nameOf = (position: number): string => `T${transactions[position]?.index ?? ""}`;
   const edgeLines = edges.map(
     ({ from, to, kind, reason }) =>
@@ -64,7 +72,7 @@ function transactionLine(
 /**
  * Lists the levels that fail, hold, or are undecided. No single strongest level exists, since some are incomparable.
  */
-export function levelLines({ levels }: CheckerResult): readonly string[] {
+function levelLines({ levels }: CheckerResult): readonly string[] {
   return Object.entries({ fails: false, holds: true, undecided: "unknown" }).flatMap(([label, answer]) => {
     const names = isolationLevels.filter((level) => levels?.[level] === answer);
     return names.length === 0 ? [] : folded(label, names.join(", "));

@@ -1,18 +1,103 @@
 // Connects the checker of transactions (extensions/transactions/checker/) to `judge`. This file turns a run's operations into a
 // `TransactionHistory`, judges that at the promised isolation level, and turns the answer into a result for the
 // verdict.
-import { toArray, MalformedHistory, type TransactionModel } from "../../history/index.js";
+import {
+  toArray,
+  MalformedHistory,
+  transactionFunction,
+  transactionModels,
+  type TransactionModel,
+} from "../../history/index.js";
 import { transactionsOf } from "./history/operations.js";
 import type { TransactionHistory } from "./history/transaction-history.js";
 import { isMarkedAsFinal } from "../../checker/common/final-reads.js";
 import { defaultIsolation, isolationLevels, type IsolationLevel } from "../../checker/common/isolation.js";
 import type { Recorded } from "../../checker/common/judge-input.js";
 import { whyNoLevel } from "../../checker/common/level-names.js";
-import { listsOf, withSequences } from "../../checker/common/packed-run.js";
-import { resultOf, type CheckerResult } from "../../checker/common/verdict.js";
+import { listsOf, withSequences, copyOfRun } from "../../checker/common/packed-run.js";
+import { resultOf, type CheckerResult, type Result } from "../../checker/common/verdict.js";
 import { judgeFinalReads } from "./checker/final-reads.js";
 import { judgeTransactions, withSessionRule } from "./checker/judge-transactions.js";
 import type { TransactionOptions, TransactionResult } from "./checker/result.js";
+import { composeResults, resultsOf, type Checker } from "../../checker/common/checker.js";
+import { anyValue, emptyList, withModel, type MissedBugs } from "../../checker/common/model-traits.js";
+import { checkDurability } from "./durability.js";
+
+const durability: Checker = { name: "durability", check: (run) => checkDurability(withSequences(run)) };
+
+/**
+ * Returns a checker which requires that transactions satisfy an isolation level, such as "serializable". The special
+ * level "planned" stands for the one in the test's `consistency`. `model` says whether the transactions append to lists
+ * or write registers.
+ *
+ * Throws an Error for an unknown level or model.
+ *
+ * @example
+ * ```ts
+ * import { isolation } from "minos-suite";
+ *
+ * // The `checker` of a workload whose transactions read and write registers.
+ * const checker = isolation("snapshot-isolation", "rw-register");
+ * ```
+ */
+export function isolation(level: IsolationLevel | "planned", model: TransactionModel = "list-append"): Checker {
+  if (level !== "planned" && !isolationLevels.includes(level))
+    throw new Error(`isolation level "${level}" is not one of ${isolationLevels.join(", ")}`);
+  if (!transactionModels.includes(model))
+    throw new Error(`model "${model}" is not one of ${transactionModels.join(", ")}`);
+
+  const name = "isolation";
+  const atLevel = (run: Recorded): Recorded => (level === "planned" ? run : copyOfRun(run, { consistency: level }));
+  const check = (run: Recorded): Result => checkIsolation(atLevel(run), model);
+
+  return withModel(model, {
+    name,
+    question: `whether the transactions of the model \`${model}\` satisfy the isolation level`,
+    functions: [transactionFunction],
+    traits: {
+      initial: model === "list-append" ? emptyList : anyValue,
+      options: ["consistency", "convergence"],
+      missedBugs: (promised) => bugsMissedAt(promised, model === "list-append"),
+    },
+    ...(level === "planned" ? {} : { level }),
+    checkPrefix: (run) => checkIsolation(atLevel(run), model, true),
+    check(run) {
+      const results = resultsOf({ name, check }, run);
+      const heldLevel = results.every(({ valid }) => valid === true) ? results[0]?.level : undefined;
+      if (heldLevel === undefined || run.convergence === "off") return composeResults(results);
+
+      const isRunOfMinos = run.mode === "run" || listsOf(run).others.some(({ type }) => type === "phase");
+      if (!isRunOfMinos) {
+        const ofFinalReads = checkFinalReads(run, model, heldLevel);
+        return composeResults(ofFinalReads === null ? results : [...results, ofFinalReads]);
+      }
+
+      // In a run, durability is checked only for lists, because a list shows all earlier appends and a register only the last
+      // write. It is not checked if the system had not recovered by the final reads, because an append that those reads
+      // miss may then still exist.
+      const mustShowAllAppends = model === "list-append" && run.isUnsettled !== true;
+      const durabilityResults = mustShowAllAppends ? resultsOf(durability, run) : [];
+      return composeResults([...results, ...durabilityResults]);
+    },
+  });
+}
+
+const levelsWithRealTime = ["strict-serializable", "strong-snapshot-isolation"];
+
+/**
+ * The bugs that transactions cannot reveal at a level, each with the reason. `checksDurability` means that the final
+ * reads must show each acknowledged write, at any isolation level.
+ */
+export function bugsMissedAt(promised: string | undefined, checksDurability: boolean): MissedBugs {
+  const level = promised ?? defaultIsolation;
+  if (levelsWithRealTime.includes(level)) return {};
+
+  const lost = { "lost-writes": `${level} may order a lost write after all reads, so its loss is no violation.` };
+  return {
+    ...(checksDurability ? {} : lost),
+    "stale-reads": `${level} ignores real time, so a stale read is no violation.`,
+  };
+}
 
 /** With `isPrefix`, the run is still going on, and only the promised level is judged, to save time. */
 export function checkIsolation(run: Recorded, model: TransactionModel, isPrefix = false): CheckerResult {
@@ -29,7 +114,7 @@ export function checkIsolation(run: Recorded, model: TransactionModel, isPrefix 
 }
 
 /** Judges the final reads of a recorded history in which `level` holds. Returns null if they are right. */
-export function checkFinalReads(run: Recorded, model: TransactionModel, level: IsolationLevel): CheckerResult | null {
+function checkFinalReads(run: Recorded, model: TransactionModel, level: IsolationLevel): CheckerResult | null {
   const input = withSequences(run);
   // The operations are in order of call, so the index of each is also the number of its transaction.
   const marked = toArray(input.operations).filter((operation) => isMarkedAsFinal(input, operation));

@@ -5,7 +5,7 @@
 //
 // Source of both workloads: Kingsbury and Alvaro, "Elle: Inferring Isolation Anomalies from Experimental Observations"
 // (2020).
-import { groupBy, isolation } from "../../checker/index.js";
+import { groupBy } from "../../checker/index.js";
 import type { ClientRequest } from "../../cluster/index.js";
 import type { Random } from "../../common/index.js";
 import {
@@ -21,6 +21,7 @@ import { burstOption, pickerOf, shapeOptions } from "../../workloads/load-shape.
 import { share, wholeNumber } from "../../workloads/options.js";
 import { TaskLoad, type Task, type TaskSource } from "../../workloads/task-load.js";
 import type { MissedBugs, Workload, WorkloadOptions } from "../../workloads/workload.js";
+import { isolation, bugsMissedAt } from "./isolation.js";
 
 const maxSteps = 64;
 /** One transaction of the final reads reads at most this many keys. */
@@ -191,21 +192,12 @@ export class Transactions {
  */
 const whyWaived = "transactions must meet contended_transactions instead";
 
-const levelsWithRealTime = ["strict-serializable", "strong-snapshot-isolation"];
-
 /**
  * Returns the fields of a workload that say which bugs its transactions cannot reveal. `checksDurability` means that
  * the final reads must show each acknowledged write, at any isolation level.
  */
 export function limitsOfTransactions(model: TransactionModel, checksDurability = model === "list-append") {
-  const notTested = (level = "strict-serializable"): MissedBugs => {
-    if (levelsWithRealTime.includes(level)) return {};
-    const lost = { "lost-writes": `${level} may order a lost write after all reads, so its loss is no violation.` };
-    return {
-      ...(checksDurability ? {} : lost),
-      "stale-reads": `${level} ignores real time, so a stale read is no violation.`,
-    };
-  };
+  const notTested = (level?: string): MissedBugs => bugsMissedAt(level, checksDurability);
   return { notTested, overwrites: model === "rw-register" ? [transactionFunction] : [] };
 }
 

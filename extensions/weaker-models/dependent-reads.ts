@@ -10,6 +10,32 @@
 // count, because a replica catches up within moments, and a longer chain would then prove little.
 import type { History } from "../../history/index.js";
 import { canonical } from "../../checker/common/values.js";
+import { byRateShare, type Requirement } from "../../checker/index.js";
+
+export const requirements = {
+  dependent_reads: {
+    description: [
+      "reads",
+      "dependent reads",
+      "a read counts if its session saw another session's write, and then read the key that this writer had used just before",
+    ],
+    measure: ({ history }) => dependentReads(history),
+    // The built-in load makes about one in 15 operations such a read, so this minimum leaves room for faults.
+    default({ ordersAcrossKeys, isBackToBack, mustRecover, operations }) {
+      if (!ordersAcrossKeys) return undefined;
+      return isBackToBack || !mustRecover ? 1 : Math.max(1, Math.floor(operations / 500));
+    },
+    cause: "load-shows-little",
+    excusesOutages: true,
+    ofWorkload: (count, share) => (share.ordersAcrossKeys ? byRateShare(count, share) : undefined),
+  },
+} as const satisfies Record<string, Requirement>;
+
+declare module "../../checker/index.js" {
+  interface RequirementsOfExtensions {
+    dependent_reads: true;
+  }
+}
 
 /** A write is forgotten after between one and two times this many later ones, so that a long run needs little memory. */
 const rememberedWrites = 100_000;

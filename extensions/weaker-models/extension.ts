@@ -1,7 +1,7 @@
 // Judges registers against consistency models that are weaker than linearizability.
 import type { Extension } from "../../library/extension.js";
+import { piece } from "./checker.js";
+import { requirements } from "./dependent-reads.js";
+import { running } from "./running.js";
 
-export const extension = {
-  name: "weaker-models",
-  needs: ["transactions"],
-} satisfies Extension;
+export const extension = { ...piece, needs: ["transactions"], requirements, ...running } satisfies Extension;

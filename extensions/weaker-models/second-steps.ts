@@ -14,7 +14,6 @@
 // write depends, so the tests work for any delay of replication. If the client hands out session tokens, some second
 // operations go to another node, just when that node is most likely to lack the session's past.
 import type { NodeName } from "../../cluster/index.js";
-import type { Random } from "../../common/index.js";
 import type { JsonValue } from "../../history/index.js";
 import {
   getOf,
@@ -22,19 +21,7 @@ import {
   type GeneratorUpdate,
   type PlannedOperation,
 } from "../../workloads/generator.js";
-import type { Picker } from "../../workloads/load-shape.js";
-
-export interface SecondStepsOptions {
-  readonly keys: readonly string[];
-  /** The nodes that get clients. Thread t is pinned to node t mod n. */
-  readonly nodes: readonly NodeName[];
-  readonly random: Random;
-  readonly pick: Picker;
-  /** The share of gets among the second operations. */
-  readonly readShare: number;
-  /** Returns a value that no put has written yet. */
-  readonly uniqueValue: () => number;
-}
+import type { SecondSteps, SecondStepsOptions } from "../../workloads/second-steps.js";
 
 /**
  * The chance that a second operation stays on the key of the first, unless it has seen a flag or an answer. It is higher
@@ -52,7 +39,7 @@ const maxDependencies = 10_000;
 /** Among this many of the latest puts, a get looks for one that its node may not have seen yet. */
 const maxRecentPuts = 8;
 
-export class SecondSteps {
+export class LitmusSteps implements SecondSteps {
   /** For each thread whose first operation has succeeded, that completion. */
   readonly #firstSteps = new Map<number, GeneratorUpdate>();
   /** The threads whose open operation is a second one. */
@@ -68,7 +55,6 @@ export class SecondSteps {
 
   constructor(private readonly options: SecondStepsOptions) {}
 
-  /** Takes each operation that the load sends, and returns it. */
   sent(operation: PlannedOperation): PlannedOperation {
     if (operation.function !== "put") return operation;
 
@@ -89,14 +75,12 @@ export class SecondSteps {
     return isFree && this.options.random.chance(sameWriterShare) ? thread : null;
   }
 
-  /** Takes each completion. */
   completed(update: GeneratorUpdate): void {
     const { thread } = update.operation;
     const wasSecond = this.#inSecondStep.delete(thread);
     if (!wasSecond && update.reply.outcome === "ok") this.#firstSteps.set(thread, update);
   }
 
-  /** The second operation of one of the free threads, or null if none is due. */
   next({ freeThreads, nowMs }: GeneratorContext): PlannedOperation | null {
     const thread = freeThreads.find((free) => this.#firstSteps.has(free));
     const first = thread === undefined ? undefined : this.#firstSteps.get(thread);

@@ -3,7 +3,7 @@
 import { redactedValue } from "../../history/index.js";
 import type { ReportInput } from "../build.js";
 import { decodeReport } from "../decode-report.js";
-import { pairEvents, type OperationEvents } from "../encoding/columns.js";
+import { pairEvents } from "../encoding/columns.js";
 import { endOf, gatherFaults } from "../gather.js";
 import { isRecorded, pageClock } from "../payload.js";
 import { sentencesOf, type Story } from "../story/story.js";
@@ -11,14 +11,12 @@ import { planPhrases } from "../viewer/src/facts.js";
 import { isConfirmed } from "../viewer/src/faults.js";
 import { count, duration, plural, setPageClock } from "../viewer/src/format.js";
 import { sideBySideHeight, sideBySideShapes } from "../viewer/src/side-by-side.js";
-import { isolationOf, kindsOf, meaningOf, signPaths, verdictTitles } from "../verdict-labels.js";
-import type { Counterexample, Verdict } from "../../checker/index.js";
-import { drawCycle } from "../../extensions/transactions/viewer/drawing.js";
-import { initialBoxCount, conclusionOf, layOutCycle } from "../../extensions/transactions/viewer/layout.js";
-import { levelName, levelSets } from "../../extensions/transactions/viewer/levels.js";
+import { kindsOf, meaningOf, signPaths, verdictTitles } from "../verdict-labels.js";
 import { drawCore, type Drawn } from "./core.js";
 import { drawDensity } from "./density.js";
 import { box, colours, fitted, coordinate, safeText, sans, svgOf, text, wrapped } from "./shapes.js";
+import { installedExtensions } from "../../common/index.js";
+import type { ReportsExtension } from "../extension.js";
 
 export interface Picture {
   readonly svg: string;
@@ -98,10 +96,10 @@ function draw(input: ReportInput): Picture {
   const sequences = violation?.sideBySide;
   if (sequences !== undefined)
     append({ svg: svgOf(sideBySideShapes(sequences, width - 80), y), height: sideBySideHeight(sequences) });
-  const example = violation?.counterexample;
-  if (example !== undefined) append(drawAnomaly(example, operations, y, width));
-  else if (decoded !== null) append(drawCore(decoded.run, y, width));
-  append(drawLevels(verdict, y, width));
+  if (violation?.counterexample === undefined && decoded !== null) append(drawCore(decoded.run, y, width));
+  for (const { panels = [] } of installedExtensions<ReportsExtension>())
+    for (const draw of panels.flatMap(({ drawings = [] }) => drawings))
+      append(draw({ verdict, operations, top: y, width }));
 
   if (operations.length === 0)
     parts.push(text(40, y + 20, "No operation was recorded.", { size: 15, fill: colours.muted }));
@@ -163,39 +161,4 @@ function drawFooter(input: ReportInput, top: number): Drawn {
     ...lines.map((line, index) => text(100, top + 50 + index * 19, line, { size, mono: true })),
   ].join("\n");
   return { svg, height: 50 + lines.length * 19 + 8 };
-}
-
-/** Draws a cycle of transactions as the report does, with the conclusion below it. */
-function drawAnomaly(
-  example: Counterexample,
-  operations: readonly OperationEvents[],
-  top: number,
-  width: number,
-): Drawn {
-  const layout = layOutCycle(example, width - 80, initialBoxCount);
-  const shapes = drawCycle(layout, (operation) => {
-    const { call, end } = operations[operation] ?? {};
-    return { node: call?.node ?? null, callNs: call?.time ?? 0, endNs: end?.time ?? null };
-  });
-  const height = layout.height + 34;
-  const style = { size: 14, bold: true, anchor: "middle" } as const;
-  const conclusion = text(width / 2, top + height - 6, conclusionOf(example), style);
-  return { svg: svgOf(shapes, top) + conclusion, height };
-}
-
-/** Lists the isolation levels that fail and that hold. Returns null if the verdict is not about transactions. */
-function drawLevels(verdict: Verdict, top: number, width: number): Drawn | null {
-  const { level, levels } = isolationOf(verdict) ?? {};
-  if (level === undefined) return null;
-  const size = 13;
-  const parts: string[] = [];
-  let y = top + size;
-  for (const set of [{ title: "Checked for", levels: [level] }, ...levelSets(levels)]) {
-    parts.push(text(40, y, set.title, { size, bold: true }));
-    for (const line of wrapped(set.levels.map(levelName).join(", "), width - 220, { size }, 4)) {
-      parts.push(text(180, y, line, { size }));
-      y += 20;
-    }
-  }
-  return { svg: parts.join("\n"), height: y - top - size };
 }

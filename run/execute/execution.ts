@@ -7,8 +7,7 @@
 // (between-trials/), further clients that only read (real/background-readers.ts), the checks of the growing history,
 // and the freeze of all nodes at a violation (real/freeze.ts). All else that takes part is an observer (observer.ts).
 // Time and clients come from the cluster's runtime, so a real and a simulated run differ mostly there.
-import { assertionChecker, bootsPerRestart, type Violation } from "../../checker/index.js";
-import { hasSessions } from "../../extensions/weaker-models/checker/has-sessions.js";
+import { assertionChecker, bootsPerRestart, hasSessions, type Violation } from "../../checker/index.js";
 import {
   capabilitiesOf,
   lacksRoom,

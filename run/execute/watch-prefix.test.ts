@@ -1,8 +1,9 @@
 import { Script } from "node:vm";
 import { afterEach, expect, test, vi } from "vitest";
-import { isolation, linearizable, type Checker, type Violation } from "../../checker/index.js";
+import { linearizable, type Checker, type Violation } from "../../checker/index.js";
 import { Recorder, type JsonValue } from "../../history/index.js";
 import { watchPrefix } from "./watch-prefix.js";
+import { isolation } from "../../extensions/transactions/isolation.js";
 
 afterEach(() => void vi.restoreAllMocks());
 

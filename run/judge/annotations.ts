@@ -1,7 +1,6 @@
 // Adds to a verdict what helps a person to understand its violations: possible causes, advice, and whether a violation
 // is documented or known. An annotation never changes whether a run is valid, and never removes a violation.
-import { hasSessions } from "../../extensions/weaker-models/checker/has-sessions.js";
-import { withWarnings, type FaultSpan, type Verdict } from "../../checker/index.js";
+import { withWarnings, hasSessions, type FaultSpan, type Verdict } from "../../checker/index.js";
 import type { GroupLayout } from "../../cluster/index.js";
 import type { History } from "../../history/index.js";
 import { servingIn } from "../prepare/prepare.js";

@@ -1,7 +1,8 @@
 import { expect, test } from "vitest";
-import { isolation, judge, linearizable } from "../../checker/index.js";
+import { judge, linearizable } from "../../checker/index.js";
 import { History, type HistoryEvent, type JsonValue, type BrokenConnection } from "../../history/index.js";
 import { withClientCauses, withLibraryFlaws } from "./client-causes.js";
+import { isolation } from "../../extensions/transactions/isolation.js";
 
 /** Reads see 7, 8 and 7 again. The put of 7 ends at `endMs`, and that of 8 begins at 10 ms. */
 const messageIfPutEndsAt = (endMs: number, broken: readonly BrokenConnection[] = []) =>

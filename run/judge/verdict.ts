@@ -3,8 +3,7 @@
 // 1. List what the run has tested and what it has not (not-tested/).
 // 2. Give the history to `judge` of checker/, with the checkers of the workload, the system and the run.
 // 3. Annotate the violations with possible causes and with what is known about them (annotations.ts).
-import { answersOfDownNodes, judge, showsWhomClientsReach } from "../../checker/index.js";
-import { hasSessions } from "../../extensions/weaker-models/checker/has-sessions.js";
+import { answersOfDownNodes, judge, showsWhomClientsReach, hasSessions } from "../../checker/index.js";
 import type { Checker, FaultSpan, JudgeInput, NotTested, Verdict, WorkloadFacts } from "../../checker/index.js";
 import { runnerEvents, workloadHistories, type History } from "../../history/index.js";
 import { damageChecker, kindsWith, lossByKindOf, trialsIn } from "../../nemesis/index.js";

@@ -53,7 +53,9 @@ function requirementsOfPreset(run: PresetRun) {
   );
   return { required: Object.fromEntries(further) as Partial<typeof requirements>, waived: requirements_not_asked };
 }
-const every = requirementNames.filter((name) => requirementTable[name].isOfPresets === true).toSorted();
+const every = requirementNames()
+  .filter((name) => requirementTable()[name].isOfPresets === true)
+  .toSorted();
 
 test.each(["standard", "brutal"] as const)("%s must meet every requirement of presets", (preset) => {
   const { required, waived } = requirementsOfPreset({ ...defaults, ...under(preset) });

@@ -5,7 +5,7 @@
 // requirement is waived, the plan keeps the reason. The user's own `requirements` replace any default.
 import { allowsStaleReads, consistencyNamed, isWeaker, judgesRegisters, spansKeys } from "../../checker/index.js";
 import {
-  optionalRequirements,
+  requiredRequirements,
   requirementNames,
   requirementTable,
   maxRunnerLagMs,
@@ -125,8 +125,8 @@ export function requirementsOf(
       }
     : {};
   const defaults: Partial<Record<RequirementName, number>> = {};
-  for (const name of requirementNames) {
-    const { default: byDefault, isOfPresets = false, waiver } = requirementTable[name];
+  for (const name of requirementNames()) {
+    const { default: byDefault, isOfPresets = false, waiver } = requirementTable()[name];
     const whyWaived = isOfPresets && (whyAllWaived || waived[name] || (waiver?.(planned) ?? false));
     const value = typeof byDefault === "number" ? byDefault : byDefault(planned);
     if (whyWaived !== false) waived[name] = whyWaived;
@@ -159,8 +159,8 @@ export function requirementsOfWorkload(
 
   const requirements: Partial<Record<RequirementName, number>> = {};
   const waivedRequirements: Record<string, string> = {};
-  for (const name of requirementNames) {
-    const { ofWorkload, isOfPresets = false, followsRate = false } = requirementTable[name];
+  for (const name of requirementNames()) {
+    const { ofWorkload, isOfPresets = false, followsRate = false } = requirementTable()[name];
     const ofRun = plan.requirements[name];
     const value = ofRun === undefined ? undefined : ofWorkload?.(ofRun, share);
     if (value === undefined) continue;
@@ -178,7 +178,7 @@ export function requirementsOfWorkload(
  */
 export function requirementsOfWhole(requirements: Partial<Requirements>): Partial<Requirements> {
   const isOfWorkloads = (name: string): boolean =>
-    name in optionalRequirements && requirementTable[name as RequirementName].ofWorkload !== undefined;
+    !(name in requiredRequirements) && requirementTable()[name as RequirementName].ofWorkload !== undefined;
   return Object.fromEntries(Object.entries(requirements).filter(([name]) => !isOfWorkloads(name)));
 }
 
@@ -273,8 +273,8 @@ function plannedTestOf(
 
 /** Throws UsageError if the test has a requirement that its run could not measure. */
 function assertMeasurable({ requirements = {}, workload }: CompleteTest, planned: PlannedTest): void {
-  const perNode = requirementNames.find(
-    (name) => requirementTable[name].isPerNode === true && (requirements[name] ?? 0) > 0,
+  const perNode = requirementNames().find(
+    (name) => requirementTable()[name].isPerNode === true && (requirements[name] ?? 0) > 0,
   );
   if (planned.clientsRoute && perNode !== undefined)
     throw new UsageError(`requirements.${perNode} cannot be measured: ${nodeIsUnknown}`, "leave this requirement out");

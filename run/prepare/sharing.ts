@@ -3,8 +3,7 @@
 // Separate keys keep most workloads apart (workloads/combined.ts). They do not if the system ignores its keys, or if
 // the workloads need different promises of it. A test that names such workloads together is refused, because one of
 // them could accuse a correct system. A hunt puts them into different sets, each of which gets runs of its own.
-import { implies } from "../../extensions/transactions/checker/common/levels.js";
-import { isolationLevelNamed, isWeaker } from "../../checker/index.js";
+import { isolationLevelNamed, isWeaker, implies } from "../../checker/index.js";
 import { UsageError } from "../../common/index.js";
 import { hasKeyPrefix, type JsonValue } from "../../history/index.js";
 import {

@@ -155,7 +155,7 @@ const testSchema = strictFields({
   consistency: v.optional(v.picklist(consistencyModels)),
   convergence: v.optional(optionTable.convergence.type.schema),
   requirements: v.optional(
-    strictFields(v.entriesFromList(requirementNames, v.optional(v.pipe(v.number(), v.minValue(0))))),
+    v.lazy(() => strictFields(v.entriesFromList(requirementNames(), v.optional(v.pipe(v.number(), v.minValue(0)))))),
   ),
   onViolation: v.optional(v.picklist(["end", "continue", "freeze"])),
   budget: v.optional(

@@ -7,6 +7,7 @@ import { fieldOf, find, some, filter, type JsonValue, type Operation } from "../
 import { endNs } from "../../../checker/checkers/helpers.js";
 import { isRefusedCas, keysWritten, arrayOrEmpty, stepsIn, type Violation } from "../../../checker/index.js";
 import { faultBetween, operationsOf, type ProgramRun } from "./common.js";
+import { counterexampleOf } from "../../transactions/counterexample.js";
 
 // Each cause continues the words "Typical cause:".
 const staleRead = "a node answers from its own copy, such as a cache, although another node has accepted a newer write";
@@ -121,10 +122,11 @@ const orderAnomaly = /-(?:process|realtime)$/;
 const overlap = (first: Operation, second: Operation): boolean =>
   first !== second && first.callNs <= endNs(second) && second.callNs <= endNs(first);
 
-function causeInTransactions({ class: name, counterexample, timeNs }: Violation, run: ProgramRun): string | false {
+function causeInTransactions(violation: Violation, run: ProgramRun): string | false {
+  const { class: name, timeNs } = violation;
   if (name === "G1a") return `an aborted transaction leaves some of its writes, or ${definiteError}`;
 
-  const { transactions = [], edges = [] } = counterexample ?? {};
+  const { transactions = [], edges = [] } = counterexampleOf(violation) ?? {};
   const involved = transactions
     .map(({ index }) => run.operations.at(index))
     .filter((operation) => operation !== undefined);

@@ -14,6 +14,7 @@ import {
 } from "../../../checker/index.js";
 import { successfulOperations, finalReadsOf, operationsOf, timeIntoFinalReadsNs, type ProgramRun } from "./common.js";
 import { overwrittenReadsOf } from "./write-cycles.js";
+import { counterexampleOf } from "../../transactions/counterexample.js";
 
 /** The run in which a violation was found. */
 export interface JudgedRun extends ProgramRun {
@@ -96,7 +97,9 @@ const offsetLog: Difference = (violation, shape, run) => {
 /** At these isolation levels, Elle lets a transaction disagree with its own writes. */
 const weakLevels: readonly unknown[] = ["read-uncommitted", "read-committed", "monotonic-atomic-view"];
 
-const isolation: Difference = ({ class: name, counterexample }, _shape, { level, operations }) => {
+const isolation: Difference = (violation, _shape, { level, operations }) => {
+  const name = violation.class;
+  const counterexample = counterexampleOf(violation);
   if (name === "garbage") return "Maelstrom may overlook a value that no client wrote";
   if (name === "internal" && weakLevels.includes(level))
     return "at this level, Maelstrom lets a transaction miss its own writes";

@@ -1,13 +1,13 @@
 // Maelstrom's workloads `txn-list-append` and `txn-rw-register`. They draw the same transactions as the general
 // workloads in extensions/transactions/workloads.ts, but with whole numbers as keys. They also add a few fixed transactions that
 // provoke anomalies which a short, slow load would rarely show by chance.
-import { isolation } from "../../../checker/index.js";
 import type { Random } from "../../../common/index.js";
 import type { TransactionModel } from "../../../history/index.js";
 import { limitsOfTransactions, stepOptions, Transactions } from "../../transactions/workloads.js";
 import type { LoadContext, Task } from "../../../workloads/index.js";
 import { calls } from "../cluster/calls.js";
 import { atOnce, inTurn, programWorkload, retireAfter, type ProgramLoad } from "./load.js";
+import { isolation } from "../../transactions/isolation.js";
 
 /** The most elements in a list. Each read returns a whole list, so the history grows with the square of its length. */
 const longestList = 1_000;

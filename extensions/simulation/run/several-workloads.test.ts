@@ -17,6 +17,7 @@ import type { Test } from "../../../run/prepare/test.js";
 import { simulate } from "./simulate.js";
 import { listAppend } from "../../transactions/workloads.js";
 import { set } from "../../objects/workloads/set.js";
+import { counterexampleOf } from "../../transactions/counterexample.js";
 
 const { register } = builtInWorkloads;
 /** The keys of the three workloads begin with these texts. */
@@ -130,7 +131,7 @@ test("an anomaly of transactions points to the transactions of the whole history
   });
 
   const [violation] = verdict.violations;
-  const shown = violation?.counterexample?.transactions ?? [];
+  const shown = (violation && counterexampleOf(violation))?.transactions ?? [];
   expect(violation?.workload).toBe("list-append");
   expect(shown.length).toBeGreaterThan(0);
   for (const { index, process, callNs, place } of shown) {

@@ -23,7 +23,7 @@ import {
   type FinalReadFacts,
   type Read,
 } from "../../../checker/common/final-reads.js";
-import type { IsolationLevel } from "../../../checker/common/isolation.js";
+import { implies, type IsolationLevel } from "../../../checker/common/isolation.js";
 import { getOrCreate, show } from "../../../checker/common/values.js";
 import {
   resultOf,
@@ -34,7 +34,7 @@ import {
 } from "../../../checker/common/verdict.js";
 import { isMinimalExample } from "./assumptions.js";
 import { emptyColumn, lastValueOf, valuesOf } from "./common/facts.js";
-import { allowsDirtyReads, implies, levelRules } from "./common/levels.js";
+import { allowsDirtyReads, levelRules } from "./common/levels.js";
 
 const checkerName = "durability";
 /** A total loss shows on every key, and a few of them say it all. */

@@ -13,18 +13,18 @@ import {
   defaultIsolation,
   isGuarantee,
   isolationLevels,
+  implies,
   type IsolationLevel,
 } from "../../../checker/common/isolation.js";
 import { isolationLevelNamed, whyNoLevel } from "../../../checker/common/level-names.js";
-import { whyTransactionSessionsAreUnknown } from "../../../checker/common/sessions.js";
 import { runToCompletion, getOrCreate } from "../../../checker/common/values.js";
-import type { UnknownReason, Validity } from "../../../checker/common/verdict.js";
+import type { Validity, UnknownReason } from "../../../checker/common/verdict.js";
 import { verifyOrder } from "../verifier/verify-order.js";
 import { assumptionsOf, isMinimalExample, whyUnusable } from "./assumptions.js";
 import type { Answer, Cycle, Engine } from "./common/engine.js";
 import { factsOf, withInfosFailed, type Facts } from "./common/facts.js";
 import { flawRules, type Flaw } from "./common/flaws.js";
-import { allowsDirtyReads, implies, levelRules, needsSearch, strongestFirst } from "./common/levels.js";
+import { allowsDirtyReads, levelRules, needsSearch, strongestFirst } from "./common/levels.js";
 import { anomalyOf } from "./explain/counterexample.js";
 import { distinctFindings, findingOfCycle, findingOfFlaw, type Finding } from "./explain/findings.js";
 import { registerEngine } from "./registers/engine.js";
@@ -32,6 +32,8 @@ import { isolationChecker, type TransactionOptions, type TransactionResult } fro
 import { decideGuarantee } from "./sessions/decide.js";
 import { versionEngine } from "./versions/engine.js";
 import { versionsOf } from "./versions/versions.js";
+import { ordersAnyPair, trivialSessions, unnamedSessions } from "../../../checker/common/sessions.js";
+import { outcomes } from "../../../history/operation.js";
 
 /** The share of the time that the first round, a short try of all levels, may use. */
 const shortShare = 0.75;
@@ -268,4 +270,11 @@ class Judgement {
       assumed: assumptionsOf(facts, level),
     };
   }
+}
+
+/** Like `whySessionsAreUnknown`, for transactions in columns. */
+function whyTransactionSessionsAreUnknown(history: TransactionHistory): UnknownReason | null {
+  if (history.hasUnknownSessions === true) return unnamedSessions;
+  const outcomeAt = (index: number) => outcomes[history.outcome[index] ?? 0] ?? "fail";
+  return ordersAnyPair(history.count, (index) => history.process[index] ?? 0, outcomeAt) ? null : trivialSessions;
 }

@@ -3,10 +3,10 @@ import { createRandom } from "../../../common/index.js";
 import { operationsOfTransactions } from "../history/operations.js";
 import type { Operation } from "../../../history/index.js";
 import { cases } from "../../../test/testing/cases.js";
-import { isolation } from "../../../checker/built-in.js";
 import { isolationLevels } from "../../../checker/common/isolation.js";
 import { historyOf, smallSample, type Sample } from "../testing/generate.js";
 import { judgeTransactions } from "./judge-transactions.js";
+import { isolation } from "../isolation.js";
 
 /** No real system shows a write before its call. */
 function readsTheFuture({ transactions }: Sample, nowNs: number): boolean {

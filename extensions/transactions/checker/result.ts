@@ -1,7 +1,8 @@
 // The options and the result of the checker of transactions.
 import type { WatchedLimits } from "../../../checker/common/budget.js";
-import type { AnomalyClass, Counterexample, IsolationLevel } from "../../../checker/common/isolation.js";
+import type { IsolationLevel } from "../../../checker/common/isolation.js";
 import type { CheckerResult, Validity, Violation } from "../../../checker/common/verdict.js";
+import type { AnomalyClass, Counterexample } from "../counterexample.js";
 
 /** The name of this checker in results and in the fingerprints of violations. */
 export const isolationChecker = "isolation";

@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { createRandom, type Random } from "../../../common/index.js";
 import type { TransactionHistory } from "../history/transaction-history.js";
-import { isolationLevels, type Counterexample, type IsolationLevel } from "../../../checker/common/isolation.js";
+import { isolationLevels, type IsolationLevel } from "../../../checker/common/isolation.js";
 import { stepsIn } from "../checker/common/facts.js";
 import { judgeTransactions } from "../checker/judge-transactions.js";
 import type { TransactionResult } from "../checker/result.js";
@@ -12,6 +12,7 @@ import { verifyOrder } from "../verifier/verify-order.js";
 import { databaseLevels, databaseSample, historyOf, smallSample, type Sample, type Transaction } from "./generate.js";
 import { explains, finalWrites, satisfies } from "./oracle.js";
 import { assertTrueOf } from "./true-counterexample.js";
+import type { Counterexample } from "../counterexample.js";
 
 /** A class must not overstate the fault: it says that this level is broken. */
 const brokenBy: readonly (readonly [RegExp, IsolationLevel])[] = [

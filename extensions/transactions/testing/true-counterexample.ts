@@ -1,7 +1,7 @@
 // Compares what a counterexample shows and says with the history that it comes from.
 import assert from "node:assert/strict";
-import type { Counterexample, Dependency } from "../../../checker/common/isolation.js";
 import { microOperationOf, writesOf, type Sample, type SampleAccess } from "./generate.js";
+import type { Counterexample, Dependency } from "../counterexample.js";
 
 /** Throws at the first step, edge or clause that is not true of the history. */
 export function assertTrueOf(sample: Sample, { transactions, edges, message, class: name }: Counterexample): void {

@@ -1,12 +1,12 @@
 // Draws a cycle of transactions that `layout.ts` has laid out, for the report and for exported pictures. Each
 // transaction is a box with a letter and its steps (its reads and writes). Each dependency is an arrow, with a sentence
 // that gives its reason.
-import type { Dependency, ShownTransaction } from "../../../checker/index.js";
 import { fitted, mono, textWidth, textShape, type Ink, type Shape } from "../../../reports/picture/shapes.js";
 import { duration, letter, seconds } from "../../../reports/viewer/src/format.js";
 import type { NamedOperation } from "../../../reports/viewer/src/run.js";
 import { linePx, paddingPx, proseStyle, stepStyle } from "./layout.js";
 import type { Arrow, Box, CycleLayout, Paragraph, StepRow } from "./layout.js";
+import type { Dependency, ShownTransaction } from "../counterexample.js";
 
 /** Where and when an operation ran, on the page's clock. */
 type NodeAndTimes = Pick<NamedOperation, "node" | "callNs" | "endNs">;

@@ -1,7 +1,6 @@
 // The parts of the report about transactions: the picture of an anomaly, which is a cycle of dependencies, and the
 // section "Isolation", which says which isolation levels the history satisfies.
 import { useMemo, useState } from "preact/hooks";
-import type { Counterexample } from "../../../checker/index.js";
 import { isolationOf } from "../../../reports/verdict-labels.js";
 import { jumpToTimeline, showOperation, showViolation } from "../../../reports/viewer/src/show-in-timeline.js";
 import { plural } from "../../../reports/viewer/src/format.js";
@@ -11,7 +10,10 @@ import { elementOf, Section, State, useWidth } from "../../../reports/viewer/src
 import type { RunViewProperties } from "../../../reports/viewer/src/view.js";
 import { drawCycle } from "./drawing.js";
 import { initialBoxCount, conclusionOf, layOutCycle } from "./layout.js";
-import { levelMeanings, levelName, levelSets } from "./levels.js";
+import { levelSets } from "./levels.js";
+import { counterexampleOf, type Counterexample } from "../counterexample.js";
+import { levelMeanings, levelName } from "../../../reports/viewer/src/level-meanings.js";
+import type { CounterexampleProperties } from "../../../reports/viewer/src/sections/panels.js";
 
 const states = { true: "holds", false: "fails", unknown: "undecided" } as const;
 
@@ -55,7 +57,7 @@ function CyclePicture({ run, viewModel, example }: Properties) {
   );
 }
 
-export function Anomaly(properties: Properties) {
+function Anomaly(properties: Properties) {
   const { example } = properties;
   return (
     <figure class="anomaly">
@@ -73,7 +75,7 @@ export function Anomaly(properties: Properties) {
 }
 
 /** The levels that fail and that hold, as short lists that stand beside the picture of an anomaly. */
-export function LevelSets({ run }: { readonly run: Run }) {
+function LevelSets({ run }: { readonly run: Run }) {
   const { level, levels } = isolationOf(run.payload.verdict) ?? {};
   if (level === undefined) return null;
   return (
@@ -95,6 +97,17 @@ export function LevelSets({ run }: { readonly run: Run }) {
         </div>
       ))}
       <a href="#isolation">What each level means</a>
+    </div>
+  );
+}
+
+export function ViolationOfLevel({ run, viewModel, violation, isFirst }: CounterexampleProperties) {
+  const example = counterexampleOf(violation);
+  if (example === undefined) return null;
+  return (
+    <div class="beside-levels">
+      <Anomaly run={run} viewModel={viewModel} example={example} />
+      {isFirst && <LevelSets run={run} />}
     </div>
   );
 }
@@ -126,7 +139,7 @@ export function Isolation({ run, viewModel }: RunViewProperties) {
       />
       {assumed.length > 0 && <p class="meanwhile muted value-text">Assumptions: {assumed.join(" ")}</p>}
       {allowed
-        .flatMap(({ counterexample }) => counterexample ?? [])
+        .flatMap((violation) => counterexampleOf(violation) ?? [])
         .map((example, index) => (
           <details key={example.class} class="violation allowed" open={index === 0}>
             <summary>

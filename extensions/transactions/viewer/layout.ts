@@ -9,11 +9,11 @@
 // The kinds of dependency are Adya's: `wr` (a read saw a write), `ww` (a write replaced another), and `rw` (a read
 // missed a later write). `process` and `realtime` order whole transactions.
 import { asWritten } from "../../../history/canonical.js";
-import type { Counterexample, Dependency, ShownTransaction } from "../../../checker/index.js";
 import type { JsonValue, MicroOperation } from "../../../history/index.js";
 import { textWidth, wrapped } from "../../../reports/picture/shapes.js";
 import { letter, plural } from "../../../reports/viewer/src/format.js";
 import { stepText, valueText } from "../../../reports/viewer/src/steps.js";
+import type { Counterexample, Dependency, ShownTransaction } from "../counterexample.js";
 
 /** The height of a line of text. */
 export const linePx = 18;

@@ -1,6 +1,5 @@
 // Tests the layout of counterexamples, and transactions as operations of the timeline.
 import { expect, test } from "vitest";
-import type { Counterexample } from "../../../checker/index.js";
 import type { MicroOperation } from "../../../history/index.js";
 import { encodePayload } from "../../../reports/encode-payload.js";
 import { unpackSections } from "../../../reports/encoding/pack-sections.js";
@@ -13,6 +12,7 @@ import { historyFile } from "../../../reports/viewer/src/timeline/history-file.j
 import { operationsInView } from "../../../reports/viewer/src/timeline/rows.js";
 import { conclusionOf, layOutCycle, stepStyle, type Area } from "./layout.js";
 import { stepText } from "../../../reports/viewer/src/steps.js";
+import { counterexampleOf, type Counterexample } from "../counterexample.js";
 
 const loaded = (example: Counterexample) => decodeRun(unpackSections(encodePayload(sampleTransactions(example))));
 const upTo = (length: number): number[] => Array.from({ length }, (_, place) => place + 1);
@@ -89,14 +89,14 @@ test("a read that proves the order of two appends says so", () => {
       ],
     ),
   );
-  const { boxes } = layOutCycle(verdict.violations[0]?.counterexample ?? ring(0), 900, 8);
+  const { boxes } = layOutCycle(verdict.violations.map(counterexampleOf)[0] ?? ring(0), 900, 8);
   expect(boxes[2]?.rows.map(({ note }) => note)).toEqual(["1 before 2", "3 before 4"]);
 });
 
 test("a long list keeps a value that no transaction appended", () => {
   const appends = upTo(5).map((value) => ["append", "x", value] as const);
   const { verdict } = sampleTransactions(withSteps([["r", "x", [99, ...upTo(5)]]], appends));
-  const { boxes } = layOutCycle(verdict.violations[0]?.counterexample ?? ring(0), 900, 8);
+  const { boxes } = layOutCycle(verdict.violations.map(counterexampleOf)[0] ?? ring(0), 900, 8);
   expect(boxes[0]?.rows[0]?.lines).toEqual(["read x = [99, …, 4, 5]"]);
 });
 

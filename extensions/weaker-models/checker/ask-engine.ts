@@ -2,15 +2,16 @@
 // translates its answer back into operations. as-transactions.ts makes the transactions. A "row" is the position of an
 // operation in operation-columns.ts.
 import { BudgetExhausted, type Budget } from "../../../checker/common/budget.js";
-import type { Dependency, IsolationLevel } from "../../../checker/common/isolation.js";
+import { implies, type IsolationLevel } from "../../../checker/common/isolation.js";
 import { joinSessions } from "../../transactions/checker/common/cycles.js";
 import { factsOf } from "../../transactions/checker/common/facts.js";
 import { flawRules } from "../../transactions/checker/common/flaws.js";
-import { implies, levelRules } from "../../transactions/checker/common/levels.js";
+import { levelRules } from "../../transactions/checker/common/levels.js";
 import { accessesOf, type Accesses } from "../../transactions/checker/registers/accesses.js";
 import { cycleOfCore } from "../../transactions/checker/registers/core.js";
 import { decide } from "../../transactions/checker/registers/decide.js";
 import type { AsTransactions } from "./as-transactions.js";
+import type { Dependency } from "../../transactions/counterexample.js";
 
 /** The operation in the row `from` must precede that in the row `to`. */
 export type Precedes = Pick<Dependency, "from" | "to" | "kind">;

@@ -32,10 +32,11 @@ import { bytesPerOperation } from "../../../checker/engines/register/columns.js"
 import { unknownUnlessObserved } from "../../../checker/observation/observation.js";
 import { kv } from "../../../checker/models/index.js";
 import { isShownToHold, judgeAcrossKeys, shortTry, type AcrossKeysInput } from "./across-keys.js";
-import { finalReadsIn, type WeakerInput } from "./final-reads.js";
+import { finalReadsIn } from "./final-reads.js";
 import { checkerName, KeyJudge, unknownFor, type AgreedFinalRead, type Check } from "./judge-key.js";
 import { rowsOf } from "./reads.js";
 import { SessionJudge } from "./session-judge.js";
+import type { WeakerInput } from "../../../checker/common/weaker-models.js";
 
 /** The weaker models are defined only for registers. Each key of the model `kv` is a register too. */
 const isRegister = (model: AnyModel): boolean => model.register || model === kv;

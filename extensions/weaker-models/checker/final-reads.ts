@@ -10,13 +10,8 @@ import {
   type FinalReads,
   type Read,
 } from "../../../checker/common/final-reads.js";
-import type { Recorded } from "../../../checker/common/judge-input.js";
-import type { RunLists } from "../../../checker/common/packed-run.js";
 import { canonical } from "../../../checker/common/values.js";
-
-/** A history, and the facts about its run that the consistency models below linearizability need. */
-export type WeakerInput = RunLists &
-  Pick<Recorded, "initial" | "budget" | "clock" | "format" | "convergence" | "isUnsettled" | "onlyLeaderServes">;
+import type { WeakerInput } from "../../../checker/common/weaker-models.js";
 
 type Get = Operation & Read;
 

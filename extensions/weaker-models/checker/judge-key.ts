@@ -18,10 +18,11 @@ import type { AnyModel } from "../../../checker/common/model.js";
 import { show } from "../../../checker/common/values.js";
 import { resultOf, violationAt, type CheckerResult, type UnknownReason } from "../../../checker/common/verdict.js";
 import { legendOf, wrongAnswer } from "../../../checker/explain/describe-violation.js";
-import type { FinalReadFinder, WeakerInput } from "./final-reads.js";
+import type { FinalReadFinder } from "./final-reads.js";
 import { wrongRead, type Rows } from "./reads.js";
 import { initialWrite } from "./sessions.js";
 import { orderWrites, uncertain, type FinalRead } from "./write-order.js";
+import type { WeakerInput } from "../../../checker/common/weaker-models.js";
 
 /** What the keys of one check share. */
 export interface Check extends Pick<WeakerInput, "initial" | "clock"> {

@@ -7,8 +7,8 @@ import { isRecorded, type Payload } from "../../payload.js";
 import { isolationOf, stillHolding, systemOfPlan } from "../../verdict-labels.js";
 import { count, duration, plural, seconds } from "./format.js";
 import { operationOf, type Run } from "./run.js";
-import { levelMeanings } from "../../../extensions/transactions/viewer/levels.js";
 import type { StoredSchedule } from "../../../nemesis/index.js";
+import { levelMeanings } from "./level-meanings.js";
 
 /** The plan of a run in short phrases. For a history that was read from a file, the assumptions behind its verdict. */
 export function planPhrases({ plan, subject }: Pick<Payload, "plan" | "subject">): readonly string[] {

@@ -35,7 +35,6 @@ import { timeline } from "./timeline/controller.js";
 import { Timeline } from "./timeline/timeline.js";
 import { inflated, showUnreadable, takeData } from "./unpack.js";
 import { ViewModel, type SectionProperties } from "./view.js";
-import { Isolation } from "../../../extensions/transactions/viewer/isolation.js";
 import { componentOf } from "./sections/panels.js";
 
 /** What the page offers as `window.minos`, for the benchmark and the browser tests. */
@@ -82,7 +81,6 @@ function sectionsOf(run: Run): readonly PageSection[] {
 
   // A panel comes before the timeline if it explains the verdict, and otherwise after it.
   if (hasViolation) add("why", "Why", Why);
-  if (!hasViolation && hasIsolation) add("isolation", "Isolation", Isolation);
   for (const panel of panels) if (panel.explains) add(panel.id, panel.title, componentOf(panel));
   add("timeline", "Timeline", Timeline);
   if (wasRunByMinos && !isVirtual(run)) add("logs", "Logs", Logs);
@@ -90,7 +88,6 @@ function sectionsOf(run: Run): readonly PageSection[] {
 
   // Without a violation, the first screen has the summary.
   if (hasViolation) add("summary", "Summary", Summary);
-  if (hasViolation && hasIsolation) add("isolation", "Isolation", Isolation);
   if (hasRealTimes) add("performance", "Latency", Performance);
   for (const panel of panels) if (!panel.explains) add(panel.id, panel.title, componentOf(panel));
   if (wasRunByMinos) add("faults", "Faults", Faults);

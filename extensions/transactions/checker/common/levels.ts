@@ -1,6 +1,6 @@
 // What each isolation level forbids, as data. The cycles are those of Adya's thesis, and for the
 // snapshot levels those of Cerone and Gotsman, "Analysing Snapshot Isolation" (2016).
-import { isolationLevels, type IsolationLevel } from "../../../../checker/common/isolation.js";
+import { implies, type IsolationLevel } from "../../../../checker/common/isolation.js";
 
 /**
  * Sets of cycles, each of which includes those before it. A cycle has dependencies of the kinds write-write (ww),
@@ -33,54 +33,46 @@ export interface LevelRule {
    * A level without `mustSee` is defined by its forbidden cycles alone, or is a session guarantee.
    */
   readonly mustSee?: "earlier sources" | "sources" | "past";
-  /** The next weaker levels. */
-  readonly implies: readonly IsolationLevel[];
 }
 
-const sessionGuarantee: LevelRule = { forbids: null, precedence: "process", implies: [] };
+const sessionGuarantee: LevelRule = { forbids: null, precedence: "process" };
 
 export const levelRules: Readonly<Record<IsolationLevel, LevelRule>> = {
   "strict-serializable": {
     forbids: "G2-item",
     precedence: "realtime",
-    implies: ["strong-session-serializable", "strong-snapshot-isolation"],
   },
   "strong-session-serializable": {
     forbids: "G2-item",
     precedence: "process",
-    implies: ["serializable", "strong-session-snapshot-isolation"],
   },
   // The next two levels differ only in reads with predicates, which the histories do not have.
-  serializable: { forbids: "G2-item", precedence: "none", implies: ["repeatable-read", "snapshot-isolation"] },
-  "repeatable-read": { forbids: "G2-item", precedence: "none", implies: ["serializable"] },
+  serializable: { forbids: "G2-item", precedence: "none" },
+  "repeatable-read": { forbids: "G2-item", precedence: "none" },
   "strong-snapshot-isolation": {
     forbids: "G-nonadjacent",
     precedence: "realtime",
-    implies: ["strong-session-snapshot-isolation"],
   },
   "strong-session-snapshot-isolation": {
     forbids: "G-nonadjacent",
     precedence: "process",
-    implies: ["snapshot-isolation", "parallel-snapshot-isolation"],
   },
-  "snapshot-isolation": { forbids: "G-nonadjacent", precedence: "none", implies: ["read-atomic"] },
-  "parallel-snapshot-isolation": { forbids: "G-single", precedence: "process", implies: ["causal"] },
+  "snapshot-isolation": { forbids: "G-nonadjacent", precedence: "none" },
+  "parallel-snapshot-isolation": { forbids: "G-single", precedence: "process" },
   causal: {
     forbids: "G1c",
     precedence: "process",
     mustSee: "past",
-    implies: ["read-atomic", "read-your-writes", "monotonic-reads", "monotonic-writes", "writes-follow-reads"],
   },
-  "read-atomic": { forbids: "G1c", precedence: "none", mustSee: "sources", implies: ["monotonic-atomic-view"] },
+  "read-atomic": { forbids: "G1c", precedence: "none", mustSee: "sources" },
   // Monotonic atomic view is defined by Bailis and others, "Highly Available Transactions" (2014).
   "monotonic-atomic-view": {
     forbids: "G1c",
     precedence: "none",
     mustSee: "earlier sources",
-    implies: ["read-committed"],
   },
-  "read-committed": { forbids: "G1c", precedence: "none", implies: ["read-uncommitted"] },
-  "read-uncommitted": { forbids: "G0", precedence: "none", implies: [] },
+  "read-committed": { forbids: "G1c", precedence: "none" },
+  "read-uncommitted": { forbids: "G0", precedence: "none" },
   "read-your-writes": sessionGuarantee,
   "monotonic-reads": sessionGuarantee,
   "monotonic-writes": sessionGuarantee,
@@ -97,20 +89,6 @@ export function needsSearch({ forbids }: Pick<LevelRule, "forbids">): boolean {
 
 /** All levels, in an order in which each comes before the levels that are strictly weaker than it. */
 export const strongestFirst = Object.keys(levelRules) as readonly IsolationLevel[];
-
-/** By level: all levels that it implies, directly or not. */
-const implied = new Map(
-  isolationLevels.map((level) => {
-    const reached = new Set([level]);
-    for (const stronger of reached) for (const weaker of levelRules[stronger].implies) reached.add(weaker);
-    return [level, reached];
-  }),
-);
-
-/** Whether every history that satisfies `level` satisfies `weakerLevel`. A level implies itself. */
-export function implies(level: IsolationLevel, weakerLevel: IsolationLevel): boolean {
-  return implied.get(level)?.has(weakerLevel) === true;
-}
 
 /** Whether the level is too weak to forbid aborted reads. A read then does not prove that the writer committed. */
 export function allowsDirtyReads(level: IsolationLevel): boolean {

@@ -8,13 +8,13 @@ import { stepsOf } from "../../history/operations.js";
 import type { TransactionHistory } from "../../history/transaction-history.js";
 import { CertificateMismatch } from "../../../../checker/common/certificate.js";
 import { timeLeftMs } from "../../../../checker/common/deadline.js";
-import type { Dependency, ShownTransaction } from "../../../../checker/common/isolation.js";
 import { groupBy } from "../../../../checker/common/values.js";
 import { verifyCounterexample } from "../../verifier/verify-counterexample.js";
 import { lastValueOf, stepsIn, valuesOf, type Facts } from "../common/facts.js";
 import { isolationChecker, type Anomaly } from "../result.js";
 import type { Finding } from "./findings.js";
 import { Describer } from "./describer.js";
+import type { Dependency, ShownTransaction } from "../../counterexample.js";
 
 /** Throws CertificateMismatch if the verifier finds that the small history satisfies the level. */
 export function anomalyOf(facts: Facts, finding: Finding): Anomaly {

@@ -1,10 +1,9 @@
 import { expect, test } from "vitest";
 import { cases } from "../../../../test/testing/cases.js";
 import { checkTransactions } from "../../check-transactions.js";
-import { isolationLevels, type IsolationLevel } from "../../../../checker/common/isolation.js";
+import { isolationLevels, implies, type IsolationLevel } from "../../../../checker/common/isolation.js";
 import { registerHistory } from "../../../../bench/transaction-histories.js";
 import { written } from "../../../../checker/testing/written-transactions.js";
-import { implies } from "../common/levels.js";
 import { judgeTransactions } from "../judge-transactions.js";
 
 const snapshots = ["snapshot-isolation", "parallel-snapshot-isolation"] as const;

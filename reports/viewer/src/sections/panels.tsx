@@ -3,8 +3,9 @@ import type { FunctionComponent } from "preact";
 import type { PanelRecord, PanelText } from "../../../payload.js";
 import { Section } from "../components.js";
 import { Table } from "../table.js";
-import type { SectionProperties } from "../view.js";
 import type { StoryFigure } from "../../../story/story.js";
+import type { SectionProperties, RunViewProperties } from "../view.js";
+import type { Violation } from "../../../../checker/index.js";
 
 /** A component that shows a panel's content in its own way. It renders the whole `Section`. */
 export type PanelComponent<Content> = FunctionComponent<SectionProperties & { readonly content: Content }>;
@@ -13,11 +14,21 @@ export type PanelComponent<Content> = FunctionComponent<SectionProperties & { re
 interface ExtensionViewer {
   /** The components of the extension's panels and figures, by their ids. */
   readonly components: Readonly<Record<string, PanelComponent<unknown>>>;
+  /** Shows the `counterexample` of a violation in the section "Why", or nothing if that is another extension's. */
+  readonly Counterexample?: FunctionComponent<CounterexampleProperties>;
+}
+
+export interface CounterexampleProperties extends RunViewProperties {
+  readonly violation: Violation;
+  /** Whether this is the verdict's first violation. */
+  readonly isFirst: boolean;
 }
 
 // The build of the viewer finds these files by their place, so an extension needs no line here.
 const viewers = import.meta.glob<ExtensionViewer>("../../../../extensions/*/viewer/index.tsx", { eager: true });
 const components = new Map(Object.values(viewers).flatMap((viewer) => Object.entries(viewer.components)));
+
+export const counterexampleViews = Object.values(viewers).flatMap(({ Counterexample }) => Counterexample ?? []);
 
 export function componentOf(panel: PanelRecord): FunctionComponent<SectionProperties> {
   const Component = components.get(panel.id);

@@ -8,8 +8,8 @@ import { planPhrases, versionsOf } from "../facts.js";
 import { isConfirmed } from "../faults.js";
 import { count, duration, plural } from "../format.js";
 import { isVirtual, type Run } from "../run.js";
-import { levelName } from "../../../../extensions/transactions/viewer/levels.js";
 import { notTestedSentences } from "./not-tested.js";
+import { levelName } from "../level-meanings.js";
 
 function CopyButton({ text }: { readonly text: string }) {
   const [copied, setCopied] = useState(false);

@@ -14,10 +14,10 @@ import { coreHeight, coreShapes } from "../core-drawing.js";
 import { Orders, Guarantees } from "./partial-orders.js";
 import { keysOf } from "../../../encoding/columns.js";
 import { isLoss, nameOf } from "../../../verdict-labels.js";
-import { Anomaly, LevelSets } from "../../../../extensions/transactions/viewer/isolation.js";
 import { badgeOf, coreOf } from "../run.js";
 import { promiseOf } from "../facts.js";
 import { SourcedStatement } from "./sourced.js";
+import { counterexampleViews } from "./panels.js";
 
 /** The section shows this many violations until the reader asks for all. */
 const initiallyShown = 20;
@@ -135,12 +135,9 @@ function ViolationDetails({ run, viewModel, violation, index, isQuoted }: Detail
         {!isQuoted && <p class="value-text">{violation.message}</p>}
         {index > 0 && known && <SourcedStatement lead="Known bug:" message={known.title} source={known.link} />}
       </summary>
-      {counterexample !== undefined && (
-        <div class="beside-levels">
-          <Anomaly run={run} viewModel={viewModel} example={counterexample} />
-          {index === 0 && <LevelSets run={run} />}
-        </div>
-      )}
+      {counterexampleViews.map((Counterexample, position) => (
+        <Counterexample key={position} run={run} viewModel={viewModel} violation={violation} isFirst={index === 0} />
+      ))}
       {sideBySide !== undefined && (
         <Drawing
           height={sideBySideHeight(sideBySide)}
