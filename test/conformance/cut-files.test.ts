@@ -30,7 +30,7 @@ const verdictOf = (text: string, asked?: Asked) => checkedFile(Buffer.from(text)
 const lines = (...texts: readonly string[]): string => texts.join("\n");
 
 /** By day, a text is cut only within this many bytes of its end, where its last read is. */
-const maxCutBytes = isNightly ? Infinity : 150;
+const maxCutBytes = isNightly ? Infinity : 100;
 
 /** The beginnings of a text that are judged to be a violation. */
 function accusedBeginnings(text: string, asked?: Asked): readonly string[] {

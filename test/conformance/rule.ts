@@ -13,8 +13,8 @@ export const readers: readonly Format[] = [
   ...(isNightly ? (["jepsen-txt"] as const) : []),
 ];
 
-/** What the checker decides is the same behind each reader, so the day tries only Minos' own and Jepsen's. */
-export const someReaders = isNightly ? readers : readers.slice(0, 2);
+/** What the checker decides is the same behind each reader, so the day tries only Minos' own. */
+export const someReaders = isNightly ? readers : readers.slice(0, 1);
 
 export type Verdicts = readonly Answer["verdict"][];
 export const notValid: Verdicts = ["violation", "unknown"];

@@ -1,6 +1,7 @@
 // How many clean trials show that a failure is gone, and whether the stated confidence holds.
 import { expect, test } from "vitest";
 import { createRandom, type Random } from "../../../common/index.js";
+import { cases } from "../../../test/testing/cases.js";
 import { cleanTrialsNeeded, confidenceAfter, isExactEnough, measurementOf, passesFor } from "./measurement.js";
 import type { Outcome } from "./outcome.js";
 
@@ -81,7 +82,9 @@ test.each<readonly [string, Model]>([
 ])("a bug that %s is taken for fixed in fewer than 5 of 100 regressions", (_, model) => {
   const random = createRandom(1);
 
-  const passed = trialsOf(200).filter(() => passesWithBug(model, random));
+  const regressions = trialsOf(cases(200, 60));
 
-  expect(passed.length).toBeLessThan(10);
+  const passed = regressions.filter(() => passesWithBug(model, random));
+
+  expect(passed.length / regressions.length).toBeLessThan(0.05);
 });

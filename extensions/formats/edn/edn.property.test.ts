@@ -98,7 +98,7 @@ test("a run written as EDN reads back to the same operations", () => {
           throw new Error(`${JSON.stringify(found)}\nis not\n${JSON.stringify(expected)}\n${text}`);
       },
     ),
-    { numRuns: cases(2000) },
+    { numRuns: cases(2000, 100) },
   );
 });
 
@@ -109,7 +109,7 @@ test("every JSON value written as EDN reads back as itself", () => {
       const [form] = forms;
       return forms.length === 1 && form !== undefined && JSON.stringify(ednToJson(form)) === JSON.stringify(value);
     }),
-    { numRuns: cases(5000) },
+    { numRuns: cases(5000, 250) },
   );
 });
 
@@ -144,6 +144,6 @@ test("no text at all makes the readers throw, or read on for ever", () => {
       const result = readHistory(parts.join(""));
       return result instanceof MalformedHistory ? result.message.length > 0 : result.kind === "history";
     }),
-    { numRuns: cases(5000) },
+    { numRuns: cases(5000, 250) },
   );
 });

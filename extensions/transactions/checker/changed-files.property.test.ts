@@ -8,7 +8,7 @@ import { longCases } from "../../../test/testing/cases.js";
 import { judgeChangedFile } from "../testing/changed-file.js";
 import { formats } from "../testing/formats.js";
 
-const count = longCases(2_000, 120);
+const count = longCases(2_000, 60);
 
 test.each(Object.keys(formats) as (keyof typeof formats)[])(
   `%s: ${count} changed histories get no wrong verdict, and a harmless field changes none`,
