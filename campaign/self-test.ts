@@ -1,8 +1,9 @@
 // What a campaign needs of a self-test (run/prepare/self-test.ts). Its runs follow the campaign's own, are not counted
 // with them, and have a summary of their own, without which the campaign is not valid.
+import { installedExtensions } from "../common/index.js";
 import type { PreparedRun } from "../plan/index.js";
 import type { ScoreTable } from "../reports/index.js";
-import { requireSelfTest, type ExitCode, type SelfTest } from "../run/index.js";
+import { refuseSelfTest, type ExitCode, type SelfTest } from "../run/index.js";
 import type { RunSummary } from "./batch/run-summary.js";
 import type { Cell } from "./record/header.js";
 
@@ -40,7 +41,9 @@ export interface SelfTestConclusion {
 }
 
 /** Throws UsageError if no extension brings a self-test. */
-export const campaignSelfTest = (): CampaignSelfTest => requireSelfTest<CampaignSelfTest>();
+export const campaignSelfTest = (): CampaignSelfTest =>
+  installedExtensions<{ readonly selfTest: CampaignSelfTest }>().flatMap(({ selfTest }) => selfTest ?? [])[0] ??
+  refuseSelfTest();
 
 /** What follows from the field `canary` of a summary. Null if the campaign has no self-test. */
 export const conclusionOfSelfTest = (summary: object | null): SelfTestConclusion | null =>

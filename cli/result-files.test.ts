@@ -22,7 +22,7 @@ const short = "--on simulation --nodes 3 --keys 1 --time-limit 1s --rate 50 --se
 
 const verdicts = [
   ["an unknown verdict", `${short} --plan plan.yaml`, 2, 'failures="0" errors="1"', "unknown"],
-  ["a violation", `${short} --mutant M15`, 1, 'failures="1" errors="0"', "VIOLATION"],
+  ["a violation", `${short} --mutant M15 --time-limit 2s --rate 200`, 1, 'failures="1" errors="0"', "VIOLATION"],
   ["a valid run", short, 0, 'failures="0" errors="0"', "valid"],
 ] as const;
 

@@ -75,4 +75,11 @@ export type { RunExtension } from "./extension.js";
 export type { FinalReads, LoadContext, Observe, Observer, RunContext } from "./execute/observer.js";
 export type { Check, CheckContext, CheckOutcome } from "./execute/between-trials/check.js";
 export type { JudgeExtension, NotTestedEntry } from "./judge/extension.js";
-export { installedSelfTest, requireSelfTest, type SelfTest } from "./prepare/self-test.js";
+export {
+  installedSelfTest,
+  refuseSelfTest,
+  requireSelfTest,
+  type FalsifiedSystem,
+  type SelfTest,
+  type SelfTestOutcome,
+} from "./prepare/self-test.js";

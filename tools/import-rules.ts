@@ -105,8 +105,6 @@ export const isEntry = (path: string): boolean =>
 
 /** The extensions that the base still imports. This list may only shrink. */
 export const stillImported: readonly string[] = [
-  "canaries",
-
   "simulation",
 
   "streams",

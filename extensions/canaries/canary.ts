@@ -6,8 +6,8 @@
 import { all, isWeaker, withSequences, type Checker, type Verdict, type Violation } from "../../checker/index.js";
 import { nameInMessages, type System } from "../../cluster/index.js";
 import { plural, UsageError } from "../../common/index.js";
-import type { CompleteTest } from "../../run/index.js";
-import { canaryKinds, whyNotApplicable, type CanaryName } from "./kinds.js";
+import type { CompleteTest, FalsifiedSystem, SelfTestOutcome } from "../../run/index.js";
+import { canaryKinds, canaryNames, whyNotApplicable, type CanaryName } from "./kinds.js";
 import { canaryDriver, type FalsifiedAnswer, type CanaryDriver } from "./canary-driver.js";
 import { stalenessOf, type Staleness } from "./staleness.js";
 
@@ -47,6 +47,15 @@ export function withCanary(system: System, canary: CanaryName): System {
   };
 }
 
+export const systemsWithCanaries = (
+  system: System,
+  functions: readonly string[],
+  consistency?: string,
+): readonly FalsifiedSystem[] =>
+  canaryNames
+    .filter((name) => whyNotApplicable(name, functions, consistency) === null)
+    .map((name) => ({ name, meaning: canaryKinds[name].meaning, system: withCanary(system, name) }));
+
 /** The test with falsified answers. Throws UsageError if the canary does not suit its workload or its model. */
 export function testWithCanary(test: CompleteTest, canary: CanaryName): CompleteTest {
   const { system, workload, consistency = system.defaults?.consistency } = test;
@@ -76,7 +85,7 @@ type CanaryDetails = {
 };
 
 /** Whether a canary was caught. This is the field `canary` in the JSON output of its run. */
-export interface CanaryOutcome {
+export interface CanaryOutcome extends SelfTestOutcome {
   readonly canary: CanaryName;
   /** The bug that the canary imitates, in a few words. */
   readonly meaning: string;
@@ -84,11 +93,6 @@ export interface CanaryOutcome {
   readonly one_in: number;
   /** How many answers could have been falsified. */
   readonly opportunities: number;
-  /** How many answers were falsified. */
-  readonly falsified: number;
-  readonly caught: boolean;
-  /** The name of the checker that caught it. */
-  readonly caught_by: string | null;
   /** Null unless the canary is `stale-read` and the run requires linearizability. */
   readonly staleness: Staleness | null;
 }

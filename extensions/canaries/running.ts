@@ -12,7 +12,7 @@ import {
   whyUnfinished,
   type CanarySummary,
 } from "./canary-summary.js";
-import { canaryOf, testWithCanary } from "./canary.js";
+import { canaryOf, systemsWithCanaries, testWithCanary } from "./canary.js";
 import { canaryNamed, canaryNames } from "./kinds.js";
 
 const stalenessSchema = v.object({ bins: v.array(v.object({ falsified: v.number(), caught: v.number() })) });
@@ -20,6 +20,7 @@ const stalenessSchema = v.object({ bins: v.array(v.object({ falsified: v.number(
 const selfTest: CampaignSelfTest<CanarySummary> = {
   names: canaryNames,
   apply: (test, name) => testWithCanary(test, canaryNamed(name)),
+  falsifiedSystems: systemsWithCanaries,
   outcomeOf: canaryOf,
   outcomeSchema: v.object({ caught: v.boolean(), falsified: v.number(), staleness: v.nullish(stalenessSchema) }),
   runsFor: canaryCellsOf,

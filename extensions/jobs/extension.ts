@@ -3,7 +3,6 @@ import type { Extension } from "../../library/extension.js";
 
 export const extension = {
   name: "jobs",
-  needs: ["simulation"],
   commands: [
     {
       name: "jobs",

@@ -6,7 +6,6 @@ import { messagesPanel } from "./trace/panel.js";
 
 export const extension = {
   name: "simulation",
-  needs: ["canaries"],
   causes: [notSimulated],
   panels: [messagesPanel],
   commands: [

@@ -3,28 +3,46 @@
 // such a run by the field `canary` of its plan, which names the way to falsify.
 import type * as v from "valibot";
 import type { Verdict } from "../../checker/index.js";
+import type { System } from "../../cluster/index.js";
 import { installedExtensions, UsageError } from "../../common/index.js";
 import type { CompleteTest } from "./test.js";
+
+/** A system whose clients falsify answers in one way. It keeps the state of its latest run, so it makes one at a time. */
+export interface FalsifiedSystem {
+  readonly name: string;
+  /** The bug that the false answers imitate, in a few words. */
+  readonly meaning: string;
+  readonly system: System;
+}
+
+/** Whether the checkers have noticed the false answers of a run. The extension may add fields. */
+export interface SelfTestOutcome {
+  /** How many answers were falsified. */
+  readonly falsified: number;
+  readonly caught: boolean;
+  /** The name of the checker that caught them. */
+  readonly caught_by: string | null;
+}
 
 export interface SelfTest {
   /** The ways to falsify answers, which `--canary` takes. */
   readonly names: readonly string[];
   /** The test, with clients that falsify answers in the named way. Throws UsageError if that way does not suit it. */
   apply(test: CompleteTest, name: string): CompleteTest;
+  /** The system once for each way that suits a workload with these functions, and this model of consistency. */
+  falsifiedSystems(system: System, functions: readonly string[], consistency?: string): readonly FalsifiedSystem[];
   /** What a run has shown, as the field `canary` of its JSON output. Null for a run without falsified answers. */
-  outcomeOf(verdict: Verdict): object | null;
+  outcomeOf(verdict: Verdict): SelfTestOutcome | null;
   /** Checks an outcome that is read from a file. */
   readonly outcomeSchema: v.GenericSchema;
 }
 
-/** The installed self-test, if there is one. A folder above `run/` asks for the wider contract that it declares. */
-export const installedSelfTest = <Contract extends SelfTest = SelfTest>(): Contract | undefined =>
-  installedExtensions<{ readonly selfTest: Contract }>().find(({ selfTest }) => selfTest !== undefined)?.selfTest;
+export const installedSelfTest = (): SelfTest | undefined =>
+  installedExtensions<{ readonly selfTest: SelfTest }>().flatMap(({ selfTest }) => selfTest ?? [])[0];
 
-/** Like `installedSelfTest`, for a plan or a campaign that asks for it. Throws UsageError if there is none. */
-export function requireSelfTest<Contract extends SelfTest = SelfTest>(): Contract {
-  const selfTest = installedSelfTest<Contract>();
-  if (selfTest === undefined)
-    throw new UsageError("--canary needs an extension that falsifies answers, and none is installed");
-  return selfTest;
+/** Throws the UsageError for a plan or a campaign that asks for a self-test, although none is installed. */
+export function refuseSelfTest(): never {
+  throw new UsageError("--canary needs an extension that falsifies answers, and none is installed");
 }
+
+export const requireSelfTest = (): SelfTest => installedSelfTest() ?? refuseSelfTest();

@@ -10,10 +10,8 @@ import type { CiContext } from "../../../campaign/repro/regressions/cluster-runs
 import type { Regression } from "../../../campaign/repro/regressions/regressions.js";
 import { commitSeedsCheck, fixedSeedsCheck } from "./seed-checks.js";
 import type { Check, Outcome } from "../../../campaign/repro/regressions/check.js";
-import { canaryOf, canaryKinds, canaryNames, withCanary, whyNotApplicable } from "../../canaries/index.js";
-import type { CanaryName } from "../../canaries/index.js";
 import { huntNemesisName } from "../../../nemesis/index.js";
-import type { Plan } from "../../../run/index.js";
+import { installedSelfTest, requireSelfTest, type FalsifiedSystem, type Plan } from "../../../run/index.js";
 import { formOf } from "../../../workloads/index.js";
 import { isOfKind } from "../../../campaign/repro/regressions/regressions.js";
 import { caseKind } from "./case-regression.js";
@@ -84,20 +82,19 @@ const canaryRatePerS = 100;
 /** A canary tries these seeds until it is caught, because a falsified answer may happen to be a legal one. */
 const canarySeeds = [1, 2, 3] as const;
 
-/** One check for each canary that the system's functions allow. */
+/** One check for each canary that the system's functions allow. There are none without an extension that brings them. */
 function canaryChecks(base: HuntBase): readonly Check[] {
   const plan = planWithoutFaults(base, 1);
   const { functions } = formOf(workloadNamed(plan.workload.name, base.system), base.system, plan.workload.options);
-  return canaryNames
-    .filter((canary) => whyNotApplicable(canary, functions, plan.consistency) === null)
-    .map((canary) => ({
-      part: "canary",
-      name: `canary ${canary}`,
-      title: `a falsified answer: ${canaryKinds[canary].meaning}`,
-      file: null,
-      needMs: canaryNeedMs,
-      perform: () => runCanary(base, canary),
-    }));
+  const canaries = installedSelfTest()?.falsifiedSystems(base.system, functions, plan.consistency) ?? [];
+  return canaries.map((canary) => ({
+    part: "canary",
+    name: `canary ${canary.name}`,
+    title: `a falsified answer: ${canary.meaning}`,
+    file: null,
+    needMs: canaryNeedMs,
+    perform: () => runCanary(base, canary),
+  }));
 }
 
 /** A plan without faults, so that only the canary can cause a violation. */
@@ -106,12 +103,11 @@ function planWithoutFaults(base: HuntBase, seed: number): Plan {
   return { ...drawn, nemesis: { name: huntNemesisName, type: "overlapping", options: {}, faults: [] } };
 }
 
-async function runCanary(base: HuntBase, canary: CanaryName): Promise<Outcome> {
+async function runCanary(base: HuntBase, { system }: FalsifiedSystem): Promise<Outcome> {
   let falsified = 0;
   for (const seed of canarySeeds) {
-    const system = withCanary(base.system, canary);
     const { verdict } = await simulateAndJudge(planWithoutFaults(base, seed), system, base.deterministic);
-    const outcome = canaryOf(verdict);
+    const outcome = requireSelfTest().outcomeOf(verdict);
     if (outcome?.caught === true) return { kind: "passed", why: `found by ${outcome.caught_by}` };
     falsified += outcome?.falsified ?? 0;
   }
