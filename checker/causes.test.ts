@@ -139,11 +139,6 @@ const cases: Record<Exclude<StandardCause, "missing-extension">, Case> = {
     /no write/,
     /before it takes writes/,
   ],
-  "first-id": [
-    { checker: saying({ valid: "unknown", unknown: [unknownReason("first-id", "no id went all the way")] }) },
-    /no id/,
-    /does not finish its work/,
-  ],
   "faults-tested-nothing": [
     { checker: saying({ valid: "unknown", unknown: [unknownReason("faults-tested-nothing", "no fault has tested")] }) },
     /no fault/,
@@ -266,16 +261,6 @@ const cases: Record<Exclude<StandardCause, "missing-extension">, Case> = {
     },
     /n1 runs 1.0/,
     /runningVersion/,
-  ],
-  "slow-leader": [
-    { checker: saying({ valid: "unknown", unknown: [unknownReason("slow-leader", "both led at once")] }) },
-    /both led at once/,
-    /from memory/,
-  ],
-  "no-handover": [
-    { checker: saying({ valid: "unknown", unknown: [unknownReason("no-handover", "the lead never passed")] }) },
-    /lead never passed/,
-    /candidates/,
   ],
   "checker-unsatisfied": [
     { checker: saying({ valid: "unknown", unknown: [{ code: "vacuous", message: "no transfer crossed groups" }] }) },

@@ -1,6 +1,5 @@
 // The shapes (run-time type checks; see shape.ts) of the evidence of faults, and of the details of node and runner
 // events. Such data is checked once, where it enters Minos, so that all code that reads it can trust its types.
-import { callResults, deliveries, serviceTroubles, waitOutcomes } from "./effects.js";
 import {
   bootStates,
   fileChangeKinds,
@@ -24,7 +23,7 @@ import {
   type LastWords,
   type ProcessStatus,
 } from "./node-event.js";
-import { breakages, transitionKinds, transitionSigns, type RuleJudgement, type RunnerDetails } from "./runner-event.js";
+import { breakages, transitionKinds, transitionSigns, type RunnerDetails } from "./runner-event.js";
 import {
   isBoolean,
   isInteger,
@@ -40,7 +39,6 @@ import {
   recordOf,
   type ShapesOf,
 } from "./shape.js";
-import { requestBreakages, requestMoments, unreadableReasons } from "./requests.js";
 
 /** The shape of the field `extra`, which holds any further measurements. */
 const extra = optional(recordOf(isPresent));
@@ -168,7 +166,6 @@ export const runnerDetailShapes: ShapesOf<RunnerDetails> = {
     throttled_periods: optional(isNumber),
   }),
   "node-starved": object<RunnerDetails["node-starved"]>({ node: isString, waited_ms: isNumber, ran_ms: isNumber }),
-  "candidate-paused": object<RunnerDetails["candidate-paused"]>({ thread: isInteger, paused_ms: isNumber }),
   "dropped-arrivals": object<RunnerDetails["dropped-arrivals"]>({ count: isInteger }),
   "trial-begin": object<RunnerDetails["trial-begin"]>({ trial: isInteger, family: isString }),
   "trial-end": object<RunnerDetails["trial-end"]>({ trial: isInteger, family: isString }),
@@ -260,59 +257,7 @@ export const runnerDetailShapes: ShapesOf<RunnerDetails> = {
     consent: isString,
   }),
   "exits-unseen": object<RunnerDetails["exits-unseen"]>({ node: isString, why: isString }),
-  "request-kind": object<RunnerDetails["request-kind"]>({
-    link: isString,
-    kind: isString,
-    moment: oneOf(requestMoments),
-    unreadable: optional(oneOf(unreadableReasons)),
-  }),
-  "broken-request": object<RunnerDetails["broken-request"]>({
-    link: isString,
-    kind: isString,
-    caller: isString,
-    server: isString,
-    how: oneOf(requestBreakages),
-    ids: listOf(isInteger),
-    retry: optional(isTrue),
-  }),
   "server-replaced": object<RunnerDetails["server-replaced"]>({ node: isString, program: isString }),
-  "effects-promise": object<RunnerDetails["effects-promise"]>({
-    delivery: oneOf(deliveries),
-    ordered: isBoolean,
-    exclusive: optional(isBoolean),
-    source: oneOf(["service", "client"]),
-    routes: optional(listOf(isString)),
-  }),
-  "service-call": object<RunnerDetails["service-call"]>({
-    caller: isString,
-    method: isString,
-    path: isString,
-    ids: listOf(isInteger),
-    service: optional(isString),
-    route: optional(isString),
-    digest: optional(isString),
-    other_body: optional(oneOf(["tolerated", "forbidden"])),
-    status: optional(isInteger),
-    unread_body: optional(isBoolean),
-    due_ms: optional(isNumber),
-    idempotency_key: optional(isString),
-    result: oneOf(callResults),
-    trouble: optional(oneOf(serviceTroubles)),
-  }),
-  "effects-awaited": object<RunnerDetails["effects-awaited"]>({
-    outcome: oneOf(waitOutcomes),
-    bound_ms: isNumber,
-    is_bound_assumed: optional(isBoolean),
-    began_ns: optional(isNumber),
-    is_retry_unseen: optional(isBoolean),
-  }),
-  "abandoned-call": object<RunnerDetails["abandoned-call"]>({ caller: isString, ids: listOf(isInteger) }),
-  "call-closed": object<RunnerDetails["call-closed"]>({
-    caller: isString,
-    ids: listOf(isInteger),
-    open_ms: isNumber,
-    is_abandoned: isBoolean,
-  }),
   stalled: object<RunnerDetails["stalled"]>({
     of: isString,
     node: optional(isString),
@@ -322,20 +267,6 @@ export const runnerDetailShapes: ShapesOf<RunnerDetails> = {
     is_bound_assumed: optional(isBoolean),
   }),
   checkpoint: object<RunnerDetails["checkpoint"]>({ began_ns: isNumber, first_read: optional(isInteger) }),
-  "rule-judged": object<RuleJudgement>({
-    checked: isInteger,
-    violations: listOf(
-      object({
-        class: isString,
-        message: isString,
-        operations: listOf(isInteger),
-        count: optional(isInteger),
-        held_ns: optional(isNumber),
-        broken_ns: optional(isNumber),
-      }),
-    ),
-    error: optional(isString),
-  }),
   "live-violation": object<RunnerDetails["live-violation"]>({ key: isPresent, message: isString }),
   "violated-invariant": object<RunnerDetails["violated-invariant"]>({ invariant: isString, message: isString }),
   frozen: object<RunnerDetails["frozen"]>({ all_paused_after_ms: orNull(isNumber), held_ms: isNumber }),

@@ -4,6 +4,7 @@ import type { HistoryEvent } from "./event.js";
 import { runnerDetailShapes } from "./evidence-shape.js";
 import type { DeclaredEvent, OfExtension } from "./runner-event.js";
 import type { Shape } from "./shape.js";
+import type { Operation } from "./operation.js";
 
 export interface HistoryExtension {
   /** The events that the extension records in a history. `defineEvent` makes each. */
@@ -21,6 +22,20 @@ export interface EventDeclaration<Detail> {
    * frequent events. Default: as a fact.
    */
   mark?(detail: Detail): "fact" | "problem" | "none";
+  /** What the log of a report says about an event that has a mark. Default: nothing. */
+  logEntry?(detail: Detail): EventLogEntry;
+  /**
+   * The writes whose work an event shows to be done. Nothing would show their loss afterwards, so they are no witnesses of
+   * a later fault. Default: none.
+   */
+  finishes?(detail: Detail): readonly Pick<Operation, "function" | "input">[];
+}
+
+export interface EventLogEntry {
+  readonly node: string;
+  readonly text: string;
+  /** Entries of one variant are alike. The leads of a story are the variants that are rare in their run. */
+  readonly variant: string;
 }
 
 /** A kind of event. Its writers and its readers all go through this value, so the compiler connects them. */

@@ -27,3 +27,6 @@ export type Checkpoint = {
   /** Present if the system came to rest. The operations from this index on have then read its state, like final reads. */
   readonly first_read?: number | undefined;
 };
+
+/** An outage of a service that lasts this long outlasts the few quick retries that most libraries make. */
+export const longOutageMs = 12_000;

@@ -1,14 +1,11 @@
 // What the runner, which is Minos itself, records about a run: its own problems, such as a dead proxy, and facts that
 // the checkers need later, such as the links that carried traffic. The field `what` decides which `detail` an event
 // has.
-import type { EffectsAwaited, EffectsPromise, ServiceCall } from "./effects.js";
-import type { ClosedCall } from "./jobs.js";
 import type { FlushCounts, NotReset, PowerCutRecord } from "./evidence.js";
 import type { OutsideCause, ProcessStatus } from "./node-event.js";
 import type { JsonValue, TimeNs } from "./operation.js";
 import type { Checkpoint, Stall } from "./progress.js";
 import type { RefusedConnection } from "./refused-connections.js";
-import type { BrokenRequest, SeenRequestKind } from "./requests.js";
 
 /**
  * The ways in which a relay (nemesis/faults/connections.ts) breaks a connection. `cluster/relay/operation.ts` explains
@@ -156,8 +153,6 @@ export interface RunnerDetails {
   };
   /** Since Minos last sampled this node, it has waited for a processor for much longer than it has run. */
   readonly "node-starved": { readonly node: string; readonly waited_ms: number; readonly ran_ms: number };
-  /** The fault `client-pause` has stopped the candidate of this client thread for so long, and lets it go on now. */
-  readonly "candidate-paused": { readonly thread: number; readonly paused_ms: number };
   /** `count` operations were due while every client was busy, and were skipped. */
   readonly "dropped-arrivals": { readonly count: number };
 
@@ -239,8 +234,6 @@ export interface RunnerDetails {
   readonly "message-counts": { readonly sent: number; readonly dropped: number };
   readonly "broken-connection": BrokenConnection;
   readonly "refused-connection": RefusedConnection;
-  readonly "request-kind": SeenRequestKind;
-  readonly "broken-request": BrokenRequest;
   readonly "resumed-session": ResumedSession;
   /** A supervisor inside a node has replaced a server program that ended by itself. */
   readonly "server-replaced": { readonly node: string; readonly program: string };
@@ -249,18 +242,9 @@ export interface RunnerDetails {
   /** Minos could not see how the processes inside a node end. `why` is a clause that can follow "because". */
   readonly "exits-unseen": { readonly node: string; readonly why: string };
 
-  /** What an application promises of its effects, the calls that it makes, and how long the run has waited for them. */
-  readonly "effects-promise": EffectsPromise;
-  readonly "service-call": ServiceCall;
-  readonly "effects-awaited": EffectsAwaited;
-  /** A caller has closed its connection while the outside service held its call. */
-  readonly "abandoned-call": Pick<ServiceCall, "caller" | "ids">;
-  readonly "call-closed": ClosedCall;
-
   readonly stalled: Stall;
   readonly checkpoint: Checkpoint;
 
-  readonly "rule-judged": RuleJudgement;
   /** The check of the growing history has found a violation while the run went on. */
   readonly "live-violation": { readonly key: JsonValue; readonly message: string };
   /** A simulated system has violated one of its own invariants. */

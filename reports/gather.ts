@@ -83,8 +83,8 @@ export function gatherPhases(events: readonly HistoryEvent[], endNs: TimeNs): re
 
 /**
  * One mark for each event of a node or of the runner (the part of Minos that performs a run). Frequent events get no
- * mark: a broken connection, a resumed session, an undisturbed call to the outside service, and a report from an assertion inside the system under test that shows
- * no problem.
+ * mark: a broken connection, a resumed session, a report from an assertion inside the system under test that shows no
+ * problem, and what an extension declares so.
  */
 export function gatherMarks(events: readonly HistoryEvent[]): readonly MarkRecord[] {
   const marks: MarkRecord[] = [];
@@ -92,9 +92,6 @@ export function gatherMarks(events: readonly HistoryEvent[]): readonly MarkRecor
     if (event.type !== "node" && event.type !== "runner") continue;
     if (event.what === "assertion" && event.expected) continue;
     if (event.what === "broken-connection" || event.what === "resumed-session") continue;
-    if (event.what === "call-closed") continue;
-    if (event.what === "service-call" && event.detail.trouble === undefined) continue;
-    if (event.what === "request-kind") continue;
     if (event.type === "runner" && markOfExtension(event) === "none") continue;
     // Trials are drawn among the phases.
     if (event.what === "trial-begin" || event.what === "trial-end") continue;
@@ -132,7 +129,8 @@ function markOf(event: NodeEvent | RunnerEvent | DeclaredEvent): MarkRecord {
   if (event.type === "node") return { timeNs, ...mark } as MarkRecord;
 
   const isProblem = runnerProblems.has(event.what) || markOfExtension(event) === "problem";
-  return { timeNs, node: null, expected: !isProblem, ...mark };
+  const logEntry = declaredEvents().get(event.what)?.logEntry?.(event.detail);
+  return { timeNs, node: null, expected: !isProblem, ...mark, ...(logEntry && { logEntry }) };
 }
 
 /** The role of each node over time, in each group (the nodes that replicate the same keys). Only changes are kept. */

@@ -3,6 +3,7 @@
 // `encode-payload.ts` writes the payload, and the viewer reads it in the browser.
 import type { ClusterPlan } from "../cluster/index.js";
 import type {
+  EventLogEntry,
   DeclaredEvent,
   FaultEvidence,
   FaultSpec,
@@ -162,6 +163,8 @@ type MarkOf<Event> = Event extends NodeEvent | RunnerEvent | DeclaredEvent
       readonly node: string | null;
       /** False for a crash of a node or a problem of the runner, which the timeline highlights. */
       readonly expected: boolean;
+      /** What the log says about an event of an extension, if anything. */
+      readonly logEntry?: EventLogEntry;
     }
   : never;
 

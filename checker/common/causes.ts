@@ -25,6 +25,8 @@ export interface CauseRow {
   readonly meaning: string;
   /** What a verdict prints after `advice`. Semicolons separate its steps, and the page makes a sentence of each. */
   readonly advice: string;
+  /** The run has ended before its first fault, so whatever else is amiss in it only follows from this cause. */
+  readonly precedesFaults?: true;
 }
 
 /**
@@ -185,14 +187,6 @@ const standardCauses = {
     advice:
       "minos logs --errors shows why the system no longer serves; if it only needs more time, raise --recovery-bound",
   },
-  "slow-leader": {
-    owner: "system",
-    code: "not-settled",
-    meaning: "Two candidates led at once. The old leader was slow to answer, but no pause or starvation was measured.",
-    advice:
-      "let `leads` answer from memory, without a lock that the library holds during its requests; if it already does, " +
-      "look for a long garbage collection or a blocked event loop in the candidate",
-  },
   "client-broke-contract": {
     owner: "setup",
     code: "malformed",
@@ -276,16 +270,6 @@ const standardCauses = {
     advice:
       "remove the cause of that error, in the client or in the system's set-up; if the system only needs more time " +
       "before it takes writes, raise --recovery-bound",
-  },
-  "first-id": {
-    owner: "setup",
-    code: "vacuous",
-    meaning:
-      "Before any fault, no id of an application had its effects and came to rest. Either no effect arrived, or the " +
-      "application kept repeating calls that had succeeded.",
-    advice:
-      "minos logs --errors may show why the application does not finish its work; if one id only takes longer, raise " +
-      "--recovery-bound (docs/outside-service.md)",
   },
   "relay-bypassed": {
     owner: "setup",
@@ -411,14 +395,6 @@ const standardCauses = {
     code: "nothing-to-judge",
     meaning: "No answer could have contradicted the model, as in a history that has only writes.",
     advice: "use a workload that reads what it writes, and raise --rate or --time-limit until some reads succeed",
-  },
-  "no-handover": {
-    owner: "setup",
-    code: "vacuous",
-    meaning: "In a test of an election, the lead never passed from one candidate to another.",
-    advice:
-      "use faults that depose the leader: `--nemesis candidates`, or `minos hunt` if the library runs inside a " +
-      "service; set the workload's option `lease_ms` to the lease that your library really uses",
   },
   "leader-kept": {
     owner: "setup",

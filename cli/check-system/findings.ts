@@ -9,6 +9,8 @@
 // A system with a bug also leaves traces that look like such mistakes: a node that has crashed gives no status, and
 // answers no request. So beside a violation, a finding is `wrong` only if it can be the cause of that violation.
 import {
+  causeOf,
+  rowOfCause,
   adviceOf,
   failuresOf,
   downTimes,
@@ -93,8 +95,8 @@ export function findingsOf(smokeTest: SmokeTest, further: readonly Finding[] = [
 function findingsInHistory(smokeTest: SmokeTest): readonly Finding[] {
   const { events, verdict } = smokeTest;
   // No fault has begun then, so the other findings would only be consequences of this one.
-  const firstId = verdict.unknown.find(({ cause }) => cause === "first-id");
-  if (firstId !== undefined) return [misleading(firstId.message, adviceOf(firstId))];
+  const early = verdict.unknown.find((reason) => rowOfCause(causeOf(reason)).precedesFaults === true);
+  if (early !== undefined) return [misleading(early.message, adviceOf(early))];
 
   const observed = { ...smokeTest, operations: operationsOf(events), faults: faultSpans(events) };
   return [

@@ -8,6 +8,12 @@ import { validateElectionOperation } from "./election/tenures.js";
 import { oneLeader } from "./election/election.js";
 import { effectsModel } from "./effects/checker.js";
 import { oncePerPeriod, problemOfScheduleOperation } from "./schedule/schedule.js";
+import { callAbandoned, effectsAwaited, effectsPromised, serviceCalled } from "./effects/events.js";
+import { callClosed } from "./schedule/events.js";
+import { candidatePaused } from "./election/events.js";
+import { firstIdCause, noHandoverCause, slowLeaderCause } from "./causes.js";
+import { requestBroken, requestKindSeen } from "./requests/events.js";
+import { ruleJudged } from "./rule/events.js";
 
 export const extension = {
   name: "applications",
@@ -17,5 +23,17 @@ export const extension = {
     effectsModel,
     { checker: oncePerPeriod, validate: problemOfScheduleOperation },
   ],
+  events: [
+    effectsPromised,
+    serviceCalled,
+    effectsAwaited,
+    callAbandoned,
+    callClosed,
+    requestKindSeen,
+    requestBroken,
+    candidatePaused,
+    ruleJudged,
+  ],
+  causes: [firstIdCause, slowLeaderCause, noHandoverCause],
   ...running,
 } satisfies Extension;

@@ -1,7 +1,7 @@
 // Says what the run of an application has reached: which calls and requests its faults have hit, and how it has reacted.
 // run/judge/bites.ts explains why a regression needs that.
 import { faultSpans, groupBy } from "../../checker/index.js";
-import { isRefusal, itemAt, momentOfBreakage, redacted, requestBreakages, runnerEvents } from "../../history/index.js";
+import { itemAt, redacted, requestBreakages } from "../../history/index.js";
 import type { History, HistoryEvent, SeenRequestKind } from "../../history/index.js";
 import type { Sighting } from "../../run/judge/behaviours.js";
 import { biteAtRequest, biteAtRoute, type Bite } from "../../run/judge/bites.js";
@@ -9,6 +9,8 @@ import type { ReachedByExtension } from "../../run/judge/extension.js";
 import { lookAtRoute } from "../../run/judge/looks.js";
 import type { ReachedRequest } from "../../run/judge/reached.js";
 import { longestOutageMs } from "./effects/calls.js";
+import { callAbandoned, effectsAwaited, isRefusal, serviceCalled } from "./effects/events.js";
+import { momentOfBreakage, requestBroken, requestKindSeen } from "./requests/events.js";
 
 export function reachedByApplication(history: History): ReachedByExtension {
   const { others } = history;
@@ -21,17 +23,17 @@ export function reachedByApplication(history: History): ReachedByExtension {
     behaviours: brokenRequestsIn(others),
     totals: {
       ...(requests.length > 0 && { requests }),
-      ...(runnerEvents(others, "service-call").length > 0 && { longest_outage_ms: longestOutageMs(others) }),
+      ...(serviceCalled.in(others).length > 0 && { longest_outage_ms: longestOutageMs(others) }),
     },
   };
 }
 
 const abandonedCallsIn = ({ others }: History): readonly Bite[] =>
-  runnerEvents(others, "abandoned-call").map(({ time }) => ({ name: "abandoned call", timeNs: time }));
+  callAbandoned.in(others).map(({ time }) => ({ name: "abandoned call", timeNs: time }));
 
 /** A second worker has made a call for an id while Minos held the call of the first one. */
 function takeoversIn({ others }: History): readonly Bite[] {
-  const calls = runnerEvents(others, "service-call");
+  const calls = serviceCalled.in(others);
   const holds = faultSpans(others).filter(({ kind }) => kind === "outside-service");
 
   return holds.flatMap(({ requested, confirmedOff }) => {
@@ -47,18 +49,18 @@ function takeoversIn({ others }: History): readonly Bite[] {
 
 /** A call has lost its answer, and Minos has seen its retry or knows that none will come. */
 function awaitedRetriesIn({ others }: History): readonly Bite[] {
-  const mayRetryLater = runnerEvents(others, "effects-awaited").some(
-    ({ detail }) => detail.is_retry_unseen === true && detail.is_bound_assumed === true,
-  );
-  const unanswered = runnerEvents(others, "service-call").filter(
-    ({ detail }) => detail.trouble !== undefined && !isRefusal(detail.trouble),
-  );
+  const mayRetryLater = effectsAwaited
+    .in(others)
+    .some(({ detail }) => detail.is_retry_unseen === true && detail.is_bound_assumed === true);
+  const unanswered = serviceCalled
+    .in(others)
+    .filter(({ detail }) => detail.trouble !== undefined && !isRefusal(detail.trouble));
   return mayRetryLater ? [] : unanswered.map(({ time }) => ({ name: "retry awaited", timeNs: time }));
 }
 
 /** The calls to the outside service that ask for an effect. Lookups are left out, because a fix often changes them. */
 function callsWithEffectsIn({ others }: History) {
-  return runnerEvents(others, "service-call").flatMap(({ time, detail: { route, result, trouble } }) => {
+  return serviceCalled.in(others).flatMap(({ time, detail: { route, result, trouble } }) => {
     if (route === undefined || result === "lookup" || result === "misaddressed") return [];
     return { route: redacted(route), timeNs: time, isDisturbed: trouble !== undefined };
   });
@@ -67,7 +69,7 @@ function callsWithEffectsIn({ others }: History) {
 /** The requests and the routes that the faults have hit. */
 function hitsIn(history: History): readonly Bite[] {
   const { others } = history;
-  const atRequests = runnerEvents(others, "broken-request").map(({ time, detail: { link, kind } }) => ({
+  const atRequests = requestBroken.in(others).map(({ time, detail: { link, kind } }) => ({
     name: biteAtRequest({ link, kind: redacted(kind) }),
     timeNs: time,
   }));
@@ -78,7 +80,7 @@ function hitsIn(history: History): readonly Bite[] {
 }
 
 const brokenRequestsIn = (events: readonly HistoryEvent[]): readonly Sighting[] =>
-  runnerEvents(events, "broken-request").map(({ time, detail: { link, kind, how } }) => ({
+  requestBroken.in(events).map(({ time, detail: { link, kind, how } }) => ({
     name: `${link} ${kind} ${how}`,
     timeNs: time,
   }));
@@ -86,9 +88,9 @@ const brokenRequestsIn = (events: readonly HistoryEvent[]): readonly Sighting[] 
 function requestsIn({ others }: History): readonly ReachedRequest[] {
   const keyOf = ({ detail }: { readonly detail: Pick<SeenRequestKind, "link" | "kind"> }): string =>
     `${detail.link} ${detail.kind}`;
-  const breaksByKind = groupBy(runnerEvents(others, "broken-request"), keyOf);
+  const breaksByKind = groupBy(requestBroken.in(others), keyOf);
 
-  return [...groupBy(runnerEvents(others, "request-kind"), keyOf)].map(([key, sightings]) => {
+  return [...groupBy(requestKindSeen.in(others), keyOf)].map(([key, sightings]) => {
     const { link, kind, unreadable } = itemAt(sightings, 0).detail;
     const breaks = (breaksByKind.get(key) ?? []).map(({ detail }) => detail);
     const possible = requestBreakages.filter((how) =>

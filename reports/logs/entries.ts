@@ -1,6 +1,6 @@
 // Builds the one log of a run: the lines of all nodes, and between them what Minos did and saw. A reader can then tell
 // which event has caused which line. The page, the Markdown and `minos logs` all show this log.
-import type { ServiceTrouble, TransitionKind } from "../../history/index.js";
+import type { TransitionKind } from "../../history/index.js";
 import type { MarkRecord } from "../payload.js";
 import { nameOf } from "../verdict-labels.js";
 import { labelOf } from "../viewer/src/describe-operation.js";
@@ -93,19 +93,15 @@ const transitionPhrases: Readonly<Partial<Record<TransitionKind, string>>> = {
   "snapshot-transfer": "began to get a snapshot",
 };
 
-const troublePhrases: Readonly<Record<ServiceTrouble, string>> = {
-  "lose-answer": ", and Minos dropped the answer",
-  refuse: ", and Minos refused the call",
-  hold: ", and Minos held the call",
-  throttle: ", and Minos refused the call with a rate limit",
-  "fail-after": ", and Minos answered 500 after the work was done",
-};
-
 /** The entry for an event of a node or of the runner. Most of the runner's events are bookkeeping, and get none. */
 function markEntry(mark: MarkRecord): LogEntry | [] {
   const { timeNs, node, what: kind } = mark;
   const ofNode = (phrase: string, level: LogLevel = mark.expected ? "info" : "error"): LogEntry =>
     eventAt(timeNs, `${node} ${phrase}.`, { node, kind: `${kind} ${level}`, level });
+
+  const { logEntry } = mark;
+  if (logEntry !== undefined)
+    return eventAt(timeNs, logEntry.text, { node: logEntry.node, kind: `${kind} ${logEntry.variant}` });
 
   switch (mark.what) {
     case "started":
@@ -130,20 +126,6 @@ function markEntry(mark: MarkRecord): LogEntry | [] {
       const { kind: transition, node: subject, began_ns: beganNs } = mark.detail;
       const phrase = transitionPhrases[transition];
       return phrase === undefined ? [] : eventAt(beganNs, `${subject} ${phrase}.`, { node: subject, kind: transition });
-    }
-    case "service-call": {
-      const { caller, method, path, ids, trouble } = mark.detail;
-      const call = `${caller} called the outside service with ${method} ${path} for [${ids.join(", ")}]`;
-      const phrase = trouble === undefined ? "" : troublePhrases[trouble];
-      return eventAt(timeNs, `${call}${phrase}.`, { node: caller, kind: `${kind} ${trouble}` });
-    }
-    case "broken-request": {
-      const { caller, server, kind: request, how, ids } = mark.detail;
-      const subject = ids.length === 0 ? request : `${request} for [${ids.join(", ")}]`;
-      return eventAt(timeNs, `Minos broke a request from ${caller} to ${server} (${how}): ${subject}`, {
-        node: caller,
-        kind: `${kind} ${how} ${request}`,
-      });
     }
     case "lagging-replica":
       return eventAt(timeNs, `${mark.detail.node} has not caught up.`, { node: mark.detail.node, kind });

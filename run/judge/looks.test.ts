@@ -4,7 +4,6 @@ import { resultOf, systemViolation, type CheckerResult, type Violation } from ".
 import type { GroupStatus, StatusSample } from "../../cluster/index.js";
 import { History, type HistoryEvent, type NodeDetails, type RunnerDetails } from "../../history/index.js";
 import type { CompletedCheck } from "../run-record.js";
-import { bitesIn } from "./bites.js";
 import { isLookOfCheck, looksAfterTrial, looksOfRun, type LookInput } from "./looks.js";
 
 interface Run {
@@ -77,12 +76,6 @@ const compared = (detail: Partial<RunnerDetails["replicas-compared"]>): HistoryE
   what: "replicas-compared",
   detail: { nodes: ["n1", "n2", "n3"], ...detail },
 });
-const call = (route: string, more: Partial<RunnerDetails["service-call"]> = {}): HistoryEvent => ({
-  type: "runner",
-  time: 1,
-  what: "service-call",
-  detail: { caller: "n1", method: "POST", path: "/", ids: [1], route, result: "refused", ...more },
-});
 
 test.each<[claim: string, failed: Run, valid: Run, lacking: readonly string[]]>([
   [
@@ -154,12 +147,6 @@ test.each<[claim: string, failed: Run, valid: Run, lacking: readonly string[]]>(
     ["check digest with count"],
   ],
   [
-    "the application must still call each route that has effects",
-    { checkers: [found("effects")], events: [call("POST /charges"), call("GET /charges", { result: "lookup" })] },
-    { events: [call("POST /mails")] },
-    ["call to POST /charges"],
-  ],
-  [
     "a stale read needs no digests, no statuses and no other check",
     {
       checkers: [staleRead, counting(resultOf("digests", []), 1)],
@@ -179,10 +166,4 @@ test("a failed assertion is required like a check, however seldom the clean tria
   const looks = looksOf({ checkers: [found("assertions")], events: [assertion("unmet"), assertion("failed")] });
 
   expect(looks.filter(isLookOfCheck)).toContain("assertion balanced");
-});
-
-test("a fault of the outside service has bitten only at the routes whose calls it has disturbed", () => {
-  const history = History.of([header, call("POST /holds", { trouble: "refuse" }), call("POST /charges")]);
-
-  expect(bitesIn(history).map(({ name }) => name)).toEqual(["disturbed call POST /holds"]);
 });

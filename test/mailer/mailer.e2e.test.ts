@@ -1,8 +1,8 @@
 // The workload `effects` and the outside service, with a real application on this machine.
 import { expect, test } from "vitest";
-import { serviceTroubles } from "../../history/index.js";
 import { minos } from "../testing/minos.js";
 import { runMailer } from "./mailer.js";
+import { serviceTroubles } from "../../extensions/applications/effects/events.js";
 
 test("an application that tries again with the same key is valid under each fault of the service", async () => {
   const { code, document } = await runMailer("same-key", serviceTroubles);

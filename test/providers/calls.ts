@@ -1,7 +1,8 @@
 // What the tests of providers share.
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import { runnerEvents, type HistoryEvent, type ServiceCall, type ServiceTrouble } from "../../history/index.js";
+import { type HistoryEvent } from "../../history/index.js";
+import { serviceCalled, type ServiceCall, type ServiceTrouble } from "../../extensions/applications/effects/events.js";
 
 /** A fault for a plan. It begins when the application has recovered from the one before it. */
 export function faultOfService(how: ServiceTrouble, forMs: number) {
@@ -11,5 +12,5 @@ export function faultOfService(how: ServiceTrouble, forMs: number) {
 export function callsOfLatestRun(folder: string): readonly ServiceCall[] {
   const lines = readFileSync(join(folder, "store/latest/history.jsonl"), "utf8").trim().split("\n");
   const events = lines.map((line) => JSON.parse(line) as HistoryEvent);
-  return runnerEvents(events, "service-call").map(({ detail }) => detail);
+  return serviceCalled.in(events).map(({ detail }) => detail);
 }

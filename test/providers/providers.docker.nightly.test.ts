@@ -7,9 +7,10 @@ import { join } from "node:path";
 import { promisify } from "node:util";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { describeWithCompose } from "../../docker/compose/testing/tiny-project.js";
-import { longOutageMs, serviceTroubles } from "../../history/index.js";
+import { longOutageMs } from "../../history/index.js";
 import { lenientPlan, minos } from "../testing/minos.js";
 import { callsOfLatestRun, faultOfService } from "./calls.js";
+import { serviceTroubles } from "../../extensions/applications/effects/events.js";
 
 const execute = promisify(execFile);
 // The senders load only a small part of these large packages, so compiling all of them would be wasted.

@@ -3,8 +3,8 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import { describeWithCompose, nodeImage } from "../../docker/compose/testing/tiny-project.js";
-import { requestsFileName, type TracedRequest } from "../../history/index.js";
 import { lenientPlan, minos, temporaryFolder } from "../testing/minos.js";
+import { requestsFileName, type TracedRequest } from "../../extensions/applications/requests/events.js";
 
 const steps = [
   { kind: "lost-answers", of: "services", target: { by: "name", nodes: ["queue"] }, for_ms: 500 },

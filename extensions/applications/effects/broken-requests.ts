@@ -2,10 +2,11 @@
 //
 // An id may wait in a backlog while several faults come and go. If one of them has broken a statement that carried the
 // id, that is far likelier to be the cause than the fault which happened to be on at the submit.
-import { nodeEvents, type HistoryEvent, type RunnerEvent } from "../../../history/index.js";
+import { type DeclaredEvent, nodeEvents, type HistoryEvent } from "../../../history/index.js";
 import type { CauseWindow } from "../../../checker/common/verdict.js";
 import type { Effects, Submission } from "./submissions.js";
 import { spanOfListedEffect } from "./windows.js";
+import type { BrokenRequest } from "../requests/events.js";
 
 /** A caller that is killed at a request has exited within this time. */
 const killNs = 1e9;
@@ -27,7 +28,7 @@ export function atBrokenRequest(
     ({ occurrences }) => occurrences.filter((occurrence) => occurrence.id === id).length > 1,
   );
   const listed = isDuplicate ? spanOfListedEffect(effects, submission) : null;
-  const hitsRedelivery = ({ time, detail }: RunnerEvent<"broken-request">): boolean =>
+  const hitsRedelivery = ({ time, detail }: DeclaredEvent<BrokenRequest>): boolean =>
     listed !== null &&
     time > listed.toNs &&
     exits.some((exit) => exit.node === detail.caller && exit.time > listed.fromNs && exit.time < time);

@@ -1,13 +1,14 @@
 // What the calls to the outside service say about the test itself: why no effect was seen, which calls Minos could not
 // read, what the application does that a real provider might not forgive, and how long an outage it has had to survive.
 import { formatDuration, plural } from "../../../common/index.js";
-import { isRefusal, type HistoryEvent } from "../../../history/index.js";
+import { type HistoryEvent } from "../../../history/index.js";
 import { unknownReason } from "../../../checker/common/causes.js";
 import { faultSpans } from "../../../checker/common/faults.js";
 import type { UnknownReason } from "../../../checker/common/verdict.js";
 import { adviceOnAnswers } from "./first-id.js";
 import { hasSucceeded, routeOf } from "./routes.js";
 import type { Effects, TimedCall } from "./submissions.js";
+import { isRefusal, serviceCalled } from "./events.js";
 
 /** A reason why the effects could not be seen well enough. */
 export const unseenReason = (message: string, advice: string): UnknownReason => ({
@@ -125,7 +126,7 @@ export const warningsOfCalls = (effects: Effects): readonly string[] => [
 /** The longest time from a refused call to the end of its fault. That is how long the retries of one id had to last. */
 export function longestOutageMs(others: readonly HistoryEvent[]): number {
   const refusalsNs = others.flatMap((event) =>
-    event.type === "runner" && event.what === "service-call" && isRefusal(event.detail.trouble) ? [event.time] : [],
+    serviceCalled.is(event) && isRefusal(event.detail.trouble) ? [event.time] : [],
   );
   const faults = faultSpans(others).filter(({ kind }) => kind === "outside-service");
 

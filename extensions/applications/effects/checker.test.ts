@@ -1,9 +1,18 @@
 // When the checker of effects dares to judge, and what it says. effects.property.test.ts covers its rules.
 import { expect, test } from "vitest";
-import type { EffectsAwaited, EffectsPromise, HistoryEvent, Outcome, ServiceCall } from "../../../history/index.js";
+import type { HistoryEvent, Outcome } from "../../../history/index.js";
 import type { Recorded } from "../../../checker/common/judge-input.js";
 import { operation } from "../../../checker/testing/builders.js";
 import { effectsModel } from "./checker.js";
+import {
+  effectsAwaited,
+  effectsPromised,
+  serviceCalled,
+  type EffectsAwaited,
+  type EffectsPromise,
+  type ServiceCall,
+} from "./events.js";
+import { requestBroken } from "../requests/events.js";
 
 const first = 1_100_000_001;
 const second = 1_100_000_002;
@@ -21,24 +30,14 @@ function runWith(
   );
   const events: HistoryEvent[] = [
     { type: "phase", time: 0, phase: "load" },
-    {
-      type: "runner",
-      time: 0,
-      what: "effects-promise",
-      detail: { delivery: "exactly-once", ordered: false, source: "service", ...promise },
-    },
+    { time: 0, ...effectsPromised.of({ delivery: "exactly-once", ordered: false, source: "service", ...promise }) },
     ...calls.map((fields, index): HistoryEvent => {
       const call = { caller: "relay", method: "POST", path: "/charges", ids: [first], result: "carried-out" } as const;
-      return { type: "runner", time: (2 + index) * secondNs, what: "service-call", detail: { ...call, ...fields } };
+      return { time: (2 + index) * secondNs, ...serviceCalled.of({ ...call, ...fields }) };
     }),
   ];
   if (outcome !== null)
-    events.push({
-      type: "runner",
-      time: 40 * secondNs,
-      what: "effects-awaited",
-      detail: { outcome, bound_ms: 30_000, ...wait },
-    });
+    events.push({ time: 40 * secondNs, ...effectsAwaited.of({ outcome, bound_ms: 30_000, ...wait }) });
   return { mode: "run", initial: null, faults: [], operations, events };
 }
 
@@ -53,10 +52,8 @@ test("a repeat after a lost answer is told with both calls, and with the advice 
 });
 
 const brokenAt = (seconds: number, kind: string, id: number): HistoryEvent => ({
-  type: "runner",
   time: seconds * secondNs,
-  what: "broken-request",
-  detail: { link: "relay>db", caller: "relay", server: "db", kind, how: "answer-lost", ids: [id] },
+  ...requestBroken.of({ link: "relay>db", caller: "relay", server: "db", kind, how: "answer-lost", ids: [id] }),
 });
 
 test.each([
@@ -250,7 +247,7 @@ test("an effect that only further load has brought is lost, and the message says
   const run = runWith([{}]);
   const detail = { caller: "relay", method: "POST", path: "/charges", ids: [second], result: "carried-out" } as const;
   const later: readonly HistoryEvent[] = [
-    { type: "runner", time: 41 * secondNs, what: "service-call", detail },
+    { time: 41 * secondNs, ...serviceCalled.of(detail) },
     { type: "phase", time: 42 * secondNs, phase: "heal" },
   ];
 

@@ -13,14 +13,7 @@
 // only if the run has waited for it on a healed system (extensions/applications/progress/late-effects.ts), and either for a bound that the
 // user has stated, or until the client said that no work was left. After any other wait, it is only overdue.
 import { formatDuration, plural } from "../../../common/index.js";
-import {
-  filter,
-  runnerEvents,
-  type HistoryEvent,
-  type Operation,
-  type RunnerEvent,
-  type TimeNs,
-} from "../../../history/index.js";
+import { type DeclaredEvent, filter, type HistoryEvent, type Operation, type TimeNs } from "../../../history/index.js";
 import { unknownReason } from "../../../checker/common/causes.js";
 import { startOfPhase } from "../../../checker/common/events.js";
 import { FinalReadRule, isMarkedAsFinal } from "../../../checker/common/final-reads.js";
@@ -62,6 +55,7 @@ import {
   type Submission,
 } from "./submissions.js";
 import { lateEffectNsOf } from "./windows.js";
+import { effectsAwaited, type EffectsAwaited } from "./events.js";
 
 /** Keeps the first few violations of each class, one for each id, because many listings may show the same one. */
 class Findings {
@@ -187,11 +181,11 @@ function isLastAnswerOutdated({ listing }: MissingEffect, effects: Effects): boo
   );
 }
 
-type Awaited = RunnerEvent<"effects-awaited"> | undefined;
+type Awaited = DeclaredEvent<EffectsAwaited> | undefined;
 
 /** The first wait that was in vain, or else the one after the final reads. What Minos did later may have freed the work. */
 function decisiveWaitOf(others: readonly HistoryEvent[]): Awaited {
-  const waits = runnerEvents(others, "effects-awaited");
+  const waits = effectsAwaited.in(others);
   const finalReadsNs = startOfPhase(others, "final-read") ?? Infinity;
   return waits.find(({ detail }) => detail.outcome !== "arrived") ?? waits.findLast(({ time }) => time >= finalReadsNs);
 }
@@ -301,7 +295,7 @@ function judgeLosses(run: Recorded, ofWholeRun: Effects, awaited: Awaited, total
 }
 
 function warningsOfWaits(run: Recorded): readonly string[] {
-  const waits = runnerEvents(othersOf(run), "effects-awaited").map(({ detail }) => detail);
+  const waits = effectsAwaited.in(othersOf(run)).map(({ detail }) => detail);
   const open = waits.find((wait) => wait.is_retry_unseen === true && wait.is_bound_assumed === true);
   if (open === undefined) return [];
   return [

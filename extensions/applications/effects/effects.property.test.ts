@@ -1,10 +1,11 @@
 // The checker of effects against a search through all ways in which a correct application could have behaved.
 import { expect, test } from "vitest";
 import { createRandom, type Random } from "../../../common/index.js";
-import { deliveries, type EffectsPromise, type HistoryEvent, type Operation } from "../../../history/index.js";
+import { type HistoryEvent, type Operation } from "../../../history/index.js";
 import { cases } from "../../../test/testing/cases.js";
 import { operation } from "../../../checker/testing/builders.js";
 import { effectsModel } from "./checker.js";
+import { deliveries, effectsAwaited, effectsPromised, serviceCalled, type EffectsPromise } from "./events.js";
 
 const ids = [1_100_000_001, 1_100_000_002, 1_100_000_003];
 
@@ -55,17 +56,12 @@ function keepsPromise(stored: readonly Operation[], effects: readonly number[], 
 
 /** The end of a run whose effects have come from the promise's source. */
 function endOf(submits: readonly Operation[], effects: readonly number[], promise: EffectsPromise) {
-  const promised: HistoryEvent = { type: "runner", time: 0, what: "effects-promise", detail: promise };
-  const awaited: HistoryEvent = {
-    type: "runner",
-    time: 900,
-    what: "effects-awaited",
-    detail: { outcome: "stopped", bound_ms: 1 },
-  };
+  const promised: HistoryEvent = { time: 0, ...effectsPromised.of(promise) };
+  const awaited: HistoryEvent = { time: 900, ...effectsAwaited.of({ outcome: "stopped", bound_ms: 1 }) };
   if (promise.source === "service") {
     const calls = effects.map((id, index): HistoryEvent => {
       const detail = { caller: "n1", method: "POST", path: "/", ids: [id], result: "carried-out" } as const;
-      return { type: "runner", time: 500 + index, what: "service-call", detail };
+      return { time: 500 + index, ...serviceCalled.of(detail) };
     });
     return { operations: submits, events: [promised, ...calls, awaited] };
   }

@@ -1,13 +1,7 @@
 // Words the violations of the model `effects`. Each message says what happened to one id: when it was submitted, and
 // which calls or listings show its effects. A hint follows where the evidence points to a remedy.
 import { formatDuration } from "../../../common/index.js";
-import {
-  isIdempotentMethod,
-  type EffectsAwaited,
-  type HistoryEvent,
-  type Operation,
-  type RunnerEvent,
-} from "../../../history/index.js";
+import { type DeclaredEvent, type HistoryEvent, type Operation } from "../../../history/index.js";
 import { violationAt, type Violation, type ViolationClass } from "../../../checker/common/verdict.js";
 import { seconds, type Clock } from "../../../checker/explain/moments.js";
 import { clientOf, describeWith } from "../../../checker/checkers/helpers.js";
@@ -24,6 +18,7 @@ import {
   type TimedCall,
 } from "./submissions.js";
 import { atBrokenRequest } from "./broken-requests.js";
+import { isIdempotentMethod, type EffectsAwaited } from "./events.js";
 
 export const modelName = "effects";
 
@@ -223,7 +218,7 @@ export class Explainer {
    * `awaited` tells how long the run has waited. The history of another tool has no such event. `lateNs` is the time of an
    * effect that came after that wait.
    */
-  lost(missing: MissingEffect, awaited: RunnerEvent<"effects-awaited"> | undefined, lateNs?: number): Violation {
+  lost(missing: MissingEffect, awaited: DeclaredEvent<EffectsAwaited> | undefined, lateNs?: number): Violation {
     const { submission, listing, route } = missing;
     const overtaking = overtakingOf(this.effects, missing);
     // The history of another tool may count lines, which must not be told as seconds.

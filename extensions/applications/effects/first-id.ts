@@ -12,6 +12,8 @@ import { groupBy } from "../../../checker/common/values.js";
 import type { UnknownReason } from "../../../checker/common/verdict.js";
 import { hasSucceeded, routeOf } from "./routes.js";
 import type { Effects, TimedCall } from "./submissions.js";
+import { effectsAwaited } from "./events.js";
+import { firstIdCause } from "../causes.js";
 
 /** So many ids must behave alike. A single one may have met a worker that was still starting. */
 const comparedCount = 3;
@@ -45,7 +47,7 @@ export function restNsOf(series: readonly TimedCall[], minQuietNs: number): Time
 }
 
 const reason = (message: string, advice: string): UnknownReason => ({
-  ...unknownReason("first-id", message),
+  ...unknownReason(firstIdCause.name, message),
   advice: `${advice} (docs/outside-service.md)`,
 });
 
@@ -62,7 +64,7 @@ const stallIn = (others: readonly HistoryEvent[]) =>
 export function calmUntilNs({ firstFaultNs, calls }: Effects, others: readonly HistoryEvent[]): TimeNs {
   if (firstFaultNs !== Infinity) return firstFaultNs;
 
-  const lastWait = stallIn(others) ?? runnerEvents(others, "effects-awaited").at(-1);
+  const lastWait = stallIn(others) ?? effectsAwaited.in(others).at(-1);
   return lastWait?.time ?? calls.at(-1)?.timeNs ?? 0;
 }
 
@@ -114,9 +116,12 @@ export function whyNoFaultBegan(others: readonly HistoryEvent[], noEffect: Unkno
   if (looping !== undefined) {
     const [node, { length: exitCount }] = looping;
     const message = `${seen}: ${node} has exited ${exitCount} times`;
-    return { ...unknownReason("first-id", message), advice: `read why in nodes/${node}/log.txt of the run's folder` };
+    return {
+      ...unknownReason(firstIdCause.name, message),
+      advice: `read why in nodes/${node}/log.txt of the run's folder`,
+    };
   }
 
-  if (noEffect === null) return unknownReason("first-id", seen);
-  return { ...noEffect, ...unknownReason("first-id", `${seen}: ${noEffect.message}`) };
+  if (noEffect === null) return unknownReason(firstIdCause.name, seen);
+  return { ...noEffect, ...unknownReason(firstIdCause.name, `${seen}: ${noEffect.message}`) };
 }

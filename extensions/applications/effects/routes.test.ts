@@ -1,9 +1,10 @@
 // How the calls of an id on several routes are judged, and when its repeats show a broken set-up instead of a bug.
 import { expect, test } from "vitest";
-import type { EffectsPromise, HistoryEvent, ServiceCall } from "../../../history/index.js";
+import type { HistoryEvent } from "../../../history/index.js";
 import { operation } from "../../../checker/testing/builders.js";
 import { earlyTrial } from "../../../checker/testing/small-run.js";
 import { effectsModel } from "./checker.js";
+import { effectsAwaited, effectsPromised, serviceCalled, type EffectsPromise, type ServiceCall } from "./events.js";
 
 type Calls = readonly Partial<ServiceCall>[];
 
@@ -30,10 +31,8 @@ function judge(
 
   const calls = callsOfIds.flatMap((ofId, index) =>
     ofId.map((fields, position): HistoryEvent => ({
-      type: "runner",
       time: index * 1e9 + (position + 1) * 1e8,
-      what: "service-call",
-      detail: {
+      ...serviceCalled.of({
         caller: "relay",
         method: "POST",
         path: "/",
@@ -41,15 +40,15 @@ function judge(
         result: "carried-out",
         status: 200,
         ...fields,
-      },
+      }),
     })),
   );
   const detail = { delivery: "exactly-once", ordered: false, source: "service", ...promise } as const;
   const events: HistoryEvent[] = [
-    { type: "runner", time: 0, what: "effects-promise", detail },
+    { time: 0, ...effectsPromised.of(detail) },
     ...faults,
     ...calls,
-    { type: "runner", time: 60e9, what: "effects-awaited", detail: { outcome: "stopped", bound_ms: 30_000 } },
+    { time: 60e9, ...effectsAwaited.of({ outcome: "stopped", bound_ms: 30_000 }) },
   ];
 
   const result = effectsModel.checker.check({ mode: "run", initial: null, faults: [], operations, events });

@@ -5,18 +5,17 @@
 // has carried out. A client that lists the effects gives one sequence with each answer. Such a listing may be stale, so
 // each is judged by itself, and only the last ones must be complete.
 import {
-  runnerEvents,
-  type EffectsPromise,
+  type DeclaredEvent,
   type HistoryEvent,
   type JsonValue,
   type Operation,
-  type RunnerEvent,
-  type ServiceCall,
   type TimeNs,
 } from "../../../history/index.js";
 import { arrayOrEmpty, canonical, getOrCreate } from "../../../checker/common/values.js";
 import { warmUpOf, type WarmUp } from "../../../checker/common/warm-up.js";
 import { owedRoutes, type OwedRoute } from "./routes.js";
+import { requestBroken, type BrokenRequest } from "../requests/events.js";
+import { effectsPromised, serviceCalled, type EffectsPromise, type ServiceCall } from "./events.js";
 
 /** All submits of one id. */
 export interface Submission {
@@ -91,7 +90,7 @@ export interface Effects {
   /** All calls to the outside service, also those without an effect. */
   readonly calls: readonly TimedCall[];
   /** The requests between services that faults have broken. */
-  readonly brokenRequests: readonly RunnerEvent<"broken-request">[];
+  readonly brokenRequests: readonly DeclaredEvent<BrokenRequest>[];
   /** The listings that got no answer. */
   readonly failedListings: readonly Operation[];
   /** When the first fault was requested, or Infinity if there was none. */
@@ -106,8 +105,8 @@ const textOf = (id: JsonValue): string => (typeof id === "string" ? id : canonic
 
 /** `others` are the events that are neither calls nor completions. */
 export function effectsIn(operations: Iterable<Operation>, others: readonly HistoryEvent[]): Effects {
-  const promise = runnerEvents(others, "effects-promise")[0]?.detail ?? defaultPromise;
-  const calls = runnerEvents(others, "service-call").map(({ time, detail }) => ({ ...detail, timeNs: time }));
+  const promise = effectsPromised.in(others)[0]?.detail ?? defaultPromise;
+  const calls = serviceCalled.in(others).map(({ time, detail }) => ({ ...detail, timeNs: time }));
   const submissions = new Submissions();
   const listings: EffectSequence[] = [];
   const failedListings: Operation[] = [];
@@ -126,7 +125,7 @@ export function effectsIn(operations: Iterable<Operation>, others: readonly Hist
     submissions,
     sequences,
     calls,
-    brokenRequests: runnerEvents(others, "broken-request"),
+    brokenRequests: requestBroken.in(others),
     failedListings,
     firstFaultNs,
     warmUp: warmUpOf(others, firstFaultNs),

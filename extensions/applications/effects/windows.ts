@@ -6,10 +6,11 @@
 //   a call that Minos has disturbed named it     that call is the likeliest cause
 //   it never had an effect                       it was due when the ids after it had theirs
 //   it had two                                   the cause came soon after the first, or just before the second
-import { isRefusal, nodeEvents, type HistoryEvent, type TimeNs } from "../../../history/index.js";
+import { nodeEvents, type HistoryEvent, type TimeNs } from "../../../history/index.js";
 import { canonical } from "../../../checker/common/values.js";
 import type { CauseWindow } from "../../../checker/common/verdict.js";
 import type { Effects, MissingEffect, Submission, TimedCall } from "./submissions.js";
+import { isRefusal } from "./events.js";
 
 /** So many later ids are compared. A single one may have been in the same batch as the lost id, or be late itself. */
 const comparedCount = 10;

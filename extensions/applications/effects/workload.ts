@@ -9,16 +9,7 @@ import { problemOfRoutes, type RouteRules } from "../outside-service/routes.js";
 import type { ClientRequest } from "../../../cluster/index.js";
 import type { ProviderSettings } from "../outside-service/ledger.js";
 import { createRandom, type Random } from "../../../common/index.js";
-import {
-  operationsOf,
-  type HistoryEvent,
-  type TimeNs,
-  deliveries,
-  effectIds,
-  type Delivery,
-  type EffectsPromise,
-  type JsonValue,
-} from "../../../history/index.js";
+import { operationsOf, type HistoryEvent, type TimeNs, effectIds, type JsonValue } from "../../../history/index.js";
 import { generatedWorkload, withoutStaleReads, type LoadContext } from "../../../workloads/generated-workload.js";
 import { keySuccessors } from "../../../workloads/keys.js";
 import { burstOption, pickerOf, shapeOptions } from "../../../workloads/load-shape.js";
@@ -27,6 +18,7 @@ import { declareFunctions } from "../../../workloads/signatures.js";
 import { once, TaskLoad, type Task, type TaskSource } from "../../../workloads/task-load.js";
 import type { WorkloadOptions } from "../../../workloads/workload.js";
 import { effectsIn } from "./submissions.js";
+import { deliveries, type Delivery, type EffectsPromise } from "./events.js";
 
 const isKeyName = (name: JsonValue): boolean => typeof name === "string" && /^[\w-]+$/.test(name);
 

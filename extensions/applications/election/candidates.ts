@@ -22,6 +22,7 @@ import {
   type Caller,
   type WatchedCall,
 } from "../../../run/execute/background-requests.js";
+import { candidatePaused } from "./events.js";
 
 /** What a run knows of its candidates beforehand. */
 export interface CandidatesOptions {
@@ -119,7 +120,7 @@ export class Candidates implements BackgroundRequests {
 
     if (fault.target !== null && fault.pausedAtMs !== undefined) {
       const detail = { thread: fault.target, paused_ms: Math.ceil(this.context.nowMs() - fault.pausedAtMs) };
-      this.context.record({ type: "runner", what: "candidate-paused", detail });
+      this.context.record(candidatePaused.of(detail));
     }
 
     fault.over.abort();

@@ -2,6 +2,7 @@
 import { expect, test } from "vitest";
 import type { HistoryEvent } from "../../../history/index.js";
 import { answering, faultAt, historyOf, judged, type Answer } from "./testing/answers.js";
+import { candidatePaused } from "./events.js";
 
 const judge = (answers: readonly Answer[], others: readonly HistoryEvent[] = []) => judged(historyOf(answers, others));
 
@@ -118,10 +119,8 @@ const starved: HistoryEvent = {
 };
 const lag: HistoryEvent = { type: "runner", time: 3e9, what: "lag", detail: { lag_ms: 2_000 } };
 const pauseOfThread = (thread: number): HistoryEvent => ({
-  type: "runner",
   time: 3e9,
-  what: "candidate-paused",
-  detail: { thread, paused_ms: 2_000 },
+  ...candidatePaused.of({ thread, paused_ms: 2_000 }),
 });
 
 const excuses: readonly (readonly [reason: string, answers: readonly Answer[], events: readonly HistoryEvent[]])[] = [

@@ -21,6 +21,7 @@ import { validityOf, type Finding, type Result, type UnknownReason } from "../..
 import { covers, excusesOf, type Excuse } from "./excuses.js";
 import { isYes, leadsFunction, leaseNsOf, tenuresIn, validateElectionOperation } from "./tenures.js";
 import type { Tenure, Yes } from "./tenures.js";
+import { noHandoverCause, slowLeaderCause } from "../causes.js";
 
 /** The proof of an overlap: the yes `between` of one tenure lies between the yeses `before` and `after` of another. */
 interface Witness {
@@ -185,18 +186,18 @@ function findingsIn(history: History, untilNs = Infinity): Findings {
 
 /** Why a history without a violation has not shown that the election works. */
 function reasonsOf({ tenures, handovers, excused, doubtful }: Findings, history: History): readonly UnknownReason[] {
-  if (doubtful[0] !== undefined) return [unknownReason("slow-leader", doubtful[0])];
+  if (doubtful[0] !== undefined) return [unknownReason(slowLeaderCause.name, doubtful[0])];
 
   if (tenures === 0) {
     const advice =
       "make the client join the election when Minos first calls its function `leads`, and not already in `open` (docs/elections.md)";
-    return [{ ...unknownReason("no-handover", "no candidate ever answered that it leads"), advice }];
+    return [{ ...unknownReason(noHandoverCause.name, "no candidate ever answered that it leads"), advice }];
   }
 
   if (handovers === 0) {
     const exception = excused.length === 0 ? "" : `, except while the old leader had an excuse: ${excused[0]}`;
     const message = `the lead never passed from a tenure of several yeses to another candidate${exception}`;
-    return [unknownReason("no-handover", message)];
+    return [unknownReason(noHandoverCause.name, message)];
   }
 
   const finalAnswers = [...history.where((index) => history.phase(index) === "final-read")];

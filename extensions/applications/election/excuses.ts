@@ -12,6 +12,7 @@
 import { runnerEvents, type History, type TimeNs } from "../../../history/index.js";
 import { faultSpans, type FaultSpan } from "../../../checker/common/faults.js";
 import { leaseNsOf, type Tenure } from "./tenures.js";
+import { candidatePaused } from "./events.js";
 
 export interface Excuse {
   /** What has happened to the leader, as in "it was paused". */
@@ -52,7 +53,7 @@ export function excusesOf({ thread, first }: Tenure, history: History): readonly
   const mayRunOnNode = !sharesNode(thread, history);
   const excuses: Excuse[] = [];
 
-  for (const { time, detail } of runnerEvents(history.others, "candidate-paused")) {
+  for (const { time, detail } of candidatePaused.in(history.others)) {
     const pausedNs = detail.paused_ms * 1e6;
     if (detail.thread === thread && pausedNs >= shortestNs)
       excuses.push({ reason: "it was paused", fromNs: time - pausedNs, untilNs: time });

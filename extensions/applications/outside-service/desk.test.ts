@@ -1,11 +1,11 @@
 // What the outside service makes of calls, with and without faults.
-import { setImmediate as nextTurn } from "node:timers/promises";
+import { nextTurn } from "node:timers/promises";
 import { expect, test } from "vitest";
-import type { ServiceCall } from "../../../history/index.js";
 import { Desk } from "./desk.js";
 import type { ProviderSettings } from "./ledger.js";
 import { idsIn, type ServiceRequest } from "./request.js";
 import { problemOfRoutes } from "./routes.js";
+import type { ServiceCall } from "../effects/events.js";
 
 const id = 1_100_000_042;
 

@@ -7,11 +7,11 @@
 //   refuse        The call gets 503, and has no effect. The caller must try again.
 //   throttle      The call gets 429, and has no effect. The caller must try again, although the status blames it.
 //   hold          The call gets no answer until the fault ends, which can outlast the lease of the calling worker.
-import { isRefusal, type ServiceCall, type ServiceTrouble } from "../../../history/index.js";
 import { errorAnswer } from "./answers.js";
 import { Ledger, type Decision, type ReadCall } from "./ledger.js";
 import { OpenCalls } from "./open-calls.js";
 import { mailMethod, type ServiceAnswer, type ServiceRequest } from "./request.js";
+import { isRefusal, type ServiceCall, type ServiceTrouble } from "../effects/events.js";
 
 /** A fault of the outside service that has begun. */
 export interface ServiceFault {

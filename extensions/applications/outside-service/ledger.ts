@@ -5,7 +5,6 @@
 //
 // A PUT or a DELETE needs no key: the same body to the same address is a repeat too. That one does reach the mock, which
 // knows its methods, and whose state may have changed in between.
-import { dueMsIn, type ServiceCall } from "../../../history/index.js";
 import { jsonAnswer, ownAnswer, statesAnswer } from "./answers.js";
 import { idempotencyKeyOf } from "./idempotency-keys.js";
 import {
@@ -19,6 +18,8 @@ import {
   type ServiceRequest,
 } from "./request.js";
 import { pathOf, resourceOf, routeOf, type Route, type RouteRules } from "./routes.js";
+import { dueMsIn } from "../schedule/events.js";
+import type { ServiceCall } from "../effects/events.js";
 
 /** How the user's real provider behaves. */
 export interface ProviderSettings {

@@ -8,9 +8,9 @@
 //   POST /   with   Action=Publish&TopicArn=arn:aws:sns:…:orders   POST / Publish orders
 //   a mail to buyer-1100000042@example.com                         MAIL *@example.com
 import * as v from "valibot";
-import { isIdempotentMethod } from "../../../history/index.js";
 import { isOfAws } from "./idempotency-keys.js";
 import type { Field, ServiceRequest } from "./request.js";
+import { isIdempotentMethod } from "../effects/events.js";
 
 const headerName = v.pipe(v.string(), v.regex(/^[\w-]+$/, "expected the name of a header"));
 const headerValue = v.pipe(v.string(), v.regex(/^[ -~]*$/, "expected one line of ASCII"));

@@ -1,9 +1,11 @@
 // Records what the application promises of its effects, and each call that it makes to the outside service
-// (history/effects.ts). Calls during the boot are left out, because no id has been submitted by then.
+// (extensions/applications/effects/events.ts). Calls during the boot are left out, because no id has been submitted by then.
 import { effectsSettingsOf } from "../effects/workload.js";
 import { ownOptionsOf, partsOf } from "../../../workloads/index.js";
 import type { Observer, RunContext } from "../../../run/execute/observer.js";
 import { outsideServiceOf } from "./service.js";
+import { callAbandoned, effectsPromised, serviceCalled } from "../effects/events.js";
+import { callClosed } from "../schedule/events.js";
 
 export function collectServiceCalls({ test, cluster, recording }: RunContext): Observer | null {
   const { workload, plan, system } = test;
@@ -20,13 +22,13 @@ export function collectServiceCalls({ test, cluster, recording }: RunContext): O
   return {
     beforeLoad() {
       if (desk !== undefined) {
-        desk.onCall = (detail) => recording.record({ type: "runner", what: "service-call", detail });
-        desk.onAbandoned = (detail) => recording.record({ type: "runner", what: "abandoned-call", detail });
+        desk.onCall = (detail) => recording.record(serviceCalled.of(detail));
+        desk.onAbandoned = (detail) => recording.record(callAbandoned.of(detail));
         if (settings?.promise.exclusive === true)
-          desk.openCalls.onClosed = (detail) => recording.record({ type: "runner", what: "call-closed", detail });
+          desk.openCalls.onClosed = (detail) => recording.record(callClosed.of(detail));
       }
       if (settings !== undefined && calling?.awaitsEffects === true)
-        recording.record({ type: "runner", what: "effects-promise", detail: settings.promise });
+        recording.record(effectsPromised.of(settings.promise));
     },
   };
 }

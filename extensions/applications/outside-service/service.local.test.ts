@@ -6,8 +6,8 @@ import { brotliCompressSync, gzipSync } from "node:zlib";
 import { createTransport } from "nodemailer";
 import { SMTPServer } from "smtp-server";
 import { expect, onTestFinished, test } from "vitest";
-import type { ServiceCall } from "../../../history/index.js";
 import { OutsideService } from "./service.js";
+import type { ServiceCall } from "../effects/events.js";
 
 const host = "127.0.0.1";
 

@@ -1,18 +1,14 @@
 // A caller gives up a held call at 2 s, and the outside service carries that call out only at 4 s.
 import { expect, test } from "vitest";
-import { History, type HistoryEvent, type ServiceCall } from "../../../history/index.js";
+import { History, type HistoryEvent } from "../../../history/index.js";
 import { backlogOf } from "./backlog.js";
+import { callAbandoned, serviceCalled, type ServiceCall } from "../effects/events.js";
 
 const id = 1_100_000_001;
 
 function callAt(seconds: number, fields: Partial<ServiceCall>): HistoryEvent {
   const call = { caller: "worker", method: "POST", path: "/charges", route: "POST /charges", ids: [id] };
-  return {
-    type: "runner",
-    time: seconds * 1e9,
-    what: "service-call",
-    detail: { ...call, result: "carried-out", ...fields },
-  };
+  return { time: seconds * 1e9, ...serviceCalled.of({ ...call, result: "carried-out", ...fields }) };
 }
 
 test.each([
@@ -23,7 +19,7 @@ test.each([
 ])("after an abandoned call, %s", (_, between, awaitsRetry) => {
   const history = History.of([
     { type: "invoke", time: 0, process: 0, thread: 0, node: "api", function: "submit", key: "k", input: id },
-    { type: "runner", time: 2e9, what: "abandoned-call", detail: { caller: "worker", ids: [id] } },
+    { time: 2e9, ...callAbandoned.of({ caller: "worker", ids: [id] }) },
     ...between,
     callAt(4, { trouble: "hold" }),
   ]);

@@ -2,7 +2,8 @@
 import { effectsIn, missingEffects, type Effects } from "../effects/submissions.js";
 import { firstSeriesOf, restNsOf, whyRestless } from "../effects/first-id.js";
 import { settledFunction } from "../../../cluster/index.js";
-import { isRefusal, runnerEvents, type History, type TimeNs } from "../../../history/index.js";
+import { type History, type TimeNs } from "../../../history/index.js";
+import { callAbandoned, effectsAwaited, isRefusal } from "../effects/events.js";
 
 export interface Backlog {
   /** When each id was accepted that has no effect so far. */
@@ -81,7 +82,7 @@ function lastDoneByKey(
 }
 
 const lastUnseenRetryNs = ({ others }: History): TimeNs | undefined =>
-  runnerEvents(others, "effects-awaited").findLast(({ detail }) => detail.is_retry_unseen === true)?.time;
+  effectsAwaited.in(others).findLast(({ detail }) => detail.is_retry_unseen === true)?.time;
 
 /** Whether a whole bound has once passed without a retry. Further retries are then awaited only at the end of the run. */
 export const seemsNotToRetry = (history: History): boolean => lastUnseenRetryNs(history) !== undefined;
@@ -94,7 +95,7 @@ function hasUnansweredCall({ calls, promise, submissions }: Effects, history: Hi
   const lastCalls = new Map(
     recent.flatMap((call) => call.ids.map((id) => [`${id} ${call.route}`, { ...call, id }] as const)),
   );
-  const abandoned = runnerEvents(others, "abandoned-call");
+  const abandoned = callAbandoned.in(others);
 
   // An application that has looked an id up after its call knows the outcome, and need not try again.
   const lookups = recent.filter(({ result, trouble }) => result === "lookup" && trouble === undefined);

@@ -3,6 +3,7 @@ import { expect, test } from "vitest";
 import { Recorder, runnerEvents, type OtherRecord } from "../../../history/index.js";
 import type { CheckContext } from "../../../run/execute/between-trials/check.js";
 import { progressCheck } from "./check.js";
+import { effectsPromised, serviceCalled } from "../effects/events.js";
 
 const boundMs = 5_000;
 const header = {
@@ -21,7 +22,7 @@ async function waitFor(arrivalsMs: readonly number[]) {
   let nowMs = 1;
   const recorder = new Recorder({ clock: () => nowMs * 1e6, sink: null, header });
   const promise = { delivery: "at-least-once", ordered: false, source: "service" } as const;
-  recorder.record({ type: "runner", what: "effects-promise", detail: promise });
+  recorder.record(effectsPromised.of(promise));
 
   const submit = { process: 0, function: "submit", key: "k0" };
   for (const id of arrivalsMs.keys()) {
@@ -33,7 +34,7 @@ async function waitFor(arrivalsMs: readonly number[]) {
     const ids = [...arrivalsMs.entries()].filter(([, atMs]) => atMs > nowMs && atMs <= nowMs + ms).map(([id]) => id);
     nowMs += ms;
     const detail = { caller: "n1", method: "POST", path: "/", ids, result: "carried-out" } as const;
-    recorder.record({ type: "runner", what: "service-call", detail });
+    recorder.record(serviceCalled.of(detail));
   }
   const hooks = progressCheck({
     plan: { recovery_bound_ms: boundMs },

@@ -12,7 +12,7 @@
 import { canonical, type ProgressSubject } from "../../../checker/index.js";
 import { leadsFunction } from "../election/tenures.js";
 import { settledFunction, type ClientRequest } from "../../../cluster/index.js";
-import { runnerEvents, type Operation, type RuleJudgement, type TimeNs } from "../../../history/index.js";
+import { type Operation, type RuleJudgement, type TimeNs } from "../../../history/index.js";
 import { boundOf } from "../../../run/prepare/plan.js";
 import type { RunningWorkload } from "../../../run/prepare/sharing.js";
 import { awaitProgress, condition, type Progress } from "../../../run/execute/await-progress.js";
@@ -24,6 +24,8 @@ import { CheckpointRule } from "./checkpoint-rule.js";
 import type { Workload } from "../../../workloads/index.js";
 import type { Questions } from "../../../run/execute/between-trials/questions.js";
 import { applicationSubject, electionSubject, firstIdSubject, workSubject } from "./stalls.js";
+import { effectsPromised } from "../effects/events.js";
+import { ruleJudged } from "../rule/events.js";
 
 /** Whether the system under this workload goes on working after its answers. */
 export const worksInBackground = (workload: Workload): boolean =>
@@ -37,8 +39,7 @@ export function progressCheck(context: CheckContext): Check | null {
   if (workload === undefined || context.openQuestions === undefined) return null;
 
   const waits = new ProgressWaits(context, workload, context.openQuestions());
-  const hasFailed = (): boolean =>
-    runnerEvents(context.history.others, "rule-judged").length > 0 || hasWaitedInVain(context.history);
+  const hasFailed = (): boolean => ruleJudged.in(context.history.others).length > 0 || hasWaitedInVain(context.history);
 
   return {
     name: "progress",
@@ -209,7 +210,7 @@ class ProgressWaits {
     await this.#holdsWithin(plan.recovery_bound_ms, decides, signal);
 
     const isCertain = isDecided || !signal.aborted;
-    if (broken !== null && isCertain) recording.record({ type: "runner", what: "rule-judged", detail: broken });
+    if (broken !== null && isCertain) recording.record(ruleJudged.of(broken));
     return firstRead;
   }
 
@@ -276,7 +277,7 @@ class ProgressWaits {
 
   async #untilEffects(signal: AbortSignal): Promise<void> {
     const { history, recording, system } = this.context;
-    const isAtMostOnce = runnerEvents(history.others, "effects-promise")[0]?.detail.delivery === "at-most-once";
+    const isAtMostOnce = effectsPromised.in(history.others)[0]?.detail.delivery === "at-most-once";
     if (isAtMostOnce && !(await this.#untilWorking(signal))) return;
 
     // The ids that the load submits meanwhile are not waited for, or the wait would never end.

@@ -1,7 +1,15 @@
 // The wait for late effects, on a clock that only its pauses move.
 import { expect, test } from "vitest";
-import { Recorder, runnerEvents, type Delivery, type ServiceTrouble } from "../../../history/index.js";
+import { Recorder, runnerEvents } from "../../../history/index.js";
 import { awaitLateEffects } from "./late-effects.js";
+import {
+  callAbandoned,
+  effectsAwaited,
+  effectsPromised,
+  serviceCalled,
+  type Delivery,
+  type ServiceTrouble,
+} from "../effects/events.js";
 
 interface Case {
   /** For each accepted id, when its effect arrives. At 0, it has arrived before the wait. */
@@ -30,7 +38,7 @@ async function waitFor({ arrivalsMs, repeatsAt = () => [], delivery = "exactly-o
     startedAt: "",
   };
   const recorder = new Recorder({ clock: () => nowMs * 1e6, sink: null, header });
-  recorder.record({ type: "runner", what: "effects-promise", detail: { delivery, ordered: false, source: "service" } });
+  recorder.record(effectsPromised.of({ delivery, ordered: false, source: "service" }));
 
   const submit = { process: 0, function: "submit", key: "k0" };
   for (const id of arrivalsMs.keys()) {
@@ -42,16 +50,16 @@ async function waitFor({ arrivalsMs, repeatsAt = () => [], delivery = "exactly-o
   nowMs += 1;
   const early = [...arrivalsMs.keys()].filter((id) => arrivalsMs[id] === 0);
   const earlyCall = { caller: "n1", method: "POST", path: "/", ids: early, result: "carried-out" } as const;
-  recorder.record({ type: "runner", what: "service-call", detail: { ...earlyCall, trouble: more.trouble } });
-  if (more.isAbandoned === true) recorder.record({ type: "runner", what: "abandoned-call", detail: earlyCall });
+  recorder.record(serviceCalled.of({ ...earlyCall, trouble: more.trouble }));
+  if (more.isAbandoned === true) recorder.record(callAbandoned.of(earlyCall));
 
   const delay = async (ms: number): Promise<void> => {
     const ids = [...arrivalsMs.entries()].filter(([, atMs]) => atMs > nowMs && atMs <= nowMs + ms).map(([id]) => id);
     nowMs += ms;
     const detail = { caller: "n1", method: "POST", path: "/", ids, result: "carried-out" } as const;
-    recorder.record({ type: "runner", what: "service-call", detail });
+    recorder.record(serviceCalled.of(detail));
     const repeat = { ...detail, ids: repeatsAt(nowMs), result: "repeat" } as const;
-    recorder.record({ type: "runner", what: "service-call", detail: repeat });
+    recorder.record(serviceCalled.of(repeat));
   };
   const look = async (): Promise<void> => {
     if (more.settledFromMs === undefined) return;
@@ -72,7 +80,7 @@ async function waitFor({ arrivalsMs, repeatsAt = () => [], delivery = "exactly-o
     interrupted: new AbortController().signal,
   });
   const stall = runnerEvents(history.others, "stalled")[0]?.detail.of;
-  return { ...runnerEvents(history.others, "effects-awaited")[0]?.detail, stall, waitedMs: nowMs };
+  return { ...effectsAwaited.in(history.others)[0]?.detail, stall, waitedMs: nowMs };
 }
 
 test("a backlog may take longer than the bound, as long as its effects keep arriving", async () => {

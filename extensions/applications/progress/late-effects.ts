@@ -16,19 +16,12 @@
 import type { ProgressSubject } from "../../../checker/index.js";
 import { longestOutageMs } from "../effects/calls.js";
 import { formatDuration } from "../../../common/index.js";
-import {
-  longOutageMs,
-  nodeEvents,
-  runnerEvents,
-  type Bound,
-  type Delivery,
-  type EffectsAwaited,
-  type History,
-} from "../../../history/index.js";
+import { longOutageMs, nodeEvents, runnerEvents, type Bound, type History } from "../../../history/index.js";
 import { awaitProgress, type Debt, type Progress, type WaitClock } from "../../../run/execute/await-progress.js";
 import { backlogOf, calmSinceNs, isSettledSince, seemsNotToRetry } from "./backlog.js";
 import type { Recording } from "../../../run/execute/recording.js";
 import { applicationSubject, workSubject } from "./stalls.js";
+import { effectsAwaited, effectsPromised, type Delivery, type EffectsAwaited } from "../effects/events.js";
 
 export interface LateEffectsOptions {
   readonly history: History;
@@ -65,7 +58,7 @@ const pausesMs = { first: 250, longest: 1_000 };
 /** Whether the run has already waited in vain for some progress, so that its verdict needs no second wait. */
 export const hasWaitedInVain = ({ others }: History): boolean =>
   runnerEvents(others, "stalled").length > 0 ||
-  runnerEvents(others, "effects-awaited").some(({ detail }) => detail.outcome !== "arrived");
+  effectsAwaited.in(others).some(({ detail }) => detail.outcome !== "arrived");
 
 /** The waits for late work compare their times with those of events, so they go by the clock of the history. */
 export const clockOfHistory = ({ recording, delay }: LateEffectsOptions): WaitClock => ({
@@ -75,7 +68,7 @@ export const clockOfHistory = ({ recording, delay }: LateEffectsOptions): WaitCl
 
 /** Waits, and records how the wait has ended. Records nothing if the run has no effects, or if it is interrupted. */
 export async function awaitLateEffects(options: LateEffectsOptions): Promise<void> {
-  const promise = runnerEvents(options.history.others, "effects-promise")[0]?.detail;
+  const promise = effectsPromised.in(options.history.others)[0]?.detail;
   if (promise === undefined) return;
 
   await awaitProgress(backlogProgress(options, promise.delivery), clockOfHistory(options), options.interrupted);
@@ -98,12 +91,8 @@ function backlogProgress(options: LateEffectsOptions, delivery: Delivery): Progr
   const isAtMostOnce = delivery === "at-most-once";
 
   const recordEnd = (outcome: EffectsAwaited["outcome"], isRetryUnseen = false): void =>
-    recording.record({
-      type: "runner",
-      what: "effects-awaited",
-      detail: { ...wait, outcome, ...(isRetryUnseen && { is_retry_unseen: true }) },
-    });
-  const wellNs = runnerEvents(history.others, "effects-awaited").at(-1)?.time ?? 0;
+    recording.record(effectsAwaited.of({ ...wait, outcome, ...(isRetryUnseen && { is_retry_unseen: true }) }));
+  const wellNs = effectsAwaited.in(history.others).at(-1)?.time ?? 0;
   const recordStall = (subject: ProgressSubject): void =>
     recording.record({
       type: "runner",

@@ -1,7 +1,8 @@
 // The wait for a schedule with a period of one second, on a clock that only its pauses move.
 import { expect, test } from "vitest";
-import { Recorder, runnerEvents } from "../../../history/index.js";
+import { Recorder } from "../../../history/index.js";
 import { awaitLateTicks } from "./late-ticks.js";
+import { effectsAwaited, serviceCalled } from "../effects/events.js";
 
 const header = {
   model: "schedule",
@@ -25,7 +26,7 @@ async function waitFor(arrivalsMs: readonly number[]) {
 
   function tick(period: number): void {
     const call = { caller: "n1", method: "POST", path: "/", ids: [], result: "carried-out" } as const;
-    recorder.record({ type: "runner", what: "service-call", detail: { ...call, due_ms: 1_000 * period } });
+    recorder.record(serviceCalled.of({ ...call, due_ms: 1_000 * period }));
   }
   tick(1);
   nowMs += 1;
@@ -45,7 +46,7 @@ async function waitFor(arrivalsMs: readonly number[]) {
     look: async () => undefined,
     interrupted: new AbortController().signal,
   });
-  const outcome = runnerEvents(history.others, "effects-awaited")[0]?.detail.outcome;
+  const outcome = effectsAwaited.in(history.others)[0]?.detail.outcome;
   return { outcome, seconds: Math.floor(nowMs / 1000) };
 }
 

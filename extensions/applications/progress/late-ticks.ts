@@ -5,9 +5,10 @@
 // also leaves time for the work that may come a second time: that of a killed worker, and that of a disturbed call.
 import { missingPeriodsIn, progressOf, scheduleIn } from "../schedule/ticks.js";
 import { ticksOfRecovery } from "../schedule/schedule.js";
-import { nodeEvents, runnerEvents, type History, type TimeNs } from "../../../history/index.js";
+import { nodeEvents, type History, type TimeNs } from "../../../history/index.js";
 import { awaitProgress, type Progress } from "../../../run/execute/await-progress.js";
 import { clockOfHistory, type LateEffectsOptions } from "./late-effects.js";
+import { effectsAwaited, serviceCalled } from "../effects/events.js";
 
 /** The lock of a dead scheduler should have run out after this many leases. */
 const leasesToRecover = 2;
@@ -57,14 +58,14 @@ function scheduleProgress(options: LateEffectsOptions, periodMs: number): Progre
     record({ outcome }) {
       const wait = { ...bound, bound_ms: boundMs, began_ns: beganNs };
       const detail = { ...wait, outcome: outcome === "done" ? "arrived" : "stopped" } as const;
-      recording.record({ type: "runner", what: "effects-awaited", detail });
+      recording.record(effectsAwaited.of(detail));
     },
   };
 }
 
 /** The time by which any work that a fault has interrupted should have been tried again. */
 function repeatsDueByNs({ history: { others }, bound, leaseMs }: LateEffectsOptions): TimeNs {
-  const calls = runnerEvents(others, "service-call").filter(({ detail }) => detail.due_ms !== undefined);
+  const calls = serviceCalled.in(others).filter(({ detail }) => detail.due_ms !== undefined);
   const lastCalls = new Map(
     calls.map((call) => [`${call.detail.route} ${call.detail.path} ${call.detail.due_ms}`, call]),
   );

@@ -11,11 +11,12 @@
 //
 //   UPDATE ✕  login ✕        …        UPDATE ✕  login  BEGIN ✕        …        UPDATE ✕  login  BEGIN  INSERT ✕
 import type { Random } from "../../../common/index.js";
-import { momentOfBreakage, type RequestBreakage } from "../../../history/index.js";
+import { type RequestBreakage } from "../../../history/index.js";
 import type { DirectedLink } from "../../../cluster/names.js";
 import type { LinkKinds, Sighting } from "./kinds.js";
 import { isWrite } from "./protocols/sql.js";
 import type { RequestTrace } from "./trace.js";
+import { momentOfBreakage } from "./events.js";
 
 /** For how long a link must have worked again before a request is hit. */
 const waitsMs = {

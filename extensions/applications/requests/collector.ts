@@ -1,9 +1,10 @@
-// Records the requests between the services of an application (history/requests.ts). All of them go into a file for the
+// Records the requests between the services of an application (events.ts). All of them go into a file for the
 // report. The history gets only each new kind, and each request that a fault has broken.
 import { createWriteStream, type WriteStream } from "node:fs";
 import { join } from "node:path";
-import { redacted, requestsFileName, type TracedRequest } from "../../../history/index.js";
+import { redacted } from "../../../history/index.js";
 import type { Observer, RunContext } from "../../../run/execute/observer.js";
+import { requestBroken, requestKindSeen, requestsFileName, type TracedRequest } from "./events.js";
 
 const maxStoredRequests = 200_000;
 
@@ -39,8 +40,8 @@ export function collectRequests({ cluster, recording, directory, sharedStates }:
         onRequest(request) {
           if (recording.isOn || (request.time > 0 && request.answer === undefined)) store(request);
         },
-        onNewKind: (detail) => recording.record({ type: "runner", what: "request-kind", detail }),
-        onBreak: (detail) => recording.record({ type: "runner", what: "broken-request", detail }),
+        onNewKind: (detail) => recording.record(requestKindSeen.of(detail)),
+        onBreak: (detail) => recording.record(requestBroken.of(detail)),
       };
     },
     async afterTeardown() {

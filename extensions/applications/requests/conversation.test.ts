@@ -2,10 +2,10 @@
 // has a side and its bytes, with one character for each byte.
 import { readFileSync } from "node:fs";
 import { expect, test } from "vitest";
-import type { TracedRequest } from "../../../history/index.js";
 import { Conversation } from "./conversation.js";
 import type { Side } from "./protocols/protocol.js";
 import { link, recordingTrace } from "./testing/recording-trace.js";
+import type { TracedRequest } from "./events.js";
 
 type Chunk = readonly [Side, string];
 

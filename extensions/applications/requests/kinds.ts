@@ -3,11 +3,12 @@
 // Faults work in rounds. Within a round, each kind is hit once in each way, so a rare statement gets as many breaks as a
 // frequent ping. Replicas send the same statements, and so share their rounds. The runs of a hunt share the first round.
 import { createHash } from "node:crypto";
-import { momentOfBreakage, requestMoments } from "../../../history/index.js";
+import { requestMoments } from "../../../history/index.js";
 import type { RequestBreakage, RequestMoment, Unreadable } from "../../../history/index.js";
 import type { DirectedLink } from "../../../cluster/names.js";
 import { isHitOfRequest, prefixOfHit } from "../../../cluster/service-connections.js";
 import type { SharedStates } from "../../../run/execute/observer.js";
+import { momentOfBreakage } from "./events.js";
 
 /** A link with more kinds than this has values in their names. Further ones are told apart only by their first words. */
 const maxKindsOfLink = 300;

@@ -6,11 +6,12 @@
 import { once } from "node:events";
 import { createServer, type AddressInfo, type Server, type Socket } from "node:net";
 import { setTimeout as elapse } from "node:timers/promises";
-import { itemAt, type BrokenRequest } from "../../../history/index.js";
+import { itemAt } from "../../../history/index.js";
 import type { Address } from "../../../cluster/names.js";
 import { RequestChooser, type Choice, type ChooserOptions } from "./chooser.js";
 import { Conversation, type Passage } from "./conversation.js";
 import { isSilence, RelayedConnection, type Break } from "./relayed-connection.js";
+import type { BrokenRequest } from "./events.js";
 
 /**
  * Minos does not know the time-outs of a service, so its silences take these lengths in turn. A silence occupies a

@@ -3,9 +3,9 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
-import { requestsFileName } from "../../../history/index.js";
 import { readTracedRequests } from "./traced-requests.js";
 import { readJsonLines } from "../../../run/stored-runs/results-folder.js";
+import { requestsFileName } from "./events.js";
 
 test("a missing file has no requests, and a damaged one has those of its intact lines", () => {
   const path = mkdtempSync(join(tmpdir(), "minos-requests-"));

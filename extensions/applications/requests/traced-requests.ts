@@ -1,8 +1,9 @@
-// Reads the requests between services that a run has recorded (history/requests.ts). The file may be absent, or end in
+// Reads the requests between services that a run has recorded (events.ts). The file may be absent, or end in
 // the middle of a line if the run was killed. A report then shows what there is.
 import * as v from "valibot";
-import { requestBreakages, requestsFileName, type TracedRequest } from "../../../history/index.js";
+import { requestBreakages } from "../../../history/index.js";
 import type { ReportInput } from "../../../reports/index.js";
+import { requestsFileName, type TracedRequest } from "./events.js";
 
 const requestSchema: v.GenericSchema<TracedRequest> = v.object({
   time: v.number(),

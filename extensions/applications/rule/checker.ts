@@ -5,6 +5,7 @@ import type { Checker, UnknownReason, Violation } from "../../../checker/index.j
 import { settledFunction } from "../../../cluster/index.js";
 import { plural } from "../../../common/index.js";
 import { runnerEvents, type History, type RuleJudgement } from "../../../history/index.js";
+import { ruleJudged } from "./events.js";
 
 type RuleViolation = RuleJudgement["violations"][number];
 
@@ -13,7 +14,7 @@ export const ruleChecker: Checker = {
   question: "whether the history keeps the client's own rule",
   check(run) {
     const { history } = packedRunOf(run);
-    const judgement = runnerEvents(history.others, "rule-judged").at(-1)?.detail;
+    const judgement = ruleJudged.in(history.others).at(-1)?.detail;
     // The run itself says why it has ended early, and that must lead the verdict. So this reason has a cause of low rank.
     if (judgement === undefined)
       return {

@@ -8,6 +8,7 @@
 import type { ClientRule } from "../../../cluster/index.js";
 import { runnerEvents, type History, type RuleJudgement, type TimeNs } from "../../../history/index.js";
 import type { Observer, RunContext } from "../../../run/execute/observer.js";
+import { ruleJudged } from "./events.js";
 
 type Operations = Parameters<ClientRule["judge"]>[0];
 type Violations = RuleJudgement["violations"];
@@ -27,7 +28,7 @@ export function collectRuleJudgement({ test, cluster, recording, runtime }: RunC
       if (rule == null) return;
       const judgement = await rule.judge(operationsOf(history), limitMs);
       // A violation that the rule has found between two trials stands, even if the load has overwritten the damage since.
-      if (judgement.violations.length === 0 && runnerEvents(history.others, "rule-judged").length > 0) return;
+      if (judgement.violations.length === 0 && ruleJudged.in(history.others).length > 0) return;
 
       const giveUpMs = runtime.nowMs() + limitMs;
       const violations = await withTimes(judgement.violations, history, async (operations) => {
@@ -35,7 +36,7 @@ export function collectRuleJudgement({ test, cluster, recording, runtime }: RunC
         const answer = leftMs > 0 ? await rule.judge(operations, leftMs) : null;
         return answer === null || answer.error !== undefined ? null : answer.violations;
       });
-      recording.record({ type: "runner", what: "rule-judged", detail: { ...judgement, violations } });
+      recording.record(ruleJudged.of({ ...judgement, violations }));
     },
   };
 }

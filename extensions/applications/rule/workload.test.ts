@@ -9,6 +9,7 @@ import { testOptions } from "../../../workloads/testing/options.js";
 import type { WorkloadOptions } from "../../../workloads/workload.js";
 import { ruleChecker } from "./checker.js";
 import { ruleWorkload } from "./workload.js";
+import { ruleJudged } from "./events.js";
 
 function runOf(described: Partial<DescribedRule>, rule?: WorkloadOptions["rule"]) {
   const workload = ruleWorkload(["book", "tickets"], {
@@ -78,7 +79,7 @@ function resultFor(detail: RuleJudgement | null, settled = true, phase: "load" |
   const events: HistoryEvent[] = [
     { type: "invoke", time: 1, thread: 0, node: "n1", input: null, phase, ...about },
     { type: "ok", time: 2, output: settled, ...about },
-    ...(detail === null ? [] : [{ type: "runner", time: 3, what: "rule-judged", detail } as const]),
+    ...(detail === null ? [] : [{ time: 3, ...ruleJudged.of(detail) }]),
   ];
   return resultsOf(ruleChecker, {
     mode: "run",

@@ -5,9 +5,12 @@ import { Submissions } from "../effects/submissions.js";
 import { operation } from "../../../checker/testing/builders.js";
 import { runnerEvent } from "../../../checker/testing/small-run.js";
 import { judgeOverlaps, overlapsSoFar } from "./overlaps.js";
+import { callClosed } from "./events.js";
 
-const call = (caller: string, id: number, from: number, to: number, isAbandoned = false): HistoryEvent =>
-  runnerEvent(to * 1e9, "call-closed", { caller, ids: [id], open_ms: (to - from) * 1000, is_abandoned: isAbandoned });
+const call = (caller: string, id: number, from: number, to: number, isAbandoned = false): HistoryEvent => ({
+  time: to * 1e9,
+  ...callClosed.of({ caller, ids: [id], open_ms: (to - from) * 1000, is_abandoned: isAbandoned }),
+});
 
 const fault = (kind: string, node: string, from: number, to: number): HistoryEvent[] =>
   (["requested", "confirmed-off"] as const).map((stage, index) => {

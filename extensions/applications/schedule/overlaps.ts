@@ -18,6 +18,7 @@ import { violationAt, type UnknownReason, type Violation } from "../../../checke
 import type { Submission, Submissions } from "../effects/submissions.js";
 import { seconds } from "../../../checker/explain/moments.js";
 import { maxShown } from "../../../checker/checkers/helpers.js";
+import { callClosed } from "./events.js";
 
 interface Span {
   readonly fromNs: TimeNs;
@@ -49,7 +50,7 @@ const submittedNsOf = ({ submission }: OpenCall): TimeNs => submission.submits[0
 function openCallsIn(events: readonly HistoryEvent[], submissions: Submissions): readonly OpenCall[] {
   const exits = nodeEvents(events, "exited");
 
-  const calls = runnerEvents(events, "call-closed").flatMap(({ time, detail }) => {
+  const calls = callClosed.in(events).flatMap(({ time, detail }) => {
     const { caller, ids } = detail;
     const [submission, ...others] = ids.flatMap((id) => submissions.find(String(id), null) ?? []);
     const fromNs = time - Math.round(detail.open_ms * 1e6);
@@ -217,7 +218,7 @@ const excusesArriveNs = 5e9;
 
 /** The violations in a growing history that no later event will excuse. */
 export function overlapsSoFar(submissions: Submissions, events: readonly HistoryEvent[]): readonly Violation[] {
-  const nowNs = runnerEvents(events, "call-closed").at(-1)?.time ?? 0;
+  const nowNs = callClosed.in(events).at(-1)?.time ?? 0;
   // The holds of threads are recorded only at the end of their fault.
   const openHolds = faultSpans(events).find(
     ({ kind, confirmedOff, trouble }) => kind === "hold-threads" && confirmedOff === null && trouble === null,

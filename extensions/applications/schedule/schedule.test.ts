@@ -1,9 +1,9 @@
 // The verdicts on a schedule with a period of one second. Its ticks are given by the seconds at which they were due.
 import { expect, test } from "vitest";
-import type { Delivery, EffectsAwaited, HistoryEvent } from "../../../history/index.js";
+import type { HistoryEvent } from "../../../history/index.js";
 import { operation } from "../../../checker/testing/builders.js";
-import { runnerEvent } from "../../../checker/testing/small-run.js";
 import { oncePerPeriod } from "./schedule.js";
+import { effectsAwaited, serviceCalled, type Delivery, type EffectsAwaited } from "../effects/events.js";
 
 interface Case {
   /** The calls to the outside service, which all arrive within a moment, before the last wait. */
@@ -25,17 +25,18 @@ function resultOf({ calls = [], routes = [], listings = [], promise = "exactly-o
   ];
   const call = { caller: "n1", method: "POST", path: "/reports", ids: [], result: "carried-out" } as const;
   const events: HistoryEvent[] = [
-    ...calls.map((second, index) =>
-      runnerEvent(index, "service-call", {
+    ...calls.map((second, index) => ({
+      time: index,
+      ...serviceCalled.of({
         ...call,
         route: routes[index % routes.length] ?? "POST /reports",
         due_ms: dueMsAt(second),
       }),
-    ),
+    })),
     { type: "phase", time: 1e9, phase: "final-read" },
   ];
   if (wait !== null)
-    events.push(runnerEvent(9e9, "effects-awaited", { outcome: "arrived", bound_ms: 8000, began_ns: 1e9, ...wait }));
+    events.push({ time: 9e9, ...effectsAwaited.of({ outcome: "arrived", bound_ms: 8000, began_ns: 1e9, ...wait }) });
 
   return oncePerPeriod.check({ mode: "run", initial: null, faults: [], operations, events });
 }

@@ -8,13 +8,7 @@
 // A tick may be late by any time. So the last two rules are broken only if the run has waited in vain on a healed system
 // (extensions/applications/progress/late-ticks.ts). That is a violation under a bound that the user has stated, and otherwise a suspect.
 import { formatDuration, plural } from "../../../common/index.js";
-import {
-  runnerEvents,
-  type Delivery,
-  type EffectsAwaited,
-  type HistoryEvent,
-  type RunnerEvent,
-} from "../../../history/index.js";
+import { type DeclaredEvent, type HistoryEvent } from "../../../history/index.js";
 import { unknownReason } from "../../../checker/common/causes.js";
 import type { Checker } from "../../../checker/common/checker.js";
 import { startOfPhase } from "../../../checker/common/events.js";
@@ -45,6 +39,7 @@ import {
   type Tick,
 } from "./ticks.js";
 import { answers, shapedModel, takes } from "../../../checker/common/shapes.js";
+import { effectsAwaited, type Delivery, type EffectsAwaited } from "../effects/events.js";
 
 const name = "schedule";
 /** Each job must go from one period to the next this often. Otherwise its period may not be the stated one. */
@@ -89,7 +84,7 @@ function repeatsOf(schedule: Schedule | null): readonly Violation[] {
 }
 
 /** What the run has waited for in vain, as it was at the end of that wait. */
-function debtsAfter({ time, detail }: RunnerEvent<"effects-awaited">, schedule: Schedule): readonly Violation[] {
+function debtsAfter({ time, detail }: DeclaredEvent<EffectsAwaited>, schedule: Schedule): readonly Violation[] {
   const waited = `All faults were healed, and Minos had waited for ${formatDuration(detail.bound_ms)}.`;
 
   const explainGap = ({ earlier, later, periodsApart }: Neighbours): Violation => {
@@ -121,7 +116,7 @@ const unseen = (message: string, advice: string): UnknownReason => ({
 /** Judges the rules that need a wait. */
 function judgeWaits(run: Recorded): { readonly violations?: readonly Violation[]; readonly unknown?: UnknownReason } {
   const { operations, others } = listsOf(run);
-  const waits = runnerEvents(others, "effects-awaited");
+  const waits = effectsAwaited.in(others);
   const inVain = waits.find(({ detail }) => detail.outcome === "stopped");
   const hasLastWait = waits.some(({ time }) => time >= (startOfPhase(others, "final-read") ?? Infinity));
   if (inVain === undefined && hasLastWait) return {};

@@ -4,19 +4,10 @@
 // The time at which a tick is seen says nothing about its period. A correct scheduler that was paused, or that catches up
 // after an outage, does the work of several periods at once. So each tick states the time for which it was due, either
 // in its call to the outside service or in the client's listing, and only these times are compared.
-import {
-  deliveries,
-  dueMsOf,
-  fieldOf,
-  runnerEvents,
-  type Delivery,
-  type HistoryEvent,
-  type JsonValue,
-  type Operation,
-  type ServiceCall,
-  type TimeNs,
-} from "../../../history/index.js";
+import { fieldOf, type HistoryEvent, type JsonValue, type Operation, type TimeNs } from "../../../history/index.js";
 import { arrayOrEmpty, groupBy } from "../../../checker/common/values.js";
+import { deliveries, serviceCalled, type Delivery, type ServiceCall } from "../effects/events.js";
+import { dueMsOf } from "./events.js";
 
 /** The client's function that asks whether a node is up, and the optional one that lists the ticks. */
 export const schedulerFunction = "scheduler";
@@ -69,9 +60,11 @@ export function scheduleIn(
 }
 
 const calledTicks = (events: readonly HistoryEvent[]): readonly Tick[] =>
-  runnerEvents(events, "service-call").flatMap(({ time, detail: call }) =>
-    call.result === "carried-out" && call.due_ms !== undefined ? { dueMs: call.due_ms, seenNs: time, call } : [],
-  );
+  serviceCalled
+    .in(events)
+    .flatMap(({ time, detail: call }) =>
+      call.result === "carried-out" && call.due_ms !== undefined ? { dueMs: call.due_ms, seenNs: time, call } : [],
+    );
 
 /**
  * A listing may be stale, and an application may delete old records. So a time counts as often as any one listing has

@@ -6,7 +6,7 @@ import { anyAnswer } from "../../../checker/index.js";
 import { oncePerPeriod } from "./schedule.js";
 import { schedulerFunction, ticksFunction } from "./ticks.js";
 import type { ClientRequest } from "../../../cluster/index.js";
-import { dueMsOf, type JsonValue } from "../../../history/index.js";
+import { type JsonValue } from "../../../history/index.js";
 import { generatedWorkload, withoutStaleReads } from "../../../workloads/generated-workload.js";
 import { shapeOptions } from "../../../workloads/load-shape.js";
 import { oneOf, valueOf, wholeNumber } from "../../../workloads/options.js";
@@ -14,6 +14,7 @@ import { declareFunctions } from "../../../workloads/signatures.js";
 import { providerOptions } from "../effects/workload.js";
 import { once, TaskLoad } from "../../../workloads/task-load.js";
 import type { WorkloadOptions } from "../../../workloads/workload.js";
+import { dueMsOf } from "./events.js";
 
 const table = [
   wholeNumber("period_ms", 1_000, [100, 600_000], "the period of the schedule"),

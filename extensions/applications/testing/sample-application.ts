@@ -4,10 +4,18 @@ import { effectsModel } from "../effects/checker.js";
 import type { Violation } from "../../../checker/index.js";
 import { operation } from "../../../checker/testing/builders.js";
 import { historyOf } from "../../../checker/testing/events-of.js";
-import type { EffectsPromise, HistoryEvent, Operation, ServiceCall, TracedRequest } from "../../../history/index.js";
+import type { HistoryEvent, Operation } from "../../../history/index.js";
 import { builtInKinds } from "../../../nemesis/index.js";
 import type { ReportInput } from "../../../reports/index.js";
 import { sampleRun } from "../../../reports/testing/sample-run.js";
+import {
+  effectsAwaited,
+  effectsPromised,
+  serviceCalled,
+  type EffectsPromise,
+  type ServiceCall,
+} from "../effects/events.js";
+import type { TracedRequest } from "../requests/events.js";
 
 export const healthyId = 1_100_000_001;
 export const failedId = 1_100_000_002;
@@ -31,7 +39,7 @@ export function call(atMs: number, id: number, more: Partial<ServiceCall> = {}):
     ids: [id],
     result: "carried-out",
   } as const;
-  return { type: "runner", time: atMs * 1e6, what: "service-call", detail: { ...detail, ...more } };
+  return { time: atMs * 1e6, ...serviceCalled.of({ ...detail, ...more }) };
 }
 
 export const listing = (atMs: number, ids: number[]): Operation =>
@@ -66,14 +74,14 @@ export function sampleApplication(
   const detail = { delivery: "exactly-once", ordered: false, source: "service", ...promise } as const;
   const all: readonly Happening[] = [
     { type: "phase", time: 0, phase: "load" },
-    { type: "runner", time: 0, what: "effects-promise", detail },
+    { time: 0, ...effectsPromised.of(detail) },
     ...submit(1000, healthyId),
     ...work(1100, healthyId),
     ...submit(2000, failedId),
     ...ofFailedId,
     ...submit(9000, laterId),
     ...work(9100, laterId),
-    { type: "runner", time: 40e9, what: "effects-awaited", detail: { outcome: "stopped", bound_ms: 30_000 } },
+    { time: 40e9, ...effectsAwaited.of({ outcome: "stopped", bound_ms: 30_000 }) },
   ];
 
   const history = historyOf(

@@ -3,7 +3,6 @@
 // common way. So what differs between the two is seldom chance.
 import { groupBy } from "../../../checker/index.js";
 import type { Effects, Submission } from "../effects/submissions.js";
-import type { TracedRequest } from "../../../history/index.js";
 import { logEntriesOf, type LogEntry, type LogTable } from "../../../reports/logs/entries.js";
 import { describeMachine } from "../../../reports/story/cluster.js";
 import type { Scene } from "../../../reports/story/scene.js";
@@ -17,6 +16,7 @@ import { signatureOf, withFoldedRepeats, withHiddenSteps } from "./shorten.js";
 import { arrowsOf, eventSteps, inOrder, logSteps, requestStep, resetSteps } from "./steps.js";
 import { isArrow, isDisturbed, lifelinesOf, type Step, type Way, type Ways } from "./way.js";
 import { figureOf } from "./figure.js";
+import type { TracedRequest } from "../requests/events.js";
 
 /** What a run has recorded about all of its ids. The page does not carry this. */
 export interface Traffic {

@@ -10,8 +10,9 @@
 import { groupBy } from "../../../checker/index.js";
 import type { Effects } from "../effects/submissions.js";
 import { countWhile } from "../../../common/index.js";
-import type { Operation, TracedRequest } from "../../../history/index.js";
+import type { Operation } from "../../../history/index.js";
 import type { Span } from "../../../reports/viewer/src/faults.js";
+import type { TracedRequest } from "../requests/events.js";
 
 /** A request that took longer than this has waited for something, as BRPOP waits for a job. */
 const minWaitNs = 2e7;

@@ -3,7 +3,7 @@
 import { groupBy } from "../../../checker/index.js";
 import type { Effects, Submission } from "../effects/submissions.js";
 import { redacted } from "../../../history/index.js";
-import type { Operation, RequestBreakage, ServiceCall, ServiceTrouble, TracedRequest } from "../../../history/index.js";
+import type { Operation, RequestBreakage } from "../../../history/index.js";
 import type { LogEntry } from "../../../reports/logs/entries.js";
 import { withoutTimestamp } from "../../../reports/logs/line.js";
 import { phraseOf } from "../../../reports/story/fault-phrases.js";
@@ -12,6 +12,8 @@ import type { Scene } from "../../../reports/story/scene.js";
 import { faultsDuring, type FaultSpan, type Span } from "../../../reports/viewer/src/faults.js";
 import { momentOf, type RequestIndex } from "./requests.js";
 import { clientLifeline, serviceLifeline, type Interference, type Step } from "./way.js";
+import type { ServiceCall, ServiceTrouble } from "../effects/events.js";
+import type { TracedRequest } from "../requests/events.js";
 
 const droppedAnswer: Interference = {
   caption: "It arrived, but Minos dropped the answer and the connection",

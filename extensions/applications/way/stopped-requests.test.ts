@@ -1,10 +1,11 @@
 // Which requests the story names as stopped, in a made-up run of 40 s whose load ends after 9 s.
 import { expect, test } from "vitest";
-import type { FaultEvent, HistoryEvent, TracedRequest } from "../../../history/index.js";
+import type { FaultEvent, HistoryEvent } from "../../../history/index.js";
 import { nodeEvent } from "../../../history/testing/node-events.js";
 import { decodeReport, sentencesOf } from "../../../reports/index.js";
 import { call, failedId, request, sampleApplication, take } from "../testing/sample-application.js";
 import { operation } from "../../../checker/testing/builders.js";
+import type { TracedRequest } from "../requests/events.js";
 
 const timesMs = (fromMs: number, toMs: number, gapMs: number): readonly number[] =>
   Array.from({ length: Math.floor((toMs - fromMs) / gapMs) + 1 }, (_, index) => fromMs + index * gapMs);

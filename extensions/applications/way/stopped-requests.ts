@@ -8,7 +8,7 @@
 //
 // Requests count by their kind, whoever sends them, because another replica may take such a duty over.
 import { groupBy } from "../../../checker/index.js";
-import { nodeEvents, runnerEvents, type History, type TimeNs, type TracedRequest } from "../../../history/index.js";
+import { nodeEvents, runnerEvents, type History, type TimeNs } from "../../../history/index.js";
 import { windowOf } from "../../../reports/viewer/src/facts.js";
 import { faultsDuring, type FaultSpan } from "../../../reports/viewer/src/faults.js";
 import { duration, plural, seconds } from "../../../reports/viewer/src/format.js";
@@ -18,6 +18,8 @@ import { listed } from "../../../reports/story/phrases.js";
 import type { Scene } from "../../../reports/story/scene.js";
 import type { Story } from "../../../reports/story/story.js";
 import { waysOf } from "./figure.js";
+import { serviceCalled } from "../effects/events.js";
+import type { TracedRequest } from "../requests/events.js";
 
 /** A request to another service, or a call to the outside service. */
 type Sent = Pick<TracedRequest, "time" | "caller" | "kind" | "ids">;
@@ -129,7 +131,7 @@ export function withStoppedRequests(
   history: History,
   requests: readonly TracedRequest[],
 ): Story {
-  const calls = runnerEvents(history.others, "service-call").map(({ time, detail }) => {
+  const calls = serviceCalled.in(history.others).map(({ time, detail }) => {
     const { caller, ids, route, method, path } = detail;
     return { time, caller, ids, kind: route ?? `${method} ${path}` };
   });

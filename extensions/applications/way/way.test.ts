@@ -5,6 +5,7 @@ import { call, failedId, healthyId, laterId, listing, request } from "../testing
 import { sampleApplication, take, work } from "../testing/sample-application.js";
 import { rowsOf, type Way } from "./way.js";
 import { waysOf } from "./figure.js";
+import { requestBroken } from "../requests/events.js";
 
 const textsOf = (way: Way | null): readonly string[] => (way === null ? [] : rowsOf(way).map(({ text }) => text));
 
@@ -145,7 +146,7 @@ function redeliveredJob(): ReportInput {
         detail: { code: 1, signal: null, log_tail: [] },
       },
       request(6000, detail.kind, { ...fetchJob, broken: "answer-lost" }),
-      { type: "runner", time: 6000e6, what: "broken-request", detail: { ...detail, how: "answer-lost" } },
+      { time: 6000e6, ...requestBroken.of({ ...detail, how: "answer-lost" }) },
       request(6500, detail.kind, fetchJob),
       request(6505, "RPUSH ledger", { ids }),
       listing(7000, [healthyId, failedId, failedId]),

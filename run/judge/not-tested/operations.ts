@@ -2,7 +2,7 @@
 // millions of operations, so the searches read single fields by index, and make an object only where they need one.
 import { canonical, isRefusedCas, isTransaction, keysRead, keysWritten } from "../../../checker/index.js";
 import {
-  runnerEvents,
+  declaredEvents,
   some,
   type History,
   type JsonValue,
@@ -33,8 +33,8 @@ export interface PossibleLoss {
 export class Operations {
   /** How many operations all searches for a loss have passed. */
   #searchedCount = 0;
-  /** The result of `#firstEffectsNs`, once it was needed. */
-  #effectTimes: Map<JsonValue, TimeNs> | undefined;
+  /** The result of `#finishedTimesNs`, once it was needed. */
+  #finishedTimes: Map<string, TimeNs> | undefined;
 
   constructor(
     private readonly history: History,
@@ -194,25 +194,29 @@ export class Operations {
 
   /**
    * Whether the write has served its purpose by then, so that nothing would show its loss. That holds for a message that
-   * has left its queue, and for a submitted id that has reached the outside service.
+   * has left its queue, and for a write that an event of an extension has finished.
    */
   #isConsumed(write: Operation, untilNs: TimeNs): boolean {
-    if (write.function === "submit") return (this.#firstEffectsNs().get(write.input) ?? Infinity) <= untilNs;
+    const finishedNs = this.#finishedTimesNs().get(canonical([write.function, write.input]));
+    if (finishedNs !== undefined) return finishedNs <= untilNs;
 
     const takesMessage = ({ function: name, output }: Operation): boolean =>
       name === "dequeue" && output === write.input;
     return write.function === "enqueue" && some(this.#successful(write.callNs, untilNs), takesMessage);
   }
 
-  /** When the outside service first carried out a call for each id. */
-  #firstEffectsNs(): ReadonlyMap<JsonValue, TimeNs> {
-    if (this.#effectTimes !== undefined) return this.#effectTimes;
+  /** When each write was first seen to be done with, by its function and its input. */
+  #finishedTimesNs(): ReadonlyMap<string, TimeNs> {
+    if (this.#finishedTimes !== undefined) return this.#finishedTimes;
 
-    this.#effectTimes = new Map();
-    for (const { time, detail } of runnerEvents(this.history.others, "service-call").toReversed()) {
-      if (detail.result === "carried-out") for (const id of detail.ids) this.#effectTimes.set(id, time);
+    const kinds = declaredEvents();
+    this.#finishedTimes = new Map();
+    for (const event of this.history.others.toReversed()) {
+      if (event.type !== "runner") continue;
+      for (const write of kinds.get(event.what)?.finishes?.(event.detail) ?? [])
+        this.#finishedTimes.set(canonical([write.function, write.input]), event.time);
     }
-    return this.#effectTimes;
+    return this.#finishedTimes;
   }
 
   /** The operations with the outcome `ok` that were called between these times, both included. */

@@ -3,7 +3,7 @@ import { describe, expect, test } from "vitest";
 import { nodeName } from "../../../cluster/index.js";
 import type { FileChange, JsonValue } from "../../../history/index.js";
 import { builtInKinds } from "../../../nemesis/index.js";
-import { defineWorkload, functionsOfRun, formOf } from "../../../workloads/index.js";
+import { defineWorkload, formOf } from "../../../workloads/index.js";
 import { entriesOfFaults, entriesWithoutFault } from "./entries.js";
 import {
   fault,
@@ -22,7 +22,6 @@ import {
   type EventMaker,
 } from "./testing/records.js";
 import { bank } from "../../../extensions/objects/workloads/native/bank.js";
-import { effects } from "../../../extensions/applications/effects/workload.js";
 import { listAppend, rwRegister } from "../../../extensions/transactions/workloads.js";
 import { log } from "../../../extensions/streams/log/workload.js";
 import { queue } from "../../../extensions/objects/workloads/queue.js";
@@ -112,26 +111,6 @@ describe("a fault tests only what it has shown", () => {
     ["a kill tests no recovery if the key is served while the node is down", { during: get }, ["n1"], []],
   ])("%s", (_, kill, nodes, ids) => {
     expect(judgeRecord([put, fault("kill", kill), get], { nodes })).toMatchObject({ tested: ids, whyUnknown: null });
-  });
-});
-
-describe("an application whose effects arrive at the outside service", () => {
-  const declared = { functions: ["submit"], reads: [], finalReads: [] };
-  const workload = functionsOfRun(effects, { keys: ["k"], options: {}, declared });
-  const submit = (id: number) => operation("submit", { value: id });
-  const effect = (id: number) =>
-    recorded("service-call", { caller: "n1", method: "POST", path: "/", ids: [id], result: "carried-out" });
-
-  test("is tested by a kill that comes between a submit and its effect, although no client reads", () => {
-    const steps = [submit(1), fault("kill"), effect(1), submit(2)];
-
-    expect(judgeRecord(steps, { workload })).toMatchObject({ tested: ["recovery-from-disk"], whyUnknown: null });
-  });
-
-  test("shows no recovery from disk if each id had its effect before the kill", () => {
-    const steps = [submit(1), effect(1), fault("kill"), submit(2)];
-
-    expect(judgeRecord(steps, { workload })).toMatchObject({ tested: [], whyUnknown: null });
   });
 });
 

@@ -1,8 +1,9 @@
 // A trace for tests, which keeps what it is told.
-import type { SeenRequestKind, TracedRequest } from "../../../../history/index.js";
+import type { SeenRequestKind } from "../../../../history/index.js";
 import { nodeName } from "../../../../cluster/names.js";
 import { RequestKinds } from "../kinds.js";
 import { RequestTrace } from "../trace.js";
+import type { TracedRequest } from "../events.js";
 
 export const link = { from: nodeName("worker"), to: nodeName("db") };
 /** The only id that has been submitted. */

@@ -1,6 +1,15 @@
 // What a history records for the two promises of job systems (docs/jobs.md): how long a call to the outside service was
 // open, and for which time a piece of scheduled work was due.
-import type { JsonValue } from "./operation.js";
+import {
+  defineEvent,
+  object,
+  isString,
+  isInteger,
+  isNumber,
+  isBoolean,
+  listOf,
+  type JsonValue,
+} from "../../../history/index.js";
 
 /** A call to the outside service has got its answer, or its caller has given up. */
 export type ClosedCall = {
@@ -33,3 +42,15 @@ export function dueMsIn(text: string): number | null {
   const [, encoded, ...ofJson] = dueField.exec(text) ?? [];
   return dueMsOf(encoded === undefined ? ofJson.join("") : new URLSearchParams(`time=${encoded}`).get("time"));
 }
+
+/** Only a run whose jobs must not overlap records the ends of its calls. */
+export const callClosed = defineEvent<ClosedCall>({
+  what: "call-closed",
+  detail: object<ClosedCall>({
+    caller: isString,
+    ids: listOf(isInteger),
+    open_ms: isNumber,
+    is_abandoned: isBoolean,
+  }),
+  mark: () => "none",
+});

@@ -3,7 +3,18 @@
 // A client submits an id, and the application promises to cause an effect for it later. That effect is no answer to any
 // operation. So Minos either plays the outside service at which the effects arrive and records each call to it, or asks
 // the client to list them (docs/applications.md).
-import type { Bound } from "./progress.js";
+import {
+  defineEvent,
+  object,
+  isString,
+  isInteger,
+  isNumber,
+  isBoolean,
+  listOf,
+  oneOf,
+  optional,
+  type Bound,
+} from "../../../history/index.js";
 
 /** How often an application promises to cause the effect of each id that it has accepted. */
 export const deliveries = ["exactly-once", "at-least-once", "at-most-once"] as const;
@@ -43,9 +54,6 @@ export type ServiceTrouble = (typeof serviceTroubles)[number];
 /** Whether a call with this trouble gets an error, and has no effect. */
 export const isRefusal = (trouble: ServiceTrouble | undefined): trouble is "refuse" | "throttle" =>
   trouble === "refuse" || trouble === "throttle";
-
-/** An outage of the outside service that lasts this long outlasts the few quick retries that most libraries make. */
-export const longOutageMs = 12_000;
 
 /** One call to the outside service. It is recorded when its result is decided, and so before its answer leaves. */
 export type ServiceCall = {
@@ -94,8 +102,68 @@ export type EffectsAwaited = Bound & {
   readonly is_retry_unseen?: boolean | undefined;
 };
 
-/**
- * The ids are whole numbers from this range, so that Minos recognises them in a call of any format. They fit into a
- * signed column of 32 bits. As seconds since 1970 they lie before 2018, so no time stamp of today is taken for an id.
- */
-export const effectIds = { min: 1_100_000_000, max: 1_499_999_999 } as const;
+const troublePhrases: Readonly<Record<ServiceTrouble, string>> = {
+  "lose-answer": ", and Minos dropped the answer",
+  refuse: ", and Minos refused the call",
+  hold: ", and Minos held the call",
+  throttle: ", and Minos refused the call with a rate limit",
+  "fail-after": ", and Minos answered 500 after the work was done",
+};
+
+/** What an application promises of its effects. */
+export const effectsPromised = defineEvent<EffectsPromise>({
+  what: "effects-promise",
+  detail: object<EffectsPromise>({
+    delivery: oneOf(deliveries),
+    ordered: isBoolean,
+    exclusive: optional(isBoolean),
+    source: oneOf(["service", "client"]),
+    routes: optional(listOf(isString)),
+  }),
+});
+
+/** An application has called the outside service. */
+export const serviceCalled = defineEvent<ServiceCall>({
+  what: "service-call",
+  detail: object<ServiceCall>({
+    caller: isString,
+    method: isString,
+    path: isString,
+    ids: listOf(isInteger),
+    service: optional(isString),
+    route: optional(isString),
+    digest: optional(isString),
+    other_body: optional(oneOf(["tolerated", "forbidden"])),
+    status: optional(isInteger),
+    unread_body: optional(isBoolean),
+    due_ms: optional(isNumber),
+    idempotency_key: optional(isString),
+    result: oneOf(callResults),
+    trouble: optional(oneOf(serviceTroubles)),
+  }),
+  mark: ({ trouble }) => (trouble === undefined ? "none" : "fact"),
+  logEntry({ caller, method, path, ids, trouble }) {
+    const call = `${caller} called the outside service with ${method} ${path} for [${ids.join(", ")}]`;
+    const phrase = trouble === undefined ? "" : troublePhrases[trouble];
+    return { node: caller, text: `${call}${phrase}.`, variant: `${trouble}` };
+  },
+  finishes: ({ result, ids }) => (result === "carried-out" ? ids.map((input) => ({ function: "submit", input })) : []),
+});
+
+/** The run has waited for late effects, or for the ticks of a schedule. */
+export const effectsAwaited = defineEvent<EffectsAwaited>({
+  what: "effects-awaited",
+  detail: object<EffectsAwaited>({
+    outcome: oneOf(waitOutcomes),
+    bound_ms: isNumber,
+    is_bound_assumed: optional(isBoolean),
+    began_ns: optional(isNumber),
+    is_retry_unseen: optional(isBoolean),
+  }),
+});
+
+/** A caller has closed its connection while the outside service held its call. */
+export const callAbandoned = defineEvent<Pick<ServiceCall, "caller" | "ids">>({
+  what: "abandoned-call",
+  detail: object<Pick<ServiceCall, "caller" | "ids">>({ caller: isString, ids: listOf(isInteger) }),
+});

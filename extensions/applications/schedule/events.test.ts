@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { dueMsIn } from "./jobs.js";
+import { dueMsIn } from "./events.js";
 
 test.each([
   '{"scheduled_at": 1800000000}',

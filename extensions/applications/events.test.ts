@@ -1,0 +1,50 @@
+// One event of each kind that this extension records, with every optional field filled in.
+import { test } from "vitest";
+import { expectReaderAndSchemaAgree } from "../../history/testing/event-schema.js";
+import { callAbandoned, effectsAwaited, effectsPromised, serviceCalled } from "./effects/events.js";
+import { callClosed } from "./schedule/events.js";
+import { candidatePaused } from "./election/events.js";
+import { requestBroken, requestKindSeen } from "./requests/events.js";
+import { ruleJudged } from "./rule/events.js";
+
+const events = [
+  effectsPromised.of({ delivery: "exactly-once", ordered: false, source: "service", routes: ["POST /charges"] }),
+  serviceCalled.of({
+    caller: "n1",
+    method: "POST",
+    path: "/charges",
+    ids: [1_100_000_001],
+    service: "wiremock",
+    route: "POST /charges",
+    digest: "5f1c09ab",
+    other_body: "tolerated",
+    status: 200,
+    unread_body: true,
+    idempotency_key: "first",
+    result: "carried-out",
+    trouble: "lose-answer",
+  }),
+  effectsAwaited.of({ outcome: "arrived", bound_ms: 30_000 }),
+  callAbandoned.of({ caller: "n1", ids: [1_100_000_001] }),
+  callClosed.of({ caller: "n1", ids: [1_100_000_001], open_ms: 20, is_abandoned: false }),
+  requestKindSeen.of({ link: "api>db", kind: "encrypted request 1", moment: "answer", unreadable: "encrypted" }),
+  requestBroken.of({
+    link: "api>db",
+    kind: "COMMIT",
+    caller: "api-1",
+    server: "db",
+    how: "answer-lost",
+    ids: [1_100_000_042],
+    retry: true,
+  }),
+  candidatePaused.of({ thread: 1, paused_ms: 2_000 }),
+  ruleJudged.of({
+    checked: 3,
+    violations: [{ class: "sold twice", message: "A seat was sold twice.", operations: [0] }],
+    error: "the rule's judge failed",
+  }),
+];
+
+test.each(events)("the reader and the published schema refuse the same changes of an event: $what", (event) => {
+  expectReaderAndSchemaAgree({ ...event, time: 1 });
+});
