@@ -77,6 +77,7 @@ export {
   adviceOf,
   allCauses,
   causeOf,
+  rowOfCause,
   defineCause,
   isDeath,
   ownerOf,

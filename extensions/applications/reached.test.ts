@@ -4,7 +4,6 @@ import { History, type HistoryEvent } from "../../history/index.js";
 import { bitesIn } from "../../run/judge/bites.js";
 import { looksOfRun } from "../../run/judge/looks.js";
 import { serviceCalled, type ServiceCall } from "./effects/events.js";
-import { serviceCalled } from "./effects/events.js";
 
 const header = { type: "header", format: "minos-history", version: 2, keyed: true } as HistoryEvent;
 const call = (route: string, more: Partial<ServiceCall> = {}): HistoryEvent => ({

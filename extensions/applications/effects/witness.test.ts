@@ -2,7 +2,6 @@
 import { describe, expect, test } from "vitest";
 import { fault, judgeRecord, operation, type EventMaker } from "../../../run/judge/not-tested/testing/records.js";
 import { functionsOfRun } from "../../../workloads/index.js";
-import { serviceCalled } from "./events.js";
 import { effects } from "./workload.js";
 import { serviceCalled } from "./events.js";
 

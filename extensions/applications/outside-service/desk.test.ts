@@ -1,5 +1,5 @@
 // What the outside service makes of calls, with and without faults.
-import { nextTurn } from "node:timers/promises";
+import { setImmediate as nextTurn } from "node:timers/promises";
 import { expect, test } from "vitest";
 import { Desk } from "./desk.js";
 import type { ProviderSettings } from "./ledger.js";

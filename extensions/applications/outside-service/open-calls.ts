@@ -1,7 +1,7 @@
 // Measures how long each call to the outside service stays open, for the promise that jobs of one key never overlap
 // (extensions/applications/schedule/overlaps.ts). Calls that are answered at once would never be open at the same time, so each answer is
 // delayed a little, as that of a real provider is.
-import { elapse } from "node:timers/promises";
+import { setTimeout as elapse } from "node:timers/promises";
 import type { ReadCall } from "./ledger.js";
 import type { ServiceRequest } from "./request.js";
 import type { ClosedCall } from "../schedule/events.js";
