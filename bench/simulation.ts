@@ -12,7 +12,9 @@ import { machine, writePart } from "./results.js";
 // Measure the built code that users run, not the loader's version of the sources.
 const built = `${packageInfo().root}/dist/chunks/bench-simulation.js`;
 const parts = `
+  import "./extensions/install.js";
   export * from "./plan/index.js";
+  export * from "./extensions/simulation/systems.js";
   export * from "./extensions/simulation/hunt/hunt-plan.js";
   export * from "./extensions/simulation/run/simulate.js";
   export * from "./extensions/simulation/run/simulate-and-judge.js";`;
@@ -27,6 +29,7 @@ await build({
 const { deterministicOf, huntPlan, simulate, simulateAndJudge, storedTest, systemNamed } = (await import(
   built
 )) as typeof import("../plan/index.js") &
+  typeof import("../extensions/simulation/systems.js") &
   typeof import("../extensions/simulation/hunt/hunt-plan.js") &
   typeof import("../extensions/simulation/run/simulate.js") &
   typeof import("../extensions/simulation/run/simulate-and-judge.js");

@@ -35,7 +35,7 @@ export { givenOptions, needsOf, assertKnownNames, type PlanRequest } from "./req
 export { rerunLine, rerunOfStored, withRelativePaths } from "./rerun.js";
 export { parseSettingPairs } from "./settings.js";
 export { moduleAdvice } from "./sources/advice.js";
-export { huntsInSimulation, sourceOf } from "./sources/index.js";
+export { sourceOf } from "./sources/index.js";
 export { isModule, isPath } from "./sources/paths.js";
 export * from "./systems.js";
 export { judgeDocument, type JudgedDocument } from "./recorded/judge-document.js";

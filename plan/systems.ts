@@ -1,9 +1,8 @@
 // Loads systems under test. A loaded system holds functions, so it cannot be sent to a worker thread. The worker gets a
 // `Build`, which is plain data, and loads the system itself.
-import type { DeterministicSystem, System } from "../cluster/index.js";
+import type { System } from "../cluster/index.js";
 import type { ReportSubject } from "../reports/index.js";
-import { quoted, type Plan, type SystemWithParts, type SystemChoice } from "../run/index.js";
-import { notSimulated } from "./sources/named.js";
+import { type Plan, type SystemWithParts, type SystemChoice } from "../run/index.js";
 import { sourceOf } from "./sources/index.js";
 
 /** Finds a system by name, or by the path of a module (`docs/system-module.md`). */
@@ -29,16 +28,6 @@ export const loadBuild = (build: Build, on: Plan["on"]): Promise<SystemWithParts
 export function reportSubjectOf(plan: Plan): ReportSubject {
   const { title, hasStatus } = sourceOf(plan);
   return { title: title?.(plan), hasStatus };
-}
-
-/** Whether a stored plan runs in virtual time. */
-export const isSimulated = ({ on }: { readonly on: string }): boolean => on === "simulation";
-
-/** The system's simulated nodes. Throws UsageError if it has none. */
-export async function deterministicOf(system: System): Promise<DeterministicSystem> {
-  const deterministic = await system.deterministic?.();
-  if (deterministic === undefined) throw notSimulated(system.name, `--system ${quoted(system.name)}`);
-  return deterministic;
 }
 
 /** Advice on how to test a system in real time, if the simulation cannot run it. Null if there is no such advice. */

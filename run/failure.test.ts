@@ -2,13 +2,13 @@
 import { expect, test } from "vitest";
 import { ClusterError, type DeterministicClient, type DeterministicSystem } from "../cluster/index.js";
 import { faults } from "../nemesis/index.js";
-import { deterministicOf } from "../plan/index.js";
 import { simulation } from "../extensions/simulation/cluster/index.js";
 import { store } from "../system/index.js";
 import { allWorkloads } from "../workloads/index.js";
 import { failureOf } from "./failure.js";
 import { prepare } from "./prepare/prepare.js";
 import { simulate } from "../extensions/simulation/run/simulate.js";
+import { deterministicOf } from "../extensions/simulation/index.js";
 
 const system = await store();
 const sound = await deterministicOf(system);

@@ -52,19 +52,7 @@ export const modules: Readonly<Record<string, Module>> = {
   },
   reports: { may: { ...value("history", "checker"), ...type("cluster", "nemesis") } },
   run: {
-    may: value("history", "checker", "cluster", "extensions/simulation/cluster", "workloads", "nemesis", "reports"),
-  },
-  maelstrom: {
-    may: value(
-      "history",
-      "checker",
-      "cluster",
-      "extensions/simulation/cluster",
-      "cluster/local",
-      "workloads",
-      "nemesis",
-      "run",
-    ),
+    may: value("history", "checker", "cluster", "workloads", "nemesis", "reports"),
   },
   plan: { may: value(...belowPlan) },
   campaign: { may: value(...belowPlan, "plan") },
@@ -104,11 +92,7 @@ export const isEntry = (path: string): boolean =>
   ["cli/all-commands.ts", "cli/only-check.ts", "campaign/batch/batch-worker.ts"].includes(path);
 
 /** The extensions that the base still imports. This list may only shrink. */
-export const stillImported: readonly string[] = [
-  "simulation",
-
-  "streams",
-];
+export const stillImported: readonly string[] = ["streams"];
 
 /** One line imports each of these folders, so that deleting the folder breaks nothing else. */
 export const removableFolders: readonly string[] = ["system/store/mutants/"];

@@ -15,7 +15,7 @@ import { batch, classesOf, type HuntWork } from "../campaign/index.js";
 import { shrinkSimulation } from "../extensions/simulation/shrink/shrink-simulation.js";
 import { huntOf } from "../extensions/simulation/hunt/hunt.js";
 import { huntPlan } from "../extensions/simulation/hunt/hunt-plan.js";
-import { deterministicOf, systemNamed, withBug } from "../plan/index.js";
+import { systemNamed, withBug } from "../plan/index.js";
 import { parseDuration } from "../common/index.js";
 import { mutants, type Mutant } from "../system/store/mutants/index.js";
 import { machineName } from "./real-rates.js";
@@ -35,6 +35,7 @@ import {
   type Row,
   type Scoreboard,
 } from "./scoreboard.js";
+import { deterministicOf } from "../extensions/simulation/index.js";
 
 /** Enough even on a slow machine. */
 const controlLimitMs = 3_600_000;

@@ -3,11 +3,11 @@ import { existsSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
-import { deterministicOf } from "../../plan/systems.js";
 import { huntPlan } from "../../extensions/simulation/hunt/hunt-plan.js";
 import { batch, type BatchOptions, type RunRequest } from "./batch.js";
 import { loadBuild } from "../../plan/index.js";
 import { runInProcess } from "./process.js";
+import { deterministicOf } from "../../extensions/simulation/index.js";
 
 const { signal } = new AbortController();
 

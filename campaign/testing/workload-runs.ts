@@ -3,7 +3,7 @@ import type { CheckerResult } from "../../checker/index.js";
 import { simulateAndJudge, type JudgedSimulation } from "../../extensions/simulation/run/simulate-and-judge.js";
 import { prepareRun } from "../../plan/prepare.js";
 import type { OptionValues } from "../../run/index.js";
-import { deterministicOf } from "../../plan/systems.js";
+import { deterministicOf } from "../../extensions/simulation/index.js";
 
 export interface WorkloadRunOfTest extends JudgedSimulation {
   /** What the workload's own judge says. */

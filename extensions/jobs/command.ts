@@ -8,13 +8,14 @@ import { Argument, type Command } from "commander";
 import { UnsupportedFault } from "../../cluster/index.js";
 import { engineNames, jobOf, textFor, type EngineName, type JobRequest } from "./engines.js";
 import { readCampaign, realHuntOf } from "../../campaign/index.js";
-import { givenOptions, huntsInSimulation, needsOf, prepareRun, sourceOf, type PlanRequest } from "../../plan/index.js";
+import { givenOptions, needsOf, prepareRun, sourceOf, type PlanRequest } from "../../plan/index.js";
 import { UsageError } from "../../common/index.js";
 import { programOf, type Session } from "../../cli/cli.js";
 import { optionsFrom } from "../../cli/run-options.js";
 import { durationOption, largestSeed, numberOption } from "../../cli/options.js";
 import { withCommandLineOptions, registerCampaign, requestsFrom, runOptionsOf } from "../../cli/commands/campaign.js";
 import { huntFor, registerHunt } from "../../cli/commands/hunt.js";
+import { realHunt } from "../../cli/commands/hunt-real.js";
 
 interface JobsOptions extends Pick<JobRequest, "workers" | "shards" | "image" | "cpus" | "volume"> {
   /** In milliseconds. */
@@ -138,7 +139,7 @@ async function workOfHunt(command: Command) {
     throw new UsageError(`--runs: the last seed would be above ${largestSeed}`, "lower --seed or --runs");
 
   // A module that cannot be loaded here may exist on the workers. Its system is then assumed to allow simulation.
-  const isSimulated = await huntsInSimulation(command.opts()).catch(() => true);
+  const isSimulated = (await huntFor(command.opts()).catch(() => null)) !== realHunt;
   const ofSimulation = { ...sourceOf(command.opts()).options, system, mutant, workload, consistency, set, timeLimit };
   const flags = optionsFrom(isSimulated ? { ...ofSimulation, on: "simulation", knownBugs } : runOptionsOf(options));
 

@@ -8,3 +8,4 @@ export { huntPlan } from "./hunt/hunt-plan.js";
 export { planOfHunt, type HuntNemesis } from "./hunt/plan-of-hunt.js";
 export { storeSimulation } from "./run/node-files.js";
 export { simulateAndJudge } from "./run/simulate-and-judge.js";
+export { deterministicOf } from "./systems.js";

@@ -6,7 +6,7 @@ import { noKnownBad, type DraftInput, type RegressionDraft } from "../../campaig
 import { assertViolation, noBuildsToCompare } from "../../campaign/repro/repro.js";
 import type { ModeWithCommands } from "../../cli/index.js";
 import { operationsOf } from "../../history/index.js";
-import { deterministicOf, isVirtualBackend, sourceOf, systemNamed, withKnownBad } from "../../plan/index.js";
+import { isVirtualBackend, sourceOf, systemNamed, withKnownBad } from "../../plan/index.js";
 import { runnerOf } from "./hunt/thread-runner.js";
 import { caseKind, createCaseRegression } from "./regressions/case-regression.js";
 import { furtherChecks } from "./regressions/further-checks.js";
@@ -14,6 +14,7 @@ import { createScheduleRegression, scheduleKind } from "./regressions/schedule-r
 import { violatedBy } from "./regressions/violated.js";
 import { readReplayFile, readReplayRepro, replayFileAt, replayOf } from "./replay/replay-file.js";
 import { simulateAndJudge } from "./run/simulate-and-judge.js";
+import { deterministicOf } from "./systems.js";
 
 const meter: Meter = {
   isExact: true,

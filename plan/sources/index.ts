@@ -13,8 +13,7 @@ import { installedExtensions, UsageError } from "../../common/index.js";
 import { serviceOptions, type SystemWithParts, type SystemChoice, type SystemSource } from "../../run/index.js";
 import type { PlanExtension } from "../extension.js";
 import { clientSource, meansRunningSystem, runningSource } from "./client.js";
-import { namedSource, namedSystems } from "./named.js";
-import { isPath } from "./paths.js";
+import { namedSource } from "./named.js";
 import { withWorkloadModules } from "./workload-module.js";
 
 /** The source of the system that a plan or a command names. It loads nothing, and so it never fails. */
@@ -109,22 +108,4 @@ function assertOptionsFitFiles(choice: SystemChoice): void {
       `--${roleOption} applies only to a compose file or to manifests`,
       "add --compose FILE or --kubernetes PATH",
     );
-}
-
-/**
- * Whether a hunt, a search through many short runs, uses the simulation for this system. It does if the system can be
- * simulated, unless `on` says otherwise. Rejects as `load` does.
- */
-export async function huntsInSimulation(choice: SystemChoice): Promise<boolean> {
-  const { on = "auto", compose, kubernetes, client } = choice;
-  const source = sourceOf(choice);
-  if (on !== "auto") return on === "simulation";
-  // Only the source of a Maelstrom program has `drawsLoad`, and its hunts run in virtual time.
-  if (source.drawsLoad) return true;
-  if ((compose ?? kubernetes ?? client) !== undefined) return false;
-  if (!isPath(source.name)) return namedSystems().get(source.name)?.isIncluded === true;
-
-  // A user's module can be simulated if it brings code for simulated nodes, in its field `deterministic`.
-  const system = await source.load();
-  return system.deterministic !== undefined;
 }

@@ -6,9 +6,10 @@ import type { ListedFault, LoadControl } from "../../nemesis/index.js";
 import { ClientFaults } from "./client-faults.js";
 import { huntPlan } from "../../extensions/simulation/hunt/hunt-plan.js";
 import { simulateAndJudge } from "../../extensions/simulation/run/simulate-and-judge.js";
-import { deterministicOf, systemNamed } from "../../plan/systems.js";
+import { systemNamed } from "../../plan/systems.js";
 import { withBug } from "../../plan/index.js";
 import { listedSchedule } from "../../test/testing/schedules.js";
+import { deterministicOf } from "../../extensions/simulation/index.js";
 
 const [n1, n2]: readonly (NodeName | undefined)[] = nodeNames(2);
 if (n1 === undefined || n2 === undefined) throw new Error("two nodes");

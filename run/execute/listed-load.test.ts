@@ -6,7 +6,8 @@ import type { JsonValue } from "../../history/index.js";
 import { huntPlan } from "../../extensions/simulation/hunt/hunt-plan.js";
 import { simulateAndJudge } from "../../extensions/simulation/run/simulate-and-judge.js";
 import { listedLoad, listOperations, parseOperations } from "./listed-load.js";
-import { deterministicOf, systemNamed } from "../../plan/systems.js";
+import { systemNamed } from "../../plan/systems.js";
+import { deterministicOf } from "../../extensions/simulation/index.js";
 
 test("a list gives each operation to its thread at its moment, or when the thread is free", () => {
   const one = { function: "get", key: "k0", input: null };

@@ -4,10 +4,10 @@ import { expect, test } from "vitest";
 import type { ListedFault } from "../../nemesis/index.js";
 import { huntPlan } from "../../extensions/simulation/hunt/hunt-plan.js";
 import { simulateAndJudge } from "../../extensions/simulation/run/simulate-and-judge.js";
-import { deterministicOf } from "../../plan/systems.js";
 import { lateSystem, type Lateness } from "../../campaign/testing/late-systems.js";
 import type { Plan } from "../prepare/plan.js";
 import { listedSchedule } from "../../test/testing/schedules.js";
+import { deterministicOf } from "../../extensions/simulation/index.js";
 
 async function run(late: Lateness, fault: ListedFault, loadAfterReturnMs: number, more: Partial<Plan> = {}) {
   const system = lateSystem(late, loadAfterReturnMs);

@@ -4,9 +4,9 @@ import { availableParallelism } from "node:os";
 import { folderToResume, isSimulatedHunt, labelOf, type HuntWork, type Summary } from "../../../campaign/index.js";
 import { withWatchdog, type TryRun } from "./guard.js";
 import { assertRepeatable, fittedLoad, huntOf, huntRunner, argsOfLoad, type Hunt } from "./hunt.js";
-import { givenOptions, huntsInSimulation, sourceOf } from "../../../plan/index.js";
+import { givenOptions, isPath, isVirtualBackend, sourceOf } from "../../../plan/index.js";
 import { UsageError, parseDuration } from "../../../common/index.js";
-import type { ExitCode } from "../../../run/index.js";
+import type { ExitCode, SystemChoice } from "../../../run/index.js";
 import { flagOf, optionsFrom } from "../../../cli/run-options.js";
 import { performBatch } from "../../../cli/perform-batch.js";
 import type { Terminal } from "../../../cli/terminal.js";
@@ -15,6 +15,7 @@ import { optionsForRealNodes } from "../../../cli/commands/hunt-real.js";
 import type { HuntOfMode } from "../../../cli/index.js";
 import { openHunt, type HuntPreparation } from "../../../cli/commands/hunt-folder.js";
 import type { HuntFlags } from "../../../cli/commands/hunt.js";
+import { namedSystems } from "../../../plan/sources/named.js";
 
 const defaultBudgetMs = 60_000;
 const defaultShrinkMs = 30_000;
@@ -38,6 +39,24 @@ export const simulatedHunt: HuntOfMode = {
   // `tryRun` makes a run in a worker thread, which is stopped if the user's program loops forever.
   perform: (flags, terminal) => withWatchdog((tryRun) => performHunt(flags, tryRun, terminal)),
 };
+
+/**
+ * Whether a hunt uses the simulation for this system. It does if the system can be
+ * simulated, unless `on` says otherwise. Rejects as `load` does.
+ */
+async function huntsInSimulation(choice: SystemChoice): Promise<boolean> {
+  const { on = "auto", compose, kubernetes, client } = choice;
+  const source = sourceOf(choice);
+  if (on !== "auto") return isVirtualBackend(on);
+  // Only the source of a Maelstrom program has `drawsLoad`, and its hunts run in virtual time.
+  if (source.drawsLoad) return true;
+  if ((compose ?? kubernetes ?? client) !== undefined) return false;
+  if (!isPath(source.name)) return namedSystems().get(source.name)?.isIncluded === true;
+
+  // A user's module can be simulated if it brings code for simulated nodes, in its field `deterministic`.
+  const system = await source.load();
+  return system.deterministic !== undefined;
+}
 
 async function performHunt(flags: HuntFlags, tryRun: TryRun, terminal: Terminal): Promise<ExitCode> {
   const preparation: HuntPreparation<Hunt> = {

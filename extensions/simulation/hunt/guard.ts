@@ -3,7 +3,7 @@
 // thread, which a watchdog can end (`SystemSource.watchdog`). A simulation is deterministic, so a plan that has come to an end
 // there will also end in the main thread, where a debugger can see it and its whole history is at hand.
 import { SystemFailed } from "../../../cluster/index.js";
-import { buildOf, isSimulated, sourceOf } from "../../../plan/index.js";
+import { buildOf, isVirtualBackend, sourceOf } from "../../../plan/index.js";
 import { UsageError } from "../../../common/index.js";
 import type { Plan } from "../../../run/index.js";
 import type { RunSummary } from "../../../campaign/batch/run-summary.js";
@@ -31,7 +31,8 @@ export async function withWatchdog<T>(use: (tryRun: TryRun) => Promise<T>): Prom
 }
 
 /** Whether the plan simulates a user's Maelstrom program, whose endless loop would block the thread that runs it. */
-export const needsWatchdog = (plan: Plan): boolean => sourceOf(plan).watchdog !== undefined && isSimulated(plan);
+export const needsWatchdog = (plan: Plan): boolean =>
+  sourceOf(plan).watchdog !== undefined && isVirtualBackend(plan.on);
 
 /** Returns the summary, unless an error kept its run from a verdict. Then it throws that error. */
 export function assertHasVerdict(run: RunSummary): RunSummary {

@@ -3,11 +3,12 @@ import { join } from "node:path";
 import { expect, test } from "vitest";
 import { processFolder } from "../../../cluster/index.js";
 import { UsageError } from "../../../common/index.js";
-import { deterministicOf, systemNamed } from "../../../plan/systems.js";
+import { systemNamed } from "../../../plan/systems.js";
 import type { Plan } from "../../../run/index.js";
 import { huntPlan, defaultLoad } from "./hunt-plan.js";
 import { withBug } from "../../../plan/index.js";
 import { faultsOf } from "../../../nemesis/index.js";
+import { deterministicOf } from "../systems.js";
 
 async function plans(count: number, settings?: string): Promise<readonly Plan[]> {
   const system = await systemNamed("store");

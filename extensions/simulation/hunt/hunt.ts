@@ -5,13 +5,14 @@
 // In this file, the `load` of a hunt means the user's options that hold for all of its runs, such as the system, the
 // workload and the rate (`loadSchema` in `../record/header.ts`).
 import { SystemFailed, type System } from "../../../cluster/index.js";
-import { deterministicOf, inRealTime, loadBuild, sourceOf, type Build } from "../../../plan/index.js";
+import { inRealTime, loadBuild, sourceOf, type Build } from "../../../plan/index.js";
 import { UsageError } from "../../../common/index.js";
 import { knownBugsOf, type Plan, type SystemWithParts } from "../../../run/index.js";
 import { assertHasVerdict, needsWatchdog, type TryRun } from "./guard.js";
 import type { HuntWork } from "../../../campaign/record/header.js";
 import type { Runner } from "../../../campaign/record/session.js";
 import { huntPlan, defaultLoad, type HuntBase } from "./hunt-plan.js";
+import { deterministicOf } from "../systems.js";
 
 /** A simulated hunt whose system is loaded. */
 export interface Hunt {

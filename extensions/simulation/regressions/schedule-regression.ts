@@ -11,7 +11,7 @@ import { messageOf, UsageError, plural } from "../../../common/index.js";
 import type { TraceEvent } from "../../../cluster/index.js";
 import { Trace } from "../cluster/index.js";
 import { finalReadsOption, listOption, type Plan } from "../../../run/index.js";
-import { deterministicOf, isPath, systemNamed, withKnownBad, type BuildChoice } from "../../../plan/index.js";
+import { isPath, systemNamed, withKnownBad, type BuildChoice } from "../../../plan/index.js";
 import { simulateAndJudge } from "../run/simulate-and-judge.js";
 import { classesOf, isOnlySmall, suspicionOf } from "../../../campaign/batch/run-summary.js";
 import { scenesIn, triggersIn, withWorkload } from "../shrink/plan-lists.js";
@@ -37,6 +37,7 @@ import { seconds, type Outcome } from "../../../campaign/repro/regressions/check
 import { findViolation, maxSeeds, shrinkMs } from "./seed-checks.js";
 import { withoutFaults, faultsOf } from "../../../nemesis/index.js";
 import { violatedBy } from "./violated.js";
+import { deterministicOf } from "../systems.js";
 
 const { withKnownBad: fieldsWithKnownBad, strings, integerFrom } = regressionFields;
 

@@ -2,8 +2,8 @@
 import { expect, test } from "vitest";
 import { readPlanFile } from "../../../plan/plan-file.js";
 import { prepareRun } from "../../../plan/prepare.js";
-import { deterministicOf } from "../../../plan/systems.js";
 import { simulateAndJudge } from "./simulate-and-judge.js";
+import { deterministicOf } from "../systems.js";
 
 async function verdictWith(settings: string) {
   const request = { flags: { on: "simulation", settings }, file: readPlanFile("examples/slow-clock.json") };

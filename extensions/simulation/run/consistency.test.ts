@@ -6,7 +6,6 @@ import type { System } from "../../../cluster/index.js";
 import type { JsonValue } from "../../../history/index.js";
 import { faults } from "../../../nemesis/index.js";
 import { planFileOf, prepareRun } from "../../../plan/index.js";
-import { deterministicOf } from "../../../plan/systems.js";
 import { store } from "../../../system/index.js";
 import { isNightly } from "../../../test/testing/cases.js";
 import { builtInWorkloads } from "../../../workloads/index.js";
@@ -15,6 +14,7 @@ import { prepare } from "../../../run/prepare/prepare.js";
 import type { Test } from "../../../run/prepare/test.js";
 import { verdictOf } from "../../../run/judge/verdict.js";
 import { simulate } from "./simulate.js";
+import { deterministicOf } from "../systems.js";
 
 const load = { timeLimitMs: 1_500, ratePerS: 40, keys: 2, recoveryBoundMs: 2_000 };
 const common = {

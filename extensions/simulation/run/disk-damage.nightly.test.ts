@@ -8,11 +8,12 @@ import { faultsOf, type ListedFault, type Schedule } from "../../../nemesis/inde
 import { huntPlan } from "../hunt/hunt-plan.js";
 import { simulateAndJudge, type JudgedSimulation } from "./simulate-and-judge.js";
 import { drawDamage } from "../nemesis/random-faults.js";
-import { deterministicOf, systemNamed } from "../../../plan/systems.js";
+import { systemNamed } from "../../../plan/systems.js";
 import { withBug } from "../../../plan/index.js";
 import type { Plan } from "../../../run/prepare/plan.js";
 import { jsonLines } from "../../../run/stored-runs/results-folder.js";
 import { listedSchedule } from "../../../test/testing/schedules.js";
+import { deterministicOf } from "../systems.js";
 
 const kinds = ["damage-file", "latent-error", "wipe-disk"] as const;
 type Kind = (typeof kinds)[number];

@@ -2,10 +2,11 @@
 import { expect, test } from "vitest";
 import { huntPlan } from "../hunt/hunt-plan.js";
 import type { ListedFault } from "../../../nemesis/index.js";
-import { deterministicOf, systemNamed } from "../../../plan/index.js";
+import { systemNamed } from "../../../plan/index.js";
 import { simulateAndJudge } from "./simulate-and-judge.js";
 import type { Plan } from "../../../run/prepare/plan.js";
 import { listedSchedule } from "../../../test/testing/schedules.js";
+import { deterministicOf } from "../systems.js";
 
 const late: ListedFault = {
   kind: "late-answers",

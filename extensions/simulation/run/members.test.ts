@@ -3,11 +3,12 @@ import { describe, expect, test } from "vitest";
 import type { Membership } from "../../../cluster/index.js";
 import type { ListedFault, Schedule } from "../../../nemesis/index.js";
 import { huntPlan, defaultLoad } from "../hunt/hunt-plan.js";
-import { deterministicOf, systemNamed } from "../../../plan/systems.js";
+import { systemNamed } from "../../../plan/systems.js";
 import { simulateAndJudge } from "./simulate-and-judge.js";
 import { isNightly } from "../../../test/testing/cases.js";
 import type { Plan } from "../../../run/prepare/plan.js";
 import { flatFaultsOf, listedSchedule } from "../../../test/testing/schedules.js";
+import { deterministicOf } from "../systems.js";
 
 const system = await systemNamed("store");
 const base = { system, deterministic: await deterministicOf(system), ...defaultLoad };

@@ -6,7 +6,8 @@ import { huntPlan } from "../hunt/hunt-plan.js";
 import { storedTest } from "../../../plan/prepare.js";
 import { simulateAndJudge } from "./simulate-and-judge.js";
 import { simulate } from "./simulate.js";
-import { deterministicOf, systemNamed } from "../../../plan/systems.js";
+import { systemNamed } from "../../../plan/systems.js";
+import { deterministicOf } from "../systems.js";
 
 async function leaderless() {
   const system = await systemNamed("store");

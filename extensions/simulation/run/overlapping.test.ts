@@ -4,8 +4,9 @@ import { expect, test } from "vitest";
 import { huntPlan, defaultLoad } from "../hunt/hunt-plan.js";
 import { defineFault, type Active, type ListedFault } from "../../../nemesis/index.js";
 import { simulateAndJudge } from "./simulate-and-judge.js";
-import { deterministicOf, systemNamed } from "../../../plan/systems.js";
+import { systemNamed } from "../../../plan/systems.js";
 import { listedSchedule } from "../../../test/testing/schedules.js";
+import { deterministicOf } from "../systems.js";
 
 const system = await systemNamed("store");
 const base = { system, deterministic: await deterministicOf(system), ...defaultLoad };

@@ -1,6 +1,5 @@
 // A user's workload and checker in whole runs under faults. Its functions are not those of the store.
 import { expect, test } from "vitest";
-import { deterministicOf } from "../../../plan/systems.js";
 import { all, defineModel, linearizable, type Checker, type Result } from "../../../checker/index.js";
 import type { DeterministicClient, System } from "../../../cluster/index.js";
 import { formatEdn } from "../../formats/edn/write-edn.js";
@@ -17,6 +16,7 @@ import type { Test } from "../../../run/prepare/test.js";
 import { jsonLines } from "../../../run/stored-runs/results-folder.js";
 import { verdictOf } from "../../../run/judge/verdict.js";
 import { simulate } from "./simulate.js";
+import { deterministicOf } from "../systems.js";
 
 /** Counters on the store's lists: `add` and `raise` append 1, `get` and `poll` count. `raise` answers a status of its own. */
 function counting(client: DeterministicClient, isStuck: boolean): DeterministicClient {

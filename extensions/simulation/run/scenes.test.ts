@@ -9,10 +9,11 @@ import { simulateAndJudge } from "./simulate-and-judge.js";
 import { membersThatServe } from "../executor/serving-watch.js";
 import { drawScenes } from "../nemesis/scenes.js";
 import { parseScenes, type Scene } from "../../../nemesis/index.js";
-import { deterministicOf, systemNamed } from "../../../plan/systems.js";
+import { systemNamed } from "../../../plan/systems.js";
 import { isNightly } from "../../../test/testing/cases.js";
 import { withBug } from "../../../plan/index.js";
 import { listedSchedule } from "../../../test/testing/schedules.js";
+import { deterministicOf } from "../systems.js";
 
 const draw = (seed: number): readonly Scene[] =>
   drawScenes(createRandom(seed, "test"), { groups: 2, timeLimitMs: 10_000, electionTimeoutMs: 500 });

@@ -3,7 +3,6 @@ import { expect, test } from "vitest";
 import { nodeName, type Driver, type System } from "../../../cluster/index.js";
 import type { JsonValue } from "../../../history/index.js";
 import { faults, schedule } from "../../../nemesis/index.js";
-import { deterministicOf } from "../../../plan/systems.js";
 import { simulation } from "../cluster/index.js";
 import { store } from "../../../system/index.js";
 import { allWorkloads } from "../../../workloads/index.js";
@@ -11,6 +10,7 @@ import { prepare } from "../../../run/prepare/prepare.js";
 import type { Test } from "../../../run/prepare/test.js";
 import { verdictOf } from "../../../run/judge/verdict.js";
 import { simulate } from "./simulate.js";
+import { deterministicOf } from "../systems.js";
 
 function workloadOf(name: string) {
   const workload = allWorkloads().get(name);

@@ -7,13 +7,13 @@ import type { Driver, JsonValue } from "../../../cluster/index.js";
 import { createRandom } from "../../../common/index.js";
 import { runnerEvents } from "../../../history/index.js";
 import { faults } from "../../../nemesis/index.js";
-import { deterministicOf } from "../../../plan/systems.js";
 import { store } from "../../../system/index.js";
 import { builtInWorkloads } from "../../../workloads/index.js";
 import { verdictOf } from "../../../run/judge/verdict.js";
 import { prepare } from "../../../run/prepare/prepare.js";
 import type { Test } from "../../../run/prepare/test.js";
 import { simulate } from "./simulate.js";
+import { deterministicOf } from "../systems.js";
 
 interface Variant {
   /** Whether each key has a log of its own, or all share one. */

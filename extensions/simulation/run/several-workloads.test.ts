@@ -8,7 +8,6 @@ import { formatEvent, type History } from "../../../history/index.js";
 import { readHistory } from "../../formats/read-history.js";
 import { faults } from "../../../nemesis/index.js";
 import { judgeDocument } from "../../../plan/recorded/judge-document.js";
-import { deterministicOf } from "../../../plan/systems.js";
 import { store } from "../../../system/index.js";
 import { builtInWorkloads, combineWorkloads } from "../../../workloads/index.js";
 import { circumstancesOf, verdictOf } from "../../../run/judge/verdict.js";
@@ -18,6 +17,7 @@ import { simulate } from "./simulate.js";
 import { listAppend } from "../../transactions/workloads.js";
 import { set } from "../../objects/workloads/set.js";
 import { counterexampleOf } from "../../transactions/counterexample.js";
+import { deterministicOf } from "../systems.js";
 
 const { register } = builtInWorkloads;
 /** The keys of the three workloads begin with these texts. */

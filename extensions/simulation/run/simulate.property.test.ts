@@ -3,9 +3,10 @@ import { expect, test } from "vitest";
 import { judge, linearizable } from "../../../checker/index.js";
 import { huntPlan } from "../hunt/hunt-plan.js";
 import { simulateAndJudge } from "./simulate-and-judge.js";
-import { deterministicOf, systemNamed } from "../../../plan/systems.js";
+import { systemNamed } from "../../../plan/systems.js";
 import { cases } from "../../../test/testing/cases.js";
 import { withBug } from "../../../plan/index.js";
+import { deterministicOf } from "../systems.js";
 
 // The controls look like mutants but are harmless.
 const builds = [

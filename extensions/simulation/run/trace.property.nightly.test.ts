@@ -9,9 +9,10 @@ import { findBreaches } from "../trace/breaches.js";
 import { Trace } from "../cluster/index.js";
 import { huntPlan } from "../hunt/hunt-plan.js";
 import { simulateAndJudge, type JudgedSimulation } from "./simulate-and-judge.js";
-import { deterministicOf, systemNamed } from "../../../plan/systems.js";
+import { systemNamed } from "../../../plan/systems.js";
 import { cases, isNightly } from "../../../test/testing/cases.js";
 import { withBug } from "../../../plan/index.js";
+import { deterministicOf } from "../systems.js";
 
 interface Traced extends JudgedSimulation {
   readonly trace: Trace;

@@ -4,9 +4,10 @@ import { expect, test } from "vitest";
 import { createRandom } from "../../../common/index.js";
 import { huntPlan } from "../hunt/hunt-plan.js";
 import { simulateAndJudge } from "./simulate-and-judge.js";
-import { deterministicOf, systemNamed } from "../../../plan/systems.js";
+import { systemNamed } from "../../../plan/systems.js";
 import { drawTriggers } from "../nemesis/triggers.js";
 import { parseTriggers, type Trigger } from "../../../nemesis/index.js";
+import { deterministicOf } from "../systems.js";
 
 const names = ["Prepare", "Promise", "Accept"];
 const draw = (seed: number): readonly Trigger[] => drawTriggers(createRandom(seed, "test"), names, 10_000, 500);

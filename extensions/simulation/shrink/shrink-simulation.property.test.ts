@@ -3,10 +3,11 @@
 import { expect, test } from "vitest";
 import { huntPlan } from "../hunt/hunt-plan.js";
 import { shrinkSimulation } from "./shrink-simulation.js";
-import { deterministicOf, systemNamed } from "../../../plan/systems.js";
+import { systemNamed } from "../../../plan/systems.js";
 import { isNightly } from "../../../test/testing/cases.js";
 import { withBug } from "../../../plan/index.js";
 import { faultsOf } from "../../../nemesis/index.js";
+import { deterministicOf } from "../systems.js";
 
 async function prepare(mutant: string | null) {
   const system = await systemNamed("store", { settings: withBug("", mutant) });

@@ -9,7 +9,6 @@ import { builtInKinds, drawSchedule, faults, faultsOf, type ScheduleLimits } fro
 import { limitsOf, systemWith, unable } from "../../../nemesis/testing/schedule-limits.js";
 import { store } from "../../../system/index.js";
 import { builtInWorkloads } from "../../../workloads/index.js";
-import { deterministicOf } from "../../../plan/systems.js";
 import { simulate } from "../../../extensions/simulation/run/simulate.js";
 import { prepare } from "../../prepare/prepare.js";
 import type { Test } from "../../prepare/test.js";
@@ -18,6 +17,7 @@ import { isNightly } from "../../../test/testing/cases.js";
 import { listedSchedule } from "../../../test/testing/schedules.js";
 import { withAdvice } from "./advice.js";
 import { judgeRecord } from "./testing/records.js";
+import { deterministicOf } from "../../../extensions/simulation/index.js";
 
 /** The options that a piece of advice names. */
 function optionsIn(advice = "") {

@@ -3,10 +3,11 @@
 import { expect, test } from "vitest";
 import { huntPlan } from "../../../extensions/simulation/hunt/hunt-plan.js";
 import { replayOf } from "../../../extensions/simulation/replay/replay-file.js";
-import { deterministicOf, systemNamed } from "../../../plan/index.js";
+import { systemNamed } from "../../../plan/index.js";
 import { simulateAndJudge } from "../../../extensions/simulation/run/simulate-and-judge.js";
 import { withBug } from "../../../plan/bug-setting.js";
 import { expectedOf } from "./testing/expected.js";
+import { deterministicOf } from "../../../extensions/simulation/index.js";
 
 const few = "reads=log,snapshot-every=4,sessions=4";
 

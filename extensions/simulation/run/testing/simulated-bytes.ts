@@ -3,8 +3,9 @@ import { createHash } from "node:crypto";
 import { Trace } from "../../cluster/index.js";
 import { simulateAndJudge } from "../simulate-and-judge.js";
 import { huntPlan } from "../../hunt/hunt-plan.js";
-import { deterministicOf, systemNamed } from "../../../../plan/systems.js";
+import { systemNamed } from "../../../../plan/systems.js";
 import { jsonLines } from "../../../../run/stored-runs/results-folder.js";
+import { deterministicOf } from "../../systems.js";
 
 export interface SeedBytes {
   readonly seed: number;
