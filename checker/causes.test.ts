@@ -46,7 +46,6 @@ const cases: Record<Exclude<StandardCause, "missing-extension">, Case> = {
   "killed-from-outside": [endingBy("killed-from-outside"), /n1 exited/, /who sent the signal/],
   "unexplained-end": [endingBy("unexplained-end"), /n1 exited/, /last words/],
   "call-interrupted": [endingBy("call-interrupted"), /n1 exited/, /SA_RESTART/],
-  "connection-refused": [endingBy("connection-refused"), /n1 exited/, /--allow host:/],
   "state-not-reset": [
     {
       events: [

@@ -24,7 +24,6 @@ import {
 } from "../history/index.js";
 import { assertionChecker, assertionsIn } from "./checkers/assertions.js";
 import { checkCrashes } from "./checkers/crash.js";
-import { refusalCheckers } from "./checkers/refused-connections.js";
 import { endsUnsettled, whyNotSettled } from "./checkers/not-settled.js";
 import { checkStats } from "./checkers/stats.js";
 import type { DecidedLogs } from "./checkers/decided-logs.js";
@@ -261,7 +260,6 @@ function withMandatoryCheckers(
   const checkers = [withDeadline(deadline, workloadChecker)];
   checkers.push({ name: "crash", check: () => checkCrashes(history) });
   if (assertionsIn(history.others).length > 0) checkers.push(assertionChecker);
-  checkers.push(...refusalCheckers(history));
   if (run.mode === "run") checkers.push(...replicaCheckers(run, logs), ...stallCheckers(run, awaits));
   for (const checker of others) if (checker !== undefined) checkers.push(withDeadline(deadline, checker));
   checkers.push({ name: "stats", check: () => checkStats(history) });

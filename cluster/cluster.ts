@@ -1,7 +1,7 @@
 // The contract of a cluster: the running nodes of one run, and what can be done to them. It takes the place of Jepsen's
 // control connection, `Net` and `OS`. Local processes, containers and the simulation each implement it.
 import type { Checker, UnknownReason } from "../checker/index.js";
-import type { JsonValue, ProcessStatus, RefusedConnection } from "../history/index.js";
+import type { DeclaredEvent, JsonValue, ProcessStatus } from "../history/index.js";
 import type { CapabilityName } from "./capabilities.js";
 import type { Clients } from "./clients.js";
 import type { UnknownEnd } from "./crashes.js";
@@ -202,8 +202,8 @@ export type ClusterEvent =
    * A supervisor inside the node has restarted a server process that had ended by itself.
    */
   | { readonly type: "server-replaced"; readonly node: NodeName; readonly server: string }
-  /** Minos has kept the system from reaching a place outside the run. */
-  | { readonly type: "refused-connection"; readonly refused: RefusedConnection }
+  /** An event of a kind that an extension declares. The history gets it as it is, even if it stems from the boot. */
+  | { readonly type: "declared"; readonly record: Omit<DeclaredEvent, "time"> }
   | { readonly type: "proxy-died"; readonly detail: string }
   /**
    * Something has gone wrong that is not the system's doing. With `endsRun`, the run cannot go on, and later events say

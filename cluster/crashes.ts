@@ -11,12 +11,11 @@
 //    fault can strike just before them (cluster/real/interceptor/). The run is unknown.
 // 6. The node has started with network state that Minos could not reset, such as an old socket at its port. The run is
 //    unknown, and a suspect unless the node's last words name such an obstacle.
-// 7. The node has given up over a connection that Minos had refused it (extensions/kubernetes/firewall/). The run is unknown.
+// 7. The node has given up over an obstacle of its backend, such as a connection that Minos had refused. The run is unknown.
 //
 // `ExpectedExits` (expected-exits.ts) gathers the evidence.
 import { constants } from "node:os";
 import type { Cause } from "../checker/index.js";
-import { describeRefusal, refusalNamedIn, type RefusedConnection } from "../history/index.js";
 import type { ClusterEvent } from "./cluster.js";
 
 /** The exit of a node, or the crash of a process inside it. */
@@ -61,8 +60,8 @@ export interface Evidence {
   readonly interruptedCall?: "recently" | "at-exit" | "not-seen" | undefined;
   /** A clause that names network state of an earlier life, which may trip the node (real/network-leftovers.ts). */
   readonly networkLeftovers?: string | undefined;
-  /** The connections to places outside the run that Minos has refused the node. */
-  readonly refusedConnections?: readonly RefusedConnection[];
+  /** Says which obstacle of the backend the node's last message names, such as a refused connection. Null if none. */
+  readonly obstacleNamedIn?: (message: string) => UnknownEnd | null;
   /** The user has declared that the node ends by design. */
   readonly mayExit?: boolean;
   /** The `restart` of the node's service in a compose file. */
@@ -138,7 +137,7 @@ export function judgeEnd(end: NodeEnd, evidence: Evidence): Judgement {
     byDesign(end, evidence) ??
     byInterceptor(end, evidence) ??
     byLeftovers(end, evidence) ??
-    byRefusal(end, evidence) ??
+    byObstacle(end, evidence) ??
     violation
   );
 }
@@ -256,18 +255,18 @@ function byLeftovers(end: NodeEnd, evidence: Evidence): Judgement | null {
 }
 
 /**
- * Judges an end whose own message names a place that the node was kept from. Returns null for any other end. A node may
- * complain of such a place all the time, so an earlier line explains nothing, and no refusal explains a mistake.
+ * Judges an end whose own message names an obstacle of its backend. Returns null for any other end. A node may
+ * complain of such an obstacle all the time, so an earlier line explains nothing, and no obstacle explains a mistake.
  */
-function byRefusal(end: NodeEnd, { refusedConnections = [] }: Evidence): Judgement | null {
+function byObstacle(end: NodeEnd, { obstacleNamedIn }: Evidence): Judgement | null {
   const status = end.type === "panic" ? end.process : statusOf(end);
   const panic = end.type === "panic" ? end : end.panic;
   if (panic?.cause === "mistake" || (status !== undefined && fatalSignalOf(status) !== undefined)) return null;
 
   const lastLine = end.type === "panic" ? end.line : (end.panic?.line ?? end.logTail.at(-1) ?? "");
   const message = (end.lastWords?.lines ?? [lastLine]).join("\n");
-  const refused = refusalNamedIn(message, refusedConnections);
-  return refused === undefined ? null : unknown("connection-refused", describeRefusal(refused));
+  const obstacle = obstacleNamedIn?.(message) ?? null;
+  return obstacle === null ? null : unknown(obstacle.cause, obstacle.why);
 }
 
 /**

@@ -248,14 +248,6 @@ export const runnerDetailShapes: ShapesOf<RunnerDetails> = {
   }),
   "resumed-session": object<RunnerDetails["resumed-session"]>({ operation: isInteger, moved_from: optional(isString) }),
   "process-failed": object<RunnerDetails["process-failed"]>({ node: isString, process: processShape }),
-  "refused-connection": object<RunnerDetails["refused-connection"]>({
-    from: isString,
-    host: isString,
-    address: isString,
-    port: orNull(isInteger),
-    protocol: oneOf(["tcp", "udp"]),
-    consent: isString,
-  }),
   "exits-unseen": object<RunnerDetails["exits-unseen"]>({ node: isString, why: isString }),
   "server-replaced": object<RunnerDetails["server-replaced"]>({ node: isString, program: isString }),
   stalled: object<RunnerDetails["stalled"]>({

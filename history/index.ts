@@ -58,7 +58,6 @@ export * from "./workload-history.js";
 export * from "./workload-keys.js";
 export type { Bound, Stall } from "./progress.js";
 export { timeOfStop } from "./stops.js";
-export * from "./refused-connections.js";
 export * from "./requests.js";
 export * from "./extension.js";
 export * from "./log-transaction.js";

@@ -5,7 +5,6 @@ import type { FlushCounts, NotReset, PowerCutRecord } from "./evidence.js";
 import type { OutsideCause, ProcessStatus } from "./node-event.js";
 import type { JsonValue, TimeNs } from "./operation.js";
 import type { Checkpoint, Stall } from "./progress.js";
-import type { RefusedConnection } from "./refused-connections.js";
 
 /**
  * The ways in which a relay (nemesis/faults/connections.ts) breaks a connection. `cluster/relay/operation.ts` explains
@@ -233,7 +232,6 @@ export interface RunnerDetails {
   /** How many messages the nodes sent each other. Only a cluster that carries the messages itself can count them. */
   readonly "message-counts": { readonly sent: number; readonly dropped: number };
   readonly "broken-connection": BrokenConnection;
-  readonly "refused-connection": RefusedConnection;
   readonly "resumed-session": ResumedSession;
   /** A supervisor inside a node has replaced a server program that ended by itself. */
   readonly "server-replaced": { readonly node: string; readonly program: string };

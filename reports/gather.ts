@@ -114,7 +114,6 @@ const runnerProblems: ReadonlySet<string> = new Set<RunnerEvent["what"]>([
   "proxy-died",
   "interrupted",
   "cluster-error",
-  "refused-connection",
   "dropped-arrivals",
   "not-settled",
   "unreadable-keys",

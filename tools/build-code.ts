@@ -1,7 +1,7 @@
 // Bundles the JavaScript of dist/. The command, the package's entries and the workers share their code
 // in dist/chunks, so that each module exists once and a command loads tens of files, not hundreds.
 // Only `minos check` has a bundle of its own (build-check.ts).
-import { mkdirSync, readdirSync, rmSync } from "node:fs";
+import { existsSync, mkdirSync, readdirSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { build } from "esbuild";
 import { packageInfo } from "../common/index.js";
@@ -36,6 +36,9 @@ await build({
   splitting: true,
   external: ["./only-check.js"],
 });
-// The first program of a container shares no state with Minos, so it needs no chunks.
-await build({ ...common, entryPoints: { "docker/beside/entry": "docker/compose/beside/entry.ts" } });
+// The first program of a container shares no state with Minos, so it needs no chunks. It belongs to the
+// extension `compose`, which may have been removed.
+const besideEntry = "docker/compose/beside/entry.ts";
+if (existsSync(join(root, besideEntry)))
+  await build({ ...common, entryPoints: { "docker/beside/entry": besideEntry } });
 await buildCheck(common, dist);

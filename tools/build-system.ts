@@ -1,9 +1,5 @@
-// Builds the shipped store into dist/build/store. Run by `npm run build:system`.
-import { join } from "node:path";
+// Builds the shipped store, unless the extension `system` has been removed. Run by `npm run build:system`.
+import { existsSync } from "node:fs";
 
-import { packageInfo } from "../common/index.js";
-import { buildSystem, copyCodec } from "../system/index.js";
-
-await copyCodec();
-const build = await buildSystem({ outDirectory: join(packageInfo().root, "dist", "build", "store") });
-console.log(`${build.name} ${build.version} ${build.hash}`);
+const script = new URL("../system/store/build-shipped.ts", import.meta.url);
+if (existsSync(script)) await import(script.href);

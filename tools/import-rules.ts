@@ -24,9 +24,7 @@ const belowPlan = [
   "cluster/clients/command",
   "workloads",
   "nemesis",
-  "system",
   "docker",
-  "docker/compose",
   "reports",
   "run",
 ];
@@ -129,12 +127,11 @@ export const readsOtherPrograms = (path: string): boolean =>
 
 /** Loads the tables of names. */
 export async function shippedNames(): Promise<Names> {
-  const { catalogue } = await import("../system/catalogue.js");
   await import("../extensions/install.js");
   const { allWorkloads } = await import("../workloads/index.js");
   return {
     backend: (await import("../plan/names.js")).backendNames(),
     workload: [...allWorkloads().keys()],
-    system: ["store", ...(await catalogue()).map(({ name }) => name)],
+    system: [...(await import("../plan/sources/named.js")).namedSystems().keys()],
   };
 }

@@ -18,13 +18,6 @@ function fileOf(text: string, name = "c.yaml"): string {
 
 const titles = (value: unknown): readonly string[] => campaignOf(value).cells.map(cellTitle);
 
-test("a matrix varies the settings of a compose file, whose backend and workloads only its run knows", () => {
-  const plan = { compose: "compose.yml", client: "python3 client.py", on: "compose" };
-  const matrix = { settings: ["READS=stale", "IMAGE=db:2"], seed: "1..2" };
-  const exclude = [{ settings: "READS=stale", seed: 2 }];
-  expect(titles({ plan, matrix, exclude })).toEqual(["READS=stale seed 1", "IMAGE=db:2 seed 1", "IMAGE=db:2 seed 2"]);
-});
-
 test("every combination is a run, seeds vary fastest, and each knows the plan that it starts from", () => {
   const { cells, plans } = campaignOf({
     plan: { time_limit_ms: "5s", nodes: 3 },

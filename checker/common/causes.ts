@@ -115,12 +115,6 @@ const standardCauses = {
       "let Minos reset that state (docs/reboots.md); if the message names a socket, let the node set SO_REUSEADDR; " +
       "if a violation needs no power cut, `--nemesis kill` shows it too",
   },
-  "connection-refused": {
-    owner: "setup",
-    code: "infrastructure",
-    meaning: "A node on Kubernetes ended because Minos had kept it from reaching a host outside the run.",
-    advice: "add that host's service to the manifests, or let the test use it with `--allow host:NAME:PORT`",
-  },
   "cut-short": {
     owner: "machine",
     code: "interrupted",

@@ -3,6 +3,8 @@ import { expect, test } from "vitest";
 import type { Violation } from "../../checker/index.js";
 import { nodeNames, type GroupStatus, type NodeName, type NodeStatus, type StatusSample } from "../../cluster/index.js";
 import type { HistoryEvent, JsonValue, Outcome } from "../../history/index.js";
+// One test needs the advice for a compose file.
+import "../../docker/compose/extension.js";
 import { moduleAdvice, sourceOf } from "../../plan/index.js";
 import { findingsOf, type SmokeTest } from "./findings.js";
 

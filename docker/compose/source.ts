@@ -1,7 +1,6 @@
 // The `SystemSource` (`run/prepare/source.ts`) for `--compose FILE`. The services of the file are the nodes.
 import { compose, composeInputs, composeName, isolatesRuns } from "./index.js";
 import type { SystemChoice, SystemSource } from "../../run/index.js";
-import { parseSettingPairs } from "../../plan/settings.js";
 import { composeAdvice } from "./advice.js";
 import { deployedSource, roleOptionsOf } from "./deployed-source.js";
 
@@ -23,11 +22,6 @@ export function composeSource(choice: SystemChoice): SystemSource | null {
     }),
     inputs: () => composeInputs({ ...roleOptionsOf(choice), ...project }),
     isolatesRuns: () => isolatesRuns({ ...roleOptionsOf(choice), ...project }),
-    composeTest: () => ({
-      files: project.file,
-      client: choice.client,
-      settings: Object.fromEntries(parseSettingPairs(choice.settings ?? "")),
-    }),
     needsDockerFor: "a compose file",
   };
 }

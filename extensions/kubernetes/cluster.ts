@@ -25,7 +25,7 @@ import type { FilteredLinks } from "../../docker/compose/index.js";
 import type { Pods } from "./pods/part.js";
 import { allOrFirstError, deferred, messageOf, unlessAborted, UsageError, within } from "../../common/index.js";
 import type { Deferred } from "../../common/index.js";
-import type { RefusedConnection } from "../../history/index.js";
+import { endByRefusal, refusalChecker, type RefusedConnection } from "./firewall/refused-connection.js";
 import { Api } from "./api.js";
 import { Boot, ObstacleWatch } from "./boot.js";
 import { platformOf } from "./faults/common.js";
@@ -57,6 +57,7 @@ export class KubernetesCluster extends RealCluster<PodNode, FilteredLinks> {
   readonly capabilities: readonly CapabilityName[] = [...capabilitiesOfRealNodes, "count-lost-bytes", "packet-loss"];
   readonly pods: Pods;
   readonly platform: Platform;
+  readonly checker = refusalChecker;
   readonly processes: Processes = this.realProcesses;
   readonly #tunnels = new Tunnels();
   /** The variables of `x-minos.client_secrets`. A client command starts only when they are known. */
@@ -209,11 +210,12 @@ export class KubernetesCluster extends RealCluster<PodNode, FilteredLinks> {
   /** An operator restarts its pods when it sees fit, for example to turn a primary into a replica. */
   protected override exitsByDesignOf(node: NodeName): Evidence {
     const { owners, mayExit } = this.options.installation;
+    const refusals = this.#refusals.filter(({ from }) => from === node);
     const hasOperator = owners.some(({ isCustom, members }) => isCustom && members.includes(node));
     return {
       mayExit: hasOperator || mayExit.includes(node) || super.exitsByDesignOf(node).mayExit === true,
       restartPolicy: "always",
-      refusedConnections: this.#refusals.filter(({ from }) => from === node),
+      obstacleNamedIn: (message) => endByRefusal(message, refusals),
     };
   }
 

@@ -5,7 +5,7 @@ import type { CoreV1Event, KubernetesObject, V1EndpointSlice, V1Node } from "@ku
 import type { V1Pod, V1Secret, V1Service } from "@kubernetes/client-node";
 import type { ClusterEvent, LogFollower, NodeName, Traffic } from "../../cluster/index.js";
 import { allOrFirstError } from "../../common/index.js";
-import { describeRefusal, type RefusedConnection } from "../../history/index.js";
+import { describeRefusal, refusedConnection, type RefusedConnection } from "./firewall/refused-connection.js";
 import { Agents } from "./agent/agents.js";
 import { gateName } from "./agent/program/protocol.js";
 import type { Watched } from "./api.js";
@@ -121,7 +121,7 @@ export class RunningPods {
   #seeRefusal(refused: RefusedConnection): void {
     const { emit } = this.options;
     this.#logs.addRefusal(refused);
-    emit({ type: "refused-connection", refused });
+    emit({ type: "declared", record: refusedConnection.of(refused) });
 
     // A boot that needs the connection may wait for minutes, so the user hears of each new destination at once.
     const isNew = this.firewall?.refusals.find(({ consent }) => consent === refused.consent) === refused;

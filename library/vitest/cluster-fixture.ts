@@ -198,7 +198,7 @@ function problemsIn(event: ClusterEvent): readonly string[] {
     case "output":
     case "started":
     case "server-replaced":
-    case "refused-connection":
+    case "declared":
     case "notice":
       return [];
   }

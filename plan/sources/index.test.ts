@@ -8,7 +8,6 @@ test.each([
   [{ system: "etcd" }, []],
   [{ system: "./mine.mjs" }, ["./mine.mjs"]],
   [{ client: "python3 c.py" }, ["python3 c.py"]],
-  [{ system: "./mine.mjs", client: "./c", compose: "c.yaml" }, ["./c", "c.yaml", "./mine.mjs"]],
   [{ system: "node.js", program: "src/node.js" }, ["src/node.js"]],
 ])("the source of %j names the code %j", (choice, code) => {
   const { commands, paths } = sourceOf(choice);
@@ -19,9 +18,8 @@ test.each([
 test("a source makes its own paths relative, and leaves names alone", () => {
   const relocated = (choice: object) => sourceOf(choice).relocate("/repo");
   expect(relocated({ system: "etcd", client: "/repo/c" })).toEqual({});
-  expect(relocated({ system: "/repo/a.mjs", compose: "/c.yaml" })).toEqual({
+  expect(relocated({ system: "/repo/a.mjs" })).toEqual({
     system: "./a.mjs",
-    compose: "./../c.yaml",
   });
   expect(relocated({ system: "n.js", program: "node /repo/src/n.js" })).toEqual({ program: "node ./src/n.js" });
 });

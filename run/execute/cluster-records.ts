@@ -80,8 +80,8 @@ export function recordOfClusterEvent(event: ClusterEvent): OtherRecord {
       return { type: "runner", what: "exits-unseen", detail: { node: event.node, why: event.why } };
     case "server-replaced":
       return { type: "runner", what: "server-replaced", detail: { node: event.node, program: event.server } };
-    case "refused-connection":
-      return { type: "runner", what: "refused-connection", detail: event.refused };
+    case "declared":
+      return event.record;
     case "proxy-died":
       return { type: "runner", what: "proxy-died", detail: event.detail };
     case "notice": {

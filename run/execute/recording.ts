@@ -136,7 +136,7 @@ export class Recording {
   /** Records an event of the cluster, tells the user of trouble, and ends the run if the event is fatal. */
   see(event: ClusterEvent): void {
     if (event.type === "output") return this.note(event.line);
-    const isReportedOnce = event.type === "assertion" || event.type === "refused-connection";
+    const isReportedOnce = event.type === "assertion" || event.type === "declared";
     if (isReportedOnce && !this.isOn) this.#reportsOfBoot.push(event);
     if (!this.#hasBegun) this.bootEnds.see(event);
     this.record(recordOfClusterEvent(event));

@@ -116,12 +116,6 @@ export interface SystemSource {
   readonly needs: readonly string[];
   /** Present if a run needs a Docker engine whatever `--on` says. It names the reason, such as "a compose file". */
   readonly needsDockerFor?: string;
-  /** Present if the image of Minos can stand in for a machine that lacks something (docker/compose/beside/). Throws UsageError. */
-  composeTest?(): {
-    readonly files: readonly string[];
-    readonly client: string | undefined;
-    readonly settings: Readonly<Record<string, string>>;
-  };
 
   /** The file that describes the system. */
   readonly file?: string | undefined;

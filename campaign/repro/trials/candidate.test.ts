@@ -1,13 +1,6 @@
 // Tests which faults a shorter plan has, and that Minos accepts it.
 import { expect, test } from "vitest";
-import {
-  builtInKinds,
-  checkSchedule,
-  trialsIn,
-  type ListedFault,
-  type StoredSchedule,
-} from "../../../nemesis/index.js";
-import { drawnTrials, limitsOf } from "../../../nemesis/testing/schedule-limits.js";
+import { builtInKinds, trialsIn, type ListedFault, type StoredSchedule } from "../../../nemesis/index.js";
 import { planFileOf, prepareRun } from "../../../plan/index.js";
 import { scheduleLimits } from "../../../run/index.js";
 import { injectedFaults } from "../injected-faults.js";
@@ -15,7 +8,6 @@ import { simulatedFind } from "../../testing/simulated-find.js";
 import { listedSchedule } from "../../../test/testing/schedules.js";
 import { canLoop, planFileFor, recordedCandidateOf, trialsOf, type Candidate } from "./candidate.js";
 import { plannedFaults, type Find } from "./find.js";
-import { prunedTrials } from "./prune.js";
 
 const flags = { on: "simulation", nemesis: "standard", seed: 1, time_limit_ms: 60_000 };
 const prepared = await prepareRun({ flags, file: null });
@@ -126,20 +118,3 @@ test("a shrunk schedule of overlapping faults stays overlapping, and its trigger
 
   expect([type, options]).toEqual(["overlapping", {}]);
 });
-
-test.for(["lost-machines", "killed-operators", "replaced-pods", "cut-off-pods"])(
-  "a trial of %s is repeated with the same steps, and each step can run alone",
-  (nemesis) => {
-    const onPods = { ...limitsOf(3, 3, 60_000), hasPlatform: true };
-    const trials = drawnTrials({ ...onPods, seed: 1, nemesis }).slice(0, 1);
-    const plan = { ...prepared.plan, nemesis: { name: nemesis, type: "trials", options: {}, trials } as const };
-    const injected = plannedFaults(plan);
-    const find = { plan, limits: onPods } as unknown as Find;
-
-    const repeated = prunedTrials(find, injected, false);
-    const alone = injected.flatMap((fault) => prunedTrials(find, [fault], false));
-
-    expect(repeated).toMatchObject(trials);
-    expect(checkSchedule({ type: "trials", trials: alone }, onPods)).toEqual([]);
-  },
-);

@@ -9,7 +9,7 @@ import type { ComposeTest, SharedPath } from "../beside/index.js";
 import { hasCompose } from "../index.js";
 import { fileToCheck } from "./file-to-check.js";
 import { placeholder } from "../../../history/index.js";
-import { isPath, planFileOf, readPlanFile, sourceOf } from "../../../plan/index.js";
+import { isPath, parseSettingPairs, planFileOf, readPlanFile, sourceOf } from "../../../plan/index.js";
 import type { SystemChoice } from "../../../run/index.js";
 
 type Flags = Readonly<Record<string, string | undefined>>;
@@ -79,8 +79,12 @@ const choiceOf = ({ set, ...flags }: Flags): SystemChoice => (set === undefined 
 type KnownBugOptions = { readonly [Name in "known_bugs" | "knownBugs" | "knownBad"]?: string | undefined };
 
 function testsOf(choice: SystemChoice & KnownBugOptions): readonly ComposeTest[] {
-  const test = sourceOf(choice).composeTest?.();
-  if (test === undefined) return [];
+  // The source of a program has no such path, even if the choice names a compose file too.
+  const files = sourceOf(choice).paths.compose?.split(",");
+  if (files === undefined) return [];
+
+  const settings = Object.fromEntries(parseSettingPairs(choice.settings));
+  const test = { files, client: choice.client, settings };
 
   const { system = "", workload = "", knownBad = "", knownBugs = choice.known_bugs } = choice;
   const workloads = (typeof workload === "object" ? workload.name : workload).split(",");

@@ -1,7 +1,14 @@
 // Shows what the user hears of a refused connection, and which ends of a node it explains.
 import { expect, test } from "vitest";
+import { endingBy, endNs, judged, run } from "../../../checker/testing/changed-runs.js";
 import { ClusterError, ExpectedExits, nodeName, SystemFailed, type ClusterEvent } from "../../../cluster/index.js";
-import type { RefusedConnection } from "../../../history/index.js";
+import {
+  connectionRefused,
+  endByRefusal,
+  refusalChecker,
+  refusedConnection,
+  type RefusedConnection,
+} from "./refused-connection.js";
 import type { Agent } from "../agent/agents.js";
 import { Refusals, withRefusals } from "./refusals.js";
 
@@ -43,10 +50,31 @@ test.each<[string, string | undefined, number, readonly string[]]>([
   ["a fatal signal", undefined, 139, ["no metrics at 192.0.2.7"]],
 ])("after a refusal, an exit with %s has the outside cause %s", (_, cause, code, logTail) => {
   const exits = new ExpectedExits();
-  exits.addEvidence(() => ({ refusedConnections: [refused] }));
+  exits.addEvidence(() => ({ obstacleNamedIn: (message) => endByRefusal(message, [refused]) }));
   const exit: ClusterEvent = { type: "exited", node: nodeName("web-1"), code, signal: null, expected: false, logTail };
 
   const [judged] = exits.judge(exit);
 
   expect(judged).toEqual(cause === undefined ? exit : { ...exit, unknown: expect.objectContaining({ cause }) });
+});
+
+test("an end after a refusal makes the run unknown, with the consent as advice", () => {
+  const { valid, unknown } = judged(endingBy(connectionRefused.name));
+
+  expect(valid).toBe("unknown");
+  expect(unknown[0]).toMatchObject({
+    cause: "connection-refused",
+    message: expect.stringMatching(/n1 exited/),
+    advice: expect.stringMatching(/--allow host:/),
+  });
+});
+
+test("a refusal alone is a warning, and leaves the run valid", () => {
+  const events = [...run.events, { ...refusedConnection.of(refused), time: 10 * endNs }];
+
+  const { valid, warnings } = judged({ events, others: [refusalChecker] });
+
+  expect(valid).toBe(true);
+  expect(warnings).toContainEqual(expect.stringMatching(/refused connections to db.example:5432.*--allow host:/));
+  expect(judged({ others: [refusalChecker] }).warnings).toEqual(judged({}).warnings);
 });

@@ -1,6 +1,6 @@
 // Collects the connections that the firewalls have refused, and gives their addresses the names that the user knows.
 import { SystemFailed } from "../../../cluster/index.js";
-import { adviceOnRefusals, describeRefusals, refusalNamedIn, type RefusedConnection } from "../../../history/index.js";
+import { adviceOnRefusals, describeRefusals, refusalNamedIn, type RefusedConnection } from "./refused-connection.js";
 import type { Agent } from "../agent/agents.js";
 import type { Destination, Refusal } from "../agent/program/protocol.js";
 import { consentFor } from "../manifests/allowed-hosts.js";

@@ -6,7 +6,7 @@ import { setMaxListeners } from "node:events";
 import type { CoreV1Event, V1Pod } from "@kubernetes/client-node";
 import { serviceLog, StreamedLog } from "../../../cluster/index.js";
 import { isTrailer, within } from "../../../common/index.js";
-import { describeRefusal, type RefusedConnection } from "../../../history/index.js";
+import { describeRefusal, type RefusedConnection } from "../firewall/refused-connection.js";
 import { ContainerOutput, type LineChoice, type OutputSource } from "./container-output.js";
 import { containerWith, nameOf, runningIdOf } from "./pod-facts.js";
 

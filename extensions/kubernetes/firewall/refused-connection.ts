@@ -1,5 +1,9 @@
-// The record of a connection that the firewall of a pod has refused (extensions/kubernetes/firewall/), and the words for it.
-import { escapeRegExp } from "./secrets.js";
+// The record of a connection that the firewall of a pod has refused, the words for it, and what it means for a verdict.
+import { composeResults, defineCause, resultOf, withWarnings, listsOf, type Checker } from "../../../checker/index.js";
+import type { UnknownEnd } from "../../../cluster/crashes.js";
+import { defineEvent } from "../../../history/index.js";
+import { escapeRegExp } from "../../../history/secrets.js";
+import { isInteger, isString, object, oneOf, orNull } from "../../../history/shape.js";
 
 export type RefusedConnection = {
   /** The node that has tried to connect, or the name of a pod that is no node. */
@@ -13,6 +17,27 @@ export type RefusedConnection = {
   /** The value of `--allow` that would let the connection through. */
   readonly consent: string;
 };
+
+export const refusedConnection = defineEvent<RefusedConnection>({
+  what: "refused-connection",
+  detail: object<RefusedConnection>({
+    from: isString,
+    host: isString,
+    address: isString,
+    port: orNull(isInteger),
+    protocol: oneOf(["tcp", "udp"]),
+    consent: isString,
+  }),
+  mark: () => "problem",
+});
+
+export const connectionRefused = defineCause("connection-refused", {
+  owner: "setup",
+  code: "infrastructure",
+  meaning: "A node on Kubernetes ended because Minos had kept it from reaching a host outside the run.",
+  advice: "add that host's service to the manifests, or let the test use it with `--allow host:NAME:PORT`",
+  standsAbove: "cut-short",
+});
 
 const maxNamed = 3;
 
@@ -45,3 +70,24 @@ export function refusalNamedIn(text: string, refusals: readonly RefusedConnectio
   const isNamed = (host: string) => new RegExp(`(?<![\\w.-])${escapeRegExp(host)}(?![\\w-])`, "i").test(text);
   return refusals.find(({ host, address }) => isNamed(host) || isNamed(address));
 }
+
+/** Explains the end of a node whose last message names a place that it was kept from. Returns null for another message. */
+export function endByRefusal(message: string, refusals: readonly RefusedConnection[]): UnknownEnd | null {
+  const refused = refusalNamedIn(message, refusals);
+  return refused === undefined ? null : { cause: connectionRefused.name, why: describeRefusal(refused) };
+}
+
+/**
+ * Warns of the refused connections of a history, and adds nothing to the verdict on any other. Many programs call a place
+ * that they do not need, such as a collector of metrics, so a refusal alone decides no verdict.
+ */
+export const refusalChecker: Checker = {
+  name: "refused-connections",
+  check(run) {
+    const refusals = refusedConnection.in(listsOf(run).others).map(({ detail }) => detail);
+    if (refusals.length === 0) return composeResults([]);
+
+    const warning = `${describeRefusals(refusals)}; ${adviceOnRefusals(refusals)}`;
+    return withWarnings(resultOf(refusalChecker.name, []), [warning]);
+  },
+};

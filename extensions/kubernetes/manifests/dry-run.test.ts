@@ -1,10 +1,11 @@
 // Tests what a dry run makes of manifests that would reach beyond their namespace, or whose roles are hard to guess.
+// The images of these manifests do not exist.
 import { resolve } from "node:path";
 import { expect, test, vi } from "vitest";
-import { folderWith } from "../../cli/testing/perform.js";
-import { readManifests } from "../../extensions/kubernetes/manifests/read.js";
+import { folderWith } from "../../../cli/testing/perform.js";
+import { readManifests } from "./read.js";
 
-const pathOf = (name: string): string => resolve("test/verdicts/programs/manifests", name);
+const pathOf = (name: string): string => resolve("extensions/kubernetes/manifests/testing/dry-runs", name);
 
 /** Returns the exit code and all output of a dry run, with its wrapped lines joined again. */
 async function dryRun(files: readonly string[], ...options: readonly string[]) {

@@ -1,0 +1,91 @@
+// For a compose file, `minos init` writes a client and a workflow, names the next steps, and overwrites nothing.
+import { readdirSync, readFileSync } from "node:fs";
+import { join, resolve } from "node:path";
+import { expect, onTestFinished, test, vi } from "vitest";
+import { parse } from "yaml";
+import { folderWith } from "../../../cli/testing/perform.js";
+import * as common from "../../../common/index.js";
+import { documentOf } from "../../../test/testing/minos.js";
+import { composeSetup } from "./init-project.js";
+
+/** The file states its roles, so `init` starts no service. */
+const composeFile = "{ services: { db: { image: minos.local/absent } }, x-minos: { nodes: [db] } }";
+
+test.each([
+  ["python", ["minos_client.py", "minos.py"], "'python3 minos_client.py'"],
+  ["go", ["minos-client/main.go", "minos-client/go.mod", "minos-client/protocol.go"], "minos-client/client"],
+  ["javascript", ["minos-client.mjs", "minos.mjs"], "'node minos-client.mjs'"],
+])(
+  "for a compose file and %s, the workflow and the printed steps name the same test",
+  async (language, own, client) => {
+    const { cwd, minos } = folderWith({ "my: stack.yml": composeFile });
+    const written = documentOf(await minos("init", "--compose", "my: stack.yml", "--language", language, "--json"));
+    expect(written["files"]).toEqual([...own, ".github/workflows/minos.yml", ".gitignore"]);
+    expect(written["next"]).toContain(`npx --no-install minos run --compose 'my: stack.yml' --client ${client}`);
+    const read = (file: string): unknown => parse(readFileSync(file, "utf8"));
+    const given = { compose: "my: stack.yml", client: client.replaceAll("'", ""), hunt: "--budget 5m" };
+    expect(read(join(cwd, ".github/workflows/minos.yml"))).toMatchObject({
+      jobs: {
+        minos: { steps: expect.arrayContaining([{ uses: "./node_modules/minos-suite", with: given }]) as unknown },
+      },
+    });
+    expect(read("action.yml")).toMatchObject({ inputs: { compose: {}, client: {}, hunt: {} } });
+  },
+);
+
+test("a project keeps its own .gitignore, and still gets its client", async () => {
+  const { cwd, minos } = folderWith({ "compose.yml": composeFile, ".gitignore": "mine" });
+
+  await minos("init", "--test", "store");
+
+  expect(readdirSync(cwd)).toContain("minos_client.py");
+  expect(readFileSync(join(cwd, ".gitignore"), "utf8")).toBe("mine");
+});
+
+test.each([
+  ["effects", "applications.md", "submit"],
+  ["election", "elections.md", "leads"],
+  ["rule", "own-rule.md", "judge"],
+])("--test %s writes the matching client, and names its guide", async (subject, guide, clientFunction) => {
+  const { cwd, minos } = folderWith({ "compose.yml": composeFile });
+
+  const { out } = await minos("init", "--test", subject);
+
+  expect(readFileSync(join(cwd, "minos_client.py"), "utf8")).toContain(`def ${clientFunction}(`);
+  expect(out).toContain(`guide    ${resolve("docs", guide)}`);
+});
+
+test.each([
+  [["--test", "effects"], "--test needs --compose"],
+  [["--client", "true"], "--client needs --compose"],
+  [["--language", "go"], "--language needs --compose"],
+  [["--compose", "other.yml", "--language", "go"], "there is no file other.yml"],
+  [["--compose", "c.yml", "--language", "go"], "has .github/workflows/minos.yml already; nothing was written"],
+])("init %j is refused, and writes nothing", async (args, why) => {
+  const { cwd, minos } = folderWith({ "c.yml": "", ".github/workflows/minos.yml": "mine" });
+  const ended = await minos("init", ...args);
+  expect([ended.code, readdirSync(cwd).toSorted()]).toEqual([254, [".github", "c.yml"]]);
+  expect(ended.err).toContain(why);
+});
+
+test("on a Mac, a client in Go is built for the Linux of the image", () => {
+  const { cwd } = folderWith({ "compose.yml": composeFile });
+  const platform = vi.spyOn(process, "platform", "get").mockReturnValue("darwin");
+  onTestFinished(() => platform.mockRestore());
+
+  expect(composeSetup(join(cwd, "compose.yml"), { language: "go" }, cwd).steps).toContainEqual(
+    expect.stringMatching(/^GOOS=linux go /),
+  );
+});
+
+test("after docker run, the next steps need no Node.js", () => {
+  const { cwd } = folderWith({ "compose.yml": composeFile });
+  const isInImage = vi.spyOn(common, "isInstalledInImage").mockReturnValue(true);
+  onTestFinished(() => isInImage.mockRestore());
+
+  const programs = composeSetup(join(cwd, "compose.yml"), { language: "python" }, cwd).steps.map(
+    (step) => step.split(" ")[0],
+  );
+
+  expect(programs).toEqual(["minos", "minos"]);
+});
