@@ -36,6 +36,7 @@ export { rerunLine, rerunOfStored, withRelativePaths } from "./rerun.js";
 export { parseSettingPairs } from "./settings.js";
 export { moduleAdvice } from "./sources/advice.js";
 export { sourceOf } from "./sources/index.js";
+export { namedSystems } from "./sources/named.js";
 export { isModule, isPath } from "./sources/paths.js";
 export * from "./systems.js";
 export { judgeDocument, type JudgedDocument } from "./recorded/judge-document.js";

@@ -4,7 +4,7 @@ import { running } from "./running.js";
 
 export const extension = {
   name: "system",
-  needs: ["simulation", "streams"],
+  needs: ["streams"],
   commands: [
     {
       name: "systems",

@@ -15,12 +15,4 @@ const systems: readonly NamedSystem[] = [
 
 export const running = {
   systems,
-  commandParts: {
-    checks: () => ({
-      async perform(show) {
-        const { storeFinding } = await import("./doctor.js");
-        show([await storeFinding()]);
-      },
-    }),
-  },
 } satisfies Partial<Extension>;

@@ -132,6 +132,6 @@ export async function shippedNames(): Promise<Names> {
   return {
     backend: (await import("../plan/names.js")).backendNames(),
     workload: [...allWorkloads().keys()],
-    system: [...(await import("../plan/sources/named.js")).namedSystems().keys()],
+    system: [...(await import("../plan/index.js")).namedSystems().keys()],
   };
 }

@@ -4,7 +4,6 @@ export { createSimulatedDriver, EventQueue, type DrivenClient } from "./cluster/
 export type { FaultHost, Injection, Moment } from "./executor/fault-host.js";
 export { OverlappingExecutor } from "./executor/overlapping.js";
 export { assertHasVerdict, needsWatchdog, withWatchdog } from "./hunt/guard.js";
-export { huntPlan } from "./hunt/hunt-plan.js";
 export { planOfHunt, type HuntNemesis } from "./hunt/plan-of-hunt.js";
 export { storeSimulation } from "./run/node-files.js";
 export { simulateAndJudge } from "./run/simulate-and-judge.js";

@@ -16,4 +16,7 @@ export const running = {
   faults,
   backends: [simulation],
   mode: simulatedMode,
+  commandParts: {
+    checks: () => ({ perform: async (show) => (await import("./doctor.js")).checkIncludedSystems(show) }),
+  },
 } satisfies Partial<Extension>;
