@@ -24,8 +24,8 @@ export interface CliExtension extends CampaignExtension {
 export interface CommandParts {
   /**
    * Returns what the extension adds to the command of this name, after that has declared its own options and its action.
-   * The addition may declare further options. In the hook `preAction`, it may carry the command out by itself, and then
-   * throw `HandedOver`.
+   * The additions follow in the order of the extensions' names. Each may declare further options, or replace the action.
+   * One that carries the command out in the hook `preAction` then throws `HandedOver`.
    */
   load?(name: string): Promise<Register>;
   /** What `minos doctor` checks for the extension, or null if the flags ask about something else. */

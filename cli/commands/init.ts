@@ -87,7 +87,7 @@ export async function performInit(
 }
 
 /** Plans the setup of a module. An existing npm project keeps its package.json and tsconfig.json. */
-function moduleSetup(directory: string): Setup {
+export function moduleSetup(directory: string): Setup {
   const isProject = existsSync(join(directory, "package.json"));
   const isInstalled = isInstalledFor(directory);
   const install = isProject ? `npm install --save-dev ${quoted(packageInfo().root)}` : "npm install";

@@ -49,7 +49,6 @@ const languages = {
 
 export interface ProjectFlags extends ClientChoice {
   readonly compose?: string;
-  readonly kubernetes?: string;
   readonly client?: string;
   readonly profile?: string;
   readonly allow?: string;

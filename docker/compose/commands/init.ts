@@ -2,14 +2,14 @@
 // (init-project.ts).
 import { dirname } from "node:path";
 import { Option } from "commander";
-import { HandedOver, type Register } from "../../../cli/cli.js";
-import { performInit, type Setup } from "../../../cli/commands/init.js";
+import type { Register } from "../../../cli/cli.js";
+import { moduleSetup, performInit, type Setup } from "../../../cli/commands/init.js";
 import { interruptible } from "../../../cli/interrupt.js";
 import { flagOf, joinRepeated } from "../../../cli/run-options.js";
 import type { Terminal } from "../../../cli/terminal.js";
 import { ClusterError } from "../../../cluster/index.js";
 import { UsageError } from "../../../common/index.js";
-import { exitCodes, failureOf } from "../../../run/index.js";
+import { failureOf } from "../../../run/index.js";
 import { composeFileIn, writeRoles } from "../index.js";
 import { documentFromImage, imageFor } from "./hand-over.js";
 import { composeSetup, type ProjectFlags } from "./init-project.js";
@@ -50,35 +50,28 @@ export const addToInit: Register = (command, { terminal }) => {
     )
     .addOption(flagOf("profile"))
     .addOption(flagOf("allow"))
-    .hook("preAction", async () => {
-      const [path = "."] = command.args;
-      if (await initProject(path, command.opts<ProjectFlags>(), terminal)) throw new HandedOver(exitCodes.valid);
-    });
+    .action((path: string, flags: ProjectFlags) => initProject(path, flags, terminal));
 };
 
-/** Carries out `minos init` if it is about a compose file, and returns whether it was. */
-async function initProject(path: string, flags: ProjectFlags, terminal: Terminal): Promise<boolean> {
+/** Carries out `minos init` for the compose file of the flags or of the folder. Without one, it writes a module. */
+export async function initProject(path: string, flags: ProjectFlags, terminal: Terminal): Promise<void> {
   const step = process.env[rolesVariable];
-  if (step !== undefined) {
-    terminal.document({ roles: await rolesOf(JSON.parse(step) as RolesOptions, terminal) });
-    return true;
-  }
-  if (flags.kubernetes !== undefined) return false;
+  if (step !== undefined)
+    return terminal.document({ roles: await rolesOf(JSON.parse(step) as RolesOptions, terminal) });
 
-  const file = flags.compose ?? composeFileIn(path);
-  if (file === undefined) {
-    assertNoProjectFlags(flags);
-    return false;
-  }
+  await performInit(path, terminal, async (directory): Promise<Setup> => {
+    const file = flags.compose ?? composeFileIn(path);
+    if (file === undefined) {
+      assertNoProjectFlags(flags);
+      return moduleSetup(directory);
+    }
 
-  await performInit(path, terminal, async (): Promise<Setup> => {
     const { options, guide, source, ...setup } = composeSetup(file, await withAnswers(flags, terminal), path);
     return {
       ...setup,
       project: { guide, source, findRoles: (writesFiles) => findRoles(options, writesFiles, terminal) },
     };
   });
-  return true;
 }
 
 function assertNoProjectFlags(flags: ProjectFlags): void {

@@ -2,11 +2,11 @@
 // knows how CI gets a cluster with their images.
 import { join } from "node:path";
 import { Option } from "commander";
-import { HandedOver, type Register } from "../../../cli/cli.js";
+import type { Register } from "../../../cli/cli.js";
 import { performInit, type Setup } from "../../../cli/commands/init.js";
 import { joinRepeated } from "../../../cli/run-options.js";
+import { initProject } from "../../../docker/compose/commands/init.js";
 import { clientSetup, pathsFrom, withAnswers, type ProjectFlags } from "../../../docker/compose/index.js";
-import { exitCodes } from "../../../run/index.js";
 import { namedContext, planPodRoles } from "../index.js";
 
 const rolesFile = "minos.yaml";
@@ -18,14 +18,11 @@ export const addToInit: Register = (command, { terminal }) => {
         .argParser(joinRepeated)
         .conflicts(["compose", "profile"]),
     )
-    .hook("preAction", async () => {
-      const flags = command.opts<ProjectFlags>();
+    .action((path: string, flags: ProjectFlags & { readonly kubernetes?: string }) => {
       const manifests = flags.kubernetes?.split(",");
-      if (manifests === undefined) return;
-
-      const [path = "."] = command.args;
-      await performInit(path, terminal, async () => planSetup(manifests, await withAnswers(flags, terminal), path));
-      throw new HandedOver(exitCodes.valid);
+      // This action replaces that of the extension `compose`, so it must pass on what is not about manifests.
+      if (manifests === undefined) return initProject(path, flags, terminal);
+      return performInit(path, terminal, async () => planSetup(manifests, await withAnswers(flags, terminal), path));
     });
 };
 
