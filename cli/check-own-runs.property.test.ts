@@ -18,6 +18,7 @@ import { isNightly } from "../test/testing/cases.js";
 import { allWorkloads } from "../workloads/index.js";
 import { workloadMutants } from "../workloads/testing/mutants.js";
 import { folderWith } from "./testing/perform.js";
+import "../system/extension.js";
 
 const system = await store();
 const load = { timeLimitMs: 1_000, ratePerS: 60, keys: 2, concurrency: 3 };

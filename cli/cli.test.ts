@@ -5,6 +5,7 @@ import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { commandsOfExtensions } from "./extension.js";
 import { perform } from "./testing/perform.js";
+import "../system/extension.js";
 
 let folder = "";
 beforeAll(() => {

@@ -4,6 +4,7 @@ import { expect, test } from "vitest";
 import { readReplayFile } from "../extensions/simulation/replay/replay-file.js";
 import { systemNamed } from "../plan/index.js";
 import { folderWith } from "./testing/perform.js";
+import "../system/extension.js";
 
 test.each([
   ["run --on simulation --on-violation freeze", "minos trace"],

@@ -4,6 +4,7 @@ import { join } from "node:path";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { cases } from "../test/testing/cases.js";
 import { folderWith } from "./testing/perform.js";
+import "../system/extension.js";
 
 const green = '<testsuites><testsuite failures="0" errors="0"/></testsuites>';
 

@@ -4,6 +4,7 @@ import { join, resolve } from "node:path";
 import { expect, test } from "vitest";
 import { shrinkLines, type ShrinkDocument } from "./shrink-text.js";
 import { folderWith } from "./testing/perform.js";
+import "../system/extension.js";
 
 const replayFile = resolve("system/store/regressions/m14/replay.json");
 

@@ -6,6 +6,7 @@ import { maxBytesOf } from "../history/index.js";
 import { faults, run, simulation, store, workloads, type Test } from "../library/index.js";
 import { readStoredVerdict, silentObserver, storeVerdict, type RunObserver } from "../run/index.js";
 import { folderWith } from "./testing/perform.js";
+import "../system/extension.js";
 
 const short: Test = {
   system: await store(),

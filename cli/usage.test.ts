@@ -5,6 +5,7 @@ import { describe, expect, test } from "vitest";
 import { ModuleError, reportModuleError, runOptions } from "../run/index.js";
 import { documentOf } from "../test/testing/minos.js";
 import { folderWith, perform } from "./testing/perform.js";
+import "../system/extension.js";
 
 describe("wrong arguments", () => {
   test.each([

@@ -2,6 +2,7 @@
 import { expect, test } from "vitest";
 import { parseOption } from "../run/index.js";
 import { prepareRun } from "./prepare.js";
+import "../system/extension.js";
 
 const prepared = (given: string | undefined, nodes = 6) => {
   const threads = given === undefined ? {} : { concurrency: parseOption("concurrency", given, "--concurrency") };

@@ -7,6 +7,7 @@ import { temporaryFolder } from "../test/testing/minos.js";
 import { parsePlanFile } from "./plan-file.js";
 import { controlLine, prepareRun } from "./prepare.js";
 import { rerunLine } from "./rerun.js";
+import "../system/extension.js";
 
 const settings = { toxiproxy: null, baseImage: null };
 const planFile = join(process.cwd(), "store", "x", "plan.json");

@@ -4,6 +4,7 @@ import { folderWith, perform } from "../cli/testing/perform.js";
 import { programWorkloads } from "../extensions/maelstrom/workloads/registry.js";
 import { checkerOfModel, checkerOfWorkload, modelChoices, modelOfChoice } from "../plan/index.js";
 import { allWorkloads } from "../workloads/index.js";
+import "../system/extension.js";
 
 test.each([...allWorkloads().values(), ...programWorkloads.values()])(
   "--model $name asks for its checker",

@@ -11,6 +11,7 @@ import type { RunSummary } from "../batch/run-summary.js";
 import type { CandidatePlan } from "../repro/trials/candidate.js";
 import { plannedFaults, type Find } from "../repro/trials/find.js";
 import type { RunPlans } from "../repro/trials/repeater.js";
+import "../../system/extension.js";
 
 /** Makes one run of a plan file. Resolves to null if the run was interrupted. */
 export type RunPlan = (plan: CandidatePlan) => Promise<RunSummary | null>;

@@ -4,6 +4,7 @@ import { simulateAndJudge, type JudgedSimulation } from "../../extensions/simula
 import { prepareRun } from "../../plan/prepare.js";
 import type { OptionValues } from "../../run/index.js";
 import { deterministicOf } from "../../extensions/simulation/index.js";
+import "../../system/extension.js";
 
 export interface WorkloadRunOfTest extends JudgedSimulation {
   /** What the workload's own judge says. */

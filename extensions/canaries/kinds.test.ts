@@ -10,6 +10,7 @@ import { canaryDriver, type CanaryDriver } from "./canary-driver.js";
 import { prepareRun } from "../../plan/prepare.js";
 import { simulateAndJudge } from "../simulation/run/simulate-and-judge.js";
 import { cases } from "../../test/testing/cases.js";
+import "../../system/extension.js";
 
 const [node] = nodeNames(1);
 const reply = (output: JsonValue): ClientReply => ({ outcome: "ok", output, error: null, attempts: 1, systemIndex: 7 });

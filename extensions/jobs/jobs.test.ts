@@ -8,6 +8,7 @@ import { parse } from "yaml";
 import { expandedByKubernetes, manifestOf } from "./testing/manifest.js";
 import type { Workflow } from "../../test/testing/run-action.js";
 import { folderWith } from "../../cli/testing/perform.js";
+import "../../system/extension.js";
 
 const night = "# $(HOME) ${{ x }}\nname: night\nplan: { on: local }\nmatrix: { seed: 1..1000 }\n";
 /** Records its arguments, and ends with the next of $CODES. */

@@ -12,6 +12,7 @@ import { assertNoCode } from "../../plan/foreign-plan.js";
 import { planFileOf } from "../../plan/plan-file.js";
 import { prepareRun } from "../../plan/prepare.js";
 import { rerunLine } from "../../plan/rerun.js";
+import "../../system/extension.js";
 
 const password = "correct-horse";
 const encodedPassword = Buffer.from(password).toString("base64");

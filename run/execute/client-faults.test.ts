@@ -10,6 +10,7 @@ import { systemNamed } from "../../plan/systems.js";
 import { withBug } from "../../plan/index.js";
 import { listedSchedule } from "../../test/testing/schedules.js";
 import { deterministicOf } from "../../extensions/simulation/index.js";
+import "../../system/extension.js";
 
 const [n1, n2]: readonly (NodeName | undefined)[] = nodeNames(2);
 if (n1 === undefined || n2 === undefined) throw new Error("two nodes");

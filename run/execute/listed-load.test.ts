@@ -8,6 +8,7 @@ import { simulateAndJudge } from "../../extensions/simulation/run/simulate-and-j
 import { listedLoad, listOperations, parseOperations } from "./listed-load.js";
 import { systemNamed } from "../../plan/systems.js";
 import { deterministicOf } from "../../extensions/simulation/index.js";
+import "../../system/extension.js";
 
 test("a list gives each operation to its thread at its moment, or when the thread is free", () => {
   const one = { function: "get", key: "k0", input: null };

@@ -4,6 +4,7 @@ import { faults, local, prepare, run, simulation, store, workloads, type Test } 
 import { parsePlanFile } from "../../plan/plan-file.js";
 import { prepareRun } from "../../plan/prepare.js";
 import { faultsOf } from "../../nemesis/index.js";
+import "../../system/extension.js";
 
 const baseTest: Test = { system: await store(), on: simulation(), workload: workloads.register, seed: 4 };
 

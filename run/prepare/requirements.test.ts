@@ -8,6 +8,7 @@ import { prepareRun } from "../../plan/index.js";
 import { requirementsOf, noRequirements } from "./requirements.js";
 import type { CompleteTest } from "./test.js";
 import { waivedBy } from "../../workloads/testing/waived.js";
+import "../../system/extension.js";
 
 const under = (...kinds: readonly string[]) => ({ beyondFaults: faults(...kinds).requirementsBeyond ?? {} });
 const defaults = {

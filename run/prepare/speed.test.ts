@@ -6,6 +6,7 @@ import { faultsOf, limitsOf, trialsIn } from "../../nemesis/index.js";
 import { planFileOf } from "../../plan/plan-file.js";
 import { prepareRun } from "../../plan/prepare.js";
 import { hasOwnRule, highestSpeed, speedOfRun } from "./speed.js";
+import "../../system/extension.js";
 
 const system = await store();
 const baseTest = { system, on: local(), workload: workloads.register, nemesis: faults("kill"), seed: 1 };

@@ -5,6 +5,7 @@ import type { CompleteTest } from "./test.js";
 import { planFileOf } from "../../plan/plan-file.js";
 import { prepareRun } from "../../plan/prepare.js";
 import { thresholdsOf } from "./thresholds.js";
+import "../../system/extension.js";
 
 const nemesis = { ...faults("kill"), drawsThresholds: true };
 const baseTest: CompleteTest = { system: await store(), on: local(), workload: workloads.register, nemesis, seed: 1 };

@@ -8,6 +8,7 @@ import { simulatedFind } from "../../testing/simulated-find.js";
 import { listedSchedule } from "../../../test/testing/schedules.js";
 import { canLoop, planFileFor, recordedCandidateOf, trialsOf, type Candidate } from "./candidate.js";
 import { plannedFaults, type Find } from "./find.js";
+import "../../../system/extension.js";
 
 const flags = { on: "simulation", nemesis: "standard", seed: 1, time_limit_ms: 60_000 };
 const prepared = await prepareRun({ flags, file: null });

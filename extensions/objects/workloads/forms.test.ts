@@ -2,6 +2,7 @@ import { expect, test } from "vitest";
 import { faults } from "../../../nemesis/index.js";
 import { prepareRun, storedTest } from "../../../plan/prepare.js";
 import { prepare } from "../../../run/index.js";
+import "../../../system/extension.js";
 
 test("a test and its stored plan get the same form of their workload", async () => {
   const plain = await prepareRun({ flags: { workload: "set", on: "simulation" }, file: null });

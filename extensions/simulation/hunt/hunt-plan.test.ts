@@ -9,6 +9,7 @@ import { huntPlan, defaultLoad } from "./hunt-plan.js";
 import { withBug } from "../../../plan/index.js";
 import { faultsOf } from "../../../nemesis/index.js";
 import { deterministicOf } from "../systems.js";
+import "../../../system/extension.js";
 
 async function plans(count: number, settings?: string): Promise<readonly Plan[]> {
   const system = await systemNamed("store");

@@ -10,6 +10,7 @@ import { Tally } from "../../../campaign/record/tally.js";
 import { huntWork, newRecord, newResultsFolder, resultOf } from "../../../campaign/testing/records.js";
 import { defaultLoad } from "./hunt-plan.js";
 import { argsOfLoad } from "./hunt.js";
+import "../../../system/extension.js";
 
 /** A run's number, and its result. */
 function ran(run: number, code: ExitCode = 0) {

@@ -7,6 +7,7 @@ import { huntPlan } from "../hunt/hunt-plan.js";
 import { realPlan } from "./real-plan.js";
 import { systemNamed } from "../../../plan/systems.js";
 import { faultsOf, trialsIn, trialsOfList, type ListedFault } from "../../../nemesis/index.js";
+import "../../../system/extension.js";
 
 const spec: ListedFault = { kind: "kill", at_ms: 500, for_ms: 800, glitch: true, target: { by: "leader", group: 0 } };
 const triggered: ListedFault = {

@@ -7,6 +7,7 @@ import { trialsOfList } from "../../../nemesis/index.js";
 import type { OptionValues } from "../../../run/index.js";
 import { addExtensions } from "../../../common/index.js";
 import type { Extension } from "../../../library/extension.js";
+import "../../../system/extension.js";
 
 /** Kills all nodes from 1 s to 1.5 s, and pauses one of them at this time. */
 async function runWithPauseAt(atMs: number) {

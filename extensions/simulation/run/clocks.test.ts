@@ -4,6 +4,7 @@ import { readPlanFile } from "../../../plan/plan-file.js";
 import { prepareRun } from "../../../plan/prepare.js";
 import { simulateAndJudge } from "./simulate-and-judge.js";
 import { deterministicOf } from "../systems.js";
+import "../../../system/extension.js";
 
 async function verdictWith(settings: string) {
   const request = { flags: { on: "simulation", settings }, file: readPlanFile("examples/slow-clock.json") };

@@ -3,6 +3,7 @@ import { expect, test } from "vitest";
 import { diskFaults } from "../../../cluster/index.js";
 import { planFileOf, prepareRun } from "../../../plan/index.js";
 import { simulateAndJudge } from "./simulate-and-judge.js";
+import "../../../system/extension.js";
 
 const flags = { on: "simulation", nodes: 3, seed: 1, time_limit_ms: 3_000, rate_per_s: 30 };
 const ofFollower = { target: { by: "follower", group: 0 }, at_ms: 500, for_ms: 1_500 };

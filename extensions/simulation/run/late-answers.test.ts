@@ -7,6 +7,7 @@ import { simulateAndJudge } from "./simulate-and-judge.js";
 import type { Plan } from "../../../run/prepare/plan.js";
 import { listedSchedule } from "../../../test/testing/schedules.js";
 import { deterministicOf } from "../systems.js";
+import "../../../system/extension.js";
 
 const late: ListedFault = {
   kind: "late-answers",

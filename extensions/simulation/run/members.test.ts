@@ -9,6 +9,7 @@ import { isNightly } from "../../../test/testing/cases.js";
 import type { Plan } from "../../../run/prepare/plan.js";
 import { flatFaultsOf, listedSchedule } from "../../../test/testing/schedules.js";
 import { deterministicOf } from "../systems.js";
+import "../../../system/extension.js";
 
 const system = await systemNamed("store");
 const base = { system, deterministic: await deterministicOf(system), ...defaultLoad };

@@ -8,6 +8,7 @@ import { simulateAndJudge } from "./simulate-and-judge.js";
 import { simulate } from "./simulate.js";
 import { systemNamed } from "../../../plan/systems.js";
 import { deterministicOf } from "../systems.js";
+import "../../../system/extension.js";
 
 async function leaderless() {
   const system = await systemNamed("store");

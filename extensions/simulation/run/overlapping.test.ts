@@ -7,6 +7,7 @@ import { simulateAndJudge } from "./simulate-and-judge.js";
 import { systemNamed } from "../../../plan/systems.js";
 import { listedSchedule } from "../../../test/testing/schedules.js";
 import { deterministicOf } from "../systems.js";
+import "../../../system/extension.js";
 
 const system = await systemNamed("store");
 const base = { system, deterministic: await deterministicOf(system), ...defaultLoad };

@@ -14,6 +14,7 @@ import { isNightly } from "../../../test/testing/cases.js";
 import { withBug } from "../../../plan/index.js";
 import { listedSchedule } from "../../../test/testing/schedules.js";
 import { deterministicOf } from "../systems.js";
+import "../../../system/extension.js";
 
 const draw = (seed: number): readonly Scene[] =>
   drawScenes(createRandom(seed, "test"), { groups: 2, timeLimitMs: 10_000, electionTimeoutMs: 500 });

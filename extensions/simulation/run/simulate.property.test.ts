@@ -7,6 +7,7 @@ import { systemNamed } from "../../../plan/systems.js";
 import { cases } from "../../../test/testing/cases.js";
 import { withBug } from "../../../plan/index.js";
 import { deterministicOf } from "../systems.js";
+import "../../../system/extension.js";
 
 // The controls look like mutants but are harmless.
 const builds = [

@@ -8,6 +8,7 @@ import { systemNamed } from "../../../plan/systems.js";
 import { drawTriggers } from "../nemesis/triggers.js";
 import { parseTriggers, type Trigger } from "../../../nemesis/index.js";
 import { deterministicOf } from "../systems.js";
+import "../../../system/extension.js";
 
 const names = ["Prepare", "Promise", "Accept"];
 const draw = (seed: number): readonly Trigger[] => drawTriggers(createRandom(seed, "test"), names, 10_000, 500);

@@ -8,6 +8,7 @@ import { isNightly } from "../../../test/testing/cases.js";
 import { withBug } from "../../../plan/index.js";
 import { faultsOf } from "../../../nemesis/index.js";
 import { deterministicOf } from "../systems.js";
+import "../../../system/extension.js";
 
 async function prepare(mutant: string | null) {
   const system = await systemNamed("store", { settings: withBug("", mutant) });

@@ -6,6 +6,7 @@ import { huntPlan } from "../../hunt/hunt-plan.js";
 import { systemNamed } from "../../../../plan/systems.js";
 import { jsonLines } from "../../../../run/stored-runs/results-folder.js";
 import { deterministicOf } from "../../systems.js";
+import "../../../../system/extension.js";
 
 export interface SeedBytes {
   readonly seed: number;

@@ -4,6 +4,7 @@ import { nodeNames, type Cluster, type ClusterOptions } from "../../../../cluste
 import type { ListedFault } from "../../../../nemesis/index.js";
 import { systemNamed } from "../../../../plan/systems.js";
 import { withStore } from "./disk-cases.js";
+import "../../../../system/extension.js";
 
 const timed = (at_ms: number) => ({ at_ms, for_ms: 100 });
 const faults: readonly ListedFault[] = [
