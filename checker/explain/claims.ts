@@ -2,7 +2,7 @@
 // describe-claims.ts puts into words. For example, the claims "answer" and "replaced" give a sentence of the form
 // "get returned 1, but put 2 had replaced 1 before the get began".
 //
-// Because a message consists only of claims, `checker/testing/true-claims.ts` can check that each part of it is true.
+// Because a message consists only of claims, `extensions/objects/testing/true-claims.ts` can check that each part of it is true.
 // Add a test there for each new claim.
 import type { JsonValue, Operation } from "../../history/index.js";
 import type { ViolationClass } from "../common/verdict.js";

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { failed, timedHistory, type Row } from "../../../checker/testing/timed-history.js";
-import { untruthOf } from "../../../checker/testing/true-claims.js";
+import { untruthOf } from "../testing/true-claims.js";
 import { checkDelivery } from "./delivery.js";
 
 const enqueue = (message: number): Row => [1, "enqueue", message, null, message, message + 0.5];

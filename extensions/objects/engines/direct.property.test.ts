@@ -7,7 +7,7 @@ import { arrayOrEmpty } from "../../../checker/common/values.js";
 import { decide } from "../../../checker/decide.js";
 import { checkLinearizability } from "../../../checker/linearizability/linearizability.js";
 import { collectionHistory, type CollectionShape, type Collection } from "../testing/collection-history.js";
-import { untruthOf } from "../../../checker/testing/true-claims.js";
+import { untruthOf } from "../testing/true-claims.js";
 
 const sorted = (items: readonly JsonValue[]): string => items.map(String).toSorted().join();
 

@@ -1,11 +1,11 @@
 // The core, culprit and class for models other than registers, and the fallback without a core.
 import { describe, expect, test } from "vitest";
-import type { Operation } from "../../history/index.js";
-import { modelNamed } from "../models/index.js";
-import { failed, second, timedHistory, type Row } from "../testing/timed-history.js";
-import type { Violation } from "../common/verdict.js";
-import { explainModel } from "./explain-model.js";
-import { describeViolation } from "./describe-violation.js";
+import type { Operation } from "../../../history/index.js";
+import { modelNamed } from "../../../checker/models/index.js";
+import { failed, second, timedHistory, type Row } from "../../../checker/testing/timed-history.js";
+import type { Violation } from "../../../checker/common/verdict.js";
+import { explainModel } from "../../../checker/explain/explain-model.js";
+import { describeViolation } from "../../../checker/explain/describe-violation.js";
 
 function explained(name: string, operations: readonly Operation[], timeMs = 10_000): Violation {
   const model = modelNamed(name);

@@ -1,14 +1,14 @@
-// Every sentence is true. `checker/testing/true-claims.ts` checks each claim independently, on
+// Every sentence is true. `extensions/objects/testing/true-claims.ts` checks each claim independently, on
 // histories of faulty systems with many unknown operations. A failure prints its seed.
-//   MINOS_HISTORIES=10000 npx vitest run checker/explain/truth    more of them
+//   MINOS_HISTORIES=10000 npx vitest run objects/models/truth    more of them
 import { expect, test } from "vitest";
-import { linearizable } from "../built-in.js";
-import { createRandom } from "../../common/index.js";
-import { operationsOf } from "../../history/index.js";
-import { judge } from "../judge.js";
-import { faultyHistory, faultyModels } from "../testing/faulty-history.js";
+import { linearizable } from "../../../checker/built-in.js";
+import { createRandom } from "../../../common/index.js";
+import { operationsOf } from "../../../history/index.js";
+import { judge } from "../../../checker/judge.js";
+import { faultyHistory, faultyModels } from "../../../checker/testing/faulty-history.js";
 import { untruthOf } from "../testing/true-claims.js";
-import { cases } from "../../test/testing/cases.js";
+import { cases } from "../../../test/testing/cases.js";
 
 const histories = Number(process.env["MINOS_HISTORIES"] ?? cases(3_000));
 

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { folderWith } from "./testing/perform.js";
+import { folderWith } from "../../../cli/testing/perform.js";
 
 /** Each step is `function|value of the call|value of the answer|outcome`. */
 const ednOf = (steps: readonly string[]): string =>

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import type { JsonValue } from "../../../history/index.js";
-import { Outputs } from "./outputs.js";
+import { Outputs } from "../../../cluster/clients/command/outputs.js";
 import { builtInSignatures } from "../../../workloads/index.js";
 
 function problemOf(name: string, output: JsonValue) {

@@ -1,11 +1,11 @@
 // Checks a violation's claims and class against its history. It shares no code with the
 // explanations, and follows the definitions in `explain/claims.ts`. It computes sets of reachable
 // values, so it suits only small histories.
-import { drainPlaceOf, type JsonValue, type Operation } from "../../history/index.js";
-import type { Claim } from "../explain/claims.js";
-import { describeClaims } from "../explain/describe-claims.js";
-import { canonical, fieldOf } from "../common/values.js";
-import type { Violation, ViolationClass } from "../common/verdict.js";
+import { drainPlaceOf, type JsonValue, type Operation } from "../../../history/index.js";
+import type { Claim } from "../../../checker/explain/claims.js";
+import { describeClaims } from "../../../checker/explain/describe-claims.js";
+import { canonical, fieldOf } from "../../../checker/common/values.js";
+import type { Violation, ViolationClass } from "../../../checker/common/verdict.js";
 import {
   type JudgedHistory,
   ObjectHistory,
@@ -16,7 +16,7 @@ import {
   meant,
   saw,
   isOver,
-} from "../../extensions/objects/testing/object-history.js";
+} from "./object-history.js";
 
 /** What is untrue about a violation, or null. */
 export function untruthOf(violation: Violation, reported: JudgedHistory): string | null {
