@@ -21,6 +21,7 @@ import {
 } from "./testing/changed-runs.js";
 import { steadyRun, timedOut } from "./testing/steady-run.js";
 import { wholeRun } from "./testing/run-events.js";
+import { counter } from "./testing/counter.js";
 
 const readOnlyForGood = steadyRun({
   outcomeOf: ({ function: name, atS }) => (name === "put" && atS > 2 ? ["fail", "read-only"] : "ok"),
@@ -284,7 +285,7 @@ test.each<[string, Cause, Case]>([
   [
     "an answer of the wrong form",
     "model-does-not-fit",
-    [{ checker: linearizable("set") }, /put|cas/, /match the model/],
+    [{ checker: linearizable(counter) }, /put|cas/, /match the model/],
   ],
   [
     "a fault without a target",

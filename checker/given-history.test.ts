@@ -58,18 +58,6 @@ test("an event of a misspelt type is not passed over", async () => {
   expect(await answer([call, { ...call, type: "OK", output: 7 }])).toMatch(/^event 1: `type` must be/);
 });
 
-test("a dequeue that fails because the queue is empty has answered", async () => {
-  const failed = done(1, "dequeue", null, null, { outcome: "fail", error: "empty" });
-  expect(await answer([done(0, "enqueue", 1, null), failed], "queue")).toBe(false);
-  expect(await answer([done(0, "enqueue", 1, false)], "queue")).toMatch(/counts as ok, but answers false/);
-});
-
-test("a counter is null before its first add, and not after it", async () => {
-  const history = [done(0, "get", null, null), done(1, "add", 2, null)];
-  expect(await answer([...history, done(2, "get", null, 2)], "counter")).toBe(true);
-  expect(await answer([...history, done(2, "get", null, null)], "counter")).toBe(false);
-});
-
 test("a file that can mean two things gets no verdict that only one of them has", async () => {
   const line = (type: string, f: string, value: string, time: number) =>
     `{:type :${type}, :process ${f.length}, :f :${f}, :value ${value}, :time ${time}}`;

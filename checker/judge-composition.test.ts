@@ -8,8 +8,9 @@ import { defineModel } from "./models/define-model.js";
 import type { NodeDecisions } from "./common/judge-input.js";
 import { anyModel } from "./common/model.js";
 import { runnerEvent, smallCas, smallGet as get, smallPut as put, smallRun } from "./testing/small-run.js";
-import { second, judged, names, reported, reasons, end, valid, simple, add } from "./testing/judged.js";
+import { second, judged, names, reported, reasons, end, valid, simple } from "./testing/judged.js";
 import { nodeEvent } from "../history/testing/node-events.js";
+import { counter } from "./testing/counter.js";
 
 describe("the checkers", () => {
   const always = ["crash", "stats", "strength", "vacuity"];
@@ -21,33 +22,13 @@ describe("the checkers", () => {
     ]);
   });
 
-  test.each(["queue", "unordered-queue"])("of a %s need no second one", (model) => {
-    const events = smallRun([{ ...put("k", 1, 0), function: "enqueue" }]);
-    expect(names(judged(events, { checker: linearizable(model), initial: [] }))).toEqual([
-      "linearizability",
-      ...always,
-    ]);
-  });
-
-  test("of a set or a counter need no second one", () => {
-    const set = smallRun([add("a", 0), get("k", ["a"], 2)]);
-    expect(names(judged(set, { checker: linearizable("set"), initial: [] }))).toEqual(["linearizability", ...always]);
-    const counter = smallRun([add(2, 0), get("k", 2, 2)]);
-    const verdict = judged(counter, { checker: linearizable("counter"), initial: 0 });
-    expect(names(verdict)).toEqual(["linearizability", ...always]);
-    expect(verdict.valid).toBe(true);
-  });
-
   test("of any other model are the common ones", () => {
     const own = defineModel<number>({ name: "own", initial: () => 0, step: (state) => ({ state }) });
     expect(names(judged(simple, { checker: linearizable(own) }))).toEqual(["linearizability", ...always]);
-    expect(
-      names(judged(smallRun([{ ...put("k", null, 0), function: "acquire" }]), { checker: linearizable("mutex") })),
-    ).toEqual(["linearizability", ...always]);
   });
 
   test("of a model are skipped if it rejects an operation, or the search threw", () => {
-    const refused = judged(smallRun([put("k", 1, 0)]), { checker: linearizable("set"), initial: [] });
+    const refused = judged(smallRun([put("k", 1, 0)]), { checker: linearizable(counter), initial: 0 });
     expect([names(refused), refused.unknown.map(({ code }) => code)]).toEqual([
       ["linearizability", ...always],
       ["malformed"],

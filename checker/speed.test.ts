@@ -1,15 +1,12 @@
 // Shows which finds of a run at speed 4 stay violations, which need normal speed, and when the machine has kept up.
 import { describe, expect, test } from "vitest";
-import { History, type HistoryEvent, type JsonValue, type NodeDetails, type RunSpeed } from "../history/index.js";
+import { History, type HistoryEvent, type NodeDetails } from "../history/index.js";
 import { nodeEvent } from "../history/testing/node-events.js";
 import { checkCrashes } from "./checkers/crash.js";
 import type { Verdict } from "./common/verdict.js";
-import { judge } from "./judge.js";
-import { lease } from "../extensions/objects/checkers/lease.js";
 import { endingBy, endNs, judged, noting, run, servingNothing, speeding, waitedOut } from "./testing/changed-runs.js";
 import { withEvent } from "./testing/changed-runs.js";
 import { wholeRun } from "./testing/run-events.js";
-import { smallPut, smallRun, type SmallOperation } from "./testing/small-run.js";
 
 const causeOf = ({ unknown }: Pick<Verdict, "unknown">) => unknown[0]?.cause;
 const staleReads = { events: wholeRun({ operations: 240, bug: "stale-reads" }).events };
@@ -69,44 +66,6 @@ describe("a crash", () => {
   ] as const)("by %s needs normal speed", ([, detail]) => {
     const result = crashAtSpeed(detail);
     expect([result.valid, causeOf(result)]).toEqual(["unknown", "needs-normal-speed"]);
-  });
-});
-
-describe("a lease of one second", () => {
-  const call = (name: string, input: JsonValue, output: JsonValue, atMs: number): SmallOperation => ({
-    ...smallPut("lock", input, atMs),
-    function: name,
-    output,
-  });
-  const acquire = (token: number | null, atMs: number) => call("lease-acquire", { ttl_ms: 1_000 }, token, atMs);
-
-  /** The lock passes to a second holder after `heldMs` of the history's clock. Then the first holder writes. */
-  function judgeLease(heldMs: number, speed: Partial<RunSpeed>, isOldWriteAccepted = false) {
-    const operations = [
-      acquire(1, 0),
-      acquire(null, 10),
-      acquire(2, heldMs),
-      call("fenced-write", 2, true, heldMs + 10),
-      call("fenced-write", 1, isOldWriteAccepted, heldMs + 20),
-    ];
-    const { events } = speeding({ events: smallRun(operations, [], 1e6) }, speed);
-    return judge({ mode: "history", events, checker: lease.checker, initial: null });
-  }
-
-  test("may end after 250 ms if the nodes' clock runs four times as fast", () => {
-    expect(judgeLease(250, { by: "clock" }).valid).toBe(true);
-  });
-
-  test.for([
-    ["before that", 150, "clock"],
-    ["after 250 ms under shorter time-outs, which leave the clock alone", 250, "settings"],
-  ] as const)("that ends %s needs normal speed", ([, heldMs, by]) => {
-    const verdict = judgeLease(heldMs, { by });
-    expect([verdict.valid, causeOf(verdict)]).toEqual(["unknown", "needs-normal-speed"]);
-  });
-
-  test("does not excuse a write with an old token, which no timing allows", () => {
-    expect(judgeLease(150, {}, true).violations.map((violation) => violation.class)).toEqual(["stale token accepted"]);
   });
 });
 

@@ -6,6 +6,8 @@ import { expect, onTestFinished, test, vi } from "vitest";
 import { documentOf } from "../test/testing/minos.js";
 import { tickAtEachClockRead } from "../test/testing/clock.js";
 import { folderWith } from "./testing/perform.js";
+// Some cases name a model or a workload of this extension.
+import "../extensions/objects/extension.js";
 
 const header =
   '{"type":"header","format":"minos-history","version":1,"model":"cas-register","initial":null,"keyed":true,' +

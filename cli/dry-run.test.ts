@@ -54,9 +54,9 @@ test.each([
 ])("the dry run of a hunt %s, and writes nothing", async (_, options, expected) => {
   const { cwd, minos } = folderWith({});
 
-  const ended = await minos("hunt", "--dry-run", "--workload", "set", "--json", ...options.split(" "));
+  const ended = await minos("hunt", "--dry-run", "--workload", "mixed", "--json", ...options.split(" "));
 
-  expect(documentOf(ended)).toMatchObject({ workloads: ["set"], ...expected });
+  expect(documentOf(ended)).toMatchObject({ workloads: ["mixed"], ...expected });
   expect(readdirSync(cwd)).toEqual([]);
 });
 

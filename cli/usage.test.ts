@@ -56,16 +56,17 @@ test("a dry run lists only the runs of its shard", async () => {
 });
 
 test("a repeated option of a campaign makes further runs, and names with commas share a run", async () => {
-  const args = "campaign --on simulation --workload register,set --workload counter --mutant M14,M15 --dry-run --json";
+  const args =
+    "campaign --on simulation --workload register,deletes --workload mixed --mutant M14,M15 --dry-run --json";
 
   const ended = await perform(args.split(" "));
 
   expect(documentOf(ended)).toMatchObject({
     runs: [
-      { workload: "register,set", settings: "bug=M14" },
-      { workload: "register,set", settings: "bug=M15" },
-      { workload: "counter", settings: "bug=M14" },
-      { workload: "counter", settings: "bug=M15" },
+      { workload: "register,deletes", settings: "bug=M14" },
+      { workload: "register,deletes", settings: "bug=M15" },
+      { workload: "mixed", settings: "bug=M14" },
+      { workload: "mixed", settings: "bug=M15" },
     ],
   });
 });

@@ -1,11 +1,11 @@
-// The extensions in the package `minos-checker`, which has no dependencies and stays small. Each names its `checker.ts`,
-// which has the exports for that package. That file also has a `piece` if `check` needs some members of the extension.
+// The extensions in the package `minos-checker`, which has no dependencies and stays small. Each row names the `checker.ts`
+// of an extension, which has its exports for that package, and calls `addPieces` if `check` needs some of its members.
 import { addPieces } from "../common/index.js";
-import { piece as objects } from "./objects/checker.js";
-import { piece as weakerModels } from "./weaker-models/checker.js";
 
 export * from "./formats/checker.js";
-export { checkSet } from "./objects/checker.js";
+export * from "./objects/checker.js";
 export * from "./transactions/checker.js";
+export * from "./weaker-models/checker.js";
 
-addPieces([objects, weakerModels]);
+// The base refuses to judge until something has been installed, and no row above is required to do that.
+addPieces([]);

@@ -5,6 +5,7 @@ import { nodeNames } from "../cluster/index.js";
 import { defineWorkload, type WorkloadDefinition } from "./define-workload.js";
 import type { PlannedOperation } from "./generator.js";
 import type { WorkloadOptions } from "./workload.js";
+import { counter } from "../checker/testing/counter.js";
 
 const definition: WorkloadDefinition = {
   name: "mine",
@@ -91,7 +92,7 @@ test.each([
   [{ finalReads: [] }, 'needs a function as "finalReads"'],
   [{ checker: "counter" }, 'the "checker" of the workload mine is not a checker'],
   [{ functions: ["get", "transfer"] }, 'calls "transfer", but its checker judges only get, put, cas'],
-  [{ checker: allOf(linearizable("kv"), linearizable("counter")) }, 'calls "put", but its checker judges only get;'],
+  [{ checker: allOf(linearizable("kv"), linearizable(counter)) }, 'calls "put", but its checker judges only get;'],
 ])("%j is refused", (change, message) => {
   expect(() => defineWorkload({ ...definition, ...change } as WorkloadDefinition)).toThrow(message);
 });

@@ -22,19 +22,19 @@ test("every combination is a run, seeds vary fastest, and each knows the plan th
   const { cells, plans } = campaignOf({
     plan: { time_limit_ms: "5s", nodes: 3 },
     matrix: [
-      { workload: ["register", "set"], nemesis: ["none"], on: ["local", "docker"], seed: "1..2" },
+      { workload: ["register", "mixed"], nemesis: ["none"], on: ["local", "docker"], seed: "1..2" },
       { workload: "mutex", plan: { time_limit_ms: "9s" } },
     ],
   });
   expect(cells.map(cellTitle)).toEqual([
     "register none on local seed 1",
     "register none on local seed 2",
-    "set none on local seed 1",
-    "set none on local seed 2",
+    "mixed none on local seed 1",
+    "mixed none on local seed 2",
     "register none on docker seed 1",
     "register none on docker seed 2",
-    "set none on docker seed 1",
-    "set none on docker seed 2",
+    "mixed none on docker seed 1",
+    "mixed none on docker seed 2",
     "mutex",
   ]);
   expect(cells.map(({ entry }) => entry)).toEqual([0, 0, 0, 0, 0, 0, 0, 0, 1]);
@@ -45,16 +45,16 @@ test("every combination is a run, seeds vary fastest, and each knows the plan th
 });
 
 test("what is excluded is not run, and a budget of runs takes the first", () => {
-  const matrix = { workload: ["register", "set"], nemesis: ["none", "brutal"], seed: [1, 2] };
+  const matrix = { workload: ["register", "mixed"], nemesis: ["none", "brutal"], seed: [1, 2] };
   const exclude = [
-    { workload: "set", nemesis: "brutal" },
+    { workload: "mixed", nemesis: "brutal" },
     { workload: "register", seed: 2 },
   ];
   expect(titles({ matrix, exclude })).toEqual([
     "register none seed 1",
     "register brutal seed 1",
-    "set none seed 1",
-    "set none seed 2",
+    "mixed none seed 1",
+    "mixed none seed 2",
   ]);
   expect(titles({ matrix, exclude, budget: { runs: 2 } })).toHaveLength(2);
 });
@@ -64,11 +64,11 @@ test("equal runs have one hash; another plan, run or order has another", () => {
     const { name, plans, cells, canary } = campaignOf(value);
     return hashOf({ work: { ...campaignWork(1, { canary }), name, plans, cells }, shards: null });
   };
-  const matrix = { workload: ["register", "set"] };
+  const matrix = { workload: ["register", "mixed"] };
   expect(hash({ matrix })).toBe(hash({ matrix, parallel: 2, budget: { time: "1h" } }));
   const all = [
     { matrix },
-    { matrix: { workload: ["set", "register"] } },
+    { matrix: { workload: ["mixed", "register"] } },
     { matrix, plan: { nodes: 3 } },
     { matrix: { ...matrix, seed: 1 } },
     { matrix, canary: true },
@@ -98,12 +98,12 @@ describe("errors name their location", () => {
     ["matrix: {}\ncanary: maybe\n", /c\.yaml:2: canary: expected true or false/],
     ["matrix: {}\nexclude: [{nodes: 3}]\n", /c\.yaml:2: exclude\.0\.nodes: unknown field nodes/],
     [
-      "matrix: {workload: [set]}\nexclude: [{workload: sett}]\n",
-      /c\.yaml:2: exclude\.0: {"workload":"sett"} matches no run of the matrix/,
+      "matrix: {workload: [mixed]}\nexclude: [{workload: mixedd}]\n",
+      /c\.yaml:2: exclude\.0: {"workload":"mixedd"} matches no run of the matrix/,
     ],
-    ["matrix: {workload: [set]}\nexclude: [{}]\n", /c\.yaml:2: exclude\.0: {} matches no run of the matrix/],
+    ["matrix: {workload: [mixed]}\nexclude: [{}]\n", /c\.yaml:2: exclude\.0: {} matches no run of the matrix/],
     ["matrix: [\n", /c\.yaml is neither YAML nor JSON.*line/s],
-    ["matrix: {workload: [set]}\nexclude: [{workload: set}]\n", /has no runs/],
+    ["matrix: {workload: [mixed]}\nexclude: [{workload: mixed}]\n", /has no runs/],
   ])("%j", (text, message) => {
     expect(() => readCampaignFile(fileOf(text))).toThrow(message);
   });
@@ -111,9 +111,9 @@ describe("errors name their location", () => {
 
 test("a module's default export is a campaign, in TypeScript too", async () => {
   const text =
-    "const seeds: number[] = [7];\nexport default { name: 'typed', matrix: { workload: ['set'], seed: seeds } };\n";
+    "const seeds: number[] = [7];\nexport default { name: 'typed', matrix: { workload: ['mixed'], seed: seeds } };\n";
   const { name, cells } = await readCampaign(fileOf(text, "c.ts"));
-  expect([name, cells.map(cellTitle)]).toEqual(["typed", ["set seed 7"]]);
+  expect([name, cells.map(cellTitle)]).toEqual(["typed", ["mixed seed 7"]]);
   await expect(readCampaign(fileOf("export default { matrix: { seeds: 1 } };", "d.mjs"))).rejects.toThrow(
     /d\.mjs: matrix\.seeds: unknown field seeds/,
   );

@@ -119,7 +119,7 @@ test("all keeps an isolation level, unless another of its checkers has a differe
 });
 
 test("a copy of a built-in checker has no model, by which a stored history could be called valid without its code", () => {
-  const builtIn = [linearizable("counter"), isolation("serializable")];
-  expect(builtIn.map(({ model }) => model)).toEqual(["counter", "list-append"]);
+  const builtIn = [linearizable("kv"), isolation("serializable")];
+  expect(builtIn.map(({ model }) => model)).toEqual(["kv", "list-append"]);
   expect(builtIn.map((one) => ({ ...one, ...saying({ valid: true }) }).model)).toEqual([undefined, undefined]);
 });

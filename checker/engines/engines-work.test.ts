@@ -11,6 +11,8 @@ import { casRegister } from "../models/index.js";
 import { cas, failedCas, get, operation, operations, put } from "../testing/builders.js";
 import { fuzzHistory } from "../testing/fuzz-history.js";
 import { tinyHistory } from "../testing/tiny-history.js";
+// Some cases name a model or a workload of this extension.
+import "../../extensions/objects/extension.js";
 
 interface Judged {
   readonly operations: readonly Operation[];

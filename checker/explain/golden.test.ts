@@ -10,6 +10,8 @@ import { operation } from "../testing/builders.js";
 import { fuzzHistory } from "../testing/fuzz-history.js";
 import { tinyHistory, type TinyHistory } from "../testing/tiny-history.js";
 import { formatExplanation } from "./format.js";
+// Some cases name a model or a workload of this extension.
+import "../../extensions/objects/extension.js";
 
 const file = new URL("./golden.txt", import.meta.url);
 const perKind = 20;

@@ -8,7 +8,7 @@ import { normaliseRegister } from "../engines/register/normalise.js";
 import { cas, get, operation, operations, put } from "../testing/builders.js";
 import { withoutAnswer, coreOfModel } from "./explain-model.js";
 import { coreOfRegister, minimise, type Core } from "./minimise.js";
-import { counter } from "../../extensions/objects/models/counter.js";
+import { counter } from "../testing/counter.js";
 
 type Maker = (index: number) => Operation;
 

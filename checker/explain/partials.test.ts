@@ -8,7 +8,7 @@ import { registerModel } from "../models/register.js";
 import { cas, failedCas, get, operation, operations, put } from "../testing/builders.js";
 import type { PartialLinearization } from "../common/verdict.js";
 import { partialLinearizations } from "./partials.js";
-import { counter } from "../../extensions/objects/models/counter.js";
+import { counter } from "../testing/counter.js";
 
 function partialsOf(
   model: AnyModel,

@@ -5,7 +5,7 @@ import { operation } from "../testing/builders.js";
 import { exponentialHistory } from "../testing/exponential.js";
 import { casRegister } from "../models/index.js";
 import { GrowingHistory } from "./growing-history.js";
-import { counter } from "../../extensions/objects/models/counter.js";
+import { counter } from "../testing/counter.js";
 
 const ended = (one: Operation): Operation => ({ ...one, returnEvent: one.index });
 

@@ -7,8 +7,9 @@ import { EngineDoesNotApply, judgeOperations } from "../engines/engine.js";
 import { tickAtEachClockRead } from "../../test/testing/clock.js";
 import { checkLinearizability, linearizationCheck } from "./linearizability.js";
 import { resolveModel } from "../models/index.js";
-import { anyModel } from "../common/model.js";
+import { anyModel, type AnyModel } from "../common/model.js";
 import { cas, get, operation, operations, put } from "../testing/builders.js";
+import { counter } from "../testing/counter.js";
 
 type Maker = (index: number) => Operation;
 const on =
@@ -135,17 +136,17 @@ describe("explanations", () => {
 describe("an answer that the verifier rejects", () => {
   const history = operations(put(1, 0, 1), get(1, 2, 3));
   const key = { key: "k", operations: history };
-  const counter = operations((index) => operation(index, "add", 2, null, 0, 1), get(2, 2, 3));
+  const additions = operations((index) => operation(index, "add", 2, null, 0, 1), get(2, 2, 3));
 
   test("is thrown, naming the key, for a register and for any other model", () => {
     expect(() => linearizationCheck(resolveModel("cas-register"), null)(key, [0, 1])).not.toThrow();
     expect(() => linearizationCheck(resolveModel("cas-register"), null)(key, [1, 0])).toThrow(
       /^the linearization of key "k" does not stand up to the verifier: ./,
     );
-    const other = { key: "c", operations: counter };
-    expect(() => linearizationCheck(resolveModel("counter"), 0)(other, [0, 1])).not.toThrow();
-    expect(() => linearizationCheck(resolveModel("counter"), 0)(other, [1, 0])).toThrow(CertificateMismatch);
-    expect(() => linearizationCheck(resolveModel("counter"), 0)(other, [0])).toThrow(CertificateMismatch);
+    const other = { key: "c", operations: additions };
+    expect(() => linearizationCheck(counter, 0)(other, [0, 1])).not.toThrow();
+    expect(() => linearizationCheck(counter, 0)(other, [1, 0])).toThrow(CertificateMismatch);
+    expect(() => linearizationCheck(counter, 0)(other, [0])).toThrow(CertificateMismatch);
   });
 
   /** Refuses every get until it was asked so often, and none afterwards, or the other way round. */
@@ -200,7 +201,7 @@ describe("an engine's answer", () => {
   const judged = (
     makers: readonly Maker[],
     engine: Parameters<typeof judgeOperations>[4] = null,
-    model = "cas-register",
+    model: string | AnyModel = "cas-register",
     initial: JsonValue = 0,
   ) => {
     const heard: string[] = [];
@@ -218,9 +219,10 @@ describe("an engine's answer", () => {
       used: "configuration-sets",
       heard: ["configuration-sets", "configuration-sets"],
     });
-    expect(judged([get(0, 0, 1)], null, "counter")).toMatchObject({ used: "no-search", heard: ["no-search"] });
-    expect(judged([], null, "mutex")).toMatchObject({ used: "wing-gong", heard: ["wing-gong"] });
-    expect(() => judged([], "no-search", "mutex")).toThrow(/^no-search judges registers only, not model "mutex"$/);
+    const withDirectCheck: AnyModel = { ...counter, directCheck: () => ({ kind: "linearizable", order: [0] }) };
+    expect(judged([get(0, 0, 1)], null, withDirectCheck)).toMatchObject({ used: "no-search", heard: ["no-search"] });
+    expect(judged([], null, counter)).toMatchObject({ used: "wing-gong", heard: ["wing-gong"] });
+    expect(() => judged([], "no-search", counter)).toThrow(/^no-search judges registers only, not model "counter"$/);
     expect(() => judged(twice, "no-search")).toThrow(EngineDoesNotApply);
     try {
       judged(twice, "no-search");

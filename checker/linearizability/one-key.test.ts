@@ -5,6 +5,7 @@ import { anyModel } from "../common/model.js";
 import { withOneKey } from "./one-key.js";
 import { resolveModel } from "../models/index.js";
 import { get, operation, operations, put } from "../testing/builders.js";
+import { counter } from "../testing/counter.js";
 
 const register = resolveModel("cas-register");
 
@@ -54,7 +55,7 @@ describe("the general path takes", () => {
   test("no operations, models that are not registers, and parts other than keys", () => {
     expect(read(good)).not.toBeNull();
     expect(read([])).toBeNull();
-    expect(read(good, resolveModel("counter"))).toBeNull();
+    expect(read(good, counter)).toBeNull();
     const model = register.open((opened) => anyModel(opened, { register: true, partition: () => null }));
     expect(read(good, model)).toBeNull();
     expect(

@@ -13,6 +13,8 @@ import { bruteForce } from "../testing/brute-force.js";
 import { cas, get, mismatch, operation, operations, put } from "../testing/builders.js";
 import { fuzzHistory } from "../testing/fuzz-history.js";
 import { isNightly } from "../../test/testing/cases.js";
+// Some cases name a model or a workload of this extension.
+import "../../extensions/objects/extension.js";
 
 const casRegister = resolveModel("cas-register");
 const runOf = (history: readonly Operation[]) => ({ operations: history, initial: null, faults: [] });

@@ -129,7 +129,7 @@ test.each([
   ["swarm hunt --workers 20 -- --seed 1 --runs 1000000", 200, 20],
   ["swarm hunt --workers 20 -- --seed 1 --runs 50000", 50, 20],
   ["swarm hunt --workers 20 -- --seed 1 --runs 5", 5, 5],
-  ["swarm hunt --workers 20 -- --seed 1 --runs 1000 --on local --workload set --nodes 3", 50, 20],
+  ["swarm hunt --workers 20 -- --seed 1 --runs 1000 --on local --workload mixed --nodes 3", 50, 20],
 ])("%s makes %i shards for %i workers", async (args, shards, workers) => {
   const { out } = await project().jobs("--json", ...args.split(" "));
   expect(JSON.parse(out)).toMatchObject({ shards, workers, text: expect.stringContaining(`/${shards}"`) as string });

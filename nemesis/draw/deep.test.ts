@@ -2,6 +2,8 @@ import { expect, test } from "vitest";
 import type { ScheduleLimits } from "../check-schedule.js";
 import { drawn, limitsOf, problemsOfDrawn, systemWith, unable } from "../testing/schedule-limits.js";
 import { allWorkloads } from "../../workloads/index.js";
+// Some cases name a model or a workload of this extension.
+import "../../extensions/streams/extension.js";
 
 const limits = limitsOf(3, 3, 30_000);
 const deep = (more: Partial<ScheduleLimits> = {}) => drawn({ ...limits, ...more, seed: 1, nemesis: "deep" });

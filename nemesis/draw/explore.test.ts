@@ -10,6 +10,8 @@ import { drawn, limitsOf, problemsOfDrawn, systemWith, unable, type DrawnFault }
 import { allFamilies, familyNames } from "../families/index.js";
 import { exploredFamilies, mixOf } from "./mix.js";
 import { trialsIn } from "../schedule.js";
+// Some cases name a model or a workload of this extension.
+import "../../extensions/streams/extension.js";
 
 const limits = limitsOf(5, 5, 20_000);
 const ownKind = defineFault({ kind: "freeze", start: () => ({ seenOn: () => true, heal() {}, seenOff: () => true }) });

@@ -3,6 +3,8 @@ import { groupBy } from "../../checker/index.js";
 import { combineWorkloads, allWorkloads } from "../../workloads/index.js";
 import type { ScheduleLimits } from "../check-schedule.js";
 import { drawn, limitsOf, systemWith, unable, type DrawnFault } from "../testing/schedule-limits.js";
+// Some cases name a model or a workload of this extension.
+import "../../extensions/streams/extension.js";
 
 const limits = { ...limitsOf(3, 3, 120_000), system: systemWith({ maxValueBytes: 2_000 }) };
 

@@ -9,6 +9,9 @@ import type { JsonValue } from "../../history/index.js";
 import { modelFunctions } from "../checkers.js";
 import { judgeDocument } from "./judge-document.js";
 import { edn, judged, saying } from "./testing/judged-steps.js";
+// Some cases name a model or a workload of these extensions.
+import "../../extensions/objects/extension.js";
+import "../../extensions/streams/extension.js";
 
 const mutex = { model: "mutex" };
 

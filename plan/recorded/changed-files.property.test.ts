@@ -3,6 +3,8 @@
 import { expect, test } from "vitest";
 import { longCases } from "../../test/testing/cases.js";
 import { judgeChangedFile, readers } from "./testing/changed-file.js";
+// Some cases name a model or a workload of this extension.
+import "../../extensions/objects/extension.js";
 
 const count = longCases(2_000, 120);
 

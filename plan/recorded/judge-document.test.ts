@@ -6,6 +6,9 @@ import { readHistory } from "../../extensions/formats/read-history.js";
 import type { ReadOptions } from "../../history/index.js";
 import { judgeDocument, type JudgedDocument } from "./judge-document.js";
 import { checkCommand, formatOptions } from "./check-command.js";
+// Some cases name a model or a workload of these extensions.
+import "../../extensions/objects/extension.js";
+import "../../extensions/streams/extension.js";
 
 /**
  * `0 write 5 -> 5`: process, function, value of the call, and of its answer; `->` alone: it answers

@@ -4,6 +4,8 @@ import { describe, expect, test } from "vitest";
 import { readHistory } from "../../extensions/formats/read-history.js";
 import type { ReadOptions } from "../../history/index.js";
 import { judgeDocument } from "./judge-document.js";
+// Some cases name a model or a workload of this extension.
+import "../../extensions/objects/extension.js";
 
 type Row = readonly [claim: string, text: string, expected: boolean | RegExp, asked?: ReadOptions];
 

@@ -4,6 +4,9 @@ import { inVirtualTime } from "../../../test/testing/clock.js";
 import { describeClient, systemOfClient, withClient } from "./index.js";
 import { described, scripted, type Script } from "./testing/scripted.js";
 import { workloadNamed } from "../../../plan/names.js";
+// Some cases name a model or a workload of these extensions.
+import "../../../extensions/objects/extension.js";
+import "../../../extensions/streams/extension.js";
 
 function ask(script: Script) {
   const { processes, start } = scripted(script);

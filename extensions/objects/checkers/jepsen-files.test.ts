@@ -1,5 +1,7 @@
 import { expect, test } from "vitest";
 import { folderWith } from "../../../cli/testing/perform.js";
+// The histories are in Jepsen's format.
+import "../../formats/extension.js";
 
 /** Each step is `function|value of the call|value of the answer|outcome`. */
 const ednOf = (steps: readonly string[]): string =>

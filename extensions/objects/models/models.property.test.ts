@@ -8,7 +8,7 @@ import {
   otherValue,
   type References,
 } from "../../../checker/testing/model-suite.js";
-import { piece } from "../checker.js";
+import { sequentialModels } from "./index.js";
 
 const references: References = {
   set: {
@@ -115,4 +115,4 @@ const references: References = {
   },
 };
 
-describeModels(piece.models, references);
+describeModels(sequentialModels, references);

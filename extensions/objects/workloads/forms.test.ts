@@ -2,6 +2,8 @@ import { expect, test } from "vitest";
 import { faults } from "../../../nemesis/index.js";
 import { prepareRun, storedTest } from "../../../plan/prepare.js";
 import { prepare } from "../../../run/index.js";
+// The tests prepare runs of the simulated store.
+import "../../simulation/extension.js";
 import "../../../system/extension.js";
 
 test("a test and its stored plan get the same form of their workload", async () => {

@@ -15,6 +15,8 @@ import type { Test } from "../../../run/prepare/test.js";
 import { verdictOf } from "../../../run/judge/verdict.js";
 import { simulate } from "./simulate.js";
 import { deterministicOf } from "../systems.js";
+// Some cases name a model or a workload of this extension.
+import "../../objects/extension.js";
 
 const load = { timeLimitMs: 1_500, ratePerS: 40, keys: 2, recoveryBoundMs: 2_000 };
 const common = {

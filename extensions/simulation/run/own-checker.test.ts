@@ -17,6 +17,8 @@ import { jsonLines } from "../../../run/stored-runs/results-folder.js";
 import { verdictOf } from "../../../run/judge/verdict.js";
 import { simulate } from "./simulate.js";
 import { deterministicOf } from "../systems.js";
+// Some cases name a model or a workload of this extension.
+import "../../objects/extension.js";
 
 /** Counters on the store's lists: `add` and `raise` append 1, `get` and `poll` count. `raise` answers a status of its own. */
 function counting(client: DeterministicClient, isStuck: boolean): DeterministicClient {

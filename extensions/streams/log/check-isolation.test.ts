@@ -4,6 +4,8 @@ import type { System } from "../../../cluster/index.js";
 import { consistencyOf } from "../../../run/index.js";
 import { folderWith } from "../../../cli/testing/perform.js";
 import { logTransactions } from "./transaction-workload.js";
+// The histories are in Jepsen's format.
+import "../../formats/extension.js";
 
 /** Process 1 polls the message of an aborted transaction. */
 const abortedRead = `{:process 0 :type :invoke :f :txn :value [[:send :x 1]]}
