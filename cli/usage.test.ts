@@ -57,16 +57,16 @@ test("a dry run lists only the runs of its shard", async () => {
 
 test("a repeated option of a campaign makes further runs, and names with commas share a run", async () => {
   const args =
-    "campaign --on simulation --workload register,deletes --workload mixed --mutant M14,M15 --dry-run --json";
+    "campaign --on simulation --workload register,mixed --workload failover --mutant M14,M15 --dry-run --json";
 
   const ended = await perform(args.split(" "));
 
   expect(documentOf(ended)).toMatchObject({
     runs: [
-      { workload: "register,deletes", settings: "bug=M14" },
-      { workload: "register,deletes", settings: "bug=M15" },
-      { workload: "mixed", settings: "bug=M14" },
-      { workload: "mixed", settings: "bug=M15" },
+      { workload: "register,mixed", settings: "bug=M14" },
+      { workload: "register,mixed", settings: "bug=M15" },
+      { workload: "failover", settings: "bug=M14" },
+      { workload: "failover", settings: "bug=M15" },
     ],
   });
 });

@@ -39,7 +39,7 @@ function quantityOf(name: string, unit: string): string {
 
 function strengthDocument(): string {
   const items = requirementNames().map((key) => {
-    const { description, default: given, isOfPresets = false } = requirementTable()[key];
+    const { description, default: given, isOfPresets = false, ofFunction } = requirementTable()[key];
     const [unit, name, meaning] = description;
 
     // Verdicts call a measure by its name, so the page gives that name too.
@@ -47,7 +47,8 @@ function strengthDocument(): string {
     const title = `- **\`${key}\`**: The ${quantityOf(name, unit)} ${bound} this value.`;
 
     const sentences = [title, ...meaning.split("; ").map((clause) => `${capitalized(clause)}.`)];
-    if (typeof given === "number") sentences.push(`Default: ${given}.`);
+    const condition = ofFunction === undefined ? "" : `, if the workload calls \`${ofFunction}\``;
+    if (typeof given === "number") sentences.push(`Default: ${given}${condition}.`);
     return { isOfPresets, text: wrapped(sentences.join(" "), "  ") };
   });
 

@@ -90,7 +90,7 @@ export const isEntry = (path: string): boolean =>
   ["cli/all-commands.ts", "cli/only-check.ts", "campaign/batch/batch-worker.ts"].includes(path);
 
 /** The extensions that the base still imports. This list may only shrink. */
-export const stillImported: readonly string[] = ["streams"];
+export const stillImported: readonly string[] = [];
 
 /** One line imports each of these folders, so that deleting the folder breaks nothing else. */
 export const removableFolders: readonly string[] = ["system/store/mutants/"];

@@ -89,10 +89,6 @@ const figures: readonly (readonly [RequirementName, number])[] = [
   // On k: 2, 3 and 2 under way; on the other key nothing overlaps.
   ["mean_concurrency", 2.3333],
   ["contended_transactions", 0],
-  // The history has no transactions on logs. The tests of that workload count some.
-  ["processing_transactions", 0],
-  ["aborted_transactions", 0],
-  ["takeovers", 0],
   ["dependent_reads", 0],
   // One open when the first was asked for, none when the second was.
   ["in_flight_at_fault", 0],

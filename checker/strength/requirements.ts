@@ -6,7 +6,6 @@
 // docs/test-strength.md all follow from these rows.
 import type { Cause } from "../common/causes.js";
 import { roundedRatio } from "../common/values.js";
-import * as onLogs from "../../extensions/streams/log/strength.js";
 import * as measure from "./measurements.js";
 import { runnerLag } from "./runner-lag.js";
 import { fromExtensions } from "../../common/index.js";
@@ -26,8 +25,6 @@ export interface PlannedTest {
   /** The number of workloads that run at the same time. */
   readonly workloadCount: number;
   readonly hasTransactions: boolean;
-  /** Whether the workload runs transactions on logs, as Kafka has them. */
-  readonly hasLogTransactions: boolean;
   /** Whether gets and puts are judged by a model that allows stale reads, but orders operations on different keys. */
   readonly ordersAcrossKeys: boolean;
   /** Whether the workload needs reads to reveal a lost write. */
@@ -92,6 +89,8 @@ export interface Requirement {
    * the requirement is then waived.
    */
   readonly isOfPresets?: true;
+  /** The default applies only to a workload that calls the function of this name. */
+  readonly ofFunction?: string;
   /** For a requirement of presets: why this test cannot meet it, or false if it can. */
   readonly waiver?: (test: PlannedTest) => string | false;
   /** The requirement cannot be measured if the clients choose their nodes. */
@@ -258,38 +257,6 @@ export const optionalRequirements = {
     cause: "load-shows-little",
     excusesOutages: true,
     ofWorkload: (count, share) => (share.hasTransactions ? byRateShare(count, share) : undefined),
-  },
-  processing_transactions: {
-    description: [
-      "operations",
-      "transactions that processed records",
-      "a transaction on logs counts if it consumed records, and committed their outputs and its offset",
-    ],
-    measure: ({ history }) => onLogs.processingTransactions(history),
-    default: ({ hasLogTransactions }) => (hasLogTransactions ? 5 : undefined),
-    cause: "too-short",
-    excusesOutages: true,
-  },
-  aborted_transactions: {
-    description: [
-      "operations",
-      "transactions aborted on purpose",
-      "a transaction on logs counts if it sent its records and then aborted; without these, no aborted read can show",
-    ],
-    measure: ({ history }) => onLogs.abortedTransactions(history),
-    default: ({ hasLogTransactions }) => (hasLogTransactions ? 3 : undefined),
-    cause: "too-short",
-    excusesOutages: true,
-  },
-  takeovers: {
-    description: [
-      "changes",
-      "takeovers of a transactional id",
-      "in a takeover, a transaction on logs succeeds for a different client than the one before; only then is a producer fenced",
-    ],
-    measure: ({ history }) => onLogs.takeovers(history),
-    default: ({ hasLogTransactions }) => (hasLogTransactions ? 1 : undefined),
-    cause: "too-short",
   },
   in_flight_at_fault: {
     description: [

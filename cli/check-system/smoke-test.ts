@@ -4,7 +4,7 @@
 //
 //   no faults | each way to break a client's connection | kill | terminate | pause | partition | pause of all servers
 //   | the removal of a member, and its return
-import { isTransactionModel, transactFunction } from "../../history/index.js";
+import { isTransactionModel } from "../../history/index.js";
 import { nodesOn, servingOf, unsupportedBySystem, type NodeName, type System } from "../../cluster/index.js";
 import { connectionFaults } from "../../nemesis/index.js";
 import { backendNamed, defaultWorkloadOf, moduleAdvice, sourceOf, workloadsOf } from "../../plan/index.js";
@@ -17,6 +17,7 @@ import { sinceLoad } from "../../reports/index.js";
 import { readStatuses, workloadsSupportedBy } from "../../campaign/index.js";
 import { findingsOf } from "./findings.js";
 import { healthyUntilNsIn, patternFindings } from "./patterns.js";
+import { requirementTable, type Requirements } from "../../checker/index.js";
 
 /** The rate of operations, unless an application cannot keep up with it (fitted-load.ts). */
 export const fullRatePerS = 50;
@@ -64,10 +65,6 @@ export function smokeTestOf(system: System, flags: OptionValues, options: SmokeT
   const fitting = system.defaults?.workload ?? workloadFor(system);
   const workload = fitting === "register" ? defaultWorkloadOf(system, flags.consistency) : fitting;
   const hasTransactions = isTransactionModel(flags.workload ?? workload);
-  const hasLogTransactions =
-    allWorkloads()
-      .get(flags.workload ?? workload)
-      ?.functions.includes(transactFunction) === true;
 
   return {
     flags,
@@ -92,7 +89,7 @@ export function smokeTestOf(system: System, flags: OptionValues, options: SmokeT
         ...noRequirements,
         leaders_deposed: 0,
         ...(hasTransactions ? { contended_transactions: 0 } : {}),
-        ...(hasLogTransactions ? { processing_transactions: 0, aborted_transactions: 0, takeovers: 0 } : {}),
+        ...noMinimumsOfFunctions(flags.workload ?? workload),
       },
       workloadOptions: {},
       // Like those of a hunt, the faults of an application wait until one id has gone all the way.
@@ -206,4 +203,13 @@ export async function judgeDescription(test: PreparedTest, result: Run) {
   const findings = findingsOf(smokeTest, ofPatterns);
 
   return { findings, subject: advice.subject };
+}
+
+/** Sets to 0 each requirement that comes with one of the functions of this workload. */
+function noMinimumsOfFunctions(workload: string): Partial<Requirements> {
+  const functions = allWorkloads().get(workload)?.functions ?? [];
+  const rows = Object.entries(requirementTable()).filter(
+    ([, { ofFunction }]) => ofFunction !== undefined && functions.includes(ofFunction),
+  );
+  return Object.fromEntries(rows.map(([name]) => [name, 0]));
 }

@@ -8,6 +8,7 @@ import { validateLogOperation } from "./log/operations.js";
 import { orderedWatches } from "./watch/checker.js";
 import { validateWatchOperation } from "./watch/calls.js";
 import { detectors } from "./detectors.js";
+import { requirements } from "./log/strength.js";
 
 export const extension = {
   name: "streams",
@@ -17,4 +18,5 @@ export const extension = {
     { checker: orderedWatches, validate: validateWatchOperation },
   ],
   detectors,
+  requirements,
 } satisfies Extension;

@@ -30,13 +30,7 @@ import {
   unseatsLeader,
   type Schedule,
 } from "../../nemesis/index.js";
-import {
-  hasLogTransactions,
-  hasTransactions,
-  partsOf,
-  type Workload,
-  type WorkloadOptions,
-} from "../../workloads/index.js";
+import { hasTransactions, partsOf, type Workload, type WorkloadOptions } from "../../workloads/index.js";
 import { UsageError } from "../../common/index.js";
 import type { Plan } from "./plan.js";
 import type { RunningWorkload } from "./sharing.js";
@@ -126,7 +120,9 @@ export function requirementsOf(
     : {};
   const defaults: Partial<Record<RequirementName, number>> = {};
   for (const name of requirementNames()) {
-    const { default: byDefault, isOfPresets = false, waiver } = requirementTable()[name];
+    const { default: byDefault, isOfPresets = false, ofFunction, waiver } = requirementTable()[name];
+    if (ofFunction !== undefined && !workload.functions.includes(ofFunction)) continue;
+
     const whyWaived = isOfPresets && (whyAllWaived || waived[name] || (waiver?.(planned) ?? false));
     const value = typeof byDefault === "number" ? byDefault : byDefault(planned);
     if (whyWaived !== false) waived[name] = whyWaived;
@@ -251,7 +247,6 @@ function plannedTestOf(
     scripted: workload.requirements?.(options),
     workloadCount: partsOf(workload).length,
     hasTransactions: hasTransactions(workload),
-    hasLogTransactions: hasLogTransactions(workload),
     ordersAcrossKeys: partsOf(workload).some((part) => ordersAcrossKeys(part, model)),
     needsReads: needsReads(workload),
     faults: faults.map(({ kind }) => kind),

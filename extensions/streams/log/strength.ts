@@ -3,6 +3,53 @@
 // reads are transactions too, and do not count.
 import { transactFunction, type History, type Operation } from "../../../history/index.js";
 import { arrayOrEmpty, canonical, fieldOf } from "../../../checker/common/values.js";
+import type { Requirement } from "../../../checker/index.js";
+
+export const requirements = {
+  processing_transactions: {
+    description: [
+      "operations",
+      "transactions that processed records",
+      "a transaction on logs counts if it consumed records, and committed their outputs and its offset",
+    ],
+    measure: ({ history }) => processingTransactions(history),
+    default: 5,
+    ofFunction: transactFunction,
+    cause: "too-short",
+    excusesOutages: true,
+  },
+  aborted_transactions: {
+    description: [
+      "operations",
+      "transactions aborted on purpose",
+      "a transaction on logs counts if it sent its records and then aborted; without these, no aborted read can show",
+    ],
+    measure: ({ history }) => abortedTransactions(history),
+    default: 3,
+    ofFunction: transactFunction,
+    cause: "too-short",
+    excusesOutages: true,
+  },
+  takeovers: {
+    description: [
+      "changes",
+      "takeovers of a transactional id",
+      "in a takeover, a transaction on logs succeeds for a different client than the one before; only then is a producer fenced",
+    ],
+    measure: ({ history }) => takeovers(history),
+    default: 1,
+    ofFunction: transactFunction,
+    cause: "too-short",
+  },
+} as const satisfies Record<string, Requirement>;
+
+declare module "../../../checker/index.js" {
+  interface RequirementsOfExtensions {
+    processing_transactions: true;
+    aborted_transactions: true;
+    takeovers: true;
+  }
+}
 
 /** The transactions of the load that ended as they were asked to, in the order of their calls. */
 function completedTransactions(history: History): Iterable<Operation> {

@@ -2,11 +2,13 @@
 import { expect, test } from "vitest";
 import { judge } from "../../../checker/index.js";
 import { abortedTransactions, processingTransactions, takeovers } from "./strength.js";
-import { consumerIsolations, fieldOf, type ConsumerIsolation } from "../../../history/index.js";
+import { consumerIsolations, fieldOf, History, type ConsumerIsolation } from "../../../history/index.js";
 import { cases } from "../../../test/testing/cases.js";
 import { offsetLog } from "./checker.js";
 import { nodes, playTransactions, type Scenario } from "./testing/play-transactions.js";
 import type { Bug } from "./testing/transactional-log.js";
+import { smallPut, smallRun } from "../../../checker/testing/small-run.js";
+import { measureOptional, missedRequirements } from "../../../checker/strength/test-strength.js";
 
 function judged(scenario: Scenario, consistency: ConsumerIsolation | undefined = scenario.isolation) {
   const events = playTransactions(scenario);
@@ -90,3 +92,16 @@ test("the measures of test strength count commits, aborts and takeovers of the l
   const tame = playTransactions({ own: { abort_share: 0, takeover_share: 0 } });
   expect(measures.map((measure) => measure(tame) > 0)).toEqual([true, false, false]);
 });
+
+test.each(["processing_transactions", "aborted_transactions", "takeovers"] as const)(
+  "%s is 0 without transactions on logs, so any minimum makes such a run weak",
+  (name) => {
+    const run = { history: History.of(smallRun([smallPut("k", 1, 0)])), faults: [], nodes };
+    const measuredWith = (minimum: number) =>
+      measureOptional({ ...run, requirements: { [name]: minimum }, waivedRequirements: {} });
+
+    expect(measuredWith(0).map(({ value }) => value)).toEqual([0]);
+    expect(missedRequirements(measuredWith(0))).toEqual([]);
+    expect(missedRequirements(measuredWith(0.0001))).toMatchObject([{ code: "weak" }]);
+  },
+);
