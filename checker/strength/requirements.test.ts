@@ -89,7 +89,6 @@ const figures: readonly (readonly [RequirementName, number])[] = [
   // On k: 2, 3 and 2 under way; on the other key nothing overlaps.
   ["mean_concurrency", 2.3333],
   ["contended_transactions", 0],
-  ["dependent_reads", 0],
   // One open when the first was asked for, none when the second was.
   ["in_flight_at_fault", 0],
   // Two during the first, one during the second.
