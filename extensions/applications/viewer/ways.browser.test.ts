@@ -1,7 +1,7 @@
 // Tests the first screen of a violation that is about one id, on a laptop and on a phone.
 import { expect, test } from "vitest";
-import { describeInBrowser } from "./testing/browser-suite.js";
-import { failedId, sampleApplication, work } from "../extensions/applications/testing/sample-application.js";
+import { describeInBrowser } from "../../../reports/testing/browser-suite.js";
+import { failedId, sampleApplication, work } from "../testing/sample-application.js";
 
 const kind = `UPDATE jobs SET ${"a_column = ?, ".repeat(19)}done = ?`;
 const run = sampleApplication([...work(2100, failedId, { kind, broken: "request-lost" }), ...work(5000, failedId)]);

@@ -1,7 +1,7 @@
 // Tests which faults an election gets if the user names none.
 import { expect, test } from "vitest";
-import { described } from "../../cluster/clients/command/testing/scripted.js";
-import { local, prepare, runningSystem, store, withClient, workloads } from "../../library/index.js";
+import { described } from "../../../cluster/clients/command/testing/scripted.js";
+import { local, prepare, runningSystem, store, withClient, workloads } from "../../../library/index.js";
 
 const candidate = { ...described, functions: ["leads"] };
 
