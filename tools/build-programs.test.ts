@@ -1,11 +1,13 @@
 // The committed binaries carry the hash of their sources, so a change without a new build shows here.
 import { createHash } from "node:crypto";
-import { readdirSync, readFileSync } from "node:fs";
+import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { expect, test } from "vitest";
 
 const programs = readFileSync("tools/build-programs.sh", "utf8").match(/(?<=^build ).*/gm) ?? [];
-const binaries = programs.flatMap((program) => [`${program}-x64`, `${program}-arm64`]);
+/** A program goes with its extension, if that is removed. */
+const isKept = (program: string): boolean => existsSync(/^extensions\/[^/]+/.exec(program)?.[0] ?? ".");
+const binaries = programs.filter(isKept).flatMap((program) => [`${program}-x64`, `${program}-arm64`]);
 
 test.each(binaries)("%s was built from the present sources", (binary) => {
   const folder = dirname(binary);

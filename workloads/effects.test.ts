@@ -7,6 +7,7 @@ import { programWorkloads } from "../extensions/maelstrom/workloads/registry.js"
 import { defineWorkload } from "./define-workload.js";
 import { signaturesOf, allWorkloads } from "./registry.js";
 import type { Workload } from "./workload.js";
+import "../extensions/applications/extension.js";
 
 const all = [...allWorkloads().values(), ...programWorkloads.values()].flatMap((one) => [one, one.native ?? []].flat());
 

@@ -1,6 +1,5 @@
 import { expect, test } from "vitest";
 import { nodeName, nodeNames } from "../../cluster/index.js";
-import { ruleWorkload } from "../../extensions/applications/rule/workload.js";
 import { allWorkloads } from "../../workloads/index.js";
 import type { ScheduleLimits } from "../check-schedule.js";
 import { kindsWith } from "../faults/index.js";
@@ -229,38 +228,6 @@ test("the families together draw every kind of fault, also the user's", () => {
   expect(missing.toSorted()).toEqual(Object.keys(neverDrawn).toSorted());
 });
 
-test("each run of an election begins with a trial that stalls the leader for two to three leases", () => {
-  const faults = drawn({ ...election, seed: 1, nemesis: "partition-shapes" });
-
-  const stall = faults.findLast(({ trial }) => trial === 1);
-
-  expect(stall).toMatchObject({ family: "candidates", kind: "silent-connections", candidate: "leader" });
-  expect(stall?.droppable).toBeUndefined();
-  expect(stall?.for_ms).toBeGreaterThanOrEqual(2_000);
-  expect(stall?.for_ms).toBeLessThanOrEqual(3_000);
-});
-
-test("a rule of the user gets no faults of the outside service because it has a function submit", () => {
-  const workload = ruleWorkload(["submit"], { reads: [], draws: false, settles: false });
-
-  expect(namesFor({ ...takingAll, workload })).not.toContain("outside-failures");
-});
-
-test("each run of an application begins with a trial that disturbs the outside service in all five ways", () => {
-  const faults = drawn({ ...application, seed: 1, nemesis: "partition-shapes" });
-
-  const opening = faults.filter(({ trial, background }) => trial === 1 && background !== true);
-
-  const ways = opening.map((fault) => ("how" in fault ? fault.how : fault.kind));
-  expect(ways.toSorted()).toEqual(["fail-after", "hold", "lose-answer", "refuse", "throttle"]);
-});
-
-test("an election gets no change of the load, which would not reach the libraries of its candidates", () => {
-  const kinds = all(election).map(({ kind }) => kind);
-
-  expect(kinds.filter((kind) => ["slow-clients", "large-values", "load-pause"].includes(kind))).toEqual([]);
-});
-
 test("the named families have their first trials in that order, and no family has two trials in a row", () => {
   const names = ["link-faults", "orderly-stops", "stale-leaders"];
 
@@ -314,12 +281,4 @@ test("a system that needs survivors never has a majority of its nodes stopped by
 
   expect(stops.length).toBeGreaterThan(0);
   expect(stops.filter((fault) => namesOf(fault).length > 2 || "behind_ms" in fault)).toEqual([]);
-});
-
-test.each([1, 2, 3, 4])("with the seed %i, an application gets its families in the order of their names", (seed) => {
-  const named = ["service-connections", "killed-callers", "restarts", "processes"];
-
-  const faults = drawn({ ...application, seed, nemesis: named.join(",") });
-
-  expect(familiesOfTrials(faults).slice(0, 5)).toEqual(["outside-failures", ...named]);
 });

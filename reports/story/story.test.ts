@@ -12,6 +12,7 @@ import { sampleRun } from "../testing/sample-run.js";
 import { storyDrawingOf } from "../viewer/src/story-drawing.js";
 import { describeFurtherViolations } from "../verdict-labels.js";
 import { sentencesOf } from "./story.js";
+import "../../extensions/applications/extension.js";
 
 const { plan } = sampleRun({ outcome: "valid", loadSeconds: 30, ratePerSecond: 1 });
 const members = ["n1", "n2", "n3"];

@@ -22,15 +22,6 @@ test("the test's fields win over the system's defaults, and these over those of 
   expect(plan).toMatchObject({ time_limit_ms: 30_000, nemesis: { name: "none", trials: [] } });
 });
 
-test("an election with a long lease gets a run that is long enough for a stall of two leases", async () => {
-  const system = { ...baseTest.system, functions: ["leads"] };
-  const load = { options: { lease_ms: 30_000 } };
-
-  const { plan } = await prepare({ system, on: local(), workload: workloads.election, load, seed: 4 });
-
-  expect(plan.time_limit_ms).toBe(360_000);
-});
-
 test("a test, a flag and a plan file can ask for the highest rate, which has the requirements of a low one", async () => {
   const at = async (ratePerS: number | "max") => (await prepare({ ...baseTest, on: local(), load: { ratePerS } })).plan;
   const plan = await at("max");

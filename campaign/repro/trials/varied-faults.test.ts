@@ -4,6 +4,7 @@ import type { JsonValue } from "../../../history/index.js";
 import { parseTrials, stepsOf } from "../../../nemesis/index.js";
 import type { Outcome } from "./outcome.js";
 import { effectsToRequire, longerFaultMsOf, tryVariedFaults, type PlanFields } from "./varied-faults.js";
+import "../../../extensions/applications/extension.js";
 
 type Fault = Readonly<Record<string, JsonValue>>;
 
