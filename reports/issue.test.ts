@@ -10,7 +10,7 @@ import { fillViewer } from "./build.js";
 import { issueParagraphs } from "./issue.js";
 import { payloadOf } from "./testing/payload-of.js";
 import { sampleRun } from "./testing/sample-run.js";
-import { ring, sampleTransactions } from "./testing/sample-transactions.js";
+import { ring, sampleTransactions } from "../extensions/transactions/testing/sample-transactions.js";
 import { forgetSecrets } from "../history/testing/forget-secrets.js";
 
 afterEach(forgetSecrets);

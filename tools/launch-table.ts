@@ -65,7 +65,10 @@ export const launchables: Readonly<Record<string, Readonly<Record<string, Launch
   },
   fuzz: {
     checker: { file: "checker/testing/fuzz-checker.ts", description: "linearizability, against brute force" },
-    formats: { file: "checker/testing/fuzz-formats.ts", description: "the readers, with damaged history files" },
+    formats: {
+      file: "extensions/formats/testing/fuzz-formats.ts",
+      description: "the readers, with damaged history files",
+    },
     live: { file: "checker/testing/fuzz-live.ts", description: "the check of a growing history" },
     transactions: {
       file: "extensions/transactions/testing/fuzz.ts",

@@ -1,4 +1,4 @@
-// Tests the warning for runs. Recorded histories have their cases in test/verdicts/recorded-histories.test.ts.
+// Tests the warning for runs. Recorded histories have their cases in extensions/formats/tests/recorded-histories.test.ts.
 import { expect, test } from "vitest";
 import { faultSpans } from "../common/faults.js";
 import { failing, judged, run } from "../testing/changed-runs.js";

@@ -7,7 +7,7 @@ import { readHistory } from "../formats/read-history.js";
 import { readTransactions } from "../formats/read-transactions.js";
 import { checkTransactions } from "./check-transactions.js";
 import type { IsolationLevel } from "../../checker/common/isolation.js";
-import { written } from "../../checker/testing/written-transactions.js";
+import { written } from "./testing/written-transactions.js";
 
 const writeSkew = written("r y, a x 1 | r x, a y 1");
 const withoutTimes = (text: string) => written(text).map(({ process, steps }) => ({ process, steps }));

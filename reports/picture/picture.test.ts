@@ -2,7 +2,7 @@
 import { expect, test } from "vitest";
 import type { ReportInput } from "../build.js";
 import { sampleRun } from "../testing/sample-run.js";
-import { ring, sampleTransactions } from "../testing/sample-transactions.js";
+import { ring, sampleTransactions } from "../../extensions/transactions/testing/sample-transactions.js";
 import { fitted, textWidth, wrapped } from "./shapes.js";
 import { drawPicture } from "./picture.js";
 import { isNightly } from "../../test/testing/cases.js";

@@ -5,7 +5,7 @@ import { registerHistory } from "../../../bench/transaction-histories.js";
 import { transactionsOf } from "../history/operations.js";
 import { checkTransactions } from "../check-transactions.js";
 import { guaranteeNames, isolationLevels, implies, type IsolationLevel } from "../../../checker/common/isolation.js";
-import { written } from "../../../checker/testing/written-transactions.js";
+import { written } from "../testing/written-transactions.js";
 import { judgeTransactions } from "./judge-transactions.js";
 import { Search } from "./registers/search.js";
 import type { TransactionResult } from "./result.js";

@@ -3,7 +3,7 @@ import { expect, test } from "vitest";
 import { TransactionHistoryBuilder } from "../history/builder.js";
 import type { TransactionHistory } from "../history/transaction-history.js";
 import type { IsolationLevel } from "../../../checker/common/isolation.js";
-import { written } from "../../../checker/testing/written-transactions.js";
+import { written } from "../testing/written-transactions.js";
 import type { KeptSteps } from "./excerpt.js";
 import { verifyCounterexample } from "./verify-counterexample.js";
 import { verifyOrder } from "./verify-order.js";

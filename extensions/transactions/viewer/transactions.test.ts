@@ -4,7 +4,7 @@ import type { MicroOperation } from "../../../history/index.js";
 import { encodePayload } from "../../../reports/encode-payload.js";
 import { unpackSections } from "../../../reports/encoding/pack-sections.js";
 import { textWidth } from "../../../reports/picture/shapes.js";
-import { ring, sampleTransactions } from "../../../reports/testing/sample-transactions.js";
+import { ring, sampleTransactions } from "../testing/sample-transactions.js";
 import { labelOf } from "../../../reports/viewer/src/describe-operation.js";
 import { decodeRun } from "../../../reports/viewer/src/run.js";
 import { search } from "../../../reports/viewer/src/search.js";

@@ -3,7 +3,7 @@ import { cases } from "../../../../test/testing/cases.js";
 import { checkTransactions } from "../../check-transactions.js";
 import { isolationLevels, implies, type IsolationLevel } from "../../../../checker/common/isolation.js";
 import { registerHistory } from "../../../../bench/transaction-histories.js";
-import { written } from "../../../../checker/testing/written-transactions.js";
+import { written } from "../../testing/written-transactions.js";
 import { judgeTransactions } from "../judge-transactions.js";
 
 const snapshots = ["snapshot-isolation", "parallel-snapshot-isolation"] as const;

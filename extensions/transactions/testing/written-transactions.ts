@@ -1,6 +1,6 @@
 // A short notation for transactions in tests.
-import type { MicroOperation } from "../../history/index.js";
-import type { RecordedTransaction } from "../../extensions/transactions/check-transactions.js";
+import type { MicroOperation } from "../../../history/index.js";
+import type { RecordedTransaction } from "../check-transactions.js";
 
 /**
  * Reads transactions such as `a x 1, r y 1 2 | c0 3-4 fail: w x 1 v7`. Before the colon are the

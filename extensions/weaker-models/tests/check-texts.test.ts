@@ -1,6 +1,6 @@
 // Porcupine's key-value histories answer "" for a key that was never written. The weaker models must judge them too.
 import { expect, test } from "vitest";
-import { folderWith } from "./testing/perform.js";
+import { folderWith } from "../../../cli/testing/perform.js";
 
 const codes = { get: 0, put: 1, append: 2 } as const;
 type OperationRow = readonly [client: number, name: keyof typeof codes, key: string, text: string];

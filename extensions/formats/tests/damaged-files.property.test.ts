@@ -3,7 +3,7 @@
 // a case.
 import { expect, test } from "vitest";
 import { describeCase, formatCase, runFormatCase, type FormatOutcome } from "../testing/fuzz-format-case.js";
-import { cases } from "../../test/testing/cases.js";
+import { cases } from "../../../test/testing/cases.js";
 
 const seed = 20261122;
 const count = cases(20_000, 400);

@@ -1,8 +1,8 @@
 // Judges a few steps as a file of Jepsen.
 import { expect } from "vitest";
-import { readHistory } from "../../../extensions/formats/read-history.js";
+import { readHistory } from "../read-history.js";
 import type { ReadOptions } from "../../../history/index.js";
-import { judgeDocument } from "../judge-document.js";
+import { judgeDocument } from "../../../plan/recorded/judge-document.js";
 
 /** Each step is `function input -> answer, :more fields`, or a whole line. Each event takes 0.1 s. */
 export const edn = (steps: readonly string[], unitsPerEvent = 1e8): string =>

@@ -2,13 +2,13 @@
 // history of a kind that public projects record, with what must come of it: a verdict, or a reason
 // and the options that help.
 import { describe, expect, test } from "vitest";
-import { readHistory } from "../../extensions/formats/read-history.js";
-import type { ReadOptions } from "../../history/index.js";
-import { judgeDocument, type JudgedDocument } from "./judge-document.js";
-import { checkCommand, formatOptions } from "./check-command.js";
+import { readHistory } from "../read-history.js";
+import type { ReadOptions } from "../../../history/index.js";
+import { judgeDocument, type JudgedDocument } from "../../../plan/recorded/judge-document.js";
+import { checkCommand, formatOptions } from "../../../plan/recorded/check-command.js";
 // Some cases name a model or a workload of these extensions.
-import "../../extensions/objects/extension.js";
-import "../../extensions/streams/extension.js";
+import "../../objects/extension.js";
+import "../../streams/extension.js";
 
 /**
  * `0 write 5 -> 5`: process, function, value of the call, and of its answer; `->` alone: it answers

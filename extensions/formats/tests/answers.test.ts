@@ -2,16 +2,16 @@
 // named as not judged, and no harmless value accuses a correct system.
 import { readFileSync } from "node:fs";
 import { describe, expect, test } from "vitest";
-import { check } from "../../checker/index.js";
-import { checkTransactions } from "../../extensions/transactions/check-transactions.js";
-import { readHistory } from "../../extensions/formats/read-history.js";
-import type { JsonValue } from "../../history/index.js";
-import { modelFunctions } from "../checkers.js";
-import { judgeDocument } from "./judge-document.js";
-import { edn, judged, saying } from "./testing/judged-steps.js";
+import { check } from "../../../checker/index.js";
+import { checkTransactions } from "../../transactions/check-transactions.js";
+import { readHistory } from "../read-history.js";
+import type { JsonValue } from "../../../history/index.js";
+import { modelFunctions } from "../../../plan/checkers.js";
+import { judgeDocument } from "../../../plan/recorded/judge-document.js";
+import { edn, judged, saying } from "../testing/judged-steps.js";
 // Some cases name a model or a workload of these extensions.
-import "../../extensions/objects/extension.js";
-import "../../extensions/streams/extension.js";
+import "../../objects/extension.js";
+import "../../streams/extension.js";
 
 const mutex = { model: "mutex" };
 

@@ -1,11 +1,11 @@
 // A field that bears on the meaning is used or refused, and a refusal names the option that helps.
 // Each row is a small file, with its verdict or the message of its refusal.
 import { describe, expect, test } from "vitest";
-import { readHistory } from "../../extensions/formats/read-history.js";
-import type { ReadOptions } from "../../history/index.js";
-import { judgeDocument } from "./judge-document.js";
+import { readHistory } from "../read-history.js";
+import type { ReadOptions } from "../../../history/index.js";
+import { judgeDocument } from "../../../plan/recorded/judge-document.js";
 // Some cases name a model or a workload of this extension.
-import "../../extensions/objects/extension.js";
+import "../../objects/extension.js";
 
 type Row = readonly [claim: string, text: string, expected: boolean | RegExp, asked?: ReadOptions];
 

@@ -1,11 +1,11 @@
 // Reports of small histories of transactions, for tests.
-import { judge } from "../../checker/index.js";
-import { transactionFunction, type HistoryEvent, type MicroOperation } from "../../history/index.js";
-import { builtInKinds } from "../../nemesis/index.js";
-import type { ReportInput } from "../build.js";
-import { reportOfHistory } from "../recorded-history.js";
-import type { Counterexample } from "../../extensions/transactions/counterexample.js";
-import { isolation } from "../../extensions/transactions/isolation.js";
+import { judge } from "../../../checker/index.js";
+import { transactionFunction, type HistoryEvent, type MicroOperation } from "../../../history/index.js";
+import { builtInKinds } from "../../../nemesis/index.js";
+import type { ReportInput } from "../../../reports/build.js";
+import { reportOfHistory } from "../../../reports/recorded-history.js";
+import type { Counterexample } from "../counterexample.js";
+import { isolation } from "../isolation.js";
 
 /** A write skew: each transaction reads as empty the key to which the next one appends. */
 export function ring(length: number, prefix = "k"): Counterexample {

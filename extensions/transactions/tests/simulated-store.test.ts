@@ -1,11 +1,11 @@
 // Transactions from the plan to the verdict, on the simulated store.
 import { expect, test } from "vitest";
-import { prepareRun } from "../plan/prepare.js";
-import { testOf } from "../plan/prepare.js";
-import { prepare } from "../run/prepare/prepare.js";
-import type { OptionValues } from "../run/index.js";
-import { scheduleKind, tryPlan } from "../extensions/simulation/regressions/schedule-regression.js";
-import "../system/extension.js";
+import { prepareRun } from "../../../plan/prepare.js";
+import { testOf } from "../../../plan/prepare.js";
+import { prepare } from "../../../run/prepare/prepare.js";
+import type { OptionValues } from "../../../run/index.js";
+import { scheduleKind, tryPlan } from "../../simulation/regressions/schedule-regression.js";
+import "../../../system/extension.js";
 
 const planOf = async (flags: OptionValues) =>
   (await prepareRun({ flags: { on: "simulation", ...flags }, file: null }, { toxiproxy: null, baseImage: null })).plan;

@@ -2,12 +2,12 @@
 // missing line break at the end must not hide one.
 import { gzipSync } from "node:zlib";
 import { describe, expect, test } from "vitest";
-import type { JsonValue } from "../../history/index.js";
-import type { Asked } from "../../plan/index.js";
-import { isNightly } from "../testing/cases.js";
-import { checkedFile, formats, textOf, type Format } from "./formats.js";
-import { samples } from "./samples.js";
-import type { SampleOperation } from "./sample.js";
+import type { JsonValue } from "../../../history/index.js";
+import type { Asked } from "../../../plan/index.js";
+import { isNightly } from "../../../test/testing/cases.js";
+import { checkedFile, formats, textOf, type Format } from "../../../test/conformance/formats.js";
+import { samples } from "../../../test/conformance/samples.js";
+import type { SampleOperation } from "../../../test/conformance/sample.js";
 
 const put = (input: JsonValue): SampleOperation => ({
   role: "write",

@@ -3,9 +3,9 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, test } from "vitest";
-import { perform } from "./testing/perform.js";
+import { perform } from "../../../cli/testing/perform.js";
 
-const folder = join(import.meta.dirname, "../test/histories");
+const folder = join(import.meta.dirname, "../../../test/histories");
 
 /** The rows of a folder's expected.psv. */
 function rowsOf(name: string): readonly (readonly string[])[] {

@@ -1,10 +1,10 @@
 // A field of a small history is renamed, moved, retyped or dropped, or two lines are swapped. A
 // verdict must be right for everything that the changed file can mean; brute force decides.
 import { expect, test } from "vitest";
-import { longCases } from "../../test/testing/cases.js";
-import { judgeChangedFile, readers } from "./testing/changed-file.js";
+import { longCases } from "../../../test/testing/cases.js";
+import { judgeChangedFile, readers } from "../testing/changed-file.js";
 // Some cases name a model or a workload of this extension.
-import "../../extensions/objects/extension.js";
+import "../../objects/extension.js";
 
 const count = longCases(2_000, 120);
 

@@ -1,7 +1,7 @@
 // One damaged file, read and judged: an error that names a place inside the file, or a verdict that
 // stands up. Throws otherwise.
-import { linearizable } from "../built-in.js";
-import { createRandom } from "../../common/index.js";
+import { linearizable } from "../../../checker/built-in.js";
+import { createRandom } from "../../../common/index.js";
 import {
   formatEvent,
   historyFormats,
@@ -9,15 +9,15 @@ import {
   type HistoryDocument,
   type HistoryEvent,
   type ReadOptions,
-} from "../../history/index.js";
-import { readHistory } from "../../extensions/formats/read-history.js";
-import { Budget, BudgetExhausted } from "../common/budget.js";
-import { judgeOperations } from "../engines/engine.js";
-import { judge } from "../judge.js";
-import { refusedOperation, splitByKey } from "../common/keys.js";
-import { modelNamed, modelNames } from "../models/index.js";
-import { bruteForce } from "./brute-force.js";
-import { damage } from "./damage.js";
+} from "../../../history/index.js";
+import { readHistory } from "../read-history.js";
+import { Budget, BudgetExhausted } from "../../../checker/common/budget.js";
+import { judgeOperations } from "../../../checker/engines/engine.js";
+import { judge } from "../../../checker/judge.js";
+import { refusedOperation, splitByKey } from "../../../checker/common/keys.js";
+import { modelNamed, modelNames } from "../../../checker/models/index.js";
+import { bruteForce } from "../../../checker/testing/brute-force.js";
+import { damage } from "../../../checker/testing/damage.js";
 import { fileFormats, sampleFile } from "./sample-files.js";
 
 export type FormatOutcome = "malformed" | "refused" | "valid" | "invalid" | "budget";

@@ -1,9 +1,9 @@
 // One case of the readers' property test: a small history in one format, with one change.
 import { check, type Validity } from "../../../checker/index.js";
 import { createRandom, type Random } from "../../../common/index.js";
-import { readHistory } from "../../../extensions/formats/read-history.js";
+import { readHistory } from "../read-history.js";
 import type { JsonValue } from "../../../history/index.js";
-import { judgeDocument } from "../judge-document.js";
+import { judgeDocument } from "../../../plan/recorded/judge-document.js";
 import {
   eventLayout,
   inJepsenFormat,

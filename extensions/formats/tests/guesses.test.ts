@@ -1,8 +1,8 @@
 // A guess about the meaning of a file carries no violation by itself. A violation that holds under every reading stays.
 import { describe, expect, test } from "vitest";
-import { judged, saying } from "./testing/judged-steps.js";
+import { judged, saying } from "../testing/judged-steps.js";
 // Some cases name a model or a workload of this extension.
-import "../../extensions/objects/extension.js";
+import "../../objects/extension.js";
 
 /** Each row is `process function value`, and then its outcome unless that is ok. */
 function history(rows: string, prefix = ""): string {

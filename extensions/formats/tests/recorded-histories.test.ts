@@ -1,7 +1,7 @@
 // Tests that the verdict on a recorded history claims no more than its operations show.
 import { readFileSync } from "node:fs";
 import { describe, expect, test } from "vitest";
-import { checkedFile } from "../conformance/formats.js";
+import { checkedFile } from "../../../test/conformance/formats.js";
 
 const fileNamed = (name: string): Buffer => readFileSync(`test/verdicts/programs/histories/${name}`);
 

@@ -1,9 +1,9 @@
 // Judges small runs of transactions without faults.
 import { expect, test } from "vitest";
-import { Recorder, type JsonValue, type Outcome } from "../history/index.js";
-import { judge } from "./judge.js";
-import type { WholeRun } from "./testing/run-events.js";
-import { isolation } from "../extensions/transactions/isolation.js";
+import { Recorder, type JsonValue, type Outcome } from "../../history/index.js";
+import { judge } from "../../checker/judge.js";
+import type { WholeRun } from "../../checker/testing/run-events.js";
+import { isolation } from "./isolation.js";
 
 /** `r x 1 2, a y 3` reads x as [1, 2] and appends 3 to y. */
 function stepsOf(text: string, isAnswer = false): JsonValue {

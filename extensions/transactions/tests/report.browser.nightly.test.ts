@@ -1,7 +1,7 @@
 // Tests the picture of an anomaly of transactions in the page.
 import { expect, test } from "vitest";
-import { describeInBrowser, viewOf } from "./testing/browser-suite.js";
-import { ring, sampleTransactions } from "./testing/sample-transactions.js";
+import { describeInBrowser, viewOf } from "../../../reports/testing/browser-suite.js";
+import { ring, sampleTransactions } from "../testing/sample-transactions.js";
 
 describeInBrowser("the report of transactions", (suite) => {
   test("a narrow page shows the cycle and the levels, keeps keys as text, and leads to the timeline", async () => {

@@ -4,13 +4,13 @@
 import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, test } from "vitest";
-import { MalformedHistory } from "../../history/index.js";
-import { readHistory } from "../../extensions/formats/read-history.js";
-import { checkLinearizability } from "../linearizability/linearizability.js";
-import type { EngineName } from "../engines/engine.js";
-import { cases, isNightly } from "../../test/testing/cases.js";
+import { MalformedHistory } from "../../../history/index.js";
+import { readHistory } from "../read-history.js";
+import { checkLinearizability } from "../../../checker/linearizability/linearizability.js";
+import type { EngineName } from "../../../checker/engines/engine.js";
+import { cases, isNightly } from "../../../test/testing/cases.js";
 
-const folder = join(import.meta.dirname, "../../../shared/histories");
+const folder = join(import.meta.dirname, "../../../../shared/histories");
 const linearizable = new Set([2, 5, 7, 18, 25, 31, 38, 45, 48, 49, 51]);
 const present = existsSync(folder);
 if (!present) console.warn(`NOTICE: ${folder} is missing: the recorded histories with known verdicts are not judged`);

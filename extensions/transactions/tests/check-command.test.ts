@@ -1,10 +1,10 @@
 import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { folderWith, perform } from "./testing/perform.js";
+import { folderWith, perform } from "../../../cli/testing/perform.js";
 
-const shared = join(import.meta.dirname, "../../shared/transactions");
-const docs = join(import.meta.dirname, "../docs");
+const shared = join(import.meta.dirname, "../../../../shared/transactions");
+const docs = join(import.meta.dirname, "../../../docs");
 const example = join(docs, "../examples/histories/write-skew.edn");
 const answers = ["true", "false", "unknown"];
 

@@ -1,9 +1,9 @@
 // Small recorded histories as files of every format, to be damaged by the fuzz of the readers: a
 // register (or one for each of two keys) asked by a few sequential clients, with indeterminate outcomes,
 // mismatches and faults; and a history of strings that are appended to.
-import type { Random } from "../../common/index.js";
-import { fieldOf, formatEvent, operationsOf, type HistoryEvent, type JsonValue } from "../../history/index.js";
-import { formatEdn } from "../../extensions/formats/edn/write-edn.js";
+import type { Random } from "../../../common/index.js";
+import { fieldOf, formatEvent, operationsOf, type HistoryEvent, type JsonValue } from "../../../history/index.js";
+import { formatEdn } from "../edn/write-edn.js";
 
 export const fileFormats = [
   "jsonl",

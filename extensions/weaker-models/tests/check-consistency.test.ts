@@ -1,11 +1,11 @@
 // `minos check --consistency` and the library, on small histories whose verdict under each model is known.
 import { expect, test } from "vitest";
-import { check, weakerModels } from "../checker/index.js";
-import { checkTransactions } from "../extensions/transactions/check-transactions.js";
-import { readHistory } from "../extensions/formats/read-history.js";
-import { judgeDocument } from "../plan/index.js";
-import { exitCodeOf } from "../run/index.js";
-import { folderWith } from "./testing/perform.js";
+import { check, weakerModels } from "../../../checker/index.js";
+import { checkTransactions } from "../../transactions/check-transactions.js";
+import { readHistory } from "../../formats/read-history.js";
+import { judgeDocument } from "../../../plan/index.js";
+import { exitCodeOf } from "../../../run/index.js";
+import { folderWith } from "../../../cli/testing/perform.js";
 
 const functions: Readonly<Record<string, string>> = { w: ":write", r: ":read", c: ":cas" };
 
