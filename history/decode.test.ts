@@ -2,7 +2,6 @@
 import { describe, expect, test } from "vitest";
 import { assertUtf8 } from "./decode.js";
 import { MalformedHistory } from "./malformed.js";
-import { readHistory } from "../extensions/formats/read-history.js";
 import { memorySource } from "./source.js";
 
 const bytes = (...parts: readonly (string | number)[]): Uint8Array =>
@@ -32,12 +31,7 @@ describe("assertUtf8", () => {
     expect(placeOf(bytes("ab", 0xc5, "\ncd\n"))).toBe("line 1, column 3: expected UTF-8, found byte 0xc5");
   });
 
-  test("a character cut off at the very end leaves a torn line", () => {
+  test("a character cut off at the very end is no error", () => {
     expect(placeOf(bytes("ab\nc", 0xc5))).toBe("ab\nc\uFFFD");
-    const line = '{:type :invoke, :process 0, :f :write, :value "a"}\n';
-    const torn = readHistory(bytes(line, '{:type :ok, :process 0, :f :write, :value "', 0xf0, 0x9f));
-    expect(torn).toMatchObject({ kind: "history", torn: { line: 2 } });
-    const outside = readHistory(bytes(line, "{:type :ok, :process 0, :f :write, :value 7}", 0xf0));
-    expect(outside).toBeInstanceOf(MalformedHistory);
   });
 });

@@ -1,9 +1,9 @@
 // Shows that the events of a run are checked in depth where a file enters Minos, and that files of version 1 are read
 // only if they have nothing but operations.
 import { expect, test } from "vitest";
-import { readHistory } from "../extensions/formats/read-history.js";
 import { everyEventOfRun } from "./testing/every-event.js";
 import { expectReaderAndSchemaAgree, header, nameOf, put, read } from "./testing/event-schema.js";
+import { readOwnHistory } from "./read-own-history.js";
 
 test.each(everyEventOfRun.map((event) => [nameOf(event), event] as const))(
   "the reader and the published schema refuse the same changes of an event: %s",
@@ -27,7 +27,7 @@ test("a file of version 1 that has only operations is read", () => {
 test("a file of version 1 keeps the consistency model that its header calls isolation", () => {
   const lines = [{ ...header, version: 1, isolation: "read-committed" }, ...put].map((event) => JSON.stringify(event));
 
-  expect(readHistory(lines.join("\n"))).toMatchObject({ header: { consistency: "read-committed" } });
+  expect(readOwnHistory(lines.join("\n"))).toMatchObject({ header: { consistency: "read-committed" } });
 });
 
 test.each([

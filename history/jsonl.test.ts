@@ -3,7 +3,7 @@
 import { describe, expect, test } from "vitest";
 import { formatEvent } from "./jsonl.js";
 import { MalformedHistory } from "./malformed.js";
-import { readHistory } from "../extensions/formats/read-history.js";
+import { readOwnHistory } from "./read-own-history.js";
 
 const header =
   '{"type":"header","format":"minos-history","version":1,"model":"cas-register","initial":null,"keyed":true,' +
@@ -13,11 +13,11 @@ const call =
 const answer = '{"type":"ok","time":9,"process":0,"function":"put","key":"k","output":null}';
 
 function read(...lines: readonly string[]) {
-  return readHistory(lines.map((line) => `${line}\n`).join(""));
+  return readOwnHistory(lines.map((line) => `${line}\n`).join(""));
 }
 
 function malformed(text: string): MalformedHistory {
-  const result = readHistory(text);
+  const result = readOwnHistory(text);
   if (result instanceof MalformedHistory) return result;
   throw new Error("it was read");
 }
@@ -51,7 +51,7 @@ describe("history.jsonl", () => {
 
   test("a torn last line is dropped and reported, wherever it was cut", () => {
     for (let length = 1; length < answer.length; length++) {
-      const document = readHistory(`${header}\n${call}\n${answer.slice(0, length)}`);
+      const document = readOwnHistory(`${header}\n${call}\n${answer.slice(0, length)}`);
       if (document instanceof MalformedHistory) throw document;
       expect(document.torn).toEqual({ line: 3, text: answer.slice(0, length) });
       expect(document.warnings).toEqual([expect.stringContaining("cut short"), expect.stringContaining("colour")]);
@@ -60,7 +60,10 @@ describe("history.jsonl", () => {
   });
 
   test("a last line that lacks only its newline counts", () => {
-    expect(readHistory(`${header}\n${call}\n${answer}`)).toMatchObject({ torn: null, operations: [{ outcome: "ok" }] });
+    expect(readOwnHistory(`${header}\n${call}\n${answer}`)).toMatchObject({
+      torn: null,
+      operations: [{ outcome: "ok" }],
+    });
   });
 
   test("an empty file and a torn header say so", () => {

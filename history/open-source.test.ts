@@ -6,17 +6,7 @@ import { join } from "node:path";
 import { gzipSync } from "node:zlib";
 import { expect, onTestFinished, test } from "vitest";
 import { openSource, gunzipIfPacked } from "./open-source.js";
-import { readHistory } from "../extensions/formats/read-history.js";
-import { readTransactions } from "../extensions/formats/read-transactions.js";
 import { bytesOf, memorySource, partsOf } from "./source.js";
-
-const history = (f: string, value: string) =>
-  gzipSync(["invoke", "ok"].map((type) => `{:type :${type}, :process 0, :f :${f}, :value ${value}}\n`).join(""));
-
-test("both readers unpack a history", () => {
-  expect(readHistory(history("write", "1"))).toMatchObject({ format: "edn", operations: [{ input: 1 }] });
-  expect(readTransactions(history("txn", "[[:w 1 1]]"))).toMatchObject({ history: { count: 1 } });
-});
 
 test("all members of a gzip file are unpacked, however large, and its padding is not", () => {
   const members = [Buffer.alloc(2 ** 20, "a"), randomBytes(300_000), Buffer.alloc(0), Buffer.alloc(3e6, "bc")];
@@ -44,12 +34,6 @@ test("the parts of a source end with whole lines, also with long ones", () => {
 });
 
 test("zeros between two members are damage, and not the end of the history", () => {
-  const packed = Buffer.concat([history("write", "1"), Buffer.alloc(2 ** 21), history("read", "2")]);
+  const packed = Buffer.concat([gzipSync("1"), Buffer.alloc(2 ** 21), gzipSync("2")]);
   expect(() => gunzipIfPacked(memorySource(packed))).toThrow("data follows its padding");
-});
-
-test("a packed file that was cut is malformed, and not a shorter history", () => {
-  expect(readHistory(history("write", "1").subarray(0, -9))).toMatchObject({
-    problem: expect.stringMatching(/damaged or cut short/) as string,
-  });
 });

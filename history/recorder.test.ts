@@ -5,7 +5,7 @@ import { operationsOf } from "./operations.js";
 import { Recorder, RecorderMisuse, systemClock, type HeaderRecord } from "./recorder.js";
 import { SinkError } from "./sink.js";
 import { MemorySink } from "./testing/memory-sink.js";
-import { read } from "../extensions/formats/testing/read.js";
+import { readOwn } from "./testing/read.js";
 
 const header: HeaderRecord = {
   model: "cas-register",
@@ -37,7 +37,7 @@ describe("the recorder", () => {
     time.now = 25;
     const completed = recorder.complete({ process: 0, ...ok }, recorder.receiveTime());
     recorder.record({ type: "phase", phase: "end" });
-    const { events, torn } = read(sink.text());
+    const { events, torn } = readOwn(sink.text());
     expect(torn).toBeNull();
     expect(events).toEqual(recorder.history.eventList());
     expect(events[0]).toMatchObject({ type: "header", format: "minos-history", version: 2, run: "test-1" });
@@ -150,7 +150,7 @@ describe("the recorder", () => {
 
   test("a completion reaches the file with the next event, or when the recorder closes", () => {
     const { sink, recorder, call, ok } = setUp();
-    const outcomes = () => read(sink.text()).operations.map(({ outcome }) => outcome);
+    const outcomes = () => readOwn(sink.text()).operations.map(({ outcome }) => outcome);
     call(0);
     recorder.complete({ process: 0, ...ok });
     // This is what a killed runner leaves.
@@ -170,7 +170,7 @@ describe("the recorder", () => {
     recorder.complete({ ...about, type: "fail", output: null, error: "empty" });
     recorder.close();
     expect(recorder.history.outcome(0)).toBe("ok");
-    expect([...recorder.history]).toEqual(read(sink.text()).operations);
+    expect([...recorder.history]).toEqual(readOwn(sink.text()).operations);
   });
 
   test("more events than the limit are refused", () => {

@@ -6,7 +6,7 @@ import { operationsOf } from "./operations.js";
 import { Recorder } from "./recorder.js";
 import { sessionOf, type InSession } from "./session.js";
 import { MemorySink } from "./testing/memory-sink.js";
-import { read } from "../extensions/formats/testing/read.js";
+import { readOwn } from "./testing/read.js";
 
 /** Records one read that times out for each of these clients. */
 function recordTimeOuts(clients: readonly InSession[]) {
@@ -55,8 +55,8 @@ describe("the session of a call", () => {
     const { history, text } = recordTimeOuts(clients);
 
     expect([...history].map(({ session }) => session)).toEqual([undefined, 0, 0, null, undefined]);
-    expect(read(text).operations).toEqual([...history]);
-    expect(read(text).warnings).toEqual([]);
+    expect(readOwn(text).operations).toEqual([...history]);
+    expect(readOwn(text).warnings).toEqual([]);
     expect(operationsOf(history.eventList())).toEqual([...history]);
   });
 

@@ -10,7 +10,6 @@ import { fillViewer } from "./build.js";
 import { issueParagraphs } from "./issue.js";
 import { payloadOf } from "./testing/payload-of.js";
 import { sampleRun } from "./testing/sample-run.js";
-import { ring, sampleTransactions } from "../extensions/transactions/testing/sample-transactions.js";
 import { forgetSecrets } from "../history/testing/forget-secrets.js";
 
 afterEach(forgetSecrets);
@@ -139,12 +138,6 @@ test.each([
   const found = { ...systemViolation("duplicate effect", "effects", "client", 3 * second, ""), operations: [0, 1] };
 
   expect(textOf([put("k", 7, 0), get("k", ids, 2)], [], found)).toContain(`| ${shown} |`);
-});
-
-test("transactions come with the reason for each edge of their cycle", () => {
-  const text = issueParagraphs({ ...sampleTransactions(ring(2)), faultKinds: kinds }).join("\n");
-  expect(text).toMatch(/^\| A \|.*\n\| B \|/m);
-  expect(text).toMatch(/^- A comes before B: .*\n- B comes before A: /m);
 });
 
 test("a withheld value leaves the logs and errors of the Markdown and the page, and stays in the history's values", () => {

@@ -14,11 +14,11 @@ import {
   formatEvent,
   operationsOf,
   Recorder,
+  readOwnHistory,
   type CompleteEvent,
   type HistoryEvent,
   type JsonValue,
 } from "../history/index.js";
-import { readHistory } from "../extensions/formats/read-history.js";
 import { isNightly } from "./testing/cases.js";
 
 const options = { seed: 7, clients: 10, keys: 3, operations: isNightly ? 3000 : 900, unknownShare: 0.05 } as const;
@@ -97,7 +97,7 @@ describe("mistakes of the recording", () => {
     const whole = truth.slice(0, 200).map((event) => formatEvent(event).trimEnd());
     const last = whole.findLastIndex((line) => line.includes('"type":"ok"'));
     const torn = `${whole.slice(0, last).join("\n")}\n${(whole[last] ?? "").slice(0, -10)}`;
-    const document = readHistory(torn, { format: "jsonl" });
+    const document = readOwnHistory(torn);
     if (document instanceof Error) throw document;
     expect(document.torn).not.toBeNull();
     expect(document.operations.filter(({ outcome }) => outcome === "ok")).toHaveLength(

@@ -5,7 +5,6 @@ import { linearizable } from "../built-in.js";
 import { judged, names, simple } from "../testing/judged.js";
 import { all, type Checker } from "./checker.js";
 import type { Result } from "./verdict.js";
-import { isolation } from "../../extensions/transactions/isolation.js";
 
 const saying = (result: unknown, name = "mine"): Checker => ({ name, check: () => result as Result });
 const violations = [{ class: "odd", message: "It is odd." }];
@@ -87,12 +86,11 @@ test("all judges a prefix only by the checkers that can", () => {
   expect(mixed.checkPrefix?.(run).violations).toEqual([]);
 });
 
-test("what is no checker, model or level is refused at once", () => {
+test("what is no checker or model is refused at once", () => {
   expect(() => all()).toThrow("needs at least one checker");
   expect(() => all(linearizable as never)).toThrow("an argument of all() is not a checker");
   expect(() => linearizable("nonsense")).toThrow('model "nonsense" is not one of register,');
   expect(() => linearizable({ name: "raw" } as never)).toThrow("does not come from defineModel()");
-  expect(() => isolation("strict" as never)).toThrow('isolation level "strict" is not one of');
 });
 
 test("a checker that empties its list of operations takes none from the others, or from its own violation", () => {
@@ -113,13 +111,8 @@ test("an unknown reason that a checker adds to the result of another is not lost
   expect(judged(simple, { checker }).valid).toBe("unknown");
 });
 
-test("all keeps an isolation level, unless another of its checkers has a different one", () => {
-  expect(all(saying({ valid: true }), isolation("read-committed")).level).toBe("read-committed");
-  expect(all(isolation("read-committed"), isolation("planned"))).not.toHaveProperty("level");
-});
-
 test("a copy of a built-in checker has no model, by which a stored history could be called valid without its code", () => {
-  const builtIn = [linearizable("kv"), isolation("serializable")];
-  expect(builtIn.map(({ model }) => model)).toEqual(["kv", "list-append"]);
-  expect(builtIn.map((one) => ({ ...one, ...saying({ valid: true }) }).model)).toEqual([undefined, undefined]);
+  const builtIn = [linearizable("kv")];
+  expect(builtIn.map(({ model }) => model)).toEqual(["kv"]);
+  expect(builtIn.map((one) => ({ ...one, ...saying({ valid: true }) }).model)).toEqual([undefined]);
 });

@@ -5,10 +5,10 @@ import {
   MalformedHistory,
   operationsOf,
   Recorder,
+  readOwnHistory,
   type CompleteEvent,
   type HistoryEvent,
 } from "../../history/index.js";
-import { readHistory } from "../../extensions/formats/read-history.js";
 import { checkLinearizability } from "../linearizability/linearizability.js";
 import { simulateRegister } from "../testing/simulated-register.js";
 import { registerSpecification, verifyLinearization } from "../verifier/verifier.js";
@@ -200,7 +200,7 @@ describe("mistakes of the harness", () => {
     // A cut in the middle of a number would give a wrong answer: 12 for 1234.
     const whole = formatEvent({ ...answer, output: 1234 }).trimEnd();
     for (let length = 1; length < whole.length; length += 1) {
-      const document = readHistory(before + whole.slice(0, length));
+      const document = readOwnHistory(before + whole.slice(0, length));
       if (document instanceof MalformedHistory) throw document;
       expect(document.torn).not.toBeNull();
       const cut = document.operations.find(
@@ -214,7 +214,7 @@ describe("mistakes of the harness", () => {
   test("a torn line in the middle is malformed", () => {
     const lines = simulateRegister({ ...load, seed: 1, operations: 50 }).map(formatEvent);
     const cut = lines.map((line, at) => (at === 20 ? `${line.slice(0, 30)}\n` : line)).join("");
-    expect(readHistory(cut)).toBeInstanceOf(MalformedHistory);
+    expect(readOwnHistory(cut)).toBeInstanceOf(MalformedHistory);
   });
 
   test("a runner that stalls for 200 ms: replies are read late, and a correct run stays valid", () => {

@@ -5,8 +5,7 @@ import { join } from "node:path";
 import { Ajv2020 } from "ajv/dist/2020.js";
 import { describe, expect, test } from "vitest";
 import { linearizable } from "../built-in.js";
-import { formatEvent, MalformedHistory, type HistoryEvent } from "../../history/index.js";
-import { readHistory } from "../../extensions/formats/read-history.js";
+import { formatEvent, MalformedHistory, readOwnHistory, type HistoryEvent } from "../../history/index.js";
 import { judge } from "../judge.js";
 import { wholeRun } from "../testing/run-events.js";
 
@@ -58,9 +57,7 @@ describe("the event schema", () => {
         for (const broken of [undefined, { strange: true }, 0.5]) {
           const changed: unknown = stored({ ...event, [field]: broken });
           const line = formatEvent(changed as HistoryEvent);
-          const read = readHistory(event.type === "header" ? line : `${formatEvent(header)}${line}`, {
-            format: "jsonl",
-          });
+          const read = readOwnHistory(event.type === "header" ? line : `${formatEvent(header)}${line}`);
           // A completion without its call is refused later, for another reason.
           const refused = read instanceof MalformedHistory && !/never called/.test(read.message);
           expect([event.type, field, JSON.stringify(broken), refused]).toEqual([

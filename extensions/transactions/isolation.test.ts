@@ -4,6 +4,7 @@ import { Recorder, type JsonValue, type Outcome } from "../../history/index.js";
 import { judge } from "../../checker/judge.js";
 import type { WholeRun } from "../../checker/testing/run-events.js";
 import { isolation } from "./isolation.js";
+import { all, type Checker } from "../../checker/index.js";
 
 /** `r x 1 2, a y 3` reads x as [1, 2] and appends 3 to y. */
 function stepsOf(text: string, isAnswer = false): JsonValue {
@@ -137,4 +138,21 @@ test("an acknowledged transaction must be in the decided log", () => {
 test("a client that answers without the steps makes the run unknown", () => {
   const events = correct.events.map((event) => (event.type === "ok" ? { ...event, output: null } : event));
   expect(judge({ ...correct, events })).toMatchObject({ valid: "unknown", unknown: [{ code: "malformed" }] });
+});
+
+test("an unknown level is refused at once", () => {
+  expect(() => isolation("strict" as never)).toThrow('isolation level "strict" is not one of');
+});
+
+const satisfied: Checker = { name: "mine", check: () => ({ valid: true }) };
+
+test("all keeps an isolation level, unless another of its checkers has a different one", () => {
+  expect(all(satisfied, isolation("read-committed")).level).toBe("read-committed");
+  expect(all(isolation("read-committed"), isolation("planned"))).not.toHaveProperty("level");
+});
+
+test("a copy of the checker has no model, by which a stored history could be called valid without its code", () => {
+  const checker = isolation("serializable");
+  expect(checker.model).toBe("list-append");
+  expect({ ...checker, ...satisfied }.model).toBeUndefined();
 });

@@ -3,7 +3,7 @@ import { readFileSync } from "node:fs";
 import { Ajv2020 } from "ajv/dist/2020.js";
 import { expect } from "vitest";
 import { MalformedHistory, type HistoryEvent } from "../index.js";
-import { readHistory } from "../../extensions/formats/read-history.js";
+import { readOwnHistory } from "../read-own-history.js";
 
 export const header = {
   type: "header",
@@ -26,7 +26,7 @@ export const put = [
 
 export function read(version: number, events: readonly unknown[]) {
   const lines = [{ ...header, version }, ...put, ...events].map((event) => `${JSON.stringify(event)}\n`);
-  return readHistory(lines.join(""));
+  return readOwnHistory(lines.join(""));
 }
 
 const isRead = (event: unknown): boolean => !(read(2, [event]) instanceof MalformedHistory);

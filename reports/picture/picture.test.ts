@@ -2,34 +2,10 @@
 import { expect, test } from "vitest";
 import type { ReportInput } from "../build.js";
 import { sampleRun } from "../testing/sample-run.js";
-import { ring, sampleTransactions } from "../../extensions/transactions/testing/sample-transactions.js";
 import { fitted, textWidth, wrapped } from "./shapes.js";
 import { drawPicture } from "./picture.js";
 import { isNightly } from "../../test/testing/cases.js";
-
-/** Checks that the elements nest properly, and returns their names. */
-function elementsOf(svg: string): readonly string[] {
-  const open: string[] = [];
-  const names: string[] = [];
-  for (const [, end, name = "", rest = ""] of svg.matchAll(/<(\/?)([A-Za-z]+)((?:[^<>"]|"[^"<]*")*)>/g)) {
-    if (end === "/") expect(open.pop()).toBe(name);
-    else {
-      names.push(name);
-      if (!rest.endsWith("/")) open.push(name);
-    }
-  }
-  expect(open).toEqual([]);
-  expect(svg.replaceAll(/<(\/?)([A-Za-z]+)((?:[^<>"]|"[^"<]*")*)>/g, "")).not.toMatch(
-    /[<>]|&(?!(amp|lt|gt|quot|#39);)/,
-  );
-  return names;
-}
-
-const textIn = (svg: string): string =>
-  svg
-    .replaceAll(/<title>.*?<\/title>|<desc>.*?<\/desc>|<style>.*?<\/style>/gs, "")
-    .replaceAll(/<[^>]*>/g, " ")
-    .replaceAll(/\s+/g, " ");
+import { elementsOf, textIn } from "../testing/svg.js";
 
 test("a violation is drawn with its class, its sentence, its operations, the faults and the command", () => {
   const run = sampleRun({ outcome: "stale read" });
@@ -98,17 +74,4 @@ test("lines keep to their width, however long a word is", () => {
     expect(lines.length).toBeLessThanOrEqual(3);
     for (const line of lines) expect(textWidth(line, { size })).toBeLessThanOrEqual(300);
   }
-});
-
-test("an anomaly of transactions is drawn with its steps, its reasons and the levels, all escaped", () => {
-  const { svg } = drawPicture(sampleTransactions(ring(2, "a<script>")));
-  expect(elementsOf(svg)).not.toContain("script");
-  for (const part of [
-    "Violation: write skew",
-    "append 2 to key &quot;a&lt;script&gt;1&quot;",
-    "A before B before A",
-    "client 1 appended 2",
-    "Levels that hold",
-  ])
-    expect(textIn(svg)).toContain(part);
 });

@@ -4,8 +4,7 @@ import { expect, test } from "vitest";
 import { findingsOf, keysOf } from "../../../checker/index.js";
 import { simulation } from "../cluster/index.js";
 import type { ClientReply, Invocation, System } from "../../../cluster/index.js";
-import { formatEvent, type History } from "../../../history/index.js";
-import { readHistory } from "../../formats/read-history.js";
+import { formatEvent, readOwnHistory, type History } from "../../../history/index.js";
 import { faults } from "../../../nemesis/index.js";
 import { judgeDocument } from "../../../plan/recorded/judge-document.js";
 import { store } from "../../../system/index.js";
@@ -149,7 +148,7 @@ test("a check of the stored history finds the violation again, and names its wor
     .eventList()
     .map((event) => (event.type === "phase" && event.phase === "end" ? { ...event, findings } : event));
 
-  const document = readHistory(events.map(formatEvent).join(""));
+  const document = readOwnHistory(events.map(formatEvent).join(""));
   if (document instanceof Error) throw document;
   const checked = judgeDocument(document, { asked: {}, budget: {}, corruptions: { count: 0 } }).verdict;
 
