@@ -2,6 +2,8 @@
 import { readFileSync } from "node:fs";
 import { expect, test } from "vitest";
 import { folderWith } from "./testing/perform.js";
+// Some cases are files of other tools, which this extension reads.
+import "../extensions/formats/extension.js";
 
 const account = readFileSync("examples/account-model.mjs", "utf8");
 const overdraft = readFileSync("examples/histories/overdraft.edn", "utf8");

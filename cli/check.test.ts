@@ -8,6 +8,10 @@ import { tickAtEachClockRead } from "../test/testing/clock.js";
 import { folderWith } from "./testing/perform.js";
 // Some cases name a model or a workload of this extension.
 import "../extensions/objects/extension.js";
+// Some cases are files of other tools, which this extension reads.
+import "../extensions/formats/extension.js";
+// Some cases rest on the consistency models that this extension judges.
+import "../extensions/weaker-models/extension.js";
 
 const header =
   '{"type":"header","format":"minos-history","version":1,"model":"cas-register","initial":null,"keyed":true,' +

@@ -6,6 +6,8 @@ import { expect, test } from "vitest";
 import { documentOf } from "../test/testing/minos.js";
 import { folderWith } from "./testing/perform.js";
 import "../system/extension.js";
+// Some cases name a workload of this extension.
+import "../extensions/transactions/extension.js";
 
 test("a dry run lists the nodes and says why a fault is not possible, and writes nothing", async () => {
   const { cwd, minos } = folderWith({});

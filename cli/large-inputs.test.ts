@@ -4,6 +4,8 @@ import { join } from "node:path";
 import { expect, test } from "vitest";
 import { tickAtEachClockRead } from "../test/testing/clock.js";
 import { folderWith } from "./testing/perform.js";
+// Some cases are files of other tools, which this extension reads.
+import "../extensions/formats/extension.js";
 
 function withLargeFile(bytes: number, start = "") {
   const { cwd, minos } = folderWith({ "large.json": start, "small.edn": "{:type :ok, :value [[:w 1 1]]}\n" });

@@ -4,6 +4,8 @@ import { existsSync, lstatSync, symlinkSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import { folderWith } from "./testing/perform.js";
+// Some cases are files of other tools, which this extension reads.
+import "../extensions/formats/extension.js";
 
 const history = `{:type :invoke, :f :read, :value nil, :process 0}\n{:type :ok, :f :read, :value nil, :process 0}\n`;
 

@@ -7,6 +7,8 @@ import { faults, run, simulation, store, workloads, type Test } from "../library
 import { readStoredVerdict, silentObserver, storeVerdict, type RunObserver } from "../run/index.js";
 import { folderWith } from "./testing/perform.js";
 import "../system/extension.js";
+// Some cases are files of other tools, which this extension reads.
+import "../extensions/formats/extension.js";
 
 const short: Test = {
   system: await store(),

@@ -66,8 +66,7 @@ describe("history.jsonl", () => {
     });
   });
 
-  test("an empty file and a torn header say so", () => {
-    expect(malformed("").message).toMatch(/found nothing/);
+  test("a torn header says so", () => {
     expect(malformed(header.slice(0, 30)).message).toMatch(/header on the first line is incomplete/);
   });
 

@@ -5,6 +5,8 @@ import { programWorkloads } from "../extensions/maelstrom/workloads/registry.js"
 import { checkerOfModel, checkerOfWorkload, modelChoices, modelOfChoice } from "../plan/index.js";
 import { allWorkloads } from "../workloads/index.js";
 import "../system/extension.js";
+// Some cases are files of other tools, which this extension reads.
+import "../extensions/formats/extension.js";
 
 test.each([...allWorkloads().values(), ...programWorkloads.values()])(
   "--model $name asks for its checker",

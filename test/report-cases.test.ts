@@ -4,6 +4,10 @@ import { delimiter, join } from "node:path";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { judgeRecoveringRun } from "../checker/testing/recovering-run.js";
 import { folderWith } from "../cli/testing/perform.js";
+// Some cases are files of other tools, which this extension reads.
+import "../extensions/formats/extension.js";
+// Some cases rest on the consistency models that this extension judges.
+import "../extensions/weaker-models/extension.js";
 
 function copyOfCases() {
   const folder = folderWith({});

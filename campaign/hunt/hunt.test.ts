@@ -12,6 +12,8 @@ import { summarise, summaryOfFolders } from "../record/summary.js";
 import { huntWork, newRecord, newResultsFolder, reopened, resultOf, unknownFor } from "../testing/records.js";
 import { realHuntOf, workloadsSupportedBy, type HuntChoice, type RealHunt } from "./choices.js";
 import { realHuntRunner } from "./runner.js";
+// Some cases name a workload of this extension.
+import "../../extensions/transactions/extension.js";
 
 const work = huntWork(null, { words: { on: "local" }, load_words: ["--on", "local"] });
 const ofStore = await realHuntOf({ on: "local", nodes: 3 });

@@ -6,6 +6,8 @@ import { checkLinearizability } from "../linearizability/linearizability.js";
 import { operation } from "../testing/builders.js";
 import type { Violation } from "../common/verdict.js";
 import { formatExplanation } from "./format.js";
+// Some cases rest on the consistency models that this extension judges.
+import "../../extensions/weaker-models/extension.js";
 
 type Row = readonly [
   process: number,

@@ -12,6 +12,8 @@ import { tinyHistory, type TinyHistory } from "../testing/tiny-history.js";
 import { formatExplanation } from "./format.js";
 // Some cases name a model or a workload of this extension.
 import "../../extensions/objects/extension.js";
+// Some cases rest on the consistency models that this extension judges.
+import "../../extensions/weaker-models/extension.js";
 
 const file = new URL("./golden.txt", import.meta.url);
 const perKind = 20;

@@ -8,6 +8,8 @@ import { linearizable } from "../built-in.js";
 import { formatEvent, MalformedHistory, readOwnHistory, type HistoryEvent } from "../../history/index.js";
 import { judge } from "../judge.js";
 import { wholeRun } from "../testing/run-events.js";
+// Some cases rest on the consistency models that this extension judges.
+import "../../extensions/weaker-models/extension.js";
 
 function validatorOf(name: string) {
   const path = join(import.meta.dirname, `../../docs/schemas/${name}.schema.json`);

@@ -30,3 +30,7 @@ test("a character cut off at the very end leaves a torn line", () => {
   );
   expect(outside).toBeInstanceOf(MalformedHistory);
 });
+
+test("an empty file says so", () => {
+  expect(readHistory("")).toHaveProperty("message", expect.stringMatching(/found nothing/));
+});

@@ -3,6 +3,8 @@ import { describe, expect, test } from "vitest";
 import { check } from "../../checker/index.js";
 import { readHistory } from "../../extensions/formats/read-history.js";
 import { judgeDocument, type Asked } from "../../plan/index.js";
+// Some cases rest on the consistency models that this extension judges.
+import "../../extensions/weaker-models/extension.js";
 
 type Call = readonly [client: number, name: "write" | "read", value: number | null, outcome?: "info"];
 

@@ -17,6 +17,8 @@ import { emptied, Subject } from "./rule.js";
 import { rules } from "./rules.js";
 import { samples as samplesOfModels } from "./samples.js";
 import type { Sample, SampleOperation } from "./sample.js";
+// Some cases rest on the consistency models that this extension judges.
+import "../../extensions/weaker-models/extension.js";
 
 const put = (process: number, input: number): SampleOperation => ({
   role: "write",

@@ -7,6 +7,8 @@ import { workloadNamed } from "../../../plan/names.js";
 // Some cases name a model or a workload of these extensions.
 import "../../../extensions/objects/extension.js";
 import "../../../extensions/streams/extension.js";
+// Some cases name a workload of this extension.
+import "../../../extensions/transactions/extension.js";
 
 function ask(script: Script) {
   const { processes, start } = scripted(script);

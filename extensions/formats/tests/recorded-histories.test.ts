@@ -2,6 +2,8 @@
 import { readFileSync } from "node:fs";
 import { describe, expect, test } from "vitest";
 import { checkedFile } from "../../../test/conformance/formats.js";
+// Some cases rest on the consistency models that this extension judges.
+import "../../weaker-models/extension.js";
 
 const fileNamed = (name: string): Buffer => readFileSync(`test/verdicts/programs/histories/${name}`);
 

@@ -17,6 +17,10 @@ import { simulate } from "./simulate.js";
 import { deterministicOf } from "../systems.js";
 // Some cases name a model or a workload of this extension.
 import "../../objects/extension.js";
+// Some cases rest on the consistency models that this extension judges.
+import "../../weaker-models/extension.js";
+// Some cases name a workload of this extension.
+import "../../transactions/extension.js";
 
 const load = { timeLimitMs: 1_500, ratePerS: 40, keys: 2, recoveryBoundMs: 2_000 };
 const common = {

@@ -14,6 +14,8 @@ import { prepare } from "../../../run/prepare/prepare.js";
 import type { Test } from "../../../run/prepare/test.js";
 import { simulate } from "./simulate.js";
 import { deterministicOf } from "../systems.js";
+// Some cases rest on the consistency models that this extension judges.
+import "../../weaker-models/extension.js";
 
 interface Variant {
   /** Whether each key has a log of its own, or all share one. */

@@ -1,6 +1,8 @@
 // The rule about final reads (docs/models.md#final-reads), on histories that differ in one detail from a total loss.
 import { expect, test } from "vitest";
 import { folderWith } from "../../../cli/testing/perform.js";
+// Some cases are files of other tools, which this extension reads.
+import "../../formats/extension.js";
 
 /** `0 w x 1` is a write by process 0, and `0 r x 1` a read. `final` marks a step, and `info` lets it time out. */
 function edn(steps: readonly string[], asTransactions: boolean): string {

@@ -1,6 +1,8 @@
 // Porcupine's key-value histories answer "" for a key that was never written. The weaker models must judge them too.
 import { expect, test } from "vitest";
 import { folderWith } from "../../../cli/testing/perform.js";
+// Some cases are files of other tools, which this extension reads.
+import "../../formats/extension.js";
 
 const codes = { get: 0, put: 1, append: 2 } as const;
 type OperationRow = readonly [client: number, name: keyof typeof codes, key: string, text: string];
