@@ -6,6 +6,7 @@ import { campaignWork, newRecord, resultOf } from "../campaign/testing/records.j
 import { inVirtualTime } from "../test/testing/clock.js";
 import { summaryFields } from "../test/testing/summary-fields.js";
 import { folderWith } from "./testing/perform.js";
+import "../extensions/simulation/extension.js";
 
 const folder = "store/campaigns/campaign/night";
 const refused = (why: string) => ({ code: 254, out: "", err: expect.stringContaining(why) as string });

@@ -6,6 +6,7 @@ import { ModuleError, reportModuleError, runOptions } from "../run/index.js";
 import { documentOf } from "../test/testing/minos.js";
 import { folderWith, perform } from "./testing/perform.js";
 import "../system/extension.js";
+import "../extensions/maelstrom/extension.js";
 
 describe("wrong arguments", () => {
   test.each([

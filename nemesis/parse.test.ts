@@ -6,6 +6,7 @@ import { maxFaults, parseFaults, parseTrials } from "./parse.js";
 import { parseBuiltIn } from "./testing/schedule-limits.js";
 import { builtInKinds } from "./faults/index.js";
 import "../extensions/applications/extension.js";
+import "../extensions/simulation/extension.js";
 
 const schema = readFileSync(new URL("../docs/schemas/fault.schema.json", import.meta.url), "utf8");
 const validate = new Ajv2020({ strict: true }).compile(JSON.parse(schema) as object);

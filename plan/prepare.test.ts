@@ -8,6 +8,7 @@ import { parsePlanFile } from "./plan-file.js";
 import { controlLine, prepareRun } from "./prepare.js";
 import { rerunLine } from "./rerun.js";
 import "../system/extension.js";
+import "../extensions/maelstrom/extension.js";
 
 const settings = { toxiproxy: null, baseImage: null };
 const planFile = join(process.cwd(), "store", "x", "plan.json");

@@ -2,6 +2,7 @@
 import { expect, test } from "vitest";
 import { campaignOf } from "./campaign-file.js";
 import { runsOfShard } from "./slow-first.js";
+import "../../extensions/simulation/extension.js";
 
 const matrix = [
   { seed: "1..2", plan: { on: "simulation", time_limit_ms: "1m" } },

@@ -1,6 +1,7 @@
 import { expect, test } from "vitest";
 import { folderWith } from "../../cli/testing/perform.js";
 import { exitCodes } from "../../run/index.js";
+import "../../extensions/maelstrom/extension.js";
 
 test.each([
   [[], "to test a system that already runs, without faults, add --nemesis none"],

@@ -2,6 +2,7 @@ import { expect, test } from "vitest";
 import { allowingCode } from "../foreign-plan.js";
 import { buildOf } from "../systems.js";
 import { sourceOf } from "./index.js";
+import "../../extensions/maelstrom/extension.js";
 
 test.each([
   [{}, []],

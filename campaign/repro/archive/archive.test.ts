@@ -10,6 +10,7 @@ import type { Plan } from "../../../run/index.js";
 import { archiveOf } from "./archive.js";
 import { selectInputs, type InputRequest } from "./inputs.js";
 import { forgetSecrets } from "../../../history/testing/forget-secrets.js";
+import "../../../extensions/maelstrom/extension.js";
 
 afterEach(forgetSecrets);
 

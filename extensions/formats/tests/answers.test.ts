@@ -12,6 +12,7 @@ import { edn, judged, saying } from "../testing/judged-steps.js";
 // Some cases name a model or a workload of these extensions.
 import "../../objects/extension.js";
 import "../../streams/extension.js";
+import "../../maelstrom/extension.js";
 
 const mutex = { model: "mutex" };
 
