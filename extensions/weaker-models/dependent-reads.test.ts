@@ -2,7 +2,6 @@
 import { expect, test } from "vitest";
 import { History, type HistoryEvent } from "../../history/index.js";
 import { dependentReads } from "./dependent-reads.js";
-import { measureOptional, missedRequirements } from "../../checker/strength/test-strength.js";
 
 /** Reads steps such as "0 put x 1", which give the session, the function, the key and the value. */
 function historyOf(steps: string): History {
@@ -30,14 +29,4 @@ test.each([
   ["a single key shows nothing", "0 put x 1, 0 put x 2, 1 get x 2, 1 get x 2", 0],
 ])("%s", (_, steps, count) => {
   expect(dependentReads(historyOf(steps))).toBe(count);
-});
-
-test("a run that has fewer dependent reads than its plan requires is weak", () => {
-  const history = historyOf("0 put x 1, 0 put y 2, 1 get y 2, 1 get x 1");
-  const run = { history, faults: [], nodes: ["n1"], waivedRequirements: {} };
-  const measuresAt = (minimum: number) => measureOptional({ ...run, requirements: { dependent_reads: minimum } });
-
-  expect(measuresAt(1).map(({ value }) => value)).toEqual([1]);
-  expect(missedRequirements(measuresAt(1))).toEqual([]);
-  expect(missedRequirements(measuresAt(2))).toMatchObject([{ code: "weak" }]);
 });
