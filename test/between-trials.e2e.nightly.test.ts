@@ -3,6 +3,7 @@ import { expect, test } from "vitest";
 import type { NodeName } from "../cluster/index.js";
 import { local, run, schedule, store, workloads, type System } from "../library/index.js";
 import { lenientRequirements, temporaryFolder } from "./testing/minos.js";
+import "../system/extension.js";
 
 const nodes = ["n1", "n2", "n3"] as NodeName[];
 const trial = { at_ms: 0, for_ms: 1, glitch: true, paced: true, trial: 1, family: "restarts" };

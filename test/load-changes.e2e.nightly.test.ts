@@ -3,6 +3,7 @@ import { expect, test } from "vitest";
 import type { JsonValue } from "../history/index.js";
 import { local, run, schedule, store, workloads, type System } from "../library/index.js";
 import { lenientRequirements, temporaryFolder } from "./testing/minos.js";
+import "../system/extension.js";
 
 const paced = { at_ms: 0, glitch: true, paced: true };
 const background = { ...paced, for_ms: 1_000, background: true, target: { by: "all" } };

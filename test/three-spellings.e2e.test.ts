@@ -4,6 +4,7 @@
 import { expect, test } from "vitest";
 import { local, run, schedule, store, workloads, type System } from "../library/index.js";
 import { lenientRequirements, temporaryFolder } from "./testing/minos.js";
+import "../system/extension.js";
 
 const kill = { kind: "kill", target: { by: "name", nodes: ["n2"] }, for_ms: 300, glitch: true };
 // The violation ends the run, so a late second kill costs no time, and leaves room for the checks on a slow machine.

@@ -7,6 +7,7 @@ import { connectEngine } from "../docker/index.js";
 import type { System } from "../cluster/index.js";
 import { compose, docker, run, store, workloads, type Test } from "../library/index.js";
 import { lenientRequirements, temporaryFolder } from "./testing/minos.js";
+import "../system/extension.js";
 
 async function verdictOf(parts: Pick<Test, "system" | "on" | "nodes" | "upgradeTo">) {
   const rest = {

@@ -3,6 +3,7 @@ import { expect, test } from "vitest";
 import type { Verdict } from "../checker/index.js";
 import { local, run, schedule, store, workloads, type System, type Workload } from "../library/index.js";
 import { lenientRequirements, minos, temporaryFolder } from "./testing/minos.js";
+import "../system/extension.js";
 
 const pause = {
   kind: "pause",

@@ -1,6 +1,6 @@
 // Tests a system that starts from a compose file, with its files and images unchanged. Packet filters, and not proxies,
 // cut and delay the links, so any port, UDP and advertised addresses work. docs/compose.md is the user's guide, and
-// ../README.md follows one run through this folder.
+// README.md follows one run through this folder.
 //
 // The functions below import their code on demand, so that other tests do not load the Docker client.
 import type { Composed, ComposeOptions } from "./composed.js";

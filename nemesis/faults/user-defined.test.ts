@@ -9,6 +9,7 @@ import type { Active, Nemesis, Run, Test } from "../../library/index.js";
 import { storedTest } from "../../plan/prepare.js";
 import { nemesisNamed } from "../../plan/names.js";
 import { faultsOf, trialsIn } from "../schedule.js";
+import "../../system/extension.js";
 
 /** Stops the targets' processes, and looks at their state. */
 async function stop({ processes }: Cluster, nodes: readonly NodeName[]): Promise<Active> {
