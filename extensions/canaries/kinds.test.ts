@@ -252,7 +252,7 @@ test("lingering-leader lets a candidate that has stepped down answer with its te
   expect(heard).toEqual([null, 4, 4, 4, null]);
 });
 
-/** The included store has no candidates, so test/election.systems.nightly.test.ts runs the remaining canary. */
+/** The included store has no candidates, so extensions/applications/election/election.systems.nightly.test.ts runs the remaining canary. */
 const canariesOfStore = canaryNames.filter((name) => name !== "lingering-leader");
 
 test.each(canariesOfStore.slice(0, cases(canariesOfStore.length)))(

@@ -1,6 +1,6 @@
 // Tests that only a measured pause excuses an old leader, and that a violation tells the truth about that pause.
 import { expect, test } from "vitest";
-import { onLocalNode, projectOf } from "./project.js";
+import { onLocalNode, projectOf } from "../../../test/verdicts/project.js";
 
 async function verdictOf(name: string, options: string) {
   const project = projectOf("local");

@@ -1,10 +1,10 @@
-// Workers that treat their provider rightly or wrongly (programs/outbox/ and programs/effects/).
+// Workers that treat their provider rightly or wrongly (test/verdicts/programs/outbox/ and test/verdicts/programs/effects/).
 import { execFile } from "node:child_process";
 import { promisify } from "node:util";
 import { beforeAll, expect, test } from "vitest";
-import { describeWithCompose } from "../../docker/compose/testing/tiny-project.js";
-import { anyLag, lenientPlan } from "../testing/minos.js";
-import { projectOf } from "./project.js";
+import { describeWithCompose } from "../../../docker/compose/testing/tiny-project.js";
+import { anyLag, lenientPlan } from "../../../test/testing/minos.js";
+import { projectOf } from "../../../test/verdicts/project.js";
 
 const outbox = ["--compose", "compose.yaml", "--client", "python3 client.py"];
 const lostAnswers = "--plan lost-answers.yaml --time-limit 6s";

@@ -1,6 +1,6 @@
 // Minos' load must not rescue an application on one local node, and a retry that HTTP allows is no duplicate.
 import { expect, test } from "vitest";
-import { onLocalNode, projectOf } from "./project.js";
+import { onLocalNode, projectOf } from "../../test/verdicts/project.js";
 
 const lastJobs = onLocalNode("run", "waits_for_bell", "--nemesis last-jobs --time-limit 20s --recovery-bound 4s");
 

@@ -3,8 +3,8 @@
 import { cpSync, readFileSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { expect, test } from "vitest";
-import { isNightly } from "./testing/cases.js";
-import { documentOf, lenientPlan, lenientRequirements, minos, temporaryFolder } from "./testing/minos.js";
+import { isNightly } from "../../../test/testing/cases.js";
+import { documentOf, lenientPlan, lenientRequirements, minos, temporaryFolder } from "../../../test/testing/minos.js";
 
 interface Template {
   readonly language: string;

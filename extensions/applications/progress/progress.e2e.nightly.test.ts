@@ -1,7 +1,7 @@
 // What stands still is judged before the next fault can repair it, and what is only late is not called lost.
 import { expect, test } from "vitest";
-import { failuresOf } from "../../checker/index.js";
-import { onLocalNode, projectOf } from "./project.js";
+import { failuresOf } from "../../../checker/index.js";
+import { onLocalNode, projectOf } from "../../../test/verdicts/project.js";
 
 const onThreeNodes = "--nodes 3 --concurrency 3 --nemesis restarts --time-limit 10s";
 

@@ -1,5 +1,5 @@
-// Disarms the regressions of lost and reordered effects, as disarmed-regressions.ts explains.
-import { outlasted, testDisarmed } from "./disarmed-regressions.js";
+// Disarms the regressions of lost and reordered effects, as test/verdicts/disarmed-regressions.ts explains.
+import { outlasted, testDisarmed } from "../../../test/verdicts/disarmed-regressions.js";
 
 const refusal = { kind: "outside-service", how: "refuse", target: { by: "all" }, for_ms: 500 };
 

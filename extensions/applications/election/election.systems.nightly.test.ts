@@ -1,9 +1,9 @@
 // The election of docs/elections.md against a real etcd.
 import { resolve } from "node:path";
 import { expect, test } from "vitest";
-import { entryNamed } from "../system/source.js";
-import { describeInstalled } from "../system/testing/installed.js";
-import { anyLag, documentOf, lenientPlan, minos, temporaryFolder } from "./testing/minos.js";
+import { entryNamed } from "../../../system/source.js";
+import { describeInstalled } from "../../../system/testing/installed.js";
+import { anyLag, documentOf, lenientPlan, minos, temporaryFolder } from "../../../test/testing/minos.js";
 
 async function run(...flags: readonly string[]) {
   const client = `python3 ${resolve("examples/etcd-election.py")}`;

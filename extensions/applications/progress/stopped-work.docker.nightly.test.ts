@@ -2,9 +2,9 @@
 import { execFile } from "node:child_process";
 import { promisify } from "node:util";
 import { beforeAll, expect, test } from "vitest";
-import { describeWithCompose } from "../../docker/compose/testing/tiny-project.js";
-import { documentOf } from "../testing/minos.js";
-import { projectOf } from "./project.js";
+import { describeWithCompose } from "../../../docker/compose/testing/tiny-project.js";
+import { documentOf } from "../../../test/testing/minos.js";
+import { projectOf } from "../../../test/verdicts/project.js";
 
 const ofCompose = ["--compose", "compose.yaml", "--client", "python3 client.py"];
 

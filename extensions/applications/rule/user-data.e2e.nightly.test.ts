@@ -3,9 +3,9 @@ import { execFileSync } from "node:child_process";
 import { cpSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { anyLag, lenientPlan } from "../testing/minos.js";
-import { onLocalNode, projectOf } from "./project.js";
-import { filledIn } from "./templates.js";
+import { anyLag, lenientPlan } from "../../../test/testing/minos.js";
+import { onLocalNode, projectOf } from "../../../test/verdicts/project.js";
+import { filledIn } from "../../../test/verdicts/templates.js";
 
 const calm = "--nemesis none --time-limit 3s";
 

@@ -4,10 +4,10 @@ import { cpSync, existsSync } from "node:fs";
 import { delimiter, join } from "node:path";
 import { promisify } from "node:util";
 import { expect, test } from "vitest";
-import { describeWithCompose } from "../docker/compose/testing/tiny-project.js";
-import { programsFolder } from "../extensions/kubernetes/testing/cluster.js";
-import { describeUnless } from "../docker/testing/require-docker.js";
-import { minos, temporaryFolder } from "./testing/minos.js";
+import { describeWithCompose } from "../../../docker/compose/testing/tiny-project.js";
+import { programsFolder } from "../../kubernetes/testing/cluster.js";
+import { describeUnless } from "../../../docker/testing/require-docker.js";
+import { minos, temporaryFolder } from "../../../test/testing/minos.js";
 
 const execute = promisify(execFile);
 const twoLeaders = /VIOLATION +\[election\] two leaders/;

@@ -1,9 +1,9 @@
 // A restart of the candidates would free a lock that one of them has leaked, so Minos must judge the election first.
 import { execFileSync } from "node:child_process";
 import { expect, test } from "vitest";
-import { entryNamed } from "../../system/source.js";
-import { describeInstalled } from "../../system/testing/installed.js";
-import { projectOf } from "./project.js";
+import { entryNamed } from "../../../system/source.js";
+import { describeInstalled } from "../../../system/testing/installed.js";
+import { projectOf } from "../../../test/verdicts/project.js";
 
 await describeInstalled(await entryNamed("postgresql"), "an election on an advisory lock", () => {
   test.each([

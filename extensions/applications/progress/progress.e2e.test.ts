@@ -1,7 +1,7 @@
 // One short run shows the whole way from the wait between trials to the story. The night has the other cases.
 import { expect, test } from "vitest";
-import { lenientPlan } from "../testing/minos.js";
-import { onLocalNode, projectOf } from "./project.js";
+import { lenientPlan } from "../../../test/testing/minos.js";
+import { onLocalNode, projectOf } from "../../../test/verdicts/project.js";
 
 test("a loss is judged after its own trial, and the next fault never begins", async () => {
   const project = projectOf("local");

@@ -1,5 +1,5 @@
-// Disarms the regressions of an application's jobs and of a client's own rule, as disarmed-regressions.ts explains.
-import { outlasted, testDisarmed } from "./disarmed-regressions.js";
+// Disarms the regressions of an application's jobs and of a client's own rule, as test/verdicts/disarmed-regressions.ts explains.
+import { outlasted, testDisarmed } from "../../../test/verdicts/disarmed-regressions.js";
 
 const refusal = { kind: "outside-service", how: "refuse", target: { by: "all" }, for_ms: 500 };
 const all = { by: "all" };

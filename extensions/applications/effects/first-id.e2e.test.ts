@@ -1,6 +1,6 @@
 // No fault begins before one id has gone all the way.
 import { expect, test } from "vitest";
-import { onLocalNode, projectOf } from "./project.js";
+import { onLocalNode, projectOf } from "../../../test/verdicts/project.js";
 
 test("an application that drops the path of its address gets no fault, and is told that Minos refused its calls", async () => {
   const project = projectOf("local");

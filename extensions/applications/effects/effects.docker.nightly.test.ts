@@ -1,10 +1,10 @@
-// An outbox in a container, with one habit or one mistake for each plan (programs/effects/app.py).
+// An outbox in a container, with one habit or one mistake for each plan (test/verdicts/programs/effects/app.py).
 import { execFile } from "node:child_process";
 import { promisify } from "node:util";
 import { beforeAll, expect, test } from "vitest";
-import { describeWithCompose } from "../../docker/compose/testing/tiny-project.js";
-import { documentOf } from "../testing/minos.js";
-import { projectOf } from "./project.js";
+import { describeWithCompose } from "../../../docker/compose/testing/tiny-project.js";
+import { documentOf } from "../../../test/testing/minos.js";
+import { projectOf } from "../../../test/verdicts/project.js";
 
 async function runPlan(name: string) {
   const project = projectOf("effects");

@@ -1,6 +1,6 @@
 // Correct and faulty programs under the two promises of job systems.
 import { expect, test } from "vitest";
-import { outcomeOf, type FaultName } from "./jobs.js";
+import { outcomeOf, type FaultName } from "../../../test/verdicts/jobs.js";
 
 const allFaults: readonly FaultName[] = ["hold", "lose", "kill", "pause"];
 
