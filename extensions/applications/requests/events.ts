@@ -1,6 +1,6 @@
 // The requests that the services of an application send each other, such as the statements of a worker to its database.
 //
-// Minos records what each request is, and never its values. The *kind of request* is what remains without them: an SQL
+// Minos records what each request is, and never its values. The kind of a request is what remains without them: an SQL
 // statement with question marks, a command of Redis, or a route of HTTP. Faults aim at kinds, and a report follows an id
 // from request to request. A run has too many requests for its history, so they go into a file of their own.
 import {
