@@ -4,6 +4,8 @@ import type { Verdict } from "../checker/index.js";
 import { local, run, schedule, store, workloads, type System, type Workload } from "../library/index.js";
 import { lenientRequirements, minos, temporaryFolder } from "./testing/minos.js";
 import "../system/extension.js";
+// Some cases name a workload of this extension.
+import "../extensions/transactions/extension.js";
 
 const pause = {
   kind: "pause",
