@@ -7,6 +7,7 @@ import { store } from "../library/index.js";
 import { cases } from "../test/testing/cases.js";
 import { allWorkloads } from "../workloads/index.js";
 import "../extensions/simulation/extension.js";
+import "../system/extension.js";
 
 // The store lacks the functions of some workloads, such as those of a queue.
 const system = await store();

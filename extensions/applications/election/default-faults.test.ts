@@ -2,6 +2,7 @@
 import { expect, test } from "vitest";
 import { described } from "../../../cluster/clients/command/testing/scripted.js";
 import { local, prepare, runningSystem, store, withClient, workloads } from "../../../library/index.js";
+import "../../../system/extension.js";
 
 const candidate = { ...described, functions: ["leads"] };
 
