@@ -1,11 +1,27 @@
 // Everything that consists of many runs: campaigns, hunts, shrinking and regressions. README.md has the terms.
 export { batch } from "./batch/batch.js";
-export { classesOf, labelOf, suspicionOf, withLogTail, type Labelled, type RunSummary } from "./batch/run-summary.js";
+export {
+  classesOf,
+  isOnlySmall,
+  labelOf,
+  smallRunCodes,
+  suspicionOf,
+  withLogTail,
+  type Labelled,
+  type RunSummary,
+} from "./batch/run-summary.js";
 export { addRegression, type AddInput } from "./repro/regressions/add-regression.js";
 export * from "./many-runs/campaign-file.js";
 export { argsOfOptions, campaignRunner } from "./many-runs/campaign-runs.js";
 export { estimatedRunMs, runsOfShard, slowFirst } from "./many-runs/slow-first.js";
-export { BatchFolder, headerFile, parseJobId, recordWorkerError, assertNoWorkerRejected } from "./record/folder.js";
+export {
+  assertNoWorkerRejected,
+  BatchFolder,
+  headerFile,
+  parseJobId,
+  recordWorkerError,
+  refusalsName,
+} from "./record/folder.js";
 export * from "./record/header.js";
 export { BatchRecord } from "./record/record.js";
 export * from "./record/session.js";
@@ -35,17 +51,47 @@ export {
 } from "./batch/parallel.js";
 export { archivedPlan, archiveOf, type Archive } from "./repro/archive/archive.js";
 export { readReport, readStatuses, rebuildReport, type StoredReport } from "./rebuild-report.js";
-export { allRuns, oneByOne, repeat, seedsFrom, violatedRuns } from "./repro/repeat.js";
-export { assertBugOfBuild, readRepro, type StoredRepro } from "./repro/repro.js";
-export { classesOfSignature } from "./repro/signature.js";
+export { allRuns, oneByOne, repeat, reproductionIn, seedsFrom, violatedRuns, type Result } from "./repro/repeat.js";
+export {
+  assertBugOfBuild,
+  assertViolation,
+  noBuildsToCompare,
+  readRepro,
+  type Repro,
+  type StoredRepro,
+} from "./repro/repro.js";
+export { classesOfSignature, matches, noFailure, signatureOf, type Signature } from "./repro/signature.js";
 export { checksOf } from "./repro/regressions/regression-run.js";
-export { performChecks, type Part, type CheckResult } from "./repro/regressions/check.js";
-export { measureNames } from "./repro/regressions/measures.js";
+export {
+  performChecks,
+  reasonOf,
+  seconds,
+  type Check,
+  type CheckResult,
+  type FoundViolation,
+  type Outcome,
+  type Part,
+} from "./repro/regressions/check.js";
+export { measureNames, type Meter } from "./repro/regressions/measures.js";
 export {
   chosenRegressions,
   commandOfRegression,
   defaultRegressions,
+  formatFields,
+  isOfKind,
+  knownBadBuildOf,
+  noKnownBad,
+  processorMsSince,
+  readRegressionFile,
+  regressionFields,
+  writeRegression,
+  type DraftInput,
+  type Regression,
+  type RegressionDraft,
   type RegressionFile,
+  type RegressionKind,
+  type RegressionLocation,
+  type RenewOptions,
 } from "./repro/regressions/regressions.js";
 export { oldRuns, removeDeadLinks, removeRun } from "./browse/old-runs.js";
 export { shrinkRun, type ShrunkRun } from "./repro/shrink-run.js";
@@ -65,11 +111,15 @@ export type { Attempt, NextRun } from "./repro/trials/search.js";
 export { describeResults, pageOfResults, readResults, type StoredRow } from "./browse/stored-results.js";
 export { wilson } from "./repro/rates.js";
 export { fixedRunsAtOnce, roomOfMachine } from "./batch/machine-room.js";
-export { addUp, countKinds, kindOfRun, type RunKind } from "./batch/account.js";
+export { addUp, countKinds, kindOfRun, rulesOutGreen, type RunKind } from "./batch/account.js";
 export { codeUnderTest } from "./repro/code-under-test.js";
 export { kindOf, readRegressions } from "./repro/regressions/kinds.js";
 export type { CampaignExtension, EndedRun, Mode } from "./extension.js";
 export { modeOf } from "./modes.js";
-export type { PlanRunner, RunResult } from "./batch/threads.js";
+export { Threads, type PlanRunner, type RunResult } from "./batch/threads.js";
 export { describeRate, percentAtLeast } from "./repro/trials/rate-text.js";
 export { campaignSelfTest, conclusionOfSelfTest, type CampaignSelfTest, type NotApplicable } from "./self-test.js";
+
+// Only extensions use the following, outside of this folder.
+export { injectedFaults } from "./repro/injected-faults.js";
+export type { CiContext } from "./repro/regressions/cluster-runs.js";

@@ -1,32 +1,47 @@
 // The checkers: pure functions from a history to a verdict, which know nothing about clusters, files or how faults
 // work. `judge` combines all checkers. `check` judges linearizability for any history and model, and
 // `checkLinearizability` is its synchronous form. verifier/ checks the checkers' answers again, with independent code.
-export type { BudgetLimits, WatchedLimits } from "./common/budget.js";
-export { runStoppable } from "./common/deadline.js";
+export { Budget, BudgetExhausted, withinBudget, type BudgetLimits, type WatchedLimits } from "./common/budget.js";
+export { Deadline, runStoppable, timeLeftMs } from "./common/deadline.js";
 export { linearizable } from "./built-in.js";
 export {
   addsOrShowsElement,
+  anyValue,
+  emptyList,
+  isEnqueue,
+  listOfElements,
+  noWriteReason,
   problemOfInitial,
   problemOfLevel,
+  unknownUnlessWritten,
   withModel,
   type MissedBugs,
   type ModelOption,
+  type ModelTraits,
 } from "./common/model-traits.js";
 export { ByValue } from "./common/by-value.js";
 export { quantile } from "./common/quantile.js";
 export { completeResult } from "./common/complete-result.js";
 export { all, composeResults, assertChecker, judgesRegisters, resultsOf, type Checker } from "./common/checker.js";
 export type { Cell, SideBySide } from "./common/side-by-side.js";
-export { endOf, nodeOf, seconds } from "./explain/moments.js";
+export { endOf, nodeOf, seconds, secondsOf, withMoments, type Clock } from "./explain/moments.js";
 export { CertificateMismatch } from "./common/certificate.js";
-export { growingRun, packedRunOf, listsOf, withSequences } from "./common/packed-run.js";
+export {
+  copyOfRun,
+  growingRun,
+  listsOf,
+  packedRunOf,
+  withSequences,
+  type PackedRun,
+  type RunLists,
+} from "./common/packed-run.js";
 export { isCalledIn, promisedConsistencyIn, startOfPhase, unhealedFault } from "./common/events.js";
 export * from "./checkers/assertions.js";
-export { lastWriteNs } from "./checkers/helpers.js";
+export { clientOf, describeWith, endNs, lastWriteNs, maxShown, unknownUnless } from "./checkers/helpers.js";
 export { hasSurvivedLastWords, isCrash, lastWordsOf } from "./checkers/crash.js";
 export { faultSpans, type FaultSpan, type LossKind } from "./common/faults.js";
 export { warmUpOf, type WarmUp } from "./common/warm-up.js";
-export { answers as describeAnswers } from "./explain/describe-claims.js";
+export { answers as describeAnswers, line, subject } from "./explain/describe-claims.js";
 export { formatExplanation } from "./explain/format.js";
 export { formatErrors, type ErrorCount } from "./common/errors.js";
 export { answersOfDownNodes, downTimes, showsWhomClientsReach } from "./strength/down-nodes.js";
@@ -38,40 +53,72 @@ export * from "./strength/measure.js";
 export { runnerStrain } from "./strength/test-strength.js";
 export { circumstancesIn, findingsOf, resultsIn, testedInFindings } from "./findings.js";
 export { judge, type JudgeInput } from "./judge.js";
-export { successfulOperations, keysIn, refusedOperation, selectOperations } from "./common/keys.js";
+export {
+  inOrderOfCall,
+  keysIn,
+  refusedOperation,
+  selectOperations,
+  smallestFirst,
+  splitByKey,
+  successfulOperations,
+  type KeySequence,
+} from "./common/keys.js";
 export { checkLinearizability, type LinearizabilityResult } from "./linearizability/linearizability.js";
-export { decide, type Decision } from "./decide.js";
+export { decide, linearizationOf, type Decision } from "./decide.js";
 export { Agreement } from "./checkers/agreement.js";
 export { endsUnsettled } from "./checkers/not-settled.js";
 export { bootsPerRestart } from "./recovery/hung-start.js";
 export { violationOfLaggingReplica } from "./recovery/lagging-replicas.js";
 export { replicaSubject, type ProgressSubject } from "./recovery/progress.js";
 export { WriteStalls, type WriteStallsOptions, type Written as WrittenSubject } from "./recovery/write-stalls.js";
-export { answers, anyShape, firstRefused, isNotNull, validating, takes } from "./common/shapes.js";
+export {
+  answers,
+  anyShape,
+  firstRefused,
+  isNotNull,
+  shapedModel,
+  takes,
+  validating,
+  yesOrNo,
+} from "./common/shapes.js";
 export { check, checkInSlices, type CheckOptions, type CheckProgress, type RecordedOperation } from "./check.js";
-export { operationsIn, type GivenHistory } from "./given-history.js";
+export { initialOf, operationsIn, requireJson, requireKnownOptions, type GivenHistory } from "./given-history.js";
 export { defineModel, replay, type ModelDefinition, type OperationOf } from "./models/define-model.js";
-export type { AnyModel } from "./common/model.js";
+export { anyModel, type AnyModel, type Model, type NamedModel } from "./common/model.js";
 export { isSequential, type CheckerExtension, type FileModel } from "./extension.js";
-export { modelNamed, modelNames } from "./models/index.js";
+export { casRegister, kv, modelNamed, modelNames } from "./models/index.js";
 export {
   addTo,
+  arrayOrEmpty,
   canonical,
-  runToCompletion,
+  fieldOf,
   getOrCreate,
   groupBy,
-  arrayOrEmpty,
   numberIn,
+  runToCompletion,
   show,
 } from "./common/values.js";
 export * from "./common/verdict.js";
 export { CauseWindows } from "./explain/window.js";
-export { isAsBad } from "./common/worst-first.js";
-export { registerSpecification, verifyLinearization } from "./verifier/verifier.js";
+export { headlineOf, isAsBad } from "./common/worst-first.js";
+export { part, registerSpecification, text, verifyLinearization, type Specification } from "./verifier/verifier.js";
 export * from "./common/access.js";
 export * from "./common/isolation.js";
 export * from "./common/consistency.js";
-export { FinalReadRule, marksFinalReads, reasonOfDoubt, recoveryNs, type Doubt } from "./common/final-reads.js";
+export {
+  FinalReadRule,
+  isMarkedAsFinal,
+  marksFinalReads,
+  reasonOfDoubt,
+  recoveryNs,
+  unansweredFinalReads,
+  writeBetweenReads,
+  type Doubt,
+  type EndOfKey,
+  type FinalReadFacts,
+  type FinalReads,
+  type Read,
+} from "./common/final-reads.js";
 export { consistencyNamed, isolationLevelNamed, whyNoLevel } from "./common/level-names.js";
 export {
   adviceOf,
@@ -89,6 +136,43 @@ export { withCommonestError } from "./common/errors.js";
 export { withoutSymptoms } from "./strength/diagnosis.js";
 export { unwrittenValuesIn } from "./observation/unwritten-values.js";
 export { inferInitialValue } from "./observation/first-reads.js";
-export { whySessionsAreUnknown } from "./common/sessions.js";
+export {
+  hasTouchingCalls,
+  ordersAnyPair,
+  trivialSessions,
+  unknownUnlessSessionsKnown,
+  unnamedSessions,
+  whySessionsAreUnknown,
+} from "./common/sessions.js";
 export { byWorkload, severalWorkloads } from "./workloads/by-workload.js";
 export { reasonOfWorkload } from "./workloads/whole-indices.js";
+
+// Only extensions use the following, outside of this folder.
+export { checkFailedButSeen } from "./checkers/failed-but-seen.js";
+export type { DirectAnswer, Found, JudgeRegister } from "./common/direct-check.js";
+export { Scratch, withScratch } from "./common/scratch.js";
+export { sortByTime } from "./common/sort-by-time.js";
+export type { WeakerInput } from "./common/weaker-models.js";
+export {
+  bytesPerOperation,
+  ColumnFiller,
+  readKind,
+  writeKind,
+  type Contradiction,
+  type RegisterColumns,
+} from "./engines/register/columns.js";
+export { expectedIn, newIn, observedIn, previousIn, statusIn } from "./engines/register/fields.js";
+export {
+  isWrite,
+  normaliseRegister,
+  observedValue,
+  type NormalisedRegister,
+  type RegisterOperation,
+} from "./engines/register/normalise.js";
+export { ValueNumbers } from "./engines/register/value-numbers.js";
+export type { Claim, Classification } from "./explain/claims.js";
+export { legendOf, violationsOf, wrongAnswer } from "./explain/describe-violation.js";
+export { unknownUnlessObserved } from "./observation/observation.js";
+export { needsNormalSpeed } from "./speed.js";
+export { warningsOfAttempts, type Attempts } from "./strength/few-successes.js";
+export { limitationsOfHistories } from "./verdict-text.js";

@@ -32,7 +32,14 @@ export {
 } from "./real/interceptor/program.js";
 export * from "./clients/invoke-client.js";
 export * from "./damage.js";
-export { fatalSignalOf, signalOfExitCode, type Evidence, type ExitStatus, type NodeEnd } from "./crashes.js";
+export {
+  fatalSignalOf,
+  signalOfExitCode,
+  type Evidence,
+  type ExitStatus,
+  type NodeEnd,
+  type UnknownEnd,
+} from "./crashes.js";
 export * from "./real/disk-room.js";
 export * from "./expected-exits.js";
 export * from "./clients/library-client.js";

@@ -18,7 +18,7 @@ export {
   type ClusterSettings,
 } from "./names.js";
 export { parsePlanFile, planFileOf, readPlanFields, readPlanFile } from "./plan-file.js";
-export { patchSchema, readPatch, type Patch } from "./patch-file.js";
+export { isPatchFile, patchSchema, readPatch, type Patch } from "./patch-file.js";
 export { assertNotRetired } from "./retired.js";
 export {
   flagsOfKnownBad,
@@ -33,16 +33,38 @@ export {
 export { controlLine, prepareRun, storedTest, testOf, type PreparedRun } from "./prepare.js";
 export { givenOptions, needsOf, assertKnownNames, type PlanRequest } from "./request.js";
 export { rerunLine, rerunOfStored, withRelativePaths } from "./rerun.js";
-export { parseSettingPairs } from "./settings.js";
+export { chosenSettings, parseSettingPairs } from "./settings.js";
 export { moduleAdvice } from "./sources/advice.js";
 export { sourceOf } from "./sources/index.js";
-export { namedSystems } from "./sources/named.js";
-export { isModule, isPath } from "./sources/paths.js";
+export { describeRun, isVariant, namedSource, namedSystems, notSimulated } from "./sources/named.js";
+export { isModule, isPath, pathFrom } from "./sources/paths.js";
 export * from "./systems.js";
-export { judgeDocument, type JudgedDocument } from "./recorded/judge-document.js";
+export {
+  judgeDocument,
+  withVerdictOfRun,
+  type DocumentSettings,
+  type JudgedDocument,
+} from "./recorded/judge-document.js";
 export { loadModel } from "./recorded/own-model.js";
 export { documentReport } from "./recorded/report-document.js";
 export { describeAssumed } from "./recorded/assumed.js";
-export { type Asked, checkCommand } from "./recorded/check-command.js";
+export { checkCommand, whyConvergenceIsUnused, type Asked } from "./recorded/check-command.js";
 export type { NamedSystem, PlanExtension } from "./extension.js";
 export * from "./recorded/file-formats.js";
+
+// Only extensions use the following, outside of this folder.
+export type { Advice } from "./recorded/choose-model.js";
+export {
+  certainly,
+  needsChoice,
+  noModel,
+  readsOf,
+  usesOnly,
+  type Detector,
+  type HistoryFacts,
+  type ModelChoice,
+  type ObjectKind,
+} from "./recorded/detector.js";
+export { listOf, shapeOf, shapesOf } from "./recorded/shapes.js";
+export { withoutBlameForInitial } from "./recorded/unstated-initial.js";
+export { clientSource } from "./sources/client.js";

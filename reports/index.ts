@@ -20,11 +20,22 @@ export {
   systemOfPlan,
 } from "./verdict-labels.js";
 export { reportOfHistory } from "./recorded-history.js";
-export type { ReportPlan, ReportSubject } from "./payload.js";
+export type { FaultRecord, GroupRecord, ReportPlan, ReportSubject } from "./payload.js";
 export { decodeReport } from "./decode-report.js";
 export { foldedLogOf, repeatsText } from "./logs/excerpt.js";
-export { parseLine } from "./logs/line.js";
+export { parseLine, withoutTimestamp } from "./logs/line.js";
 export type { NodeLog } from "./logs/table.js";
-export { notesOf, sentencesOf } from "./story/story.js";
+export { describeTrials, notesOf, sentencesOf, type Story, type StoryFigure } from "./story/story.js";
 export { PackedHistory } from "./encoding/pack-events.js";
-export type { Panel, PanelInput, ReportsExtension } from "./extension.js";
+export type { DrawingInput, Panel, PanelInput, ReportsExtension, StorySources } from "./extension.js";
+
+// Only extensions use the following, outside of this folder.
+export type { OperationEvents } from "./encoding/columns.js";
+export { logEntriesOf, type LogEntry, type LogTable } from "./logs/entries.js";
+export { byName, nearest } from "./order.js";
+export type { Drawn } from "./picture/core.js";
+export { svgOf, text, wrapped } from "./picture/shapes.js";
+export { describeMachine } from "./story/cluster.js";
+export { describeFaults, phraseOf } from "./story/fault-phrases.js";
+export { listed, shortened } from "./story/phrases.js";
+export { sceneOf, type Scene } from "./story/scene.js";

@@ -22,18 +22,20 @@ export * from "./module-errors.js";
 export * from "./prepare/options/options.js";
 export { optionGroups, optionTable } from "./prepare/options/table.js";
 export type { Requirements } from "../checker/index.js";
-export type { Plan } from "./prepare/plan.js";
+export { boundOf, type Plan } from "./prepare/plan.js";
 export { consistencyOf } from "./prepare/consistency.js";
 export { hasOwnRule, highestSpeed } from "./prepare/speed.js";
-export { workloadSets } from "./prepare/sharing.js";
+export { workloadSets, type RunningWorkload } from "./prepare/sharing.js";
 export { minBackToBackRatePerS, noRequirements } from "./prepare/requirements.js";
 export {
-  assertFunctionsSupported,
   assertFaultsSupported,
-  serverCountOf,
+  assertFunctionsSupported,
+  numbersOf,
   orRefusal,
+  planOf,
   prepare,
   scheduleLimits,
+  serverCountOf,
   withKindsLoaded,
   workloadOptionsOf,
 } from "./prepare/prepare.js";
@@ -70,11 +72,11 @@ export { brokenConnections, describeSuspect, isContinued, isRepeated } from "./j
 export { parseYaml, readText } from "./user-files.js";
 export { duplicateSignalMs } from "./interrupt.js";
 export { isLookOfCheck, lookAtRoute, routesAmong } from "./judge/looks.js";
-export { biteAtPoint, biteAtRequest, biteAtRoute, biteNames, isBiteAtRequest } from "./judge/bites.js";
+export { biteAtPoint, biteAtRequest, biteAtRoute, biteNames, isBiteAtRequest, type Bite } from "./judge/bites.js";
 export type { RunExtension } from "./extension.js";
-export type { FinalReads, LoadContext, Observe, Observer, RunContext } from "./execute/observer.js";
-export type { Check, CheckContext, CheckOutcome } from "./execute/between-trials/check.js";
-export type { JudgeExtension, NotTestedEntry } from "./judge/extension.js";
+export type { FinalReads, LoadContext, Observe, Observer, RunContext, SharedStates } from "./execute/observer.js";
+export { signalOfWait, type Check, type CheckContext, type CheckOutcome } from "./execute/between-trials/check.js";
+export type { JudgeExtension, NotTestedEntry, ReachedByExtension } from "./judge/extension.js";
 export {
   installedSelfTest,
   refuseSelfTest,
@@ -83,3 +85,17 @@ export {
   type SelfTest,
   type SelfTestOutcome,
 } from "./prepare/self-test.js";
+
+// Only extensions use the following, outside of this folder.
+export { awaitProgress, condition, type Debt, type Progress, type WaitClock } from "./execute/await-progress.js";
+export type { BackgroundContext, BackgroundRequests, Caller, WatchedCall } from "./execute/background-requests.js";
+export { Questions } from "./execute/between-trials/questions.js";
+export { Execution, type ExecutionInput } from "./execute/execution.js";
+export { Recording } from "./execute/recording.js";
+export type { Sighting } from "./judge/behaviours.js";
+export { nemesisIf, type RemedyOf } from "./judge/not-tested/advice.js";
+export type { WitnessRule } from "./judge/not-tested/rule.js";
+export { isDuring, type WitnessInput } from "./judge/not-tested/run-facts.js";
+export { clusterOptionsOf } from "./prepare/cluster-options.js";
+export type { RunRecord } from "./run-record.js";
+export { writeText } from "./stored-runs/results-folder.js";

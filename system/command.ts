@@ -4,10 +4,8 @@ import type { Command } from "commander";
 import { UsageError } from "../common/index.js";
 import { entryNamed, installClient, installDebian } from "./source.js";
 import { adviceToInstall, catalogue, faultSupportOf, installedReleases, type CatalogueEntry } from "./index.js";
-import { faultLines } from "../cli/fault-support.js";
-import type { Session } from "../cli/cli.js";
+import { faultLines, folded, labelled, type Session } from "../cli/index.js";
 import { installVersion } from "./install-version.js";
-import { folded, labelled } from "../cli/labelled.js";
 
 export function registerSystems(command: Command, { terminal }: Session): void {
   command

@@ -3,9 +3,7 @@ import { formatDuration } from "../common/index.js";
 import { redacted } from "../history/index.js";
 import { installClient } from "./source.js";
 import { installRelease, type CatalogueEntry, type InstalledRelease } from "./index.js";
-import { Interrupted, interruptible } from "../cli/interrupt.js";
-import { labelled } from "../cli/labelled.js";
-import type { Terminal } from "../cli/terminal.js";
+import { Interrupted, interruptible, labelled, type Terminal } from "../cli/index.js";
 
 const redrawEveryMs = 250;
 /** A log cannot redraw a line, so it gets a new one this often. */

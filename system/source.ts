@@ -16,9 +16,8 @@ import {
   type CatalogueEntry,
   type Release,
 } from "./index.js";
-import { notSimulated } from "../plan/sources/named.js";
+import { chosenSettings, notSimulated, parseSettingPairs } from "../plan/index.js";
 import { allWorkloads } from "../workloads/index.js";
-import { chosenSettings, parseSettingPairs } from "../plan/settings.js";
 
 /** Finds a real system in the catalogue. Throws UsageError for an unknown name. */
 export async function entryNamed(name: string): Promise<CatalogueEntry> {

@@ -10,10 +10,7 @@ import {
   type SystemChoice,
   type SystemSource,
 } from "../../run/index.js";
-import { parseSettingPairs } from "../../plan/settings.js";
-import { clientSource } from "../../plan/sources/client.js";
-import { describeRun, isVariant, namedSource } from "../../plan/sources/named.js";
-import { pathFrom } from "../../plan/sources/paths.js";
+import { clientSource, describeRun, isVariant, namedSource, parseSettingPairs, pathFrom } from "../../plan/index.js";
 
 type Settings = Readonly<Record<string, string>>;
 

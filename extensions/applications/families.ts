@@ -1,5 +1,5 @@
 // The families of faults that only an application can take.
-import type { Family } from "../../nemesis/families/common/family.js";
+import type { Family } from "../../nemesis/index.js";
 import { faultsOfCandidates } from "./election/family.js";
 import { lastJobs } from "./last-jobs.js";
 import { failingCalls, outageOfOutsideService, troubleOfOutsideService } from "./outside-service/families.js";

@@ -2,13 +2,18 @@
 // run/execute/load/stopped-load.ts explains why a steady load hides what happens to such a job.
 import type { GroupLayout } from "../../cluster/index.js";
 import { partsOf } from "../../workloads/index.js";
-import type { ScheduleLimits } from "../../nemesis/check-schedule.js";
-import { tiersOf } from "../../nemesis/faults/view.js";
-import type { Sequence, Step } from "../../nemesis/trial.js";
-import { inTurn, single, type TrialContext } from "../../nemesis/families/common/family.js";
-import { isAllowed } from "../../nemesis/families/common/fit.js";
+import {
+  inTurn,
+  isAllowed,
+  single,
+  survivesRestart,
+  tiersOf,
+  type ScheduleLimits,
+  type Sequence,
+  type Step,
+  type TrialContext,
+} from "../../nemesis/index.js";
 import { faultOfOutsideService } from "./outside-service/families.js";
-import { survivesRestart } from "../../nemesis/families/restarts.js";
 import { brokenServiceConnections, killedCallers } from "./requests/families.js";
 
 /** A worker has taken a job after this much of a refusal, and no usual lease has run out yet. */

@@ -3,9 +3,7 @@
 import { progressCheck, questionsOnWork, worksInBackground } from "./progress/check.js";
 import { awaitLateEffects, hasWaitedInVain } from "./progress/late-effects.js";
 import { awaitLateTicks } from "./progress/late-ticks.js";
-import type { FinalReads, Observer, RunContext } from "../../run/execute/observer.js";
-import { boundOf } from "../../run/prepare/plan.js";
-import type { RunningWorkload } from "../../run/prepare/sharing.js";
+import { boundOf, type FinalReads, type Observer, type RunContext, type RunningWorkload } from "../../run/index.js";
 import { partsOf } from "../../workloads/index.js";
 import { collectServiceCalls } from "./outside-service/service-calls.js";
 import { collectRequests } from "./requests/collector.js";

@@ -3,11 +3,15 @@
 import { faultSpans, groupBy } from "../../checker/index.js";
 import { itemAt, redacted, requestBreakages } from "../../history/index.js";
 import type { History, HistoryEvent, SeenRequestKind } from "../../history/index.js";
-import type { Sighting } from "../../run/judge/behaviours.js";
-import { biteAtRequest, biteAtRoute, type Bite } from "../../run/judge/bites.js";
-import type { ReachedByExtension } from "../../run/judge/extension.js";
-import { lookAtRoute } from "../../run/judge/looks.js";
-import type { ReachedRequest } from "../../run/judge/reached.js";
+import {
+  biteAtRequest,
+  biteAtRoute,
+  lookAtRoute,
+  type Bite,
+  type ReachedByExtension,
+  type ReachedRequest,
+  type Sighting,
+} from "../../run/index.js";
 import { longestOutageMs } from "./effects/calls.js";
 import { callAbandoned, effectsAwaited, isRefusal, serviceCalled } from "./effects/events.js";
 import { momentOfBreakage, requestBroken, requestKindSeen } from "./requests/events.js";

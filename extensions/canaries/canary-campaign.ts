@@ -3,8 +3,7 @@
 // campaign's runs (a cell of its matrix) whose workload has the operations that the canary falsifies.
 import { workloadNamed, type PreparedRun } from "../../plan/index.js";
 import { canaryNames, whyNotApplicable, type CanaryName } from "./kinds.js";
-import type { NotApplicable } from "../../campaign/index.js";
-import type { Cell } from "../../campaign/record/header.js";
+import type { Cell, NotApplicable } from "../../campaign/index.js";
 import { formOf } from "../../workloads/index.js";
 
 /**

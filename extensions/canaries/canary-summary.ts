@@ -1,12 +1,11 @@
 // Summarises the canaries of a campaign. A canary is a run in which Minos falsifies some answers.
 // Each ends in one of four ways: a checker caught it, the checkers missed it, no answer was falsified because no
 // opportunity came, or its run did not finish. Unless all are caught, the campaign's valid runs prove too little.
-import type { NotApplicable } from "../../campaign/index.js";
+import type { NotApplicable, RunSummary } from "../../campaign/index.js";
 import type { ScoreTable } from "../../reports/index.js";
 import { isOfSystem, type CanaryOutcome } from "./canary.js";
 import { canaryKinds, type CanaryName } from "./kinds.js";
 import { exitCodes, type ExitCode } from "../../run/index.js";
-import type { RunSummary } from "../../campaign/batch/run-summary.js";
 
 export interface CanaryResult {
   readonly canary: CanaryName;

@@ -6,7 +6,7 @@
 // - If the lines are not in the order of time, the lost end may have held a write that an earlier line has read.
 //
 // This file has the `Ambiguity` for each of the two cases.
-import type { Ambiguity } from "../../history/document.js";
+import type { Ambiguity } from "../../history/index.js";
 
 /** The question whether a last line that parses is complete. `without` reads the file without that line. */
 export function ambiguityOfLastLine<Document>(

@@ -4,13 +4,19 @@
 // message that repeats the steps of a transaction. A search of the text would be misled by that. So the first events
 // are parsed, and only their own fields count. A file is searched for the lines of a log only if it does not begin
 // with an event, because the first operation in a log may come after any number of other lines.
-import type { HistoryFormat } from "../../history/document.js";
-import type { Edn } from "../../history/edn/cells.js";
+import {
+  MalformedHistory,
+  orMalformed,
+  ownHistoryHint,
+  partsOf,
+  plainName,
+  type Edn,
+  type FieldMeaning,
+  type HistoryFormat,
+  type Source,
+} from "../../history/index.js";
 import { FormReader } from "./edn/forms.js";
 import { isEntryType, itemsIn, nameIn, untag } from "./jepsen/entry.js";
-import { MalformedHistory, orMalformed, ownHistoryHint } from "../../history/malformed.js";
-import { plainName, type FieldMeaning } from "../../history/meaning/fields.js";
-import { partsOf, type Source } from "../../history/source.js";
 
 /** The beginning of a file is at least this many characters after its leading comments. */
 const minHeadLength = 4096;

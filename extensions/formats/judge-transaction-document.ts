@@ -4,10 +4,14 @@ import { isolationLevelNamed, notJudged, whyNoLevel, type Verdict } from "../../
 import { transactionVerdict } from "../transactions/transaction-verdict.js";
 import { eventsOfTransactions, operationsOfTransactions, transactionsOf } from "../transactions/history/operations.js";
 import type { TransactionHistory } from "../transactions/history/transaction-history.js";
-import { whyConvergenceIsUnused } from "../../plan/recorded/check-command.js";
-import type { Advice } from "../../plan/recorded/choose-model.js";
-import { withVerdictOfRun, type DocumentSettings, type JudgedDocument } from "../../plan/recorded/judge-document.js";
-import { withoutBlameForInitial } from "../../plan/recorded/unstated-initial.js";
+import {
+  whyConvergenceIsUnused,
+  withoutBlameForInitial,
+  withVerdictOfRun,
+  type Advice,
+  type DocumentSettings,
+  type JudgedDocument,
+} from "../../plan/index.js";
 import type { TransactionDocument } from "../transactions/history/document.js";
 
 /**

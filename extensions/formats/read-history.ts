@@ -1,13 +1,18 @@
 // The entry for reading a recorded history: it detects the format, and calls that format's reader.
 import { detectFormat } from "./detect-format.js";
-import { historyFormats, type HistoryDocument, type ReadOptions } from "../../history/document.js";
+import {
+  assertOptionsUsed,
+  historyFormats,
+  MalformedHistory,
+  orMalformed,
+  readJsonLines,
+  textSourceOf,
+  type HistoryDocument,
+  type ReadOptions,
+  type Source,
+} from "../../history/index.js";
 import { readJepsen } from "./jepsen/read-jepsen.js";
-import { readJsonLines } from "../../history/jsonl.js";
-import { MalformedHistory, orMalformed } from "../../history/malformed.js";
 import { readPorcupine } from "./porcupine/read-porcupine.js";
-import { type Source } from "../../history/source.js";
-import { assertOptionsUsed } from "../../history/unused-options.js";
-import { textSourceOf } from "../../history/read-own-history.js";
 
 /**
  * Reads a recorded history in any known format. `from` is its text, its bytes, or a source that is already open. The

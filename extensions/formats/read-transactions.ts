@@ -4,21 +4,32 @@
 import { readdirSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { beginsAsJson, detectFormat, holdsSteps } from "./detect-format.js";
-import { leftOutOf, type ReadOptions } from "../../history/document.js";
+import {
+  assertOptionsUsed,
+  bytesOf,
+  completeLinesOf,
+  ednToJson,
+  gunzipIfPacked,
+  InputTooLarge,
+  isVersion,
+  leftOutOf,
+  MalformedHistory,
+  maxBytesOf,
+  meaningsByName,
+  memorySource,
+  openSource,
+  orMalformed,
+  transactionModels,
+  type ReadOptions,
+  type Source,
+  type Version,
+} from "../../history/index.js";
 import { FormReader } from "./edn/forms.js";
-import { ednToJson } from "../../history/edn/values.js";
-import { MalformedHistory, orMalformed } from "../../history/malformed.js";
-import { openSource, gunzipIfPacked } from "../../history/open-source.js";
-import { meaningsByName } from "../../history/meaning/fields.js";
-import { InputTooLarge, maxBytesOf } from "../../history/read-file.js";
 import { isCobraLog, isDbcop, readCobra, readDbcop } from "./transaction-files/binary.js";
 import { JepsenReader } from "./transaction-files/jepsen.js";
 import { Sessions } from "./transaction-files/sessions.js";
-import { bytesOf, completeLinesOf, memorySource, type Source } from "../../history/source.js";
 import { lineOfOpenNumber, readAwdit, readPlume } from "./transaction-files/text.js";
 import { requireWriters } from "../transactions/history/ambiguities.js";
-import { isVersion, transactionModels, type Version } from "../../history/micro-operation.js";
-import { assertOptionsUsed } from "../../history/unused-options.js";
 import { ambiguityOfLastLine } from "./cut.js";
 import type { TransactionDocument, TransactionsRead } from "../transactions/history/document.js";
 

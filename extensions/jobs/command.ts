@@ -10,12 +10,21 @@ import { engineNames, jobOf, textFor, type EngineName, type JobRequest } from ".
 import { readCampaign, realHuntOf } from "../../campaign/index.js";
 import { givenOptions, needsOf, prepareRun, sourceOf, type PlanRequest } from "../../plan/index.js";
 import { UsageError } from "../../common/index.js";
-import { programOf, type Session } from "../../cli/cli.js";
-import { optionsFrom } from "../../cli/run-options.js";
-import { durationOption, largestSeed, numberOption } from "../../cli/options.js";
-import { withCommandLineOptions, registerCampaign, requestsFrom, runOptionsOf } from "../../cli/commands/campaign.js";
-import { huntFor, registerHunt } from "../../cli/commands/hunt.js";
-import { realHunt } from "../../cli/commands/hunt-real.js";
+import {
+  durationOption,
+  huntFor,
+  largestSeed,
+  numberOption,
+  optionsFrom,
+  programOf,
+  realHunt,
+  registerCampaign,
+  registerHunt,
+  requestsFrom,
+  runOptionsOf,
+  withCommandLineOptions,
+  type Session,
+} from "../../cli/index.js";
 
 interface JobsOptions extends Pick<JobRequest, "workers" | "shards" | "image" | "cpus" | "volume"> {
   /** In milliseconds. */

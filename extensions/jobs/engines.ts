@@ -4,7 +4,7 @@
 import { givenOptions, isVirtualBackend, needsOf, assertKnownNames, sourceOf } from "../../plan/index.js";
 import { UsageError, plural } from "../../common/index.js";
 import { readText, type OptionValues } from "../../run/index.js";
-import { requestsOf, type Campaign } from "../../campaign/many-runs/campaign-file.js";
+import { requestsOf, type Campaign } from "../../campaign/index.js";
 import { githubLimits, githubWorkflow } from "./github.js";
 import { defaultImage, durationArg, type Job } from "./job.js";
 import { kubernetesManifest } from "./kubernetes.js";

@@ -6,7 +6,7 @@
 // - The limit of restarts is ignored.
 // - The tasks of a dead node are not replaced.
 import { exitCodes } from "../../run/index.js";
-import { refusalsName } from "../../campaign/record/folder.js";
+import { refusalsName } from "../../campaign/index.js";
 import { folderAt, imageUser, mergeArgs, mounted, shellArg, titleOf, workerArgs, type Job } from "./job.js";
 
 /** The path of the shared results folder on each host, unless the user names another with `--volume`. */

@@ -1,10 +1,14 @@
 // The entries that only a run on Kubernetes lists, with the rules for their witnesses (witness.ts).
 import type { PlatformService } from "./pods/part.js";
 import { nodeEvents } from "../../history/index.js";
-import type { NotTestedEntry } from "../../run/judge/extension.js";
-import { nemesisIf, type RemedyOf } from "../../run/judge/not-tested/advice.js";
-import type { WitnessRule } from "../../run/judge/not-tested/rule.js";
-import { isDuring, type WitnessInput } from "../../run/judge/not-tested/run-facts.js";
+import {
+  isDuring,
+  nemesisIf,
+  type NotTestedEntry,
+  type RemedyOf,
+  type WitnessInput,
+  type WitnessRule,
+} from "../../run/index.js";
 
 const hasPods = ({ platform }: WitnessInput): boolean => platform !== undefined;
 

@@ -2,7 +2,7 @@
 // Maelstrom does. Minos' presets, such as `standard`, do not suit such a program. Their faults last three operation
 // timeouts, and a Maelstrom client waits seconds for an answer, so no fault would fit into a short run.
 import { createRandom, type Random } from "../../common/index.js";
-import { scheduleOfList, type Nemesis } from "../../nemesis/generators/nemesis.js";
+import { scheduleOfList, type Nemesis } from "../../nemesis/index.js";
 
 const oneRandomNode = { by: "random", count: 1 };
 

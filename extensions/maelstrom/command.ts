@@ -8,10 +8,7 @@ import { isolationLevelNamed, whyNoLevel, implies } from "../../checker/index.js
 import { UsageError } from "../../common/index.js";
 import { exitCodes, optionTable, quoted, type ExitCode, type Plan } from "../../run/index.js";
 import { hasTransactions } from "../../workloads/index.js";
-import type { Session } from "../../cli/cli.js";
-import { numberOption } from "../../cli/options.js";
-import { announce, runAndPrint } from "../../cli/perform-run.js";
-import { optionsFrom } from "../../cli/run-options.js";
+import { announce, numberOption, optionsFrom, runAndPrint, type Session } from "../../cli/index.js";
 import { prepareRun } from "../../plan/index.js";
 import { commandText } from "./cluster/command.js";
 import { latencyDistributions } from "./cluster/settings.js";

@@ -2,16 +2,18 @@
 import type { JsonValue } from "../../history/index.js";
 import {
   certainly,
+  listOf,
   needsChoice,
   noModel,
-  usesOnly,
   readsOf,
+  shapeOf,
+  shapesOf,
+  usesOnly,
   type Detector,
   type HistoryFacts,
   type ModelChoice,
   type ObjectKind,
-} from "../../plan/recorded/detector.js";
-import { listOf, shapeOf, shapesOf } from "../../plan/recorded/shapes.js";
+} from "../../plan/index.js";
 
 function detectIds(facts: HistoryFacts): ObjectKind | null {
   const generatesIds = facts.samples.length > 0 && usesOnly(facts, "generate");

@@ -1,5 +1,5 @@
 // The check of `minos doctor` that simulations are deterministic on this machine.
-import type { Finding, Show } from "../../cli/findings.js";
+import type { Finding, Show } from "../../cli/index.js";
 import { namedSystems, type NamedSystem } from "../../plan/index.js";
 import { jsonLines } from "../../run/index.js";
 import { huntPlan } from "./hunt/hunt-plan.js";

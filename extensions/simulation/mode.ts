@@ -1,9 +1,14 @@
 // The mode of runs in virtual time (`Mode` in campaign/extension.ts). A seed repeats such a run exactly, so a failure is
 // kept as a replay file, and one run of that file says whether the bug is still there.
-import type { StoredRepro } from "../../campaign/index.js";
-import type { Meter } from "../../campaign/repro/regressions/measures.js";
-import { noKnownBad, type DraftInput, type RegressionDraft } from "../../campaign/repro/regressions/regressions.js";
-import { assertViolation, noBuildsToCompare } from "../../campaign/repro/repro.js";
+import {
+  assertViolation,
+  noBuildsToCompare,
+  noKnownBad,
+  type DraftInput,
+  type Meter,
+  type RegressionDraft,
+  type StoredRepro,
+} from "../../campaign/index.js";
 import type { ModeWithCommands } from "../../cli/index.js";
 import { operationsOf } from "../../history/index.js";
 import { isVirtualBackend, sourceOf, systemNamed, withKnownBad } from "../../plan/index.js";

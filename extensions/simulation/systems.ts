@@ -1,6 +1,6 @@
 // Gets the nodes of a system in the form that the simulation can run.
 import type { DeterministicSystem, System } from "../../cluster/index.js";
-import { notSimulated } from "../../plan/sources/named.js";
+import { notSimulated } from "../../plan/index.js";
 import { quoted } from "../../run/index.js";
 
 /** The system's simulated nodes. Throws UsageError if it has none. */

@@ -1,11 +1,5 @@
 // Recognises the histories of watches and logs in files that state no model.
-import {
-  certainly,
-  needsChoice,
-  type Detector,
-  type HistoryFacts,
-  type ObjectKind,
-} from "../../plan/recorded/detector.js";
+import { certainly, needsChoice, type Detector, type HistoryFacts, type ObjectKind } from "../../plan/index.js";
 
 function detectWatches({ functions }: HistoryFacts): ObjectKind | null {
   const changesEntries = functions.has("put-entry") || functions.has("change-entries");

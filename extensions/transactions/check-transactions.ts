@@ -23,16 +23,16 @@ import { hasStepsBeyond } from "./history/ambiguities.js";
 import { transactionsOf } from "./history/operations.js";
 import type { TransactionHistory } from "./history/transaction-history.js";
 import {
+  Deadline,
   initialOf,
+  isolationLevels,
   operationsIn,
   requireJson,
   requireKnownOptions,
+  withWarnings,
+  type BudgetLimits,
   type GivenHistory,
-} from "../../checker/given-history.js";
-import type { BudgetLimits } from "../../checker/common/budget.js";
-import { Deadline } from "../../checker/common/deadline.js";
-import { isolationLevels } from "../../checker/common/isolation.js";
-import { withWarnings } from "../../checker/common/verdict.js";
+} from "../../checker/index.js";
 import { judgeLevelByLevel, unusableResult, withSessionRule } from "./checker/judge-transactions.js";
 import type { TransactionOptions, TransactionResult } from "./checker/result.js";
 import type { TransactionDocument } from "./history/document.js";

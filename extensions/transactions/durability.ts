@@ -10,19 +10,23 @@
 // - No final read shows the append, and none is known to be recent. The reads may be stale, so the result is unknown.
 // - Only some nodes lack the append. No read tells a loss from a replica's lag, so this is unknown too.
 import { itemAt, toArray, type JsonValue, type Operation, type TimeNs } from "../../history/index.js";
-import { indicesByKey, stepsIn } from "../../checker/common/access.js";
-import { isCalledIn } from "../../checker/common/events.js";
-import type { Recorded } from "../../checker/common/judge-input.js";
-import type { RunLists } from "../../checker/common/packed-run.js";
-import { canonical, groupBy, arrayOrEmpty, show } from "../../checker/common/values.js";
 import {
+  arrayOrEmpty,
+  canonical,
+  groupBy,
+  indicesByKey,
+  isCalledIn,
   resultOf,
+  secondsOf,
+  show,
+  stepsIn,
   violationAt,
   type CheckerResult,
+  type Recorded,
+  type RunLists,
   type UnknownReason,
   type Violation,
-} from "../../checker/common/verdict.js";
-import { secondsOf } from "../../checker/explain/moments.js";
+} from "../../checker/index.js";
 
 type DurabilityInput = RunLists & Pick<Recorded, "onlyLeaderServes">;
 

@@ -1,12 +1,10 @@
 // Formats the result of a check of transactions for the terminal: a counterexample, such as a cycle of dependencies
 // as in Elle, and the isolation levels that the history satisfies.
 import { isolationLevels, show, type CheckerResult } from "../../checker/index.js";
-import { canonical, type MicroOperation } from "../../history/index.js";
-import { stepFormatter } from "../../history/step-formatter.js";
-import { folded } from "../../cli/labelled.js";
+import { canonical, stepFormatter, type MicroOperation } from "../../history/index.js";
+import { folded, type VerdictText } from "../../cli/index.js";
 import { counterexampleOf, type Counterexample, type ShownTransaction } from "./counterexample.js";
-import { isolationOf } from "../../reports/verdict-labels.js";
-import type { VerdictText } from "../../cli/extension.js";
+import { isolationOf } from "../../reports/index.js";
 
 const maxLines = 12;
 const { stepText } = stepFormatter(show);

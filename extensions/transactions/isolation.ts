@@ -10,17 +10,30 @@ import {
 } from "../../history/index.js";
 import { transactionsOf } from "./history/operations.js";
 import type { TransactionHistory } from "./history/transaction-history.js";
-import { isMarkedAsFinal } from "../../checker/common/final-reads.js";
-import { defaultIsolation, isolationLevels, type IsolationLevel } from "../../checker/common/isolation.js";
-import type { Recorded } from "../../checker/common/judge-input.js";
-import { whyNoLevel } from "../../checker/common/level-names.js";
-import { listsOf, withSequences, copyOfRun } from "../../checker/common/packed-run.js";
-import { resultOf, type CheckerResult, type Result } from "../../checker/common/verdict.js";
+import {
+  anyValue,
+  composeResults,
+  copyOfRun,
+  defaultIsolation,
+  emptyList,
+  isMarkedAsFinal,
+  isolationLevels,
+  listsOf,
+  resultOf,
+  resultsOf,
+  whyNoLevel,
+  withModel,
+  withSequences,
+  type Checker,
+  type CheckerResult,
+  type IsolationLevel,
+  type MissedBugs,
+  type Recorded,
+  type Result,
+} from "../../checker/index.js";
 import { judgeFinalReads } from "./checker/final-reads.js";
 import { judgeTransactions, withSessionRule } from "./checker/judge-transactions.js";
 import type { TransactionOptions, TransactionResult } from "./checker/result.js";
-import { composeResults, resultsOf, type Checker } from "../../checker/common/checker.js";
-import { anyValue, emptyList, withModel, type MissedBugs } from "../../checker/common/model-traits.js";
 import { checkDurability } from "./durability.js";
 
 const durability: Checker = { name: "durability", check: (run) => checkDurability(withSequences(run)) };

@@ -1,9 +1,6 @@
 // The section "Isolation" of a report, and what the picture of a run shows of transactions.
 import type { IsolationLevel } from "../../checker/index.js";
-import type { DrawingInput, Panel } from "../../reports/extension.js";
-import type { Drawn } from "../../reports/picture/core.js";
-import { svgOf, text, wrapped } from "../../reports/picture/shapes.js";
-import { isolationOf } from "../../reports/verdict-labels.js";
+import { isolationOf, svgOf, text, wrapped, type DrawingInput, type Drawn, type Panel } from "../../reports/index.js";
 import { levelName } from "../../reports/viewer/src/level-meanings.js";
 import { counterexampleOf } from "./counterexample.js";
 import { drawCycle } from "./viewer/drawing.js";

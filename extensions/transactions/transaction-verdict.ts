@@ -3,11 +3,17 @@
 import { outcomeCodes, type TransactionHistory } from "./history/transaction-history.js";
 import type { Outcome } from "../../history/index.js";
 import { isolationResult } from "./isolation.js";
-import { Deadline } from "../../checker/common/deadline.js";
-import { resultOf, verdictVersion, type CheckerResult, type Verdict } from "../../checker/common/verdict.js";
-import { headlineOf } from "../../checker/common/worst-first.js";
-import { warningsOfAttempts, type Attempts } from "../../checker/strength/few-successes.js";
-import { limitationsOfHistories } from "../../checker/verdict-text.js";
+import {
+  Deadline,
+  headlineOf,
+  limitationsOfHistories,
+  resultOf,
+  verdictVersion,
+  warningsOfAttempts,
+  type Attempts,
+  type CheckerResult,
+  type Verdict,
+} from "../../checker/index.js";
 import { judgeFinalReads, type FinalReadOptions } from "./checker/final-reads.js";
 import type { TransactionOptions } from "./checker/result.js";
 

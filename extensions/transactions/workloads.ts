@@ -14,13 +14,25 @@ import {
   type MicroOperation,
   type TransactionModel,
 } from "../../history/index.js";
-import { finalReads } from "../../workloads/final-reads.js";
-import { generatedWorkload, withoutStaleReads, type LoadContext } from "../../workloads/generated-workload.js";
-import { chainsOf, keySuccessors } from "../../workloads/keys.js";
-import { burstOption, pickerOf, shapeOptions } from "../../workloads/load-shape.js";
-import { share, wholeNumber } from "../../workloads/options.js";
-import { TaskLoad, type Task, type TaskSource } from "../../workloads/task-load.js";
-import type { MissedBugs, Workload, WorkloadOptions } from "../../workloads/workload.js";
+import {
+  burstOption,
+  chainsOf,
+  finalReads,
+  generatedWorkload,
+  keySuccessors,
+  pickerOf,
+  shapeOptions,
+  share,
+  TaskLoad,
+  wholeNumber,
+  withoutStaleReads,
+  type LoadContext,
+  type MissedBugs,
+  type Task,
+  type TaskSource,
+  type Workload,
+  type WorkloadOptions,
+} from "../../workloads/index.js";
 import { isolation, bugsMissedAt } from "./isolation.js";
 
 const maxSteps = 64;

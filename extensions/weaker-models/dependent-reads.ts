@@ -9,8 +9,7 @@
 // Without such a chain, a system that replicates each key by itself is very likely to pass. Only neighbours in a session
 // count, because a replica catches up within moments, and a longer chain would then prove little.
 import type { History } from "../../history/index.js";
-import { canonical } from "../../checker/common/values.js";
-import { byRateShare, type Requirement } from "../../checker/index.js";
+import { byRateShare, canonical, type Requirement } from "../../checker/index.js";
 
 export const requirements = {
   dependent_reads: {

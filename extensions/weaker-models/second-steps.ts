@@ -20,8 +20,9 @@ import {
   type GeneratorContext,
   type GeneratorUpdate,
   type PlannedOperation,
-} from "../../workloads/generator.js";
-import type { SecondSteps, SecondStepsOptions } from "../../workloads/second-steps.js";
+  type SecondSteps,
+  type SecondStepsOptions,
+} from "../../workloads/index.js";
 
 /**
  * The chance that a second operation stays on the key of the first, unless it has seen a flag or an answer. It is higher

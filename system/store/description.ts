@@ -15,7 +15,7 @@ import {
   type System,
 } from "../../cluster/index.js";
 import { getJson, completeSystem } from "../../cluster/index.js";
-import { withBug } from "../../plan/bug-setting.js";
+import { withBug } from "../../plan/index.js";
 import type { SystemBuild } from "./build.js";
 import { drawSettings, leaseOf } from "./draw-settings.js";
 import { parseSettings } from "./runtime/settings.js";

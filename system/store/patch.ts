@@ -4,7 +4,7 @@
 import { cpSync, existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { dirname, join, relative } from "node:path";
 import { UsageError } from "../../common/index.js";
-import type { Patch } from "../../plan/patch-file.js";
+import type { Patch } from "../../plan/index.js";
 import { buildSystem, shippedSources, type SystemBuild } from "./build.js";
 
 /** Applies a patch. Throws UsageError unless `find` occurs exactly once and the text changes. */

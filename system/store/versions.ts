@@ -8,7 +8,7 @@ import { unknownName } from "../../common/index.js";
 import { getText, type Upgradable } from "../../cluster/index.js";
 import type { SystemBuild } from "./build.js";
 import { storeSystem } from "./description.js";
-import type { Patch } from "../../plan/patch-file.js";
+import type { Patch } from "../../plan/index.js";
 
 /** A safe upgrade: this version writes snapshot files in a new format, and still reads the old one. */
 const next: readonly Patch[] = [

@@ -1,6 +1,5 @@
 // The part of `minos clean` that repeats the command in the image of Minos. ../beside/clean.ts says why.
-import type { CleanRequest } from "../../../cli/extension.js";
-import type { Terminal } from "../../../cli/terminal.js";
+import type { CleanRequest, Terminal } from "../../../cli/index.js";
 import { ClusterError, type CleanReport } from "../../../cluster/index.js";
 import { documentFromImage } from "./hand-over.js";
 

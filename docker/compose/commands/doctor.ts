@@ -1,8 +1,14 @@
 // What `minos doctor` checks for a compose file: the engine, Docker Compose, the packet filters, and the file itself.
-import type { Register } from "../../../cli/cli.js";
-import { findingsOfProbes, machineFindings, type DoctorFlags, type Show } from "../../../cli/findings.js";
-import { flagOf, joinRepeated } from "../../../cli/run-options.js";
-import type { Terminal } from "../../../cli/terminal.js";
+import {
+  findingsOfProbes,
+  flagOf,
+  joinRepeated,
+  machineFindings,
+  type DoctorFlags,
+  type Register,
+  type Show,
+  type Terminal,
+} from "../../../cli/index.js";
 import { probeCompose } from "../index.js";
 
 export const addToDoctor: Register = (command) => {

@@ -1,5 +1,5 @@
 // Decides what `minos doctor` is about, both for its checks and for its hand-over to the image.
-import type { DoctorFlags } from "../../../cli/findings.js";
+import type { DoctorFlags } from "../../../cli/index.js";
 import { composeFileIn } from "../file/files.js";
 
 /** Whether the user asks about a cluster of Kubernetes, to which the engine of this machine does not matter. */

@@ -7,9 +7,14 @@ import { ClusterError, SystemFailed } from "../../../cluster/index.js";
 import { isWithin, runsInImage, terminalVariables, upwards, UsageError } from "../../../common/index.js";
 import type { ComposeTest, ImageCommand } from "../beside/index.js";
 import { batchVariable, exitCodes, makeFolder, minosCommand, type ExitCode, type Failure } from "../../../run/index.js";
-import { HandedOver, type Register } from "../../../cli/cli.js";
-import { interruptible, Interrupted } from "../../../cli/interrupt.js";
-import type { CommandTerminal, Terminal } from "../../../cli/terminal.js";
+import {
+  HandedOver,
+  Interrupted,
+  interruptible,
+  type CommandTerminal,
+  type Register,
+  type Terminal,
+} from "../../../cli/index.js";
 import { composeTestsOf, outputFoldersOf, pathsOf } from "./command-needs.js";
 
 /** Lets a command run in the image in place of its action, if it starts a compose file that cannot be tested here. */

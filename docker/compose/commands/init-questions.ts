@@ -1,6 +1,6 @@
 // What a user can test with a client that `minos init` writes, and the questions by which a terminal asks for it.
 import { createInterface } from "node:readline/promises";
-import type { Terminal } from "../../../cli/terminal.js";
+import type { Terminal } from "../../../cli/index.js";
 import { orElse, parseDuration, UsageError } from "../../../common/index.js";
 
 /** Each subject has templates in examples/client-scaffold/, in a folder of its name, and a guide in docs/. */

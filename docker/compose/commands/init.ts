@@ -2,11 +2,16 @@
 // (init-project.ts).
 import { dirname } from "node:path";
 import { Option } from "commander";
-import type { Register } from "../../../cli/cli.js";
-import { moduleSetup, performInit, type Setup } from "../../../cli/commands/init.js";
-import { interruptible } from "../../../cli/interrupt.js";
-import { flagOf, joinRepeated } from "../../../cli/run-options.js";
-import type { Terminal } from "../../../cli/terminal.js";
+import {
+  flagOf,
+  interruptible,
+  joinRepeated,
+  moduleSetup,
+  performInit,
+  type Register,
+  type Setup,
+  type Terminal,
+} from "../../../cli/index.js";
 import { ClusterError } from "../../../cluster/index.js";
 import { UsageError } from "../../../common/index.js";
 import { failureOf } from "../../../run/index.js";

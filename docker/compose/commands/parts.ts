@@ -1,7 +1,6 @@
 // The share of this extension in the commands of Minos. Each command may move into the image of Minos, and `init`,
 // `doctor` and `clean` also learn about compose files.
-import type { Register } from "../../../cli/cli.js";
-import type { CommandParts } from "../../../cli/extension.js";
+import type { CommandParts, Register } from "../../../cli/index.js";
 import { fileToCheck, isAboutOtherMachines } from "./file-to-check.js";
 
 async function loadOptions(name: string): Promise<Register | null> {

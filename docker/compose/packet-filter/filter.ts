@@ -2,7 +2,7 @@
 // A request and its answer are single lines that begin with the same number. Any other line is an error message.
 import { createInterface } from "node:readline";
 import type { Duplex, Readable } from "node:stream";
-import { ClusterError } from "../../../cluster/cluster.js";
+import { ClusterError } from "../../../cluster/index.js";
 
 const answerWithinMs = 10_000;
 const maxErrorCharacters = 400;

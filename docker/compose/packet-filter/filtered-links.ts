@@ -9,10 +9,20 @@
 //
 // A "reading" asks all filters for their counts (`#read`).
 import { allOrFirstError } from "../../../common/index.js";
-import { ClusterError, requireBooted } from "../../../cluster/cluster.js";
-import { linkName, type DirectedLink, type NodeName } from "../../../cluster/names.js";
-import type { CutMode, LinkObservation, LinkShape, PacketCounts, Packets } from "../../../cluster/parts.js";
-import type { LinkProxies, Recreated } from "../../../cluster/real/real-node.js";
+import {
+  ClusterError,
+  linkName,
+  requireBooted,
+  type CutMode,
+  type DirectedLink,
+  type LinkObservation,
+  type LinkProxies,
+  type LinkShape,
+  type NodeName,
+  type PacketCounts,
+  type Packets,
+  type Recreated,
+} from "../../../cluster/index.js";
 import type { Filter } from "./filter.js";
 
 export interface LateCounts {

@@ -3,7 +3,7 @@
 // An id may wait in a backlog while several faults come and go. If one of them has broken a statement that carried the
 // id, that is far likelier to be the cause than the fault which happened to be on at the submit.
 import { type DeclaredEvent, nodeEvents, type HistoryEvent } from "../../../history/index.js";
-import type { CauseWindow } from "../../../checker/common/verdict.js";
+import type { CauseWindow } from "../../../checker/index.js";
 import type { Effects, Submission } from "./submissions.js";
 import { spanOfListedEffect } from "./windows.js";
 import type { BrokenRequest } from "../requests/events.js";

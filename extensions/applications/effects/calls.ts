@@ -2,9 +2,7 @@
 // read, what the application does that a real provider might not forgive, and how long an outage it has had to survive.
 import { formatDuration, plural } from "../../../common/index.js";
 import { type HistoryEvent } from "../../../history/index.js";
-import { unknownReason } from "../../../checker/common/causes.js";
-import { faultSpans } from "../../../checker/common/faults.js";
-import type { UnknownReason } from "../../../checker/common/verdict.js";
+import { faultSpans, unknownReason, type UnknownReason } from "../../../checker/index.js";
 import { adviceOnAnswers } from "./first-id.js";
 import { hasSucceeded, routeOf } from "./routes.js";
 import type { Effects, TimedCall } from "./submissions.js";

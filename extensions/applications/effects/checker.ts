@@ -14,23 +14,29 @@
 // user has stated, or until the client said that no work was left. After any other wait, it is only overdue.
 import { formatDuration, plural } from "../../../common/index.js";
 import { type DeclaredEvent, filter, type HistoryEvent, type Operation, type TimeNs } from "../../../history/index.js";
-import { unknownReason } from "../../../checker/common/causes.js";
-import { startOfPhase } from "../../../checker/common/events.js";
-import { FinalReadRule, isMarkedAsFinal } from "../../../checker/common/final-reads.js";
-import type { Recorded } from "../../../checker/common/judge-input.js";
-import { listsOf } from "../../../checker/common/packed-run.js";
-import { answers, isNotNull, shapedModel, takes } from "../../../checker/common/shapes.js";
-import { canonical, getOrCreate, groupBy } from "../../../checker/common/values.js";
 import {
+  answers,
+  canonical,
+  FinalReadRule,
+  getOrCreate,
+  groupBy,
+  isMarkedAsFinal,
+  isNotNull,
+  listsOf,
+  maxShown,
   overdueReason,
   resultOf,
+  shapedModel,
+  startOfPhase,
+  takes,
+  unknownReason,
   withWarnings,
   type CheckerResult,
+  type Recorded,
   type UnknownReason,
   type Violation,
-} from "../../../checker/common/verdict.js";
+} from "../../../checker/index.js";
 import { judgeOverlaps, overlapsSoFar } from "../schedule/overlaps.js";
-import { maxShown } from "../../../checker/checkers/helpers.js";
 import {
   describeOutage,
   longestOutageMs,

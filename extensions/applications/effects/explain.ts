@@ -2,9 +2,15 @@
 // which calls or listings show its effects. A hint follows where the evidence points to a remedy.
 import { formatDuration } from "../../../common/index.js";
 import { type DeclaredEvent, type HistoryEvent, type Operation } from "../../../history/index.js";
-import { violationAt, type Violation, type ViolationClass } from "../../../checker/common/verdict.js";
-import { seconds, type Clock } from "../../../checker/explain/moments.js";
-import { clientOf, describeWith } from "../../../checker/checkers/helpers.js";
+import {
+  clientOf,
+  describeWith,
+  seconds,
+  violationAt,
+  type Clock,
+  type Violation,
+  type ViolationClass,
+} from "../../../checker/index.js";
 import { adviceOnAnswers, adviceOnSteps, firstSeriesOf } from "./first-id.js";
 import { routeOf } from "./routes.js";
 import { callsOf, overtakingOf, windowOfDuplicate, windowOfLoss, windowUntil, type Overtaking } from "./windows.js";

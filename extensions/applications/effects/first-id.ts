@@ -7,9 +7,7 @@
 //   restless    submit ── call ── call ── call ── call ── ca┤
 import { formatDuration, plural } from "../../../common/index.js";
 import { nodeEvents, runnerEvents, type HistoryEvent, type TimeNs } from "../../../history/index.js";
-import { unknownReason } from "../../../checker/common/causes.js";
-import { groupBy } from "../../../checker/common/values.js";
-import type { UnknownReason } from "../../../checker/common/verdict.js";
+import { groupBy, unknownReason, type UnknownReason } from "../../../checker/index.js";
 import { hasSucceeded, routeOf } from "./routes.js";
 import type { Effects, TimedCall } from "./submissions.js";
 import { effectsAwaited } from "./events.js";

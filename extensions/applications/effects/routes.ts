@@ -6,7 +6,7 @@
 //   stated      The user has listed the route with `effect: true`. Only such routes are owed then.
 //   attempted   A fault has refused its call on the route, and no call on another route has taken that one's place.
 //   usual       Each id of the warm-up took the route. That is only a habit, so its absence is only suspicious.
-import { getOrCreate } from "../../../checker/common/values.js";
+import { getOrCreate } from "../../../checker/index.js";
 import type { Effects, Submission, TimedCall } from "./submissions.js";
 import type { ServiceCall } from "./events.js";
 

@@ -11,8 +11,7 @@ import {
   type Operation,
   type TimeNs,
 } from "../../../history/index.js";
-import { arrayOrEmpty, canonical, getOrCreate } from "../../../checker/common/values.js";
-import { warmUpOf, type WarmUp } from "../../../checker/common/warm-up.js";
+import { arrayOrEmpty, canonical, getOrCreate, warmUpOf, type WarmUp } from "../../../checker/index.js";
 import { owedRoutes, type OwedRoute } from "./routes.js";
 import { requestBroken, type BrokenRequest } from "../requests/events.js";
 import { effectsPromised, serviceCalled, type EffectsPromise, type ServiceCall } from "./events.js";

@@ -7,8 +7,7 @@
 //   it never had an effect                       it was due when the ids after it had theirs
 //   it had two                                   the cause came soon after the first, or just before the second
 import { nodeEvents, type HistoryEvent, type TimeNs } from "../../../history/index.js";
-import { canonical } from "../../../checker/common/values.js";
-import type { CauseWindow } from "../../../checker/common/verdict.js";
+import { canonical, type CauseWindow } from "../../../checker/index.js";
 import type { Effects, MissingEffect, Submission, TimedCall } from "./submissions.js";
 import { isRefusal } from "./events.js";
 

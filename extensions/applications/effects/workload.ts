@@ -10,13 +10,25 @@ import type { ClientRequest } from "../../../cluster/index.js";
 import type { ProviderSettings } from "../outside-service/ledger.js";
 import { createRandom, type Random } from "../../../common/index.js";
 import { operationsOf, type HistoryEvent, type TimeNs, effectIds, type JsonValue } from "../../../history/index.js";
-import { generatedWorkload, withoutStaleReads, type LoadContext } from "../../../workloads/generated-workload.js";
-import { keySuccessors } from "../../../workloads/keys.js";
-import { burstOption, pickerOf, shapeOptions } from "../../../workloads/load-shape.js";
-import { flag, oneOf, valueOf, type OptionDeclaration } from "../../../workloads/options.js";
-import { declareFunctions } from "../../../workloads/signatures.js";
-import { once, TaskLoad, type Task, type TaskSource } from "../../../workloads/task-load.js";
-import type { WorkloadOptions } from "../../../workloads/workload.js";
+import {
+  burstOption,
+  declareFunctions,
+  flag,
+  generatedWorkload,
+  keySuccessors,
+  once,
+  oneOf,
+  pickerOf,
+  shapeOptions,
+  TaskLoad,
+  valueOf,
+  withoutStaleReads,
+  type LoadContext,
+  type OptionDeclaration,
+  type Task,
+  type TaskSource,
+  type WorkloadOptions,
+} from "../../../workloads/index.js";
 import { effectsIn } from "./submissions.js";
 import { deliveries, type Delivery, type EffectsPromise } from "./events.js";
 

@@ -15,13 +15,7 @@ import { type ClientReply, RelayedOperation, type Breakage } from "../../../clus
 import type { HeldRequest, NodeName } from "../../../cluster/index.js";
 import { faultsOf, isConnectionFault } from "../../../nemesis/index.js";
 import type { CandidateTrouble, ConnectionFault } from "../../../nemesis/index.js";
-import type { PreparedTest } from "../../../run/prepare/test.js";
-import {
-  type BackgroundContext,
-  type BackgroundRequests,
-  type Caller,
-  type WatchedCall,
-} from "../../../run/execute/background-requests.js";
+import type { BackgroundContext, BackgroundRequests, Caller, PreparedTest, WatchedCall } from "../../../run/index.js";
 import { candidatePaused } from "./events.js";
 
 /** What a run knows of its candidates beforehand. */

@@ -1,12 +1,16 @@
 // Pauses one candidate of an election (extensions/applications/election/workload.ts), as a long garbage collection or a frozen virtual machine
 // would. Its lease runs out meanwhile. When it wakes up, it may lead on for a moment, but must then notice.
 import type { NodeName } from "../../../cluster/index.js";
-import type { Action } from "../../../nemesis/faults/actions.js";
-import type { CandidateRole } from "../../../nemesis/faults/client-control.js";
-import { candidateField, counterIncrease, describeCandidate } from "../../../nemesis/faults/clients.js";
-import { defineKind } from "../../../nemesis/faults/definition.js";
-import type { Sample } from "../../../nemesis/faults/observe.js";
-import { planOnNodes } from "../../../nemesis/faults/planning.js";
+import {
+  candidateField,
+  counterIncrease,
+  defineKind,
+  describeCandidate,
+  planOnNodes,
+  type Action,
+  type CandidateRole,
+  type Sample,
+} from "../../../nemesis/index.js";
 
 function pauseCandidate(nodes: readonly NodeName[], candidate: CandidateRole | undefined): Action {
   const probes = { clients: nodes };

@@ -11,13 +11,19 @@
 // passes from one candidate to another, can cause an overlap. So a history without one has tested nothing.
 import { countWhile, plural } from "../../../common/index.js";
 import { itemAt, some, type History, type JsonValue, type TimeNs } from "../../../history/index.js";
-import { unknownReason } from "../../../checker/common/causes.js";
-import type { Checker } from "../../../checker/common/checker.js";
-import { withModel } from "../../../checker/common/model-traits.js";
-import { packedRunOf } from "../../../checker/common/packed-run.js";
-import { firstRefused } from "../../../checker/common/shapes.js";
-import { getOrCreate, show } from "../../../checker/common/values.js";
-import { validityOf, type Finding, type Result, type UnknownReason } from "../../../checker/common/verdict.js";
+import {
+  firstRefused,
+  getOrCreate,
+  packedRunOf,
+  show,
+  unknownReason,
+  validityOf,
+  withModel,
+  type Checker,
+  type Finding,
+  type Result,
+  type UnknownReason,
+} from "../../../checker/index.js";
 import { covers, excusesOf, type Excuse } from "./excuses.js";
 import { isYes, leadsFunction, leaseNsOf, tenuresIn, validateElectionOperation } from "./tenures.js";
 import type { Tenure, Yes } from "./tenures.js";

@@ -10,7 +10,7 @@
 // A candidate may be a process of the client, or a service on a node that the client only asks. A pause of the node
 // stops only the second sort. A candidate is of the first sort if it answers meanwhile, or shares its node with another.
 import { runnerEvents, type History, type TimeNs } from "../../../history/index.js";
-import { faultSpans, type FaultSpan } from "../../../checker/common/faults.js";
+import { faultSpans, type FaultSpan } from "../../../checker/index.js";
 import { leaseNsOf, type Tenure } from "./tenures.js";
 import { candidatePaused } from "./events.js";
 

@@ -5,8 +5,7 @@
 // three leases. It ends with a stall that no leader can outlast, because a run without a handover has tested nothing.
 //
 //   |- any fault -|  a lease runs out  |- any fault -|  a lease runs out  |------ the leader stalls ------|
-import type { Sequence, Step } from "../../../nemesis/trial.js";
-import { inTurn, single, type TrialContext } from "../../../nemesis/families/common/family.js";
+import { inTurn, single, type Sequence, type Step, type TrialContext } from "../../../nemesis/index.js";
 
 const variants = [
   { kind: "closed-connections", candidate: "leader" },

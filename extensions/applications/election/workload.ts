@@ -8,21 +8,22 @@ import { oneLeader } from "./election.js";
 import type { ClientRequest } from "../../../cluster/index.js";
 import { createRandom } from "../../../common/index.js";
 import { itemAt } from "../../../history/index.js";
-import { ClosedLoop } from "../../../workloads/arrivals.js";
-import { unlessAnswer } from "../../../workloads/effects.js";
-import { finalReads } from "../../../workloads/final-reads.js";
 import {
+  ClosedLoop,
+  declareFunctions,
+  finalReads,
   generatedWorkload,
   nextStep,
+  unlessAnswer,
+  valueOf,
+  wholeNumber,
   withoutStaleReads,
+  type Generator,
   type LoadContext,
-} from "../../../workloads/generated-workload.js";
-import type { Generator } from "../../../workloads/generator.js";
-import { valueOf, wholeNumber } from "../../../workloads/options.js";
-import { declareFunctions } from "../../../workloads/signatures.js";
-import type { Workload } from "../../../workloads/workload.js";
+  type Workload,
+  type WorkloadOptions,
+} from "../../../workloads/index.js";
 import { timeForElectionMs } from "./family.js";
-import type { WorkloadOptions } from "../../../workloads/index.js";
 
 const ownOptions = [
   wholeNumber(

@@ -1,6 +1,6 @@
 // An *entrance* is a port of Minos at which the calls of one node to one address of the outside service arrive. The
 // port says who calls, so a call needs nothing that the application would not send to its real provider.
-import type { Address } from "../../../cluster/names.js";
+import type { Address } from "../../../cluster/index.js";
 
 export type Protocol = "http" | "smtp";
 

@@ -1,9 +1,7 @@
 // The families that disturb the outside service, which Minos plays for an application (docs/outside-service.md).
 import { longOutageMs } from "../../../history/index.js";
 import { partsOf } from "../../../workloads/index.js";
-import type { Sequence, Step } from "../../../nemesis/trial.js";
-import { logUniform } from "../../../nemesis/families/common/distributions.js";
-import { inTurn, single, type TrialContext } from "../../../nemesis/families/common/family.js";
+import { inTurn, logUniform, single, type Sequence, type Step, type TrialContext } from "../../../nemesis/index.js";
 import { serviceTroubles, type ServiceTrouble } from "../effects/events.js";
 
 /** The range of a fault's length. Short faults meet the first retries of a caller, and long ones its time-outs. */

@@ -2,11 +2,15 @@
 // counts the calls that it has disturbed, and that confirms the fault.
 import { ClusterError } from "../../../cluster/index.js";
 import type { ServiceFault } from "./desk.js";
-import type { Action } from "../../../nemesis/faults/actions.js";
-import { notYet, type Confirmation, type Observation } from "../../../nemesis/faults/confirmation.js";
-import { defineKind } from "../../../nemesis/faults/definition.js";
-import { oneOf } from "../../../nemesis/faults/fields.js";
-import { alternatives } from "../../../nemesis/faults/phrase.js";
+import {
+  alternatives,
+  defineKind,
+  notYet,
+  oneOf,
+  type Action,
+  type Confirmation,
+  type Observation,
+} from "../../../nemesis/index.js";
 import { outsideServiceOf } from "./service.js";
 import { serviceTroubles, type ServiceTrouble } from "../effects/events.js";
 

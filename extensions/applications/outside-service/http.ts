@@ -4,7 +4,7 @@ import { createServer, request as send, type IncomingMessage, type ServerRespons
 import type { Socket } from "node:net";
 import { brotliDecompressSync, unzipSync } from "node:zlib";
 import { messageOf } from "../../../common/index.js";
-import type { Address } from "../../../cluster/names.js";
+import type { Address } from "../../../cluster/index.js";
 import { jsonAnswer } from "./answers.js";
 import type { Desk } from "./desk.js";
 import { keepAliveMs, mockTimeoutMs, type Entrance } from "./entrance.js";

@@ -2,7 +2,7 @@
 // (extensions/applications/effects/events.ts). Calls during the boot are left out, because no id has been submitted by then.
 import { effectsSettingsOf } from "../effects/workload.js";
 import { ownOptionsOf, partsOf } from "../../../workloads/index.js";
-import type { Observer, RunContext } from "../../../run/execute/observer.js";
+import type { Observer, RunContext } from "../../../run/index.js";
 import { outsideServiceOf } from "./service.js";
 import { callAbandoned, effectsPromised, serviceCalled } from "../effects/events.js";
 import { callClosed } from "../schedule/events.js";

@@ -11,13 +11,10 @@ import { once } from "node:events";
 import { connect, createServer, type AddressInfo, type Server, type Socket } from "node:net";
 import { pipeline } from "node:stream";
 import { messageOf } from "../../../common/index.js";
-import { type Cluster, ClusterError } from "../../../cluster/cluster.js";
-import type { Address } from "../../../cluster/names.js";
-import type { System } from "../../../cluster/system.js";
+import { ClusterError, type Address, type Cluster, type HostedService, type System } from "../../../cluster/index.js";
 import { Desk } from "./desk.js";
 import type { Entrance, Protocol } from "./entrance.js";
 import { httpServerOf } from "./http.js";
-import type { HostedService } from "../../../cluster/hosted-service.js";
 
 /** The environment variable in which a node finds its address of the outside service. */
 export const serviceUrlVariable = "MINOS_SERVICE_URL";

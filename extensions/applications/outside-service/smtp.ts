@@ -7,7 +7,7 @@ import SmtpClient from "nodemailer/lib/smtp-connection";
 import PostalMime from "postal-mime";
 import { SMTPServer, type SMTPServerSession } from "smtp-server";
 import { messageOf } from "../../../common/index.js";
-import type { Address } from "../../../cluster/names.js";
+import type { Address } from "../../../cluster/index.js";
 import type { Desk } from "./desk.js";
 import { keepAliveMs, mockTimeoutMs, type Entrance } from "./entrance.js";
 import { bytesOf, mailMethod, type ServiceAnswer, type ServiceRequest } from "./request.js";

@@ -13,16 +13,22 @@ import { canonical, type ProgressSubject } from "../../../checker/index.js";
 import { leadsFunction } from "../election/tenures.js";
 import { settledFunction, type ClientRequest } from "../../../cluster/index.js";
 import { type Operation, type RuleJudgement, type TimeNs } from "../../../history/index.js";
-import { boundOf } from "../../../run/prepare/plan.js";
-import type { RunningWorkload } from "../../../run/prepare/sharing.js";
-import { awaitProgress, condition, type Progress } from "../../../run/execute/await-progress.js";
+import {
+  awaitProgress,
+  boundOf,
+  condition,
+  signalOfWait,
+  type Check,
+  type CheckContext,
+  type Progress,
+  type Questions,
+  type RunningWorkload,
+} from "../../../run/index.js";
 import { backlogOf, calmSinceNs, isFirstIdAtRest, isSettledSince, seemsNotToRetry } from "./backlog.js";
 import { awaitLateEffects, hasWaitedInVain } from "./late-effects.js";
 import { awaitLateTicks } from "./late-ticks.js";
-import { signalOfWait, type CheckContext, type Check } from "../../../run/execute/between-trials/check.js";
 import { CheckpointRule } from "./checkpoint-rule.js";
 import type { Workload } from "../../../workloads/index.js";
-import type { Questions } from "../../../run/execute/between-trials/questions.js";
 import { applicationSubject, electionSubject, firstIdSubject, workSubject } from "./stalls.js";
 import { effectsPromised } from "../effects/events.js";
 import { ruleJudged } from "../rule/events.js";

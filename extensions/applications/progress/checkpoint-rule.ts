@@ -1,7 +1,7 @@
 // Asks the client's own rule after a trial what it would say if the run ended now. A restart often rebuilds an index or
 // a cache, so the damage that a rule sees only in its final reads could be gone by the end of the run.
 import type { RuleJudgement } from "../../../history/index.js";
-import type { CheckContext } from "../../../run/execute/between-trials/check.js";
+import type { CheckContext } from "../../../run/index.js";
 
 /** A rule gets the whole history each time. Its judgements take at most this share of a run, so some trials get none. */
 const maxShareOfTime = 0.2;

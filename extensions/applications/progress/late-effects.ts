@@ -17,9 +17,8 @@ import type { ProgressSubject } from "../../../checker/index.js";
 import { longestOutageMs } from "../effects/calls.js";
 import { formatDuration } from "../../../common/index.js";
 import { longOutageMs, nodeEvents, runnerEvents, type Bound, type History } from "../../../history/index.js";
-import { awaitProgress, type Debt, type Progress, type WaitClock } from "../../../run/execute/await-progress.js";
+import { awaitProgress, type Debt, type Progress, type Recording, type WaitClock } from "../../../run/index.js";
 import { backlogOf, calmSinceNs, isSettledSince, seemsNotToRetry } from "./backlog.js";
-import type { Recording } from "../../../run/execute/recording.js";
 import { applicationSubject, workSubject } from "./stalls.js";
 import { effectsAwaited, effectsPromised, type Delivery, type EffectsAwaited } from "../effects/events.js";
 

@@ -6,7 +6,7 @@
 import { missingPeriodsIn, progressOf, scheduleIn } from "../schedule/ticks.js";
 import { ticksOfRecovery } from "../schedule/schedule.js";
 import { nodeEvents, type History, type TimeNs } from "../../../history/index.js";
-import { awaitProgress, type Progress } from "../../../run/execute/await-progress.js";
+import { awaitProgress, type Progress } from "../../../run/index.js";
 import { clockOfHistory, type LateEffectsOptions } from "./late-effects.js";
 import { effectsAwaited, serviceCalled } from "../effects/events.js";
 

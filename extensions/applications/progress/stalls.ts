@@ -1,9 +1,7 @@
 // What can stand still in an application although no fault is active, in the words in which the judge reports it
 // (progress.ts).
 import type { TimeNs } from "../../../history/index.js";
-import { withCommonestError } from "../../../checker/common/errors.js";
-import type { PackedRun } from "../../../checker/common/packed-run.js";
-import type { ProgressSubject } from "../../../checker/recovery/progress.js";
+import { withCommonestError, type PackedRun, type ProgressSubject } from "../../../checker/index.js";
 
 export const workSubject: ProgressSubject = {
   name: "work",

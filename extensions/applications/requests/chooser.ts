@@ -12,7 +12,7 @@
 //   UPDATE ✕  login ✕        …        UPDATE ✕  login  BEGIN ✕        …        UPDATE ✕  login  BEGIN  INSERT ✕
 import type { Random } from "../../../common/index.js";
 import { type RequestBreakage } from "../../../history/index.js";
-import type { DirectedLink } from "../../../cluster/names.js";
+import type { DirectedLink } from "../../../cluster/index.js";
 import type { LinkKinds, Sighting } from "./kinds.js";
 import { isWrite } from "./protocols/sql.js";
 import type { RequestTrace } from "./trace.js";

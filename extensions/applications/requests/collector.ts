@@ -3,7 +3,7 @@
 import { createWriteStream, type WriteStream } from "node:fs";
 import { join } from "node:path";
 import { redacted } from "../../../history/index.js";
-import type { Observer, RunContext } from "../../../run/execute/observer.js";
+import type { Observer, RunContext } from "../../../run/index.js";
 import { requestBroken, requestKindSeen, requestsFileName, type TracedRequest } from "./events.js";
 
 const maxStoredRequests = 200_000;

@@ -3,7 +3,7 @@
 // The bytes come from a capture of packets, or from the relay of a fault. The relay also learns where each request and
 // each answer lies in the bytes that it has just read, so it can break the connection at exactly that place.
 import type { Unreadable } from "../../../history/index.js";
-import type { DirectedLink } from "../../../cluster/names.js";
+import type { DirectedLink } from "../../../cluster/index.js";
 import type { Sighting } from "./kinds.js";
 import { protocolOf } from "./protocols/index.js";
 import { beginsTls, type Decoder, type Frame, type Message, type Side } from "./protocols/protocol.js";

@@ -1,8 +1,13 @@
 // Draws the faults that hit the requests between the services of an application.
-import { inTurn, single, type TrialContext } from "../../../nemesis/families/common/family.js";
-import { calledAmong, serviceConnectionFault } from "../../../nemesis/families/connections.js";
-import { connectionFaults } from "../../../nemesis/faults/client-control.js";
-import type { Sequence } from "../../../nemesis/trial.js";
+import {
+  calledAmong,
+  connectionFaults,
+  inTurn,
+  serviceConnectionFault,
+  single,
+  type Sequence,
+  type TrialContext,
+} from "../../../nemesis/index.js";
 
 /** The four faults take turns, and in every third round the silence is long. */
 export function brokenServiceConnections(context: TrialContext): readonly Sequence[] {

@@ -8,13 +8,19 @@
 // the kinds of its requests (extensions/applications/requests/chooser.ts).
 import { partOf, type NodeName } from "../../../cluster/index.js";
 import { allOrFirstError, type Random } from "../../../common/index.js";
-import type { Action } from "../../../nemesis/faults/actions.js";
-import { confirmGathered } from "../../../nemesis/faults/confirmation.js";
-import { defineKind, listTargets } from "../../../nemesis/faults/definition.js";
-import { planProcessFault } from "../../../nemesis/faults/planning.js";
-import { confirmRecovered, confirmStopped, endsWithRestart } from "../../../nemesis/faults/processes.js";
-import { requestsField } from "../../../nemesis/faults/service-connections.js";
-import { flag, optional } from "../../../nemesis/faults/fields.js";
+import {
+  confirmGathered,
+  confirmRecovered,
+  confirmStopped,
+  defineKind,
+  endsWithRestart,
+  flag,
+  listTargets,
+  optional,
+  planProcessFault,
+  requestsField,
+  type Action,
+} from "../../../nemesis/index.js";
 import { maxFirstHitMs, RelayedLinks } from "./relayed-links.js";
 
 export const killCaller = defineKind("kill-caller", {

@@ -5,9 +5,8 @@
 import { createHash } from "node:crypto";
 import { requestMoments } from "../../../history/index.js";
 import type { RequestBreakage, RequestMoment, Unreadable } from "../../../history/index.js";
-import type { DirectedLink } from "../../../cluster/names.js";
-import { isHitOfRequest, prefixOfHit } from "../../../cluster/service-connections.js";
-import type { SharedStates } from "../../../run/execute/observer.js";
+import { isHitOfRequest, prefixOfHit, type DirectedLink } from "../../../cluster/index.js";
+import type { SharedStates } from "../../../run/index.js";
 import { momentOfBreakage } from "./events.js";
 
 /** A link with more kinds than this has values in their names. Further ones are told apart only by their first words. */

@@ -4,7 +4,7 @@
 // rest comes late or never. That holds wherever the decoder believes a request to end.
 import { connect, type Socket } from "node:net";
 import type { RequestBreakage } from "../../../history/index.js";
-import type { Address } from "../../../cluster/names.js";
+import type { Address } from "../../../cluster/index.js";
 import type { Conversation, Passage } from "./conversation.js";
 import type { Side } from "./protocols/protocol.js";
 

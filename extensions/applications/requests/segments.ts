@@ -4,7 +4,7 @@
 // retransmission only repeats bytes. If bytes are missing all the same, the connection is joined again at a later request.
 import { join } from "node:path";
 import { packageInfo } from "../../../common/index.js";
-import type { DirectedLink } from "../../../cluster/names.js";
+import type { DirectedLink } from "../../../cluster/index.js";
 import { Conversation } from "./conversation.js";
 import type { Side } from "./protocols/protocol.js";
 import type { RequestTrace } from "./trace.js";

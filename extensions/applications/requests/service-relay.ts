@@ -7,7 +7,7 @@ import { once } from "node:events";
 import { createServer, type AddressInfo, type Server, type Socket } from "node:net";
 import { setTimeout as elapse } from "node:timers/promises";
 import { itemAt } from "../../../history/index.js";
-import type { Address } from "../../../cluster/names.js";
+import type { Address } from "../../../cluster/index.js";
 import { RequestChooser, type Choice, type ChooserOptions } from "./chooser.js";
 import { Conversation, type Passage } from "./conversation.js";
 import { isSilence, RelayedConnection, type Break } from "./relayed-connection.js";

@@ -6,7 +6,7 @@
 // Both give their bytes to a `Conversation`. The requests of the boot are decoded too, because later ones refer to the
 // statements that were prepared then. But nothing is recorded or learned until the run begins to listen.
 import type { SeenRequestKind, TimeNs } from "../../../history/index.js";
-import type { DirectedLink } from "../../../cluster/names.js";
+import type { DirectedLink } from "../../../cluster/index.js";
 import { SubmittedIds } from "./ids.js";
 import type { RequestKinds, Sighting } from "./kinds.js";
 import type { BrokenRequest, TracedRequest } from "./events.js";

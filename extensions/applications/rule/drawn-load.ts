@@ -5,10 +5,17 @@
 import type { ClientRequest, DescribedRule, DrawPrompt } from "../../../cluster/index.js";
 import { createRandom, type Random } from "../../../common/index.js";
 import { itemAt } from "../../../history/index.js";
-import type { ArrivalSource } from "../../../workloads/arrivals.js";
-import { nextStep, type LoadContext } from "../../../workloads/generated-workload.js";
-import type { Generator, GeneratorContext, GeneratorStep, GeneratorUpdate } from "../../../workloads/generator.js";
-import { arrivalsOf, pickerOf } from "../../../workloads/load-shape.js";
+import {
+  arrivalsOf,
+  nextStep,
+  pickerOf,
+  type ArrivalSource,
+  type Generator,
+  type GeneratorContext,
+  type GeneratorStep,
+  type GeneratorUpdate,
+  type LoadContext,
+} from "../../../workloads/index.js";
 
 /** More would let the rule's knowledge of the answers fall further behind. */
 const drawnAhead = 4;

@@ -7,7 +7,7 @@
 // which it fails. These answers only date a violation, and never add or remove one.
 import type { ClientRule } from "../../../cluster/index.js";
 import { runnerEvents, type History, type RuleJudgement, type TimeNs } from "../../../history/index.js";
-import type { Observer, RunContext } from "../../../run/execute/observer.js";
+import type { Observer, RunContext } from "../../../run/index.js";
 import { ruleJudged } from "./events.js";
 
 type Operations = Parameters<ClientRule["judge"]>[0];

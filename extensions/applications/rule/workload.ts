@@ -6,11 +6,14 @@
 import { anyAnswer } from "../../../checker/index.js";
 import { settledFunction, type ClientRequest, type DescribedRule, type Signature } from "../../../cluster/index.js";
 import type { JsonValue } from "../../../history/index.js";
-import { finalReads } from "../../../workloads/final-reads.js";
-import { generatedWorkload, withoutStaleReads } from "../../../workloads/generated-workload.js";
-import type { Generator } from "../../../workloads/generator.js";
-import { shapeOptions } from "../../../workloads/load-shape.js";
-import type { Workload } from "../../../workloads/workload.js";
+import {
+  finalReads,
+  generatedWorkload,
+  shapeOptions,
+  withoutStaleReads,
+  type Generator,
+  type Workload,
+} from "../../../workloads/index.js";
 import { ruleChecker } from "./checker.js";
 import { DrawnLoad } from "./drawn-load.js";
 

@@ -11,13 +11,18 @@
 // excuse, because a worker can renew its lease or give its call up. Neither is the death of another worker.
 import { plural } from "../../../common/index.js";
 import { nodeEvents, runnerEvents, type FaultEvent, type HistoryEvent, type TimeNs } from "../../../history/index.js";
-import { unknownReason } from "../../../checker/common/causes.js";
-import { faultSpans } from "../../../checker/common/faults.js";
-import { groupBy, numberIn } from "../../../checker/common/values.js";
-import { violationAt, type UnknownReason, type Violation } from "../../../checker/common/verdict.js";
+import {
+  faultSpans,
+  groupBy,
+  maxShown,
+  numberIn,
+  seconds,
+  unknownReason,
+  violationAt,
+  type UnknownReason,
+  type Violation,
+} from "../../../checker/index.js";
 import type { Submission, Submissions } from "../effects/submissions.js";
-import { seconds } from "../../../checker/explain/moments.js";
-import { maxShown } from "../../../checker/checkers/helpers.js";
 import { callClosed } from "./events.js";
 
 interface Span {

@@ -9,23 +9,26 @@
 // (extensions/applications/progress/late-ticks.ts). That is a violation under a bound that the user has stated, and otherwise a suspect.
 import { formatDuration, plural } from "../../../common/index.js";
 import { type DeclaredEvent, type HistoryEvent } from "../../../history/index.js";
-import { unknownReason } from "../../../checker/common/causes.js";
-import type { Checker } from "../../../checker/common/checker.js";
-import { startOfPhase } from "../../../checker/common/events.js";
-import { faultSpans } from "../../../checker/common/faults.js";
-import type { Recorded } from "../../../checker/common/judge-input.js";
-import { listsOf } from "../../../checker/common/packed-run.js";
 import {
+  answers,
+  faultSpans,
+  listsOf,
+  maxShown,
   overdueReason,
   resultOf,
+  seconds,
+  shapedModel,
+  startOfPhase,
+  takes,
+  unknownReason,
   violationAt,
   type CauseWindow,
+  type Checker,
   type CheckerResult,
+  type Recorded,
   type UnknownReason,
   type Violation,
-} from "../../../checker/common/verdict.js";
-import { seconds } from "../../../checker/explain/moments.js";
-import { maxShown } from "../../../checker/checkers/helpers.js";
+} from "../../../checker/index.js";
 import {
   missingPeriodsIn,
   neighboursOf,
@@ -38,7 +41,6 @@ import {
   type Schedule,
   type Tick,
 } from "./ticks.js";
-import { answers, shapedModel, takes } from "../../../checker/common/shapes.js";
 import { effectsAwaited, type Delivery, type EffectsAwaited } from "../effects/events.js";
 
 const name = "schedule";

@@ -5,7 +5,7 @@
 // after an outage, does the work of several periods at once. So each tick states the time for which it was due, either
 // in its call to the outside service or in the client's listing, and only these times are compared.
 import { fieldOf, type HistoryEvent, type JsonValue, type Operation, type TimeNs } from "../../../history/index.js";
-import { arrayOrEmpty, groupBy } from "../../../checker/common/values.js";
+import { arrayOrEmpty, groupBy } from "../../../checker/index.js";
 import { deliveries, serviceCalled, type Delivery, type ServiceCall } from "../effects/events.js";
 import { dueMsOf } from "./events.js";
 

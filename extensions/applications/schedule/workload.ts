@@ -7,13 +7,19 @@ import { oncePerPeriod } from "./schedule.js";
 import { schedulerFunction, ticksFunction } from "./ticks.js";
 import type { ClientRequest } from "../../../cluster/index.js";
 import { type JsonValue } from "../../../history/index.js";
-import { generatedWorkload, withoutStaleReads } from "../../../workloads/generated-workload.js";
-import { shapeOptions } from "../../../workloads/load-shape.js";
-import { oneOf, valueOf, wholeNumber } from "../../../workloads/options.js";
-import { declareFunctions } from "../../../workloads/signatures.js";
+import {
+  declareFunctions,
+  generatedWorkload,
+  once,
+  oneOf,
+  shapeOptions,
+  TaskLoad,
+  valueOf,
+  wholeNumber,
+  withoutStaleReads,
+  type WorkloadOptions,
+} from "../../../workloads/index.js";
 import { providerOptions } from "../effects/workload.js";
-import { once, TaskLoad } from "../../../workloads/task-load.js";
-import type { WorkloadOptions } from "../../../workloads/workload.js";
 import { dueMsOf } from "./events.js";
 
 const table = [

@@ -1,5 +1,5 @@
 // Makes the ways of two ids the figure of a story.
-import type { Story, StoryFigure } from "../../../reports/story/story.js";
+import type { Story, StoryFigure } from "../../../reports/index.js";
 import { mermaidOf } from "./mermaid.js";
 import { waysId, type Ways } from "./way.js";
 

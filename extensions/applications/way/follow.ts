@@ -3,11 +3,16 @@
 // common way. So what differs between the two is seldom chance.
 import { groupBy } from "../../../checker/index.js";
 import type { Effects, Submission } from "../effects/submissions.js";
-import { logEntriesOf, type LogEntry, type LogTable } from "../../../reports/logs/entries.js";
-import { describeMachine } from "../../../reports/story/cluster.js";
-import type { Scene } from "../../../reports/story/scene.js";
-import { describeTrials, type Story } from "../../../reports/story/story.js";
-import { nameOf } from "../../../reports/verdict-labels.js";
+import {
+  describeMachine,
+  describeTrials,
+  logEntriesOf,
+  nameOf,
+  type LogEntry,
+  type LogTable,
+  type Scene,
+  type Story,
+} from "../../../reports/index.js";
 import { windowOf } from "../../../reports/viewer/src/facts.js";
 import { duration, seconds } from "../../../reports/viewer/src/format.js";
 import { RequestIndex } from "./requests.js";

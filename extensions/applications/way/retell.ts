@@ -1,9 +1,6 @@
 // Tells the story of a violation anew if the run has tested an application.
 import { filter, History } from "../../../history/index.js";
-import { PackedHistory } from "../../../reports/encoding/pack-events.js";
-import type { StorySources } from "../../../reports/extension.js";
-import { sceneOf } from "../../../reports/story/scene.js";
-import type { Story } from "../../../reports/story/story.js";
+import { PackedHistory, sceneOf, type Story, type StorySources } from "../../../reports/index.js";
 import { effectsModel } from "../effects/checker.js";
 import { effectsIn } from "../effects/submissions.js";
 import { readTracedRequests } from "../requests/traced-requests.js";

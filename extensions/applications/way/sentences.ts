@@ -7,10 +7,7 @@
 // Like every story, this states only what was recorded. Requests stand in backticks, which the pages show as code.
 import { acceptedCountOf } from "../effects/checker.js";
 import type { Effects, Submission } from "../effects/submissions.js";
-import { describeFaults } from "../../../reports/story/fault-phrases.js";
-import { listed } from "../../../reports/story/phrases.js";
-import type { Scene } from "../../../reports/story/scene.js";
-import { nameOf } from "../../../reports/verdict-labels.js";
+import { describeFaults, listed, nameOf, type Scene } from "../../../reports/index.js";
 import { windowOf } from "../../../reports/viewer/src/facts.js";
 import { seconds } from "../../../reports/viewer/src/format.js";
 import { signatureOf } from "./shorten.js";

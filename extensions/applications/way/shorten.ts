@@ -1,6 +1,6 @@
 // Makes a way short enough for the first screen of a report. A worker that tries fifty times repeats the same few steps,
 // which are folded into one row. If the way is still too long, the steps that say least are hidden.
-import { listed } from "../../../reports/story/phrases.js";
+import { listed } from "../../../reports/index.js";
 import { plural, seconds } from "../../../reports/viewer/src/format.js";
 import { isDisturbed, isRepeatedEffect, type Step } from "./way.js";
 

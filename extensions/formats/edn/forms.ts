@@ -16,15 +16,23 @@
 // A form is one EDN or JSON value. The scanner stores a form as integers, called cells; see cells.ts.
 import { isAscii } from "node:buffer";
 import * as ascii from "../../../history/ascii.js";
-import { assertUtf8 } from "../../../history/decode.js";
-import type { TextPlace, TornLine } from "../../../history/document.js";
-import { describeJsonMistake, findJsonMistake } from "../../../history/json-mistake.js";
-import { MalformedHistory } from "../../../history/malformed.js";
-import { guardLimits } from "../../../history/read-file.js";
-import { bytesOf, placeIn, type Source } from "../../../history/source.js";
-import type { Edn } from "../../../history/edn/cells.js";
-import { padding, Scanner } from "../../../history/edn/scanner.js";
-import { closerOf, SyntaxMistake } from "../../../history/edn/tokens.js";
+import {
+  assertUtf8,
+  bytesOf,
+  closerOf,
+  describeJsonMistake,
+  findJsonMistake,
+  guardLimits,
+  MalformedHistory,
+  padding,
+  placeIn,
+  Scanner,
+  SyntaxMistake,
+  type Edn,
+  type Source,
+  type TextPlace,
+  type TornLine,
+} from "../../../history/index.js";
 
 /** The usual size of the window. */
 const windowBytes = 1 << 20;

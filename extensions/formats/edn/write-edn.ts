@@ -1,12 +1,19 @@
 // Writes a history as Jepsen's `history.edn`, so that Jepsen and Knossos can judge it too.
-import type { CompleteEvent, HistoryEvent } from "../../../history/event.js";
-import { fieldOf } from "../../../history/field-of.js";
-import type { JsonValue } from "../../../history/operation.js";
-import { sessionField } from "../../../history/session.js";
-import { some, type ReadonlyList } from "../../../history/table/readonly-list.js";
-import { isMicroOperation, transactionFunction } from "../../../history/micro-operation.js";
-import { absentKeyword, answeringFunctions, jsonToEdn } from "../../../history/edn/values.js";
-import { maskedEvent } from "../../../history/masked-event.js";
+import {
+  absentKeyword,
+  answeringFunctions,
+  fieldOf,
+  isMicroOperation,
+  jsonToEdn,
+  maskedEvent,
+  sessionField,
+  some,
+  transactionFunction,
+  type CompleteEvent,
+  type HistoryEvent,
+  type JsonValue,
+  type ReadonlyList,
+} from "../../../history/index.js";
 
 /** Jepsen's names for Minos' functions, where they differ. */
 const jepsenNames: Readonly<Record<string, string>> = { get: "read", put: "write", [transactionFunction]: "txn" };

@@ -1,7 +1,7 @@
 // Pairs the entries of a Jepsen history (its lines; see entry.ts) into operations: each call with its completion.
 // Each entry also gets a stretch: a part of one process that ends with an indeterminate operation. The history has
 // one process number for each stretch. pairing.ts explains why.
-import { MalformedHistory } from "../../../history/malformed.js";
+import { MalformedHistory } from "../../../history/index.js";
 import type { Entries } from "./entries.js";
 import { isIndeterminate, type Entry } from "./entry.js";
 import { Pairing, type ProcessNumbers } from "./pairing.js";

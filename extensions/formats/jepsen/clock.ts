@@ -5,8 +5,7 @@
 // before that of an earlier line. Such an event is called late, and gets a time just after its predecessor's.
 // If times and lines disagree by more than a race explains, either may be right, and the reader reports a
 // contradiction.
-import type { Reading } from "../../../history/document.js";
-import type { TimeNs } from "../../../history/operation.js";
+import type { Reading, TimeNs } from "../../../history/index.js";
 import type { Entries } from "./entries.js";
 import { noUnit, type Entry } from "./entry.js";
 import { stepsOfCall } from "./steps.js";

@@ -7,14 +7,18 @@
 //   … jepsen.util: [ 1345013587 ] 0 :invoke :read nil                 with the relative time
 //   {"message":"0\t:invoke\t:read\tnil","logger_name":"jepsen.util",…}  logged as JSON
 // A last column holds the error.
-import type { LeftOut, TornLine } from "../../../history/document.js";
-import { Scanner } from "../../../history/edn/scanner.js";
-import { SyntaxMistake } from "../../../history/edn/tokens.js";
-import { findJsonMistake } from "../../../history/json-mistake.js";
-import { MalformedHistory } from "../../../history/malformed.js";
-import { knownFunction } from "../../../history/meaning/functions.js";
-import { guardLimits } from "../../../history/read-file.js";
-import { partsOf, type Source } from "../../../history/source.js";
+import {
+  findJsonMistake,
+  guardLimits,
+  knownFunction,
+  MalformedHistory,
+  partsOf,
+  Scanner,
+  SyntaxMistake,
+  type LeftOut,
+  type Source,
+  type TornLine,
+} from "../../../history/index.js";
 import { LeftOutCounter } from "./counted.js";
 import { entryTypes, functionNamed, isEntryType, ScannedEvent, shapeOf, type Shape } from "./entry.js";
 

@@ -1,5 +1,5 @@
 // A reader tells the user what it has left out of a file: how many lines of each kind, and where the first one is.
-import type { LeftOut } from "../../../history/document.js";
+import type { LeftOut } from "../../../history/index.js";
 
 /** Counts the lines that a reader leaves out for one reason. */
 export class LeftOutCounter {

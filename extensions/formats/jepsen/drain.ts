@@ -2,10 +2,7 @@
 // The models of queues know only single dequeues. So a drain becomes one dequeue for each element, and a last one that
 // finds nothing. Other clients may act in between, so each dequeue has its own process and spans the whole drain.
 // The input of each dequeue (a `DrainPlace`) records its position within the drain.
-import type { DrainPlace } from "../../../history/drain-place.js";
-import { printEdn } from "../../../history/edn/values.js";
-import { nil, type Edn } from "../../../history/edn/cells.js";
-import type { JsonValue } from "../../../history/operation.js";
+import { nil, printEdn, type DrainPlace, type Edn, type JsonValue } from "../../../history/index.js";
 import type { Calls, Call } from "./calls.js";
 import { itemsIn } from "./entry.js";
 

@@ -4,12 +4,15 @@
 // reader first collects all events in an `EntryTable`, as columns of numbers and the cells of their values. (Cells are
 // the integers that stand for parsed EDN values, or forms; see edn/cells.ts.) The reader then passes over the events
 // several times through `Entries`, and makes an `Entry` object (see entry.ts) only where it needs one.
-import { endOf, type Edn } from "../../../history/edn/cells.js";
-import { ednToJson } from "../../../history/edn/values.js";
-import type { JsonValue } from "../../../history/operation.js";
-import type { Scanner } from "../../../history/edn/scanner.js";
-import { guardLimits } from "../../../history/read-file.js";
-import { PackedValues } from "../../../history/table/packed-values.js";
+import {
+  ednToJson,
+  endOf,
+  guardLimits,
+  PackedValues,
+  type Edn,
+  type JsonValue,
+  type Scanner,
+} from "../../../history/index.js";
 import { entryOf, type Entry, type ScannedEvent, type Shape } from "./entry.js";
 
 /** Each column has one number for each event. */

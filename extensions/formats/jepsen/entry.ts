@@ -1,12 +1,14 @@
 // An entry is one event of a Jepsen history as the file has it, before Minos has decided what it means. It comes from
 // an EDN or JSON map, or from a line of history.txt or jepsen.log. This file also has the helpers that look into its
 // forms, which are its parsed EDN values (see edn/cells.ts).
-import type { TextPlace } from "../../../history/document.js";
-import type { Edn } from "../../../history/edn/cells.js";
-import { printEdn } from "../../../history/edn/values.js";
-import { knownFunction } from "../../../history/meaning/functions.js";
-import type { Outcome } from "../../../history/operation.js";
-import type { Packed } from "../../../history/table/packed-values.js";
+import {
+  knownFunction,
+  printEdn,
+  type Edn,
+  type Outcome,
+  type Packed,
+  type TextPlace,
+} from "../../../history/index.js";
 
 /** One event of the file. `Entries.at` makes a new object each time, so the reader may change its fields. */
 export interface Entry {

@@ -4,27 +4,37 @@
 // The `Interpreter` (meaning/understand.ts) decides what each operation means. Transactions bypass it, and so do the
 // plain reads and writes of integers that make up most of a long history (plain.ts). Events of the nemesis become
 // runner events, which no model judges. Entries that carry no information are counted and left out.
-import type { Ambiguity, LeftOut, Reading, TextPlace } from "../../../history/document.js";
-import { ednToJson } from "../../../history/edn/values.js";
-import type { RunnerEvent } from "../../../history/runner-event.js";
-import type { CompleteEvent, InvokeEvent } from "../../../history/event.js";
-import { MalformedHistory, withEarlierMistakes } from "../../../history/malformed.js";
+import {
+  ednToJson,
+  functionsWithFinalReads,
+  guardLimits,
+  History,
+  IntList,
+  MalformedHistory,
+  Pairing,
+  transactionFunction,
+  Unjudged,
+  withEarlierMistakes,
+  type Ambiguity,
+  type CompleteEvent,
+  type InvokeEvent,
+  type JsonValue,
+  type LeftOut,
+  type MicroOperation,
+  type Mutable,
+  type PackedValues,
+  type Reading,
+  type RunnerEvent,
+  type TextPlace,
+  type TimeNs,
+} from "../../../history/index.js";
 import type { Meaning, InterpreterOptions, StatedOperation } from "../meaning/stated.js";
 import { Interpreter } from "../meaning/understand.js";
-import { Unjudged } from "../../../history/meaning/unjudged.js";
-import type { JsonValue, TimeNs } from "../../../history/operation.js";
-import { Pairing } from "../../../history/operations.js";
-import { guardLimits } from "../../../history/read-file.js";
-import { History, type Mutable } from "../../../history/table/history.js";
-import { IntList } from "../../../history/table/int-list.js";
-import type { PackedValues } from "../../../history/table/packed-values.js";
 import { repeats } from "../../transactions/history/ambiguities.js";
-import { transactionFunction, type MicroOperation } from "../../../history/micro-operation.js";
 import type { Call, Calls } from "./calls.js";
 import { LeftOutCounter } from "./counted.js";
 import { drainsIn, type DrainDequeues } from "./drain.js";
 import { fieldIn, isFinal, type Entry } from "./entry.js";
-import { functionsWithFinalReads } from "../../../history/meaning/functions.js";
 import { isTransaction } from "./keyed.js";
 import { plainLayoutOf, type PlainLayout } from "./plain.js";
 import { errorOf, extrasOf, createKeyCheck, outcomeOf, requireNote, sessionOfCall, statedBy } from "./stated.js";

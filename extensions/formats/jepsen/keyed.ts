@@ -4,9 +4,7 @@
 // tell them apart: a read that is called with `[3 nil]` has a key, and one that is called with `nil` has none. If the
 // calls give no sign, or both signs, the result is "unclear", and the user must say. Only calls count, because a
 // completion may hold anything, such as :timed-out.
-import type { Reading } from "../../../history/document.js";
-import { nilCell, pairCell, type Edn } from "../../../history/edn/cells.js";
-import { MalformedHistory } from "../../../history/malformed.js";
+import { MalformedHistory, nilCell, pairCell, type Edn, type Reading } from "../../../history/index.js";
 import type { Entries } from "./entries.js";
 import { itemsIn, pairOf, excerptOf, untag, type Entry, type Shape } from "./entry.js";
 

@@ -7,16 +7,23 @@
 // This file turns them into operations of the model `offset-log`, where each key is a log of `[offset value]` messages.
 // A poll does not say at which offset it began. So the reader follows each consumer through its polls, assignments and
 // crashes, and records for each poll where it had to begin.
-import { isSameJson } from "../../../history/canonical.js";
-import type { Edn } from "../../../history/edn/cells.js";
-import { ednToJson, printEdn } from "../../../history/edn/values.js";
-import { MalformedHistory } from "../../../history/malformed.js";
-import type { JsonValue } from "../../../history/operation.js";
-import type { Mutable } from "../../../history/table/history.js";
-import type { PackedValues } from "../../../history/table/packed-values.js";
+import {
+  ednToJson,
+  isLogPairs,
+  isSameJson,
+  logTransaction,
+  MalformedHistory,
+  printEdn,
+  type Edn,
+  type JsonValue,
+  type LogAnswer,
+  type LogBatch,
+  type LogStep,
+  type Mutable,
+  type PackedValues,
+} from "../../../history/index.js";
 import type { Entries } from "./entries.js";
 import { fieldIn, itemsIn, nameIn, pairOf, excerptOf, untag, type Entry } from "./entry.js";
-import { isLogPairs, logTransaction, type LogAnswer, type LogBatch, type LogStep } from "../../../history/index.js";
 
 /**
  * The range of offsets within which a consumer's next poll of a key begins. The range is wider than one offset after a

@@ -7,12 +7,19 @@
 //
 // The maps are read as the scanner leaves them: as integers, called cells. edn/cells.ts describes these, and the terms
 // "form" (one EDN value) and "leaf" (a form without parts, such as a keyword).
-import { endOf, kindOf, untagged, type Edn } from "../../../history/edn/cells.js";
+import {
+  endOf,
+  kindOf,
+  MalformedHistory,
+  ownHistoryHint,
+  plainName,
+  printEdn,
+  untagged,
+  type Edn,
+  type FieldMeaning,
+} from "../../../history/index.js";
 import * as kinds from "../../../history/edn/kinds.js";
 import type { FormReader } from "../edn/forms.js";
-import { printEdn } from "../../../history/edn/values.js";
-import { MalformedHistory, ownHistoryHint } from "../../../history/malformed.js";
-import { plainName, type FieldMeaning } from "../../../history/meaning/fields.js";
 import {
   functionNamed,
   isEntryType,

@@ -2,8 +2,7 @@
 // further fields. Most operations of a long history are plain. No rule of the `Interpreter` applies to them, so the
 // reader takes them straight from the integers into which they were parsed (their cells; see edn/cells.ts), and makes
 // no `Entry` objects.
-import type { Reading } from "../../../history/document.js";
-import { nilCell, pairCell } from "../../../history/edn/cells.js";
+import { nilCell, pairCell, type Reading } from "../../../history/index.js";
 import type { Entries } from "./entries.js";
 import type { Shape } from "./entry.js";
 

@@ -8,25 +8,30 @@
 //
 // If a file can be understood in two ways, the stages from 2 on may run again with other options.
 import {
+  completeLinesOf,
+  ednToJson,
   historyDocument,
+  ignoredFunction,
+  isCounter,
   leftOutOf,
+  MalformedHistory,
+  meaningsByName,
+  orMalformed,
+  PackedValues,
+  Scanner,
+  transactionFunction,
+  transactionModelOf,
+  withEarlierMistakes,
   type Ambiguity,
   type HistoryDocument,
   type Reading,
   type ReadOptions,
+  type Source,
   type TextPlace,
   type TornLine,
-} from "../../../history/document.js";
+} from "../../../history/index.js";
 import { FormReader } from "../edn/forms.js";
-import { Scanner } from "../../../history/edn/scanner.js";
-import { ednToJson } from "../../../history/edn/values.js";
-import { MalformedHistory, orMalformed, withEarlierMistakes } from "../../../history/malformed.js";
-import { meaningsByName } from "../../../history/meaning/fields.js";
-import { ignoredFunction, isCounter } from "../../../history/meaning/functions.js";
 import type { InterpreterOptions } from "../meaning/stated.js";
-import { completeLinesOf, type Source } from "../../../history/source.js";
-import { PackedValues } from "../../../history/table/packed-values.js";
-import { transactionFunction } from "../../../history/micro-operation.js";
 import { Calls } from "./calls.js";
 import { clockOf, linesOrTimesAdvice, orderOfTime } from "./clock.js";
 import { readColumns } from "./columns.js";
@@ -39,7 +44,6 @@ import { asLog } from "./log.js";
 import { ScannedMap } from "./maps.js";
 import { rewriteIncrement, normalizeDrain } from "./stated.js";
 import { ambiguityOfLastLine, ambiguityOfLostEnd } from "../cut.js";
-import { transactionModelOf } from "../../../history/index.js";
 
 export type JepsenFormat = "edn" | "json" | "jepsen-txt" | "jepsen-log";
 

@@ -1,16 +1,25 @@
 // Turns a pair of Jepsen's entries into a `StatedOperation`: the form in which all readers hand an operation to the
 // `Interpreter` (see meaning/stated.ts). This file also has the checks and edits of entries that only Jepsen's files
 // need.
-import type { Reading } from "../../../history/document.js";
-import type { Edn } from "../../../history/edn/cells.js";
-import { ednToJson, objectOf, printEdn } from "../../../history/edn/values.js";
-import { MalformedHistory } from "../../../history/malformed.js";
-import { fieldAdvice, KeySuspects, type ExtraField } from "../../../history/meaning/fields.js";
-import { isSet, knownFunction, writingFunctions } from "../../../history/meaning/functions.js";
+import {
+  ednToJson,
+  fieldAdvice,
+  isSet,
+  KeySuspects,
+  knownFunction,
+  MalformedHistory,
+  objectOf,
+  printEdn,
+  reasonIn,
+  sessionField,
+  writingFunctions,
+  type Edn,
+  type ExtraField,
+  type JsonValue,
+  type Outcome,
+  type Reading,
+} from "../../../history/index.js";
 import type { StatedOperation } from "../meaning/stated.js";
-import { reasonIn } from "../../../history/meaning/reasons.js";
-import type { JsonValue, Outcome } from "../../../history/operation.js";
-import { sessionField } from "../../../history/session.js";
 import type { Call } from "./calls.js";
 import { fieldIn, itemsIn, isIndeterminate, pairOf, excerptOf, type Entry } from "./entry.js";
 

@@ -1,7 +1,5 @@
 // The steps of a transaction in Jepsen's notation, such as [[:r :x nil] [:append :y 1]].
-import { ednToJson } from "../../../history/edn/values.js";
-import type { JsonValue } from "../../../history/operation.js";
-import { isMicroOperation, type MicroOperation } from "../../../history/micro-operation.js";
+import { ednToJson, isMicroOperation, type JsonValue, type MicroOperation } from "../../../history/index.js";
 import { itemsIn, nameIn, untag, type Entry } from "./entry.js";
 
 /**

@@ -1,12 +1,17 @@
 // Checks the fields that the event of a transaction has besides Jepsen's own, such as `:committed false` in an `:ok`.
 // To ignore a field that changes what the event means could cause a false verdict, so such a field is refused.
 // All other fields are ignored.
-import type { Edn } from "../../../history/edn/cells.js";
-import { ednToJson } from "../../../history/edn/values.js";
-import { MalformedHistory } from "../../../history/malformed.js";
-import { fieldAdvice, deniesSuccess, roleOf } from "../../../history/meaning/fields.js";
-import { namesOutcome } from "../../../history/meaning/records.js";
-import { flagOf, reasonOf } from "../../../history/meaning/reasons.js";
+import {
+  deniesSuccess,
+  ednToJson,
+  fieldAdvice,
+  flagOf,
+  MalformedHistory,
+  namesOutcome,
+  reasonOf,
+  roleOf,
+  type Edn,
+} from "../../../history/index.js";
 import { hasStepsBeyond } from "../../transactions/history/ambiguities.js";
 import { nameIn, excerptOf, type Entry } from "./entry.js";
 import { noProcess } from "./pairing.js";

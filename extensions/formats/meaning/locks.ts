@@ -4,11 +4,16 @@
 // lock, such as the id of the request. The answer of a successful acquire, a grant, may be an id, or a fencing token,
 // which must rise from grant to grant. Where the file does not tell, the reader returns an `Ambiguity`: a question that
 // the user must answer if the verdict depends on it.
-import { canonical } from "../../../history/canonical.js";
-import { historyDocument, type Ambiguity, type HistoryDocument } from "../../../history/document.js";
-import { orMalformed } from "../../../history/malformed.js";
-import type { JsonValue } from "../../../history/operation.js";
-import { fieldsIn, isErrorCode } from "../../../history/meaning/answers.js";
+import {
+  canonical,
+  fieldsIn,
+  historyDocument,
+  isErrorCode,
+  orMalformed,
+  type Ambiguity,
+  type HistoryDocument,
+  type JsonValue,
+} from "../../../history/index.js";
 import type { StatedOperation, InterpreterOptions } from "./stated.js";
 
 /** How the values of a lock's calls are read. */

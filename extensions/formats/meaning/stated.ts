@@ -1,19 +1,23 @@
 // The input and the output of the `Interpreter` (understand.ts). Each reader of another tool's files turns an operation
 // into a `StatedOperation`, which is what the file says about it, and gets back a `Meaning`, which is what goes into
 // the history. This file also has the errors with which an unclear operation is refused.
-import type { HistoryDocument, ReadOptions, TextPlace } from "../../../history/document.js";
-import { jsonToEdn } from "../../../history/edn/values.js";
-import { MalformedHistory } from "../../../history/malformed.js";
-import type { JsonValue, Outcome } from "../../../history/operation.js";
-import { isBlank } from "../../../history/meaning/answers.js";
 import {
+  deniesSuccess,
   fieldAdvice,
   fieldHoldingValue,
-  deniesSuccess,
+  flagOf,
+  isBlank,
+  jsonToEdn,
+  MalformedHistory,
+  reasonIn,
   roleOf,
   type ExtraField,
-} from "../../../history/meaning/fields.js";
-import { flagOf, reasonIn } from "../../../history/meaning/reasons.js";
+  type HistoryDocument,
+  type JsonValue,
+  type Outcome,
+  type ReadOptions,
+  type TextPlace,
+} from "../../../history/index.js";
 
 /** An operation as its file states it. A value that the file lacks is undefined. */
 export interface StatedOperation {

@@ -8,38 +8,41 @@
 // The readers of all such formats pass through here, so that one rule holds for all: a field that bears on the meaning
 // is either used, or makes Minos refuse the file. Fields named `minos/…` are those that Minos itself writes into
 // history.edn.
-import { canonical, isSameJson } from "../../../history/canonical.js";
-import type { Ambiguity } from "../../../history/document.js";
-import { answeringFunctions } from "../../../history/edn/values.js";
-import { fieldOf } from "../../../history/field-of.js";
-import { MalformedHistory } from "../../../history/malformed.js";
-import type { JsonValue } from "../../../history/operation.js";
-import { guardLimits } from "../../../history/read-file.js";
-import { some, filter } from "../../../history/table/readonly-list.js";
 import {
-  fieldsIn,
-  idIn,
-  isBlank,
-  isErrorCode,
+  answeringFunctions,
+  canonical,
   classifyAnswer,
-  type AnswerKind,
-} from "../../../history/meaning/answers.js";
-import {
+  deniesSuccess,
+  emptyValueOf,
   fieldAdvice,
   fieldHoldingValue,
-  deniesSuccess,
-  roleOf,
-  type ExtraField,
-} from "../../../history/meaning/fields.js";
-import {
-  otherWritingFunctions,
-  isCounter,
-  emptyValueOf,
+  fieldOf,
+  fieldsIn,
+  filter,
+  flagOf,
   functionsWithInput,
+  guardLimits,
+  idIn,
+  isBlank,
+  isComposite,
+  isCounter,
+  isErrorCode,
+  isSameJson,
+  MalformedHistory,
+  otherWritingFunctions,
+  reasonIn,
+  roleOf,
+  some,
+  stringOf,
+  Unjudged,
   writingFunctions,
-} from "../../../history/meaning/functions.js";
+  type Ambiguity,
+  type AnswerKind,
+  type ExtraField,
+  type JsonValue,
+  type Reason,
+} from "../../../history/index.js";
 import { ambiguitiesOfTokens, answersOnlyCodes, lockValuesOf, tokenIn, type LockValues } from "./locks.js";
-import { flagOf, reasonIn, stringOf, type Reason } from "../../../history/meaning/reasons.js";
 import { valueFoundByCas, isWrittenValue, isErrorInsteadOfValue, mismatch, writtenValuesIn } from "./writes.js";
 import {
   isFalsy,
@@ -54,8 +57,6 @@ import {
   type StatedOperation,
   type InterpreterOptions,
 } from "./stated.js";
-import { Unjudged } from "../../../history/meaning/unjudged.js";
-import { isComposite } from "../../../history/meaning/json.js";
 
 /**
  * The functions whose answer counts even if it equals their input. For other functions, such an answer is dropped,

@@ -1,12 +1,17 @@
 // Helpers of the `Interpreter` (understand.ts) for writes: which values a history writes, and what the answer of a
 // write says about its value.
-import { canonical, isSameJson } from "../../../history/canonical.js";
-import { fieldOf } from "../../../history/field-of.js";
-import type { JsonValue } from "../../../history/operation.js";
-import { classifyAnswer } from "../../../history/meaning/answers.js";
-import { roleOf, type ExtraField } from "../../../history/meaning/fields.js";
-import { functionsWithInput } from "../../../history/meaning/functions.js";
-import { reasonIn, stringOf } from "../../../history/meaning/reasons.js";
+import {
+  canonical,
+  classifyAnswer,
+  fieldOf,
+  functionsWithInput,
+  isSameJson,
+  reasonIn,
+  roleOf,
+  stringOf,
+  type ExtraField,
+  type JsonValue,
+} from "../../../history/index.js";
 import { type Meaning, type StatedOperation } from "./stated.js";
 
 /**

@@ -3,9 +3,7 @@
 // Each program defines its own struct for inputs, and often names the function only by a number. The meaning of such a
 // number is guessed from Porcupine's examples, and the file is refused if its data contradicts the guess.
 import { excerptOf } from "../jepsen/entry.js";
-import { MalformedHistory } from "../../../history/malformed.js";
-import { knownFunction, functionsWithInput } from "../../../history/meaning/functions.js";
-import type { JsonValue } from "../../../history/operation.js";
+import { functionsWithInput, knownFunction, MalformedHistory, type JsonValue } from "../../../history/index.js";
 import { isZero, jsonOf, take, type Fields, type FieldNames, type RecordedOperation } from "./record.js";
 
 /** What an operation's "Input" asks for. A part that the input lacks is undefined. */

@@ -1,11 +1,18 @@
 // Reads the "Output" of an operation in Porcupine's format. Each program defines its own struct for outputs, with
 // flags, errors and statuses beside the value. The role of each field is guessed from its name (see meaning/fields.ts).
-import type { TextPlace } from "../../../history/document.js";
-import { ednToJson } from "../../../history/edn/values.js";
-import { MalformedHistory } from "../../../history/malformed.js";
-import { fieldAdvice, plainName, roleOf } from "../../../history/meaning/fields.js";
-import { flagOf, reasonOf, saysFailed, type Reason } from "../../../history/meaning/reasons.js";
-import type { JsonValue } from "../../../history/operation.js";
+import {
+  ednToJson,
+  fieldAdvice,
+  flagOf,
+  MalformedHistory,
+  plainName,
+  reasonOf,
+  roleOf,
+  saysFailed,
+  type JsonValue,
+  type Reason,
+  type TextPlace,
+} from "../../../history/index.js";
 import { jsonOf, take, type Field, type Fields, type FieldNames, type RecordedOperation } from "./record.js";
 
 /** What an operation's "Output" says. */

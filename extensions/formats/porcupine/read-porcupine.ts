@@ -9,23 +9,24 @@
 // `Interpreter` (what it means), and to-history.ts (its events).
 import {
   historyDocument,
+  ignoredFunction,
+  itemAt,
+  lazyList,
   leftOutOf,
+  meaningsByName,
+  orMalformed,
   type Ambiguity,
+  type Edn,
   type HistoryDocument,
   type LeftOut,
   type ReadOptions,
+  type Source,
   type TextPlace,
-} from "../../../history/document.js";
-import type { Edn } from "../../../history/edn/cells.js";
+} from "../../../history/index.js";
 import { FormReader } from "../edn/forms.js";
 import { countIgnored } from "../jepsen/counted.js";
-import { orMalformed } from "../../../history/malformed.js";
-import { meaningsByName } from "../../../history/meaning/fields.js";
-import { ignoredFunction } from "../../../history/meaning/functions.js";
 import type { InterpreterOptions } from "../meaning/stated.js";
 import { Interpreter } from "../meaning/understand.js";
-import type { Source } from "../../../history/source.js";
-import { itemAt, lazyList } from "../../../history/table/readonly-list.js";
 import { parseInput } from "./input.js";
 import { parseOutput } from "./output.js";
 import { mapAsStage, isZero, FieldNames, recordOf, recordsOfEvents, type RecordedOperation } from "./record.js";

@@ -3,14 +3,21 @@
 //
 // The reader removes each field that it uses from a map of `Fields`. Whatever is left in the end must be harmless,
 // which stated.ts checks.
-import type { TextPlace } from "../../../history/document.js";
-import type { Edn } from "../../../history/edn/cells.js";
-import { ednToJson, printEdn } from "../../../history/edn/values.js";
+import {
+  ednToJson,
+  fieldAdvice,
+  guardLimits,
+  MalformedHistory,
+  orMalformed,
+  plainName,
+  printEdn,
+  wordsOf,
+  type Edn,
+  type FieldMeaning,
+  type JsonValue,
+  type TextPlace,
+} from "../../../history/index.js";
 import { excerptOf } from "../jepsen/entry.js";
-import { MalformedHistory, orMalformed } from "../../../history/malformed.js";
-import { fieldAdvice, plainName, wordsOf, type FieldMeaning } from "../../../history/meaning/fields.js";
-import type { JsonValue } from "../../../history/operation.js";
-import { guardLimits } from "../../../history/read-file.js";
 
 export interface Field {
   /** The name as the file spells it. */

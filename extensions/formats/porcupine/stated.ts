@@ -3,16 +3,22 @@
 // Go writes all fields of a struct, so `Ok: false` or `Value: ""` may be an answer, or only a field that the program
 // did not set. A single operation does not show which. But a field means the same in all operations, so the whole file
 // can show it: if some write has `Ok: true`, then `Ok: false` in another write says that this write failed.
-import type { Edn } from "../../../history/edn/cells.js";
-import { ednToJson } from "../../../history/edn/values.js";
-import { MalformedHistory } from "../../../history/malformed.js";
-import { fieldAdvice, KeySuspects, roleOf, type ExtraField } from "../../../history/meaning/fields.js";
-import { functionsWithInput } from "../../../history/meaning/functions.js";
-import { classifyAnswer } from "../../../history/meaning/answers.js";
+import {
+  classifyAnswer,
+  ednToJson,
+  fieldAdvice,
+  functionsWithInput,
+  guardLimits,
+  KeySuspects,
+  MalformedHistory,
+  reasonOf,
+  roleOf,
+  type Edn,
+  type ExtraField,
+  type JsonValue,
+  type Outcome,
+} from "../../../history/index.js";
 import type { StatedOperation } from "../meaning/stated.js";
-import { reasonOf } from "../../../history/meaning/reasons.js";
-import type { JsonValue, Outcome } from "../../../history/operation.js";
-import { guardLimits } from "../../../history/read-file.js";
 import { objectionToGuess, type ParsedInput } from "./input.js";
 import type { ParsedOutput } from "./output.js";
 import { isZero, type Fields, type RecordedOperation } from "./record.js";

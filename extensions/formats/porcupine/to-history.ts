@@ -5,18 +5,21 @@
 // require either of these from its clients. So an operation keeps its client's id as its process only where both rules
 // allow that, and otherwise gets a new process number. Its session (../session.ts) is its client in either case, as far
 // as the file shows which client made it, and in which order.
-import type { TextPlace } from "../../../history/document.js";
-import type { Timed } from "../../../history/event-shape.js";
+import {
+  guardLimits,
+  History,
+  IntList,
+  MalformedHistory,
+  Pairing,
+  type JsonValue,
+  type TextPlace,
+  type Timed,
+  type TimeNs,
+} from "../../../history/index.js";
 import { createTimeConverter } from "../jepsen/clock.js";
 import { createEventLocator } from "../jepsen/events.js";
 import { numbersAbove } from "../jepsen/pairing.js";
-import { MalformedHistory } from "../../../history/malformed.js";
 import type { Meaning } from "../meaning/stated.js";
-import type { JsonValue, TimeNs } from "../../../history/operation.js";
-import { Pairing } from "../../../history/operations.js";
-import { guardLimits } from "../../../history/read-file.js";
-import { History } from "../../../history/table/history.js";
-import { IntList } from "../../../history/table/int-list.js";
 import type { ParsedOperation } from "./stated.js";
 
 /** An operation whose meaning has been decided. */

@@ -1,8 +1,7 @@
 // The binary formats of dbcop and Cobra, as in the histories that VeriStrong publishes
 // (github.com/CzxingcHen/VeriStrong). All their numbers have 64 bits. Keys and values are read as atoms: the 32-bit
 // integers that stand for JSON values (see transactions/interning.ts).
-import { MalformedHistory } from "../../../history/malformed.js";
-import { bytesOf, type Source } from "../../../history/source.js";
+import { bytesOf, MalformedHistory, type Source } from "../../../history/index.js";
 import type { Atom } from "../../transactions/history/interning.js";
 import type { Sessions } from "./sessions.js";
 

@@ -3,14 +3,22 @@
 // A file may have millions of steps, so they never become objects. The scanner parses the file into integers, called
 // cells (see edn/cells.ts, also for "form" and "leaf"). This file converts them into atoms: the integers that stand for
 // keys and values in the builder (see transactions/interning.ts). The reader fills the same `JepsenEvent` each time.
-import { endOf, isList, kindOf, nilCell, untagged, type Leaves } from "../../../history/edn/cells.js";
+import {
+  ednToJson,
+  endOf,
+  isList,
+  isVersion,
+  kindOf,
+  nilCell,
+  untagged,
+  type Leaves,
+  type Version,
+} from "../../../history/index.js";
 import * as kinds from "../../../history/edn/kinds.js";
-import { ednToJson } from "../../../history/edn/values.js";
 import { nameIn, type Entry } from "../jepsen/entry.js";
 import { noProcess } from "../jepsen/pairing.js";
 import type { TransactionHistoryBuilder } from "../../transactions/history/builder.js";
 import { nullAtom, type Atom, type Atoms } from "../../transactions/history/interning.js";
-import { isVersion, type Version } from "../../../history/micro-operation.js";
 
 /** The codes of a step's action. `readList` is a read that returns a list. */
 const actions = { r: 0, readList: 1, w: 2, append: 3 } as const;

@@ -6,11 +6,8 @@
 import { AscendingClock, linesOrTimesAdvice } from "../jepsen/clock.js";
 import { plural } from "../../../common/index.js";
 import { noProcess, Pairing, type Client } from "../jepsen/pairing.js";
-import { MalformedHistory } from "../../../history/malformed.js";
-import type { Outcome } from "../../../history/operation.js";
+import { MalformedHistory, withMoreCapacity, type Outcome, type Version } from "../../../history/index.js";
 import type { TransactionHistoryBuilder } from "../../transactions/history/builder.js";
-import type { Version } from "../../../history/micro-operation.js";
-import { withMoreCapacity } from "../../../history/table/column.js";
 import { requireWriters } from "../../transactions/history/ambiguities.js";
 import type { TransactionHistory } from "../../transactions/history/transaction-history.js";
 import { Steps, type JepsenEvent } from "./jepsen-event.js";

@@ -3,24 +3,31 @@
 // Unlike the general reader in extensions/formats/jepsen, this one takes a single pass and keeps no events, so it can read files
 // with millions of transactions. It works on the integers into which the scanner parses the file, called cells (see
 // edn/cells.ts), and makes an `Entry` object only for an event whose further fields need a closer look.
-import { leftOutOf } from "../../../history/document.js";
-import { endOf, isList, kindOf, nilCell, untagged } from "../../../history/edn/cells.js";
+import {
+  endOf,
+  isList,
+  kindOf,
+  leftOutOf,
+  MalformedHistory,
+  nilCell,
+  roleOf,
+  sessionField,
+  Unjudged,
+  untagged,
+  type FieldMeaning,
+  type HistoryEvent,
+  type Source,
+  type Version,
+} from "../../../history/index.js";
 import * as kinds from "../../../history/edn/kinds.js";
 import { FormReader } from "../edn/forms.js";
-import type { HistoryEvent } from "../../../history/event.js";
 import { entryOf, fieldIn, isFinal, noUnit, excerptOf } from "../jepsen/entry.js";
 import { ScannedMap } from "../jepsen/maps.js";
 import { noProcess } from "../jepsen/pairing.js";
 import { extrasOf, sessionOfCall } from "../jepsen/stated.js";
 import { stepsOfEntry } from "../jepsen/steps.js";
 import { requirePlainFields } from "../jepsen/transaction-fields.js";
-import { MalformedHistory } from "../../../history/malformed.js";
-import { roleOf, type FieldMeaning } from "../../../history/meaning/fields.js";
-import { Unjudged } from "../../../history/meaning/unjudged.js";
-import { sessionField } from "../../../history/session.js";
-import type { Source } from "../../../history/source.js";
 import { TransactionHistoryBuilder, type BuildOptions } from "../../transactions/history/builder.js";
-import type { Version } from "../../../history/micro-operation.js";
 import { CellAtoms, JepsenEvent } from "./jepsen-event.js";
 import { JepsenPairing } from "./jepsen-pairing.js";
 import type { TransactionsRead } from "../../transactions/history/document.js";

@@ -1,5 +1,5 @@
 // Remembers where each transaction stands in its file, so that an explanation can name it, as in "client 3 (line 12)".
-import { withMoreCapacity } from "../../../history/table/column.js";
+import { withMoreCapacity } from "../../../history/index.js";
 
 /**
  * Two numbers for each transaction, which become text only when a message needs them. The reader chooses what they are:

@@ -1,10 +1,8 @@
 // Collects the transactions of the formats of dbcop, Cobra, Plume and AWDIT. These have sessions (clients) that read
 // and write registers, but no clock. Their steps may come in any order, so they are kept here until the file has been
 // read, and only then go to the `TransactionHistoryBuilder`.
-import { integerOf } from "../../../history/edn/values.js";
-import type { JsonValue, Outcome } from "../../../history/operation.js";
+import { integerOf, withMoreCapacity, type JsonValue, type Outcome } from "../../../history/index.js";
 import { TransactionHistoryBuilder } from "../../transactions/history/builder.js";
-import { withMoreCapacity } from "../../../history/table/column.js";
 import type { Atom, Atoms } from "../../transactions/history/interning.js";
 import { Places } from "./places.js";
 import type { TransactionsRead } from "../../transactions/history/document.js";

@@ -1,10 +1,9 @@
 // Reads two text formats for transactions on registers: that of the checker AWDIT (github.com/lassemoldrup/AWDIT), and
 // that of the checker Plume, which AWDIT reads too.
-import { MalformedHistory } from "../../../history/malformed.js";
+import { bytesOf, MalformedHistory, partsOf, placeIn, type Source } from "../../../history/index.js";
 import { nullAtom, Numbering, type Atom } from "../../transactions/history/interning.js";
 import * as ascii from "../../../history/ascii.js";
 import type { Sessions } from "./sessions.js";
-import { bytesOf, partsOf, placeIn, type Source } from "../../../history/source.js";
 
 /** Lines like `w 1 7`. A line of `-` ends a transaction, and a line of `=` ends a session. */
 export function readAwdit(source: Source, sessions: Sessions): void {

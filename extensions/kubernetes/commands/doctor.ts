@@ -1,8 +1,6 @@
 // What `minos doctor` checks for manifests, and for a context of the kubeconfig.
 import { Option } from "commander";
-import type { Register } from "../../../cli/cli.js";
-import { findingsOfProbes, type DoctorFlags, type Show } from "../../../cli/findings.js";
-import { joinRepeated } from "../../../cli/run-options.js";
+import { findingsOfProbes, joinRepeated, type DoctorFlags, type Register, type Show } from "../../../cli/index.js";
 import { kubernetesChecks, namedContext } from "../index.js";
 
 export const addToDoctor: Register = (command) => {

@@ -2,9 +2,7 @@
 // knows how CI gets a cluster with their images.
 import { join } from "node:path";
 import { Option } from "commander";
-import type { Register } from "../../../cli/cli.js";
-import { performInit, type Setup } from "../../../cli/commands/init.js";
-import { joinRepeated } from "../../../cli/run-options.js";
+import { joinRepeated, performInit, type Register, type Setup } from "../../../cli/index.js";
 import { initProject } from "../../../docker/compose/commands/init.js";
 import { clientSetup, pathsFrom, withAnswers, type ProjectFlags } from "../../../docker/compose/index.js";
 import { namedContext, planPodRoles } from "../index.js";

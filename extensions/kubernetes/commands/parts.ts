@@ -1,8 +1,7 @@
 // The share of this extension in the commands of Minos. Each command passes `--context` on, and `init`, `doctor` and
 // `clean` also learn about manifests and namespaces.
 import type { Command } from "commander";
-import type { Register } from "../../../cli/cli.js";
-import type { CommandParts } from "../../../cli/extension.js";
+import type { CommandParts, Register } from "../../../cli/index.js";
 import { cleanKubernetes, contextVariable, namedContext } from "../index.js";
 
 const addToClean: Register = (command) => {

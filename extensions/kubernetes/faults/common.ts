@@ -11,10 +11,10 @@ import {
   confirmNodes,
   notYet,
   seenAtNode,
+  type ClusterView,
   type Confirmation,
   type Observation,
-} from "../../../nemesis/faults/confirmation.js";
-import type { ClusterView } from "../../../nemesis/faults/view.js";
+} from "../../../nemesis/index.js";
 
 /** The time for a controller to notice a change, for a kubelet's first back-offs, and for a few rounds of probes. */
 export const reactionMs = 60_000;

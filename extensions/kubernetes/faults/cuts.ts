@@ -12,13 +12,22 @@ import {
 } from "../../../cluster/index.js";
 import { platformServices, type PlatformService, type Pods, type Reachability } from "../pods/part.js";
 import { allOrFirstError } from "../../../common/index.js";
-import type { Action } from "../../../nemesis/faults/actions.js";
-import { confirmAll, observationOfNodes, seenAtNode, type Confirmation } from "../../../nemesis/faults/confirmation.js";
-import { defineKind, listTargets, singleNodeRoles } from "../../../nemesis/faults/definition.js";
-import { oneOf } from "../../../nemesis/faults/fields.js";
-import type { NodeControl } from "../../../nemesis/faults/node-control.js";
-import { planProcessFault, whyDisksMustBeSpared, type PlannedFault } from "../../../nemesis/faults/planning.js";
-import type { ClusterView } from "../../../nemesis/faults/view.js";
+import {
+  confirmAll,
+  defineKind,
+  listTargets,
+  observationOfNodes,
+  oneOf,
+  planProcessFault,
+  seenAtNode,
+  singleNodeRoles,
+  whyDisksMustBeSpared,
+  type Action,
+  type ClusterView,
+  type Confirmation,
+  type NodeControl,
+  type PlannedFault,
+} from "../../../nemesis/index.js";
 import { confirmByProbe, confirmPodsReady, podPollMs, podsIn, withoutEffect, sharedByPodFaults } from "./common.js";
 
 const serviceNames: Readonly<Record<PlatformService, string>> = { "api-server": "the API server", dns: "DNS" };

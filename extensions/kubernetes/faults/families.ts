@@ -8,18 +8,19 @@
 //   Kubernetes                                     ^ calls the machine not ready
 //   the other nodes                                          ^ a new leader serves |linger|
 import type { PlatformService } from "../pods/part.js";
-import { hasAppointedLeader } from "../../../nemesis/check-schedule.js";
-import type { Target } from "../../../nemesis/faults/index.js";
-import type { Sequence, Step } from "../../../nemesis/trial.js";
-import { logUniform } from "../../../nemesis/families/common/distributions.js";
 import {
+  canInject,
+  hasAppointedLeader,
   inTurn,
+  logUniform,
   newSequence,
   single,
   type Family,
+  type Sequence,
+  type Step,
+  type Target,
   type TrialContext,
-} from "../../../nemesis/families/common/family.js";
-import { canInject } from "../../../nemesis/families/common/fit.js";
+} from "../../../nemesis/index.js";
 
 /** The longest wait for Kubernetes and the system to react to the loss of a machine. */
 const maxMachineLossMs = 120_000;

@@ -5,10 +5,7 @@
 // evidence says whether a group was between two leaders.
 import type { GroupLayout, NodeStatus } from "../../../cluster/index.js";
 import type { Pods } from "../pods/part.js";
-import type { Action } from "../../../nemesis/faults/actions.js";
-import { defineKind } from "../../../nemesis/faults/definition.js";
-import { statusesOf } from "../../../nemesis/faults/observe.js";
-import { agreedLeader } from "../../../nemesis/faults/view.js";
+import { agreedLeader, defineKind, statusesOf, type Action } from "../../../nemesis/index.js";
 import { confirmByProbe, podPollMs, podsIn, reactionMs, sharedByPodFaults } from "./common.js";
 
 /** A kubelet waits up to this long before it restarts a container that has ended several times. */

@@ -9,19 +9,22 @@ import * as v from "valibot";
 import type { NodeName } from "../../../cluster/index.js";
 import type { PodRemoval, Pods } from "../pods/part.js";
 import { allOrFirstError } from "../../../common/index.js";
-import type { Action } from "../../../nemesis/faults/actions.js";
 import {
+  alternatives,
   confirmAll,
   confirmGathered,
   confirmNodes,
+  defineKind,
+  isNewProcess,
+  listTargets,
+  oneOf,
+  planProcessFault,
   seenAtNode,
+  singleNodeRoles,
+  type Action,
   type Confirmation,
-} from "../../../nemesis/faults/confirmation.js";
-import { defineKind, listTargets, singleNodeRoles } from "../../../nemesis/faults/definition.js";
-import { oneOf } from "../../../nemesis/faults/fields.js";
-import type { Sample } from "../../../nemesis/faults/observe.js";
-import { planProcessFault } from "../../../nemesis/faults/planning.js";
-import { isNewProcess } from "../../../nemesis/faults/processes.js";
+  type Sample,
+} from "../../../nemesis/index.js";
 import {
   confirmPodsReady,
   graceMsOf,
@@ -31,7 +34,6 @@ import {
   withoutEffect,
   sharedByPodFaults,
 } from "./common.js";
-import { alternatives } from "../../../nemesis/faults/phrase.js";
 
 const removals = ["delete", "evict", "force"] as const satisfies readonly PodRemoval[];
 

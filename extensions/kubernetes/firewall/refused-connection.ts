@@ -1,9 +1,7 @@
 // The record of a connection that the firewall of a pod has refused, the words for it, and what it means for a verdict.
 import { composeResults, defineCause, resultOf, withWarnings, listsOf, type Checker } from "../../../checker/index.js";
-import type { UnknownEnd } from "../../../cluster/crashes.js";
-import { defineEvent } from "../../../history/index.js";
-import { escapeRegExp } from "../../../history/secrets.js";
-import { isInteger, isString, object, oneOf, orNull } from "../../../history/shape.js";
+import type { UnknownEnd } from "../../../cluster/index.js";
+import { defineEvent, escapeRegExp, isInteger, isString, object, oneOf, orNull } from "../../../history/index.js";
 
 export type RefusedConnection = {
   /** The node that has tried to connect, or the name of a pod that is no node. */

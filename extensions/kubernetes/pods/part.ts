@@ -3,7 +3,7 @@
 //
 // Kubernetes calls its machines nodes. Minos does not: a node is a member of the system under test, and keeps its name
 // when a controller replaces its pod, also on another machine.
-import type { NodeName } from "../../../cluster/names.js";
+import type { NodeName } from "../../../cluster/index.js";
 
 /**
  * `delete` gives a pod its grace period. `force` removes it from the API server at once, so that its successor may start

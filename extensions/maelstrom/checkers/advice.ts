@@ -4,8 +4,7 @@
 // Many different mistakes cause the same anomaly, and wrong advice is worse than none. So each cause is offered only if
 // the history meets a condition that points to it.
 import { fieldOf, find, some, filter, type JsonValue, type Operation } from "../../../history/index.js";
-import { endNs } from "../../../checker/checkers/helpers.js";
-import { isRefusedCas, keysWritten, arrayOrEmpty, stepsIn, type Violation } from "../../../checker/index.js";
+import { arrayOrEmpty, endNs, isRefusedCas, keysWritten, stepsIn, type Violation } from "../../../checker/index.js";
 import { faultBetween, operationsOf, type ProgramRun } from "./common.js";
 import { counterexampleOf } from "../../transactions/counterexample.js";
 

@@ -2,15 +2,16 @@
 // to judge a history key by key.
 import { toArray, filter, type HistoryEvent, type Operation, type ReadonlyList } from "../../../history/index.js";
 import {
-  successfulOperations,
   endOf,
   groupBy,
   isCalledIn,
   keysIn,
+  lastWriteNs,
   nodeOf,
   resultOf,
   show,
   startOfPhase,
+  successfulOperations,
   unknownReason,
   violationAt,
   withSequences,
@@ -22,7 +23,6 @@ import {
   type Violation,
   type ViolationClass,
 } from "../../../checker/index.js";
-import { lastWriteNs } from "../../../checker/checkers/helpers.js";
 
 /** The history of a program's run, as these checkers need it. */
 export interface ProgramRun extends Pick<Recorded, "faults" | "nodes"> {

@@ -6,7 +6,7 @@ import {
   type Detector,
   type HistoryFacts,
   type ObjectKind,
-} from "../../../plan/recorded/detector.js";
+} from "../../../plan/index.js";
 
 function detectEchoOrBroadcast(facts: HistoryFacts): ObjectKind | null {
   const [example] = facts.samples;

@@ -8,7 +8,7 @@
 // The numbers that `drawElectionsMs`, `drawHopsMs` and `onRareMessage` get are lists from which one is picked, so a
 // number that is repeated is more likely. They count, in this order: the times that an election takes, the times that a
 // message takes from node to node, and the position of a type of message in the order of first use.
-import type { Trigger } from "../../../nemesis/triggers.js";
+import type { ListedFault, Trigger } from "../../../nemesis/index.js";
 import {
   cutOffLeader,
   deposeLeader,
@@ -26,7 +26,6 @@ import {
   timesWithin,
   type Round,
 } from "./round.js";
-import type { ListedFault } from "../../../nemesis/written-list.js";
 
 /** What a pattern draws for one round: at least one fault, and at most one trigger. */
 interface RoundSchedule {

@@ -5,10 +5,7 @@
 // Durations are picked from lists, and not computed with `**`. The last digits of a power differ between releases of
 // Node.js, so the same seed would give different faults.
 import type { Random } from "../../../common/index.js";
-import type { PartitionShape, Target } from "../../../nemesis/faults/index.js";
-import { shapeNamed } from "../../../nemesis/faults/partition-shapes.js";
-import { roleName } from "../../../nemesis/faults/roles.js";
-import type { ListedFault } from "../../../nemesis/written-list.js";
+import { roleName, shapeNamed, type ListedFault, type PartitionShape, type Target } from "../../../nemesis/index.js";
 
 /** A part of the load that one pattern fills with faults. */
 export interface Round {

@@ -4,8 +4,7 @@
 // The load is divided into rounds. Each round is filled by one of the patterns of `patterns.ts`, and is followed by a
 // quiet period, in which the nodes can show what the faults have done to them.
 import { createRandom, type Random } from "../../../common/index.js";
-import type { Schedule } from "../../../nemesis/schedule.js";
-import { maxTriggers } from "../../../nemesis/triggers.js";
+import { maxTriggers, type Schedule } from "../../../nemesis/index.js";
 import { longLeaderIsolation, patterns } from "./patterns.js";
 import { drawFaultOfKind, type Round } from "./round.js";
 import type { HuntNemesis } from "../../simulation/index.js";

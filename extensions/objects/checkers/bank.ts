@@ -6,14 +6,30 @@
 // The definition is that of jepsen.tests.bank: https://jepsen-io.github.io/jepsen/jepsen.tests.bank.html
 import { plural } from "../../../common/index.js";
 import { fieldsIn, find, some, type JsonValue, type Operation, type ReadonlyList } from "../../../history/index.js";
-import type { Recorded } from "../../../checker/common/judge-input.js";
-import { successfulOperations, keysIn } from "../../../checker/common/keys.js";
-import { listsOf } from "../../../checker/common/packed-run.js";
-import type { ModelTraits } from "../../../checker/common/model-traits.js";
-import { answers, shapedModel, takes, yesOrNo } from "../../../checker/common/shapes.js";
-import { canonical, fieldOf, getOrCreate, numberIn, show } from "../../../checker/common/values.js";
-import { resultOf, violationAt, type CheckerResult, type Violation } from "../../../checker/common/verdict.js";
-import { endNs, unknownUnless, clientOf, describeWith } from "../../../checker/checkers/helpers.js";
+import {
+  answers,
+  canonical,
+  clientOf,
+  describeWith,
+  endNs,
+  fieldOf,
+  getOrCreate,
+  keysIn,
+  listsOf,
+  numberIn,
+  resultOf,
+  shapedModel,
+  show,
+  successfulOperations,
+  takes,
+  unknownUnless,
+  violationAt,
+  yesOrNo,
+  type CheckerResult,
+  type ModelTraits,
+  type Recorded,
+  type Violation,
+} from "../../../checker/index.js";
 
 /** What a bank began with. */
 interface Opening {

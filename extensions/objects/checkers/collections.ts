@@ -3,11 +3,18 @@
 // and counters carry the name of their model: `set-add`, `counter-get`. This file strips that prefix, and hands the
 // history to the ordinary checkers.
 import { History, emptyValueOf, type JsonValue } from "../../../history/index.js";
-import { linearizable } from "../../../checker/built-in.js";
+import {
+  all,
+  answers,
+  copyOfRun,
+  isNotNull,
+  linearizable,
+  listsOf,
+  shapedModel,
+  takes,
+  type Checker,
+} from "../../../checker/index.js";
 import { checkSet } from "./set.js";
-import { all, type Checker } from "../../../checker/common/checker.js";
-import { copyOfRun, listsOf } from "../../../checker/common/packed-run.js";
-import { answers, isNotNull, shapedModel, takes } from "../../../checker/common/shapes.js";
 import { set } from "../models/set.js";
 import { counter } from "../models/counter.js";
 

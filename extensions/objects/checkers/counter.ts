@@ -1,10 +1,8 @@
 // Like Jepsen's counter checker: each total that a client sees must lie between the lowest and the highest value that
 // the adds so far allow. extensions/objects/engines/counter-bounds.ts computes those bounds.
 import { pickWhere, type JsonValue, type Operation, type ReadonlyList } from "../../../history/index.js";
-import { keysIn } from "../../../checker/common/keys.js";
-import { resultOf, type CheckerResult, type Violation } from "../../../checker/common/verdict.js";
+import { keysIn, resultOf, violationsOf, type CheckerResult, type Violation } from "../../../checker/index.js";
 import { outOfBounds, showsTotal } from "../engines/counter-bounds.js";
-import { violationsOf } from "../../../checker/explain/describe-violation.js";
 
 const maxViolationsPerKey = 5;
 

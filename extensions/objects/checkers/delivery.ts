@@ -9,25 +9,28 @@
 // dead consumer may still hold messages that the broker will deliver again. There are two proofs: an `is-empty` that
 // answers true, since it counts held messages too, and the last dequeue of a drain (history/drain-place.ts). Even then,
 // each indeterminate dequeue may have taken one message, and so excuses one that is missing.
-import { unknownReason } from "../../../checker/common/causes.js";
-import { find, filter, type JsonValue, type Operation, type ReadonlyList } from "../../../history/index.js";
-import { keysIn, selectOperations } from "../../../checker/common/keys.js";
-import { firstRefused } from "../../../checker/common/shapes.js";
-import { show } from "../../../checker/common/values.js";
 import {
+  firstRefused,
+  isEnqueue,
+  keysIn,
+  listOfElements,
+  listsOf,
   resultOf,
+  selectOperations,
+  show,
+  unknownReason,
   validityOf,
+  violationsOf,
+  withModel,
   type CheckerResult,
+  type Found,
   type KeyResult,
   type UnknownReason,
   type Violation,
-} from "../../../checker/common/verdict.js";
+} from "../../../checker/index.js";
+import { find, filter, type JsonValue, type Operation, type ReadonlyList } from "../../../history/index.js";
 import { copiesOf, messagesOf, wronglyTaken, type Message } from "../engines/messages.js";
-import { violationsOf } from "../../../checker/explain/describe-violation.js";
 import { validateQueueOperation } from "../models/queue.js";
-import type { Found } from "../../../checker/common/direct-check.js";
-import { isEnqueue, listOfElements, withModel } from "../../../checker/common/model-traits.js";
-import { listsOf } from "../../../checker/common/packed-run.js";
 
 /** A queue gets at most this many violations for phantoms, and a loss lists at most this many messages. */
 const maxShown = 5;

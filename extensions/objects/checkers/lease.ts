@@ -19,15 +19,30 @@ import {
   type Operation,
   type ReadonlyList,
 } from "../../../history/index.js";
-import type { Recorded } from "../../../checker/common/judge-input.js";
-import { successfulOperations, keysIn, selectOperations } from "../../../checker/common/keys.js";
-import { listsOf } from "../../../checker/common/packed-run.js";
-import { answers, shapedModel, takes, yesOrNo } from "../../../checker/common/shapes.js";
-import { groupBy, numberIn } from "../../../checker/common/values.js";
-import { resultOf, violationAt, type CheckerResult, type Violation } from "../../../checker/common/verdict.js";
-import type { Clock } from "../../../checker/explain/moments.js";
-import { needsNormalSpeed } from "../../../checker/speed.js";
-import { endNs, maxShown, unknownUnless, clientOf, describeWith } from "../../../checker/checkers/helpers.js";
+import {
+  answers,
+  clientOf,
+  describeWith,
+  endNs,
+  groupBy,
+  keysIn,
+  listsOf,
+  maxShown,
+  needsNormalSpeed,
+  numberIn,
+  resultOf,
+  selectOperations,
+  shapedModel,
+  successfulOperations,
+  takes,
+  unknownUnless,
+  violationAt,
+  yesOrNo,
+  type CheckerResult,
+  type Clock,
+  type Recorded,
+  type Violation,
+} from "../../../checker/index.js";
 import { certainShareOfTtl } from "./time-to-live.js";
 
 const name = "lease";

@@ -1,8 +1,7 @@
 // Sorts the operations on one bucket (lifecycle.ts) by the entries that they concern.
 import { countWhile } from "../../../common/index.js";
 import { itemAt, type Operation } from "../../../history/index.js";
-import { arrayOrEmpty, getOrCreate, numberIn } from "../../../checker/common/values.js";
-import { endNs } from "../../../checker/checkers/helpers.js";
+import { arrayOrEmpty, endNs, getOrCreate, numberIn } from "../../../checker/index.js";
 import { isExpiring } from "./lifecycle-excuses.js";
 
 /** A remove, a clear or a drop that may have happened. */

@@ -1,9 +1,7 @@
 // Says for how long a system has promised to keep an entry (lifecycle.ts), apart from deletions. Two things end that
 // promise: the entry's time to live, and a fault that is too much for a bucket which has been given fewer replicas.
 import type { Operation } from "../../../history/index.js";
-import type { FaultSpan } from "../../../checker/common/faults.js";
-import { numberIn } from "../../../checker/common/values.js";
-import { endNs } from "../../../checker/checkers/helpers.js";
+import { endNs, numberIn, type FaultSpan } from "../../../checker/index.js";
 import { certainShareOfTtl } from "./time-to-live.js";
 
 /** What is known of the clocks by which the nodes let entries expire. */

@@ -9,16 +9,30 @@
 // replica at another time, so expiry fits no linearizable model. lifecycle-excuses.ts says when it may be gone.
 import { plural } from "../../../common/index.js";
 import { clockRateOf, filter, speedIn, type JsonValue, type Operation } from "../../../history/index.js";
-import { isMarkedAsFinal, recoveryNs } from "../../../checker/common/final-reads.js";
-import type { Recorded } from "../../../checker/common/judge-input.js";
-import { keysIn } from "../../../checker/common/keys.js";
-import { listsOf } from "../../../checker/common/packed-run.js";
-import { answers, shapedModel, takes, yesOrNo } from "../../../checker/common/shapes.js";
-import { numberIn, show } from "../../../checker/common/values.js";
-import { resultOf, violationAt, type CheckerResult, type Violation } from "../../../checker/common/verdict.js";
-import type { Clock } from "../../../checker/explain/moments.js";
-import { clientOf, describeWith, endNs, maxShown, unknownUnless } from "../../../checker/checkers/helpers.js";
-import { needsNormalSpeed } from "../../../checker/speed.js";
+import {
+  answers,
+  clientOf,
+  describeWith,
+  endNs,
+  isMarkedAsFinal,
+  keysIn,
+  listsOf,
+  maxShown,
+  needsNormalSpeed,
+  numberIn,
+  recoveryNs,
+  resultOf,
+  shapedModel,
+  show,
+  takes,
+  unknownUnless,
+  violationAt,
+  yesOrNo,
+  type CheckerResult,
+  type Clock,
+  type Recorded,
+  type Violation,
+} from "../../../checker/index.js";
 import {
   bucketOf,
   calledAfter,

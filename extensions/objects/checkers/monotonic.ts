@@ -9,13 +9,21 @@ import {
   type Operation,
   type ReadonlyList,
 } from "../../../history/index.js";
-import { wrongAnswer } from "../../../checker/explain/describe-violation.js";
-import { inOrderOfCall, keysIn, splitByKey, type KeySequence } from "../../../checker/common/keys.js";
-import { unknownUnlessSessionsKnown } from "../../../checker/common/sessions.js";
-import { canonical, numberIn } from "../../../checker/common/values.js";
-import { resultOf, type CheckerResult, type Violation } from "../../../checker/common/verdict.js";
-import { withModel } from "../../../checker/common/model-traits.js";
-import { listsOf } from "../../../checker/common/packed-run.js";
+import {
+  canonical,
+  inOrderOfCall,
+  keysIn,
+  listsOf,
+  numberIn,
+  resultOf,
+  splitByKey,
+  unknownUnlessSessionsKnown,
+  withModel,
+  wrongAnswer,
+  type CheckerResult,
+  type KeySequence,
+  type Violation,
+} from "../../../checker/index.js";
 
 const maxViolationsPerKey = 5;
 

@@ -6,18 +6,30 @@
 import { plural } from "../../../common/index.js";
 import { filter, itemAt, findLast, lazyList, type Operation, type ReadonlyList } from "../../../history/index.js";
 import { isUnshown, lostFromStart } from "./set.js";
-import { unknownReason } from "../../../checker/common/causes.js";
-import { isMarkedAsFinal, marksFinalReads } from "../../../checker/common/final-reads.js";
-import type { Recorded } from "../../../checker/common/judge-input.js";
-import { keysIn } from "../../../checker/common/keys.js";
-import { listsOf, type RunLists } from "../../../checker/common/packed-run.js";
-import { addsOrShowsElement, listOfElements } from "../../../checker/common/model-traits.js";
-import { answers, isNotNull, shapedModel, takes } from "../../../checker/common/shapes.js";
-import { resultOf, type CheckerResult, type Violation } from "../../../checker/common/verdict.js";
+import {
+  addsOrShowsElement,
+  answers,
+  endNs,
+  isMarkedAsFinal,
+  isNotNull,
+  keysIn,
+  listOfElements,
+  listsOf,
+  marksFinalReads,
+  maxShown,
+  resultOf,
+  shapedModel,
+  takes,
+  unknownReason,
+  unknownUnless,
+  violationsOf,
+  type CheckerResult,
+  type Found,
+  type Recorded,
+  type RunLists,
+  type Violation,
+} from "../../../checker/index.js";
 import { missed, trackElements, type Element } from "../engines/set-elements.js";
-import { violationsOf } from "../../../checker/explain/describe-violation.js";
-import { endNs, maxShown, unknownUnless } from "../../../checker/checkers/helpers.js";
-import type { Found } from "../../../checker/common/direct-check.js";
 
 const name = "set-full";
 

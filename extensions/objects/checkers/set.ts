@@ -4,13 +4,20 @@
 // - duplicated: listed twice by one read;
 // - phantom: shown although no add of it had begun.
 import { findLast, type JsonValue, type Operation, type ReadonlyList } from "../../../history/index.js";
-import { unknownReason } from "../../../checker/common/causes.js";
-import { successfulOperations, keysIn } from "../../../checker/common/keys.js";
-import { addsOrShowsElement, unknownUnlessWritten } from "../../../checker/common/model-traits.js";
-import { show } from "../../../checker/common/values.js";
-import { resultOf, violationAt, type CheckerResult, type Violation } from "../../../checker/common/verdict.js";
+import {
+  addsOrShowsElement,
+  keysIn,
+  resultOf,
+  show,
+  successfulOperations,
+  unknownReason,
+  unknownUnlessWritten,
+  violationAt,
+  violationsOf,
+  type CheckerResult,
+  type Violation,
+} from "../../../checker/index.js";
 import { trackElements, type Element } from "../engines/set-elements.js";
-import { violationsOf } from "../../../checker/explain/describe-violation.js";
 
 /**
  * Checks a set by following each element separately, as Jepsen's set-full checker does. `linearizable("set")` is the

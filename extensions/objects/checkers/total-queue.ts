@@ -4,25 +4,33 @@
 //
 // The definition: https://jepsen-io.github.io/jepsen/jepsen.checker.html#var-total-queue
 import { itemAt, findLast, type Operation, type ReadonlyList } from "../../../history/index.js";
-import { unknownReason } from "../../../checker/common/causes.js";
-import type { Recorded } from "../../../checker/common/judge-input.js";
-import { successfulOperations, keysIn, selectOperations } from "../../../checker/common/keys.js";
-import { listsOf } from "../../../checker/common/packed-run.js";
-import { emptyList, isEnqueue } from "../../../checker/common/model-traits.js";
-import { anyShape, isNotNull, shapedModel, takes } from "../../../checker/common/shapes.js";
-import { show } from "../../../checker/common/values.js";
 import {
+  anyShape,
+  describeWith,
+  emptyList,
+  endNs,
+  isEnqueue,
+  isNotNull,
+  keysIn,
+  listsOf,
+  maxShown,
   resultOf,
+  selectOperations,
+  shapedModel,
+  show,
+  subject,
+  successfulOperations,
+  takes,
+  unknownReason,
   violationAt,
   windowSince,
   type CheckerResult,
+  type Clock,
+  type Recorded,
   type UnknownReason,
   type Violation,
-} from "../../../checker/common/verdict.js";
+} from "../../../checker/index.js";
 import { MentionsByValue } from "../engines/mentions-by-value.js";
-import type { Clock } from "../../../checker/explain/moments.js";
-import { subject } from "../../../checker/explain/describe-claims.js";
-import { endNs, maxShown, describeWith } from "../../../checker/checkers/helpers.js";
 
 const name = "total-queue";
 

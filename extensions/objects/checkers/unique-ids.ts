@@ -1,14 +1,25 @@
 // Judges a generator of unique ids: on one key, `generate` must never answer the same id twice. An id may be any JSON
 // value and is compared by its text, so 7 and "7" are the same id. Ids need not come in any order.
 import { itemAt } from "../../../history/index.js";
-import type { Recorded } from "../../../checker/common/judge-input.js";
-import { successfulOperations, keysIn } from "../../../checker/common/keys.js";
-import { listsOf } from "../../../checker/common/packed-run.js";
-import { answers, isNotNull, shapedModel } from "../../../checker/common/shapes.js";
-import { canonical, getOrCreate } from "../../../checker/common/values.js";
-import { resultOf, violationAt, type CheckerResult, type Violation } from "../../../checker/common/verdict.js";
-import { nodeOf } from "../../../checker/explain/moments.js";
-import { maxShown, unknownUnless, describeWith } from "../../../checker/checkers/helpers.js";
+import {
+  answers,
+  canonical,
+  describeWith,
+  getOrCreate,
+  isNotNull,
+  keysIn,
+  listsOf,
+  maxShown,
+  nodeOf,
+  resultOf,
+  shapedModel,
+  successfulOperations,
+  unknownUnless,
+  violationAt,
+  type CheckerResult,
+  type Recorded,
+  type Violation,
+} from "../../../checker/index.js";
 
 const name = "unique-ids";
 

@@ -1,9 +1,7 @@
 // What the direct checks of sets, counters and queues share: their view of an operation, and
 // helpers that build findings. A "position" is an index into the key's list of operations.
 import { itemAt, type JsonValue, type Operation, type ReadonlyList } from "../../../history/index.js";
-import { groupBy } from "../../../checker/common/values.js";
-import type { Claim } from "../../../checker/explain/claims.js";
-import type { DirectAnswer, Found } from "../../../checker/common/direct-check.js";
+import { groupBy, type Claim, type DirectAnswer, type Found } from "../../../checker/index.js";
 
 /** An operation that may have happened, with its position and its interval. */
 export interface OperationInterval {

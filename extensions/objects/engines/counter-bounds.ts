@@ -4,8 +4,7 @@
 // return the new value.
 import { countWhile } from "../../../common/index.js";
 import { type Operation, type ReadonlyList } from "../../../history/index.js";
-import type { Claim } from "../../../checker/explain/claims.js";
-import type { Found } from "../../../checker/common/direct-check.js";
+import type { Claim, Found } from "../../../checker/index.js";
 
 /** Whether an operation answered with the counter's value: a get, or an add that returns the new value. */
 export const showsTotal = ({ function: name, outcome, output }: Operation): boolean =>

@@ -7,7 +7,7 @@
 // exchanged for these. With different amounts the choice can be wrong, so at a dead end the search takes back some of
 // its last choices, for a limited amount of work.
 import { pickWhere, itemAt, lazyList, filter, type ReadonlyList } from "../../../history/index.js";
-import { addTo, groupBy } from "../../../checker/common/values.js";
+import { addTo, groupBy } from "../../../checker/index.js";
 import { byCall, byEnd, type OperationInterval } from "./answer.js";
 import { showsTotal } from "./counter-bounds.js";
 

@@ -5,12 +5,11 @@
 // problem. An order may then stay undiscovered although no rule is broken, and the result is "undecided".
 import { pickWhere, itemAt, findLast, toArray, lazyList, filter } from "../../../history/index.js";
 import type { JsonValue, Operation, ReadonlyList } from "../../../history/index.js";
-import type { Claim } from "../../../checker/explain/claims.js";
+import type { Claim, DirectAnswer, Found } from "../../../checker/index.js";
 import { byEnd, maxShown, violationFrom, stepAt, findingWithoutReason } from "./answer.js";
 import type { OperationInterval } from "./answer.js";
 import { outOfBounds, showsTotal } from "./counter-bounds.js";
 import { amountOf, orderOfCounter, totalBefore } from "./counter-order.js";
-import type { Found, DirectAnswer } from "../../../checker/common/direct-check.js";
 
 /** What is proved if the result is "undecided". */
 const withinBounds =

@@ -1,7 +1,7 @@
 // An index from each element of a set, or message of a queue, to the operations that mention it. The lists of all
 // values are linked lists in one typed array, so a mention takes 8 bytes and no object.
 import { withMoreCapacity, type JsonValue } from "../../../history/index.js";
-import { ValueNumbers } from "../../../checker/engines/register/value-numbers.js";
+import { ValueNumbers } from "../../../checker/index.js";
 
 /**
  * Keeps a list of mentions for each distinct value. A mention is any integer that the caller chooses, usually the

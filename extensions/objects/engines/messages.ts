@@ -3,9 +3,7 @@
 // - phantom: a message was dequeued before any enqueue of it began.
 // - duplicated: a message was dequeued more often than it was enqueued.
 import { itemAt, lazyList, type JsonValue, type Operation, type ReadonlyList } from "../../../history/index.js";
-import { selectOperations } from "../../../checker/common/keys.js";
-import { canonical, arrayOrEmpty } from "../../../checker/common/values.js";
-import type { Claim } from "../../../checker/explain/claims.js";
+import { arrayOrEmpty, canonical, selectOperations, type Claim, type Found } from "../../../checker/index.js";
 import {
   byCall,
   byEnd,
@@ -16,7 +14,6 @@ import {
   type OperationInterval,
 } from "./answer.js";
 import { MentionsByValue } from "./mentions-by-value.js";
-import type { Found } from "../../../checker/common/direct-check.js";
 
 /** A value, with the operations that put it into the queue and took it out. */
 export interface Message {

@@ -2,10 +2,9 @@
 // queue empty although it cannot have been, or a value overtook an older one. A "stay" is one value's time in the
 // queue, from its enqueue to its dequeue (queue-order.ts).
 import { drainPlaceOf, type Operation } from "../../../history/index.js";
-import type { Claim } from "../../../checker/explain/claims.js";
+import type { Claim, Found } from "../../../checker/index.js";
 import { byEnd, maxShown, findingWithoutReason, type OperationInterval } from "./answer.js";
 import type { Stay } from "./queue-order.js";
-import type { Found } from "../../../checker/common/direct-check.js";
 
 /** What queue.ts knows about the whole queue. */
 interface Queue {

@@ -17,14 +17,12 @@
 import { countWhile } from "../../../common/index.js";
 import { drainPlaceOf, pickWhere, toArray } from "../../../history/index.js";
 import type { JsonValue, Operation, ReadonlyList } from "../../../history/index.js";
-import { groupBy } from "../../../checker/common/values.js";
-import type { Claim } from "../../../checker/explain/claims.js";
+import { groupBy, type Claim, type DirectAnswer, type Found } from "../../../checker/index.js";
 import { byCall, byEnd, compareTimes, violationFrom, LazyInterval, findingWithoutReason } from "./answer.js";
 import type { OperationInterval } from "./answer.js";
 import { copiesOf, messagesOf, wronglyTaken, type Message } from "./messages.js";
 import { explainEmptyDequeue, explainOvertaking } from "./queue-findings.js";
 import { linearizeUnordered, linearizeFifo, type Stay } from "./queue-order.js";
-import type { Found, DirectAnswer } from "../../../checker/common/direct-check.js";
 
 /** What is proved if the result is "undecided". */
 const weakerProperty =

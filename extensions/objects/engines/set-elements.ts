@@ -6,11 +6,9 @@
 // - duplicated: shown twice by one read.
 import { countWhile } from "../../../common/index.js";
 import { itemAt, type JsonValue, type Operation, type ReadonlyList } from "../../../history/index.js";
-import { arrayOrEmpty } from "../../../checker/common/values.js";
-import type { Claim } from "../../../checker/explain/claims.js";
+import { arrayOrEmpty, type Claim, type Found } from "../../../checker/index.js";
 import { phantom } from "./answer.js";
 import { MentionsByValue } from "./mentions-by-value.js";
-import type { Found } from "../../../checker/common/direct-check.js";
 
 /** What the history says about one element. */
 export interface Element {

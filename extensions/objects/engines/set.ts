@@ -16,14 +16,18 @@
 // operations.
 import { countWhile } from "../../../common/index.js";
 import { indicesBelow, type JsonValue, type Operation, type ReadonlyList } from "../../../history/index.js";
-import { sortByTime } from "../../../checker/common/sort-by-time.js";
-import { arrayOrEmpty } from "../../../checker/common/values.js";
-import type { Claim } from "../../../checker/explain/claims.js";
+import {
+  arrayOrEmpty,
+  sortByTime,
+  type Claim,
+  type DirectAnswer,
+  type Found,
+  type JudgeRegister,
+} from "../../../checker/index.js";
 import { byCall, byEnd, violationFrom, stepAt, findingWithoutReason } from "./answer.js";
 import type { OperationInterval } from "./answer.js";
 import { MentionsByValue } from "./mentions-by-value.js";
 import { trackElements } from "./set-elements.js";
-import type { Found, DirectAnswer, JudgeRegister } from "../../../checker/common/direct-check.js";
 
 /** One element of the set. To save memory, this object exists only while its operations are placed. */
 interface Member {

@@ -2,7 +2,7 @@
 // whole state in each step, which takes too long for a large collection. These specifications change one hidden state
 // in place instead, so each of them serves for a single replay.
 import type { JsonValue, Operation } from "../../../history/index.js";
-import { part, text, type Specification } from "../../../checker/verifier/verifier.js";
+import { part, text, type Specification } from "../../../checker/index.js";
 
 /** A key for a Map that is equal for equal values. */
 const keyOf = (value: JsonValue): string | number => (typeof value === "number" ? value : text(value));

@@ -1,7 +1,6 @@
 // Explains a violation of the model `mutex` in the terms of a lock.
 import type { JsonValue, Operation } from "../../../history/index.js";
-import { numberIn } from "../../../checker/common/values.js";
-import type { Claim, Classification } from "../../../checker/explain/claims.js";
+import { numberIn, type Claim, type Classification } from "../../../checker/index.js";
 
 /** Classifies a violation of a lock by counting acquires and releases, if possible. `last` is the blamed operation. */
 export function classifyLock(

@@ -1,6 +1,6 @@
 // The model of a counter. `add` takes any integer, and answers null or the new value. `get` answers the value.
 import type { Operation } from "../../../history/index.js";
-import { anyModel } from "../../../checker/common/model.js";
+import { anyModel } from "../../../checker/index.js";
 import { judgeCounter } from "../engines/counter.js";
 
 /** Says what is wrong with the shape of an operation, or returns null. */

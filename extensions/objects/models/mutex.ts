@@ -3,8 +3,7 @@
 // anonymous release frees a lock of any owner. An acquire may answer a fencing token, which must be greater than the
 // one before.
 import type { JsonValue, Operation } from "../../../history/index.js";
-import { anyModel } from "../../../checker/common/model.js";
-import { canonical, fieldOf, numberIn } from "../../../checker/common/values.js";
+import { anyModel, canonical, fieldOf, numberIn } from "../../../checker/index.js";
 import { classifyLock } from "./classify-lock.js";
 
 interface Lock {

@@ -6,10 +6,14 @@
 // `{drain, place}`, where `drain` identifies the request and `place` numbers its dequeues. They must take effect in the
 // order of their places.
 import { drainPlaceOf, whyAnswerIsSuspect, type JsonValue, type Operation } from "../../../history/index.js";
-import { defineModel } from "../../../checker/models/define-model.js";
-import { anyModel, type NamedModel } from "../../../checker/common/model.js";
-import { canonical, arrayOrEmpty } from "../../../checker/common/values.js";
-import { listOfElements } from "../../../checker/common/model-traits.js";
+import {
+  anyModel,
+  arrayOrEmpty,
+  canonical,
+  defineModel,
+  listOfElements,
+  type NamedModel,
+} from "../../../checker/index.js";
 import { judgeQueue } from "../engines/queue.js";
 import { queueSpecification, unorderedQueueSpecification } from "../engines/verify-collections.js";
 

@@ -1,9 +1,7 @@
 // The model of a set. `add` and `remove` take an element, and answer null or whether they changed the set. `contains`
 // answers true or false, and `get` answers the list of all elements, in any order.
 import type { Operation } from "../../../history/index.js";
-import { anyModel } from "../../../checker/common/model.js";
-import { canonical, arrayOrEmpty } from "../../../checker/common/values.js";
-import { listOfElements } from "../../../checker/common/model-traits.js";
+import { anyModel, arrayOrEmpty, canonical, listOfElements } from "../../../checker/index.js";
 import { judgeSet } from "../engines/set.js";
 import { setSpecification } from "../engines/verify-collections.js";
 

@@ -11,8 +11,7 @@ import { derivedOf, judgeDerived } from "./derived.js";
 import { objectText, swap, transitionsOf, type Change } from "./objects.js";
 import { nativeCounter } from "./native/collections.js";
 import { objectWorkload } from "./object-workload.js";
-import { share, wholeNumber } from "../../../workloads/options.js";
-import type { Workload } from "../../../workloads/workload.js";
+import { share, wholeNumber, type Workload } from "../../../workloads/index.js";
 
 const wholeNumberPattern = /^-?\d+$/;
 

@@ -9,12 +9,10 @@
 import { keysIn, listsOf, type CheckerResult, type Recorded } from "../../../checker/index.js";
 import type { JsonValue } from "../../../cluster/index.js";
 import { judgeDerived } from "./derived.js";
-import { chainsOf } from "../../../workloads/keys.js";
+import { chainsOf, wholeNumber, type Workload } from "../../../workloads/index.js";
 import { objectWorkload } from "./object-workload.js";
 import { parseNumber, objectText, swap, swapsWithEffect, transitionsOf, type Change, type Steps } from "./objects.js";
-import { wholeNumber } from "../../../workloads/options.js";
 import { checkRising, type Observation } from "./rising.js";
-import type { Workload } from "../../../workloads/workload.js";
 
 /**
  * Raises the keys of a chain to a new version, one after another. Stops at a key that already has this version or a

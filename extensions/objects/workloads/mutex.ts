@@ -20,14 +20,11 @@ import { countWhile } from "../../../common/index.js";
 import type { Operation } from "../../../history/index.js";
 import { counterHistory } from "./counter.js";
 import { judgeDerived } from "./derived.js";
-import { getOf } from "../../../workloads/generator.js";
+import { casOf, getOf, wholeNumber, type Workload } from "../../../workloads/index.js";
 import { nativeMutex } from "./native/leases.js";
 import { objectWorkload } from "./object-workload.js";
 import { objectText, swap, transitionsOf, type Change, type Steps, type Transition } from "./objects.js";
-import { wholeNumber } from "../../../workloads/options.js";
 import { checkRising } from "./rising.js";
-import type { Workload } from "../../../workloads/workload.js";
-import { casOf } from "../../../workloads/register-requests.js";
 
 interface Lock {
   /** The fencing token, which rises by one each time the lock is taken. */

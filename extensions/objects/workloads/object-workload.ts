@@ -7,17 +7,27 @@ import type { Checker } from "../../../checker/index.js";
 import type { ClientRequest } from "../../../cluster/index.js";
 import type { Random } from "../../../common/index.js";
 import type { JsonValue } from "../../../history/index.js";
-import { generatedWorkload, type LoadContext, type NumberOption } from "../../../workloads/generated-workload.js";
-import { getOf } from "../../../workloads/generator.js";
-import { chainsOf } from "../../../workloads/keys.js";
-import { pickerOf, shapeOptions } from "../../../workloads/load-shape.js";
-import { formOption, withFormMessage } from "../../../workloads/form.js";
+import {
+  answerOf,
+  chainsOf,
+  formOption,
+  generatedWorkload,
+  getOf,
+  overRegisters,
+  pickerOf,
+  shapeOptions,
+  share,
+  TaskLoad,
+  withFormMessage,
+  type Answer,
+  type LoadContext,
+  type NumberOption,
+  type OptionDeclaration,
+  type Task,
+  type TaskSource,
+  type Workload,
+} from "../../../workloads/index.js";
 import { objectText } from "./objects.js";
-import { share, type OptionDeclaration } from "../../../workloads/options.js";
-import { TaskLoad, type Task, type TaskSource } from "../../../workloads/task-load.js";
-import type { Workload } from "../../../workloads/workload.js";
-import { overRegisters } from "../../../workloads/over-registers.js";
-import { answerOf, type Answer } from "../../../workloads/register-requests.js";
 
 /** Yields the requests of one task. It is either `Steps`, whose requests depend on the answers, or a fixed list. */
 type TaskRequests = Iterator<ClientRequest, unknown, Answer>;

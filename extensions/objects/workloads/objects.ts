@@ -8,8 +8,7 @@
 // The first half of this file helps clients to change objects. The second half finds their changes in a history.
 import type { ClientRequest, JsonValue } from "../../../cluster/index.js";
 import { fieldOf, type Operation } from "../../../history/index.js";
-import { getOf } from "../../../workloads/generator.js";
-import { casOf, type Answer } from "../../../workloads/register-requests.js";
+import { casOf, getOf, type Answer } from "../../../workloads/index.js";
 
 /** A parsed object string. */
 export interface ObjectText {

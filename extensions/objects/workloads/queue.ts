@@ -7,20 +7,27 @@ import { anyAnswer } from "../../../checker/index.js";
 import { atLeastOnceQueue } from "../checkers/delivery.js";
 import type { Random } from "../../../common/index.js";
 import type { JsonValue } from "../../../history/index.js";
-import { returns } from "../../../workloads/effects.js";
-import { generatedWorkload, withoutStaleReads } from "../../../workloads/generated-workload.js";
-import { pickerOf, shapeOptions } from "../../../workloads/load-shape.js";
-import { share } from "../../../workloads/options.js";
-import { answersValue, declareFunctions, plainWrite } from "../../../workloads/signatures.js";
-import { once, TaskLoad, type Task, type TaskSource } from "../../../workloads/task-load.js";
-import type { Workload } from "../../../workloads/workload.js";
 import {
+  answersValue,
+  declareFunctions,
+  generatedWorkload,
+  once,
+  pickerOf,
+  plainWrite,
+  returns,
+  shapeOptions,
+  share,
   sizedValue,
+  TaskLoad,
+  withoutStaleReads,
   type Generator,
   type GeneratorContext,
   type GeneratorStep,
   type GeneratorUpdate,
-} from "../../../workloads/generator.js";
+  type Task,
+  type TaskSource,
+  type Workload,
+} from "../../../workloads/index.js";
 
 // `is-empty` only reads. Even so, the workload takes no list of `reads` from this declaration, because the load never
 // calls `is-empty`: only the final drain does. During the load, dequeues take the place of reads.

@@ -8,10 +8,9 @@ import { plural } from "../../../common/index.js";
 import type { Operation } from "../../../history/index.js";
 import { derivedOf, judgeDerived } from "./derived.js";
 import { objectText, swap, transitionsOf, type Change } from "./objects.js";
-import { wholeNumber } from "../../../workloads/options.js";
+import { wholeNumber, type Workload } from "../../../workloads/index.js";
 import { nativeSet } from "./native/collections.js";
 import { objectWorkload } from "./object-workload.js";
-import type { Workload } from "../../../workloads/workload.js";
 
 const elementsOf = (text: string): readonly number[] => (text === "" ? [] : text.split(",").map(Number));
 

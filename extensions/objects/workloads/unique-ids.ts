@@ -16,7 +16,7 @@ import {
 import { nativeIds } from "./native/collections.js";
 import { objectWorkload } from "./object-workload.js";
 import { checkRising } from "./rising.js";
-import type { Workload } from "../../../workloads/workload.js";
+import type { Workload } from "../../../workloads/index.js";
 
 const maxViolations = 5;
 

@@ -3,7 +3,7 @@
 // Each file exists twice: in the cache, which reads see, and on the disk, which survives a power cut. A sync copies the
 // changed ranges from the cache to the disk. Names work alike: a new, renamed or removed name is durable only after a
 // sync of the folder. At a power cut, each unsynced sector and name may or may not survive.
-import type { Files, SlowCall } from "../../../cluster/deterministic.js";
+import type { Files, SlowCall } from "../../../cluster/index.js";
 
 /**
  * The unit in which a power cut keeps or loses data. It is far smaller than a real sector, so that even a small write

@@ -4,13 +4,17 @@
 // Minos and whose state can be read at once. There are two: the simulation (`world-host.ts`), and the network
 // of Maelstrom programs (`extensions/maelstrom/rough/fault-host.ts`).
 import type { NodeName } from "../../../cluster/index.js";
-import type { FaultAction } from "../../../nemesis/faults/actions.js";
-import type { Executor } from "../../../nemesis/executors/contract.js";
-import type { NodeControl, NodeControlOptions } from "../../../nemesis/faults/node-control.js";
-import type { ClusterView } from "../../../nemesis/faults/view.js";
-import type { Observation } from "../../../nemesis/faults/confirmation.js";
-import type { Notice, Trigger } from "../../../nemesis/triggers.js";
-import type { ListedFault } from "../../../nemesis/written-list.js";
+import type {
+  ClusterView,
+  Executor,
+  FaultAction,
+  ListedFault,
+  NodeControl,
+  NodeControlOptions,
+  Notice,
+  Observation,
+  Trigger,
+} from "../../../nemesis/index.js";
 
 /** A fault that is ready to be injected: its targets are resolved, and it has its action. */
 export interface Injection {

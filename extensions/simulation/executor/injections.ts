@@ -6,11 +6,14 @@
 import { linkName, type CutMode, type DirectedLink, type GroupLayout, type NodeName } from "../../../cluster/index.js";
 import { createRandom } from "../../../common/index.js";
 import type { World } from "../cluster/index.js";
-import { builtInKinds, definitionOf } from "../../../nemesis/faults/index.js";
-import type { ClusterView } from "../../../nemesis/faults/view.js";
+import {
+  builtInKinds,
+  definitionOf,
+  type ClusterView,
+  type ListedFault,
+  type Trigger,
+} from "../../../nemesis/index.js";
 import type { Injection, Moment } from "./fault-host.js";
-import type { Trigger } from "../../../nemesis/triggers.js";
-import type { ListedFault } from "../../../nemesis/written-list.js";
 
 /**
  * A made-up snapshot of the cluster, in which all nodes run and no link has a fault. So nothing in it keeps a fault

@@ -14,25 +14,29 @@
 import { ClusterError, type NodeName } from "../../../cluster/index.js";
 import { messageOf } from "../../../common/index.js";
 import type { FaultEvidence, FaultStage } from "../../../history/index.js";
-import type { FaultAction } from "../../../nemesis/faults/actions.js";
-import { Planner } from "../../../nemesis/executors/planner.js";
-import { confirm, type Polling } from "../../../nemesis/faults/confirm.js";
 import {
+  builtInKinds,
+  confirm,
+  createObserver,
   defaultExecutorLimits,
+  describeFault,
+  isChangeOfMembers,
+  NodeControl,
+  notYet,
+  Planner,
+  watchTriggers,
+  whyDisksMustBeSpared,
   type ActiveFault,
   type Executor,
   type ExecutorRun,
+  type FaultAction,
   type HealReport,
-} from "../../../nemesis/executors/contract.js";
-import { builtInKinds, describeFault } from "../../../nemesis/faults/index.js";
-import { NodeControl } from "../../../nemesis/faults/node-control.js";
-import { createObserver } from "../../../nemesis/faults/observe.js";
-import { whyDisksMustBeSpared } from "../../../nemesis/faults/planning.js";
-import { notYet, type Observation } from "../../../nemesis/faults/confirmation.js";
-import { isChangeOfMembers } from "../../../nemesis/faults/traits.js";
+  type ListedFault,
+  type Observation,
+  type Polling,
+  type Trigger,
+} from "../../../nemesis/index.js";
 import type { FaultHost, BeginInjection, Injection } from "./fault-host.js";
-import { watchTriggers, type Trigger } from "../../../nemesis/triggers.js";
-import type { ListedFault } from "../../../nemesis/written-list.js";
 
 /** A fault that was requested and is not over. */
 interface OpenFault extends Injection {

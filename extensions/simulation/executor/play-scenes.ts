@@ -9,16 +9,17 @@
 import { linkName, type DirectedLink, type GroupLayout, type NodeName } from "../../../cluster/index.js";
 import type { Random } from "../../../common/index.js";
 import {
+  builtInKinds,
+  definitionOf,
   isConnectivity,
+  linksBetween,
   type ConnectivityScene,
   type HandOverScene,
   type HandOverStep,
   type Scene,
-} from "../../../nemesis/scenes.js";
+} from "../../../nemesis/index.js";
 import { cutLinks, unobstructedView, injectionAt } from "./injections.js";
 import type { SimulatedNode, World, WorldSettings } from "../cluster/index.js";
-import { builtInKinds, definitionOf } from "../../../nemesis/faults/index.js";
-import { linksBetween } from "../../../nemesis/faults/view.js";
 import type { BeginInjection } from "./fault-host.js";
 import { membersThatServe, type ServingWatch } from "./serving-watch.js";
 

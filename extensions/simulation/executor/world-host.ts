@@ -7,24 +7,28 @@ import { diskFaults, linkName, type DirectedLink, type NodeName, type System } f
 import { ScenePlayer } from "./play-scenes.js";
 import { ServingWatch } from "./serving-watch.js";
 import { injectionAt } from "./injections.js";
-import { linksCutBy, newFile, type Notice, type Trigger } from "../../../nemesis/triggers.js";
-import type { World } from "../cluster/index.js";
-import { definitionOf } from "../../../nemesis/faults/index.js";
-import { isChangeOfMembers } from "../../../nemesis/faults/traits.js";
-import type { FaultHost, BeginInjection, Moment, Injection } from "./fault-host.js";
-import { NodeControl, type NodeControlOptions } from "../../../nemesis/faults/node-control.js";
-import type { ClusterView } from "../../../nemesis/faults/view.js";
-import type { ExecutorRun } from "../../../nemesis/executors/contract.js";
 import {
+  definitionOf,
+  isChangeOfMembers,
+  linksCutBy,
+  newFile,
+  NodeControl,
   observationOfLinks,
   observationOfNodes,
   seenAtNode,
   seenOnLink,
+  type ClusterView,
+  type ExecutorRun,
+  type ListedFault,
+  type NodeControlOptions,
+  type Notice,
   type Observation,
   type ObservedLink,
   type ObservedNode,
-} from "../../../nemesis/faults/confirmation.js";
-import type { ListedFault } from "../../../nemesis/written-list.js";
+  type Trigger,
+} from "../../../nemesis/index.js";
+import type { World } from "../cluster/index.js";
+import type { FaultHost, BeginInjection, Moment, Injection } from "./fault-host.js";
 
 /**
  * Restarts a node without waiting for its exit. A simulated node stops and starts at once, so when several nodes are

@@ -4,18 +4,21 @@ import { availableParallelism } from "node:os";
 import { folderToResume, isSimulatedHunt, labelOf, type HuntWork, type Summary } from "../../../campaign/index.js";
 import { withWatchdog, type TryRun } from "./guard.js";
 import { assertRepeatable, fittedLoad, huntOf, huntRunner, argsOfLoad, type Hunt } from "./hunt.js";
-import { givenOptions, isPath, isVirtualBackend, sourceOf } from "../../../plan/index.js";
+import { givenOptions, isPath, isVirtualBackend, namedSystems, sourceOf } from "../../../plan/index.js";
 import { UsageError, parseDuration } from "../../../common/index.js";
 import type { ExitCode, SystemChoice } from "../../../run/index.js";
-import { flagOf, optionsFrom } from "../../../cli/run-options.js";
-import { performBatch } from "../../../cli/perform-batch.js";
-import type { Terminal } from "../../../cli/terminal.js";
+import {
+  flagOf,
+  openHunt,
+  optionsForRealNodes,
+  optionsFrom,
+  performBatch,
+  type HuntFlags,
+  type HuntOfMode,
+  type HuntPreparation,
+  type Terminal,
+} from "../../../cli/index.js";
 import { keepSuspect, shrinkAndKeep } from "./hunt-case.js";
-import { optionsForRealNodes } from "../../../cli/commands/hunt-real.js";
-import type { HuntOfMode } from "../../../cli/index.js";
-import { openHunt, type HuntPreparation } from "../../../cli/commands/hunt-folder.js";
-import type { HuntFlags } from "../../../cli/commands/hunt.js";
-import { namedSystems } from "../../../plan/sources/named.js";
 
 const defaultBudgetMs = 60_000;
 const defaultShrinkMs = 30_000;

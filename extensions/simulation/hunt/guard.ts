@@ -6,8 +6,7 @@ import { SystemFailed } from "../../../cluster/index.js";
 import { buildOf, isVirtualBackend, sourceOf } from "../../../plan/index.js";
 import { UsageError } from "../../../common/index.js";
 import type { Plan } from "../../../run/index.js";
-import type { RunSummary } from "../../../campaign/batch/run-summary.js";
-import { Threads } from "../../../campaign/batch/threads.js";
+import { Threads, type RunSummary } from "../../../campaign/index.js";
 
 /** Runs a plan in a worker thread. If the watchdog has to stop the run, its summary has the error code `hung`. */
 export type TryRun = (plan: Plan) => Promise<RunSummary>;

@@ -16,11 +16,8 @@ import { allowingCode, knownBadOf, sourceOf, storedTest } from "../../../plan/in
 import { simulateAndJudge, type JudgedSimulation } from "../run/simulate-and-judge.js";
 import { makeResultsFolder, quoted, run, silentObserver, writeJson } from "../../../run/index.js";
 import type { SimulatedRun } from "../run/simulate.js";
-import { fromHere } from "../../../cli/perform-run.js";
-import type { Terminal } from "../../../cli/terminal.js";
+import { callText, fromHere, visible, type Terminal } from "../../../cli/index.js";
 import { faultSpans, type Cause } from "../../../checker/index.js";
-import { callText } from "../../../cli/explanation-text.js";
-import { visible } from "../../../cli/visible.js";
 
 /** A run with a violation, and the limits for shrinking it. With a `limitMs` of 0, it is not shrunk. */
 interface Found extends Omit<ShrinkOptions, "onProgress"> {

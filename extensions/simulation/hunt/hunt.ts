@@ -9,8 +9,7 @@ import { inRealTime, loadBuild, sourceOf, type Build } from "../../../plan/index
 import { UsageError } from "../../../common/index.js";
 import { knownBugsOf, type Plan, type SystemWithParts } from "../../../run/index.js";
 import { assertHasVerdict, needsWatchdog, type TryRun } from "./guard.js";
-import type { HuntWork } from "../../../campaign/record/header.js";
-import type { Runner } from "../../../campaign/record/session.js";
+import type { HuntWork, Runner } from "../../../campaign/index.js";
 import { huntPlan, defaultLoad, type HuntBase } from "./hunt-plan.js";
 import { deterministicOf } from "../systems.js";
 

@@ -1,9 +1,7 @@
 // Writes the plan for one run of a simulated hunt, from what its seed has drawn.
 import { nodeNames } from "../../../cluster/index.js";
 import type { Nemesis, ScheduleLimits } from "../../../nemesis/index.js";
-import type { Plan } from "../../../run/index.js";
-import { numbersOf, planOf } from "../../../run/prepare/prepare.js";
-import type { CompleteTest } from "../../../run/prepare/test.js";
+import { numbersOf, planOf, type CompleteTest, type Plan } from "../../../run/index.js";
 import { simulation } from "../cluster/index.js";
 
 /**

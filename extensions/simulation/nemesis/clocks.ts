@@ -5,7 +5,7 @@
 // after another fault has hit a leader. A system that trusts no clock gets such faults in fewer runs, but its clocks
 // may then be wrong by up to a day.
 import { createRandom, type Random } from "../../../common/index.js";
-import type { Target } from "../../../nemesis/faults/index.js";
+import type { Target } from "../../../nemesis/index.js";
 import type { FaultTimes, HuntInput, HuntFault } from "./input.js";
 
 /** The least offset that a jump or a strobe may have. */

@@ -2,7 +2,7 @@
 // them. So some runs get no random faults, and instead repeat one such situation in the first group of nodes (group 0)
 // through the whole load.
 import { createRandom } from "../../../common/index.js";
-import { cutInGroup, cutModes } from "../../../nemesis/faults/partitions.js";
+import { cutInGroup, cutModes } from "../../../nemesis/index.js";
 import { timesEndingBy, type FaultTimes, type HuntInput, type HuntFault } from "./input.js";
 
 /**

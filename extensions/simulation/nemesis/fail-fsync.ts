@@ -1,7 +1,5 @@
 // The fault that only a simulated disk has. It finds nodes that acknowledge a write although it has not become durable.
-import { defineKind, subjects } from "../../../nemesis/faults/definition.js";
-import { planOnNodes } from "../../../nemesis/faults/planning.js";
-import { setDiskFault } from "../../../nemesis/faults/simulated-disks.js";
+import { defineKind, planOnNodes, setDiskFault, subjects } from "../../../nemesis/index.js";
 
 export const failFsync = defineKind("fail-fsync", {
   description:

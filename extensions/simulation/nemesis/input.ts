@@ -1,7 +1,6 @@
 // Shared code for the files of this folder, which draw the faults of a simulated hunt: the input from which they draw,
 // and a helper for the times of a fault.
-import type { BuiltInFault } from "../../../nemesis/faults/index.js";
-import type { ListedFault } from "../../../nemesis/written-list.js";
+import type { BuiltInFault, ListedFault } from "../../../nemesis/index.js";
 
 /** What the faults of one run are drawn from. */
 export interface HuntInput {

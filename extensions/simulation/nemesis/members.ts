@@ -2,12 +2,9 @@
 // come in bursts, with a second change or a partition close by. And triggers (nemesis/triggers.ts) hit the nodes that
 // exchange its messages.
 import { createRandom } from "../../../common/index.js";
-import { cutModes } from "../../../nemesis/faults/partitions.js";
-import type { Trigger } from "../../../nemesis/triggers.js";
-import { logUniform } from "../../../nemesis/families/common/distributions.js";
+import { cutModes, logUniform, type ListedFault, type Trigger } from "../../../nemesis/index.js";
 import { timesEndingBy, type FaultTimes, type HuntInput, type HuntFault } from "./input.js";
 import { drawTriggerDelayMs } from "./triggers.js";
-import type { ListedFault } from "../../../nemesis/written-list.js";
 
 /** The chance that a run changes members, if its system and its other faults allow that. */
 const changeChance = 0.5;

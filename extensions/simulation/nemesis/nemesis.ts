@@ -10,11 +10,15 @@
 import type { DeterministicSystem } from "../../../cluster/index.js";
 import { drawSettings } from "../cluster/index.js";
 import { createRandom } from "../../../common/index.js";
-import type { ScheduleLimits } from "../../../nemesis/check-schedule.js";
-import { builtInKinds } from "../../../nemesis/faults/index.js";
-import { parseFaults } from "../../../nemesis/parse.js";
-import { isConnectivity, type Scene } from "../../../nemesis/scenes.js";
-import { huntNemesisName, type Schedule } from "../../../nemesis/schedule.js";
+import {
+  builtInKinds,
+  huntNemesisName,
+  isConnectivity,
+  parseFaults,
+  type Scene,
+  type Schedule,
+  type ScheduleLimits,
+} from "../../../nemesis/index.js";
 import { drawClocks } from "./clocks.js";
 import {
   drawLateAnswers,

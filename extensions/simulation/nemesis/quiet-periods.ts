@@ -4,7 +4,7 @@
 // The faults are first drawn for a shorter load, which lacks the quiet periods. Each period is then inserted, and
 // postpones all later faults by its length.
 import type { Random } from "../../../common/index.js";
-import type { ListedFault } from "../../../nemesis/written-list.js";
+import type { ListedFault } from "../../../nemesis/index.js";
 
 /** A period without faults. */
 export interface QuietPeriod {

@@ -6,8 +6,7 @@
 // enough to do harm (Groce et al., "Swarm Testing").
 import { createRandom, type Random } from "../../../common/index.js";
 import type { CutMode } from "../../../cluster/index.js";
-import type { Target } from "../../../nemesis/faults/index.js";
-import { logUniform } from "../../../nemesis/families/common/distributions.js";
+import { logUniform, type Target } from "../../../nemesis/index.js";
 import { timesEndingBy, type FaultTimes, type HuntInput, type HuntFault } from "./input.js";
 
 const shapes = ["isolate-one", "isolate-leader", "halves", "majorities-ring", "one-way-in", "one-way-out"] as const;

@@ -2,9 +2,9 @@
 // hand-over, which passes an outage from node to node. Every hunt draws from the same scenes with the same weights,
 // whichever bug it looks for.
 import type { Random } from "../../../common/index.js";
-import { cutModes } from "../../../nemesis/faults/partitions.js";
 import {
   connectivityCases,
+  cutModes,
   maxScenes,
   stepActions,
   stepTargets,
@@ -12,7 +12,7 @@ import {
   type HandOverScene,
   type HandOverStep,
   type Scene,
-} from "../../../nemesis/scenes.js";
+} from "../../../nemesis/index.js";
 import type { HuntInput } from "./input.js";
 
 /** A load gets one scene for each 10 s of its length. */

@@ -1,9 +1,7 @@
 // Draws the triggers of a simulated hunt, such as "kill the node that has just sent its vote" (nemesis/triggers.ts).
 // They hit windows of a millisecond, which a random time would miss.
 import type { Random } from "../../../common/index.js";
-import { cutModes } from "../../../nemesis/faults/partitions.js";
-import { newFile, type Trigger } from "../../../nemesis/triggers.js";
-import { logUniform } from "../../../nemesis/families/common/distributions.js";
+import { cutModes, logUniform, newFile, type Trigger } from "../../../nemesis/index.js";
 
 /** The faults that a trigger injects, with their weights. */
 const actionWeights = [

@@ -14,12 +14,13 @@ import {
   formatFields,
   processorMsSince,
   readRegressionFile,
+  reasonOf,
   regressionFields,
+  type Outcome,
+  type RegressionDraft,
   type RegressionKind,
   type RegressionLocation,
-  type RegressionDraft,
-} from "../../../campaign/repro/regressions/regressions.js";
-import { reasonOf, type Outcome } from "../../../campaign/repro/regressions/check.js";
+} from "../../../campaign/index.js";
 import { violatedBy } from "./violated.js";
 
 /** The failing run that a hunt has found in a Maelstrom program, in `replay.json`. It has no known-bad build. */

@@ -6,14 +6,11 @@ import { simulateAndJudge } from "../run/simulate-and-judge.js";
 import { subjectOf, systemNamed, workloadNamed } from "../../../plan/index.js";
 import { defaultLoad, huntPlan, type HuntBase } from "../hunt/hunt-plan.js";
 import { huntFromBase, huntOf, argsOfLoad, type Hunt } from "../hunt/hunt.js";
-import type { CiContext } from "../../../campaign/repro/regressions/cluster-runs.js";
-import type { Regression } from "../../../campaign/repro/regressions/regressions.js";
+import { isOfKind, type Check, type CiContext, type Outcome, type Regression } from "../../../campaign/index.js";
 import { commitSeedsCheck, fixedSeedsCheck } from "./seed-checks.js";
-import type { Check, Outcome } from "../../../campaign/repro/regressions/check.js";
 import { huntNemesisName } from "../../../nemesis/index.js";
 import { installedSelfTest, requireSelfTest, type FalsifiedSystem, type Plan } from "../../../run/index.js";
 import { formOf } from "../../../workloads/index.js";
-import { isOfKind } from "../../../campaign/repro/regressions/regressions.js";
 import { caseKind } from "./case-regression.js";
 import { scheduleKind } from "./schedule-regression.js";
 

@@ -13,27 +13,30 @@ import { Trace } from "../cluster/index.js";
 import { finalReadsOption, listOption, type Plan } from "../../../run/index.js";
 import { isPath, systemNamed, withKnownBad, type BuildChoice } from "../../../plan/index.js";
 import { simulateAndJudge } from "../run/simulate-and-judge.js";
-import { classesOf, isOnlySmall, suspicionOf } from "../../../campaign/batch/run-summary.js";
-import { scenesIn, triggersIn, withWorkload } from "../shrink/plan-lists.js";
-import { readReplayFile, replayOf, type ReplayFile } from "../replay/replay-file.js";
-import { matches } from "../../../campaign/repro/signature.js";
-import { loadOf, defaultLoad } from "../hunt/hunt-plan.js";
-import { huntFromBase } from "../hunt/hunt.js";
-import { shrinkSimulation } from "../shrink/shrink-simulation.js";
 import {
+  classesOf,
   formatFields,
+  isOnlySmall,
+  knownBadBuildOf,
+  matches,
+  processorMsSince,
   readRegressionFile,
   regressionFields,
+  seconds,
+  suspicionOf,
+  writeRegression,
+  type Outcome,
+  type RegressionDraft,
+  type RegressionFile,
   type RegressionKind,
   type RegressionLocation,
   type RenewOptions,
-  knownBadBuildOf,
-  processorMsSince,
-  writeRegression,
-  type RegressionDraft,
-  type RegressionFile,
-} from "../../../campaign/repro/regressions/regressions.js";
-import { seconds, type Outcome } from "../../../campaign/repro/regressions/check.js";
+} from "../../../campaign/index.js";
+import { scenesIn, triggersIn, withWorkload } from "../shrink/plan-lists.js";
+import { readReplayFile, replayOf, type ReplayFile } from "../replay/replay-file.js";
+import { loadOf, defaultLoad } from "../hunt/hunt-plan.js";
+import { huntFromBase } from "../hunt/hunt.js";
+import { shrinkSimulation } from "../shrink/shrink-simulation.js";
 import { findViolation, maxSeeds, shrinkMs } from "./seed-checks.js";
 import { withoutFaults, faultsOf } from "../../../nemesis/index.js";
 import { violatedBy } from "./violated.js";

@@ -5,13 +5,20 @@ import { availableParallelism } from "node:os";
 import { simulateAndJudge } from "../run/simulate-and-judge.js";
 import { plural } from "../../../common/index.js";
 import { noRequirements } from "../../../run/index.js";
-import { kindOfRun, rulesOutGreen } from "../../../campaign/batch/account.js";
-import { batch } from "../../../campaign/batch/batch.js";
-import { isOnlySmall, smallRunCodes, type RunSummary } from "../../../campaign/batch/run-summary.js";
+import {
+  batch,
+  isOnlySmall,
+  kindOfRun,
+  processorMsSince,
+  rulesOutGreen,
+  seconds,
+  smallRunCodes,
+  type Check,
+  type Outcome,
+  type RunSummary,
+} from "../../../campaign/index.js";
 import type { Hunt } from "../hunt/hunt.js";
 import { shrinkSimulation, type ShrinkOptions } from "../shrink/shrink-simulation.js";
-import { processorMsSince } from "../../../campaign/repro/regressions/regressions.js";
-import { seconds, type Outcome, type Check } from "../../../campaign/repro/regressions/check.js";
 import { violatedBy } from "./violated.js";
 
 /** A range of consecutive seeds. */

@@ -1,5 +1,5 @@
 // The outcome of a check of `minos ci` whose simulated run has a violation.
-import type { FoundViolation, Outcome } from "../../../campaign/repro/regressions/check.js";
+import type { FoundViolation, Outcome } from "../../../campaign/index.js";
 import { plural } from "../../../common/index.js";
 import type { HistoryEvent } from "../../../history/index.js";
 import { buildOf, loadBuild } from "../../../plan/index.js";

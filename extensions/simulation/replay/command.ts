@@ -54,17 +54,20 @@ import {
   storedTest,
 } from "../../../plan/index.js";
 import { historyHash, simulateAndJudge } from "../run/simulate-and-judge.js";
-import { optionsFrom, joinRepeated } from "../../../cli/run-options.js";
-import { numberOption } from "../../../cli/options.js";
-import { performRun } from "../../../cli/perform-run.js";
-import type { Terminal } from "../../../cli/terminal.js";
+import {
+  joinRepeated,
+  numberOption,
+  optionsFrom,
+  performRun,
+  printVerdict,
+  type ReplayOfMode,
+  type SharedReplayFlags,
+  type Terminal,
+} from "../../../cli/index.js";
 import { addTraceOptions, printTrace, type TraceOptions } from "../trace/command.js";
-import { printVerdict } from "../../../cli/verdict-text.js";
 import type { Verdict } from "../../../checker/index.js";
 import type { System } from "../../../cluster/index.js";
 import { faultsOf } from "../../../nemesis/index.js";
-import type { ReplayOfMode } from "../../../cli/index.js";
-import type { SharedReplayFlags } from "../../../cli/commands/replay.js";
 import { realPlan } from "./real-plan.js";
 
 interface ReplayFlags extends TraceOptions, SharedReplayFlags {

@@ -1,5 +1,5 @@
 // Carries the faults of a simulated run over to real nodes, for `minos replay --on local`.
-import { injectedFaults } from "../../../campaign/repro/injected-faults.js";
+import { injectedFaults } from "../../../campaign/index.js";
 import type { HistoryEvent } from "../../../history/index.js";
 import { builtInKinds, stepOf, trialsOfList } from "../../../nemesis/index.js";
 import type { Plan } from "../../../run/index.js";

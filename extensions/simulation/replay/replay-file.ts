@@ -31,10 +31,7 @@ import {
   type SourceOptions,
 } from "../../../run/index.js";
 import { historyHash } from "../run/simulate-and-judge.js";
-import { classesOf } from "../../../campaign/batch/run-summary.js";
-import { loadSchema } from "../../../campaign/record/header.js";
-import type { EndedRun, StoredRepro } from "../../../campaign/index.js";
-import { signatureOf } from "../../../campaign/repro/signature.js";
+import { classesOf, loadSchema, signatureOf, type EndedRun, type StoredRepro } from "../../../campaign/index.js";
 import type { System } from "../../../cluster/index.js";
 
 /** The format version of a replay file. */

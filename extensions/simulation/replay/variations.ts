@@ -3,10 +3,17 @@
 // runs variations: the same requests and faults with other seeds, which give the nodes and links other random numbers.
 import { noRequirements, type Plan } from "../../../run/index.js";
 import { assertHasVerdict, type TryRun } from "../hunt/guard.js";
-import { isOnlySmall, suspicionOf } from "../../../campaign/batch/run-summary.js";
-import { allRuns, oneByOne, repeat, seedsFrom, violatedRuns } from "../../../campaign/repro/repeat.js";
+import {
+  allRuns,
+  isOnlySmall,
+  noFailure,
+  oneByOne,
+  repeat,
+  seedsFrom,
+  suspicionOf,
+  violatedRuns,
+} from "../../../campaign/index.js";
 import type { ReplayFile } from "./replay-file.js";
-import { noFailure } from "../../../campaign/repro/signature.js";
 import { withoutFaults } from "../../../nemesis/index.js";
 
 const variationCount = 50;

@@ -3,7 +3,7 @@
 import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { maskedLines, type EndedSimulation, type Inside } from "../../../cluster/index.js";
-import { jsonLines, writeText } from "../../../run/stored-runs/results-folder.js";
+import { jsonLines, writeText } from "../../../run/index.js";
 
 /** Writes the log and the statuses of each node, and the trace. Returns the note of `Inside.store`. */
 export function storeSimulation(inside: Inside, trace: string, run: EndedSimulation): string {

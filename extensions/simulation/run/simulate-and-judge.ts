@@ -6,7 +6,7 @@ import type { Verdict } from "../../../checker/index.js";
 import type { DeterministicSystem } from "../../../cluster/index.js";
 import type { Trace } from "../cluster/index.js";
 import type { SystemWithFaults } from "../../../nemesis/index.js";
-import { storedTest } from "../../../plan/prepare.js";
+import { storedTest } from "../../../plan/index.js";
 import { jsonLines, verdictOf, type Plan } from "../../../run/index.js";
 import { simulate, type SimulatedRun } from "./simulate.js";
 

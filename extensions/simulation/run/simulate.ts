@@ -2,10 +2,13 @@
 import type { DeterministicSystem, Inside, NodeName } from "../../../cluster/index.js";
 import { WorldCluster, type WorldClusterOptions } from "../cluster/index.js";
 import type { HistoryEvent } from "../../../history/index.js";
-import { Execution, type ExecutionInput } from "../../../run/execute/execution.js";
-import { clusterOptionsOf } from "../../../run/prepare/cluster-options.js";
-import type { PreparedTest } from "../../../run/prepare/test.js";
-import type { RunRecord } from "../../../run/run-record.js";
+import {
+  clusterOptionsOf,
+  Execution,
+  type ExecutionInput,
+  type PreparedTest,
+  type RunRecord,
+} from "../../../run/index.js";
 
 export interface SimulateInput
   extends PreparedTest, Pick<ExecutionInput, "live">, Pick<WorldClusterOptions, "invariants" | "trace"> {

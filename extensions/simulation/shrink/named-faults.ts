@@ -5,7 +5,7 @@ import type { NodeName } from "../../../cluster/index.js";
 import type { HistoryEvent } from "../../../history/index.js";
 import { builtInKinds, renamed, type ListedFault } from "../../../nemesis/index.js";
 import { noRequirements, type Plan } from "../../../run/index.js";
-import { injectedFaults } from "../../../campaign/repro/injected-faults.js";
+import { injectedFaults } from "../../../campaign/index.js";
 import { faultsIn, operationsIn } from "./plan-lists.js";
 
 /**

@@ -20,7 +20,7 @@ import { settingsOption } from "../cluster/index.js";
 import { isConnectivity } from "../../../nemesis/index.js";
 import { workloadNamed } from "../../../plan/index.js";
 import type { JudgedSimulation } from "../run/simulate-and-judge.js";
-import type { Repro } from "../../../campaign/repro/repro.js";
+import type { Repro } from "../../../campaign/index.js";
 import {
   faultsIn,
   listedOperationsOf,

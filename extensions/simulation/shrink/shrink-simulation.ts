@@ -7,9 +7,15 @@ import { simulateAndJudge, type JudgedSimulation } from "../run/simulate-and-jud
 import { sourceOf } from "../../../plan/index.js";
 import type { Plan, SystemWithParts } from "../../../run/index.js";
 import { needsWatchdog, withWatchdog, type TryRun } from "../hunt/guard.js";
-import { oneByOne, repeat, reproductionIn, type Result } from "../../../campaign/repro/repeat.js";
-import type { Repro } from "../../../campaign/repro/repro.js";
-import { signatureOf, type Signature } from "../../../campaign/repro/signature.js";
+import {
+  oneByOne,
+  repeat,
+  reproductionIn,
+  signatureOf,
+  type Repro,
+  type Result,
+  type Signature,
+} from "../../../campaign/index.js";
 import { variationSeeds } from "../replay/variations.js";
 import { blackBoxPasses, smallFaults, smallOperations, worldPasses, type SimulatedRepro } from "./passes.js";
 import { shrink } from "./shrink.js";

@@ -4,7 +4,7 @@
 // becomes the best plan, from which the next proposals start. A failure may need luck, so the passes are repeated in
 // rounds with growing effort: a number that says how many runs a proposal gets. `passes.ts` has the passes. This
 // loop is for simulated runs, which take milliseconds; `campaign/repro/trials/` shrinks those on real nodes.
-import type { Repro } from "../../../campaign/repro/repro.js";
+import type { Repro } from "../../../campaign/index.js";
 
 /** What a pass works with. `R` is a repro (a failing plan, see `campaign/repro/repro.ts`) with what is known about its run. */
 export interface Search<R extends Repro<unknown>> {

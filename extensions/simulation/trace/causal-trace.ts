@@ -13,9 +13,7 @@
 // writes. `program-steps.ts` finds the steps for such a trace.
 import type { TracedCommand, TraceEvent } from "../../../cluster/index.js";
 import type { Violation } from "../../../checker/index.js";
-import type { OperationEvents } from "../../../reports/encoding/columns.js";
-import { nearest } from "../../../reports/order.js";
-import type { FaultRecord } from "../../../reports/payload.js";
+import { nearest, type FaultRecord, type OperationEvents } from "../../../reports/index.js";
 import { clientSteps, traceOperations, type TraceAndHistory, type TracedOperation } from "./client-steps.js";
 import {
   chainTo,

@@ -3,7 +3,7 @@
 // logs. This file finds those attempts, and turns them into steps: the numbered sentences with which a report explains
 // a violation (`causal-trace.ts`).
 import type { TracedCommand, TraceEvent } from "../../../cluster/index.js";
-import type { OperationEvents } from "../../../reports/encoding/columns.js";
+import type { OperationEvents } from "../../../reports/index.js";
 import { Replicas, sameRequest } from "./replicas.js";
 import { step, type TraceStep } from "./steps.js";
 

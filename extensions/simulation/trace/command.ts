@@ -3,11 +3,10 @@
 import type { Command } from "commander";
 import { UsageError, parseDuration } from "../../../common/index.js";
 import { runWithHistoryAt, readTrace, type RunDirectory } from "../../../run/index.js";
-import type { Session } from "../../../cli/cli.js";
+import type { Session, Terminal } from "../../../cli/index.js";
 import type { TraceEvent } from "../../../cluster/index.js";
 import { filterTrace, type TraceFilter } from "./filter.js";
 import { traceText } from "./text.js";
-import type { Terminal } from "../../../cli/terminal.js";
 
 export function registerTrace(command: Command, session: Session): void {
   command

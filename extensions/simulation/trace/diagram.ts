@@ -4,9 +4,7 @@
 import type { Rule } from "./steps.js";
 import type { TraceDocument, TraceEvent } from "../../../cluster/index.js";
 import type { Violation } from "../../../checker/index.js";
-import type { OperationEvents } from "../../../reports/encoding/columns.js";
-import { byName, nearest } from "../../../reports/order.js";
-import type { FaultRecord, GroupRecord } from "../../../reports/payload.js";
+import { byName, nearest, type FaultRecord, type GroupRecord, type OperationEvents } from "../../../reports/index.js";
 import { findBreaches } from "./breaches.js";
 import { withHeartbeats, withoutInFlight } from "./program-steps.js";
 import { requestsOf, causalTraceOf, type CausalTrace } from "./causal-trace.js";

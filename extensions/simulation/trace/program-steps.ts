@@ -4,7 +4,7 @@
 // election, say), which came late, and what the nodes logged.
 import { addTo, quantile } from "../../../checker/index.js";
 import type { TraceEvent } from "../../../cluster/index.js";
-import { byName, nearest } from "../../../reports/order.js";
+import { byName, nearest } from "../../../reports/index.js";
 import { step, type TraceEventOf, type TraceStep } from "./steps.js";
 
 type Send = TraceEventOf<"send">;

@@ -5,8 +5,14 @@
 // up to that offset. A node that has lost the tail of a log can show the last message only by skipping or replacing the
 // lost ones, and the checker notices both.
 import type { ClientRequest, JsonValue } from "../../../cluster/index.js";
-import { finalRead, retryAfterMs } from "../../../workloads/final-reads.js";
-import type { Generator, GeneratorContext, GeneratorStep, GeneratorUpdate } from "../../../workloads/generator.js";
+import {
+  finalRead,
+  retryAfterMs,
+  type Generator,
+  type GeneratorContext,
+  type GeneratorStep,
+  type GeneratorUpdate,
+} from "../../../workloads/index.js";
 import { isOffset, offsetAfter } from "./operations.js";
 
 /**

@@ -3,9 +3,7 @@
 import { firstProblem, type WrittenKey } from "../../../cluster/index.js";
 import type { Random } from "../../../common/index.js";
 import type { ConsumerIsolation, JsonValue } from "../../../history/index.js";
-import { returns } from "../../../workloads/effects.js";
-import { rowsIn, type DeclaredFunctions } from "../../../workloads/signatures.js";
-import type { Task } from "../../../workloads/task-load.js";
+import { returns, rowsIn, type DeclaredFunctions, type Task } from "../../../workloads/index.js";
 import { firstOffsetIn, offsetAfter, pollOf } from "./operations.js";
 import { originOfOutput } from "./transact.js";
 

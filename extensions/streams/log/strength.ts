@@ -2,8 +2,7 @@
 // without a change of producers keeps every rule of transactions, and has tested none. The last messages of the final
 // reads are transactions too, and do not count.
 import { transactFunction, type History, type Operation } from "../../../history/index.js";
-import { arrayOrEmpty, canonical, fieldOf } from "../../../checker/common/values.js";
-import type { Requirement } from "../../../checker/index.js";
+import { arrayOrEmpty, canonical, fieldOf, type Requirement } from "../../../checker/index.js";
 
 export const requirements = {
   processing_transactions: {

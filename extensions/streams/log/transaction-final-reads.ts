@@ -15,8 +15,13 @@ import { arrayOrEmpty } from "../../../checker/index.js";
 import type { ClientRequest } from "../../../cluster/index.js";
 import { fieldOf, transactFunction, isLogPairs } from "../../../history/index.js";
 import type { ConsumerIsolation, JsonValue, TransactInput } from "../../../history/index.js";
-import { finalReads } from "../../../workloads/final-reads.js";
-import type { Generator, GeneratorContext, GeneratorStep, GeneratorUpdate } from "../../../workloads/generator.js";
+import {
+  finalReads,
+  type Generator,
+  type GeneratorContext,
+  type GeneratorStep,
+  type GeneratorUpdate,
+} from "../../../workloads/index.js";
 import { FinalPolls, type FinalRequests, type LogToRead } from "./final-polls.js";
 import { isOffset, pollOf } from "./operations.js";
 import { committedOffsetOf, logsOf, type Pipeline } from "./transaction-load.js";

@@ -15,18 +15,23 @@
 import type { ClientReply, ClientRequest } from "../../../cluster/index.js";
 import { createRandom, type Random } from "../../../common/index.js";
 import { transactFunction, type ConsumerIsolation, type TransactInput } from "../../../history/index.js";
-import type { Arrival, ArrivalSource } from "../../../workloads/arrivals.js";
-import { isReadOnlyThread, nextStep, pickReader, type LoadContext } from "../../../workloads/generated-workload.js";
-import type {
-  Generator,
-  GeneratorContext,
-  GeneratorStep,
-  GeneratorUpdate,
-  PlannedOperation,
-} from "../../../workloads/generator.js";
-import { keySuccessors } from "../../../workloads/keys.js";
-import { arrivalsOf, pickerOf } from "../../../workloads/load-shape.js";
-import type { Task } from "../../../workloads/task-load.js";
+import {
+  arrivalsOf,
+  isReadOnlyThread,
+  keySuccessors,
+  nextStep,
+  pickerOf,
+  pickReader,
+  type Arrival,
+  type ArrivalSource,
+  type Generator,
+  type GeneratorContext,
+  type GeneratorStep,
+  type GeneratorUpdate,
+  type LoadContext,
+  type PlannedOperation,
+  type Task,
+} from "../../../workloads/index.js";
 import { isTransactOutput } from "./operations.js";
 import { noteOffset, pollTask, unknownLog, type KnownLog } from "./polls.js";
 import { committedOffsetFunction } from "./transact.js";

@@ -4,11 +4,16 @@
 import { anyAnswer, arrayOrEmpty, type Effect } from "../../../checker/index.js";
 import type { ClientRequest } from "../../../cluster/index.js";
 import { fieldOf, transactFunction, type ConsumerIsolation } from "../../../history/index.js";
-import { generatedWorkload, withoutStaleReads } from "../../../workloads/generated-workload.js";
-import { shapeOptions } from "../../../workloads/load-shape.js";
-import { share, wholeNumber } from "../../../workloads/options.js";
-import { declareFunctions } from "../../../workloads/signatures.js";
-import type { MissedBugs, Workload } from "../../../workloads/workload.js";
+import {
+  declareFunctions,
+  generatedWorkload,
+  shapeOptions,
+  share,
+  wholeNumber,
+  withoutStaleReads,
+  type MissedBugs,
+  type Workload,
+} from "../../../workloads/index.js";
 import { offsetLog } from "./checker.js";
 import { isCommittedOffset, isolationOf, isTransactOutput, pollOf, transactAnswerForm } from "./operations.js";
 import { pollSignature, problemOfMessages } from "./polls.js";

@@ -3,17 +3,25 @@
 import { anyAnswer } from "../../../checker/index.js";
 import type { Random } from "../../../common/index.js";
 import type { JsonValue } from "../../../history/index.js";
-import { generatedWorkload, withoutStaleReads, type LoadContext } from "../../../workloads/generated-workload.js";
-import { sizedValue, type GeneratorContext } from "../../../workloads/generator.js";
-import { pickerOf, shapeOptions } from "../../../workloads/load-shape.js";
-import { share } from "../../../workloads/options.js";
-import { TaskLoad, type Task, type TaskSource } from "../../../workloads/task-load.js";
-import type { Workload } from "../../../workloads/workload.js";
+import {
+  declareFunctions,
+  generatedWorkload,
+  pickerOf,
+  shapeOptions,
+  share,
+  sizedValue,
+  TaskLoad,
+  withoutStaleReads,
+  type GeneratorContext,
+  type LoadContext,
+  type Task,
+  type TaskSource,
+  type Workload,
+} from "../../../workloads/index.js";
 import { offsetLog } from "./checker.js";
 import { FinalPolls, type FinalRequests } from "./final-polls.js";
 import { isOffset, pollOf } from "./operations.js";
 import { noteOffset, pollSignature, pollTask, unknownLog, type KnownLog } from "./polls.js";
-import { declareFunctions } from "../../../workloads/signatures.js";
 
 function sourceOf(logs: readonly KnownLog[], { options }: LoadContext, random: Random): TaskSource {
   const pick = pickerOf(options);

@@ -3,7 +3,7 @@
 import type { ClientReply, ClientRequest } from "../../../cluster/index.js";
 import type { EntryInput } from "./watching.js";
 import type { Random } from "../../../common/index.js";
-import { sizedValue, type GeneratorContext } from "../../../workloads/generator.js";
+import { sizedValue, type GeneratorContext } from "../../../workloads/index.js";
 
 /** The load changes this many entries of a directory at a time. */
 const entriesInUse = 8;

@@ -6,9 +6,7 @@
 // - A new watcher on each node then replays the changes.
 // - The watchers that are still open from the load catch up.
 import type { ClientRequest } from "../../../cluster/index.js";
-import { finalRead, retryAfterMs } from "../../../workloads/final-reads.js";
-import type { Generator } from "../../../workloads/generator.js";
-import type { WorkloadOptions } from "../../../workloads/workload.js";
+import { finalRead, retryAfterMs, type Generator, type WorkloadOptions } from "../../../workloads/index.js";
 import type { Directory } from "./directory.js";
 import { askEveryMs, eventsOf, type Watchers } from "./watchers.js";
 

@@ -7,12 +7,19 @@
 import { anyAnswer, type Effect } from "../../../checker/index.js";
 import { firstProblem } from "../../../cluster/index.js";
 import { fieldOf, type Operation } from "../../../history/index.js";
-import { nearest, precedes, unlessAnswer } from "../../../workloads/effects.js";
-import { generatedWorkload, withoutStaleReads } from "../../../workloads/generated-workload.js";
-import { shapeOptions } from "../../../workloads/load-shape.js";
-import { share, wholeNumber } from "../../../workloads/options.js";
-import { declareFunctions, rowsIn } from "../../../workloads/signatures.js";
-import type { Workload } from "../../../workloads/workload.js";
+import {
+  declareFunctions,
+  generatedWorkload,
+  nearest,
+  precedes,
+  rowsIn,
+  shapeOptions,
+  share,
+  unlessAnswer,
+  wholeNumber,
+  withoutStaleReads,
+  type Workload,
+} from "../../../workloads/index.js";
 import { orderedWatches } from "./checker.js";
 import { Directory } from "./directory.js";
 import { finalWatches } from "./final-watches.js";

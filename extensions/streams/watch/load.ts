@@ -5,16 +5,19 @@
 // where one on another node has ended, as a real client does after it loses its connection.
 import type { ClientRequest } from "../../../cluster/index.js";
 import { createRandom, type Random } from "../../../common/index.js";
-import type { Arrival, ArrivalSource } from "../../../workloads/arrivals.js";
-import { nextStep, type LoadContext } from "../../../workloads/generated-workload.js";
-import type {
-  Generator,
-  GeneratorContext,
-  GeneratorStep,
-  GeneratorUpdate,
-  PlannedOperation,
-} from "../../../workloads/generator.js";
-import { arrivalsOf, pickerOf } from "../../../workloads/load-shape.js";
+import {
+  arrivalsOf,
+  nextStep,
+  pickerOf,
+  type Arrival,
+  type ArrivalSource,
+  type Generator,
+  type GeneratorContext,
+  type GeneratorStep,
+  type GeneratorUpdate,
+  type LoadContext,
+  type PlannedOperation,
+} from "../../../workloads/index.js";
 import type { Directory } from "./directory.js";
 import { askEveryMs, eventsOf, type OpenWatcher, type Watchers } from "./watchers.js";
 

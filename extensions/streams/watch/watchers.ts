@@ -2,7 +2,7 @@
 // is open at the end of the load can still catch up afterwards.
 import type { ClientRequest } from "../../../cluster/index.js";
 import type { Events } from "./watching.js";
-import type { GeneratorUpdate } from "../../../workloads/generator.js";
+import type { GeneratorUpdate } from "../../../workloads/index.js";
 import { validateWatchOperation } from "./calls.js";
 import type { Directory } from "./directory.js";
 

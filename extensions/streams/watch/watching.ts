@@ -4,8 +4,7 @@
 //
 // The workload's keys are directories. Each holds named entries, and each change of an entry has a revision number.
 import type { JsonValue } from "../../../history/index.js";
-import type { Connection } from "../../../cluster/clients/library-client.js";
-import { storedValue } from "../../../cluster/clients/stored-value.js";
+import { storedValue, type Connection } from "../../../cluster/index.js";
 
 /** The functions of the workload that change nothing. */
 export const watchReads = ["watch", "events"];

@@ -7,10 +7,7 @@
 // A step is one read or write of a transaction. common/facts.ts explains the columns of `Facts`, and common/flaws.ts
 // the flaws: anomalies that show without a cycle of dependencies.
 import { outcomeCodes, type TransactionHistory } from "../history/transaction-history.js";
-import type { IsolationLevel } from "../../../checker/common/isolation.js";
-import { canonical, show } from "../../../checker/common/values.js";
-import { noWriteReason } from "../../../checker/common/model-traits.js";
-import type { UnknownReason } from "../../../checker/common/verdict.js";
+import { canonical, noWriteReason, show, type IsolationLevel, type UnknownReason } from "../../../checker/index.js";
 import { lastValueOf, roles, type Facts } from "./common/facts.js";
 import { allowsDirtyReads } from "./common/levels.js";
 import { Describer } from "./explain/describer.js";

@@ -15,23 +15,23 @@
 import { outcomeCodes, type TransactionHistory } from "../history/transaction-history.js";
 import {
   FinalReadRule,
+  getOrCreate,
+  implies,
   reasonOfDoubt,
+  resultOf,
+  show,
+  systemViolation,
   unansweredFinalReads,
   writeBetweenReads,
+  type CheckerResult,
   type Doubt,
   type EndOfKey,
   type FinalReadFacts,
+  type IsolationLevel,
   type Read,
-} from "../../../checker/common/final-reads.js";
-import { implies, type IsolationLevel } from "../../../checker/common/isolation.js";
-import { getOrCreate, show } from "../../../checker/common/values.js";
-import {
-  resultOf,
-  systemViolation,
-  type CheckerResult,
   type UnknownReason,
   type Violation,
-} from "../../../checker/common/verdict.js";
+} from "../../../checker/index.js";
 import { isMinimalExample } from "./assumptions.js";
 import { emptyColumn, lastValueOf, valuesOf } from "./common/facts.js";
 import { allowsDirtyReads, levelRules } from "./common/levels.js";

@@ -7,18 +7,25 @@
 // 3. The independent verifier checks each answer: it replays the order of a level that holds, and judges the
 //    counterexample of a level that is broken.
 import type { TransactionHistory } from "../history/transaction-history.js";
-import { Budget, BudgetExhausted } from "../../../checker/common/budget.js";
-import { CertificateMismatch } from "../../../checker/common/certificate.js";
 import {
+  Budget,
+  BudgetExhausted,
+  CertificateMismatch,
   defaultIsolation,
-  isGuarantee,
-  isolationLevels,
+  getOrCreate,
   implies,
+  isGuarantee,
+  isolationLevelNamed,
+  isolationLevels,
+  ordersAnyPair,
+  runToCompletion,
+  trivialSessions,
+  unnamedSessions,
+  whyNoLevel,
   type IsolationLevel,
-} from "../../../checker/common/isolation.js";
-import { isolationLevelNamed, whyNoLevel } from "../../../checker/common/level-names.js";
-import { runToCompletion, getOrCreate } from "../../../checker/common/values.js";
-import type { Validity, UnknownReason } from "../../../checker/common/verdict.js";
+  type UnknownReason,
+  type Validity,
+} from "../../../checker/index.js";
 import { verifyOrder } from "../verifier/verify-order.js";
 import { assumptionsOf, isMinimalExample, whyUnusable } from "./assumptions.js";
 import type { Answer, Cycle, Engine } from "./common/engine.js";
@@ -32,8 +39,7 @@ import { isolationChecker, type TransactionOptions, type TransactionResult } fro
 import { decideGuarantee } from "./sessions/decide.js";
 import { versionEngine } from "./versions/engine.js";
 import { versionsOf } from "./versions/versions.js";
-import { ordersAnyPair, trivialSessions, unnamedSessions } from "../../../checker/common/sessions.js";
-import { outcomes } from "../../../history/operation.js";
+import { outcomes } from "../../../history/index.js";
 
 /** The share of the time that the first round, a short try of all levels, may use. */
 const shortShare = 0.75;

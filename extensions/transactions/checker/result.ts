@@ -1,7 +1,5 @@
 // The options and the result of the checker of transactions.
-import type { WatchedLimits } from "../../../checker/common/budget.js";
-import type { IsolationLevel } from "../../../checker/common/isolation.js";
-import type { CheckerResult, Validity, Violation } from "../../../checker/common/verdict.js";
+import type { CheckerResult, IsolationLevel, Validity, Violation, WatchedLimits } from "../../../checker/index.js";
 import type { AnomalyClass, Counterexample } from "../counterexample.js";
 
 /** The name of this checker in results and in the fingerprints of violations. */

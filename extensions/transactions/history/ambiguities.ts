@@ -1,8 +1,6 @@
 // Checks that all readers of transactions share. A file may give the steps of a transaction twice, in the call and in
 // the completion or in another field, and these must agree. A file may also lack the writes of a transaction.
-import { asWritten, canonical, isSameJson } from "../../../history/canonical.js";
-import { MalformedHistory } from "../../../history/malformed.js";
-import type { MicroOperation } from "../../../history/micro-operation.js";
+import { asWritten, canonical, isSameJson, MalformedHistory, type MicroOperation } from "../../../history/index.js";
 import type { TransactionHistory } from "./transaction-history.js";
 
 /** Whether the step `answer` of a completion repeats a step of its call. Only a read may get a new value. */

@@ -8,13 +8,18 @@
 //   const history = builder.finish("nanoseconds");
 //
 // Some methods take keys and values as atoms, the integers that `builder.atoms` gives them; see interning.ts.
-import { asWritten } from "../../../history/canonical.js";
-import { MalformedHistory } from "../../../history/malformed.js";
-import type { JsonValue, Outcome } from "../../../history/operation.js";
-import { guardTime } from "../../../history/read-file.js";
-import { withMoreCapacity } from "../../../history/table/column.js";
+import {
+  asWritten,
+  guardTime,
+  MalformedHistory,
+  withMoreCapacity,
+  type JsonValue,
+  type MicroOperation,
+  type Outcome,
+  type TransactionModel,
+  type Version,
+} from "../../../history/index.js";
 import { Atoms, nullAtom, Numbering, type Atom } from "./interning.js";
-import type { MicroOperation, TransactionModel, Version } from "../../../history/micro-operation.js";
 import { outcomeCodes, type TransactionHistory } from "./transaction-history.js";
 import { Versions } from "./versions.js";
 

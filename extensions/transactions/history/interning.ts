@@ -2,9 +2,7 @@
 //
 // That takes two stages. `Atoms` turns any JSON value into an integer, its atom, so that equal values have equal atoms.
 // `Numbering` then gives the atoms that occur the numbers 0, 1, 2 and so on, so that they can serve as indices.
-import { canonical } from "../../../history/canonical.js";
-import type { JsonValue } from "../../../history/operation.js";
-import { withMoreCapacity } from "../../../history/table/column.js";
+import { canonical, withMoreCapacity, type JsonValue } from "../../../history/index.js";
 
 /**
  * A JSON value as a 32-bit integer. Integers from 0 to below 2^31 stand for themselves, and other values are negative.

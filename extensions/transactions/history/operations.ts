@@ -1,18 +1,20 @@
 // Converts between the two forms of a history of transactions: a list of `Operation` objects, as a run or a user of the
 // library has it, and the columns of a `TransactionHistory`, which the checker works on.
-import type { TextPlace } from "../../../history/document.js";
-import type { CompleteEvent, InvokeEvent } from "../../../history/event.js";
-import { MalformedHistory } from "../../../history/malformed.js";
-import { outcomes, type Operation } from "../../../history/operation.js";
-import { sessionOf } from "../../../history/session.js";
-import { TransactionHistoryBuilder, type BuildOptions } from "./builder.js";
-import { repeats, requireWriters } from "./ambiguities.js";
 import {
+  MalformedHistory,
   microOperationsIn,
   modelOfSteps,
+  outcomes,
+  sessionOf,
   transactionFunction,
+  type CompleteEvent,
+  type InvokeEvent,
   type MicroOperation,
-} from "../../../history/micro-operation.js";
+  type Operation,
+  type TextPlace,
+} from "../../../history/index.js";
+import { TransactionHistoryBuilder, type BuildOptions } from "./builder.js";
+import { repeats, requireWriters } from "./ambiguities.js";
 import type { TransactionHistory } from "./transaction-history.js";
 
 interface OperationOptions extends BuildOptions {

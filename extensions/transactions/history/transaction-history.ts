@@ -1,7 +1,6 @@
 // A history of transactions as the checker takes it: in columns, which are typed arrays with one number for each
 // transaction, step or value. As objects, a million transactions would need gigabytes.
-import type { JsonValue } from "../../../history/operation.js";
-import type { TransactionModel, Version } from "../../../history/micro-operation.js";
+import type { JsonValue, TransactionModel, Version } from "../../../history/index.js";
 
 /** The numbers in the column `outcome`. Each is also the index of its outcome in `outcomes`. */
 export const outcomeCodes = { ok: 0, fail: 1, info: 2 } as const;

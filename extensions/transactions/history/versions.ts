@@ -3,10 +3,7 @@
 // The checker only needs to compare versions, and wants them as doubles. But the timestamps of hybrid logical clocks
 // have more digits than a double holds. If any version is that long, all versions are replaced by their ranks, that is,
 // their positions in ascending order.
-import { exactNumber } from "../../../history/exact-number.js";
-import { MalformedHistory } from "../../../history/malformed.js";
-import { withMoreCapacity } from "../../../history/table/column.js";
-import { digitsOf, type Version } from "../../../history/micro-operation.js";
+import { digitsOf, exactNumber, MalformedHistory, withMoreCapacity, type Version } from "../../../history/index.js";
 import type { TransactionHistory } from "./transaction-history.js";
 
 export class Versions {

@@ -2,7 +2,7 @@
 // in Cerone, Bernardi and Gotsman, "A Framework for Transactional Consistency Models with Atomic Visibility" (2015).
 // The engines define the same levels by the cycles that they forbid, as Adya and Elle do. Because the two definitions
 // are independent, a mistake in one of them shows up as a disagreement.
-import type { IsolationLevel } from "../../../checker/common/isolation.js";
+import type { IsolationLevel } from "../../../checker/index.js";
 
 /**
  * Transactions commit in one order, which is also the order of each key's writes. A transaction

@@ -3,7 +3,7 @@
 // searches all orders (order-search.ts). It shares no code with the engines, and does not look at the cycle that they
 // found.
 import type { TransactionHistory } from "../history/transaction-history.js";
-import type { IsolationLevel } from "../../../checker/common/isolation.js";
+import type { IsolationLevel } from "../../../checker/index.js";
 import { definitions, type Definition, type View } from "./definitions.js";
 import { committedWrites, excerptOf, precedes, shownOrders } from "./excerpt.js";
 import type { Excerpt, KeptSteps, Read, KeyAccess, Write } from "./excerpt.js";

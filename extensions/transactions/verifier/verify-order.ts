@@ -2,7 +2,7 @@
 // has found. This file replays it (replay.ts), and checks each read against the level's definition (definitions.ts). It
 // shares no code with the engines.
 import type { TransactionHistory } from "../history/transaction-history.js";
-import type { IsolationLevel } from "../../../checker/common/isolation.js";
+import type { IsolationLevel } from "../../../checker/index.js";
 import { definitions, type View } from "./definitions.js";
 import { checkPasts } from "./pasts.js";
 import { column, Refusal, Replay } from "./replay.js";

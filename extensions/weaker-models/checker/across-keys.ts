@@ -13,14 +13,17 @@
 // The independent verifier checks each order, and each set of operations that is said to have none.
 // A "row" is the position of an operation in operation-columns.ts.
 import type { JsonValue, Operation, ReadonlyList } from "../../../history/index.js";
-import type { Budget } from "../../../checker/common/budget.js";
-import { CertificateMismatch } from "../../../checker/common/certificate.js";
-import type { ModelAcrossKeys } from "../../../checker/common/consistency.js";
-import { reasonOfDoubt } from "../../../checker/common/final-reads.js";
-import type { KeySequence } from "../../../checker/common/keys.js";
-import type { AnyModel } from "../../../checker/common/model.js";
-import { resultOf, type CheckerResult } from "../../../checker/common/verdict.js";
-import type { Clock } from "../../../checker/explain/moments.js";
+import {
+  CertificateMismatch,
+  reasonOfDoubt,
+  resultOf,
+  type AnyModel,
+  type Budget,
+  type CheckerResult,
+  type Clock,
+  type KeySequence,
+  type ModelAcrossKeys,
+} from "../../../checker/index.js";
 import type { SessionModel } from "../../transactions/checker/sessions/decide.js";
 import { verifyNoSequentialOrder, verifySequentialOrder } from "./verify-sequential.js";
 import { asTransactions, type OrderRules } from "./as-transactions.js";

@@ -1,8 +1,7 @@
 // Asks the engine for transactions on registers whether the operations of all keys satisfy an isolation level, and
 // translates its answer back into operations. as-transactions.ts makes the transactions. A "row" is the position of an
 // operation in operation-columns.ts.
-import { BudgetExhausted, type Budget } from "../../../checker/common/budget.js";
-import { implies, type IsolationLevel } from "../../../checker/common/isolation.js";
+import { BudgetExhausted, implies, type Budget, type IsolationLevel } from "../../../checker/index.js";
 import { joinSessions } from "../../transactions/checker/common/cycles.js";
 import { factsOf } from "../../transactions/checker/common/facts.js";
 import { flawRules } from "../../transactions/checker/common/flaws.js";

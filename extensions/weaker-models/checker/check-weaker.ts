@@ -3,40 +3,39 @@
 // history by key and combines the results, and judge-key.ts judges each key. If the model spans keys, across-keys.ts
 // or session-judge.ts then judges all keys together.
 import { History, toArray, type Operation, type ReadonlyList } from "../../../history/index.js";
-import { Budget, withinBudget } from "../../../checker/common/budget.js";
 import {
+  Budget,
+  bytesPerOperation,
+  canonical,
+  hasTouchingCalls,
+  inOrderOfCall,
   isSessionModel,
   isWeaker,
-  modelsAcrossKeys,
-  spansKeys,
-  weakerModels,
-} from "../../../checker/common/consistency.js";
-import type { Consistency, WeakerModel } from "../../../checker/common/consistency.js";
-import {
-  inOrderOfCall,
   keysIn,
+  kv,
+  modelsAcrossKeys,
   refusedOperation,
+  resultOf,
   smallestFirst,
-  type KeySequence,
-} from "../../../checker/common/keys.js";
-import type { AnyModel } from "../../../checker/common/model.js";
-import { withScratch } from "../../../checker/common/scratch.js";
-import {
-  hasTouchingCalls,
+  spansKeys,
+  unknownUnlessObserved,
   unknownUnlessSessionsKnown,
+  weakerModels,
   whySessionsAreUnknown,
-} from "../../../checker/common/sessions.js";
-import { canonical } from "../../../checker/common/values.js";
-import { resultOf, type CheckerResult } from "../../../checker/common/verdict.js";
-import { bytesPerOperation } from "../../../checker/engines/register/columns.js";
-import { unknownUnlessObserved } from "../../../checker/observation/observation.js";
-import { kv } from "../../../checker/models/index.js";
+  withinBudget,
+  withScratch,
+  type AnyModel,
+  type CheckerResult,
+  type Consistency,
+  type KeySequence,
+  type WeakerInput,
+  type WeakerModel,
+} from "../../../checker/index.js";
 import { isShownToHold, judgeAcrossKeys, shortTry, type AcrossKeysInput } from "./across-keys.js";
 import { finalReadsIn } from "./final-reads.js";
 import { checkerName, KeyJudge, unknownFor, type AgreedFinalRead, type Check } from "./judge-key.js";
 import { rowsOf } from "./reads.js";
 import { SessionJudge } from "./session-judge.js";
-import type { WeakerInput } from "../../../checker/common/weaker-models.js";
 
 /** The weaker models are defined only for registers. Each key of the model `kv` is a register too. */
 const isRegister = (model: AnyModel): boolean => model.register || model === kv;

@@ -4,11 +4,16 @@
 //   No order of all operations satisfies sequential: [0] precedes [2] in their session, [2] misses [1], [1] precedes
 //   [3] in their session, and [3] misses [0]. [0] on key "x": put 1 by process 0 was answered, 0.010 s to 0.020 s; …
 import { indexInFile, isSameJson, itemAt, type Operation, type ReadonlyList } from "../../../history/index.js";
-import { isSessionModel, type WeakerModel } from "../../../checker/common/consistency.js";
-import { show } from "../../../checker/common/values.js";
-import { violationAt, type Violation } from "../../../checker/common/verdict.js";
-import { line } from "../../../checker/explain/describe-claims.js";
-import { withMoments, type Clock } from "../../../checker/explain/moments.js";
+import {
+  isSessionModel,
+  line,
+  show,
+  violationAt,
+  withMoments,
+  type Clock,
+  type Violation,
+  type WeakerModel,
+} from "../../../checker/index.js";
 import type { Precedes, Refutation } from "./ask-engine.js";
 import { checkerName } from "./judge-key.js";
 

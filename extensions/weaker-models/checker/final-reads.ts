@@ -2,6 +2,7 @@
 // rule that all models share. This file applies it to gets and puts, and reduces the reads to their distinct values.
 import { fieldOf, findLast, some, type Operation, type ReadonlyList, type TimeNs } from "../../../history/index.js";
 import {
+  canonical,
   FinalReadRule,
   isMarkedAsFinal,
   marksFinalReads,
@@ -9,9 +10,8 @@ import {
   type EndOfKey,
   type FinalReads,
   type Read,
-} from "../../../checker/common/final-reads.js";
-import { canonical } from "../../../checker/common/values.js";
-import type { WeakerInput } from "../../../checker/common/weaker-models.js";
+  type WeakerInput,
+} from "../../../checker/index.js";
 
 type Get = Operation & Read;
 

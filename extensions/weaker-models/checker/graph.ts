@@ -1,6 +1,6 @@
 // Topological sorting and short cycles, for the graphs that say which write must precede which. A cycle proves that no
 // order exists. The user has to read that cycle, so a short one is preferred.
-import { addTo } from "../../../checker/common/values.js";
+import { addTo } from "../../../checker/index.js";
 
 /** A directed edge. Nodes are integers of at least -1. */
 export interface Edge {

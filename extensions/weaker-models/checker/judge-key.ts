@@ -9,20 +9,29 @@
 //
 // A "row" is the index of an operation in the table of reads.ts.
 import type { Operation } from "../../../history/index.js";
-import { checkFailedButSeen } from "../../../checker/checkers/failed-but-seen.js";
-import type { Budget } from "../../../checker/common/budget.js";
-import { isSessionModel, type WeakerModel } from "../../../checker/common/consistency.js";
-import { reasonOfDoubt, unansweredFinalReads, type Doubt } from "../../../checker/common/final-reads.js";
-import type { KeySequence } from "../../../checker/common/keys.js";
-import type { AnyModel } from "../../../checker/common/model.js";
-import { show } from "../../../checker/common/values.js";
-import { resultOf, violationAt, type CheckerResult, type UnknownReason } from "../../../checker/common/verdict.js";
-import { legendOf, wrongAnswer } from "../../../checker/explain/describe-violation.js";
+import {
+  checkFailedButSeen,
+  isSessionModel,
+  legendOf,
+  reasonOfDoubt,
+  resultOf,
+  show,
+  unansweredFinalReads,
+  violationAt,
+  wrongAnswer,
+  type AnyModel,
+  type Budget,
+  type CheckerResult,
+  type Doubt,
+  type KeySequence,
+  type UnknownReason,
+  type WeakerInput,
+  type WeakerModel,
+} from "../../../checker/index.js";
 import type { FinalReadFinder } from "./final-reads.js";
 import { wrongRead, type Rows } from "./reads.js";
 import { initialWrite } from "./sessions.js";
 import { orderWrites, uncertain, type FinalRead } from "./write-order.js";
-import type { WeakerInput } from "../../../checker/common/weaker-models.js";
 
 /** What the keys of one check share. */
 export interface Check extends Pick<WeakerInput, "initial" | "clock"> {

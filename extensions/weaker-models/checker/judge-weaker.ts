@@ -6,18 +6,21 @@
 // A "witness" is a set of operations that break a model by themselves. A "position" is an index into the key's list of
 // operations.
 import { sessionOf, type JsonValue, type Operation } from "../../../history/index.js";
-import { Budget, withinBudget } from "../../../checker/common/budget.js";
-import type { WeakerModel } from "../../../checker/common/consistency.js";
-import type { AnyModel, Model } from "../../../checker/common/model.js";
-import { casRegister } from "../../../checker/models/index.js";
-import type { Contradiction } from "../../../checker/engines/register/columns.js";
-import { normaliseRegister, type NormalisedRegister } from "../../../checker/engines/register/normalise.js";
-import type {
-  GuaranteeFinding,
-  SequentialFinding,
-  SessionGuarantee,
-  WeakerModels,
-} from "../../../checker/common/verdict.js";
+import {
+  Budget,
+  casRegister,
+  normaliseRegister,
+  withinBudget,
+  type AnyModel,
+  type Contradiction,
+  type GuaranteeFinding,
+  type Model,
+  type NormalisedRegister,
+  type SequentialFinding,
+  type SessionGuarantee,
+  type WeakerModel,
+  type WeakerModels,
+} from "../../../checker/index.js";
 import { searchSequential } from "./sequential-search.js";
 import { judgeBlocks } from "./sequential-register.js";
 import { initialWrite, readSessions, withProofs, type Sessions } from "./sessions.js";

@@ -5,10 +5,14 @@
 // leaves the order of the two open, but the session does not. So the linearizations of the keys count only if they fit
 // together with the order of the sessions.
 import { itemAt, sessionOf, type JsonValue, type Operation, type ReadonlyList } from "../../../history/index.js";
-import { withinBudget, type Budget } from "../../../checker/common/budget.js";
-import { smallestFirst, type KeySequence } from "../../../checker/common/keys.js";
-import type { AnyModel } from "../../../checker/common/model.js";
-import { linearizationOf } from "../../../checker/decide.js";
+import {
+  linearizationOf,
+  smallestFirst,
+  withinBudget,
+  type AnyModel,
+  type Budget,
+  type KeySequence,
+} from "../../../checker/index.js";
 import { sortTopologically } from "./graph.js";
 
 /**

@@ -13,7 +13,7 @@
 import { Atoms, Numbering } from "../../transactions/history/interning.js";
 import { History, itemAt, sessionOf } from "../../../history/index.js";
 import type { JsonValue, Operation, ReadonlyList } from "../../../history/index.js";
-import { expectedIn, newIn, observedIn, previousIn, statusIn } from "../../../checker/engines/register/fields.js";
+import { expectedIn, newIn, observedIn, previousIn, statusIn } from "../../../checker/index.js";
 
 /** The entry of `saw`, `excluded` or `wrote` for an operation without that fact. */
 export const noValue = -1;

@@ -3,11 +3,17 @@
 // The "source" of a read is the row of the write whose value it returned.
 import { countWhile } from "../../../common/index.js";
 import { sessionOf, type JsonValue, type Operation, type ReadonlyList } from "../../../history/index.js";
-import type { WeakerModel } from "../../../checker/common/consistency.js";
-import type { Scratch } from "../../../checker/common/scratch.js";
-import { canonical } from "../../../checker/common/values.js";
-import { ColumnFiller, readKind, writeKind, type RegisterColumns } from "../../../checker/engines/register/columns.js";
-import { previousIn, statusIn } from "../../../checker/engines/register/fields.js";
+import {
+  canonical,
+  ColumnFiller,
+  previousIn,
+  readKind,
+  statusIn,
+  writeKind,
+  type RegisterColumns,
+  type Scratch,
+  type WeakerModel,
+} from "../../../checker/index.js";
 import { initialWrite } from "./sessions.js";
 import { uncertain, type Accesses } from "./write-order.js";
 

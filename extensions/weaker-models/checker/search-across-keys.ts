@@ -10,8 +10,7 @@
 //
 // A "row" is the position of an operation in operation-columns.ts.
 import { indicesBelow } from "../../../history/index.js";
-import { BudgetExhausted, withinBudget, type Budget } from "../../../checker/common/budget.js";
-import { getOrCreate } from "../../../checker/common/values.js";
+import { BudgetExhausted, getOrCreate, withinBudget, type Budget } from "../../../checker/index.js";
 import { workBudget } from "../../transactions/checker/common/cycles.js";
 import type { OrderRules } from "./as-transactions.js";
 import type { OrderAnswer } from "./ask-engine.js";

@@ -3,9 +3,7 @@
 // has a queue of its own, which opens when the earlier operations of its session have been taken. A read is taken as
 // soon as it is legal, because it changes nothing and so waiting gains nothing.
 import { sessionOf, type Operation } from "../../../history/index.js";
-import type { Budget } from "../../../checker/common/budget.js";
-import type { Model } from "../../../checker/common/model.js";
-import { getOrCreate } from "../../../checker/common/values.js";
+import { getOrCreate, type Budget, type Model } from "../../../checker/index.js";
 
 /** Returns an order as indices into `operations`, or null if there is none. Throws BudgetExhausted. */
 export function searchSequential<State>(

@@ -5,10 +5,7 @@
 // among the rest is real. But the lack of one proves nothing, so such a history is valid only if it is shown to satisfy
 // a stronger model. A "row" is the position of an operation in operation-columns.ts.
 import { indexInFile, itemAt } from "../../../history/index.js";
-import { withinBudget } from "../../../checker/common/budget.js";
-import { reasonOfDoubt } from "../../../checker/common/final-reads.js";
-import { show } from "../../../checker/common/values.js";
-import { resultOf, type CheckerResult } from "../../../checker/common/verdict.js";
+import { reasonOfDoubt, resultOf, show, withinBudget, type CheckerResult } from "../../../checker/index.js";
 import { factsOf, type Facts } from "../../transactions/checker/common/facts.js";
 import { cycleOfBreach, type Breach } from "../../transactions/checker/sessions/breach.js";
 import { breachesOf, doubtsAbout, type SessionModel } from "../../transactions/checker/sessions/decide.js";

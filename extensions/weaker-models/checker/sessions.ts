@@ -3,13 +3,14 @@
 //
 // Values are the numbers that engines/register/normalise.ts gives them, and 0 is the initial value.
 import { sessionOf, type Operation } from "../../../history/index.js";
-import { addTo, groupBy } from "../../../checker/common/values.js";
 import {
+  addTo,
+  groupBy,
   isWrite,
   observedValue,
   type NormalisedRegister,
   type RegisterOperation,
-} from "../../../checker/engines/register/normalise.js";
+} from "../../../checker/index.js";
 
 /** Stands for the write of the initial value, where the position of a write is expected. */
 export const initialWrite = -1;

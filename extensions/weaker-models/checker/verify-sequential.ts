@@ -4,7 +4,7 @@
 //
 // Operations are named by their position in order of call.
 import { itemAt, sessionOf, type JsonValue, type Operation, type ReadonlyList } from "../../../history/index.js";
-import { part, registerSpecification, text } from "../../../checker/verifier/verifier.js";
+import { part, registerSpecification, text } from "../../../checker/index.js";
 
 /** The operations of all keys in order of call, and the value of each key before them. */
 interface Registers {

@@ -19,9 +19,7 @@
 //
 // An indeterminate write follows the earlier rows of its session, but constrains no later one (history/session.ts).
 // A "row" is the index of an operation in the table `Accesses`.
-import type { WeakerModel } from "../../../checker/common/consistency.js";
-import { isGuarantee } from "../../../checker/common/isolation.js";
-import { getOrCreate } from "../../../checker/common/values.js";
+import { getOrCreate, isGuarantee, type WeakerModel } from "../../../checker/index.js";
 import { cycleIn, sortTopologically, type Edge } from "./graph.js";
 import { initialWrite } from "./sessions.js";
 

@@ -1,6 +1,6 @@
 // Mutants test Minos' own power to find bugs. Each is defined by data only: a patch to the text of the store's sources,
 // and a description of the bug. `../patch.ts` builds the patched store, and docs/mutants.md lists all mutants.
-import type { Patch } from "../../../plan/patch-file.js";
+import type { Patch } from "../../../plan/index.js";
 
 /**
  * What is expected of a hunt. It has to find a bug of the kind `must`, and may miss one of the kind `should`. A

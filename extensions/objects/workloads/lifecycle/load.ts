@@ -10,10 +10,14 @@
 import type { ClientReply, ClientRequest } from "../../../../cluster/index.js";
 import type { Random } from "../../../../common/index.js";
 import type { JsonValue } from "../../../../history/index.js";
-import type { LoadContext } from "../../../../workloads/generated-workload.js";
-import { keySuccessors } from "../../../../workloads/keys.js";
-import { pickerOf } from "../../../../workloads/load-shape.js";
-import { once, type Task, type TaskSource } from "../../../../workloads/task-load.js";
+import {
+  keySuccessors,
+  once,
+  pickerOf,
+  type LoadContext,
+  type Task,
+  type TaskSource,
+} from "../../../../workloads/index.js";
 
 /** The requests of one task. Each `yield` gives the reply to its request. */
 type Steps = Generator<ClientRequest, void, ClientReply & { readonly nowMs: number }>;

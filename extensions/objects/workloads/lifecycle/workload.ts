@@ -4,13 +4,18 @@
 import { anyAnswer } from "../../../../checker/index.js";
 import { objectModels } from "../../checkers/index.js";
 import type { JsonValue } from "../../../../history/index.js";
-import { returns, unlessAnswer } from "../../../../workloads/effects.js";
-import { generatedWorkload, withoutStaleReads } from "../../../../workloads/generated-workload.js";
-import { shapeOptions } from "../../../../workloads/load-shape.js";
-import { share, wholeNumber } from "../../../../workloads/options.js";
-import { declareFunctions } from "../../../../workloads/signatures.js";
-import { TaskLoad } from "../../../../workloads/task-load.js";
-import type { Workload } from "../../../../workloads/workload.js";
+import {
+  declareFunctions,
+  generatedWorkload,
+  returns,
+  shapeOptions,
+  share,
+  TaskLoad,
+  unlessAnswer,
+  wholeNumber,
+  withoutStaleReads,
+  type Workload,
+} from "../../../../workloads/index.js";
 import { BucketLives, listingOf } from "./load.js";
 
 const { reads, signatures } = declareFunctions({

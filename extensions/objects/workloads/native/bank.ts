@@ -2,9 +2,7 @@
 // stands for a whole bank, so a transfer stays within one group of nodes.
 import { anyAnswer } from "../../../../checker/index.js";
 import { objectModels } from "../../checkers/index.js";
-import { unlessAnswer } from "../../../../workloads/effects.js";
-import { wholeNumber } from "../../../../workloads/options.js";
-import { once } from "../../../../workloads/task-load.js";
+import { once, unlessAnswer, wholeNumber } from "../../../../workloads/index.js";
 import { nativeWorkload } from "./native-workload.js";
 
 export const bank = nativeWorkload({

@@ -2,11 +2,7 @@
 // objects, such as `set-add`, and do not build the objects by cas. form.ts decides which form runs.
 import { anyAnswer } from "../../../../checker/index.js";
 import { objectModels } from "../../checkers/index.js";
-import { returns } from "../../../../workloads/effects.js";
-import { keySuccessors } from "../../../../workloads/keys.js";
-import { share, wholeNumber } from "../../../../workloads/options.js";
-import { plainWrite } from "../../../../workloads/signatures.js";
-import { once } from "../../../../workloads/task-load.js";
+import { keySuccessors, once, plainWrite, returns, share, wholeNumber } from "../../../../workloads/index.js";
 import { nativeForm } from "./native-workload.js";
 
 export const nativeSet = nativeForm({

@@ -10,9 +10,7 @@ import { objectModels } from "../../checkers/index.js";
 import type { Effect } from "../../../../checker/index.js";
 import type { ClientRequest } from "../../../../cluster/index.js";
 import { fieldOf, type Operation, type ReadonlyList } from "../../../../history/index.js";
-import { nearest, precedes, unlessAnswer } from "../../../../workloads/effects.js";
-import { wholeNumber } from "../../../../workloads/options.js";
-import type { Task } from "../../../../workloads/task-load.js";
+import { nearest, precedes, unlessAnswer, wholeNumber, type Task } from "../../../../workloads/index.js";
 import { nativeForm } from "./native-workload.js";
 
 const isAcquire = ({ function: name, outcome }: Operation): boolean => name === "lease-acquire" && outcome === "ok";

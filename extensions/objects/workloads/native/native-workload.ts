@@ -5,17 +5,25 @@ import type { ClientRequest } from "../../../../cluster/index.js";
 import type { Random } from "../../../../common/index.js";
 import type { JsonValue } from "../../../../history/index.js";
 import {
+  burstOption,
+  declareFunctions,
+  formOption,
   generatedWorkload,
+  pickerOf,
+  shapeOptions,
+  share,
+  TaskLoad,
+  valueOf,
+  withFormMessage,
   withoutStaleReads,
+  type DeclaredFunctions,
   type LoadContext,
   type NumberOption,
-} from "../../../../workloads/generated-workload.js";
-import { burstOption, pickerOf, shapeOptions } from "../../../../workloads/load-shape.js";
-import { share, valueOf, type OptionDeclaration } from "../../../../workloads/options.js";
-import { declareFunctions, type DeclaredFunctions } from "../../../../workloads/signatures.js";
-import { TaskLoad, type Task, type TaskSource } from "../../../../workloads/task-load.js";
-import type { Workload } from "../../../../workloads/workload.js";
-import { formOption, withFormMessage } from "../../../../workloads/form.js";
+  type OptionDeclaration,
+  type Task,
+  type TaskSource,
+  type Workload,
+} from "../../../../workloads/index.js";
 
 /** What a writer gets at the start of a run. */
 interface Context extends LoadContext {

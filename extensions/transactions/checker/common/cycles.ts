@@ -3,8 +3,7 @@
 // Any cycle proves an anomaly, but a short one is easier to understand. So the search starts a breadth-first search
 // at one transaction after another, beginning with the smallest strongly connected component. Once it has a cycle,
 // it goes on for a fixed amount of work, and not of time, so that every machine reports the same cycles.
-import { Budget, withinBudget } from "../../../../checker/common/budget.js";
-import { getOrCreate } from "../../../../checker/common/values.js";
+import { Budget, getOrCreate, withinBudget } from "../../../../checker/index.js";
 import type { Edge } from "./engine.js";
 import { emptyColumn } from "./facts.js";
 import {

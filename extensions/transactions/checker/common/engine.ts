@@ -1,8 +1,7 @@
 // An engine decides whether a history satisfies an isolation level. There are two: versions/engine.ts for histories
 // that show the order of each key's writes, and registers/engine.ts for histories that do not. This file has the types
 // of their answers. Transactions and steps (micro-operations) are named by their numbers in the `TransactionHistory`.
-import type { Budget } from "../../../../checker/common/budget.js";
-import type { IsolationLevel } from "../../../../checker/common/isolation.js";
+import type { Budget, IsolationLevel } from "../../../../checker/index.js";
 import type { Facts } from "./facts.js";
 import type { Precedence } from "./levels.js";
 import type { Dependency } from "../../counterexample.js";

@@ -1,7 +1,7 @@
 // Flaws are the anomalies that show in single reads and writes, without a cycle of dependencies: for example, a read
 // of a value that nobody wrote. facts.ts finds them. This file says which isolation levels each one breaks.
 // A step is one read or write of a transaction, and an "own write" is a write of the reader's own transaction.
-import { isolationLevels, type IsolationLevel } from "../../../../checker/common/isolation.js";
+import { isolationLevels, type IsolationLevel } from "../../../../checker/index.js";
 import type { AnomalyClass } from "../../counterexample.js";
 
 interface FlawRule {

@@ -4,7 +4,7 @@
 // and only save edges. If each of m transactions precedes each of n others, then m edges lead to one helper and n
 // edges leave it, instead of m × n direct edges.
 import { outcomeCodes } from "../../history/transaction-history.js";
-import { sortByTime } from "../../../../checker/common/sort-by-time.js";
+import { sortByTime } from "../../../../checker/index.js";
 import { emptyColumn, type Facts } from "./facts.js";
 import type { CycleShape, Precedence } from "./levels.js";
 

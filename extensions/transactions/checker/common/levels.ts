@@ -1,6 +1,6 @@
 // What each isolation level forbids, as data. The cycles are those of Adya's thesis, and for the
 // snapshot levels those of Cerone and Gotsman, "Analysing Snapshot Isolation" (2016).
-import { implies, type IsolationLevel } from "../../../../checker/common/isolation.js";
+import { implies, type IsolationLevel } from "../../../../checker/index.js";
 
 /**
  * Sets of cycles, each of which includes those before it. A cycle has dependencies of the kinds write-write (ww),

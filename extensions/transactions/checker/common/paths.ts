@@ -3,7 +3,7 @@
 // Some shapes of cycles limit the rw edges: G-single allows one, and G-nonadjacent none directly after another. So
 // the search visits states instead of vertices. The state `2 * vertex` may take an rw edge next, and the state
 // `2 * vertex + 1` may not.
-import type { Budget } from "../../../../checker/common/budget.js";
+import type { Budget } from "../../../../checker/index.js";
 import { kinds, type Graph } from "./graph.js";
 import type { CycleShape } from "./levels.js";
 

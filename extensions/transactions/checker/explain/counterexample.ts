@@ -6,9 +6,7 @@
 import { outcomes } from "../../../../history/index.js";
 import { stepsOf } from "../../history/operations.js";
 import type { TransactionHistory } from "../../history/transaction-history.js";
-import { CertificateMismatch } from "../../../../checker/common/certificate.js";
-import { timeLeftMs } from "../../../../checker/common/deadline.js";
-import { groupBy } from "../../../../checker/common/values.js";
+import { CertificateMismatch, groupBy, timeLeftMs } from "../../../../checker/index.js";
 import { verifyCounterexample } from "../../verifier/verify-counterexample.js";
 import { lastValueOf, stepsIn, valuesOf, type Facts } from "../common/facts.js";
 import { isolationChecker, type Anomaly } from "../result.js";

@@ -4,7 +4,7 @@
 // kinds of its edges, and if none fits, the sentence lists its dependencies. Most sentences first say what a client
 // observed, and then why that is wrong. The `Describer` provides their phrases.
 import { outcomeCodes } from "../../history/transaction-history.js";
-import { show } from "../../../../checker/common/values.js";
+import { show } from "../../../../checker/index.js";
 import { rotated, shapeOf } from "../common/cycles.js";
 import { edgeOfSteps, type Cycle, type Edge } from "../common/engine.js";
 import { lastValueOf, valuesOf } from "../common/facts.js";

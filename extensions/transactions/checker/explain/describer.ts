@@ -1,7 +1,7 @@
 // The phrases from which the sentences about an anomaly are built. Most methods take the number of a transaction, or of
 // a step (one of its reads and writes). Their comments give an example of the text that they return.
-import { stepFormatter } from "../../../../history/step-formatter.js";
-import { show } from "../../../../checker/common/values.js";
+import { stepFormatter } from "../../../../history/index.js";
+import { show } from "../../../../checker/index.js";
 import type { Edge } from "../common/engine.js";
 import { lastValueOf, valuesOf, type Facts } from "../common/facts.js";
 

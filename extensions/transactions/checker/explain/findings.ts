@@ -2,7 +2,7 @@
 // dependencies, or a flaw: an anomaly that needs no cycle (see common/flaws.ts). One bug of a database usually causes
 // many findings. This file gives each its class, such as G1a or G-single-realtime, ranks them, and chooses the few that
 // are worth showing.
-import type { IsolationLevel } from "../../../../checker/common/isolation.js";
+import type { IsolationLevel } from "../../../../checker/index.js";
 import { joinSessions, shapeOf } from "../common/cycles.js";
 import type { Cycle } from "../common/engine.js";
 import type { Facts } from "../common/facts.js";

@@ -4,7 +4,7 @@
 // A version is the value that the final write of a committed transaction gives to a key. A version is named by the
 // number of that write's step. (A step is one read or write of a transaction; see common/facts.ts.)
 import { indicesBelow } from "../../../../history/index.js";
-import { groupBy } from "../../../../checker/common/values.js";
+import { groupBy } from "../../../../checker/index.js";
 import { lastValueOf, roles, type Facts } from "../common/facts.js";
 import { addRealTime, addSessions } from "../common/graph.js";
 import type { LevelRule } from "../common/levels.js";

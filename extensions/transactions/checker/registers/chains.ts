@@ -11,7 +11,7 @@
 // Chains of one key cannot interleave. So a search need only find out whether all of a precedes all of b, or the
 // reverse.
 import { indicesBelow } from "../../../../history/index.js";
-import { sortByTime } from "../../../../checker/common/sort-by-time.js";
+import { sortByTime } from "../../../../checker/index.js";
 import { emptyColumn, lastValueOf, roles } from "../common/facts.js";
 import { positionsIn } from "../common/graph.js";
 import {

@@ -5,9 +5,7 @@
 // engine for known orders (../versions/engine.ts) find the cycle. It chooses the order with the mildest anomaly, so the
 // reported class never overstates the bug.
 import { TransactionHistoryBuilder } from "../../history/builder.js";
-import { withinBudget, type Budget } from "../../../../checker/common/budget.js";
-import type { IsolationLevel } from "../../../../checker/common/isolation.js";
-import { groupBy } from "../../../../checker/common/values.js";
+import { groupBy, withinBudget, type Budget, type IsolationLevel } from "../../../../checker/index.js";
 import { shapeOf, workBudget } from "../common/cycles.js";
 import type { Cycle, Edge } from "../common/engine.js";
 import { factsOf, lastValueOf } from "../common/facts.js";

@@ -5,7 +5,7 @@
 // order is known (chains.ts). The orders of chains that have no alternative are derived first (forced-orders.ts), and
 // search.ts tries the rest.
 import { plural } from "../../../../common/index.js";
-import { BudgetExhausted, type Budget } from "../../../../checker/common/budget.js";
+import { BudgetExhausted, type Budget } from "../../../../checker/index.js";
 import { emptyColumn } from "../common/facts.js";
 import { needsSearch } from "../common/levels.js";
 import type { Accesses, Requirement } from "./accesses.js";

@@ -1,8 +1,6 @@
 // The engine for registers without version numbers. A read of a register shows only its latest value, so the history
 // does not tell in which order the writes of a key took effect. A level holds if some such order satisfies it.
-import type { Budget } from "../../../../checker/common/budget.js";
-import type { IsolationLevel } from "../../../../checker/common/isolation.js";
-import { getOrCreate } from "../../../../checker/common/values.js";
+import { getOrCreate, type Budget, type IsolationLevel } from "../../../../checker/index.js";
 import type { Engine } from "../common/engine.js";
 import type { Facts } from "../common/facts.js";
 import { levelRules, needsSearch, precedences } from "../common/levels.js";

@@ -5,7 +5,7 @@
 // force further orders, so the derivation runs in rounds. In a long history, only chains that lie close together are
 // compared. The search finds the other forced orders when it needs them.
 import { indicesBelow } from "../../../../history/index.js";
-import type { Budget } from "../../../../checker/common/budget.js";
+import type { Budget } from "../../../../checker/index.js";
 import { topologicalOrder, positionsIn, type Graph } from "../common/graph.js";
 import { groupsOf, lastBelow } from "./accesses.js";
 import type { Chains } from "./chains.js";

@@ -6,7 +6,7 @@
 // chain of its key has ended. The first failure is an "obstacle", which the search must remove. After a change, the
 // replay resumes at the first vertex that has moved.
 import { indicesBelow } from "../../../../history/index.js";
-import type { Budget } from "../../../../checker/common/budget.js";
+import type { Budget } from "../../../../checker/index.js";
 import { emptyColumn } from "../common/facts.js";
 import { moveToEnd, positionsIn } from "../common/graph.js";
 import { groupsOf, type Groups } from "./accesses.js";

@@ -7,8 +7,7 @@
 // edges of that order to the graph. If they close a cycle, it learns a clause that rules out the guesses behind the
 // cycle, and jumps back. A pair of chains becomes a variable only when it obstructs the replay. A jump back removes
 // edges but keeps the schedule, so it loses no progress elsewhere in the history.
-import type { Budget } from "../../../../checker/common/budget.js";
-import { getOrCreate } from "../../../../checker/common/values.js";
+import { getOrCreate, type Budget } from "../../../../checker/index.js";
 import type { Grounds } from "./proof-graph.js";
 import type { Pair, Schedule } from "./schedule.js";
 

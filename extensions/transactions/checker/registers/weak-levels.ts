@@ -5,7 +5,7 @@
 // returns another, then the returned write must be the later one. That gives an edge between the two writers. The level
 // holds if the graph has no cycle with these edges. A source of a transaction is a transaction from which it reads a
 // value.
-import type { Budget } from "../../../../checker/common/budget.js";
+import type { Budget } from "../../../../checker/index.js";
 import { emptyColumn, roles, stepsIn } from "../common/facts.js";
 import { topologicalOrder, positionsIn } from "../common/graph.js";
 import {

@@ -13,7 +13,7 @@
 //
 // So a read stands for all that its session has read up to there. A helper stands for a group of writes, such as those
 // of one transaction, or the elements of a list.
-import type { Budget } from "../../../../checker/common/budget.js";
+import type { Budget } from "../../../../checker/index.js";
 import { emptyColumn, lastValueOf, valuesOf } from "../common/facts.js";
 import { groupsOf, type Groups } from "../registers/accesses.js";
 import type { SessionSteps } from "./session-steps.js";

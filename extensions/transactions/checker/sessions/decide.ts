@@ -18,8 +18,7 @@
 // One guarantee alone orders few writes, so it can explain nearly any reads. If a session reads 2 and then 1, although
 // another one wrote 1 and then 2, then monotonic reads holds if the writes were reordered, and monotonic writes holds if
 // the read went back. Such a case is a "doubt": one of the guarantees is broken, and the history does not say which.
-import type { Budget } from "../../../../checker/common/budget.js";
-import type { GuaranteeName } from "../../../../checker/common/isolation.js";
+import type { Budget, GuaranteeName } from "../../../../checker/index.js";
 import type { Answer } from "../common/engine.js";
 import type { Facts } from "../common/facts.js";
 import { Age } from "./age.js";

@@ -7,7 +7,7 @@
 // The second rule leaves one case to monotonic reads. A session that reads the data, then the flag, and then misses the
 // data, has observed the two writes in their order. Only its last read has gone back.
 import { countWhile } from "../../../../common/index.js";
-import type { Budget } from "../../../../checker/common/budget.js";
+import type { Budget } from "../../../../checker/index.js";
 import { emptyColumn, stepsIn } from "../common/facts.js";
 import type { Groups } from "../registers/accesses.js";
 import type { Age } from "./age.js";

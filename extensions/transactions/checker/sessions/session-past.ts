@@ -4,7 +4,7 @@
 // quadratic time. But a read can miss only writes that are newer than the one that it returns, and those are mostly
 // recent. So the past is explored lazily, from the newest node backwards, and only as far as a question needs. A
 // session then costs about as much as the stretch of the history during which it was active.
-import type { Budget } from "../../../../checker/common/budget.js";
+import type { Budget } from "../../../../checker/index.js";
 import { visitsPerUnit, type CausalGraph } from "./causal-graph.js";
 import { SessionColumn } from "./session-steps.js";
 

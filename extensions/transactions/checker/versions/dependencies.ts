@@ -4,7 +4,7 @@
 // A ww edge leads from the writer of a version to the writer of the next, a wr edge from a writer to its readers, and
 // an rw edge from a reader to the writer of the next version. To save memory, the graph holds only the kinds of its
 // edges. `cycleOf` finds the steps behind the few edges of a cycle again.
-import { groupBy } from "../../../../checker/common/values.js";
+import { groupBy } from "../../../../checker/index.js";
 import type { Cycle, Edge } from "../common/engine.js";
 import { lastValueOf, roles, stepsIn } from "../common/facts.js";
 import { addRealTime, addSessions, Graph, kinds } from "../common/graph.js";

@@ -1,7 +1,6 @@
 // The engine for histories that show the order of each key's writes: lists, and registers with version numbers.
 // As in Elle, it builds one graph of dependencies, and looks in it for the cycles that each level forbids.
-import { withinBudget } from "../../../../checker/common/budget.js";
-import { getOrCreate } from "../../../../checker/common/values.js";
+import { getOrCreate, withinBudget } from "../../../../checker/index.js";
 import { CycleFinder, workBudget } from "../common/cycles.js";
 import type { Answer, Cycle, Engine } from "../common/engine.js";
 import { kinds, kindsOf, topologicalOrder, splitGraph } from "../common/graph.js";

@@ -3,7 +3,7 @@
 // At these levels, a reader must not miss a write of a transaction in its past. `LevelRule.mustSee` says how far that
 // past reaches. It begins with the reader's sources: the transactions whose writes it reads. A read of a list has the
 // writers of all its elements as sources.
-import type { Budget } from "../../../../checker/common/budget.js";
+import type { Budget } from "../../../../checker/index.js";
 import { edgeOfSteps, type Cycle, type Edge } from "../common/engine.js";
 import { emptyColumn } from "../common/facts.js";
 import { kinds, positionsIn } from "../common/graph.js";

@@ -4,8 +4,7 @@
 // unseen appends came first, so a backtracking search chooses an order for each pair. If both orders of a pair close a
 // forbidden cycle, the search returns to the latest choice that has a part in those cycles. That is conflict-directed
 // backjumping (Prosser, "Hybrid Algorithms for the Constraint Satisfaction Problem", 1993).
-import type { Budget } from "../../../../checker/common/budget.js";
-import { groupBy } from "../../../../checker/common/values.js";
+import { groupBy, type Budget } from "../../../../checker/index.js";
 import { edgeOfSteps, type Answer, type Edge } from "../common/engine.js";
 import {
   allKinds,

@@ -4,7 +4,7 @@
 // For a list, the longest read shows the order of all appends in it (Kingsbury and Alvaro, "Elle", 2020). The committed
 // appends that no read shows are "unseen": they come after all others, in an unknown order. For a register, the
 // database's version numbers give the order.
-import { sortByTime } from "../../../../checker/common/sort-by-time.js";
+import { sortByTime } from "../../../../checker/index.js";
 import { emptyColumn, lastValueOf, roles, type Facts } from "../common/facts.js";
 
 export interface Versions {

@@ -1,7 +1,7 @@
 // Mutants that break the isolation of transactions. The store runs one transaction after another, so it has no
 // concurrency control that could be broken. Instead, each patch adds a shortcut that lets transactions overlap.
 // `../mutant.ts` explains the fields of a mutant.
-import type { Patch } from "../../../../plan/patch-file.js";
+import type { Patch } from "../../../../plan/index.js";
 import type { Mutant } from "../mutant.js";
 
 /**
