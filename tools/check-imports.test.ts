@@ -184,12 +184,50 @@ test.each(["lane.client", "const { client } = ports", "run({ program, compose })
 
 test("only one line outside of a removable folder may import it", () => {
   const root = tree({
-    "plan/a.ts": values("../maelstrom/index.js"),
-    "plan/b.ts": 'import type { X } from "../extensions/maelstrom/index.js";\n',
-    "extensions/maelstrom/index.ts": values("./parts.js"),
+    "system/a.ts": values("./store/mutants/index.js"),
+    "system/b.ts": 'import type { X } from "./store/mutants/index.js";',
   });
   expect(checkTree(root, names).problems).toEqual([
-    "plan/b.ts:1: only one line may import maelstrom/, and plan/a.ts:1 does",
+    "system/b.ts:1: only one line may import system/store/mutants/, and system/a.ts:1 does",
+  ]);
+});
+
+test.each([
+  ["../extensions/streams/index.js", "streams"],
+  ["../system/index.js", "system"],
+  ["../docker/compose/index.js", "compose"],
+])("the base may not import %s, not even its types", (specifier, name) => {
+  const root = tree({ "cli/a.ts": `import type { X } from "${specifier}";` });
+
+  expect(checkTree(root, names).problems).toEqual([`cli/a.ts:1: the base may not import the extension ${name}`]);
+});
+
+test("only an entry imports the list of extensions", () => {
+  const install = values("../extensions/install.js");
+  const root = tree({ "cli/all-commands.ts": install, "plan/a.ts": install });
+
+  expect(checkTree(root, names).problems).toEqual(["plan/a.ts:1: only an entry may import the lists of extensions"]);
+});
+
+test("an extension imports only the extensions that it declares", () => {
+  const root = tree({
+    "extensions/formats/a.ts": values("../transactions/index.js"),
+    "extensions/formats/b.ts": values("../streams/index.js"),
+  });
+
+  expect(checkTree(root, names, new Map([["formats", ["transactions"]]])).problems).toEqual([
+    'extensions/formats/b.ts:1: formats imports streams, so it must list that under "needs"',
+  ]);
+});
+
+test("an extension reaches no more of the base than the public entry exports", () => {
+  const root = tree({
+    "extensions/jobs/a.ts": values("../../campaign/index.js"),
+    "extensions/jobs/b.ts": values("../../campaign/batch/batch.js"),
+  });
+
+  expect(checkTree(root, names).problems).toEqual([
+    `extensions/jobs/b.ts:1: campaign's inside ("campaign/batch/batch.js"): import campaign/index.js`,
   ]);
 });
 

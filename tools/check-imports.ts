@@ -1,5 +1,6 @@
 // Checks the import rules of ARCHITECTURE.md. A module is a folder with a row there. It may import only the
 // index.ts of the modules in its row, and some only as types. A pure folder imports only itself.
+// The base imports no extension, and an extension imports only those that it declares.
 // The stages of a run import only those stages that their row names.
 // No files import values from each other in a circle, only some folders compare names,
 // and no file decides by the wording of a message of Minos.
@@ -15,7 +16,8 @@ import {
   extensionOf,
   isEntry,
   isList,
-  stillImported,
+  declaredNeeds,
+  isOpenToExtensions,
   isTest,
   knowsNames,
   pureFolders,
@@ -30,11 +32,13 @@ import { matchedMessages } from "./matched-messages.js";
 import { importsOf, lineAt, targetOf, type ImportFound } from "./imports-of.js";
 
 /** The viewer is a program of its own, which takes single files from the folders that reports/ may import. */
-const isOfViewer = (path: string): boolean => path.startsWith("reports/viewer/");
+const isOfViewer = (path: string): boolean => /^(?:reports|extensions\/[^/]+)\/viewer\//.test(path);
 
 const innermostFirst = Object.keys(modules).toSorted((one, other) => other.length - one.length);
 const moduleOf = (path: string): string =>
-  /^extensions\/[^/]+(?=\/)/.exec(path)?.[0] ?? innermostFirst.find((module) => path.startsWith(`${module}/`)) ?? "";
+  /^(?:extensions\/[^/]+|system|docker\/compose)(?=\/)/.exec(path)?.[0] ??
+  innermostFirst.find((module) => path.startsWith(`${module}/`)) ??
+  "";
 
 const stageOf = (path: string): string | undefined => Object.keys(stages).find((stage) => path.startsWith(stage));
 
@@ -48,11 +52,34 @@ function problemBetweenStages(path: string, target: string): string | null {
   return isAllowed ? null : `${stage} may not import ${targetStage}, not even types`;
 }
 
+/** The names of the extensions that each extension may import. */
+type Needs = ReadonlyMap<string, readonly string[]>;
+
+/** A module is entered through its index.ts. A backend has an entry of its own, which loads the rest only for a run. */
+function problemOfEntrance(target: string): string | null {
+  const module = moduleOf(target);
+  const isEntrance = target === `${module}/index.js` || target === `${module}/backend.js`;
+  return isEntrance ? null : `${module}'s inside ("${target}"): import ${module}/index.js`;
+}
+
+/** What is wrong with an import in a file of the extension `name`, or null. */
+function problemOfExtension(name: string, path: string, found: ImportFound, needs: Needs): string | null {
+  const target = targetOf(path, found);
+  const other = extensionOf(target);
+  if (other === name) return null;
+  if (other !== undefined)
+    return needs.get(name)?.includes(other) ? null : `${name} imports ${other}, so it must list that under "needs"`;
+
+  // The public entry installs all extensions, so one of them may take only its types.
+  if (target === "library/extension.js" && found.typeOnly) return null;
+  if (modules[moduleOf(target)] === undefined || ["library", "bench"].includes(moduleOf(target)))
+    return `an extension may not import "${target}"`;
+  return isOfViewer(path) || isOpenToExtensions(target) ? null : problemOfEntrance(target);
+}
+
 /** What is wrong with one import of the file at `path` (relative to the root), or null. */
-function problemWith(path: string, found: ImportFound): string | null {
-  const module = moduleOf(path);
-  const rule = modules[module];
-  if (rule === undefined) return null;
+function problemWith(path: string, found: ImportFound, needs: Needs): string | null {
+  if (isList(path)) return null;
   const pure = pureFolders.find((folder) => path.startsWith(folder));
   if (!found.specifier.startsWith(".")) {
     return pure === undefined ? null : `${pure} is pure and may import no package, not even "${found.specifier}"`;
@@ -60,28 +87,24 @@ function problemWith(path: string, found: ImportFound): string | null {
   const target = targetOf(path, found);
   if (pure !== undefined && !target.startsWith(pure))
     return `${pure} is pure and may import nothing outside itself ("${target}")`;
+
+  const ownExtension = extensionOf(path);
+  if (ownExtension !== undefined) return problemOfExtension(ownExtension, path, found, needs);
+
+  // The benchmarks are not part of the product, and measure extensions too.
+  const module = moduleOf(path);
   if (isList(target))
     return isEntry(path) || module === "bench" ? null : "only an entry may import the lists of extensions";
-
   const extension = extensionOf(target);
-  if (extension !== undefined && extension !== extensionOf(path)) {
-    const isAllowed = module === "bench" || extensionOf(path) !== undefined || stillImported.includes(extension);
-    return isAllowed ? null : `the base may not import the extension ${extension}`;
-  }
-
-  if (extensionOf(path) !== undefined) return null;
+  if (extension !== undefined) return module === "bench" ? null : `the base may not import the extension ${extension}`;
 
   const targetModule = moduleOf(target);
   if (targetModule === module) return problemBetweenStages(path, target);
   if (modules[targetModule] === undefined) return `"${target}" is in no module`;
-  const permission = targetModule === sharedModule ? "value" : rule.may[targetModule];
+  const permission = targetModule === sharedModule ? "value" : modules[module]?.may[targetModule];
   if (permission === undefined) return `${module} may not import ${targetModule}`;
   if (permission === "type" && !found.typeOnly) return `${module} may import only types of ${targetModule}`;
-  if (isOfViewer(path)) return null;
-  // A backend has an entry of its own, which loads the rest of its folder only for a run.
-  return target === `${targetModule}/index.js` || target === `${targetModule}/backend.js`
-    ? null
-    : `${targetModule}'s inside ("${target}"): import ${targetModule}/index.js`;
+  return isOfViewer(path) ? null : problemOfEntrance(target);
 }
 
 function sourceFiles(root: string, folder: string): string[] {
@@ -97,11 +120,12 @@ function sourceFiles(root: string, folder: string): string[] {
 export function checkTree(
   root: string,
   names: Names,
+  needs: Needs = new Map(),
 ): { readonly files: number; readonly problems: readonly string[] } {
-  const present = new Set(readdirSync(root));
-  const files = [...Object.keys(modules), "extensions"]
-    .filter((module) => present.has(module))
-    .flatMap((module) => sourceFiles(root, module));
+  const topFolders = new Set([...Object.keys(modules), "extensions", "system"]);
+  const files = readdirSync(root)
+    .filter((name) => topFolders.has(name))
+    .flatMap((folder) => sourceFiles(root, folder));
   const problems: string[] = [];
   const edges: Edge[] = [];
   const entrances = new Map<string, string>();
@@ -111,7 +135,7 @@ export function checkTree(
     if (parsed.errors[0] !== undefined) throw new Error(`${path}: ${parsed.errors[0].message}`);
     for (const found of importsOf(parsed, source)) {
       const place = `${path}:${found.line}`;
-      const problem = problemWith(path, found);
+      const problem = problemWith(path, found, needs);
       if (problem !== null) problems.push(`${place}: ${problem}`);
       if (!found.specifier.startsWith(".")) continue;
       const entered = removableFolders.find((one) => targetOf(path, found).startsWith(one) && !path.startsWith(one));
@@ -144,7 +168,7 @@ interface Edge {
 /** The imports between the folders of one module. The files that these folders share do not count. */
 function betweenFolders(edges: readonly Edge[]): readonly Edge[] {
   return edges.flatMap((edge) => {
-    if (isOfViewer(edge.from) || edge.from.startsWith("extensions/")) return [];
+    if (isOfViewer(edge.from) || extensionOf(edge.from) !== undefined) return [];
     const module = moduleOf(edge.from);
     if (module !== moduleOf(edge.to)) return [];
     const [from, to] = [edge.from, edge.to].map((path) => new RegExp(`^${module}/[^/]+(?=/)`).exec(path)?.[0]);
@@ -172,7 +196,7 @@ function circlesIn(edges: readonly Edge[]): readonly string[] {
 
 const invoked = process.argv[1];
 if (invoked !== undefined && relative(resolve(invoked), resolve("tools/check-imports.ts")) === "") {
-  const { files, problems } = checkTree(process.argv[2] ?? ".", await shippedNames());
+  const { files, problems } = checkTree(process.argv[2] ?? ".", await shippedNames(), await declaredNeeds());
   for (const problem of problems) console.error(problem);
   console.log(`import rules: ${files} files, ${problems.length} violations`);
   process.exitCode = files === 0 ? 2 : problems.length > 0 ? 1 : 0;

@@ -1,5 +1,7 @@
 // Which folder may import which, in the order of ARCHITECTURE.md. `check-imports.ts` enforces it.
-// A row names only rows before it, even for types, so no two modules depend on each other.
+// A row names only rows before it, even for types, so no two modules depend on each other. The rows are those of the
+// base. An extension needs none: it may import every module of the base, and the extensions that it `needs`.
+import type { Extension } from "../library/extension.js";
 import type { Names } from "./compared-names.js";
 
 /** `value`: anything; `type`: only types, so that none of the module's code is loaded. */
@@ -43,11 +45,7 @@ export const modules: Readonly<Record<string, Module>> = {
   "cluster/clients/command": { may: value("history", "cluster", "cluster/local") },
   workloads: { may: value("history", "checker", "cluster") },
   nemesis: { may: value("history", "checker", "cluster", "workloads") },
-  system: { may: value("history", "cluster") },
   docker: { may: value("cluster", "cluster/toxiproxy") },
-  "docker/compose": {
-    may: value("history", "cluster", "cluster/clients/command", "nemesis", "docker"),
-  },
   reports: { may: { ...value("history", "checker"), ...type("cluster", "nemesis") } },
   run: {
     may: value("history", "checker", "cluster", "workloads", "nemesis", "reports"),
@@ -89,8 +87,18 @@ export const isEntry = (path: string): boolean =>
   path.startsWith("library/") ||
   ["cli/all-commands.ts", "cli/only-check.ts", "campaign/batch/batch-worker.ts"].includes(path);
 
-/** The extensions that the base still imports. This list may only shrink. */
-export const stillImported: readonly string[] = [];
+/**
+ * An extension may take these files of the base directly, and not through an index.ts. The viewer has no index, and the
+ * scanners of other formats are only fast if the bundler can inline the constants of the two tables.
+ */
+export const isOpenToExtensions = (target: string): boolean =>
+  target.startsWith("reports/viewer/") || ["history/ascii.js", "history/edn/kinds.js"].includes(target);
+
+/** The names of the extensions that each extension `needs`. */
+export async function declaredNeeds(): Promise<ReadonlyMap<string, readonly string[]>> {
+  const extensions: readonly Extension[] = Object.values(await import("../extensions/list.js"));
+  return new Map(extensions.map(({ name, needs = [] }) => [name, needs]));
+}
 
 /** One line imports each of these folders, so that deleting the folder breaks nothing else. */
 export const removableFolders: readonly string[] = ["system/store/mutants/"];
@@ -132,6 +140,6 @@ export async function shippedNames(): Promise<Names> {
   return {
     backend: (await import("../plan/names.js")).backendNames(),
     workload: [...allWorkloads().keys()],
-    system: [...(await import("../plan/index.js")).namedSystems().keys()],
+    system: [...(await import("../plan/sources/named.js")).namedSystems().keys()],
   };
 }

@@ -1,8 +1,8 @@
 // Shows that each extension can be removed. For each one, this script copies the repository, deletes the extension with
 // all that declare it under `needs`, and then checks the types, builds, and runs the remaining unit tests.
 //
-//   npm run without                          each extension in turn, which takes most of an hour
-//   npm run without -- streams kubernetes    only these, one after the other
+//   npx tsx tools/without-extensions.ts                       each extension in turn, which takes most of an hour
+//   npx tsx tools/without-extensions.ts streams kubernetes    only these, one after the other
 //
 // A test, a tool or a benchmark that imports a deleted file is deleted too. So a test that uses an extension only by name,
 // as in `--workload queue`, says so by importing that extension's `extension.js`. A file of the product is never deleted
@@ -26,7 +26,7 @@ const steps = {
   tests: "MINOS_BUILT=1 npm test --silent -- unit",
 };
 
-const command = new Command("npm run without --")
+const command = new Command("npx tsx tools/without-extensions.ts")
   .description("Removes each extension in turn from a copy of the repository, and checks what remains.")
   .argument("[extension...]", `only these (${extensions.map(({ name }) => name).join(", ")})`)
   .option("--no-tests", "Check only the types and the build.")
