@@ -1,8 +1,12 @@
-// The entry `minos-suite/extension`: the type of an extension, and all that an extension may use of the base.
+// The entry `minos-suite/extension`: the type of an extension, the function that installs one, and all that an extension
+// may use of the base. The extensions that come with Minos import the same index.ts files one by one, so that a bundle
+// gets only what it needs.
+import "../extensions/install.js";
+import * as shipped from "../extensions/list.js";
 import type { CampaignSelfTest } from "../campaign/index.js";
 import type { CliExtension } from "../cli/index.js";
 import type { ClusterExtension } from "../cluster/index.js";
-import type { NamedExtension } from "../common/index.js";
+import { addExtensions, installedExtensions, UsageError, type NamedExtension } from "../common/index.js";
 import type { NemesisExtension } from "../nemesis/index.js";
 import type { PlanExtension } from "../plan/index.js";
 import type { RunExtension } from "../run/index.js";
@@ -11,6 +15,23 @@ import type { CheckerExtension } from "../checker/index.js";
 import type { HistoryExtension } from "../history/index.js";
 import type { ReportsExtension } from "../reports/index.js";
 import type { JudgeExtension } from "../run/index.js";
+
+// Each folder of the base is one namespace, as in `history.defineEvent` and `run.Observer`.
+export * as campaign from "../campaign/index.js";
+export * as checker from "../checker/index.js";
+export * as cli from "../cli/index.js";
+export * as cluster from "../cluster/index.js";
+export * as commandClient from "../cluster/clients/command/index.js";
+export * as local from "../cluster/local/index.js";
+export * as toxiproxy from "../cluster/toxiproxy/index.js";
+export * as common from "../common/index.js";
+export * as docker from "../docker/index.js";
+export * as history from "../history/index.js";
+export * as nemesis from "../nemesis/index.js";
+export * as plan from "../plan/index.js";
+export * as reports from "../reports/index.js";
+export * as run from "../run/index.js";
+export * as workloads from "../workloads/index.js";
 
 /**
  * A feature of Minos. Each member is optional, and adds rows to a table of the base. The folder that reads a member
@@ -33,4 +54,32 @@ export interface Extension
   readonly needs?: readonly string[];
   /** Falsifies answers, to show that a test can fail. Both `run/` and `campaign/` read it, in their `self-test.ts`. */
   readonly selfTest?: CampaignSelfTest;
+}
+
+/**
+ * Adds an extension of your own to every later run, check and report of this process. Call it when your module loads.
+ * Throws UsageError if an extension of Minos has that name, or if one that it `needs` is not installed.
+ *
+ * @example
+ * ```ts
+ * import { install } from "minos-suite/extension";
+ *
+ * install({ name: "snapshots", events: [position], causes: [noPosition], observe, panels: [panel] });
+ * ```
+ */
+export function install(extension: Extension): void {
+  const { name, needs = [] } = extension;
+  if (typeof name !== "string" || name === "")
+    throw new UsageError(
+      "install(): the extension has no name",
+      "give it a `name`, under which histories will list it",
+    );
+  if (Object.values(shipped).some((other) => other.name === name))
+    throw new UsageError(`install(): Minos has an extension named "${name}" already`, "choose another name for yours");
+
+  const missing = needs.find((needed) => !installedExtensions().some((other) => other.name === needed));
+  if (missing !== undefined)
+    throw new UsageError(`install(): the extension "${name}" needs "${missing}"`, `install "${missing}" first`);
+
+  addExtensions([extension]);
 }
