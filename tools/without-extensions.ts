@@ -3,6 +3,7 @@
 //
 //   npx tsx tools/without-extensions.ts                       each extension in turn, which takes most of an hour
 //   npx tsx tools/without-extensions.ts streams kubernetes    only these, one after the other
+//   npx tsx tools/without-extensions.ts streams,kubernetes    these two at once
 //
 // A test, a tool or a benchmark that imports a deleted file is deleted too. So a test that uses an extension only by name,
 // as in `--workload queue`, says so by importing that extension's `extension.js`. A file of the product is never deleted
@@ -28,11 +29,14 @@ const steps = {
 
 const command = new Command("npx tsx tools/without-extensions.ts")
   .description("Removes each extension in turn from a copy of the repository, and checks what remains.")
-  .argument("[extension...]", `only these (${extensions.map(({ name }) => name).join(", ")})`)
+  .argument(
+    "[extension...]",
+    `only these (${extensions.map(({ name }) => name).join(", ")}); commas join several into one removal`,
+  )
   .option("--no-tests", "Check only the types and the build.")
   .parse();
 const { tests: runsTests } = command.opts<{ tests: boolean }>();
-for (const name of command.args)
+for (const name of command.args.flatMap((names) => names.split(",")))
   if (!extensions.some((extension) => extension.name === name))
     command.error(`there is no extension "${name}"; --help lists them`, { exitCode: 254 });
 
@@ -55,9 +59,9 @@ const importsByFile = new Map(
     }),
 );
 
-/** The name of an extension, and the names of all that need it, directly or by way of others. */
-function withDependents(name: string): ReadonlySet<string> {
-  const names = new Set([name]);
+/** These names of extensions, and the names of all that need one of them, directly or by way of others. */
+function withDependents(removed: readonly string[]): ReadonlySet<string> {
+  const names = new Set(removed);
   for (const needed of names)
     for (const extension of extensions) if (extension.needs?.includes(needed)) names.add(extension.name);
   return names;
@@ -98,9 +102,9 @@ function copyWithout(names: ReadonlySet<string>): string {
   return root;
 }
 
-/** Removes one extension, and prints the result. A copy in which a step has failed stays, so that one can look at it. */
-function passesWithout(name: string): boolean {
-  const names = withDependents(name);
+/** Removes the extensions of one argument, and prints the result. A copy in which a step has failed stays, so that one can look at it. */
+function passesWithout(argument: string): boolean {
+  const names = withDependents(argument.split(","));
   console.log(`without ${[...names].join(", ")}`);
   const root = copyWithout(names);
 
@@ -120,6 +124,6 @@ function passesWithout(name: string): boolean {
 }
 
 const chosen = command.args.length > 0 ? command.args : extensions.map(({ name }) => name);
-const failed = chosen.filter((name) => !passesWithout(name));
+const failed = chosen.filter((argument) => !passesWithout(argument));
 console.log(`${chosen.length - failed.length} passed, ${failed.length} failed, 0 skipped`);
 process.exitCode = failed.length === 0 ? 0 : 1;
