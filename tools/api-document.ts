@@ -142,6 +142,7 @@ node examples/library/first-test.mjs
 | --- | --- |
 | \`minos-suite\` | run a test, and define your own workloads, faults and systems |
 | \`minos-checker\` | judge a recorded history, without a cluster |
+| \`minos-suite/extension\` | add a check, a workload or a panel of your own, as [an extension](../CONTRIBUTING.md#write-an-extension). This entry follows the inside of Minos, so any release may change it |
 | \`minos-suite/vitest\` | write fault tests in vitest |
 
 A \`?\` marks an argument or a field that is optional. Your editor shows the types.

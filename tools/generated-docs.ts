@@ -143,6 +143,8 @@ export const generatedDocs: Readonly<Record<string, () => string>> = {
   "system/store/mutants/README.md": mutantsReadme,
   "bench/YARDSTICK.md": yardstickPage,
   "README.md": readmeWithFinds,
+  "CONTRIBUTING.md": () =>
+    filled("CONTRIBUTING.md", { example: `\`\`\`js\n${readFileSync("examples/library/own-check.mjs", "utf8")}\`\`\`` }),
   "system/faults.json": faultsJson,
   ...Object.fromEntries((await catalogue()).map((entry) => [`system/${entry.name}/README.md`, () => readmeOf(entry)])),
 };

@@ -124,10 +124,14 @@ function anchorsOf(page: string): ReadonlySet<string> {
   return new Set([...headings, ...[...proseOf(page).matchAll(/<a id="([^"]+)"/g)].map(([, id = ""]) => id)]);
 }
 
-const folderPages =
-  "campaign checker cluster extensions/applications/requests docker history kubernetes maelstrom nemesis reports run system/store workloads"
-    .split(" ")
-    .map((folder) => `${folder}/README.md`);
+const foldersOfExtensions = readdirSync("extensions", { withFileTypes: true }).filter((entry) => entry.isDirectory());
+const folderPages = [
+  ..."campaign checker cluster docker docker/compose history nemesis reports run system system/store test tools workloads".split(
+    " ",
+  ),
+  "extensions/applications/requests",
+  ...foldersOfExtensions.map(({ name }) => `extensions/${name}`),
+].map((folder) => `${folder}/README.md`);
 const allPages = [...pages, "ARCHITECTURE.md", "CHANGELOG.md", "CONTRIBUTING.md", ...folderPages];
 
 const exists = (path: string, anchor?: string): boolean =>

@@ -1,5 +1,5 @@
 # Publishes both packages for a tag such as v0.1.0, with provenance, and the image.
-# CONTRIBUTING.md has the steps of a release.
+# tools/README.md has the steps of a release.
 name: release
 on:
   push:
