@@ -6,6 +6,7 @@ import { afterAll, beforeAll, expect, test } from "vitest";
 import { commandsOfExtensions } from "./extension.js";
 import { perform } from "./testing/perform.js";
 import "../system/extension.js";
+import "../docker/compose/extension.js";
 
 let folder = "";
 beforeAll(() => {

@@ -7,6 +7,7 @@ import { invocationOf } from "./examples.js";
 import { commonOptionsOf } from "./short-help.js";
 import { createTerminal } from "./terminal.js";
 import { perform } from "./testing/perform.js";
+import "../extensions/list.js";
 
 const program = programOf(await loadCommands(), { terminal: createTerminal(false), exitCode: exitCodes.valid });
 const commands = program.commands.flatMap(withSubcommands).map((command) => [invocationOf(command), command] as const);

@@ -75,15 +75,17 @@ export function defineEvent<Detail>(declaration: EventDeclaration<Detail>): Even
 }
 
 /** The kinds of events that the installed extensions declare, by name. Throws an Error if a name is taken twice. */
-export const declaredEvents = fromExtensions((extensions: readonly HistoryExtension[]) => {
-  const kinds = new Map<string, AnyEventKind>();
-  for (const kind of extensions.flatMap(({ events = [] }) => events)) {
-    if (kinds.has(kind.what) || Object.hasOwn(runnerDetailShapes, kind.what))
-      throw new Error(`two kinds of event are named ${kind.what}; rename yours`);
-    kinds.set(kind.what, kind);
-  }
-  return kinds as ReadonlyMap<string, AnyEventKind>;
-});
+export const declaredEvents = fromExtensions(
+  (extensions: readonly HistoryExtension[]): ReadonlyMap<string, AnyEventKind> => {
+    const kinds = new Map<string, AnyEventKind>();
+    for (const kind of extensions.flatMap(({ events = [] }) => events)) {
+      if (kinds.has(kind.what) || Object.hasOwn(runnerDetailShapes, kind.what))
+        throw new Error(`two kinds of event are named ${kind.what}; rename yours`);
+      kinds.set(kind.what, kind);
+    }
+    return kinds;
+  },
+);
 
 /**
  * Says which extension has written to a history although this process lacks it, or returns null. The header names the

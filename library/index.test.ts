@@ -1,6 +1,7 @@
 import { readFileSync } from "node:fs";
 import { expect, test } from "vitest";
 import * as library from "./index.js";
+import "../extensions/list.js";
 
 test("the main entry has at most 60 values, and docs/api.md lists exactly these", () => {
   const [, mainEntry = ""] = readFileSync("docs/api.md", "utf8").split(/^## /m);
@@ -9,7 +10,7 @@ test("the main entry has at most 60 values, and docs/api.md lists exactly these"
   expect(listed.length).toBeLessThanOrEqual(60);
 });
 
-test("the package has three entries", () => {
+test("the package has four entries", () => {
   const { exports } = JSON.parse(readFileSync("package.json", "utf8")) as { readonly exports: object };
-  expect(Object.keys(exports)).toEqual([".", "./checker", "./vitest", "./package.json"]);
+  expect(Object.keys(exports)).toEqual([".", "./checker", "./extension", "./vitest", "./package.json"]);
 });

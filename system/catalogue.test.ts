@@ -2,6 +2,8 @@
 import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { describe, expect, test } from "vitest";
 import { catalogue } from "./catalogue.js";
+import "../extensions/objects/extension.js";
+import "../extensions/transactions/extension.js";
 
 const entries = await catalogue();
 const manifest = JSON.parse(readFileSync("package.json", "utf8")) as Record<string, Record<string, unknown>>;

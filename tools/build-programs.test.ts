@@ -3,6 +3,7 @@ import { createHash } from "node:crypto";
 import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { expect, test } from "vitest";
+import "../extensions/list.js";
 
 const programs = readFileSync("tools/build-programs.sh", "utf8").match(/(?<=^build ).*/gm) ?? [];
 /** A program goes with its extension, if that is removed. */

@@ -2,6 +2,7 @@
 import { readFileSync } from "node:fs";
 import { expect, test } from "vitest";
 import { generatedDocs } from "./generated-docs.js";
+import "../extensions/list.js";
 
 // The conformance suite compares its own page, so that it runs only once.
 const pages = Object.entries(generatedDocs).filter(([path]) => path !== "test/conformance/README.md");

@@ -2,6 +2,7 @@ import { existsSync } from "node:fs";
 import { expect, test } from "vitest";
 import manifest from "../package.json" with { type: "json" };
 import { launchables } from "./launch-table.js";
+import "../extensions/list.js";
 
 test("package.json has at most 25 scripts", () => {
   expect(Object.keys(manifest.scripts).length).toBeLessThanOrEqual(25);

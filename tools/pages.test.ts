@@ -13,6 +13,7 @@ import { optionsFrom } from "../cli/run-options.js";
 import { createTerminal } from "../cli/terminal.js";
 import { anchorOf } from "../site/pages.js";
 import { temporaryFolder } from "../test/testing/minos.js";
+import "../extensions/list.js";
 
 const pages = ["README.md", ...readdirSync("docs").flatMap((name) => (name.endsWith(".md") ? [`docs/${name}`] : []))];
 const textOf = (page: string): string => readFileSync(page, "utf8");

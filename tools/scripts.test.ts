@@ -1,6 +1,7 @@
 // The programs in the folders named `scripts` are loaded by their paths, which no compiler checks.
 import { readdirSync, readFileSync } from "node:fs";
 import { expect, test } from "vitest";
+import "../extensions/list.js";
 
 const read = (path: string): string => readFileSync(path, "utf8");
 const files = ["cluster", "docker", "run", "system"].flatMap((folder) =>

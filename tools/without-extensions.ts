@@ -6,8 +6,8 @@
 //   npx tsx tools/without-extensions.ts streams,kubernetes    these two at once
 //
 // A test, a tool or a benchmark that imports a deleted file is deleted too. So a test that uses an extension only by name,
-// as in `--workload queue`, says so by importing that extension's `extension.js`. A file of the product is never deleted
-// for an import: it fails the check of the types.
+// as in `--workload queue`, says so by importing that extension's `extension.js`. A test of the whole product, such as one
+// of its docs, imports `extensions/list.js`. A file of the product is never deleted for an import: it fails the check of the types.
 import { execFileSync, spawnSync } from "node:child_process";
 import { cpSync, existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -69,10 +69,11 @@ function withDependents(removed: readonly string[]): ReadonlySet<string> {
 
 /** The files that remain without these extensions. */
 function filesWithout(names: ReadonlySet<string>): readonly string[] {
-  const gone = new Set(files.filter((file) => names.has(extensionOf(file) ?? "")).map(stemOf));
-  for (const stem of gone)
-    for (const [file, imports] of importsByFile) if (imports.includes(stem)) gone.add(stemOf(file));
-  return files.filter((file) => !gone.has(stemOf(file)));
+  const gone = files.filter((file) => names.has(extensionOf(file) ?? "")).map(stemOf);
+  const changed = new Set([...gone, "extensions/list"]);
+  for (const stem of changed)
+    for (const [file, imports] of importsByFile) if (imports.includes(stem)) changed.add(stemOf(file));
+  return files.filter((file) => isList(file) || !changed.has(stemOf(file)));
 }
 
 /** The text of a list of extensions without the rows of these. */

@@ -6,6 +6,7 @@ import { afterAll, describe, expect, test } from "vitest";
 import { campaignOf, readCampaign, readCampaignFile } from "./campaign-file.js";
 import { cellTitle, hashOf } from "../record/header.js";
 import { campaignWork } from "../testing/records.js";
+import "../../extensions/objects/extension.js";
 
 const folder = mkdtempSync(join(tmpdir(), "minos-campaign-file-"));
 afterAll(() => rmSync(folder, { recursive: true }));

@@ -3,6 +3,7 @@ import { execFileSync } from "node:child_process";
 import { mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import "../../extensions/list.js";
 
 const root = join(import.meta.dirname, "../..");
 const folder = join(root, ".cache", `guide-${process.pid}`);

@@ -1,5 +1,5 @@
 // The types by which a system brings its own workloads, backends and hunts, without a change to the rest of Minos. A
-// hunt is a search through many short runs, each with a plan that is drawn from a seed. `maelstrom/` uses these types
+// hunt is a search through many short runs, each with a plan that is drawn from a seed. `extensions/maelstrom/` uses these types
 // for programs that speak Maelstrom's protocol, and a user's module adds its parts in the same way.
 import type { Backend } from "../../cluster/index.js";
 import type { Nemesis, SystemWithFaults } from "../../nemesis/index.js";

@@ -1,4 +1,4 @@
-// Gives the violations of effects the windows of their causes (../explain/window.ts).
+// Gives the violations of effects the windows of their causes (checker/explain/window.ts).
 //
 // A loss is certain only after a long wait, and a retry may cause its duplicate a minute after the fault. So the times of
 // these violations say little, and the window follows from what has happened to the id itself:

@@ -6,7 +6,7 @@
 //
 //   trial 1 ─► the system serves ─► its effects arrive ─► trial 2 ─► the system serves ─► ··· the bound ··· ─► ✗
 //
-// The load could repair it too, so after some faults the same wait takes place without any load (../load/stopped-load.ts).
+// The load could repair it too, so after some faults the same wait takes place without any load (run/execute/load/stopped-load.ts).
 //
 // This file only waits and records. extensions/applications/effects/, checker/recovery/progress.ts and the user's rule judge.
 import { canonical, type ProgressSubject } from "../../../checker/index.js";

@@ -1,6 +1,6 @@
 // Carries out one fault on the connections from one service to another, such as those from a worker to its database.
 //
-// The relay of a client (../relay/relay.ts) learns from the run where each operation begins. Nobody knows that of a
+// The relay of a client (cluster/relay/relay.ts) learns from the run where each operation begins. Nobody knows that of a
 // service: it keeps a pool of connections, and a worker has no client at all. So this relay reads the requests
 // (conversation.ts), lets chooser.ts pick among them by their kinds, and has relayed-connection.ts break them.
 import { once } from "node:events";

@@ -2,7 +2,7 @@
 // workload `rule` (extensions/applications/rule/checker.ts).
 //
 // A rule may name only the sale whose ticket is missing, or only a final read, and so not tell when the damage was done.
-// But after each trial, the run has let the system settle and has read it (../between-trials/progress.ts). So the rule is
+// But after each trial, the run has let the system settle and has read it (../progress/check.ts). So the rule is
 // asked again what it would have said if the run had ended at such a checkpoint. A bisection finds the first of them at
 // which it fails. These answers only date a violation, and never add or remove one.
 import type { ClientRule } from "../../../cluster/index.js";

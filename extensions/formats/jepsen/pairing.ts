@@ -3,7 +3,7 @@
 // In Minos' histories, a process does nothing after an indeterminate operation, because that operation may still be
 // running. Some files go on with the same process anyway. So the reader splits a process into stretches, each of which
 // ends with an indeterminate operation, and gives each further stretch a new process number. All stretches of a process
-// are one session (../session.ts). An indeterminate transaction does not end its stretch.
+// are one session (history/session.ts). An indeterminate transaction does not end its stretch.
 
 /** Stands for the process of an event that names none. Each call without a process is a process of its own. */
 export const noProcess = Number.MIN_SAFE_INTEGER;

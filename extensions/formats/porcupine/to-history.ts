@@ -3,7 +3,7 @@
 //
 // In a history, a process runs one operation at a time, and does nothing after an indeterminate one. Porcupine does not
 // require either of these from its clients. So an operation keeps its client's id as its process only where both rules
-// allow that, and otherwise gets a new process number. Its session (../session.ts) is its client in either case, as far
+// allow that, and otherwise gets a new process number. Its session (history/session.ts) is its client in either case, as far
 // as the file shows which client made it, and in which order.
 import {
   guardLimits,

@@ -22,7 +22,7 @@ export interface DrivenClient {
   close(): void;
 }
 
-/** A world, as far as the driver uses it. The virtual cluster of `maelstrom/` has this shape too. */
+/** A world, as far as the driver uses it. The virtual cluster of `extensions/maelstrom/` has this shape too. */
 interface DrivenWorld {
   readonly queue: EventQueue;
   createClient(node: NodeName, thread: number): DrivenClient;

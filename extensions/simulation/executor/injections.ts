@@ -1,6 +1,6 @@
 // Builds the faults that triggers and scenes inject into a `World`, which is a whole simulated cluster.
 //
-// A trigger (`../../triggers.ts`) or a scene (`../../scenes.ts`) decides on the spot to kill a node or to cut links.
+// A trigger (`nemesis/triggers.ts`) or a scene (`nemesis/scenes.ts`) decides on the spot to kill a node or to cut links.
 // This file expresses that as an ordinary fault, so that the history records it like any other. Unlike a scheduled
 // fault, it is injected at once, whatever other faults are on.
 import { linkName, type CutMode, type DirectedLink, type GroupLayout, type NodeName } from "../../../cluster/index.js";

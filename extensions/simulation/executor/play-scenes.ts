@@ -1,4 +1,4 @@
-// Plays scenes in a `World`, which is a whole simulated cluster. A scene (`../../scenes.ts`) is a script of faults that
+// Plays scenes in a `World`, which is a whole simulated cluster. A scene (`nemesis/scenes.ts`) is a script of faults that
 // reacts to the system, and so reaches states that faults at random times seldom reach. Each scene first waits until
 // its group, the nodes that replicate the same keys, is healthy.
 //

@@ -3,7 +3,7 @@
 // protocol, its plans are drawn by `system.parts.huntPlan` instead.
 //
 // In this file, the `load` of a hunt means the user's options that hold for all of its runs, such as the system, the
-// workload and the rate (`loadSchema` in `../record/header.ts`).
+// workload and the rate (`loadSchema` in `campaign/record/header.ts`).
 import { SystemFailed, type System } from "../../../cluster/index.js";
 import { inRealTime, loadBuild, sourceOf, type Build } from "../../../plan/index.js";
 import { UsageError } from "../../../common/index.js";

@@ -22,7 +22,7 @@ export interface TransactionHistory {
   /** The number of transactions. */
   readonly count: number;
   /**
-   * By transaction: its client, which is the session of ../session.ts. A client runs one transaction after another. But a transaction with the outcome `info`
+   * By transaction: its client, which is the session of history/session.ts. A client runs one transaction after another. But a transaction with the outcome `info`
    * may take effect even after later transactions of the same client.
    */
   readonly process: Float64Array;

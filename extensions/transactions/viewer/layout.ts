@@ -188,7 +188,8 @@ function arrowsOf(
   boxes: readonly Box[],
   inlineLabels: ReadonlyMap<Dependency, Paragraph>,
 ): readonly Arrow[] {
-  const { x: margin = 0, width = 0 } = boxes[0] ?? {};
+  const margin = boxes[0]?.x ?? 0;
+  const width = boxes[0]?.width ?? 0;
   // How far from the boxes the vertical part of an arrow runs.
   const trackOffset = Math.min(44, margin - 2);
   // On each side, the y below the last label, where the next one may begin.

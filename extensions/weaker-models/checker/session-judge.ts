@@ -1,5 +1,5 @@
 // Judges gets and puts by causal consistency or a session guarantee. The operations become transactions
-// (as-transactions.ts), and the engine in ../transactions/sessions/ looks for a breach among them.
+// (as-transactions.ts), and the engine in extensions/transactions/checker/sessions/ looks for a breach among them.
 //
 // The transactions leave out each answer that several writes could explain, such as a read of a repeated value. A breach
 // among the rest is real. But the lack of one proves nothing, so such a history is valid only if it is shown to satisfy

@@ -103,7 +103,10 @@ export function betweenTrials(test: PreparedTest, run: WorkloadRun, context: Tri
 
   // Questions cost some time for each operation, so they are mixed into the load only if a check asks for them.
   let questions = null as Questions | null;
-  const openQuestions = (): Questions => (questions ??= questionsOf(test, context));
+  const openQuestions = (): Questions => {
+    questions ??= questionsOf(test, context);
+    return questions;
+  };
   const load = noSweeps === null ? sweptLoadOf(test, run, () => checks.holdsSweep, context) : null;
   const signatures = signaturesOf(test.workload);
   const checks: TrialChecks = new TrialChecks(
