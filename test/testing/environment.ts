@@ -1,9 +1,12 @@
 // The environment of the processes that tests start.
 import "../../extensions/install.js";
 import { forgetSecrets } from "../../history/testing/forget-secrets.js";
+import { setPageClock } from "../../reports/viewer/src/format.js";
 
 // Test files share their process, and the words of one file's project must not be masked in the next.
 forgetSecrets();
+// Decoding a report sets the clock of all printed times, and the last report of one file may count lines.
+setPageClock();
 
 // Node.js 20 parses the certificates of NODE_EXTRA_CA_CERTS at each start, which can triple the
 // cost of a start. Tests start hundreds of processes, and only npm needs the certificates.
