@@ -30,7 +30,8 @@ export const faultSchemaText = (): string =>
     "Fault",
     "One fault of a plan's schedule. Times are milliseconds since load began; docs/fault-kinds.md says how each kind is confirmed.",
     [...builtInKinds().values()].map((kind) => ({ ...kind, schema: withTimes(kind.schema, listedFields) })),
-    { group, target },
+    // Every kind has the fields of a step, so the schema describes each of them once.
+    { group, target, ...listedFields },
   );
 
 export const compositionSchemaText = (): string =>
