@@ -1,5 +1,5 @@
-// The entry `minos-suite/extension`: the type of an extension, the function that installs one, and all that an extension
-// may use of the base. The extensions that come with Minos import the same index.ts files one by one, so that a bundle
+// The entry `minos-suite/extension`: the type of an extension, the function that installs one, and the folders of the base
+// on which it builds. The extensions that come with Minos import the same index.ts files one by one, so that a bundle
 // gets only what it needs.
 import "../extensions/install.js";
 import * as shipped from "../extensions/list.js";
@@ -16,19 +16,13 @@ import type { HistoryExtension } from "../history/index.js";
 import type { ReportsExtension } from "../reports/index.js";
 import type { JudgeExtension } from "../run/index.js";
 
-// Each folder of the base is one namespace, as in `history.defineEvent` and `run.Observer`.
-export * as campaign from "../campaign/index.js";
+// Each of these folders is one namespace, as in `history.defineEvent` and `run.Observer`. A user's module is loaded after
+// Minos has chosen its command, its system and its backend, so the folders that serve only those choices are left out.
 export * as checker from "../checker/index.js";
-export * as cli from "../cli/index.js";
 export * as cluster from "../cluster/index.js";
-export * as commandClient from "../cluster/clients/command/index.js";
-export * as local from "../cluster/local/index.js";
-export * as toxiproxy from "../cluster/toxiproxy/index.js";
 export * as common from "../common/index.js";
-export * as docker from "../docker/index.js";
 export * as history from "../history/index.js";
 export * as nemesis from "../nemesis/index.js";
-export * as plan from "../plan/index.js";
 export * as reports from "../reports/index.js";
 export * as run from "../run/index.js";
 export * as workloads from "../workloads/index.js";

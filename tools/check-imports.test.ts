@@ -220,7 +220,7 @@ test("an extension imports only the extensions that it declares", () => {
   ]);
 });
 
-test("an extension reaches no more of the base than the public entry exports", () => {
+test("an extension enters a folder of the base only through its index", () => {
   const root = tree({
     "extensions/jobs/a.ts": values("../../campaign/index.js"),
     "extensions/jobs/b.ts": values("../../campaign/batch/batch.js"),
