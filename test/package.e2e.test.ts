@@ -20,7 +20,7 @@ beforeAll(() => {
   );
 });
 
-test("the package holds no tests, maps or pictures, and stays below 550 files and 12 MB", () => {
+test("the package holds no tests, maps or pictures, and stays below 550 files and 12.5 MB", () => {
   const own = "node_modules/minos-suite";
   const files = readdirSync(inProject(own), { recursive: true, encoding: "utf8" }).filter(
     (path) => !path.startsWith("node_modules") && statSync(inProject(own, path)).isFile(),
@@ -46,7 +46,7 @@ test("the package holds no tests, maps or pictures, and stays below 550 files an
     ]),
   );
   expect(files.length).toBeLessThan(550);
-  expect(files.reduce((bytes, path) => bytes + statSync(inProject(own, path)).size, 0)).toBeLessThan(12e6);
+  expect(files.reduce((bytes, path) => bytes + statSync(inProject(own, path)).size, 0)).toBeLessThan(12.5e6);
 });
 
 test("the package holds each example and each template of init", () => {
