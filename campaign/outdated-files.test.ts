@@ -7,6 +7,7 @@ import { readRunFiles, readStoredVerdict, runDirectoryAt, writeJson } from "../r
 import { temporaryFolder } from "../test/testing/minos.js";
 import { beganMsOf, BatchFolder } from "./record/folder.js";
 import { readRepro } from "./repro/repro.js";
+import "../extensions/simulation/extension.js";
 
 const outdated = "was written by an earlier version of Minos";
 

@@ -68,7 +68,7 @@ export function install(extension: Extension): void {
       "install(): the extension has no name",
       "give it a `name`, under which histories will list it",
     );
-  if (Object.values(shipped).some((other) => other.name === name))
+  if (Object.values<NamedExtension>(shipped).some((other) => other.name === name))
     throw new UsageError(`install(): Minos has an extension named "${name}" already`, "choose another name for yours");
 
   const missing = needs.find((needed) => !installedExtensions().some((other) => other.name === needed));

@@ -10,6 +10,7 @@ import { callsTo } from "../../history/testing/calls-to.js";
 import { knownBugsOf } from "../prepare/known-bugs.js";
 import { withKnownBugs, withKnownEnd, withLoggedTimes } from "./known-bugs.js";
 import { runDirectoryAt } from "../stored-runs/results-folder.js";
+import "../../system/extension.js";
 
 const link = "https://example.org/7";
 const entry = { title: "gap", link, system: "toy", versions: ["3.9"], log: "log has a gap at *." };
