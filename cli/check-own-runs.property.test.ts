@@ -21,6 +21,7 @@ import { folderWith } from "./testing/perform.js";
 import "../system/extension.js";
 // Some cases are files of other tools, which this extension reads.
 import "../extensions/formats/extension.js";
+import "../extensions/simulation/extension.js";
 
 const system = await store();
 const load = { timeLimitMs: 1_000, ratePerS: 60, keys: 2, concurrency: 3 };

@@ -9,6 +9,7 @@ import { folderWith } from "./testing/perform.js";
 import "../system/extension.js";
 // Some cases are files of other tools, which this extension reads.
 import "../extensions/formats/extension.js";
+import "../extensions/simulation/extension.js";
 
 const short: Test = {
   system: await store(),

@@ -5,6 +5,7 @@ import { expect, test } from "vitest";
 import { run as runTest, simulation, store, workloads, type System } from "../library/index.js";
 import { documentOf, minos, lenientPlan, temporaryFolder } from "./testing/minos.js";
 import "../system/extension.js";
+import "../extensions/simulation/extension.js";
 
 const runIn = async (cwd: string, ...args: readonly string[]) =>
   documentOf(await minos(["run", ...args, "--json"], { cwd }));

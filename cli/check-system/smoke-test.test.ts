@@ -5,6 +5,7 @@ import { systemNamed } from "../../plan/systems.js";
 import { faultsOf } from "../../nemesis/index.js";
 import { otherWorkloadsOf, smokeTestOf } from "./smoke-test.js";
 import "../../system/extension.js";
+import "../../extensions/simulation/extension.js";
 
 async function planOf(flags: Parameters<typeof smokeTestOf>[1]) {
   const request = smokeTestOf(await systemNamed("store"), { system: "store", on: "simulation", ...flags });

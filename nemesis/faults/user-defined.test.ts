@@ -10,6 +10,7 @@ import { storedTest } from "../../plan/prepare.js";
 import { nemesisNamed } from "../../plan/names.js";
 import { faultsOf, trialsIn } from "../schedule.js";
 import "../../system/extension.js";
+import "../../extensions/simulation/extension.js";
 
 /** Stops the targets' processes, and looks at their state. */
 async function stop({ processes }: Cluster, nodes: readonly NodeName[]): Promise<Active> {

@@ -5,6 +5,7 @@ import { parsePlanFile } from "../../plan/plan-file.js";
 import { prepareRun } from "../../plan/prepare.js";
 import { faultsOf } from "../../nemesis/index.js";
 import "../../system/extension.js";
+import "../../extensions/simulation/extension.js";
 
 const baseTest: Test = { system: await store(), on: simulation(), workload: workloads.register, seed: 4 };
 

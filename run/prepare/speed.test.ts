@@ -7,6 +7,7 @@ import { planFileOf } from "../../plan/plan-file.js";
 import { prepareRun } from "../../plan/prepare.js";
 import { hasOwnRule, highestSpeed, speedOfRun } from "./speed.js";
 import "../../system/extension.js";
+import "../../extensions/simulation/extension.js";
 
 const system = await store();
 const baseTest = { system, on: local(), workload: workloads.register, nemesis: faults("kill"), seed: 1 };

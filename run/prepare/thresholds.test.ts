@@ -8,6 +8,7 @@ import { thresholdsOf } from "./thresholds.js";
 import "../../system/extension.js";
 // Some cases name a model or a workload of this extension.
 import "../../extensions/streams/extension.js";
+import "../../extensions/simulation/extension.js";
 
 const nemesis = { ...faults("kill"), drawsThresholds: true };
 const baseTest: CompleteTest = { system: await store(), on: local(), workload: workloads.register, nemesis, seed: 1 };
