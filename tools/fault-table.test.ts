@@ -51,7 +51,7 @@ const mildestDraw = (): Draw => ({
 
 describe.each(faultTable())("$kind", ({ kind, cells }) => {
   test.each(["simulation", "local", "docker"] as const)("on %s is accepted or refused as the table says", (cluster) => {
-    const entry = [...builtInKinds().values()].find((one) => one.kind === kind) ?? expect.fail(kind);
+    const entry = [...builtInKinds().values()].find((definition) => definition.kind === kind) ?? expect.fail(kind);
     const target = ["partition", "link-latency", "late-messages"].includes(kind)
       ? {}
       : { target: { by: "leader", group: 0 } };

@@ -59,7 +59,7 @@ const importsByFile = new Map(
     }),
 );
 
-/** These names of extensions, and the names of all that need one of them, directly or by way of others. */
+/** The names of the removed extensions, and of all that need one of them, directly or by way of others. */
 function withDependents(removed: readonly string[]): ReadonlySet<string> {
   const names = new Set(removed);
   for (const needed of names)

@@ -9,7 +9,9 @@ import { signaturesOf, allWorkloads } from "./registry.js";
 import type { Workload } from "./workload.js";
 import "../extensions/applications/extension.js";
 
-const all = [...allWorkloads().values(), ...programWorkloads.values()].flatMap((one) => [one, one.native ?? []].flat());
+const all = [...allWorkloads().values(), ...programWorkloads.values()].flatMap((workload) =>
+  [workload, workload.native ?? []].flat(),
+);
 
 test("each function of each workload says what counts as its effect", () => {
   const silent = all.flatMap((workload) =>

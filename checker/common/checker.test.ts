@@ -114,5 +114,5 @@ test("an unknown reason that a checker adds to the result of another is not lost
 test("a copy of a built-in checker has no model, by which a stored history could be called valid without its code", () => {
   const builtIn = [linearizable("kv")];
   expect(builtIn.map(({ model }) => model)).toEqual(["kv"]);
-  expect(builtIn.map((one) => ({ ...one, ...saying({ valid: true }) }).model)).toEqual([undefined]);
+  expect(builtIn.map((checker) => ({ ...checker, ...saying({ valid: true }) }).model)).toEqual([undefined]);
 });

@@ -71,41 +71,41 @@ const mayAnswerNothing = ["put", "delete", "append", "add", "remove", "acquire",
 /** Stretches intervals, makes some outcomes indeterminate, falsifies some answers. */
 function disturb(reference: Reference, random: Random, run: readonly Operation[], falsifies: boolean): Operation[] {
   return run
-    .map((one) => {
-      const callNs = one.callNs - random.integer(0, 3) * 5;
-      const returnNs = (one.returnNs ?? 0) + random.integer(0, 3) * 5;
-      if (random.chance(0.2)) return { ...one, callNs, returnNs: null, outcome: "info" as const, output: null };
-      const asked = { name: one.function, input: one.input };
+    .map((call) => {
+      const callNs = call.callNs - random.integer(0, 3) * 5;
+      const returnNs = (call.returnNs ?? 0) + random.integer(0, 3) * 5;
+      if (random.chance(0.2)) return { ...call, callNs, returnNs: null, outcome: "info" as const, output: null };
+      const asked = { name: call.function, input: call.input };
       const other = reference.ask(random);
       if (falsifies && random.chance(0.1) && mayAnswerNothing.includes(other.name))
-        return { ...one, callNs, returnNs, function: other.name, input: other.input, output: null };
-      const output = falsifies ? reference.falsify(random, asked, one.output) : one.output;
-      return { ...one, callNs, returnNs, output };
+        return { ...call, callNs, returnNs, function: other.name, input: other.input, output: null };
+      const output = falsifies ? reference.falsify(random, asked, call.output) : call.output;
+      return { ...call, callNs, returnNs, output };
     })
     .toSorted((left, right) => left.callNs - right.callNs)
-    .map((one, index) => ({ ...one, index }));
+    .map((call, index) => ({ ...call, index }));
 }
 
 /** Tries every order, of the operations that were answered and any of the others. */
 function oracle(reference: Reference, operations: readonly Operation[]): boolean {
   const used = new Set<Operation>();
   const search = (state: JsonValue): boolean => {
-    const waiting = operations.filter((one) => one.outcome === "ok" && !used.has(one));
+    const waiting = operations.filter((call) => call.outcome === "ok" && !used.has(call));
     if (waiting.length === 0) return true;
     const min = Math.min(...waiting.map(({ returnNs }) => returnNs ?? Infinity));
-    for (const one of operations) {
-      if (used.has(one) || one.callNs > min) continue;
-      used.add(one);
-      for (const answer of reference.answers(state, { name: one.function, input: one.input })) {
+    for (const call of operations) {
+      if (used.has(call) || call.callNs > min) continue;
+      used.add(call);
+      for (const answer of reference.answers(state, { name: call.function, input: call.input })) {
         const fits =
-          one.outcome === "info" ||
-          (one.output === null && mayAnswerNothing.includes(one.function)) ||
-          (one.function === "get" && Array.isArray(one.output) && Array.isArray(answer.output)
-            ? same(list(one.output).toSorted(byText), list(answer.output).toSorted(byText))
-            : same(one.output, answer.output));
+          call.outcome === "info" ||
+          (call.output === null && mayAnswerNothing.includes(call.function)) ||
+          (call.function === "get" && Array.isArray(call.output) && Array.isArray(answer.output)
+            ? same(list(call.output).toSorted(byText), list(answer.output).toSorted(byText))
+            : same(call.output, answer.output));
         if (fits && search(answer.state)) return true;
       }
-      used.delete(one);
+      used.delete(call);
     }
     return false;
   };
@@ -138,8 +138,8 @@ function addTestsOfModel(name: string, reference: Reference): void {
   });
 
   test("its typical violation is found, with a minimal core that is inconsistent by itself", async () => {
-    const operations = reference.typical.map(([one, input, output, from, to], index) =>
-      operation(index, one, input, output, from, to),
+    const operations = reference.typical.map(([functionName, input, output, from, to], index) =>
+      operation(index, functionName, input, output, from, to),
     );
     const result = await check(operations, model, { initial });
     expect(result.valid).toBe(false);

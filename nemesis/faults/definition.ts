@@ -73,7 +73,7 @@ export interface FaultDefinition<F extends { readonly kind: string } = { readonl
   readonly schema: v.GenericSchema<unknown, F>;
   readonly layer: Layer;
 
-  // Its words in the docs and in reports.
+  // The words for the kind, in the docs and in reports.
 
   /**
    * What the fault does, for docs/fault-kinds.md. A bug report quotes this text too, but leaves out each later sentence

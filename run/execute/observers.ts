@@ -45,7 +45,10 @@ const firstObservers: readonly Observe[] = [
   () => ({ betweenTrials: catchUpCheck }),
 ];
 
-/** These checks send further requests, which could free what is stuck. So the waits of the extensions come before them. */
+/**
+ * The last observers check the system with further requests, which could free what is stuck. So the waits of the
+ * extensions come before them.
+ */
 const lastObservers: readonly Observe[] = [
   () => ({ betweenTrials: eachServesCheck }),
   () => ({ betweenTrials: stuckWritesCheck }),

@@ -14,7 +14,7 @@ export interface SampleOperation {
   /** `open`: the history ends before its completion. Default: `ok`. */
   readonly outcome?: Outcome | "open";
   readonly key?: string;
-  /** It is answered after all other operations. */
+  /** The operation is answered after all other operations. */
   readonly overlaps?: true;
   /** Time without any operation before its call. */
   readonly pauseMs?: number;
@@ -33,11 +33,11 @@ export interface Sample {
   readonly allowsLoss?: true;
   /** A read may show a write that failed, as at `read-uncommitted`. */
   readonly allowsDirtyReads?: boolean;
-  /** Its check may take more than a few passes over the history, so it must ask its budget. */
+  /** The model's check may take more than a few passes over the history, so it must ask its budget. */
   readonly searches?: true;
   /** A history that needs the search, if the other two do not. */
   readonly hard?: readonly SampleOperation[];
-  /** Its answers are data, so any value is a plain one. */
+  /** The model's answers are data, so any value is a plain one. */
   readonly answersData?: true;
 }
 

@@ -19,5 +19,13 @@ export function refusal(text: string, options: ReadOptions = {}): string {
 
 /** function, key, input, output, outcome, call, return. */
 export function rows({ operations }: HistoryDocument) {
-  return operations.map((one) => [one.function, one.key, one.input, one.output, one.outcome, one.callNs, one.returnNs]);
+  return operations.map((operation) => [
+    operation.function,
+    operation.key,
+    operation.input,
+    operation.output,
+    operation.outcome,
+    operation.callNs,
+    operation.returnNs,
+  ]);
 }

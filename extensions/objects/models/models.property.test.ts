@@ -23,7 +23,7 @@ const references: References = {
       if (name === "get") return [{ state, output: [...elements].reverse() }];
       if (name === "contains") return [{ state, output: holds }];
       const after = (
-        name === "add" ? [...new Set([...elements, input])] : elements.filter((one) => one !== input)
+        name === "add" ? [...new Set([...elements, input])] : elements.filter((element) => element !== input)
       ).sort(byText);
       return [
         { state: after, output: null },

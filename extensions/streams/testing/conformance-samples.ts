@@ -19,7 +19,7 @@ function watch(): Sample {
     ...[1, 2].map((value) => write("put-entry", { name: "e", value }, value)),
   ];
   const events = (...revisions: readonly number[]) =>
-    final("events", { events: revisions.map((one) => [one, "e", one]) }, { events: [] }, { watcher: 1 });
+    final("events", { events: revisions.map((revision) => [revision, "e", revision]) }, { events: [] }, { watcher: 1 });
   return { valid: [...before, events(1, 2)], faulty: [...before, events(2)] };
 }
 
