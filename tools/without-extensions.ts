@@ -9,7 +9,17 @@
 // as in `--workload queue`, says so by importing that extension's `extension.js`. A test of the whole product, such as one
 // of its docs, imports `extensions/list.js`. A file of the product is never deleted for an import: it fails the check of the types.
 import { execFileSync, spawnSync } from "node:child_process";
-import { cpSync, existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
+import {
+  cpSync,
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  readFileSync,
+  renameSync,
+  rmSync,
+  symlinkSync,
+  writeFileSync,
+} from "node:fs";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 import { Command } from "commander";
@@ -87,44 +97,52 @@ function listWithout(file: string, names: ReadonlySet<string>): string {
   return lines.filter((line) => !isOfGone(line)).join("\n");
 }
 
-/** Copies the repository without these extensions to a temporary folder, and returns the root of the copy. */
-function copyWithout(names: ReadonlySet<string>): string {
-  const root = join(mkdtempSync(join(tmpdir(), "minos-without-")), "minos");
+const folder = mkdtempSync(join(tmpdir(), "minos-without-"));
+/** Every copy has this path, so that vitest finds the sources that it has transformed for the one before. */
+const root = join(folder, "minos");
+
+// Some tests read data from the folder beside the repository.
+if (existsSync("../shared")) symlinkSync(resolve("../shared"), join(folder, "shared"));
+
+/** Copies the repository without these extensions to `root`. */
+function copyWithout(names: ReadonlySet<string>): void {
   mkdirSync(root);
   for (const file of filesWithout(names)) {
     cpSync(file, join(root, file), { verbatimSymlinks: true });
     if (isList(file)) writeFileSync(join(root, file), listWithout(file, names));
   }
 
-  // Some tests read data from the folder beside the repository, and some ask git for the list of files.
-  if (existsSync("../shared")) symlinkSync(resolve("../shared"), join(root, "../shared"));
+  // Some tests ask git for the list of files.
   execFileSync("git init --quiet && git add --all", { cwd: root, shell: true });
   symlinkSync(resolve("node_modules"), join(root, "node_modules"));
-  return root;
 }
 
 /** Removes the extensions of one argument, and prints the result. A copy in which a step has failed stays, so that one can look at it. */
 function passesWithout(argument: string): boolean {
   const names = withDependents(argument.split(","));
   console.log(`without ${[...names].join(", ")}`);
-  const root = copyWithout(names);
+  copyWithout(names);
 
   for (const [step, script] of Object.entries(steps)) {
     if (step === "tests" && !runsTests) continue;
 
     const { status, stdout, stderr } = spawnSync(script, { cwd: root, shell: true, encoding: "utf8", maxBuffer: 1e8 });
     if (status !== 0) {
-      console.log(`${stdout}${stderr}  ${step}: FAILED in ${root}`);
+      const kept = join(folder, `without-${argument.replaceAll("/", "-")}`);
+      renameSync(root, kept);
+      console.log(`${stdout}${stderr}  ${step}: FAILED in ${kept}`);
       return false;
     }
     console.log(`  ${step}: ${step === "tests" ? stdout.trimEnd().split("\n").at(-1) : "ok"}`);
   }
 
-  rmSync(join(root, ".."), { recursive: true });
+  rmSync(root, { recursive: true });
   return true;
 }
 
 const chosen = command.args.length > 0 ? command.args : extensions.map(({ name }) => name);
 const failed = chosen.filter((argument) => !passesWithout(argument));
+if (failed.length === 0) rmSync(folder, { recursive: true });
+
 console.log(`${chosen.length - failed.length} passed, ${failed.length} failed, 0 skipped`);
 process.exitCode = failed.length === 0 ? 0 : 1;
