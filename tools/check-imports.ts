@@ -12,6 +12,7 @@ import { join, relative, resolve } from "node:path";
 import { parseSync } from "oxc-parser";
 import { comparedNames, sourceOptionsRead, type Names } from "./compared-names.js";
 import {
+  folderOfExtension,
   asksSource,
   extensionOf,
   isEntry,
@@ -36,9 +37,7 @@ const isOfViewer = (path: string): boolean => /^(?:reports|extensions\/[^/]+)\/v
 
 const innermostFirst = Object.keys(modules).toSorted((one, other) => other.length - one.length);
 const moduleOf = (path: string): string =>
-  /^(?:extensions\/[^/]+|system|docker\/compose)(?=\/)/.exec(path)?.[0] ??
-  innermostFirst.find((module) => path.startsWith(`${module}/`)) ??
-  "";
+  folderOfExtension(path) ?? innermostFirst.find((module) => path.startsWith(`${module}/`)) ?? "";
 
 const stageOf = (path: string): string | undefined => Object.keys(stages).find((stage) => path.startsWith(stage));
 

@@ -71,13 +71,17 @@ export const stages: Readonly<Record<string, readonly string[]>> = {
 export const pureFolders: readonly string[] = ["system/store/core/"];
 
 /** The extensions that stay outside of `extensions/`, by their folders. */
-const extensionsElsewhere = { "system/": "system", "docker/compose/": "compose" };
+const foldersElsewhere = ["system", "docker/compose"];
 
-/** The name of the extension to which a file belongs, or undefined for a file of the base. */
-export function extensionOf(path: string): string | undefined {
-  const elsewhere = Object.entries(extensionsElsewhere).find(([folder]) => path.startsWith(folder));
-  return elsewhere?.[1] ?? /^extensions\/([^/]+)\//.exec(path)?.[1];
+/** The folder of the extension to which a file belongs, or undefined for a file of the base. */
+export function folderOfExtension(path: string): string | undefined {
+  return (
+    foldersElsewhere.find((folder) => path.startsWith(`${folder}/`)) ?? /^extensions\/[\w-]+(?=\/)/.exec(path)?.[0]
+  );
 }
+
+/** The name of the extension to which a file belongs, which is that of its folder. */
+export const extensionOf = (path: string): string | undefined => folderOfExtension(path)?.split("/").at(-1);
 
 /** The files that list the extensions lie at the top of `extensions/`. */
 export const isList = (path: string): boolean => /^extensions\/[^/]+$/.test(path);
