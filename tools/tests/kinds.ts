@@ -8,6 +8,9 @@ export const kinds = ["unit", ...realKinds] as const;
 
 export type Kind = (typeof kinds)[number];
 
+/** The kind of a file of tests, by its name. */
+export const kindOf = (file: string): Kind => realKinds.find((kind) => file.includes(`.${kind}.`)) ?? "unit";
+
 /** The files of `rates` have measurements in place of tests, so only `npm run bench -- rates` runs them. */
 export const projects = [...kinds, "rates"] as const;
 

@@ -2,7 +2,7 @@
 // a failure is printed as soon as its job has ended.
 import { mkdirSync, writeFileSync } from "node:fs";
 import { dirname } from "node:path";
-import type { Kind } from "./kinds.js";
+import { kindOf, type Kind } from "./kinds.js";
 import { listFiles, tallyFolder, testFiles } from "./parts.js";
 import { runSideBySide } from "./side-by-side.js";
 import { slowestFirst, sumOf, type Tally } from "./tally.js";
@@ -22,13 +22,16 @@ const exclusiveFiles = [
 
 const isExclusive = (file: string): boolean => exclusiveFiles.some((pattern) => pattern.test(file));
 
-/**
- * At night, the files of a source folder form one job, because they load the same modules, which takes longer than many
- * of their tests. The other files run the built command, mostly for minutes, so each of them is a job.
- */
-function jobAtNight(file: string): string {
-  const runsCommand = /^extensions\/|(?:^|\/)test\/|\.e2e\./.test(file);
-  return runsCommand ? file : dirname(file);
+/** A new vitest needs about ten seconds of a processor to load the sources, which is more than many a file's tests need. */
+const filesPerJobAtNight = 5;
+
+/** At night, a job is a few neighbouring files of one kind. An exclusive file must not keep its neighbours exclusive too. */
+function jobAtNight(file: string, _index: number, files: readonly string[]): string {
+  if (isExclusive(file)) return file;
+
+  const peers = files.filter((other) => kindOf(other) === kindOf(file) && !isExclusive(other));
+  const number = 1 + Math.floor(peers.indexOf(file) / filesPerJobAtNight);
+  return `${kindOf(file)}-${number}`;
 }
 
 /** The files that lie directly in test/ take minutes together, so by day they are dealt out to this many jobs. */
@@ -52,15 +55,19 @@ export async function testRealKinds(
   paths: readonly string[],
   isNight: boolean,
 ): Promise<Tally> {
-  const jobOf: typeof jobByDay = isNight ? jobAtNight : jobByDay;
+  const jobOf: typeof jobAtNight = isNight ? jobAtNight : jobByDay;
   const files = listFiles(kinds, paths).toSorted((file, other) => rankOf(file) - rankOf(other));
-  const jobs = [...new Set(files.map(jobOf))];
-  const filesOf = (job: string) => files.filter((file, index) => jobOf(file, index) === job);
+  const jobOfEach = files.map(jobOf);
+  const jobs = [...new Set(jobOfEach)];
+  const filesOf = (job: string) => files.filter((_file, index) => jobOfEach[index] === job);
+  const describe = (job: string) => (isNight && !isExclusive(job) ? `${job} (from ${filesOf(job)[0]})` : job);
   const running = new Set<string>();
   const tallies: Tally[] = [];
 
   const showProgress = (): void =>
-    console.log(`  ${tallies.length} of ${jobs.length} jobs of real tests; now ${[...running].join(", ")}`);
+    console.log(
+      `  ${tallies.length} of ${jobs.length} jobs of real tests; now ${[...running].map(describe).join(", ")}`,
+    );
   const timer = setInterval(showProgress, isNight ? 120_000 : 20_000);
 
   const runJob = async (job: string): Promise<void> => {
