@@ -1,6 +1,6 @@
 // Tests the layout, order and escaping of a campaign's page.
 import { expect, test } from "vitest";
-import { campaignPage, type CampaignPageRun, type RunState } from "./campaign-page.js";
+import { campaignPage, resultsPage, type CampaignPageRun, type RunState } from "./campaign-page.js";
 
 function run(
   place: number,
@@ -117,6 +117,35 @@ test("no text of a run is markup, and the page loads nothing", () => {
   expect(html).not.toContain("<script");
   expect(html.match(/(?:src|href)="(?!&quot;)[^"]*"/g)).toBeNull();
   expect(html).toContain("default-src 'none'");
+});
+
+test("no text of a run or of a campaign is markup on the page of a folder of results", () => {
+  const evil = `"><script>alert(1)</script>`;
+
+  const html = resultsPage({
+    name: evil,
+    headline: evil,
+    finds: [{ title: evil, story: evil, explanation: evil, origin: evil, runs: [1], next: evil }],
+    runs: (["violation", "unknown"] as const).map((state, index) =>
+      run(index + 1, evil, evil, state, { detail: evil, settings: evil, link: evil }),
+    ),
+    batches: [evil, null].map((link) => ({ name: evil, valid: false, summary: evil, hasEnded: true, link })),
+  });
+
+  expect(html).not.toContain("<script");
+  expect(html).toContain("alert(1)");
+});
+
+test.each([
+  ["is blamed", true, "bad"],
+  ["only fits", false, "unsure"],
+])("the grid of a hunt marks a family that %s", (_, isBlamed, kind) => {
+  const pairs = [{ workload: "register", family: "restarts", trials: 3, failure: { isBlamed, link: null } }];
+  const hunt = { name: "hunt", valid: false, headline: "", finds: [], runs: [], lines: [], selfTest: null };
+
+  const html = campaignPage({ ...hunt, allRuns: 1, reach: { growths: [], notes: [], pairs } });
+
+  expect(html).toContain(`restarts</th><td class="${kind}">`);
 });
 
 const sectionOf = (html: string, title: string): string =>

@@ -197,3 +197,9 @@ test.each(["missing.yaml", "--frobnicate"])("with --json, the refusal of %s is t
 
   expect([code, JSON.parse(out)]).toMatchObject([254, { error: { code: "usage" } }]);
 });
+
+test("with --json, the help is the one document", async () => {
+  const { code, out } = await project().jobs("--help", "--json");
+
+  expect([code, JSON.parse(out)]).toMatchObject([0, { text: expect.stringContaining("--json") as string }]);
+});

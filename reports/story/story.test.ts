@@ -240,6 +240,17 @@ test("a background is told if there was no other fault", () => {
   expect(storyOfStaleRead({ others }).circumstances).toEqual(["At 30.000 s, Minos paused n2 for 1.00 s."]);
 });
 
+test("the story names the trial to which the times point, and says if others fit too", () => {
+  const pauses = { trial: 1, family: "pause" };
+  const trial = { trial: 2, family: "restarts" };
+  const window = { fromNs: 41 * second, likelyNs: 41 * second, toNs: 51 * second, trials: [pauses, trial] };
+
+  expect(storyOfStaleRead({ violation: { trial } }).remarks).toContain("The times point to trial 2 (restarts).");
+  expect(storyOfStaleRead({ violation: { trial, window } }).remarks).toContain(
+    "The times point to trial 2 (restarts), but the trials 1 and 2 both fit.",
+  );
+});
+
 test("a run without faults says so", () => {
   expect(storyOfStaleRead({}).circumstances).toEqual(["Minos had injected no fault."]);
 });

@@ -214,6 +214,12 @@ test("a broken connection is a possible cause only if the violation has its tran
   expect(messageOfTransactions(1, transactions)).not.toContain("Possible cause");
 });
 
+test("a retry that was broken too is told with both breaks", () => {
+  const message = messageIfPutEndsAt(20, [breakAt(0, { sent_again: true, again_at_request: 3 })]);
+
+  expect(message).toContain("and did the same at request 2 of the retry");
+});
+
 test("a broken retry at which the client gave up does not outrank a later write that was repeated", () => {
   const message = messageOf(
     [

@@ -1,6 +1,7 @@
 // What a replay says before and after a fix. The system exists only as a rule (`../../testing/simulated-find.ts`).
 import { appendFileSync } from "node:fs";
 import { expect, test } from "vitest";
+import { replayedLines } from "../../../cli/commands/replay-find.js";
 import { folderWith } from "../../../cli/testing/perform.js";
 import { runsWith, simulatedFind, type Bug, inSeries, type RunPlan } from "../../testing/simulated-find.js";
 import type { Find } from "./find.js";
@@ -54,6 +55,7 @@ test("after a fix, the replay of a shrunk find ends as soon as it is 95 % sure",
   expect(replayed).toMatchObject({ end: "finished", violated: null });
   expect(replayed.confidence).toBeGreaterThanOrEqual(0.95);
   expect(replayed.counted.clusters).toBeGreaterThan(2);
+  expect(replayedLines(replayed, find)[0]).toMatch(/^FIXED/);
 });
 
 test("a replay does not call a bug fixed that longer faults still show", async () => {
