@@ -21,6 +21,17 @@ export function addExtensions(extensions: readonly NamedExtension[]): void {
   installed = [...byName.values()].toSorted((first, second) => (first.name < second.name ? -1 : 1));
 }
 
+const ownNames = new Set<string>();
+
+/** Installs an extension of the user, which another process has only if it loads the same code. */
+export function addOwnExtension(extension: NamedExtension): void {
+  ownNames.add(extension.name);
+  addExtensions([extension]);
+}
+
+/** The names of the installed extensions that do not come with Minos, in the order of the alphabet. */
+export const ownExtensionNames = (): readonly string[] => [...ownNames].toSorted();
+
 /**
  * Installs the pieces of extensions that `minos-checker` has, which only judge a history. A piece never replaces a member
  * that is already there, because a program may import `minos-suite/checker` after `minos-suite`.
@@ -61,4 +72,33 @@ export function fromExtensions<Members extends object, Table>(
     if (cached?.extensions !== extensions) cached = { extensions, table: makeTable(extensions) };
     return cached.table;
   };
+}
+
+/** A row that an extension adds to an ordered table of the base. */
+export interface AddedRow<Value> {
+  readonly name: string;
+  readonly value: Value;
+  /** The name of the row before which this one stands. If the table has no such row, this one comes last. */
+  readonly comesBefore?: string | undefined;
+}
+
+/**
+ * Returns an ordered table of the base with the rows of the extensions at their places. Throws an Error if two rows have
+ * the same name, because one of them would silently hide the other.
+ *
+ * @param plural What the rows are, such as "causes", for the message of that error.
+ */
+export function withAddedRows<Value>(
+  plural: string,
+  standard: readonly (readonly [name: string, value: Value])[],
+  added: readonly AddedRow<Value>[],
+): ReadonlyMap<string, Value> {
+  const rows = [...standard];
+  for (const { name, value, comesBefore } of added) {
+    if (rows.some(([other]) => other === name)) throw new Error(`two ${plural} are named ${name}; rename yours`);
+
+    const place = rows.findIndex(([other]) => other === comesBefore);
+    rows.splice(place < 0 ? rows.length : place, 0, [name, value]);
+  }
+  return new Map(rows);
 }

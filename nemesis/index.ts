@@ -18,7 +18,7 @@ export * from "./generators/index.js";
 export { toleratedKinds } from "./faults/clocks.js";
 export { ampleTimeLimitMs, drawSchedule, scheduleOfList, whyNoFaults, type Nemesis } from "./generators/nemesis.js";
 export { isFavourite } from "./families/common/favourites.js";
-export { familyNames } from "./families/index.js";
+export { allFamilies, familyNames } from "./families/index.js";
 export {
   inTurn,
   newSequence,

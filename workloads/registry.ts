@@ -1,6 +1,6 @@
 // Lists the workloads, and finds one that fits a system. A new workload belongs into the `workloads` of an extension.
 import type { Signatures, System } from "../cluster/index.js";
-import { fromExtensions, UsageError } from "../common/index.js";
+import { withAddedRows, fromExtensions, UsageError } from "../common/index.js";
 import { formOf } from "./form.js";
 import { casContention, deletes, failover, mixed, readWrite, register, registerSmall } from "./register.js";
 import { scenario1, scenario2, scenario3 } from "./scenarios.js";
@@ -30,7 +30,8 @@ export const allWorkloads = fromExtensions(
     const tables = [builtInWorkloads, ...extensions.map(({ workloads = {} }) => workloads)];
     const workloads = tables.flatMap((table) => Object.values(table));
     const inOrder = workloads.toSorted((first, second) => placeOf(first) - placeOf(second));
-    return new Map(inOrder.map((workload) => [workload.name, workload]));
+    const rows = inOrder.map((workload) => ({ name: workload.name, value: workload }));
+    return withAddedRows("workloads", [], rows);
   },
 );
 

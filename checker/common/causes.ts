@@ -3,7 +3,7 @@
 // A reason for an unknown verdict has a precise `cause`, such as "load-shows-little", and a coarse `code`, such as
 // "weak". Code decides by values like these, and never by the wording of a message. docs/causes.md lists the table for
 // users.
-import { fromExtensions } from "../../common/index.js";
+import { fromExtensions, withAddedRows } from "../../common/index.js";
 import type { CheckerExtension } from "../extension.js";
 import type { UnknownReason } from "./verdict.js";
 
@@ -448,7 +448,7 @@ export type Cause = StandardCause | CauseDefinition["name"];
 export interface CauseDefinition extends CauseRow {
   readonly name: string & { readonly isDefinedCause: true };
   /** The first cause of the base that can be a consequence of this one. Default: this cause comes last. */
-  readonly standsAbove?: StandardCause;
+  readonly comesBefore?: StandardCause;
 }
 
 /**
@@ -462,14 +462,9 @@ export const defineCause = (name: string, row: Omit<CauseDefinition, "name">): C
 
 /** The causes of the base and of the extensions, in their order. Throws an Error if a name is taken twice. */
 export const allCauses = fromExtensions((extensions: readonly CheckerExtension[]): ReadonlyMap<string, CauseRow> => {
-  const rows: (readonly [string, CauseRow])[] = Object.entries(standardCauses);
-  for (const cause of extensions.flatMap(({ causes = [] }) => causes)) {
-    if (rows.some(([name]) => name === cause.name)) throw new Error(`two causes are named ${cause.name}; rename yours`);
-
-    const place = rows.findIndex(([name]) => name === cause.standsAbove);
-    rows.splice(place < 0 ? rows.length : place, 0, [cause.name, cause]);
-  }
-  return new Map(rows);
+  const causes = extensions.flatMap((extension) => extension.causes ?? []);
+  const added = causes.map((cause) => ({ name: cause.name, value: cause, comesBefore: cause.comesBefore }));
+  return withAddedRows<CauseRow>("causes", Object.entries(standardCauses), added);
 });
 
 /** The owner, the code and the advice of a cause. Throws an Error if no installed extension lists it. */

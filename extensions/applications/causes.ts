@@ -2,7 +2,7 @@
 import { defineCause } from "../../checker/index.js";
 
 export const firstIdCause = defineCause("first-id", {
-  standsAbove: "relay-bypassed",
+  comesBefore: "relay-bypassed",
   precedesFaults: true,
   owner: "setup",
   code: "vacuous",
@@ -15,7 +15,7 @@ export const firstIdCause = defineCause("first-id", {
 });
 
 export const slowLeaderCause = defineCause("slow-leader", {
-  standsAbove: "client-broke-contract",
+  comesBefore: "client-broke-contract",
   owner: "system",
   code: "not-settled",
   meaning: "Two candidates led at once. The old leader was slow to answer, but no pause or starvation was measured.",
@@ -25,7 +25,7 @@ export const slowLeaderCause = defineCause("slow-leader", {
 });
 
 export const noHandoverCause = defineCause("no-handover", {
-  standsAbove: "leader-kept",
+  comesBefore: "leader-kept",
   owner: "setup",
   code: "vacuous",
   meaning: "In a test of an election, the lead never passed from one candidate to another.",

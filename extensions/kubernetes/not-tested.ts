@@ -48,7 +48,7 @@ export const notTested: Readonly<Record<string, NotTestedEntry>> = {
     applies: hasPods,
     whyNoEffect: whyNoNewPod,
     remedy: byReplacements,
-    isAdvisedBefore: "missing-fsyncs",
+    comesBefore: "missing-fsyncs",
   },
   "rolling-restarts": {
     topic: "rolling restarts",
@@ -56,7 +56,7 @@ export const notTested: Readonly<Record<string, NotTestedEntry>> = {
     applies: hasPods,
     whyNoEffect: whyNoNewPod,
     remedy: byReplacements,
-    isAdvisedBefore: "missing-fsyncs",
+    comesBefore: "missing-fsyncs",
   },
   "lost-api-server": {
     topic: "pods without the API server",
@@ -64,7 +64,7 @@ export const notTested: Readonly<Record<string, NotTestedEntry>> = {
     applies: hasPods,
     whyNoEffect: whyNotCutFrom("api-server"),
     remedy: byCuts,
-    isAdvisedBefore: "missing-fsyncs",
+    comesBefore: "missing-fsyncs",
   },
   "lost-dns": {
     topic: "pods without DNS",
@@ -72,7 +72,7 @@ export const notTested: Readonly<Record<string, NotTestedEntry>> = {
     applies: hasPods,
     whyNoEffect: whyNotCutFrom("dns"),
     remedy: byCuts,
-    isAdvisedBefore: "thread-races",
+    comesBefore: "thread-races",
   },
   "lost-machines": {
     topic: "lost machines",
@@ -81,7 +81,7 @@ export const notTested: Readonly<Record<string, NotTestedEntry>> = {
     whyNoEffect: whyMachineNotMissed,
     remedy: ({ can }) =>
       can("cut-off-machines") ? { nemesis: "lost-machines" } : { change: "--nemesis lost-machines --allow machines" },
-    isAdvisedBefore: "replaced-pods",
+    comesBefore: "replaced-pods",
   },
   "killed-operators": {
     topic: "crashes of the operator",
@@ -94,7 +94,7 @@ export const notTested: Readonly<Record<string, NotTestedEntry>> = {
       if (can("kill-operator")) return { nemesis: "killed-operators" };
       return { change: "--nemesis killed-operators --allow operator, with its name in `x-minos.operator`" };
     },
-    isAdvisedBefore: "replaced-pods",
+    comesBefore: "replaced-pods",
   },
   // No run on Kubernetes can test this entry.
   "kubernetes-limits": {

@@ -8,5 +8,5 @@ export const notSimulated = defineCause("not-simulated", {
     "A program needs something that the simulation does not offer, or it never waits, so that virtual time cannot " +
     "advance.",
   advice: "test the program in real time: minos maelstrom --program FILE",
-  standsAbove: "cut-short",
+  comesBefore: "cut-short",
 });

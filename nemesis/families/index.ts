@@ -45,7 +45,7 @@ import {
   duringStart,
   successiveLeaders,
 } from "./transitions.js";
-import { fromExtensions } from "../../common/index.js";
+import { fromExtensions, withAddedRows } from "../../common/index.js";
 import type { NemesisExtension } from "../extension.js";
 
 /** A platform lets no file call of a node fail. A family of such errors would be left with the outages that prepare them. */
@@ -150,12 +150,10 @@ const standardFamilies: readonly Family[] = [
 
 /** The families of the base and of the extensions. Seeds depend on their order. */
 export const allFamilies = fromExtensions((extensions: readonly NemesisExtension[]): readonly Family[] => {
-  const all = [...standardFamilies];
-  for (const family of extensions.flatMap(({ families = [] }) => families)) {
-    const place = all.findIndex(({ name }) => name === family.comesBefore);
-    all.splice(place === -1 ? all.length : place, 0, family);
-  }
-  return all;
+  const families = extensions.flatMap((extension) => extension.families ?? []);
+  const added = families.map((family) => ({ name: family.name, value: family, comesBefore: family.comesBefore }));
+  const standard = standardFamilies.map((family) => [family.name, family] as const);
+  return [...withAddedRows("families", standard, added).values()];
 });
 
 /** Whether hunts and the preset `explore` draw a family unasked, as far as the test can take it. */

@@ -29,7 +29,7 @@ export interface NotTestedEntry extends FaultEntry {
   /** Says how to test the entry. Without it, the entry gets no advice. */
   readonly remedy?: RemedyOf;
   /** The id of the entry whose advice is the next in value (not-tested/advice.ts). Default: this advice comes last. */
-  readonly isAdvisedBefore?: string;
+  readonly comesBefore?: string;
 }
 
 export interface ReachedByExtension {

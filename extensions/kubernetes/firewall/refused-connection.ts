@@ -34,7 +34,7 @@ export const connectionRefused = defineCause("connection-refused", {
   code: "infrastructure",
   meaning: "A node on Kubernetes ended because Minos had kept it from reaching a host outside the run.",
   advice: "add that host's service to the manifests, or let the test use it with `--allow host:NAME:PORT`",
-  standsAbove: "cut-short",
+  comesBefore: "cut-short",
 });
 
 const maxNamed = 3;

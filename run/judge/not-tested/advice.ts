@@ -13,7 +13,7 @@ import { faultsOf, ampleTimeLimitMs, faults, toleratedKinds } from "../../../nem
 import type { Plan } from "../../prepare/plan.js";
 import { entriesOfExtensions, entriesOfFaults } from "./entries.js";
 import { serviceOf } from "./run-facts.js";
-import { fromExtensions } from "../../../common/index.js";
+import { fromExtensions, withAddedRows } from "../../../common/index.js";
 
 /** What decides which advice fits a run. */
 export interface Situation {
@@ -112,12 +112,10 @@ const standardRemedies: Readonly<Record<string, RemedyOf>> = {
 
 /** The remedies of the base, with those of the extensions at their places among them. */
 const remedies = fromExtensions((): ReadonlyMap<string, RemedyOf> => {
-  const rows = Object.entries(standardRemedies);
-  for (const [id, { remedy, isAdvisedBefore }] of entriesOfExtensions()) {
-    const place = rows.findIndex(([other]) => other === isAdvisedBefore);
-    if (remedy !== undefined) rows.splice(place < 0 ? rows.length : place, 0, [id, remedy]);
-  }
-  return new Map(rows);
+  const added = [...entriesOfExtensions()].flatMap(([name, { remedy, comesBefore }]) =>
+    remedy === undefined ? [] : [{ name, value: remedy, comesBefore }],
+  );
+  return withAddedRows("entries of what was not tested", Object.entries(standardRemedies), added);
 });
 
 /** Adds advice to the entries that can have it, and puts those first, the most valuable one at the top. */
