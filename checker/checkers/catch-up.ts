@@ -61,8 +61,8 @@ export function checkCatchUp({ statuses, groups, quietSinceNs, boundMs }: CatchU
 }
 
 /**
- * Whether the replica has come further in the second half of its bound. The last wait of a run is not prolonged by a
- * move, so a whole bound of standstill cannot be required: a replica could get stuck a moment after the heal.
+ * Whether the replica has come further in the last half of a bound. A whole bound of standstill is not required, because
+ * a replica may get stuck a moment after the heal. A later move prolongs the run's last wait (run/execute/phases.ts).
  */
 function stillMoves(samples: readonly Sample[], last: Sample, boundMs: number): boolean {
   const halfTimeNs = last.timeNs - (boundMs / 2) * 1e6;

@@ -1,4 +1,4 @@
-// A run waits only for lagging replicas, and at most for the bound plus one sample.
+// A run waits only for lagging replicas, and beyond the bound only while they move.
 import { expect, test } from "vitest";
 import type { GroupStatus, NodeName } from "../../cluster/index.js";
 import { waitForCatchUp } from "./phases.js";
@@ -20,6 +20,7 @@ async function waited(
       const decidedIndex = node === ahead ? 9 + nowMs : decided(nowMs);
       return typeof decidedIndex === "number" ? { decidedIndex } : decidedIndex;
     },
+    healedMs: 0,
     boundMs: 2_000,
     nowMs: () => nowMs,
     pause: async () => {
@@ -41,6 +42,18 @@ test("waits until a lagging replica has what the group had at the start", async 
 test("gives up on a lagging or silent node one second after the bound", async () => {
   expect(await waited(() => 5)).toEqual({ all: false, nowMs: 3_000 });
   expect(await waited(() => null)).toEqual({ all: false, nowMs: 3_000 });
+});
+
+test("a replica that moves late in its bound is watched until it has stood still for half a bound", async () => {
+  expect(await waited((nowMs) => (nowMs < 1_800 ? 5 : 6))).toEqual({ all: false, nowMs: 3_800 });
+});
+
+test("a replica that falls back and returns gains no time", async () => {
+  expect(await waited((nowMs) => (nowMs > 1_500 && nowMs < 1_800 ? null : 5))).toEqual({ all: false, nowMs: 3_000 });
+});
+
+test("gives up on a replica that keeps moving, but never arrives", async () => {
+  expect(await waited((nowMs) => nowMs / 1_000)).toEqual({ all: false, nowMs: 7_000 });
 });
 
 test("ignores a node that reports no decided index", async () => {

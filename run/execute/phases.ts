@@ -11,7 +11,7 @@ import { transactionFunction, type JsonValue, type Recorder, type RunnerDetails 
 import type { HealReport, Executor } from "../../nemesis/index.js";
 import { finalReads, readsOfLoad, type WorkloadRun } from "../../workloads/index.js";
 import type { Plan } from "../prepare/plan.js";
-import { awaitProgress, condition } from "./await-progress.js";
+import { type Debt, type Progress, awaitProgress, condition } from "./await-progress.js";
 import type { Observers } from "./observers.js";
 import type { Recording } from "./recording.js";
 import type { RunLoop } from "./run-loop.js";
@@ -125,7 +125,8 @@ export async function performPhases(options: PhasesOptions): Promise<PhasesResul
   const caughtUp = await waitForCatchUp({
     groups: servingGroups,
     statusOf,
-    boundMs: Math.max(0, sinceNs / 1e6 + boundMs - nowMs()),
+    healedMs: sinceNs / 1e6,
+    boundMs,
     nowMs,
     pause: () => pause(options),
     signal: interrupted,
@@ -331,7 +332,9 @@ interface CatchUpOptions {
   readonly groups: readonly GroupLayout[];
   /** The node's current status in the group; null if it does not answer. */
   readonly statusOf: (node: NodeName, group: number) => Pick<GroupStatus, "decidedIndex"> | null;
-  /** Time limit, counted from the call. */
+  /** When all faults were healed. */
+  readonly healedMs: number;
+  /** The recovery bound. */
   readonly boundMs: number;
   readonly nowMs: () => number;
   readonly pause: () => Promise<void>;
@@ -340,9 +343,12 @@ interface CatchUpOptions {
 
 /**
  * Gives lagging replicas time to get what their group has decided by now, before they are judged. False on time-out.
+ *
+ * The judge accuses a replica that has stood still for the second half of its bound. So from then on, a move begins
+ * that half anew, until about two bounds have passed since the heal.
  */
 export async function waitForCatchUp(options: CatchUpOptions): Promise<boolean> {
-  const { groups, statusOf, boundMs, nowMs, pause, signal = new AbortController().signal } = options;
+  const { groups, statusOf, healedMs, boundMs, nowMs, pause, signal = new AbortController().signal } = options;
   // A node whose status has no index gets null, and is not waited for. A node that does not answer gets 0, and so lags.
   const decidedIndexOf = (node: NodeName, group: number): number | null => {
     const status = statusOf(node, group);
@@ -356,12 +362,31 @@ export async function waitForCatchUp(options: CatchUpOptions): Promise<boolean> 
   });
   const isBehind = ({ node, group, target }: (typeof required)[number]): boolean =>
     (decidedIndexOf(node, group) ?? target) < target;
-
-  // The judge sees only the sampled statuses, which lag behind the nodes. So the wait is prolonged by the time that it
-  // takes to sample each node once more.
-  const times = { boundMs: boundMs + sampleAllowanceMs, pausesMs: { first: pollEveryMs, longest: pollEveryMs } };
   const hasCaughtUp = (): boolean => !required.some(isBehind);
-  await awaitProgress(condition(hasCaughtUp, times), { nowMs, delay: pause }, signal);
+
+  // A replica that falls back and returns, as after a restart, has made no progress.
+  const highestPositions = new Map<string, number>();
+  const debtOf = ({ node, group }: (typeof required)[number]): Debt => {
+    const name = `${node} ${group}`;
+    const position = Math.max(decidedIndexOf(node, group) ?? 0, highestPositions.get(name) ?? 0);
+    highestPositions.set(name, position);
+    return { name, position };
+  };
+
+  const clock = { nowMs, delay: pause };
+  const pausesMs = { first: pollEveryMs, longest: pollEveryMs };
+  const firstHalf = condition(hasCaughtUp, { boundMs: healedMs + boundMs / 2 - nowMs(), pausesMs });
+  await awaitProgress(firstHalf, clock, signal);
+
+  const secondHalf: Progress = {
+    // The judge sees only the sampled statuses, which lag behind the nodes. So the wait is prolonged by the time that it
+    // takes to sample each node once more.
+    boundMs: boundMs / 2 + sampleAllowanceMs,
+    maxBounds: 3,
+    pausesMs,
+    look: () => (hasCaughtUp() ? "done" : required.filter(isBehind).map(debtOf)),
+  };
+  await awaitProgress(secondHalf, clock, signal);
   return hasCaughtUp();
 }
 
