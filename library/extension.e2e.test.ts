@@ -18,7 +18,8 @@ function runScript(script: string): { readonly folder: string; readonly verdict:
   symlinkSync(resolve("."), join(project, "node_modules", "minos-suite"));
   writeFileSync(join(project, "check.mjs"), script);
 
-  const output = execFileSync(process.execPath, ["check.mjs"], { cwd: project, encoding: "utf8", stdio: "pipe" });
+  const options = { cwd: project, encoding: "utf8", stdio: "pipe", timeout: 120_000 } as const;
+  const output = execFileSync(process.execPath, ["check.mjs"], options);
   const folder = dirname(output.trimEnd().split("\n").at(-1) ?? "");
   return { folder, verdict: JSON.parse(readFileSync(join(folder, "verdict.json"), "utf8")) as Verdict };
 }
@@ -34,6 +35,23 @@ test("the example passes the store, and a Minos without the extension does not c
   expect(verdict.valid).toBe(true);
   expect(status).toBe(2);
   expect(stdout).toContain('"snapshots"');
+  expect(stdout).toContain(" 0 operations judged");
+});
+
+test("the stored plan of a run does not run again without the extension", () => {
+  const { folder } = runScript(example);
+  const rerun = ["dist/cli/main.js", "run", "--plan", join(folder, "plan.json"), "--results", join(folder, "again")];
+  const { status, stderr } = spawnSync(process.execPath, rerun, { encoding: "utf8" });
+
+  expect(status).toBe(254);
+  expect(stderr).toContain('the plan needs your extension "snapshots"');
+});
+
+test("a hook that throws ends the run, which is then unknown", () => {
+  const { verdict } = runScript(example.replace("for (const {", 'throw new Error("no status");\nfor (const {'));
+
+  expect(verdict.valid).toBe("unknown");
+  expect(verdict.unknown).toContainEqual(expect.objectContaining({ message: expect.stringContaining("no status") }));
 });
 
 test("the violation of an extension's checker is the verdict of the run", () => {
@@ -53,8 +71,30 @@ test("a run in which the extension could not look is unknown, with the extension
   ]);
 });
 
-test("an extension cannot take the name of one that comes with Minos", () => {
-  expect(() => runScript(example.replace('name: "snapshots",', 'name: "simulation",'))).toThrow(
+const install = "install({ name";
+
+test.for([
+  [
+    "the name of one that comes with Minos",
+    'name: "snapshots",',
+    'name: "simulation",',
     'Minos has an extension named "simulation" already',
-  );
+  ],
+  [
+    "the name of another of your own",
+    install,
+    `install({ name: "snapshots" });\n${install}`,
+    'you have installed an extension named "snapshots" already',
+  ],
+  [
+    "a workload whose name is taken",
+    "panels: [panel]",
+    "workloads: { mine: { ...workloads.register } }",
+    "two workloads are named register",
+  ],
+  ["a misspelt member", "observe, panels", "observer: observe, panels", 'has the unknown member "observer"'],
+  ["a misspelt hook", "checker: withinLog", "check: withinLog", 'has the unknown member "check"'],
+  ["an async `observe`", "function observe", "async function observe", "has returned neither an observer nor null"],
+] as const)("an extension with %s is refused", ([, right, wrong, message]) => {
+  expect(() => runScript(example.replace(right, wrong))).toThrow(message);
 });

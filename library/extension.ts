@@ -2,19 +2,25 @@
 // on which it builds. The extensions that come with Minos import the same index.ts files one by one, so that a bundle
 // gets only what it needs.
 import "../extensions/install.js";
-import * as shipped from "../extensions/list.js";
 import type { CampaignSelfTest } from "../campaign/index.js";
 import type { CliExtension } from "../cli/index.js";
 import type { ClusterExtension } from "../cluster/index.js";
-import { addExtensions, installedExtensions, UsageError, type NamedExtension } from "../common/index.js";
-import type { NemesisExtension } from "../nemesis/index.js";
+import {
+  addOwnExtension,
+  installedExtensions,
+  orUsageError,
+  ownExtensionNames,
+  UsageError,
+  type NamedExtension,
+} from "../common/index.js";
+import { allFamilies, builtInKinds, type NemesisExtension } from "../nemesis/index.js";
 import type { PlanExtension } from "../plan/index.js";
-import type { RunExtension } from "../run/index.js";
-import type { WorkloadsExtension } from "../workloads/index.js";
-import type { CheckerExtension } from "../checker/index.js";
-import type { HistoryExtension } from "../history/index.js";
+import type { JudgeExtension, RunExtension } from "../run/index.js";
+import { allWorkloads, type WorkloadsExtension } from "../workloads/index.js";
+import { allCauses, type CheckerExtension } from "../checker/index.js";
+import { declaredEvents, type HistoryExtension } from "../history/index.js";
 import type { ReportsExtension } from "../reports/index.js";
-import type { JudgeExtension } from "../run/index.js";
+import { checkedExtension } from "./check-extension.js";
 
 // Each of these folders is one namespace, as in `history.defineEvent` and `run.Observer`. A user's module is loaded after
 // Minos has chosen its command, its system and its backend, so the folders that serve only those choices are left out.
@@ -52,7 +58,10 @@ export interface Extension
 
 /**
  * Adds an extension of your own to every later run, check and report of this process. Call it when your module loads.
- * Throws UsageError if an extension of Minos has that name, or if one that it `needs` is not installed.
+ * A stored plan names your extension, and runs only where that is installed.
+ *
+ * Throws UsageError if the extension has an unknown member, or if one that it `needs` is not installed. It also throws if
+ * its name is taken, or that of one of its events, causes, workloads, faults or families.
  *
  * @example
  * ```ts
@@ -68,12 +77,23 @@ export function install(extension: Extension): void {
       "install(): the extension has no name",
       "give it a `name`, under which histories will list it",
     );
-  if (Object.values<NamedExtension>(shipped).some((other) => other.name === name))
+
+  const installedNames = installedExtensions().map((other) => other.name);
+  if (ownExtensionNames().includes(name))
+    throw new UsageError(
+      `install(): you have installed an extension named "${name}" already`,
+      "install each extension once, under a name of its own",
+    );
+  if (installedNames.includes(name))
     throw new UsageError(`install(): Minos has an extension named "${name}" already`, "choose another name for yours");
 
-  const missing = needs.find((needed) => !installedExtensions().some((other) => other.name === needed));
+  const missing = needs.find((needed) => !installedNames.includes(needed));
   if (missing !== undefined)
     throw new UsageError(`install(): the extension "${name}" needs "${missing}"`, `install "${missing}" first`);
 
-  addExtensions([extension]);
+  addOwnExtension(checkedExtension(extension));
+
+  // Each table refuses a name that is taken twice. That should happen now, and not in the middle of a run.
+  for (const makeTable of [declaredEvents, allCauses, allWorkloads, builtInKinds, allFamilies])
+    orUsageError<unknown>(`install(): the extension "${name}"`, makeTable);
 }

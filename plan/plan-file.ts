@@ -70,6 +70,7 @@ const planFileSchema = objectWithOnly({
     {},
   ),
   assumed_recovery_bound_ms: v.optional(v.number()),
+  extensions: v.optional(v.array(v.string("expected a name"), "expected a list of names")),
   // A stored plan also has these fields, which are for people to read. Of them, only `version` is checked, in
   // `planFileOf`.
   ...v.entriesFromList(["version", "build", "requirements_not_asked"], v.optional(v.unknown())),
@@ -98,7 +99,7 @@ export function planFileOf(value: unknown, path: string): PlanFile {
 
   const result = v.safeParse(planFileSchema, value, { abortEarly: true });
   if (!result.success) throw errorOfIssue(result.issues[0], path);
-  const { workload, nemesis, requirements, checker } = result.output;
+  const { workload, nemesis, requirements, checker, extensions } = result.output;
 
   // A stored plan must not turn a default into a promise. So such a bound is derived anew, unless the user has edited it.
   const fields: Fields = result.output;
@@ -120,6 +121,7 @@ export function planFileOf(value: unknown, path: string): PlanFile {
     faults: faults === undefined ? null : validatedFaults(faults, `${path}: faults`),
     ...(nemesis?.options == null ? {} : { nemesisOptions: nemesis.options as Readonly<Record<string, JsonValue>> }),
     ...(nemesis?.type === "overlapping" && { isOverlapping: true }),
+    ...(extensions !== undefined && { extensions }),
     requirements: requirements as Partial<Requirements>,
     workloadOptions: (workload?.options ?? {}) as Readonly<Record<string, JsonValue>>,
   };

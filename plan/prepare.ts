@@ -5,6 +5,7 @@
 // - A stored plan has decided everything already. `storedTest` only looks up its backend and its workload by name.
 import { isWeaker } from "../checker/index.js";
 import type { System } from "../cluster/index.js";
+import { installedExtensions, UsageError } from "../common/index.js";
 import { transactionFunction } from "../history/index.js";
 import { faults, schedule, huntNemesisName, parseFaults, triggersAndScenesOf, type Nemesis } from "../nemesis/index.js";
 import {
@@ -35,8 +36,20 @@ export interface PreparedRun extends PreparedTest {
   readonly provenance: Provenance;
 }
 
-/** Finds the backend and the workload that a stored plan names. Throws UsageError for an unknown name. */
+/** Throws UsageError if an extension that a plan names is not installed, although the modules of its test are loaded. */
+function assertInstalled(names: readonly string[] = []): void {
+  const missing = names.find((name) => !installedExtensions().some((extension) => extension.name === name));
+  if (missing === undefined) return;
+
+  throw new UsageError(
+    `the plan needs your extension "${missing}", which is not installed`,
+    'run the script that installs it, or install it in the module of --system; to run without its checks, remove it from "extensions" in the plan',
+  );
+}
+
+/** Finds the backend and the workload that a stored plan names. Throws UsageError for an unknown name or extension. */
 export function storedTest(plan: Plan, system: System): PreparedTest {
+  assertInstalled(plan.extensions);
   return withKindsLoaded({
     plan,
     system,
@@ -90,6 +103,7 @@ export async function testOf(
   const source = sourceOf(options);
   source.assertNemesis?.(options.nemesis);
   const system = await source.load(isDryRun);
+  assertInstalled(request.file?.extensions);
   const { workload, workloadOptions } = chooseWorkload(request, system);
 
   const consistency = options.consistency ?? system.defaults?.consistency;

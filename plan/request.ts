@@ -23,6 +23,8 @@ export interface PlanFile {
   readonly nemesisOptions?: Plan["nemesis"]["options"];
   /** Whether the file is the stored plan of an overlapping schedule, whose faults form no trials. */
   readonly isOverlapping?: boolean;
+  /** The names of the user's own extensions without which the plan must not run. */
+  readonly extensions?: readonly string[];
   /** The test-strength requirements that the file sets, such as how many leader changes a valid run must have had. */
   readonly requirements: Partial<Requirements>;
   readonly workloadOptions: Plan["workload"]["options"];

@@ -77,6 +77,12 @@ function planFields(): Schema {
         type: "number",
         description: "Written into stored plans. A recovery_bound_ms that equals it is only a default, and no promise.",
       },
+      extensions: {
+        type: "array",
+        items: { type: "string" },
+        description:
+          "Written into stored plans. The plan runs only if your own extensions of these names are installed.",
+      },
       requirements_not_asked: { description: "Written into stored plans; ignored." },
     },
     { description: "Fields of a plan that every run starts from: docs/plans.md." },

@@ -227,7 +227,9 @@ function resultOf(
   advice: readonly Advice[] = [],
 ): JudgedDocument {
   const { packed } = document;
-  const assumed = assumedOf(document, chosen);
+  // No model gets to see a history whose extension is missing.
+  const isJudged = !verdict.unknown.some(({ cause }) => cause === "missing-extension");
+  const assumed = assumedOf(document, isJudged ? chosen : null);
   return { document: { events: packed.events, operations: packed }, verdict, assumed, advice };
 }
 

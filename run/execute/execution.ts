@@ -141,7 +141,12 @@ export class Execution {
       runtime,
       recording,
       onSample: (sample) => {
-        this.#observers.onStatus(sample);
+        // The sampler runs in the background, so an error of an observer would reach nobody until the teardown.
+        try {
+          this.#observers.onStatus(sample);
+        } catch (error) {
+          recording.cutByError(error);
+        }
         this.#transitions?.seeStatus(sample);
       },
       removedNodes: () => this.#removedNodes(),

@@ -23,6 +23,8 @@ export interface Plan extends PlanOptions {
    * such a bound is a suspect, and no violation.
    */
   readonly assumed_recovery_bound_ms?: number;
+  /** The user's own extensions that were installed. Without their checks, the plan would be a different test. */
+  readonly extensions?: readonly string[];
   /** The limits of time and memory for checking the history. */
   readonly checker: { readonly time_ms: number; readonly memory_mb: number };
 }

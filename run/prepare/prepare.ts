@@ -20,7 +20,7 @@ import {
   type Serving,
   type System,
 } from "../../cluster/index.js";
-import { messageOf, UsageError } from "../../common/index.js";
+import { ownExtensionNames, messageOf, UsageError } from "../../common/index.js";
 import {
   faultsOf,
   builtInKinds,
@@ -250,6 +250,7 @@ export function planOf(
   const onViolation = test.onViolation ?? system.defaults?.on_violation ?? "end";
   const waitsForFirstWrite = on.isVirtual !== true && nemesis.keepsTimes !== true && faultsOf(drawn).length > 0;
   const timed = waitsForFirstWrite ? { ...drawn, options: { ...drawn.options, [afterFirstWrite]: true } } : drawn;
+  const extensions = ownExtensionNames();
 
   return {
     version: 2,
@@ -274,6 +275,7 @@ export function planOf(
     ...convergenceOf(test),
     nemesis: storedSchedule(nemesis.name, timed),
     ...requirements,
+    ...(extensions.length > 0 && { extensions }),
     checker: {
       time_ms: test.budget?.timeMs ?? optionTable.checker_time_ms.default,
       memory_mb: test.budget?.memoryMb ?? optionTable.checker_memory_mb.default,

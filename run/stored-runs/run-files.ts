@@ -35,6 +35,7 @@ export const planSchema = v.object({
   requirements: v.record(text, number),
   assumed_recovery_bound_ms: v.optional(v.number()),
   requirements_not_asked: v.optional(v.record(text, text)),
+  extensions: v.optional(v.array(text)),
   checker: v.object({ time_ms: number, memory_mb: number }),
 });
 
