@@ -181,7 +181,9 @@ describeWithKubernetes("the firewalls of pods", (kubernetes) => {
   });
 
   test("a boot that fails over a refused connection names the consent", async () => {
-    const needy = controllerOf("Deployment", "needy", podWith(caller("needy", "exit 1"), { volumes: [callerVolume] }));
+    // Without a probe, the pod would be ready while it makes its calls, and the boot could end before the pod does.
+    const container = { ...caller("needy", "exit 1"), readinessProbe: { exec: { command: ["false"] } } };
+    const needy = controllerOf("Deployment", "needy", podWith(container, { volumes: [callerVolume] }));
     const command = run([...webAsDeployment(), callerFiles, setting, needy], behindService, pause);
 
     const { code, out, err } = await command.started.ended;

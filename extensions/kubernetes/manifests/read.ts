@@ -140,9 +140,12 @@ export function readManifests(paths: readonly string[], choice: RoleChoice = {})
   const roles = rolesOf({ sets, objects, extension, file }, choice);
   const setsOfNodes = sets.filter(({ members }) => members.some((member) => roles.nodes.includes(member)));
   const references = Object.values(extension.client_secrets).map(({ secret, key }) => `${secret}/${key}`);
-  learnSecretsOf(given, [...roles.reasons.keys(), ...references]);
 
   const originals = originalNamespacesOf([...objects, ...given.filter((object) => isOfKind(object, "Namespace"))]);
+  const outside = hostsOutside(hostsIn(objects), originals);
+  // The advice to allow a host is useless without its name. Only a name that stands in a Secret alone stays masked.
+  const openHosts = outside.filter(({ object }) => !isOfKind(object, "Secret")).map(({ name }) => name);
+  learnSecretsOf(given, [...roles.reasons.keys(), ...references, ...openHosts]);
   assertMovable(objects, { originals, allowedHosts });
 
   return {
@@ -152,7 +155,7 @@ export function readManifests(paths: readonly string[], choice: RoleChoice = {})
     leader: extension.leader ?? null,
     allowed,
     allowedHosts,
-    outsideHosts: [...new Set(hostsOutside(hostsIn(objects), originals).map(({ name }) => name))],
+    outsideHosts: [...new Set(outside.map(({ name }) => name))],
     agentImage: extension.agent_image,
     clientSecrets: extension.client_secrets,
     files,

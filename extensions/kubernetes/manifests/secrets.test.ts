@@ -70,6 +70,16 @@ test.each([
   expect(redacted(`got ${secret} here`)).toBe("got *** here");
 });
 
+test("an outside host stays readable if a ConfigMap names it, and not if only a Secret does", () => {
+  const setting = object("ConfigMap", "it", { data: { DB_HOST: "db.outside.example" } });
+  const secret = object("Secret", "it", { stringData: { BROKER: "queue.hidden.example" } });
+
+  read([store("db"), setting, secret]);
+
+  expect(redacted("--allow host:db.outside.example:7000")).toBe("--allow host:db.outside.example:7000");
+  expect(redacted("--allow host:queue.hidden.example:7000")).toBe("--allow host:***:7000");
+});
+
 test("of an operator's Secret, the password is masked, and the plain name of the user is not", () => {
   maskSecret({ data: { username: btoa("shop"), uri: btoa("sql://shop:penguin@db:5432/shop") } });
 
