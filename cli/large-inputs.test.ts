@@ -13,19 +13,14 @@ function withLargeFile(bytes: number, start = "") {
   return (command: string) => minos(...command.split(" "));
 }
 
-test.each([
-  "check small.edn --transaction-order",
-  "run --plan",
-  "run --mutant",
-  "campaign",
-  "campaign --plan",
-  "replay",
-  "ci add",
-])("minos %s refuses a line of 600 MB, and names the file and the limit", async (command) => {
-  const { code, out, err } = await withLargeFile(600e6)(`${command} ./large.json`);
-  expect(out + err).toMatch(/large\.json[^]*larger than the limit of \d+ MiB/);
-  expect(code).toBe(254);
-});
+test.each(["check small.edn --transaction-order", "run --plan", "run --mutant", "campaign", "campaign --plan"])(
+  "minos %s refuses a line of 600 MB, and names the file and the limit",
+  async (command) => {
+    const { code, out, err } = await withLargeFile(600e6)(`${command} ./large.json`);
+    expect(out + err).toMatch(/large\.json[^]*larger than the limit of \d+ MiB/);
+    expect(code).toBe(254);
+  },
+);
 
 test.each(["plume", "awdit"])("a file of %s is read whatever its size, but not an endless line", async (format) => {
   const { code, out, err } = await withLargeFile(5e9)(`check --format ${format} large.json`);

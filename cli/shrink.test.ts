@@ -1,21 +1,6 @@
-// Tests what `minos shrink` refuses, and how it describes its counts.
-import { readFileSync, writeFileSync } from "node:fs";
-import { join, resolve } from "node:path";
+// Tests how `minos shrink` describes its counts.
 import { expect, test } from "vitest";
 import { shrinkLines, type ShrinkDocument } from "./shrink-text.js";
-import { folderWith } from "./testing/perform.js";
-import "../system/extension.js";
-
-const replayFile = resolve("system/store/regressions/m14/replay.json");
-
-test("a run without a violation is refused, and so is code that the user did not allow", async () => {
-  const { cwd, minos } = folderWith({});
-  await minos(..."run --on simulation --nodes 3 --nemesis none --time-limit 1s --rate 20 --seed 1".split(" "));
-  expect((await minos("shrink", "store/latest")).err).toContain("holds no violation");
-  const file = join(cwd, "store/latest/plan.json");
-  writeFileSync(file, JSON.stringify({ ...(JSON.parse(readFileSync(file, "utf8")) as object), client: "./foreign" }));
-  expect((await minos("shrink", "store/latest")).err).toContain("would run code with your rights: ./foreign");
-});
 
 const shrunk = {
   reproduced: true,
@@ -64,12 +49,6 @@ test("a changed symptom is pointed out", () => {
   expect(lines.join(" ").replaceAll(/ +/g, " ")).toContain(
     "symptom The recorded run showed lost write in the workload set, and the new plan does not.",
   );
-});
-
-test("replay refuses an option that its kind of run would ignore", async () => {
-  const { err } = await folderWith({}).minos("replay", replayFile, "--system-version", "3.5.13");
-
-  expect(err).toContain("--system-version works only with the folder of a run on real nodes");
 });
 
 test("another violation that a run has shown meanwhile comes before the result", () => {

@@ -6,7 +6,7 @@ import "../system/extension.js";
 
 const prepared = (given: string | undefined, nodes = 6) => {
   const threads = given === undefined ? {} : { concurrency: parseOption("concurrency", given, "--concurrency") };
-  return prepareRun({ flags: { on: "simulation", nemesis: "none", nodes, ...threads }, file: null });
+  return prepareRun({ flags: { on: "local", nemesis: "none", nodes, ...threads }, file: null });
 };
 
 test("3n means three per node and is the default; a plain number stays", async () => {

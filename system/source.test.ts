@@ -79,7 +79,7 @@ test("a missing client package is named", async () => {
 
 test("flags and plan files override a system's defaults, and its nodes stay one group", async () => {
   const file = parsePlanFile("{ keys: 2, settings: snapshot-every=9 }", "plan.yaml");
-  const flags = { on: "simulation", nodes: 5, settings: "reads=log" };
+  const flags = { on: "local", nodes: 5, settings: "reads=log" };
   const asked = await testOf({ flags, file });
   const { plan } = await prepare({
     ...asked,

@@ -30,7 +30,7 @@ const clusterMs = 12_000;
 const warmUpMs = 3_000;
 const firstLengthMs = 3_000;
 
-const prepared = await prepareRun({ flags: { on: "simulation", nemesis: "none", seed: 1 }, file: null });
+const prepared = await prepareRun({ flags: { on: "local", nemesis: "none", seed: 1 }, file: null });
 const limits = await scheduleLimits(prepared);
 
 const recordedTrials = Array.from({ length: 8 }, (_, position): Trial => {

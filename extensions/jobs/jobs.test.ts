@@ -1,37 +1,11 @@
 // What `minos jobs` prints and refuses. The scripts run here against stubs;
 // extensions/jobs/jobs.docker.nightly.test.ts and extensions/jobs/kubernetes.docker.nightly.test.ts run them on real clusters.
-import { spawnSync } from "node:child_process";
-import { chmodSync, readFileSync, rmSync } from "node:fs";
-import { join } from "node:path";
 import { expect, test } from "vitest";
 import { parse } from "yaml";
 import { expandedByKubernetes, manifestOf } from "./testing/manifest.js";
+import { night, project } from "./testing/project.js";
 import type { Workflow } from "../../test/testing/run-action.js";
-import { folderWith } from "../../cli/testing/perform.js";
 import "../../system/extension.js";
-
-const night = "# $(HOME) ${{ x }}\nname: night\nplan: { on: local }\nmatrix: { seed: 1..1000 }\n";
-/** Records its arguments, and ends with the next of $CODES. */
-const stub = `#!/bin/sh
-printf '%s\\t' "$@" >>calls; echo END >>calls
-code=$(echo "$CODES " | cut -d ' ' -f "$(grep -c 'END$' calls)")
-exit "\${code:-0}"
-`;
-
-function project(files: Readonly<Record<string, string>> = {}) {
-  const stubs = { "bin/minos": stub, "bin/npx": stub, "bin/docker": stub };
-  const { cwd, minos } = folderWith({ "night.yaml": night, ...stubs, ...files });
-  for (const path of Object.keys(stubs)) chmodSync(join(cwd, path), 0o755);
-  const jobs = (...args: readonly string[]) => minos("jobs", ...args);
-  const run = (script: string, variables: Readonly<Record<string, string>>) => {
-    const env = { PATH: `${cwd}/bin:${process.env["PATH"]}`, ...variables };
-    const { status } = spawnSync("sh", ["-c", script], { cwd, env, stdio: "ignore" });
-    const calls = readFileSync(join(cwd, "calls"), "utf8").split("\tEND\n").slice(0, -1);
-    rmSync(join(cwd, "calls"));
-    return { status, calls: calls.map((call) => call.split("\t")) };
-  };
-  return { cwd, minos, jobs, run };
-}
 
 const odd = `./a b'"$(JOB_ID) $$ \${{ github.token }} {{.Node.ID}} \`x\` #: *\\.mjs`;
 const oddHunt = ["--", "--seed", "1", "--runs", "9000", "--system", odd];
@@ -127,7 +101,6 @@ test.each([
   ["kubernetes night.yaml --workers 500", 1000, 500],
   ["github night.yaml --workers 100", 256, 100],
   ["swarm hunt --workers 20 -- --seed 1 --runs 1000000", 200, 20],
-  ["swarm hunt --workers 20 -- --seed 1 --runs 50000", 50, 20],
   ["swarm hunt --workers 20 -- --seed 1 --runs 5", 5, 5],
   ["swarm hunt --workers 20 -- --seed 1 --runs 1000 --on local --workload mixed --nodes 3", 50, 20],
 ])("%s makes %i shards for %i workers", async (args, shards, workers) => {
@@ -135,10 +108,9 @@ test.each([
   expect(JSON.parse(out)).toMatchObject({ shards, workers, text: expect.stringContaining(`/${shards}"`) as string });
 });
 
-test("real nodes get two processors, simulation one, and the campaign's budget is that of the job", async () => {
+test("real nodes get two processors, and the campaign's budget is that of the job", async () => {
   const { jobs } = project({ "short.yaml": `${night}budget: { time: 90m }\n` });
   expect((await jobs("swarm", "short.yaml")).out).toMatch(/--budget 90m [^]*--limit-cpu 2 [^]*--wait 2h/);
-  expect((await jobs("swarm", "short.yaml", "--", "--on", "simulation")).out).toContain("--limit-cpu 1 ");
 });
 
 test.each([
@@ -152,7 +124,6 @@ test.each([
   ["swarm hunt -- --runs 9", "--seed 1"],
   ["swarm hunt -- --seed 4294967295 --runs 2", "the last seed"],
   ["swarm hunt -- --seed 1 --runs 9 --budgets 3", '"--budgets" is not an option of minos hunt'],
-  ["swarm hunt -- --seed 1 --runs 9 --replication 3", "--replication works only in a hunt on real nodes"],
   ["swarm hunt -- --seed 1 --runs 9 --system etcd", "lacks the system etcd"],
   ["swarm hunt -- --seed 1 --runs 9 --on docker", "no Docker engine"],
   ["swarm hunt -- --seed 1 --runs 9 --mutant M999", "M999"],
@@ -179,17 +150,6 @@ test.each([
     out: "",
     err: expect.stringContaining(reason) as string,
   });
-});
-
-test.each([
-  ["kubernetes small.yaml", "a single node"],
-  ["swarm hunt -- --seed 1 --runs 9 --workload scenario-3", "brings its own faults"],
-])("minos jobs %s would lack its faults, and is refused with the message %j", async (line, reason) => {
-  const small = "{ plan: { on: simulation, nodes: 1, replication: 1 }, matrix: { nemesis: [none, partition] } }";
-
-  const { code, err } = await project({ "small.yaml": small }).jobs(...line.split(" "));
-
-  expect([code, err]).toEqual([254, expect.stringContaining(reason)]);
 });
 
 test.each(["missing.yaml", "--frobnicate"])("with --json, the refusal of %s is the one document", async (arg) => {

@@ -6,6 +6,7 @@ import { declareCommand } from "./command.js";
 import { prepareRun } from "../../plan/index.js";
 import { exitCodes, type Plan } from "../../run/index.js";
 import { flatFaultsOf } from "../../test/testing/schedules.js";
+import { expectOneDocument } from "../../cli/testing/one-document.js";
 
 /** The plan of the command's first test. Nothing runs. */
 async function planOf(args: string, start = "test --bin"): Promise<Plan> {
@@ -105,4 +106,8 @@ test.each([
     kinds,
     "link-faults-left-out=true",
   ]);
+});
+
+test("minos maelstrom --json: bad usage is its one document", async () => {
+  await expectOneDocument("maelstrom", ["echo", "--program", "./missing"]);
 });

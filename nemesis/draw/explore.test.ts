@@ -224,8 +224,8 @@ test("the families together draw every kind of fault, also the user's", () => {
     for (const { kind } of faults) kindsDrawn.add(kind);
   }
 
-  const missing = [...takingAll.kinds.keys()].filter((kind) => !kindsDrawn.has(kind));
-  expect(missing.toSorted()).toEqual(Object.keys(neverDrawn).toSorted());
+  const kinds = [...takingAll.kinds.keys()];
+  expect(kinds.filter((kind) => !kindsDrawn.has(kind))).toEqual(kinds.filter((kind) => kind in neverDrawn));
 });
 
 test("the named families have their first trials in that order, and no family has two trials in a row", () => {

@@ -10,7 +10,7 @@ import { canLoop, planFileFor, recordedCandidateOf, trialsOf, type Candidate } f
 import { plannedFaults, type Find } from "./find.js";
 import "../../../system/extension.js";
 
-const flags = { on: "simulation", nemesis: "standard", seed: 1, time_limit_ms: 60_000 };
+const flags = { on: "local", nemesis: "standard", seed: 1, time_limit_ms: 60_000 };
 const prepared = await prepareRun({ flags, file: null });
 const limits = await scheduleLimits(prepared);
 const pause = (at_ms: number, more = {}): ListedFault => ({

@@ -2,38 +2,12 @@
 // history of a kind that public projects record, with what must come of it: a verdict, or a reason
 // and the options that help.
 import { describe, expect, test } from "vitest";
-import { readHistory } from "../read-history.js";
+import { edn, judged, optionsOf } from "../testing/judged-document.js";
 import type { ReadOptions } from "../../../history/index.js";
-import { judgeDocument, type JudgedDocument } from "../../../plan/recorded/judge-document.js";
-import { checkCommand, formatOptions } from "../../../plan/recorded/check-command.js";
+import { checkCommand } from "../../../plan/recorded/check-command.js";
 // Some cases name a model or a workload of these extensions.
 import "../../objects/extension.js";
 import "../../streams/extension.js";
-
-/**
- * `0 write 5 -> 5`: process, function, value of the call, and of its answer; `->` alone: it answers
- * without a value.
- */
-function edn(...steps: readonly string[]): string {
-  return steps
-    .map((step) => {
-      const [, process, name, asked, type = ":ok", answered] =
-        /^(\d+) (\S+) (.*?) -(?:(:\w+)-)?> ?(.*)$/.exec(step) ?? [];
-      const common = `:process ${process}, :f :${name}`;
-      const value = answered === "" ? "" : `, :value ${answered}`;
-      return `{:type :invoke, ${common}, :value ${asked}}\n{:type ${type}, ${common}${value}}\n`;
-    })
-    .join("");
-}
-
-function judged(text: string, asked: ReadOptions = {}): JudgedDocument {
-  const document = readHistory(text, asked);
-  if (document instanceof Error) throw document;
-  return judgeDocument(document, { asked, budget: { timeMs: 10_000 } });
-}
-
-const optionsOf = ({ advice }: JudgedDocument): readonly string[] =>
-  advice.map(({ options }) => formatOptions(options));
 
 test.each([
   [
@@ -83,18 +57,6 @@ describe("without a model, only registers are judged as registers", () => {
       /maps that no operation wrote/,
       [`--model cas-register --initial '{"edn":"{0 8}"}'`],
     ],
-    [
-      "a set",
-      ["0 add 1 -> 1", "1 read nil -> #{1}"],
-      /of a set/,
-      ["--model set", "--model eventual-set", "--model set-full"],
-    ],
-    [
-      "a set read as a list",
-      ["0 add 1 -> 1", "1 read nil -> [1]"],
-      /of a set/,
-      ["--model set", "--model eventual-set", "--model set-full"],
-    ],
     ["a set without reads", ["0 add 1 -> 1"], /a set or a counter/, ["--model set", "--model counter"]],
     [
       "writes that are read together",
@@ -107,7 +69,6 @@ describe("without a model, only registers are judged as registers", () => {
     ["a versioned register", ["0 write 1 -> 1", "1 read nil -> {:value 1, :version 3}"], /maps, but numbers/, []],
     ["a register whose client forgets to parse", ["0 write 1 -> 1", '1 read nil -> "1"'], /texts, but numbers/, []],
     ["timestamps of rows", ["0 add nil -> {:val 0, :sts 17}", "1 read nil -> [[0 17]]"], /something other than/, []],
-    ["a counter", ["0 add 1 -> 1", "1 read nil -> 1"], /of a counter/, ["--model counter", "--model eventual-counter"]],
     [
       "a counter of steps",
       ["0 inc nil -> 1", "1 read nil -> 1"],

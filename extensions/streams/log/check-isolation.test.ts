@@ -22,7 +22,7 @@ test.each([
   ["serializable", 2, "not serializable"],
 ])("an aborted read at %s has the exit code %d", async (level, code, text) => {
   const { minos } = folderWith({ "history.edn": abortedRead });
-  const result = await minos("check", "history.edn", "--model", "kafka", "--consistency", level);
+  const result = await minos("check", "history.edn", "--model", "offset-log", "--consistency", level);
   expect(result.code).toBe(code);
   expect(`${result.out} ${result.err}`.replaceAll(/\s+/g, " ")).toContain(text);
 });

@@ -1,6 +1,6 @@
 // A system that only converges is accused of a loss only if it has had the time to converge.
 import { describe, expect, test } from "vitest";
-import { edn, judged, saying } from "../testing/judged-steps.js";
+import { edn, judged, saying } from "../../formats/testing/judged-steps.js";
 
 describe.for([
   ["eventual-set", "[]"],
