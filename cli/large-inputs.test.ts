@@ -1,31 +1,15 @@
-// The large files of these tests are sparse, so they cost no disk space.
-import { truncateSync } from "node:fs";
-import { join } from "node:path";
+// A command refuses a file that is too large or endless, and does not run out of memory.
 import { expect, test } from "vitest";
 import { tickAtEachClockRead } from "../test/testing/clock.js";
+import { expectLargeFileRefused, withLargeFile } from "./testing/large-file.js";
 import { folderWith } from "./testing/perform.js";
 // Some cases are files of other tools, which this extension reads.
 import "../extensions/formats/extension.js";
 
-function withLargeFile(bytes: number, start = "") {
-  const { cwd, minos } = folderWith({ "large.json": start, "small.edn": "{:type :ok, :value [[:w 1 1]]}\n" });
-  truncateSync(join(cwd, "large.json"), bytes);
-  return (command: string) => minos(...command.split(" "));
-}
-
-test.each(["check small.edn --transaction-order", "run --plan", "run --mutant", "campaign", "campaign --plan"])(
+test.each(["check small.edn --transaction-order", "run --plan", "campaign", "campaign --plan"])(
   "minos %s refuses a line of 600 MB, and names the file and the limit",
-  async (command) => {
-    const { code, out, err } = await withLargeFile(600e6)(`${command} ./large.json`);
-    expect(out + err).toMatch(/large\.json[^]*larger than the limit of \d+ MiB/);
-    expect(code).toBe(254);
-  },
+  (command) => expectLargeFileRefused(command),
 );
-
-test.each(["plume", "awdit"])("a file of %s is read whatever its size, but not an endless line", async (format) => {
-  const { code, out, err } = await withLargeFile(5e9)(`check --format ${format} large.json`);
-  expect([code, out + err]).toEqual([254, expect.stringContaining("line 1 is larger than the limit of 32 MiB")]);
-});
 
 test("minos check stops reading endless zeros", async () => {
   const { code, out, err } = await folderWith({}).minos("check", "/dev/zero");

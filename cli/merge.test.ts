@@ -58,8 +58,8 @@ test("a new campaign that cannot be read does not get the old verdict", async ()
 });
 
 test.each([
-  ["campaign c.yaml --workload nothing", folder, "unknown workload"],
-  ["hunt --seed 1 --runs 2 --nodes 3", "store/hunts/night", "work only together with --program"],
+  ["campaign c.yaml --system nothing", folder, "unknown system"],
+  ["hunt --seed 1 --runs 2 --system nothing", "store/hunts/night", "unknown system"],
 ])("after the usage error of minos %s, the merge ends with its message", async (args, path, why) => {
   const { minos } = folderWith({ "c.yaml": "matrix: { seed: 1..2 }" });
   expect((await minos(...args.split(" "), "--job", "night", "--shard", "2/2")).code).toBe(254);

@@ -10,6 +10,7 @@ import { realSystem } from "./source.js";
 import { prepare } from "../run/prepare/prepare.js";
 import { testOf } from "../plan/prepare.js";
 import { systemNamed } from "../plan/systems.js";
+import { expectLargeFileRefused } from "../cli/testing/large-file.js";
 
 const entry: CatalogueEntry = {
   name: "toy",
@@ -92,4 +93,8 @@ test("flags and plan files override a system's defaults, and its nodes stay one 
     rate_per_s: 70,
     settings: "snapshot-every=9,reads=log",
   });
+});
+
+test("--mutant refuses a patch with a line of 600 MB, and names the file and the limit", async () => {
+  await expectLargeFileRefused("run --mutant");
 });

@@ -8,8 +8,8 @@ import { campaignOf } from "../campaign/index.js";
 import { runOptions } from "../run/index.js";
 import { compositions, presetNames } from "../nemesis/index.js";
 import { allWorkloads } from "../workloads/index.js";
-// Some cases name a model or a workload of this extension.
-import "../extensions/objects/extension.js";
+// The schemas are generated from the whole product.
+import "../extensions/list.js";
 
 const schemaOf = (name: string): object =>
   JSON.parse(readFileSync(new URL(`../docs/schemas/${name}.schema.json`, import.meta.url), "utf8")) as object;

@@ -14,6 +14,7 @@ import { realHuntOf, workloadsSupportedBy, type HuntChoice, type RealHunt } from
 import { realHuntRunner } from "./runner.js";
 // Some cases name a workload of this extension.
 import "../../extensions/transactions/extension.js";
+import "../../system/extension.js";
 
 const work = huntWork(null, { words: { on: "local" }, load_words: ["--on", "local"] });
 const ofStore = await realHuntOf({ on: "local", nodes: 3 });

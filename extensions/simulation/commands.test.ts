@@ -1,11 +1,13 @@
 // What the commands of the base do with simulated runs and replay files, and how `minos trace` refuses.
 import { pathToFileURL } from "node:url";
 import { join, resolve } from "node:path";
-import { readdirSync, readFileSync, truncateSync, writeFileSync } from "node:fs";
+import { readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { expect, test } from "vitest";
 import { expectOneDocument } from "../../cli/testing/one-document.js";
 import { documentOf } from "../../test/testing/minos.js";
 import { folderWith } from "../../cli/testing/perform.js";
+import { expectLargeFileRefused } from "../../cli/testing/large-file.js";
+import { inVirtualTime } from "../../test/testing/clock.js";
 import "../../system/extension.js";
 
 test("minos trace --json: bad usage is its one document", async () => {
@@ -51,16 +53,20 @@ test("replay refuses an option that its kind of run would ignore", async () => {
   expect(err).toContain("--system-version works only with the folder of a run on real nodes");
 });
 
-test.each(["replay", "ci add"])(
-  "minos %s refuses a line of 600 MB, and names the file and the limit",
-  async (command) => {
-    const { cwd, minos } = folderWith({ "large.json": "" });
-    // The file is sparse, so it costs no disk space.
-    truncateSync(join(cwd, "large.json"), 600e6);
-
-    const { code, out, err } = await minos(...command.split(" "), "./large.json");
-
-    expect(out + err).toMatch(/large\.json[^]*larger than the limit of \d+ MiB/);
-    expect(code).toBe(254);
-  },
+test.each(["replay", "ci add"])("minos %s refuses a line of 600 MB, and names the file and the limit", (command) =>
+  expectLargeFileRefused(command),
 );
+
+test("a simulated hunt refuses --nodes, and so does the merge of its job", async () => {
+  const { minos } = folderWith({});
+
+  const worker = await minos(..."hunt --seed 1 --runs 2 --nodes 3 --job night --shard 2/2".split(" "));
+  const merged = await inVirtualTime(minos("merge", "store/hunts/night", "--wait", "1s"));
+
+  expect(worker.code).toBe(254);
+  expect(merged).toEqual({
+    code: 254,
+    out: "",
+    err: expect.stringContaining("work only together with --program") as string,
+  });
+});

@@ -30,6 +30,16 @@ export function describeRun({ workload, on, nodes, replication }: Plan, title: s
 export const isVariant = (plan: Plan): boolean =>
   (plan.system_version ?? plan.upgrade_to ?? plan.settings) !== undefined;
 
+/** The error for a name that no system has. All names come from extensions, so there may be none to suggest. */
+function unknownSystem(name: string): UsageError {
+  if (namedSystems().size > 0) return unknownName("system", name, namedSystems().keys());
+
+  return new UsageError(
+    `unknown system "${name}"; this build of Minos includes no systems`,
+    "name your own system with --client, or give the path of its module to --system",
+  );
+}
+
 export function namedSource(choice: SystemChoice): SystemSource {
   const { system: name = "store" } = choice;
   const common = {
@@ -54,8 +64,7 @@ export function namedSource(choice: SystemChoice): SystemSource {
   const known = namedSystems().get(name);
   if (known?.isIncluded) return { ...common, needs: [], load: withoutVersions(() => known.load(choice)) };
   if (known !== undefined) return { ...common, load: () => known.load(choice) };
-  if (!isPath(name))
-    return { ...common, load: () => Promise.reject(unknownName("system", name, namedSystems().keys())) };
+  if (!isPath(name)) return { ...common, load: () => Promise.reject(unknownSystem(name)) };
 
   return {
     ...common,
