@@ -1,8 +1,9 @@
 // minos run --dry-run: prints the roles of the nodes and the faults that they support, without starting a node.
 import { groupBy } from "../checker/index.js";
 import { whyUnable } from "../nemesis/index.js";
-import { givenOptions, testOf, workloadNamed } from "../plan/index.js";
+import { givenOptions, testOf } from "../plan/index.js";
 import { prepare, scheduleLimits, type CompleteTest } from "../run/index.js";
+import { firstTransactionWorkload } from "../workloads/index.js";
 import { faultLines } from "./fault-support.js";
 import { requestFrom, clusterSettingsFrom, type RunFlags } from "./run-options.js";
 import type { Terminal } from "./terminal.js";
@@ -54,7 +55,8 @@ function prepareWithAnyClient(test: CompleteTest, isWorkloadGiven: boolean) {
   const withAllAbilities = { ...test.system, electsLeaders: true, adminActions };
   const systems = [test.system, withAllAbilities];
   // Unless the user has chosen the workload, the client may turn out to be one for transactions.
-  const workloads = isWorkloadGiven ? [test.workload] : [test.workload, workloadNamed("list-append")];
+  const alternative = isWorkloadGiven ? undefined : firstTransactionWorkload();
+  const workloads = alternative === undefined ? [test.workload] : [test.workload, alternative];
 
   const attempts = workloads.flatMap((workload) =>
     systems.map((system) => prepare({ ...test, workload, system: { ...system, functions: workload.functions } })),

@@ -5,7 +5,7 @@ import { formOf } from "./form.js";
 import { casContention, deletes, failover, mixed, readWrite, register, registerSmall } from "./register.js";
 import { scenario1, scenario2, scenario3 } from "./scenarios.js";
 import { sharedSignatures } from "./signatures.js";
-import type { Workload } from "./workload.js";
+import { hasTransactions, type Workload } from "./workload.js";
 import type { WorkloadsExtension } from "./extension.js";
 
 /** The workloads of the base, by their names in camel case. docs/workloads.md describes each. */
@@ -99,3 +99,6 @@ export const noWorkloadFits = ({ functions }: Pick<System, "functions">): UsageE
     `no workload fits a client that has ${functions.length === 0 ? "no functions" : `only the functions ${functions.join(", ")}`}`,
     `${adviceOnApplications}; docs/workloads.md lists the functions of the other workloads`,
   );
+
+/** The workload to suggest for a system with transactions. It is undefined if no extension brings one. */
+export const firstTransactionWorkload = (): Workload | undefined => [...allWorkloads().values()].find(hasTransactions);

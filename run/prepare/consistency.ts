@@ -5,7 +5,13 @@ import { consistencyModels, consistencyNamed, defaultIsolation, isolationLevelNa
 import { isWeaker, judgesRegisters, problemOfLevel, whyNoLevel } from "../../checker/index.js";
 import type { System } from "../../cluster/index.js";
 import { consumerIsolations, transactionFunction } from "../../history/index.js";
-import { consistencyOfPart, hasLogTransactions, hasTransactions, type Workload } from "../../workloads/index.js";
+import {
+  consistencyOfPart,
+  firstTransactionWorkload,
+  hasLogTransactions,
+  hasTransactions,
+  type Workload,
+} from "../../workloads/index.js";
 import { UsageError } from "../../common/index.js";
 import type { Plan } from "./plan.js";
 import type { CompleteTest } from "./test.js";
@@ -96,7 +102,8 @@ export function consistencyOf(workload: Workload, system: System, requested?: st
   if (requested === undefined && isClaimIrrelevant) return {};
 
   const mismatch = isWeaker(model) ? "needs a stronger consistency model" : "has no transactions";
-  const fittingWorkload = isWeaker(model) ? "read-write" : "list-append";
-  const hint = `use --workload ${fittingWorkload}, or another --consistency (docs/models.md#consistency-models)`;
+  const fittingWorkload = isWeaker(model) ? "read-write" : firstTransactionWorkload()?.name;
+  const otherWorkload = fittingWorkload === undefined ? "" : `--workload ${fittingWorkload}, or `;
+  const hint = `use ${otherWorkload}another --consistency (docs/models.md#consistency-models)`;
   throw new UsageError(`consistency ${model}: the workload ${name} ${mismatch}`, hint);
 }
