@@ -4,6 +4,8 @@
 import { expect, test } from "vitest";
 import { describeCase, formatCase, runFormatCase, type FormatOutcome } from "../testing/fuzz-format-case.js";
 import { cases } from "../../../test/testing/cases.js";
+// Most refusals are those of a model of this extension, which does not fit the file.
+import "../../objects/extension.js";
 
 const seed = 20261122;
 const count = cases(20_000, 400);

@@ -1,5 +1,4 @@
 // Shows that nothing in the simulation asks the machine for time or chance. What is allowed, and why, is listed.
-import { readFileSync } from "node:fs";
 import { expect, test } from "vitest";
 import { forbidden, impuritiesOf, sourcesIn } from "../../../test/testing/purity.js";
 
