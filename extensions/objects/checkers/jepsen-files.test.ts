@@ -1,30 +1,9 @@
-import { expect, test } from "vitest";
-import { folderWith } from "../../../cli/testing/perform.js";
-// The histories are in Jepsen's format.
-import "../../formats/extension.js";
-
-/** Each step is `function|value of the call|value of the answer|outcome`. */
-const ednOf = (steps: readonly string[]): string =>
-  steps
-    .map((step, place) => {
-      const [name, input, output = input, outcome = "ok"] = step.split("|");
-      const process = name === "watch" || name === "events" ? steps.length : place;
-      const line = (type: string, value = "nil") =>
-        `{:type :${type}, :f :${name}, :process ${process}, :value ${value}}\n`;
-      return line("invoke", input) + line(outcome, output);
-    })
-    .join("");
+import { test } from "vitest";
+import { expectCheckSays, type CheckedSteps } from "../../formats/testing/check-steps.js";
 
 const transfer = "transfer|{:from 0, :to 1, :amount 2}";
-const puts = ['put-entry|{:name "a" :value 7}|1', 'put-entry|{:name "a" :value 8}|2'];
-const watcher = (number: number, from: number, answer: string) => [
-  `watch|{:watcher ${number} :from ${from}}`,
-  `events|{:watcher ${number}}|{:events ${answer}}`,
-];
-const lateWatcher = watcher(1, 2, '[[2 "a" 8]]');
-const compacted = watcher(2, 1, "[] :oldest 2");
 
-test.each<readonly [options: string, message: string, code: number, steps: readonly string[]]>([
+test.each<CheckedSteps>([
   ["bank --initial 20", "1 of 1 reads show the total", 0, [transfer, "read|nil|{0 8, 1 12N}"]],
   ["bank --initial 21", "on line 4: they add up to 20, not 21", 1, [transfer, "read|nil|[8 12]"]],
   ["bank", "pass --initial 20", 2, [transfer, "read|nil|{0 8, 1 12}"]],
@@ -46,15 +25,6 @@ test.each<readonly [options: string, message: string, code: number, steps: reado
   ["bank", "no read shows balances", 2, ["read|nil|{}", transfer, "read|nil|{}"]],
   ["bank", "after a successful transfer", 2, ["read|nil|[5 5]", `${transfer}|nil|info`, "read|nil|[5 5]"]],
   ["bank", "an integer for each account", 2, [transfer, "balances|{:accounts 3 :opening 10}|[8 12]"]],
-  ["log", "a whole number from 0", 2, ["send|7|-1", "send|8|-1"]],
   ["native-set", "✓ valid", 0, ["set-add|7", "set-get|nil|#{7}"]],
   ["lease", "did not rise", 1, ["lease-acquire|{:ttl_ms 9}|2", "lease-acquire|{:ttl_ms 9}|1"]],
-  ["watch", "2 of 2 changes", 0, [...puts, ...watcher(1, 1, '[[1 "a" 7] [2 "a" 8]]')]],
-  ["watch", "no watcher received 1 of the acknowledged changes", 0, [...puts, ...lateWatcher]],
-  ["watch", "no watcher covered revision 1", 2, [...puts, ...watcher(2, 1, "[]"), ...lateWatcher]],
-  ["watch", "1 of 2 changes", 0, [...puts, ...compacted, ...lateWatcher]],
-  ["watch", "no watcher received", 2, [...puts.with(1, `${puts[1]}|info`), ...compacted, ...lateWatcher]],
-])('--model %s says "%s"', async (options, message, code, steps) => {
-  const result = await folderWith({ "h.edn": ednOf(steps) }).minos("check", "h.edn", "--model", ...options.split(" "));
-  expect([result.code, result.out.replaceAll(/\s+/g, " ")]).toEqual([code, expect.stringContaining(message)]);
-});
+])('--model %s says "%s"', expectCheckSays);
