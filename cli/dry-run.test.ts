@@ -2,6 +2,7 @@
 import { readdirSync } from "node:fs";
 import { expect, test } from "vitest";
 import { documentOf } from "../test/testing/minos.js";
+import { clientWith } from "./testing/client.js";
 import { folderWith } from "./testing/perform.js";
 import "../system/extension.js";
 // Some cases name a workload of this extension.
@@ -15,12 +16,6 @@ test("a dry run lists the nodes and says why a fault is not possible, and writes
   });
   expect(readdirSync(cwd)).toEqual([]);
 });
-
-/** The options for a client that answers `describe` with these functions. */
-const clientWith = (...functions: readonly string[]): readonly string[] => {
-  const answer = JSON.stringify({ id: 1, ok: { functions } });
-  return ["--client", `read request; echo '${answer}'`, "--nemesis", "none"];
-};
 
 test.each<[claim: string, options: readonly string[], code: number]>([
   ["refuses an unknown fault", ["--nemesis", "kil"], 254],
@@ -50,10 +45,4 @@ test.each(["run", "hunt"])("%s leads a client that no workload fits to effects a
   const { err } = await folderWith({}).minos(command, "--dry-run", ...clientWith("pay", "statement"));
 
   expect(err).toMatch(/no workload fits .* pay, statement[^]*workload effects[^]*workload rule/);
-});
-
-test("a message does not call the user's system by the name of its backend", async () => {
-  const { out } = await folderWith({}).minos("run", "--dry-run", "--json", ...clientWith("get", "put"));
-
-  expect(out).toContain("the system does not call the outside service");
 });

@@ -2,6 +2,8 @@
 import { expect, test } from "vitest";
 import { campaignOf, cellTitle } from "../../campaign/index.js";
 import { allowingCode, sourceOf } from "../../plan/index.js";
+import { folderWith } from "../../cli/testing/perform.js";
+import { exitCodes } from "../../run/index.js";
 
 const titles = (value: unknown): readonly string[] => campaignOf(value).cells.map(cellTitle);
 
@@ -33,4 +35,10 @@ test("a matrix varies the settings of a compose file, whose backend and workload
   const matrix = { settings: ["READS=stale", "IMAGE=db:2"], seed: "1..2" };
   const exclude = [{ settings: "READS=stale", seed: 2 }];
   expect(titles({ plan, matrix, exclude })).toEqual(["READS=stale seed 1", "IMAGE=db:2 seed 1", "IMAGE=db:2 seed 2"]);
+});
+
+test("the compose file of a stored plan is code", async () => {
+  const { minos } = folderWith({ "plan.json": JSON.stringify({ compose: "theirs" }) });
+  const { code, err } = await minos("run", "--plan", "plan.json");
+  expect([code, err]).toEqual([exitCodes.usage, expect.stringContaining("would run code with your rights: theirs")]);
 });

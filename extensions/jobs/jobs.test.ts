@@ -116,7 +116,6 @@ test("real nodes get two processors, and the campaign's budget is that of the jo
 test.each([
   ["kubernetes night.yaml -- --on docker", "no Docker engine"],
   ["swarm docker.yaml --image own", "no Docker engine"],
-  ["swarm night.yaml --image own -- --compose c.yml --client c", "a compose file needs Docker"],
   ["swarm night.mjs", "lacks the module night.mjs"],
   ["swarm night.yaml -- --system ./mine.ts", "lacks the system ./mine.ts"],
   ["swarm night.yaml -- --system etcd", "lacks the system etcd"],

@@ -14,8 +14,8 @@ test.each([
   expect([code, err]).toEqual([exitCodes.usage, expect.stringContaining(message)]);
 });
 
-test.each(["client", "compose"])("the %s of a stored plan is code", async (field) => {
-  const { minos } = folderWith({ "plan.json": JSON.stringify({ [field]: "theirs" }) });
+test("the client of a stored plan is code", async () => {
+  const { minos } = folderWith({ "plan.json": JSON.stringify({ client: "theirs" }) });
   const { code, err } = await minos("run", "--plan", "plan.json");
   expect([code, err]).toEqual([exitCodes.usage, expect.stringContaining("would run code with your rights: theirs")]);
 });

@@ -12,6 +12,8 @@ import { checked, eventsOf, verdictName } from "./formats.js";
 import { outcomeOf, rules, unwritten } from "./rules.js";
 import { samples } from "./samples.js";
 import type { Sample, SampleOperation } from "./sample.js";
+// The README lists the results of all models, also those of this extension.
+import "../../extensions/applications/extension.js";
 
 function sampleOf(model: string): Sample {
   const sample = samples[model];
