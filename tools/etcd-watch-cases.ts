@@ -5,6 +5,7 @@
 // It reads the Go literals of the test. Each persisted request becomes an acknowledged write, and the watchers follow.
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
+import "../extensions/install.js";
 import { fieldOf, type JsonValue } from "../history/index.js";
 import { verdictOfSteps, type OperationRow } from "../extensions/streams/watch/testing/listed.js";
 

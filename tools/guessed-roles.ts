@@ -18,6 +18,7 @@ import { cpSync, mkdtempSync, readFileSync, rmSync, statSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { basename, dirname, join, resolve } from "node:path";
 import { parse } from "yaml";
+import "../extensions/install.js";
 import { messageOf } from "../common/index.js";
 import { readManifests } from "../extensions/kubernetes/manifests/read.js";
 import { consents } from "../extensions/kubernetes/manifests/types.js";

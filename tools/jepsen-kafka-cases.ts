@@ -2,6 +2,7 @@
 // Usage: npx tsx tools/jepsen-kafka-cases.ts CHECKOUT, where CHECKOUT holds github.com/jepsen-io/jepsen.
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
+import "../extensions/install.js";
 import type { Edn } from "../history/edn/cells.js";
 import { parseEdn } from "../history/edn/parse.js";
 import { printEdn } from "../history/edn/values.js";

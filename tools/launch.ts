@@ -25,4 +25,6 @@ function runOrExit(command: string, commandArgs: readonly string[], env = proces
 process.on("SIGINT", () => undefined);
 if (chosen.needsBuild === true) runOrExit("npm", ["run", "--silent", "build:code"]);
 const nodeOptions = `${process.env["NODE_OPTIONS"] ?? ""} ${chosen.nodeOptions ?? ""}`.trim();
-runOrExit("tsx", [chosen.file, ...args], { ...process.env, NODE_OPTIONS: nodeOptions });
+// The base refuses to read or judge a history until the extensions are installed.
+const install = new URL("../extensions/install.ts", import.meta.url).href;
+runOrExit("tsx", ["--import", install, chosen.file, ...args], { ...process.env, NODE_OPTIONS: nodeOptions });

@@ -11,6 +11,7 @@ import { spawnSync } from "node:child_process";
 import { appendFileSync, existsSync, readFileSync, writeFileSync } from "node:fs";
 import { cpus } from "node:os";
 import { parseArgs } from "node:util";
+import "../extensions/install.js";
 import { batch, classesOf, type HuntWork } from "../campaign/index.js";
 import { shrinkSimulation } from "../extensions/simulation/shrink/shrink-simulation.js";
 import { huntOf } from "../extensions/simulation/hunt/hunt.js";

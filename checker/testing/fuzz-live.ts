@@ -4,6 +4,8 @@
 import { compareWhileGrowing } from "./growing-case.js";
 
 const [count = 200_000, first = 0] = process.argv.slice(2).map(Number);
+if (!(count >= 1) || !Number.isInteger(first)) throw new Error("usage: npm run fuzz -- live [histories] [first seed]");
+
 const seen = { histories: 0, wrong: 0 };
 for (let seed = first; seed < first + count; seed++) {
   if (compareWhileGrowing(seed)) seen.wrong += 1;

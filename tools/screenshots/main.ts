@@ -8,6 +8,7 @@
 // A job fails on an unexpected verdict, a path of this machine, or a file that is too large. The other jobs go on.
 import { mkdirSync, writeFileSync } from "node:fs";
 import { dirname } from "node:path";
+import "../../extensions/install.js";
 import { pictures } from "./pictures.js";
 import { Project, type Files } from "./project.js";
 import { etcdSample, paymentsSample, writeSkewSample } from "./samples.js";

@@ -3,6 +3,7 @@ import { execFile } from "node:child_process";
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { Command } from "commander";
+import "../../extensions/install.js";
 import { parseSeeds } from "../../campaign/index.js";
 import { systemNamed } from "../../plan/index.js";
 import type { Plan } from "../../run/index.js";

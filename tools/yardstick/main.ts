@@ -1,5 +1,6 @@
 // `npm run yardstick`: measures which published bugs hunts and `deep` find, and writes bench/YARDSTICK.md.
 import { Command } from "commander";
+import "../../extensions/install.js";
 import { batch } from "../../campaign/index.js";
 import { exitCodes, writeText } from "../../run/index.js";
 import { inCompany } from "./company.js";

@@ -1,4 +1,5 @@
 // A thread of its own for `simulate.local.nightly.test.ts`.
+import "../../../install.js";
 import { parentPort, workerData } from "node:worker_threads";
 import { bytesOfSeeds } from "./simulated-bytes.js";
 
