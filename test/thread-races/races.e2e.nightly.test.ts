@@ -4,7 +4,7 @@ import { lenientPlan } from "../testing/minos.js";
 import { runServer } from "./programs.js";
 
 test.for([
-  ["split-cas", "server.go", "fmt.Sprintf"],
+  ["split-cas", "server.go", "main.compareAndSet.func1"],
   ["shared-buffer", "server.c", "send_answer"],
 ] as const)("the race %s of %s is found if threads are held at %s", async ([variant, source, name]) => {
   // A violation ends the run, so the length of the fault is only a time-out.
