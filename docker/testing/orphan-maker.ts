@@ -1,6 +1,7 @@
 // Boots a cluster of the tiny system and stays, to be killed by a test:
 //   node --import tsx orphan-maker.ts <run id> <directory>
 // Prints "booted" when it has.
+import "../../extensions/install.js";
 import { nodeNames } from "../../cluster/index.js";
 import { tinySystem } from "../../test/tiny-system/description.js";
 import { createDockerCluster } from "../index.js";

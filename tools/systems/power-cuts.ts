@@ -8,6 +8,7 @@ import { join } from "node:path";
 import { setTimeout as elapse } from "node:timers/promises";
 import { fileURLToPath } from "node:url";
 import { parseArgs } from "node:util";
+import "../../extensions/install.js";
 import { withBug, systemNamed } from "../../plan/index.js";
 import {
   capabilitiesOf,

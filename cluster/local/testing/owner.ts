@@ -1,6 +1,7 @@
 // A process that boots a cluster of the tiny system, prints what it started in one line of JSON,
 // and lives until it is killed. Arguments: run id, directory, "builtin" or "PATH", and what starts
 // each server if it is not Minos.
+import "../../../extensions/install.js";
 import { nodeNames } from "../../index.js";
 import { tinySystem } from "../../../test/tiny-system/description.js";
 import { createLocalCluster } from "../index.js";
