@@ -12,8 +12,9 @@ import { checked, eventsOf, verdictName } from "./formats.js";
 import { outcomeOf, rules, unwritten } from "./rules.js";
 import { samples } from "./samples.js";
 import type { Sample, SampleOperation } from "./sample.js";
-// The README lists the results of all models, also those of this extension.
+// The README lists the results of all models and levels, also those of these extensions.
 import "../../extensions/applications/extension.js";
+import "../../extensions/weaker-models/extension.js";
 
 function sampleOf(model: string): Sample {
   const sample = samples[model];
