@@ -11,10 +11,9 @@ import { readdirSync, readFileSync } from "node:fs";
 import { join, relative, resolve } from "node:path";
 import { parseSync } from "oxc-parser";
 import { comparedNames, sourceOptionsRead, type Names } from "./compared-names.js";
+import { extensionOf, folderOfExtension } from "./extension-folders.js";
 import {
-  folderOfExtension,
   asksSource,
-  extensionOf,
   isEntry,
   isList,
   declaredNeeds,

@@ -3,6 +3,7 @@
 // base. An extension needs none: it may import every module of the base, and the extensions that it `needs`.
 import type { Extension } from "../library/extension.js";
 import type { Names } from "./compared-names.js";
+import { extensionOf } from "./extension-folders.js";
 
 /** `value`: anything; `type`: only types, so that none of the module's code is loaded. */
 export type Permission = "value" | "type";
@@ -69,19 +70,6 @@ export const stages: Readonly<Record<string, readonly string[]>> = {
 
 /** Folders that import nothing from outside, which keeps out I/O, time and randomness. */
 export const pureFolders: readonly string[] = ["system/store/core/"];
-
-/** The extensions that stay outside of `extensions/`, by their folders. */
-const foldersElsewhere = ["system", "docker/compose"];
-
-/** The folder of the extension to which a file belongs, or undefined for a file of the base. */
-export function folderOfExtension(path: string): string | undefined {
-  return (
-    foldersElsewhere.find((folder) => path.startsWith(`${folder}/`)) ?? /^extensions\/[\w-]+(?=\/)/.exec(path)?.[0]
-  );
-}
-
-/** The name of the extension to which a file belongs, which is that of its folder. */
-export const extensionOf = (path: string): string | undefined => folderOfExtension(path)?.split("/").at(-1);
 
 /** The files that list the extensions lie at the top of `extensions/`. */
 export const isList = (path: string): boolean => /^extensions\/[^/]+$/.test(path);

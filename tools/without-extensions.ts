@@ -26,7 +26,8 @@ import { Command } from "commander";
 import { parseSync } from "oxc-parser";
 import * as listed from "../extensions/list.js";
 import type { Extension } from "../library/extension.js";
-import { extensionOf, isList, isTest } from "./import-rules.js";
+import { extensionOf } from "./extension-folders.js";
+import { isList, isTest } from "./import-rules.js";
 import { importsOf, targetOf } from "./imports-of.js";
 
 const extensions: readonly Extension[] = Object.values(listed);

@@ -1,6 +1,6 @@
 // Says which part of Minos a test belongs to, so that a failure names its owner, and one owner's tests can run alone.
 import { relative } from "node:path";
-import { folderOfExtension } from "../import-rules.js";
+import { folderOfExtension } from "../extension-folders.js";
 
 /** The owner of all files that belong to no extension. The test commands accept this name in place of a folder. */
 export const baseOwner = "base";
