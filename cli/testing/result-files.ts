@@ -12,8 +12,7 @@ export async function resultsOf(command: string, args: string) {
   vi.stubEnv("GITHUB_STEP_SUMMARY", join(cwd, "summary.md"));
   onTestFinished(() => void vi.unstubAllEnvs());
   const { code } = await minos(command, "--junit", "j.xml", "--sarif", "new/s.sarif", ...args.split(" "));
-  const [junit, sarif, summary] = ["j.xml", "new/s.sarif", "summary.md"].map((name) =>
-    readFileSync(join(cwd, name), "utf8"),
-  );
-  return { code, junit, sarif, summary };
+
+  const textOf = (name: string): string => readFileSync(join(cwd, name), "utf8");
+  return { code, junit: textOf("j.xml"), sarif: textOf("new/s.sarif"), summary: textOf("summary.md") };
 }

@@ -382,6 +382,7 @@ export async function waitForCatchUp(options: CatchUpOptions): Promise<boolean> 
     // The judge sees only the sampled statuses, which lag behind the nodes. So the wait is prolonged by the time that it
     // takes to sample each node once more.
     boundMs: boundMs / 2 + sampleAllowanceMs,
+    // Together with the first half, three further halves make two recovery bounds.
     maxBounds: 3,
     pausesMs,
     look: () => (hasCaughtUp() ? "done" : required.filter(isBehind).map(debtOf)),

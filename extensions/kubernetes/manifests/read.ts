@@ -11,7 +11,7 @@ import { extensionOf, type Extension } from "./extension.js";
 import { factsOf, mayKeepData, whyIrreplaceable, type SetFacts } from "./facts.js";
 import { mapsIn, numberAt } from "./fields.js";
 import { manifestFilesIn } from "./files.js";
-import { hostsIn, hostsOutside } from "./hosts.js";
+import { hostsIn, hostsOutside, type Host } from "./hosts.js";
 import { isolate } from "./isolate.js";
 import { definitionKind, isCustom, isOfKind, titleOf } from "./kinds.js";
 import { screenKinds } from "./known-kinds.js";
@@ -90,6 +90,7 @@ function operatorNotes({ operator }: Roles, objects: readonly ManifestObject[]):
 function hostNotes(
   objects: readonly ManifestObject[],
   originals: readonly string[],
+  outside: readonly Host[],
   { allowed, allowedHosts }: Pick<Installation, "allowed" | "allowedHosts">,
 ): readonly string[] {
   const moved = hostsToMove(objects, { originals, allowedHosts }).filter(({ mayBeSecret }) => !mayBeSecret);
@@ -105,8 +106,8 @@ function hostNotes(
 
   const movedNotes = [...guessedNotes, ...missingServiceNotes(objects, moved)];
 
-  const outside = hostsOutside(hostsIn(objects), originals).map(({ name, port }) => ({ host: name, port }));
-  const refused = outside.filter((host) => !allowedHosts.some((consent) => covers(consent, host)));
+  const addresses = outside.map(({ name, port }) => ({ host: name, port }));
+  const refused = addresses.filter((host) => !allowedHosts.some((consent) => covers(consent, host)));
   const names = new Set(refused.map(describeHost));
   if (names.size === 0) return movedNotes;
   if (allowed.includes("open-network"))
@@ -171,7 +172,7 @@ export function readManifests(paths: readonly string[], choice: RoleChoice = {})
       ...screened.notes,
       ...operatorNotes(roles, objects),
       ...missingObjectNotes(objects),
-      ...hostNotes(objects, originals, { allowed, allowedHosts }),
+      ...hostNotes(objects, originals, outside, { allowed, allowedHosts }),
     ],
     stopTimeoutMs: stopTimeoutMsOf(setsOfNodes),
     promises: promisesOf(extension, file),
