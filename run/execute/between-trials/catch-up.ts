@@ -36,6 +36,7 @@ export function catchUpCheck({
 
   const catchUps = new CatchUps({
     askStatus: (node) => cluster.status(node, AbortSignal.timeout(statusTimeoutMs)).catch(() => null),
+    isMember: (node, group) => watch.groups().some((layout) => layout.group === group && layout.members.includes(node)),
     // A node may say that it is ready while it still loads its data, so it gets as long as a slow start does.
     boundMs: Math.max(plan.recovery_bound_ms, bootsPerRestart * bootMs),
   });
@@ -71,6 +72,8 @@ type LaggingReplica = RunnerDetails["lagging-replica"];
 interface CatchUpOptions {
   /** Asks a node for its status now. Resolves to null if it does not answer. */
   readonly askStatus: (node: NodeName) => Promise<NodeStatus | null>;
+  /** Whether the latest statuses list the node as a member of the group. */
+  readonly isMember: (node: NodeName, group: number) => boolean;
   /** How long a replica may stay at one position. */
   readonly boundMs: number;
 }
@@ -112,6 +115,9 @@ class CatchUps {
       look: async () => {
         const positionOf = await this.#askPositions(groups);
         awaited = awaited === undefined ? this.#replicasBehind(groups, positionOf) : stillBehind(awaited, positionOf);
+
+        // The statuses are sampled, so a node that the trial has just removed may have counted as a member at first.
+        awaited = awaited.filter(({ node, layout }) => this.options.isMember(node, layout.group));
         return awaited.length === 0 ? "done" : awaited;
       },
       record: ({ stalled, slow, waitedMs }) => {

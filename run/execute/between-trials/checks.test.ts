@@ -84,6 +84,7 @@ function begin(members: readonly NodeName[] = nodes, groupCount = 1, rows = [cat
 
   return Object.assign(world, {
     checks,
+    groups,
     details: (what: string) =>
       world.records.flatMap((record) => ("what" in record && record.what === what ? [record.detail] : [])),
     write: (key: string, followsDiskError = false) =>
@@ -174,6 +175,18 @@ describe("the wait for a catch-up", () => {
     ]);
     expect(world.violations).toMatchObject([{ fingerprint: "unavailable/catch-up/replica" }]);
     expect(world.nowMs).toBeGreaterThanOrEqual(boundMs);
+  });
+
+  test("a node whose removal the statuses show only after the wait has begun is not accused", async () => {
+    const world = withN2((nowMs) => {
+      if (nowMs > 250) world.groups[0] = { group: 0, members: nodes.filter((node) => node !== "n2") };
+      return 7;
+    });
+
+    await world.checks.afterTrial(1, ampleTime);
+
+    expect(world.violations).toEqual([]);
+    expect(world.details("lagging-replica")).toEqual([]);
   });
 
   test("a replica that was named is not waited for again while it stays where it was", async () => {
