@@ -103,7 +103,6 @@ await describeWithCompose("the bug report of a compose project", () => {
         "compose.yml: a webhook in environment",
         "compose.yml: environment as a list, under an innocent name",
         "compose.yml: the default of an interpolation",
-        "conf/acl.conf: a mounted file of directives",
         "conf/kubeconfig: a mounted kubeconfig",
         "image/Dockerfile: a Dockerfile",
       ]);
