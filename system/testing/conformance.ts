@@ -170,8 +170,9 @@ function nativeLoadOf({ functions }: System): object {
   };
 }
 
-/** What a system needs in the plans of its two runs. */
+/** What a system needs in the plans of its two runs, and as options of `minos check-system`. */
 interface OwnFields {
+  readonly smokeTest?: readonly string[];
   readonly clockJump?: object;
   readonly kill?: object;
 }
@@ -183,7 +184,9 @@ export async function describeConformance(entry: CatalogueEntry, own: OwnFields 
   await describeInstalled(entry, name, () => {
     // A smoke test lasts 28 election time-outs or more, which is about three minutes for Galera and Patroni.
     test("`minos check-system` finds nothing wrong, and its nodes are safe", { timeout: 600_000 }, async () => {
-      const started = startMinos(["check-system", name, "--json"], { cwd: temporaryFolder() });
+      const started = startMinos(["check-system", name, ...(own.smokeTest ?? []), "--json"], {
+        cwd: temporaryFolder(),
+      });
 
       await expectSafeRun(name, started);
 
