@@ -175,7 +175,7 @@ function problemsOfBulkWrites({ workload }: ScheduleLimits): readonly string[] {
 const bulkLoad = defineKind("bulk-load", {
   fields: { writes: whole(1, 100_000), keys: whole(1, 100_000), bytes: whole(minLargeValueBytes, maxLargeValueBytes) },
   description:
-    "Writes much data through the target, as fast as the system takes it. Up to `writes` puts of `bytes` each go in turn to `keys` keys, which no workload uses. Minos does not read them back. See [bulk loads](faults.md#bulk-loads).",
+    "Writes much data through the target, as fast as the system takes it. Up to `writes` puts of `bytes` each go in turn to `keys` keys, which no workload uses. A sample of them gets keys of its own, which Minos reads back. See [bulk loads](faults.md#bulk-loads).",
   confirmedOn: "the system has acknowledged such a put",
   confirmedOff: "no such put is open",
   begins: ({ writes, bytes }) => `Further clients write up to ${writes} values of ${bytes} bytes`,

@@ -20,7 +20,10 @@ const final = { isFinalRead: true };
 /** The life of an earlier entry, without which no history is valid. */
 const prelude = [call("put", 0, 0), list([0], 2), call("remove", 0, 4), list([], 6)];
 
-function outcomeOf(operations: readonly SmallOperation[], { fault = "", isFast = false, before = prelude } = {}) {
+function outcomeOf(
+  operations: readonly SmallOperation[],
+  { fault = "", isFast = false, before = prelude, members = ["n1", "n2"] } = {},
+) {
   const event: FaultEvent = {
     type: "fault",
     time: 15e6,
@@ -38,7 +41,8 @@ function outcomeOf(operations: readonly SmallOperation[], { fault = "", isFast =
     return header;
   });
 
-  const { violations, unknown } = judge({ mode: "history", events, checker: lifecycle.checker, initial: null });
+  const groups = [{ group: 0, members }];
+  const { violations, unknown } = judge({ mode: "history", events, groups, checker: lifecycle.checker, initial: null });
   return violations[0]?.class ?? unknown[0]?.message ?? "valid";
 }
 
@@ -89,6 +93,13 @@ test.each<[string, readonly SmallOperation[], string]>([
   ],
   ["a put after the deadline promises nothing", [forOneSecond(10), call("put", 1, 1_020), list([], 1_100)], "valid"],
 ])("%s", (_, operations, outcome) => expect(outcomeOf(operations)).toBe(outcome));
+
+test("a single node must not list an expired entry again, unless a fault has moved its clock", () => {
+  const operations = [forOneSecond(10), list([], 1_100), list([1], 1_200)];
+
+  expect(outcomeOf(operations, { members: ["n1"] })).toBe(returned);
+  expect(outcomeOf(operations, { members: ["n1"], fault: "clock-jump" })).toBe("valid");
+});
 
 test("a fault of a clock excuses only an entry that expires", () => {
   expect(outcomeOf([forOneSecond(10), list([], 20)], { fault: "clock-jump" })).toBe("valid");

@@ -52,6 +52,8 @@ interface Context {
   readonly clocks: NodeClocks;
   readonly clock: Clock | undefined;
   readonly isFinal: (listing: Operation) => boolean;
+  /** Whether the whole system is known to be one node, so that one copy and one clock are behind all listings. */
+  readonly isSingleNode: boolean;
 }
 
 /** What the listings have shown of an entry without a violation. */
@@ -92,17 +94,18 @@ function judgeEntry(entry: Entry, context: Context): Violation | Fate {
 /**
  * Finds a listing that must not show the entry, because `missing` has shown it to be gone. `causes` are the deletions
  * that may have taken it. Nodes may disagree while a drop spreads. They may also let an entry expire by their own
- * clocks, so such an entry must stay away only from much later final reads, and only if all clocks were right.
+ * clocks, so such an entry must stay away only from much later final reads, and only if all clocks were right. A single
+ * node has nobody to disagree with.
  */
 function showingAgain(
   { puts, shownBy }: Entry,
   missing: Operation,
   causes: readonly Deletion[],
-  { clocks, isFinal }: Context,
+  { clocks, isFinal, isSingleNode }: Context,
 ): Operation | undefined {
   if (puts.some(isExpiring)) {
     if (clocks.faults.length > 0 || clocks.rate === Infinity) return undefined;
-    return [...calledAfter(endNs(missing) + recoveryNs, shownBy)].find(isFinal);
+    if (!isSingleNode) return [...calledAfter(endNs(missing) + recoveryNs, shownBy)].find(isFinal);
   }
 
   const drops = causes.filter(({ operation }) => operation.function === "bucket-drop");
@@ -170,10 +173,17 @@ function clocksOf(run: Recorded): NodeClocks {
   return { rate: isOfMinos ? clockRateOf(speedIn(others)) : Infinity, faults };
 }
 
+/** The node that a client asks may pass a listing on, so the nodes that the operations name do not tell this. */
+function hasSingleNode({ groups = [], nodes = [], routesTo = [] }: Recorded): boolean {
+  const members = groups.flatMap((group) => group.members);
+  return members.length > 0 && new Set([...members, ...nodes, ...routesTo]).size === 1;
+}
+
 /** Judges each entry of each bucket, and counts what that has shown. */
 function judgeBuckets(run: Recorded, clocks: NodeClocks) {
   const lists = listsOf(run);
   const isFinal = (listing: Operation): boolean => isMarkedAsFinal(lists, listing);
+  const isSingleNode = hasSingleNode(run);
   const violations: Violation[] = [];
   const counts = { listed: 0, expiring: 0, kept: 0, deleted: 0, expired: 0, unobserved: 0, excused_listings: 0 };
 
@@ -192,7 +202,7 @@ function judgeBuckets(run: Recorded, clocks: NodeClocks) {
 
     const bucket = bucketOf(writes, listings, listings.find(isFinal)?.callNs ?? Infinity);
     for (const entry of bucket.entries) {
-      const result = judgeEntry(entry, { bucket, clocks, clock: run.clock, isFinal });
+      const result = judgeEntry(entry, { bucket, clocks, clock: run.clock, isFinal, isSingleNode });
       if (typeof result === "string") counts[result] += 1;
       else violations.push(result);
       if (entry.shownBy.length > 0) counts.listed += 1;

@@ -25,7 +25,7 @@ import { aroundDiskError } from "./disk-errors.js";
 import { Questions } from "./questions.js";
 
 interface TrialsContext extends Omit<WrittenOnceOptions, "writesRest"> {
-  readonly changes: Pick<LoadChanges, "pause" | "paused">;
+  readonly changes: Pick<LoadChanges, "pause" | "paused" | "onBulkSample">;
   readonly checks: readonly CreateCheck[];
   readonly bursts: Bursts;
   readonly withheld: Pick<WithheldCalls, "untilFirstWrite">;
@@ -98,7 +98,10 @@ export function betweenTrials(test: PreparedTest, run: WorkloadRun, context: Tri
   const needsWrittenOnce = (hasTrials && noSweeps === null) || allowsStaleReads(plan.consistency);
   const writesRest = (): boolean => changes.paused !== null;
   const writtenOnce = needsWrittenOnce ? writeOnce(test, { ...context, writesRest }) : undefined;
-  if (writtenOnce !== undefined) recorder.subscribe((event) => writtenOnce.see(event));
+  if (writtenOnce !== undefined) {
+    recorder.subscribe((event) => writtenOnce.see(event));
+    changes.onBulkSample((key, value) => writtenOnce.add(key, value));
+  }
   if (!hasTrials) return { run, writtenOnce, hooks: { untilServed: async () => true } };
 
   // Questions cost some time for each operation, so they are mixed into the load only if a check asks for them.

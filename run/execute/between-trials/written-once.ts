@@ -203,6 +203,11 @@ export class WrittenOnce {
     return this.#keys;
   }
 
+  /** Takes a key whose only write has just been acknowledged. Sweeps read it from now on. */
+  add(key: string, value: Written["value"], followsDiskError = false): void {
+    this.#keys.push({ key, value, acknowledgedNs: this.options.driver.now(), followsDiskError });
+  }
+
   /** Call this just after an error of a disk. Writes several new keys, and returns how many were acknowledged. */
   async writeAfterDiskError(): Promise<number> {
     const { driver, runtime } = this.options;
@@ -367,7 +372,7 @@ export class WrittenOnce {
     const { outcome } = await this.#send(client, "put", key, value);
     if (outcome !== "ok") return false;
 
-    this.#keys.push({ key, value, acknowledgedNs: this.options.driver.now(), followsDiskError });
+    this.add(key, value, followsDiskError);
     if (followsDiskError) this.#keysDueAfterError -= 1;
     return true;
   }

@@ -4,8 +4,9 @@ import type { JsonValue, Outcome } from "../../../history/index.js";
 import { BulkLoad, type BulkLoadOptions } from "./bulk-load.js";
 import { LoadChanges } from "./load-changes.js";
 
-/** Begins five writes to three keys of a system that answers each with this outcome. */
-function begin(outcome: Outcome) {
+/** Begins writes to three keys of a system that answers each with this outcome. */
+function begin(outcome: Outcome, writes = 5) {
+  const sampledKeys: string[] = [];
   const writtenKeys: JsonValue[] = [];
   const timers: (() => void)[] = [];
   const driver: BulkLoadOptions["driver"] = {
@@ -26,14 +27,15 @@ function begin(outcome: Outcome) {
     serial: 0,
     server: "n1" as NodeName,
     timeoutMs: 1,
-    writes: 5,
+    onSample: (key) => sampledKeys.push(key),
+    writes,
     keys: 3,
     bytes: 64,
   });
   const finish = (): void => {
     for (const timer of timers) timer();
   };
-  return { load, writtenKeys, finish };
+  return { load, writtenKeys, sampledKeys, finish };
 }
 
 test("the writes go to their own keys in turn, and stop at their number", () => {
@@ -41,7 +43,7 @@ test("the writes go to their own keys in turn, and stop at their number", () => 
 
   finish();
 
-  expect(writtenKeys).toEqual(["bulk-0", "bulk-1", "bulk-2", "bulk-0", "bulk-1"]);
+  expect(writtenKeys).toEqual(["bulk-once-0-0", "bulk-1", "bulk-2", "bulk-0", "bulk-1"]);
   expect(load.counts).toMatchObject({ affected: 5, open: 0 });
 });
 
@@ -51,15 +53,24 @@ test("no write begins after the end of the fault", () => {
   load.end();
   finish();
 
-  expect(writtenKeys).toEqual(["bulk-0", "bulk-1"]);
+  expect(writtenKeys).toEqual(["bulk-once-0-0", "bulk-1"]);
 });
 
-test("a write without an answer confirms nothing", () => {
-  const { load, finish } = begin("info");
+test("eight writes from all parts of a long load are handed over to be read back, and nothing overwrites them", () => {
+  const { writtenKeys, sampledKeys, finish } = begin("ok", 800);
+
+  finish();
+
+  expect(sampledKeys.map((key) => writtenKeys.lastIndexOf(key))).toEqual([0, 100, 200, 300, 400, 500, 600, 700]);
+});
+
+test("a write without an answer confirms nothing, and is not read back", () => {
+  const { load, sampledKeys, finish } = begin("info");
 
   finish();
 
   expect(load.counts.affected).toBe(0);
+  expect(sampledKeys).toEqual([]);
 });
 
 test("two loads at once share no thread, because a client takes one operation at a time", () => {

@@ -1,8 +1,8 @@
 // Carries out one fault `bulk-load`: further clients put large values as fast as the system takes them.
 //
 // These writes have keys of their own, and are not in the history, because reading megabytes back after each restart
-// would take most of a run. They count through what they do to the workload's data, with which they share logs, files
-// and snapshots, and through the digests of the replicas.
+// would take most of a run. Instead, a sample that is spread over the load goes to keys that nothing overwrites, and is
+// read back with the other keys of that kind (../between-trials/written-once.ts).
 import { largeValue, type Driver, type NodeName } from "../../../cluster/index.js";
 import type { BulkWrites, LoadChange } from "../../../nemesis/index.js";
 
@@ -11,6 +11,8 @@ const firstThread = 100_000;
 const threadsPerLoad = 2;
 /** A node that refuses at once, for example during an election, must not be asked in a tight loop. */
 const pauseAfterErrorNs = 50e6;
+/** The sample has at most this many values, and at most one in `minGap`, so that most writes still go to the fault's keys. */
+const sample = { maxSize: 8, minGap: 8 };
 
 export interface BulkLoadOptions extends BulkWrites {
   readonly driver: Pick<Driver, "now" | "at" | "invoke" | "retire">;
@@ -18,6 +20,8 @@ export interface BulkLoadOptions extends BulkWrites {
   readonly serial: number;
   readonly server: NodeName;
   readonly timeoutMs: number;
+  /** Takes each acknowledged write of the sample. */
+  readonly onSample: (key: string, value: string) => void;
 }
 
 export class BulkLoad implements LoadChange {
@@ -35,10 +39,12 @@ export class BulkLoad implements LoadChange {
   };
 
   #writeNext(thread: number): void {
-    const { driver, server, timeoutMs, writes, keys, bytes } = this.options;
+    const { driver, serial, server, timeoutMs, writes, keys, bytes, onSample } = this.options;
     if (this.#hasEnded || this.#sentCount >= writes) return driver.retire(thread);
 
-    const key = `bulk-${this.#sentCount % keys}`;
+    const gap = Math.max(sample.minGap, Math.ceil(writes / sample.maxSize));
+    const isSample = this.#sentCount % gap === 0;
+    const key = isSample ? `bulk-once-${serial}-${this.#sentCount}` : `bulk-${this.#sentCount % keys}`;
     const input = largeValue(`bulk${this.#sentCount}`, bytes);
     this.#sentCount += 1;
     this.counts.open += 1;
@@ -50,6 +56,7 @@ export class BulkLoad implements LoadChange {
         returned: () => undefined,
         done: ({ outcome }) => {
           if (outcome === "ok") this.counts.affected += 1;
+          if (outcome === "ok" && isSample) onSample(key, input);
           if (outcome === "info") driver.retire(thread);
 
           driver.at(driver.now() + (outcome === "ok" ? 0 : pauseAfterErrorNs), () => {

@@ -9,7 +9,7 @@ import { createRandom, type Random } from "../../../common/index.js";
 import type { JsonValue } from "../../../history/index.js";
 import type { BulkWrites, LoadChange, LoadControl, Paused } from "../../../nemesis/index.js";
 import { SlowClients, type SlowOperation } from "./slow-clients.js";
-import { BulkLoad } from "./bulk-load.js";
+import { BulkLoad, type BulkLoadOptions } from "./bulk-load.js";
 
 export interface LoadChangesOptions {
   readonly driver: Pick<Driver, "now" | "at" | "invoke" | "retire">;
@@ -41,6 +41,7 @@ export class LoadChanges implements LoadControl {
   /** What is left of `valueBudget`, and when that was computed. */
   #budget = { bytes: valueBudget.burstBytes, atNs: 0 };
   #bulkLoadCount = 0;
+  #onBulkSample: BulkLoadOptions["onSample"] = () => undefined;
   #slowClients: SlowClients | null = null;
 
   constructor(private readonly options: LoadChangesOptions) {
@@ -102,7 +103,19 @@ export class LoadChanges implements LoadControl {
     const [server = node] = serversOf(node);
     const serial = this.#bulkLoadCount;
     this.#bulkLoadCount += 1;
-    return new BulkLoad({ ...writes, serial, driver, server, timeoutMs: operationTimeoutMs });
+    return new BulkLoad({
+      ...writes,
+      serial,
+      driver,
+      server,
+      timeoutMs: operationTimeoutMs,
+      onSample: this.#onBulkSample,
+    });
+  }
+
+  /** Gives `listener` the writes of later bulk loads that are to be read back. */
+  onBulkSample(listener: BulkLoadOptions["onSample"]): void {
+    this.#onBulkSample = listener;
   }
 
   slowDown(nodes: readonly NodeName[], bytesPerS: number): LoadChange {
