@@ -88,6 +88,8 @@ export interface ClientInvocation extends ClientRequest {
   readonly repeat?: RequestRepeat | null;
   /** Instructions for the TCP relay that breaks this client's connections (cluster/relay/). The client ignores them. */
   readonly relayed?: RelayedOperation | undefined;
+  /** Set if the operation and its key belong to no workload, so that the signatures of workloads do not apply to it. */
+  readonly isBesideWorkload?: true;
   /** Present during the fault `client-pause`, which only a client command gets. */
   readonly pause?: ClientPause | undefined;
 }

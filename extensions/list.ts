@@ -6,6 +6,7 @@ export { extension as formats } from "./formats/extension.js";
 export { extension as jobs } from "./jobs/extension.js";
 export { extension as kubernetes } from "./kubernetes/extension.js";
 export { extension as maelstrom } from "./maelstrom/extension.js";
+export { extension as modelBased } from "./model-based/extension.js";
 export { extension as objects } from "./objects/extension.js";
 export { extension as simulation } from "./simulation/extension.js";
 export { extension as streams } from "./streams/extension.js";

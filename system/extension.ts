@@ -4,7 +4,7 @@ import { running } from "./running.js";
 
 export const extension = {
   name: "system",
-  needs: ["streams"],
+  needs: ["model-based", "streams"],
   commands: [
     {
       name: "systems",

@@ -25,8 +25,8 @@ export interface CauseRow {
   readonly meaning: string;
   /** What a verdict prints after `advice`. Semicolons separate its steps, and the page makes a sentence of each. */
   readonly advice: string;
-  /** The run has ended before its first fault, so whatever else is amiss in it only follows from this cause. */
-  readonly precedesFaults?: true;
+  /** `minos check-system` reports such a cause as its only finding, because whatever else is amiss may follow from it. */
+  readonly isMistakeInDescription?: true;
 }
 
 /**

@@ -94,9 +94,9 @@ export function findingsOf(smokeTest: SmokeTest, further: readonly Finding[] = [
 
 function findingsInHistory(smokeTest: SmokeTest): readonly Finding[] {
   const { events, verdict } = smokeTest;
-  // No fault has begun then, so the other findings would only be consequences of this one.
-  const early = verdict.unknown.find((reason) => rowOfCause(causeOf(reason)).precedesFaults === true);
-  if (early !== undefined) return [misleading(early.message, adviceOf(early))];
+  // The other findings may only be consequences of this one.
+  const mistake = verdict.unknown.find((reason) => rowOfCause(causeOf(reason)).isMistakeInDescription === true);
+  if (mistake !== undefined) return [misleading(mistake.message, adviceOf(mistake))];
 
   const observed = { ...smokeTest, operations: operationsOf(events), faults: faultSpans(events) };
   return [

@@ -3,7 +3,7 @@ import { defineCause } from "../../checker/index.js";
 
 export const firstIdCause = defineCause("first-id", {
   comesBefore: "relay-bypassed",
-  precedesFaults: true,
+  isMistakeInDescription: true,
   owner: "setup",
   code: "vacuous",
   meaning:

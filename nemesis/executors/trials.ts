@@ -33,6 +33,8 @@ export interface TimeForChecks {
    * the next fault could destroy the evidence.
    */
   readonly stopped: AbortSignal;
+  /** Whether the next trial has a fixed time, so that all checks share the time until then. Default: false. */
+  readonly hasDeadline?: boolean;
 }
 
 /** Who sends a burst: all clients, which is the default, or only the workload's, if just its writes are needed. */
@@ -243,7 +245,7 @@ async function recoverAndCheck(
     const hasUndone = await options.undoLastingChanges(mark);
     if (hasUndone && !(await servesOrTimeIsUp())) return false;
 
-    return (await hooks.endTrial?.(mark, { signal, stopped })) ?? true;
+    return (await hooks.endTrial?.(mark, { signal, stopped, hasDeadline: deadlineMs !== null })) ?? true;
   } finally {
     timeUp.abort();
   }

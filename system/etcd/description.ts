@@ -22,6 +22,8 @@ import {
   watchThresholds,
 } from "./thresholds.js";
 import { upgrades } from "./upgrades.js";
+import { etcdModels } from "./objects/model.js";
+import { withObjectModels } from "../../extensions/model-based/index.js";
 import { watchFunctions } from "../../extensions/streams/index.js";
 
 /** The default of etcd. */
@@ -36,7 +38,7 @@ export async function describeEtcd(
     settings.client === "etcd3" ? (await import("./etcd3-client.js")).etcd3Client : leanClient;
   const housekeeping = new Housekeeping(tasks);
   const program = programOf(entry, release, { command: ["/usr/local/bin/etcd"] });
-  return {
+  const description: SystemDescription = {
     ...defaultFields(entry, release),
     unsupportedFaults: { "disk-full": etcdLogTooLarge },
     functions: [
@@ -108,6 +110,7 @@ export async function describeEtcd(
       return clientOf(address, settings, (channel) => housekeeping.countOperation(channel, interval));
     },
   };
+  return withObjectModels(description, ({ thresholds }) => etcdModels(thresholds, settings));
 }
 
 function argsOf(context: NodeContext, { version }: Release, { fsync }: EtcdSettings): readonly string[] {

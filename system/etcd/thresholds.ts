@@ -2,6 +2,7 @@
 // enough for a short test to reach that code. Each flag lists the values that a run may draw.
 import type { NodeContext, System } from "../../cluster/index.js";
 import { housekeepingThreshold } from "../common/housekeeping.js";
+import { objectsThreshold } from "../common/objects.js";
 import { settingsOf, thresholdsOfSwitches, type Switches } from "../common/switches.js";
 
 /**
@@ -32,14 +33,24 @@ const switches: Switches = {
 const ignoredSwitches: Switches = Object.fromEntries(Object.keys(switches).map((name) => [name, []]));
 
 /**
- * Many releases before 3.6 have published bugs that housekeeping shows at once, and that would hide all others. So they
- * get it only on request. The switches are written for the flags and the defaults of 3.6. Older releases ignore them,
- * so that a find can be repeated there.
+ * Many releases before 3.6 have published bugs that housekeeping and the model show at once, and that would hide all
+ * others. So they get both only on request. The switches are written for the flags and the defaults of 3.6. Older releases
+ * ignore them, so that a find can be repeated there.
  */
 export const thresholdsOf = (version: string): NonNullable<System["thresholds"]> =>
   isBefore36(version)
-    ? { ...ofAllVersions, [housekeepingThreshold]: [0], ...thresholdsOfSwitches(switches, [0]) }
-    : { ...ofAllVersions, [housekeepingThreshold]: [0, 10, 20, 40], ...thresholdsOfSwitches(switches) };
+    ? {
+        ...ofAllVersions,
+        [housekeepingThreshold]: [0],
+        ...thresholdsOfSwitches(switches, [0]),
+        [objectsThreshold]: [0],
+      }
+    : {
+        ...ofAllVersions,
+        [housekeepingThreshold]: [0, 10, 20, 40],
+        ...thresholdsOfSwitches(switches),
+        [objectsThreshold]: [2],
+      };
 
 /**
  * The thresholds for workloads with watchers. A compaction removes old revisions in batches. With tiny batches, the
@@ -48,10 +59,12 @@ export const thresholdsOf = (version: string): NonNullable<System["thresholds"]>
  */
 export const watchThresholds = { "snapshot-count": [20, 50], "compaction-batch-limit": [3, 4] } as const;
 
+const thresholdsWithoutFlag = ["progress-notify-ms", "assertions", housekeepingThreshold, objectsThreshold];
+
 /** The command-line flags for the run's thresholds. */
 export const thresholdArgs = (version: string, context: NodeContext): readonly string[] =>
   settingsOf(context.thresholds, isBefore36(version) ? ignoredSwitches : switches, (name, value) => {
-    if (name === "progress-notify-ms" || name === "assertions" || name === housekeepingThreshold) return [];
+    if (thresholdsWithoutFlag.includes(name)) return [];
     if (name === "snapshot-catchup-entries" && isBefore36(version)) return [];
     if (name === "backend-batch-interval-ms") return `--backend-batch-interval=${value}ms`;
     if (name !== "compaction-batch-limit") return `--${name}=${value}`;

@@ -28,6 +28,8 @@ import { watchReads, withWatches, type Directories } from "../../extensions/stre
 export const user = "minos";
 /** The user of the system account, which may remove servers and depose the meta leader. */
 export const operator = "operator";
+/** The account and the user of the modelled streams (objects/), which stay out of the workload's statuses and quotas. */
+export const objectsAccount = "objects";
 /** Longer than any time limit of an operation, so that Minos ends a wait before the library does. */
 const libraryTimeoutMs = 120_000;
 const connectTimeoutMs = 5_000;

@@ -10,8 +10,9 @@ import {
 } from "../../cluster/index.js";
 import { defaultFields, type CatalogueEntry, type Release } from "../common/entry.js";
 import { housekeepingThreshold } from "../common/housekeeping.js";
+import { objectsThreshold } from "../common/objects.js";
 import { programOf } from "../common/releases.js";
-import { natsClient, operator, user } from "./client.js";
+import { natsClient, objectsAccount, operator, user } from "./client.js";
 import { digest, localPrefix } from "./digest.js";
 import { createHousekeeper } from "./housekeeping/index.js";
 import { memoryQuotaBytes } from "./housekeeping/streams.js";
@@ -24,6 +25,8 @@ import { adminActions } from "./admin-actions.js";
 import { setUp } from "./set-up.js";
 import { weaknessesOf, type NatsSettings } from "./settings.js";
 import { jetStreamOptionsOf, thresholdChoicesOf } from "./thresholds.js";
+import { natsModels } from "./objects/index.js";
+import { withObjectModels } from "../../extensions/model-based/index.js";
 import { watchFunctions } from "../../extensions/streams/index.js";
 
 const bootTimeoutMs = 45_000;
@@ -35,7 +38,7 @@ export function describeNats(entry: CatalogueEntry, release: Release, settings: 
   const isBefore = (laterVersion: string): boolean => isOlder(version, laterVersion);
   /** Each cluster gets a new housekeeper at its set-up. */
   let keepHouse = createHousekeeper({}, 0);
-  return {
+  const description: SystemDescription = {
     ...defaultFields(entry, release),
     functions: [
       "get",
@@ -120,6 +123,7 @@ export function describeNats(entry: CatalogueEntry, release: Release, settings: 
         onSuccess: (site) => keepHouse(site),
       }),
   };
+  return withObjectModels(description, ({ thresholds, nodes }) => natsModels(thresholds, nodes.length, settings));
 }
 
 function configuration(context: NodeContext, { sync_interval }: NatsSettings): string {
@@ -127,6 +131,7 @@ function configuration(context: NodeContext, { sync_interval }: NatsSettings): s
   // The time-out is in seconds. The default of 2 would close connections that a fault only delays.
   const authorization = { user, password, timeout: 600 };
   const keepsHouse = (context.thresholds[housekeepingThreshold] ?? 0) > 0;
+  const hasObjects = (context.thresholds[objectsThreshold] ?? 0) > 0;
   const options = {
     server_name: serverNameOf(context),
     listen: textOf(listen.client),
@@ -134,6 +139,7 @@ function configuration(context: NodeContext, { sync_interval }: NatsSettings): s
     accounts: {
       [user]: { jetstream: keepsHouse ? { max_mem: memoryQuotaBytes } : "enabled", users: [{ user, password }] },
       [operator]: { users: [{ user: operator, password }] },
+      ...(hasObjects && { [objectsAccount]: { jetstream: "enabled", users: [{ user: objectsAccount, password }] } }),
     },
     system_account: operator,
     http: textOf(listen.admin),
@@ -153,7 +159,7 @@ function configuration(context: NodeContext, { sync_interval }: NatsSettings): s
             // Servers tell each other this address, and dial it. The server's real address would bypass Minos' proxies,
             // so this is one at which nothing listens.
             advertise: "127.0.0.1:1",
-            // Only digests use these subjects (digest.ts).
+            // Only the reads of single replicas use these subjects (digest.ts).
             permissions: { import: { deny: [`${localPrefix}.>`] }, export: { deny: [`${localPrefix}.>`] } },
           },
   };

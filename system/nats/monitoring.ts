@@ -2,6 +2,7 @@
 import { Agent, get, type IncomingMessage } from "node:http";
 import { text } from "node:stream/consumers";
 import type { Address, NodeContext, NodeName } from "../../cluster/index.js";
+import { objectsAccount, user } from "./client.js";
 import { isStreamOfGroup, scratchStream } from "./groups.js";
 
 /**
@@ -50,7 +51,7 @@ async function getPage({ host, port }: Address, path: string, signal: AbortSigna
 
 /** The meta group and the streams of the groups, as one server sees them. */
 export async function jetStreamAt(admin: Address, signal: AbortSignal) {
-  const page = JSON.parse((await getPage(admin, "/jsz?streams=true", signal)).body) as JetStreamPage;
+  const page = JSON.parse((await getPage(admin, `/jsz?streams=true&acc=${user}`, signal)).body) as JetStreamPage;
   const streams = page.account_details?.flatMap((account) => account.stream_detail ?? []) ?? [];
   return { meta: page.meta_cluster, streams: streams.filter(({ name }) => isStreamOfGroup(name)) };
 }
@@ -68,12 +69,13 @@ export async function streamsInCatchUp(admin: Address, signal: AbortSignal): Pro
 /** What Minos reads of the page /healthz. Servers before 2.10 list no errors. */
 interface HealthPage {
   readonly status: string;
-  readonly errors?: readonly { readonly stream?: string; readonly consumer?: string }[];
+  readonly errors?: readonly { readonly account?: string; readonly stream?: string; readonly consumer?: string }[];
 }
 
 /**
- * Whether all that holds a workload's data is healthy. The scratch stream does not, and neither do the consumers of the
- * groups. Asking for single streams would not work (findings/nats-stream-health-foreign-consumer.sh).
+ * Whether all that holds a workload's data is healthy. The scratch stream and the modelled streams do not, and neither do
+ * the consumers of the groups. Asking for single streams would not work
+ * (findings/nats-stream-health-foreign-consumer.sh).
  */
 export async function isHealthy(admin: Address, signal: AbortSignal): Promise<boolean> {
   const { status, errors = [] } = JSON.parse(
@@ -82,7 +84,8 @@ export async function isHealthy(admin: Address, signal: AbortSignal): Promise<bo
   if (errors.length === 0) return status === "ok";
 
   return errors.every(
-    ({ stream = "", consumer }) => stream === scratchStream || (consumer !== undefined && isStreamOfGroup(stream)),
+    ({ account, stream = "", consumer }) =>
+      account === objectsAccount || stream === scratchStream || (consumer !== undefined && isStreamOfGroup(stream)),
   );
 }
 

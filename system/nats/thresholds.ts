@@ -3,8 +3,10 @@
 import { StoreCompression } from "@nats-io/jetstream";
 import { isOlder, password, type System, type Thresholds } from "../../cluster/index.js";
 import { housekeepingThreshold } from "../common/housekeeping.js";
+import { objectsThreshold } from "../common/objects.js";
 import { settingsOf, thresholdsOfSwitches, type Switches } from "../common/switches.js";
 import { snapshotThreshold } from "./housekeeping/index.js";
+import { knownBugsThreshold } from "./objects/index.js";
 import type { NatsSettings } from "./settings.js";
 
 type Option = readonly [name: string, value: string | number];
@@ -24,6 +26,11 @@ export function thresholdChoicesOf(version: string, settings: NatsSettings): Non
     ...(isAtLeast("2.10") && thresholdsOfSwitches(switchesOfStreams, oneRunInThree)),
     // The timer that syncs the files also compacts them.
     ...(isAtLeast("2.10") && settings.sync_interval !== "always" && { "sync-every-s": [5, 120] }),
+    // The models need the direct gets of 2.11. They know only the bugs of 2.14 and later, so earlier releases get them on request.
+    ...(isAtLeast("2.11") && {
+      [objectsThreshold]: [isAtLeast("2.14") ? 6 : 0],
+      [knownBugsThreshold]: [0, 0, 0, 0, 0, 1],
+    }),
   };
 }
 

@@ -2,7 +2,7 @@
 // A client command is a client in any language, which Minos runs as a program and talks to in JSON lines (protocol.ts).
 import type { Client, ClientAnswer, ClientHooks, ClientInvocation, ClientRequest } from "../../index.js";
 import { fieldOf, transactInputOf, type JsonValue } from "../../../history/index.js";
-import { stepsOf, type Outputs, type JsonTransactionStep } from "./outputs.js";
+import { Outputs, stepsOf, type JsonTransactionStep } from "./outputs.js";
 import { timedOut } from "./protocol.js";
 import type { Lease } from "./pool.js";
 
@@ -45,7 +45,9 @@ export class CommandClient implements Client {
   }
 
   async #perform(invocation: ClientInvocation, hooks: ClientHooks): Promise<ClientAnswer> {
-    const { outputs, prefix } = this;
+    const { prefix } = this;
+    // A function without a signature would end the checks of the workload's values.
+    const outputs = invocation.isBesideWorkload === true ? new Outputs(null) : this.outputs;
     const { timeoutMs, sessionToken } = invocation;
     const beganMs = performance.now();
 

@@ -1,0 +1,19 @@
+// Why the models of a system can leave a run without a verdict.
+import { defineCause } from "../../checker/index.js";
+
+export const modelMistake = defineCause("object-model-mistake", {
+  owner: "setup",
+  code: "checker-threw",
+  meaning:
+    "The model of an object has thrown an error, or would accept the loss of any write. Or its client cannot perform one of its operations.",
+  advice: "correct the model or its client (docs/object-models.md#mistakes-in-a-model)",
+  isMistakeInDescription: true,
+});
+
+export const notAudited = defineCause("objects-not-audited", {
+  owner: "setup",
+  code: "vacuous",
+  meaning: "No object of a model was ever read completely, through each node and on each replica.",
+  advice: "check that the client answers each read of the model, and that the model does not excuse every answer",
+  isMistakeInDescription: true,
+});

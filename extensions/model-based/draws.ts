@@ -1,0 +1,69 @@
+// Draws the operations of an object.
+//
+// If all operations were always equally likely, they would undo each other: a purge would come before a stream has grown.
+// So the weights themselves are drawn, and some operations nearly rest for a while. That is swarm testing (Groce and
+// others, ISSTA 2012).
+import type { Random } from "../../common/index.js";
+import type { ModelOperation, ObjectModel, ObjectRequest } from "./model.js";
+import { calling, frozenJson } from "./step.js";
+import type { TrackedObject } from "./tracked-object.js";
+
+export type NamedOperation = readonly [name: string, operation: ModelOperation];
+export type Weights = readonly (readonly [NamedOperation, weight: number])[];
+
+/** No factor is 0, because an object may need one certain operation next, such as its creation. */
+const swarmFactors = [0.05, 1, 1, 3];
+/** Each further pending write multiplies the possible states, so an object with this many gets only reads. */
+const maxPendingWrites = 3;
+
+export const operationsOfKind = ({ operations }: ObjectModel, kind: ModelOperation["kind"]): NamedOperation[] =>
+  Object.entries(operations).filter(([, operation]) => operation.kind === kind);
+
+export function drawWeights(model: ObjectModel, random: Random): Weights {
+  return [...operationsOfKind(model, "write"), ...operationsOfKind(model, "read")]
+    .map((named) => [named, (named[1].weight ?? 1) * random.pick(swarmFactors)] as const)
+    .filter(([, weight]) => weight > 0);
+}
+
+function drawInput(object: TrackedObject, [name, operation]: NamedOperation): ObjectRequest | null {
+  return calling(`\`draw\` of ${name}`, () => {
+    const input = operation.draw === undefined ? null : operation.draw(object.nextDraw());
+    return input === undefined ? null : { function: name, input: frozenJson(input) };
+  });
+}
+
+/** Draws the next operation of a program. Returns null if none suits the object now. */
+export function drawRequest(object: TrackedObject, weights: Weights): ObjectRequest | null {
+  const mayWrite = object.possible.pending.length < maxPendingWrites;
+  let candidates = weights.filter(([[, { kind }]]) => mayWrite || kind !== "write");
+
+  while (candidates.length > 0) {
+    const chosen = object.site.random.pickWeighted(candidates);
+    const request = drawInput(object, chosen);
+    if (request !== null) return request;
+
+    candidates = candidates.filter(([named]) => named !== chosen);
+  }
+  return null;
+}
+
+/** Draws the read that shows whether an object answers again. Returns null if that read does not suit it now. */
+export function drawProbe(object: TrackedObject): ObjectRequest | null {
+  const [firstRead] = operationsOfKind(object.site.model, "read");
+  return firstRead === undefined ? null : drawInput(object, firstRead);
+}
+
+/** The requests that an audit makes of one operation. */
+export function auditRequests(object: TrackedObject, named: NamedOperation): readonly ObjectRequest[] {
+  const [name, operation] = named;
+  if (operation.audit === undefined) {
+    const request = operation.kind === "write" ? null : drawInput(object, named);
+    return request === null ? [] : [request];
+  }
+
+  return calling(`\`audit\` of ${name}`, () => {
+    const inputs = operation.audit?.(object.nextDraw());
+    if (!Array.isArray(inputs)) throw new Error("it must return a list of inputs");
+    return inputs.map((input: ObjectRequest["input"]) => ({ function: name, input: frozenJson(input) }));
+  });
+}

@@ -1,0 +1,51 @@
+// What the history keeps of the objects. Their operations are judged at once, so only those of an object with a problem are stored.
+import type { JsonValue } from "../../cluster/index.js";
+import { defineEvent, isInteger, isPresent, isString, listOf, object, oneOf } from "../../history/index.js";
+import { outcomes, type Outcome, type TimeNs } from "../../history/index.js";
+import { problemKinds, type ObjectRequest, type Problem } from "./model.js";
+
+/** One operation on an object, with its end. */
+export interface JournalEntry extends ObjectRequest {
+  /** When the operation was called. */
+  readonly time_ns: TimeNs;
+  readonly node: string;
+  /** `unreliable` stands for an answer that the model does not trust. */
+  readonly outcome: Outcome | "unreliable";
+  /** The answer, or else the error. */
+  readonly seen: JsonValue;
+}
+
+export interface ObjectProblem extends Problem {
+  readonly model: string;
+  /** The object's key. */
+  readonly object: string;
+  /** When all replicas of the object were last seen to be right. */
+  readonly well_ns: TimeNs;
+  /** The latest operations on the object, the oldest first. */
+  readonly journal: readonly JournalEntry[];
+}
+
+const ofOperation = { function: isString, input: isPresent, node: isString, seen: isPresent };
+
+export const objectProblem = defineEvent<ObjectProblem>({
+  what: "object-problem",
+  detail: object<ObjectProblem>({
+    ...ofOperation,
+    kind: oneOf(problemKinds),
+    expected: listOf(isPresent),
+    model: isString,
+    object: isString,
+    well_ns: isInteger,
+    journal: listOf(
+      object<JournalEntry>({ ...ofOperation, time_ns: isInteger, outcome: oneOf([...outcomes, "unreliable"]) }),
+    ),
+  }),
+  mark: () => "none",
+});
+
+/** The operations of which answers were judged, each as `MODEL.FUNCTION`. It comes once, after the last audit. */
+export const operationsJudged = defineEvent<readonly string[]>({
+  what: "object-operations-judged",
+  detail: listOf(isString),
+  mark: () => "none",
+});

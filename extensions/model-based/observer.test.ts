@@ -1,0 +1,250 @@
+// Shows with lists in memory which flaws the programs and audits find, and which behaviours they must let pass.
+import { describe, expect, test } from "vitest";
+import { nodeNames } from "../../cluster/index.js";
+import type { PanelInput } from "../../reports/index.js";
+import { reached } from "./looks.js";
+import type { ModelOperation, ObjectModel } from "./model.js";
+import { panel } from "./panel.js";
+import { beginRun, boundMs, listOperations, type Flaw, type List } from "./testing/lists.js";
+
+const withOperation = (name: keyof typeof listOperations, changes: Partial<ModelOperation<List>>) => ({
+  operations: { ...listOperations, [name]: { ...listOperations[name], ...changes } },
+});
+const showsCatchUp = withOperation("copy", { hasCaughtUp: (seen: List, list) => seen.at(-1) === list.at(-1) });
+
+const copyOfN2 =
+  (change: (list: List) => List): Flaw =>
+  (request, node, list) =>
+    request.function === "copy" && node === "n2" ? { outcome: "ok", output: change([...list]) } : undefined;
+const readsLackFirst: Flaw = (request, _node, list) =>
+  request.function === "add" ? undefined : { outcome: "ok", output: list.slice(1) };
+const ignoresWrites: Flaw = (request) =>
+  request.function === "add" ? { outcome: "info", error: "timeout" } : undefined;
+
+/** A run whose first trial has gone well, and whose system has the flaw from then on. */
+async function afterGoodTrial(flaw: Flaw, changes: Partial<ObjectModel<List>> = {}) {
+  const run = beginRun(changes);
+  expect(await run.trial()).toBe("done");
+  run.flaw = flaw;
+  return run;
+}
+
+test("a correct system is valid, and is audited after each trial and at the end", async () => {
+  const run = beginRun();
+  await run.trial();
+  await run.trial();
+
+  const result = await run.end();
+
+  expect(result).toMatchObject({ valid: true, warnings: [] });
+  expect(result?.figures).toContainEqual({ name: "complete audits of the model list", value: 3 });
+});
+
+describe("a wrong answer", () => {
+  test("is a violation at once, which names the object and the difference", async () => {
+    const run = await afterGoodTrial(readsLackFirst, showsCatchUp);
+
+    await run.trial();
+
+    expect(run.seenLive[0]).toMatchObject({
+      fingerprint: "wrong answer/object models/list.list",
+      message: "The object list-0 answered list wrongly through n1: the answer lacks [1].",
+    });
+    expect((await run.end())?.valid).toBe(false);
+  });
+
+  test("is shown in the report, above the operations that came before it", async () => {
+    const run = await afterGoodTrial(readsLackFirst);
+    await run.trial();
+
+    const rows = panel.contentOf({ others: run.events } as unknown as PanelInput)?.table?.rows;
+
+    expect(rows?.slice(0, 2).map((row) => row[2])).toEqual(["list", "add"]);
+  });
+
+  test("hides no later one, because the program goes on with a new object", async () => {
+    const run = await afterGoodTrial(readsLackFirst);
+
+    await run.trial();
+    await run.trial();
+
+    expect(run.problems().map(({ object }) => object)).toEqual(expect.arrayContaining(["list-0", "list-1"]));
+  });
+
+  test("that the model excuses after a fault is listed in the verdict, and its trial does not count as checked", async () => {
+    const run = await afterGoodTrial(readsLackFirst, {
+      excuse: (_problem, { faultsOfRun }) => (faultsOfRun.has("power-cut") ? "it does not sync" : null),
+    });
+
+    const outcome = await run.trial("power-cut");
+
+    expect(outcome).toEqual({ skippedBecause: "an object was given up (it does not sync)" });
+    expect((await run.end())?.warnings).toContainEqual(expect.stringMatching(/gave up .* because it does not sync/));
+    expect(run.problems()).toEqual([]);
+  });
+
+  test("on which the model does not rely during a fault is no violation", async () => {
+    const run = await afterGoodTrial(readsLackFirst, withOperation("list", { isReliable: (_, { isCalm }) => isCalm }));
+    run.fault("pause", "requested");
+    run.beginLoad();
+    await run.wait(60_000);
+    run.flaw = () => undefined;
+
+    const result = await run.end();
+
+    expect(result?.valid).toBe(true);
+    expect(result?.figures?.[0]?.detail).toMatch(/did not rely on \d+/);
+  });
+});
+
+describe("a replica", () => {
+  const lacksFirst = copyOfN2((list) => list.slice(1));
+
+  test("that has caught up and differs is a divergence", async () => {
+    const run = await afterGoodTrial(lacksFirst, showsCatchUp);
+
+    await run.trial();
+
+    expect(run.seenLive).toMatchObject([{ class: "replica divergence", replica: "n2" }]);
+  });
+
+  test("that says that it lags is not accused, and its trial does not count as checked", async () => {
+    const run = await afterGoodTrial(
+      copyOfN2(() => []),
+      showsCatchUp,
+    );
+
+    expect(await run.trial()).toEqual({ skippedBecause: "a replica lagged" });
+    expect(run.problems()).toEqual([]);
+  });
+
+  test("that cannot say whether it lags has the whole recovery bound to agree", async () => {
+    const run = await afterGoodTrial(lacksFirst);
+    setTimeout(() => {
+      run.flaw = () => undefined;
+    }, boundMs);
+
+    expect(await run.trial()).toBe("done");
+  });
+
+  test("that differs for longer goes to the judge of progress", async () => {
+    const run = await afterGoodTrial(lacksFirst);
+
+    expect(await run.trial()).toBe("stalled");
+    expect(run.problems()).toMatchObject([{ kind: "stuck replica", node: "n2" }]);
+    expect(run.events.at(-1)).toMatchObject({ what: "stalled", detail: { of: "list.copy" } });
+  });
+
+  test("whose files a fault has damaged is not asked", async () => {
+    const run = await afterGoodTrial(lacksFirst, showsCatchUp);
+
+    expect(await run.trial("damage-file")).toBe("done");
+  });
+
+  test("whose removal the statuses show only during the audit is not accused", async () => {
+    const run = await afterGoodTrial(lacksFirst);
+    setTimeout(() => {
+      run.groups = [{ group: 0, members: nodeNames(3).filter((node) => node !== "n2") }];
+    }, 250);
+
+    expect(await run.trial()).toBe("done");
+  });
+
+  test("that never answers leaves the run unknown", async () => {
+    const run = beginRun();
+    run.flaw = (request) => (request.function === "copy" ? { outcome: "fail", error: "no such function" } : undefined);
+
+    expect(await run.end()).toMatchObject({ valid: "unknown", unknown: [{ cause: "objects-not-audited" }] });
+  });
+});
+
+describe("an operation without an answer", () => {
+  test("stalls the run if it stays so between the faults", async () => {
+    const run = await afterGoodTrial(ignoresWrites);
+
+    expect(await run.trial()).toBe("stalled");
+    expect(run.problems()).toMatchObject([{ kind: "unanswered operation", function: "add", seen: "timeout" }]);
+  });
+
+  test("is the client's mistake if its function has never been answered", async () => {
+    const run = beginRun();
+    run.flaw = ignoresWrites;
+
+    await run.trial();
+
+    expect(run.problems()).toEqual([]);
+    expect((await run.end())?.unknown).toMatchObject([{ cause: "object-model-mistake" }]);
+  });
+
+  test("is the client's mistake if the client throws", async () => {
+    const run = await afterGoodTrial(() => expect.fail("a bug in the client"));
+
+    await run.trial();
+
+    expect(run.problems()).toEqual([]);
+    expect((await run.end())?.unknown).toMatchObject([{ cause: "object-model-mistake" }]);
+  });
+
+  test("is no problem while a node is damaged", async () => {
+    const run = await afterGoodTrial(ignoresWrites);
+
+    await run.trial("damage-file");
+
+    expect(run.problems()).toEqual([]);
+  });
+
+  test("may have taken effect", async () => {
+    const run = await afterGoodTrial((request, _node, list) => {
+      if (request.function !== "add" || list.length % 7 !== 0) return undefined;
+      list.push(Number(request.input));
+      return { outcome: "info", error: "timeout" };
+    });
+
+    for (let count = 0; count < 5; count += 1) expect(await run.trial()).toBe("done");
+  });
+});
+
+test("a regression requires again the operation that has shown its bug", async () => {
+  const failing = await afterGoodTrial(readsLackFirst);
+  await failing.end();
+  const valid = beginRun();
+  await valid.end();
+
+  expect(reached({ others: failing.events }).looks).toEqual(["check of the operation list.list"]);
+  expect(reached({ others: valid.events }).looks).toContain("check of the operation list.list");
+});
+
+test("no operation is sent while the load must rest", async () => {
+  const run = beginRun();
+  run.paused = "all";
+  run.beginLoad();
+
+  await run.wait(5_000);
+
+  expect(run.requests).toEqual([]);
+  await run.end();
+});
+
+test.each<[string, Partial<ObjectModel<List>>, string]>([
+  ["throws", withOperation("add", { draw: () => expect.fail("no draw") }), "`draw` of add has failed: no draw"],
+  [
+    "changes its state in place",
+    withOperation("add", { step: (list) => ({ output: (list as number[]).push(1) }) }),
+    "`step` of add has failed",
+  ],
+  ["returns a bare answer", withOperation("list", { step: (list) => list as never }), "must return { state, output }"],
+  ["keeps its state in a Set", { initial: new Set() as never }, "an instance of Set"],
+  [
+    "accepts any answer",
+    withOperation("list", { step: (_list, _input, seen) => ({ output: seen ?? null }) }),
+    "nothing could contradict the model list",
+  ],
+])("a model that %s is the user's mistake, and no violation", async (_, changes, message) => {
+  const run = beginRun(changes);
+  await run.trial();
+
+  expect(await run.end()).toMatchObject({
+    valid: "unknown",
+    unknown: [{ cause: "object-model-mistake", message: expect.stringContaining(message) }],
+  });
+});

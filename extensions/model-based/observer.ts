@@ -1,0 +1,208 @@
+// Connects the programs of a system's models to a run: it tells them of the faults, and has their objects audited after each
+// trial and at the end.
+import type { Checker, ProgressSubject } from "../../checker/index.js";
+import { servingOf, type NodeName, type Serving } from "../../cluster/index.js";
+import { createRandom } from "../../common/index.js";
+import { runnerEvents, type HistoryEvent } from "../../history/index.js";
+import type { TimeForChecks } from "../../nemesis/index.js";
+import { boundOf, signalOfWait } from "../../run/index.js";
+import type { Check, CheckContext, CheckOutcome, FinalReads, LoadContext } from "../../run/index.js";
+import type { Observer, RunContext } from "../../run/index.js";
+import { modelChecker, notSimulatedChecker } from "./checker.js";
+import { WriterClients } from "./clients.js";
+import { objectProblem, operationsJudged, type ObjectProblem } from "./events.js";
+import { FaultsSeen } from "./faults-seen.js";
+import type { ObjectModel } from "./model.js";
+import { maxOperations, Program } from "./program.js";
+import { modelsOf } from "./system.js";
+import { ModelTally } from "./tally.js";
+import type { CalmPeriod } from "./until-answered.js";
+import { checkerName, isStall, shapeOf, stallSubjectsOf, violationOf } from "./violations.js";
+
+const defaultObjectCount = 4;
+/** While nothing else happens, each object gets one operation this often. */
+const idleEveryMs = 400;
+
+export function observe(run: RunContext): Observer | null {
+  const models = modelsOf(run.test.system, run.cluster);
+  if (models.length === 0) return null;
+  return run.test.on.isVirtual === true ? { checker: notSimulatedChecker } : new ModelObserver(models, run);
+}
+
+class ModelObserver implements Observer {
+  readonly checker: Checker;
+  readonly awaits: readonly ProgressSubject[];
+  readonly #serving: Serving;
+  readonly #programs: readonly Program[];
+  readonly #clients: WriterClients[] = [];
+  readonly #faultsSeen = new FaultsSeen();
+  readonly #loadOver = new AbortController();
+  #load: LoadContext | null = null;
+  /** Null in a run without trials. */
+  #checks: CheckContext | null = null;
+  #hasStalled = false;
+
+  constructor(
+    models: readonly ObjectModel[],
+    private readonly run: RunContext,
+  ) {
+    const tallies = new Map(models.map((model) => [model, new ModelTally()]));
+    this.checker = modelChecker(tallies);
+    this.awaits = models.flatMap(stallSubjectsOf);
+    this.#serving = servingOf(run.test.system, run.cluster.nodes);
+    this.#programs = [...tallies].flatMap(([model, tally]) => this.#createPrograms(model, tally));
+  }
+
+  #createPrograms(model: ObjectModel, tally: ModelTally): readonly Program[] {
+    const { test, recording } = this.run;
+    let keyCount = 0;
+    const newKey = (): string => {
+      keyCount += 1;
+      return `${model.name}-${keyCount - 1}`;
+    };
+
+    return Array.from({ length: model.objects ?? defaultObjectCount }, (_, writer) => {
+      const clients = new WriterClients(model, this.run);
+      this.#clients.push(clients);
+
+      return new Program({
+        model,
+        tally,
+        newKey,
+        invoke: clients.invoke,
+        random: createRandom(test.plan.seed, `writer ${writer} of ${model.name}`),
+        faultsSeen: this.#faultsSeen,
+        nowNs: () => recording.nowNs(),
+        reachableNodes: () => this.#reachableNodes(),
+        onProblem: (problem) => this.#record(problem),
+      });
+    });
+  }
+
+  beforeLoad(load: LoadContext): void {
+    this.#load = load;
+    // A run that ends with an error calls no later hook.
+    this.run.recording.stopLoad.signal.addEventListener("abort", () => this.#stop());
+
+    this.#burst(maxOperations.ofSeries);
+    void this.#keepBusy();
+  }
+
+  see(event: HistoryEvent): void {
+    if (this.#faultsSeen.see(event)) for (const program of this.#programs) program.disturb();
+
+    if (event.type === "fault") this.#burst(maxOperations.ofBurst);
+    else if (event.type === "node" && event.what === "leader-change") this.#burst(maxOperations.ofBurst, event.node);
+    else if (event.type === "phase" && (event.phase === "final-read" || event.phase === "end")) this.#loadOver.abort();
+  }
+
+  betweenTrials(context: CheckContext): Check {
+    this.#checks = context;
+    return {
+      name: checkerName,
+      task: "compare all replicas of each object with its model",
+      afterTrial: (time) => this.#afterTrial(time, context),
+    };
+  }
+
+  async prolongFinalReads({ history, interrupted }: FinalReads): Promise<void> {
+    // A run that has already waited a bound in vain, or has found a violation, does not wait another one.
+    const hasFailed = this.run.recording.endedByViolation || runnerEvents(history.others, "not-settled").length > 0;
+    const period = this.#calmPeriod(interrupted);
+
+    const gaps = await this.#auditAll(hasFailed ? { ...period, boundMs: null } : period);
+    for (const [index, { site }] of this.#programs.entries())
+      site.tally.gapsAtEnd = (site.tally.gapsAtEnd ?? []).concat(gaps[index] ?? []);
+
+    const judged = this.#programs.flatMap(({ site: { model, tally } }) =>
+      [...tally.judged.keys()].map((name) => shapeOf({ model: model.name, function: name })),
+    );
+    this.run.recording.record(operationsJudged.of([...new Set(judged)]));
+  }
+
+  async afterTeardown(): Promise<void> {
+    this.#stop();
+  }
+
+  #stop(): void {
+    this.#loadOver.abort();
+    for (const clients of this.#clients) clients.close();
+  }
+
+  async #afterTrial(time: TimeForChecks, context: CheckContext): Promise<CheckOutcome> {
+    const period = this.#calmPeriod(signalOfWait(time, context));
+    const gaps = await this.#auditAll(period);
+
+    // If the next fault has a fixed time, the other checks need what is left of it. So the series goes to the background.
+    if (time.hasDeadline === true) this.#burst(maxOperations.ofSeries);
+    else if (!this.#hasStalled && period.nodes.length > 0)
+      await Promise.all(this.#programs.map((program) => program.sendSeries(period)));
+    if (this.#hasStalled) return "stalled";
+
+    const gap = gaps.find((reason) => reason !== null);
+    return gap === undefined ? "done" : { skippedBecause: gap };
+  }
+
+  /** Returns, for each program, what has kept its audit from being complete. */
+  async #auditAll(period: CalmPeriod): Promise<readonly (string | null)[]> {
+    if (period.nodes.length === 0) return this.#programs.map(() => "no intact node was left");
+    return Promise.all(this.#programs.map((program) => program.audit(period)));
+  }
+
+  #calmPeriod(signal: AbortSignal): CalmPeriod {
+    const { test, cluster, runtime } = this.run;
+    const { servers, clientsRoute, onlyLeaderServes } = this.#serving;
+    const { aftermath, watch } = this.#checks ?? {};
+
+    // An object may depend on a node that is down or damaged, so it owes its answers only while all members are fit.
+    const members = watch?.groups().flatMap((group) => group.members) ?? [];
+    const fitMembers = aftermath?.groupsThatMustCatchUp().flatMap((group) => group.members) ?? [];
+    const mustHaveRecovered = test.system.guaranteesRecovery !== false && fitMembers.length === members.length;
+
+    const fitServers = () => aftermath?.serversThatMustServe(servers, cluster.nodes) ?? servers;
+    return {
+      nodes: fitServers(),
+      mustStillServe: (node) => fitServers().includes(node),
+      eachNodeServes: !onlyLeaderServes && !clientsRoute,
+      boundMs: mustHaveRecovered ? test.plan.recovery_bound_ms : null,
+      // The clock of the checks stands still while the cluster is frozen.
+      clock: this.#checks?.runtime ?? runtime,
+      signal,
+    };
+  }
+
+  #reachableNodes(): readonly NodeName[] {
+    const isOver = this.#loadOver.signal.aborted;
+    const rests = this.#load === null || this.#load.changes.paused !== null || this.#load.withheld.isOn;
+    return isOver || rests ? [] : this.#serving.servers.filter((node) => !this.#faultsSeen.down.has(node));
+  }
+
+  #burst(maxCount: number, through?: string): void {
+    const node = this.#serving.servers.find((server) => server === through);
+    for (const program of this.#programs) program.burst(maxCount, node);
+  }
+
+  async #keepBusy(): Promise<void> {
+    const { signal } = this.#loadOver;
+    while (!signal.aborted) {
+      this.#burst(1);
+      await this.run.runtime.delay(idleEveryMs, signal);
+    }
+  }
+
+  #record(problem: ObjectProblem): void {
+    const { test, recording } = this.run;
+    const nowNs = recording.nowNs();
+    recording.record(objectProblem.of(problem));
+    if (!isStall(problem)) {
+      // A violation is reported at once only so that it can end the load.
+      if (!this.#loadOver.signal.aborted) this.#checks?.onViolation(violationOf(problem, nowNs));
+      return;
+    }
+
+    this.#hasStalled = true;
+    const times = { well_ns: problem.well_ns, began_ns: nowNs - test.plan.recovery_bound_ms * 1e6 };
+    const detail = { of: shapeOf(problem), ...times, ...boundOf(test.plan) };
+    recording.record({ type: "runner", what: "stalled", detail });
+  }
+}

@@ -1,0 +1,66 @@
+// Compares the possible states with a system whose unanswered writes take effect at any later moment.
+import fc from "fast-check";
+import { expect, test } from "vitest";
+import { cases } from "../../test/testing/cases.js";
+import { PossibleStates, TooManyStates } from "./possible-states.js";
+import { listModel } from "./testing/lists.js";
+
+const add = (item: number) => ({ function: "add", input: item });
+const list = { function: "list", input: null };
+
+test("each answer of a correct system is accepted, and none that lacks an item which was acknowledged or read", () => {
+  const actions = fc.array(fc.constantFrom("add", "lose answer", "apply oldest", "apply newest", "read"));
+
+  const property = fc.property(actions, (chosen) => {
+    const possible = new PossibleStates(listModel);
+    const items: number[] = [];
+    const underWay: number[] = [];
+    let certain: readonly number[] = [];
+
+    for (const [item, action] of chosen.entries()) {
+      if (action === "add") {
+        items.push(item);
+        certain = [...certain, item];
+        expect(possible.accept(add(item), null)).toBe(true);
+      } else if (action === "lose answer" && possible.pending.length < 2) {
+        underWay.push(item);
+        possible.addPending(add(item));
+      } else if (action === "read") {
+        for (const lost of certain) expect(possible.accept(list, items.toSpliced(items.indexOf(lost), 1))).toBe(false);
+        certain = [...items];
+        expect(possible.accept(list, certain)).toBe(true);
+      } else {
+        items.push(...underWay.splice(action === "apply oldest" ? 0 : -1, 1));
+      }
+    }
+  });
+  fc.assert(property, { numRuns: cases(2_000) });
+});
+
+test("an unanswered write takes effect at most as often as it was sent", () => {
+  const possible = new PossibleStates(listModel);
+  const request = add(1);
+
+  possible.addPending(request);
+  possible.addPending(request);
+
+  expect(possible.states).toEqual([[], [1], [1, 1]]);
+});
+
+test("writes that take effect after they were settled explain an answer, but not the loss of another write", () => {
+  const possible = new PossibleStates(listModel);
+  possible.addPending(add(1));
+  possible.addPending(add(3));
+  possible.settle();
+  possible.accept(add(2), null);
+
+  expect(possible.accept(list, [2, 1, 3])).toBe(false);
+  expect(possible.isExplainedByLateWrite(list, [2, 1, 3])).toBe(true);
+  expect(possible.isExplainedByLateWrite(list, [1])).toBe(false);
+});
+
+test("too many unanswered writes end in an error, and not in an endless search", () => {
+  const possible = new PossibleStates(listModel);
+
+  expect(() => [1, 2, 3, 4, 5, 6].forEach((item) => possible.addPending(add(item)))).toThrow(TooManyStates);
+});

@@ -1,0 +1,147 @@
+// The random program of one writer. It works on one object at a time, and takes a new one when that is over.
+//
+//   the run       ── trial ─────────────────────────────│── checks ─────────────────│── trial ──
+//   the program   a few operations at each change, and  │ audit, then a long series │
+//                 only probes after a missing answer    │ that must all be answered │
+//
+// The long series brings the object into a new state, which the next trial's faults then meet.
+import type { NodeName } from "../../cluster/index.js";
+import { messageOf } from "../../common/index.js";
+import { audit } from "./audit.js";
+import { drawProbe, drawRequest, drawWeights, type Weights } from "./draws.js";
+import { TooManyStates } from "./possible-states.js";
+import { TrackedObject, type ObjectSite } from "./tracked-object.js";
+import { isAnswered, untilAnswered, type CalmPeriod } from "./until-answered.js";
+
+export interface ProgramSite extends ObjectSite {
+  /** Returns a key that no object of the run has had. */
+  readonly newKey: () => string;
+  /** The servers that may get an operation during the faults. The list is empty while the load must rest. */
+  readonly reachableNodes: () => readonly NodeName[];
+}
+
+/** The most operations of a burst, and of a series between two trials. */
+export const maxOperations = { ofBurst: 8, ofSeries: 80 };
+/** A series ends after this time, so that a slow system still gets its trials. */
+const maxSeriesMs = 2_000;
+/** An object remembers its past, so it is replaced at its first complete audit after this many operations. */
+const maxOperationsOfObject = 5_000;
+const chanceOfNewWeights = 0.25;
+
+export class Program {
+  #object: TrackedObject | null = null;
+  #weights: Weights;
+  /** How many operations the burst under way may still send. */
+  #operationsLeft = 0;
+  #isInDoubt = false;
+  #node: NodeName | undefined;
+  /** The burst that is under way. */
+  #burst: Promise<unknown> | null = null;
+  #takesBursts = true;
+
+  constructor(readonly site: ProgramSite) {
+    this.#weights = drawWeights(site.model, site.random);
+  }
+
+  disturb(): void {
+    this.#object?.disturb();
+  }
+
+  /** Sends up to `maxCount` operations in the background, through `node` or else through any. */
+  burst(maxCount: number, node?: NodeName): void {
+    if (!this.#takesBursts) return;
+
+    this.#operationsLeft = Math.max(this.#operationsLeft, this.site.random.integer(1, maxCount));
+    this.#node = node;
+    this.#burst ??= this.#guarded(() => this.#sendBurst()).finally(() => {
+      this.#burst = null;
+    });
+  }
+
+  /** Audits the object. Returns what has kept the audit from being complete, or null. */
+  async audit(period: CalmPeriod): Promise<string | null> {
+    const { model, random, tally } = this.site;
+    const gap = await this.#alone(() => audit(this.#currentObject(), period));
+
+    const isOld = gap === null && (this.#object?.journal.length ?? 0) > maxOperationsOfObject;
+    if (isOld || this.#object?.isOver === true) {
+      this.#object = null;
+      this.#currentObject().settle();
+    }
+    if (random.chance(chanceOfNewWeights)) this.#weights = drawWeights(model, random);
+
+    return gap === undefined ? (tally.mistake ?? "too many states of an object were possible") : gap;
+  }
+
+  /** Sends a series of operations, each of which must be answered. */
+  async sendSeries(period: CalmPeriod): Promise<void> {
+    const { random } = this.site;
+
+    await this.#alone(async () => {
+      const object = this.#currentObject();
+      const endMs = period.clock.nowMs() + maxSeriesMs;
+      let node = random.pick(period.nodes);
+      for (let left = random.integer(1, maxOperations.ofSeries); left > 0 && period.clock.nowMs() < endMs; left -= 1) {
+        const request = drawRequest(object, this.#weights);
+        const answer = request === null ? null : await untilAnswered(object, request, node, period);
+        if (answer === null) return;
+
+        node = period.nodes.find((name) => name === answer.node) ?? node;
+      }
+      this.#isInDoubt = false;
+    });
+  }
+
+  /** An object that is over stays until the next audit, which tells of it. */
+  #currentObject(): TrackedObject {
+    this.#object ??= new TrackedObject(this.site.newKey(), this.site);
+    return this.#object;
+  }
+
+  async #sendBurst(): Promise<void> {
+    const { random, reachableNodes } = this.site;
+    const object = this.#currentObject();
+
+    while (this.#takesBursts && this.#operationsLeft > 0 && !object.isOver) {
+      const nodes = reachableNodes();
+      if (nodes.length === 0) return;
+      const node = nodes.find((name) => name === this.#node) ?? random.pick(nodes);
+      this.#node = node;
+
+      const probe = this.#isInDoubt ? drawProbe(object) : null;
+      const request = probe ?? drawRequest(object, this.#weights);
+      if (request === null) return;
+
+      this.#operationsLeft -= 1;
+      this.#isInDoubt = !isAnswered(await object.perform(request, node));
+      if (this.#isInDoubt) return;
+
+      // An object that answers again may have a new leader, whose first moments are its weakest.
+      if (probe !== null) this.#operationsLeft = random.integer(1, maxOperations.ofBurst);
+    }
+  }
+
+  /** Ends the burst under way, and lets no other begin during `work`. */
+  async #alone<Result>(work: () => Promise<Result>): Promise<Result | undefined> {
+    this.#takesBursts = false;
+    await this.#burst;
+
+    const result = await this.#guarded(work);
+    this.#takesBursts = true;
+    return result;
+  }
+
+  /** Resolves to undefined if the work has thrown. A model with a mistake gets no further operation. */
+  async #guarded<Result>(work: () => Promise<Result>): Promise<Result | undefined> {
+    const { tally } = this.site;
+    if (tally.mistake !== null) return undefined;
+
+    try {
+      return await work();
+    } catch (error) {
+      if (error instanceof TooManyStates) this.#object?.giveUp(error.message);
+      else tally.mistake ??= messageOf(error);
+      return undefined;
+    }
+  }
+}

@@ -1,0 +1,7 @@
+// The members of this extension that only a run needs.
+import type { Extension } from "../../library/extension.js";
+import { reached } from "./looks.js";
+import { observe } from "./observer.js";
+import { panel } from "./panel.js";
+
+export const running = { observe, reached, panels: [panel] } satisfies Partial<Extension>;

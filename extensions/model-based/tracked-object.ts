@@ -1,0 +1,185 @@
+// One object under test. It sends one operation at a time, and judges each answer against the possible states.
+//
+// After a problem, nobody knows the object's state. So the object is then over, and its program goes on with a new key.
+import type { ClientReply, ClientRequest, JsonValue, NodeName } from "../../cluster/index.js";
+import { orElse, type Random } from "../../common/index.js";
+import { isSameJson, type TimeNs } from "../../history/index.js";
+import type { JournalEntry, ObjectProblem } from "./events.js";
+import type { Disturbance, FaultsSeen } from "./faults-seen.js";
+import type { DrawContext, ObjectModel, ObjectRequest, ObjectView, Problem } from "./model.js";
+import { PossibleStates } from "./possible-states.js";
+import { calling, frozenJson, operationOf, resultsOfStep } from "./step.js";
+import { countIn, type ModelTally } from "./tally.js";
+
+/** What an object needs of its run. */
+export interface ObjectSite {
+  readonly model: ObjectModel;
+  readonly random: Random;
+  readonly faultsSeen: FaultsSeen;
+  readonly tally: ModelTally;
+  readonly nowNs: () => TimeNs;
+  /** Sends one request. It never rejects, and each node takes one request at a time. */
+  readonly invoke: (node: NodeName, request: ClientRequest) => Promise<ClientReply>;
+  readonly onProblem: (problem: ObjectProblem) => void;
+}
+
+/** A problem is stored with this many of the latest operations, and of the answers that the model allows. */
+const maxStored = { operations: 400, answers: 8 };
+
+const lateWrite = "a write that got no answer may have taken effect after the next audit";
+
+export class TrackedObject {
+  readonly possible: PossibleStates;
+  readonly journal: JournalEntry[] = [];
+  /** Why the object takes no further operation, or null while it does. */
+  whyOver: string | null = null;
+  #drawCount = 0;
+  #isCalm: boolean;
+  #disturbance: Disturbance;
+  #audited: { readonly state: unknown; readonly timeNs: TimeNs };
+  #stateBeforeLastWrite: unknown;
+
+  constructor(
+    readonly key: string,
+    readonly site: ObjectSite,
+  ) {
+    this.possible = new PossibleStates(site.model);
+    this.#disturbance = site.faultsSeen.current();
+    this.#isCalm = site.faultsSeen.kindsOfRun.size === 0;
+    this.#audited = { state: site.model.initial, timeNs: site.nowNs() };
+    this.#stateBeforeLastWrite = site.model.initial;
+  }
+
+  get isOver(): boolean {
+    return this.whyOver !== null;
+  }
+
+  view(): ObjectView {
+    const { states, pending } = this.possible;
+    return {
+      state: states[0],
+      states,
+      pending,
+      audited: this.#audited.state,
+      isCalm: this.#isCalm,
+      faultsOfRun: this.site.faultsSeen.kindsOfRun,
+      ...this.#disturbance,
+    };
+  }
+
+  nextDraw(): DrawContext {
+    this.#drawCount += 1;
+    return { random: this.site.random, unique: this.#drawCount, ...this.view() };
+  }
+
+  /** Notes the faults that are on now. */
+  disturb(): void {
+    const { faults, restarted } = this.site.faultsSeen.current();
+    for (const kind of faults) this.#disturbance.faults.add(kind);
+    for (const node of restarted) this.#disturbance.restarted.add(node);
+    this.#isCalm = false;
+  }
+
+  /** Notes that the faults are over, and that the replicas have had their time. */
+  settle(): void {
+    this.possible.settle();
+    this.#isCalm = true;
+  }
+
+  /** Notes that every read and every replica has agreed with the model. */
+  markAudited(): void {
+    this.#audited = { state: this.possible.states[0], timeNs: this.site.nowNs() };
+    this.#disturbance = this.site.faultsSeen.current();
+    this.site.tally.completeAudits += 1;
+  }
+
+  /** Sends a write or a read, and judges its answer. */
+  async perform(request: ObjectRequest, node: NodeName): Promise<JournalEntry> {
+    const entry = await this.send(request, node);
+    const isWrite = operationOf(this.site.model, request).kind === "write";
+    this.journal.push(entry);
+
+    if (entry.outcome === "ok") this.#judge(request, entry, isWrite);
+    else if (isWrite && entry.outcome !== "fail") this.possible.addPending(request);
+    return entry;
+  }
+
+  /** Sends an operation, and leaves its answer to the caller. */
+  async send(request: ObjectRequest, node: NodeName): Promise<JournalEntry> {
+    const { model, tally, nowNs, invoke } = this.site;
+    const call = { time_ns: nowNs(), node, ...request };
+
+    const { outcome, output, error } = await invoke(node, { key: this.key, ...request });
+    if (outcome !== "ok") {
+      tally.lastErrors.set(request.function, error ?? outcome);
+      return { outcome, seen: error, ...call };
+    }
+
+    tally.answered.add(request.function);
+    const seen = frozenJson(output);
+    const isReliable = calling(
+      `\`isReliable\` of ${request.function}`,
+      () => operationOf(model, request).isReliable?.(seen, this.view()) ?? true,
+    );
+    if (!isReliable) tally.unreliableAnswers += 1;
+    return { outcome: isReliable ? "ok" : "unreliable", seen, ...call };
+  }
+
+  #judge(request: ObjectRequest, { node, seen }: JournalEntry, isWrite: boolean): void {
+    const { possible } = this;
+    const { tally } = this.site;
+    const [before] = possible.states;
+    countIn(tally.judged, request.function);
+
+    if (!possible.accept(request, seen)) {
+      this.report({ kind: "wrong answer", ...request, node, seen, expected: possible.expected(request, seen) });
+      return;
+    }
+
+    if (!isWrite) tally.wouldNoticeLoss ||= this.#needsLastWrite(request, seen);
+    else if (possible.states[0] !== before) this.#stateBeforeLastWrite = before;
+  }
+
+  /** The read was not drawn for the earlier state, so the model may throw there without having a mistake. */
+  #needsLastWrite(read: ObjectRequest, seen: JsonValue): boolean {
+    const results = orElse(null, () => resultsOfStep(this.site.model, this.#stateBeforeLastWrite, read, seen));
+    return results !== null && !results.some(({ output }) => isSameJson(output, seen));
+  }
+
+  /** Gives the object up if the model excuses the problem, and returns whether it does. */
+  isExcused(problem: Problem): boolean {
+    const reason = calling("`excuse`", () => {
+      const answer: unknown = this.site.model.excuse?.(problem, this.view()) ?? null;
+      if (answer === null || (typeof answer === "string" && answer !== "")) return answer;
+      throw new Error("it must return a reason as a text, or null");
+    });
+
+    if (reason !== null) this.giveUp(reason);
+    return reason !== null;
+  }
+
+  /** Ends the object, and records the problem unless the model excuses it, or a late write explains it. */
+  report(problem: Problem): void {
+    if (this.isExcused(problem)) return;
+
+    const hasAnswer = problem.kind !== "unanswered operation";
+    if (hasAnswer && this.possible.isExplainedByLateWrite(problem, problem.seen)) return this.giveUp(lateWrite);
+
+    this.whyOver = "it has contradicted its model";
+    this.site.onProblem({
+      ...problem,
+      expected: problem.expected.slice(0, maxStored.answers),
+      model: this.site.model.name,
+      object: this.key,
+      well_ns: this.#audited.timeNs,
+      journal: this.journal.slice(-maxStored.operations),
+    });
+  }
+
+  giveUp(reason: string): void {
+    if (this.isOver) return;
+
+    this.whyOver = reason;
+    countIn(this.site.tally.givenUp, reason);
+  }
+}

@@ -1,0 +1,87 @@
+// Between the faults, the lack of an answer counts too. So an operation is repeated through one node after the other, until
+// it is answered or the recovery bound has passed.
+import type { NodeName } from "../../cluster/index.js";
+import { brokenContractIn, lackedProcess } from "../../history/index.js";
+import { awaitProgress, condition, type WaitClock } from "../../run/index.js";
+import { drawProbe } from "./draws.js";
+import type { JournalEntry } from "./events.js";
+import type { ObjectRequest, Problem } from "./model.js";
+import { operationOf } from "./step.js";
+import type { TrackedObject } from "./tracked-object.js";
+
+/** The time after a trial, or after the final heal. */
+export interface CalmPeriod {
+  /** The servers that must answer now. There is at least one. */
+  readonly nodes: readonly NodeName[];
+  /** Whether one of them still must. The statuses may show only later that the trial has removed it from its group. */
+  readonly mustStillServe: (node: NodeName) => boolean;
+  /** Whether each of them serves reads, and not only the leader. */
+  readonly eachNodeServes: boolean;
+  /** The recovery bound, or null if the system need not have recovered. */
+  readonly boundMs: number | null;
+  readonly clock: WaitClock;
+  /** Aborts when the period is over. */
+  readonly signal: AbortSignal;
+}
+
+/** How long Minos waits for something that the system has not promised. */
+export const patienceMs = 3_000;
+export const pausesMs = { first: 20, longest: 500 };
+
+export const isAnswered = ({ outcome }: JournalEntry): boolean => outcome === "ok" || outcome === "unreliable";
+
+function problemOfSilence({ function: name, input, node, seen }: JournalEntry): Problem {
+  return { kind: "unanswered operation", function: name, input, node, seen, expected: [] };
+}
+
+/** Returns the answer, or null if the object or the period is over. The first try goes to `firstNode`. */
+export async function untilAnswered(
+  object: TrackedObject,
+  request: ObjectRequest,
+  firstNode: NodeName,
+  { nodes, eachNodeServes, boundMs, clock, signal }: CalmPeriod,
+): Promise<JournalEntry | null> {
+  const beganMs = clock.nowMs();
+  const isWrite = operationOf(object.site.model, request).kind === "write";
+  let node = firstNode;
+  let latest = null as JournalEntry | null;
+
+  const tryOnce = async (): Promise<JournalEntry> => {
+    // Each unanswered write adds possible states, so it is repeated only while the object answers reads.
+    const probe = isWrite && latest !== null ? drawProbe(object) : null;
+    const probed = probe === null ? null : await object.perform(probe, node);
+    if (probed !== null && (!isAnswered(probed) || object.isOver)) return probed;
+
+    return object.perform(request, node);
+  };
+
+  const isDone = async (): Promise<boolean> => {
+    latest = await tryOnce();
+    if (isAnswered(latest)) return true;
+
+    // One error may only mean an old connection or an election, so a node that should serve gets some time.
+    const isOverdue = clock.nowMs() - beganMs >= patienceMs;
+    if (isOverdue || !eachNodeServes) node = nodes[(nodes.indexOf(node) + 1) % nodes.length] ?? node;
+
+    // An object that the system may have lost is not worth the whole bound.
+    return isOverdue && object.isExcused(problemOfSilence(latest));
+  };
+
+  const outcome = await awaitProgress(condition(isDone, { boundMs: boundMs ?? patienceMs, pausesMs }), clock, signal);
+  if (outcome === "aborted" || latest === null || object.isOver) return null;
+  if (outcome === "done") return latest;
+
+  if (boundMs === null) object.giveUp("there was no answer at a time when the system did not have to give one");
+  else reportSilence(object, latest);
+  return null;
+}
+
+/** Throws if the client may be to blame. A function that has never been answered may not work at all. */
+function reportSilence(object: TrackedObject, latest: JournalEntry): void {
+  const error = typeof latest.seen === "string" ? latest.seen : "";
+  const isOfClient = brokenContractIn(error) !== null || lackedProcess(error);
+  if (isOfClient || !object.site.tally.answered.has(latest.function))
+    throw new Error(`the client could not perform ${latest.function}: ${error}`);
+
+  object.report(problemOfSilence(latest));
+}

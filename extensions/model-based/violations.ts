@@ -1,0 +1,53 @@
+// Puts the problems of objects into words. Those that depend on the recovery bound go to the judge of progress.
+import { systemViolation, type ProgressSubject, type Violation } from "../../checker/index.js";
+import type { TimeNs } from "../../history/index.js";
+import { describeDifference, shown } from "./difference.js";
+import { objectProblem, type ObjectProblem } from "./events.js";
+import type { ObjectModel } from "./model.js";
+
+export const checkerName = "object models";
+
+export const isStall = ({ kind }: ObjectProblem): boolean =>
+  kind === "stuck replica" || kind === "unanswered operation";
+
+/** The end of a fingerprint, which tells the problems of different operations apart. */
+export const shapeOf = (problem: Pick<ObjectProblem, "model" | "function">): string =>
+  `${problem.model}.${problem.function}`;
+
+/** What was seen, as a sentence without its capital letter and its full stop. */
+export function describeProblem(problem: ObjectProblem): string {
+  const { kind, object, node, input, seen, expected } = problem;
+  const call = input === null ? problem.function : `${problem.function} ${shown(input)}`;
+  if (kind === "unanswered operation")
+    return `the object ${object} gave no answer to ${call} through any node (the last error was ${shown(seen)})`;
+
+  const difference = describeDifference(seen, expected);
+  if (kind === "wrong answer") return `the object ${object} answered ${call} wrongly through ${node}: ${difference}`;
+  return `the replica of ${object} on ${node} kept answering ${call} wrongly: ${difference}`;
+}
+
+export function sentenceOf(problem: ObjectProblem): string {
+  const text = describeProblem(problem);
+  return `${text.charAt(0).toUpperCase()}${text.slice(1)}.`;
+}
+
+export function violationOf(problem: ObjectProblem, timeNs: TimeNs): Violation {
+  const { kind, node, well_ns: wellNs } = problem;
+  return {
+    ...systemViolation(kind, checkerName, shapeOf(problem), timeNs, sentenceOf(problem)),
+    ...(kind === "replica divergence" && { replica: node }),
+    window: { fromNs: wellNs, likelyNs: wellNs, toNs: timeNs },
+  };
+}
+
+/** What the events `stalled` of a model's operations mean. Each such event directly follows that of its problem. */
+export function stallSubjectsOf({ name: model, operations }: ObjectModel): readonly ProgressSubject[] {
+  const describe: ProgressSubject["describe"] = (stall, { history }) => {
+    const earlier = history.others.slice(0, history.others.indexOf(stall));
+    const problem = objectProblem.in(earlier).at(-1)?.detail;
+    if (problem === undefined) throw new Error(`the history does not say why ${stall.detail.of} has stalled`);
+    return { class: problem.kind, seen: describeProblem(problem) };
+  };
+
+  return Object.keys(operations).map((name) => ({ name: shapeOf({ model, function: name }), describe }));
+}

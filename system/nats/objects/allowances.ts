@@ -1,0 +1,50 @@
+// All that the models of NATS let pass: what NATS does not promise, and its known bugs. A verdict lists each that applies.
+import type { ObjectView, Problem } from "../../../extensions/model-based/index.js";
+import { damagesDisks, isChangeOfMembers } from "../../../nemesis/index.js";
+import type { NatsSettings } from "../settings.js";
+import type { StreamSettings } from "./state.js";
+
+/** The bugs that only runs with the threshold `known-bugs` provoke, because they would end most runs early. */
+export const avoidedBugs = {
+  limitUndone: "after a kill, NATS 2.14.5 and 2.15.3 bring back a message that a stream's limit had removed",
+  staleFirst: "after a purge up to a deleted message, NATS 2.14.5 and 2.15.3 may report a wrong `first_seq`",
+  neverExpires: "at a restart, NATS 2.14.5 and 2.15.3 apply `max_age` to a message that should never expire",
+} as const;
+
+type Placement = Pick<StreamSettings["config"], "storage" | "num_replicas">;
+type AnyStream = { readonly settings: { readonly config: Placement } } | null;
+
+const consumerFunctions = ["fetch", "acknowledge", "consumer-info", "replica-consumer"];
+
+function excuseOfPlacement(config: Placement, problem: Problem, object: ObjectView): string | null {
+  const { restarted, faults } = object;
+  const isSingle = config.num_replicas === 1;
+
+  if (config.storage === "memory" && 2 * restarted.size >= config.num_replicas)
+    return "a stream in memory is lost if half of its servers restart";
+  if (isSingle && restarted.size > 0 && consumerFunctions.includes(problem.function))
+    return "a consumer with one replica stores its progress only after it has answered";
+  if (isSingle && [...faults].some((kind) => isChangeOfMembers({ kind })))
+    return "a stream with one replica is lost if its server is removed";
+  if (isSingle && [...object.faultsOfRun].some(damagesDisks))
+    return "a stream with one replica cannot repair a damaged file";
+  return null;
+}
+
+export function excuseOf(problem: Problem, object: ObjectView<AnyStream>, settings: NatsSettings): string | null {
+  const { states, pending, faults, faultsOfRun } = object;
+  if (faultsOfRun.has("power-cut") && settings.sync_interval !== "always")
+    return "NATS acknowledges writes before it syncs them, unless sync_interval is always";
+
+  if (problem.kind === "unanswered operation") {
+    if ([...faults].some((kind) => isChangeOfMembers({ kind })))
+      return "NATS may find no servers for a stream or a consumer while members change";
+
+    const changesLife = (name: string): boolean => name === "stream-create" || name === "stream-delete";
+    if (pending.filter((request) => changesLife(request.function)).length > (changesLife(problem.function) ? 1 : 0))
+      return "an unanswered request may have created or deleted the stream";
+  }
+
+  const excuses = states.map((state) => state && excuseOfPlacement(state.settings.config, problem, object));
+  return excuses.find((excuse) => excuse !== null) ?? null;
+}

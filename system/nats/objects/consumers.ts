@@ -1,0 +1,164 @@
+// The operations of durable pull consumers. Each consumer is a Raft group of its own, whose leader reads a replica of the
+// stream that may lag. So a fetch may find nothing, or a message that has just been removed. But a consumer must not skip
+// a message, deliver an acknowledged one again, or forget its progress.
+import type { DrawContext } from "../../../extensions/model-based/index.js";
+import { drawSeq } from "./messages.js";
+import { addressableStream, isFromCurrentLeader, matching, mayHaveDeposedLeader, onStream } from "./state.js";
+import type { Consumer, Delivery, Stream, StreamOperations, StreamState } from "./state.js";
+
+export type Named = { readonly name: string };
+export type ConsumerSettings = Pick<Consumer, "name" | "subject"> & {
+  /** The number of the first message, or else the `deliver_policy` of NATS. */
+  readonly start: number | "all" | "last_per_subject";
+};
+export type Acknowledgement = Named & Omit<Delivery, "number">;
+export type ConsumerProgress = Pick<Consumer, "position" | "deliveries">;
+type ConsumerInfo = ConsumerProgress & { readonly awaitedAcks: number };
+
+const maxConsumers = 3;
+
+export const consumerNamed = (state: StreamState, name: string): Consumer | undefined =>
+  state?.consumers.find((consumer) => consumer.name === name);
+
+const withConsumer = (stream: Stream, changed: Consumer): Stream => ({
+  ...stream,
+  consumers: stream.consumers.map((consumer) => (consumer.name === changed.name ? changed : consumer)),
+});
+
+/** The consumers that exist in every possible state. */
+export function certainConsumers(choice: DrawContext<StreamState>): readonly Consumer[] {
+  const { consumers = [] } = choice.state ?? {};
+  return consumers.filter(({ name }) => choice.states.every((state) => consumerNamed(state, name) !== undefined));
+}
+
+function drawConsumer(choice: DrawContext<StreamState>): Consumer | undefined {
+  const consumers = addressableStream(choice) === null ? [] : certainConsumers(choice);
+  return consumers.length === 0 ? undefined : choice.random.pick(consumers);
+}
+
+function drawName(choice: DrawContext<StreamState>): Named | undefined {
+  const consumer = drawConsumer(choice);
+  return consumer && { name: consumer.name };
+}
+
+/** The progress that is nearest to `seen` among those that are allowed. Lost deliveries may have added to it. */
+export const allowedProgress = (consumer: Consumer, seen: ConsumerProgress | null): ConsumerProgress => ({
+  position: Math.max(consumer.position, seen?.position ?? 0),
+  deliveries: Math.max(consumer.deliveries, seen?.deliveries ?? 0),
+});
+
+/** The delivery itself if it is allowed, and otherwise the one that was due, or null. */
+function allowedDelivery(stream: Stream, consumer: Consumer, seen: Delivery): Delivery | null {
+  const { subject, owesFrom, position, deliveries, acknowledged } = consumer;
+  const wanted = matching(stream.messages, subject);
+  const owed = wanted.filter(({ seq }) => seq > position && seq >= (owesFrom ?? Infinity));
+  const lostCount = Math.max(0, seen.number - deliveries - 1);
+  const due = owed[lostCount];
+
+  const message = stream.messages.find(({ seq }) => seq === seen.seq);
+  const isUnwanted = seen.seq > stream.last || (message !== undefined && !wanted.includes(message));
+  const hasSkipped = due !== undefined && due.seq < seen.seq;
+  if (!isUnwanted && !hasSkipped && !acknowledged.includes(seen.seq)) return seen;
+  return due === undefined ? null : { ...seen, seq: due.seq };
+}
+
+function delivered(stream: Stream, consumer: Consumer, delivery: Delivery): Stream {
+  return withConsumer(stream, {
+    ...consumer,
+    ...allowedProgress(consumer, { position: delivery.seq, deliveries: delivery.number }),
+    // A consumer of the newest values has chosen them by now, so it owes all later messages.
+    owesFrom: consumer.owesFrom ?? stream.last + 1,
+    unacknowledged: [...consumer.unacknowledged.filter(({ seq }) => seq !== delivery.seq), delivery],
+  });
+}
+
+function newConsumer({ name, subject, start }: ConsumerSettings): Consumer {
+  const owesFrom = typeof start === "number" ? start : { all: 1, last_per_subject: null }[start];
+  return { name, subject, owesFrom, position: 0, deliveries: 0, unacknowledged: [], acknowledged: [] };
+}
+
+export const consumerOperations: StreamOperations = {
+  "consumer-create": {
+    kind: "write",
+    weight: 3,
+    draw(choice): ConsumerSettings | undefined {
+      const { random, unique } = choice;
+      const stream = addressableStream(choice);
+      if (stream === null || stream.consumers.length >= maxConsumers) return undefined;
+
+      const subject = random.chance(0.5) ? random.pick(stream.settings.subjects) : null;
+      const start = random.pick<ConsumerSettings["start"]>(["all", "last_per_subject", drawSeq(stream, random)]);
+      return { name: `c${unique}`, subject, start };
+    },
+    step: onStream((stream, settings: ConsumerSettings) => {
+      if (consumerNamed(stream, settings.name) !== undefined) return {};
+      return { state: { ...stream, consumers: [...stream.consumers, newConsumer(settings)] } };
+    }),
+  },
+  "consumer-delete": {
+    kind: "write",
+    weight: 1.5,
+    // A late copy of the creation could bring the consumer back.
+    draw: (choice) => (mayHaveDeposedLeader(choice) ? undefined : drawName(choice)),
+    step: onStream((stream, { name }: Named) => ({
+      state: { ...stream, consumers: stream.consumers.filter((consumer) => consumer.name !== name) },
+    })),
+  },
+  "consumer-step-down": {
+    kind: "write",
+    weight: 0.5,
+    draw: (choice) => (choice.state?.settings.config.num_replicas === 1 ? undefined : drawName(choice)),
+    step: () => ({}),
+  },
+  fetch: {
+    kind: "write",
+    weight: 12,
+    draw: drawName,
+    step: onStream((stream, { name }: Named, seen: Delivery | null | undefined) => {
+      const consumer = consumerNamed(stream, name);
+      if (consumer === undefined || seen === undefined || seen === null) return {};
+      return { output: allowedDelivery(stream, consumer, seen), state: delivered(stream, consumer, seen) };
+    }),
+  },
+  acknowledge: {
+    kind: "write",
+    weight: 12,
+    draw(choice): Acknowledgement | undefined {
+      const consumer = drawConsumer(choice);
+      if (consumer === undefined || consumer.unacknowledged.length === 0) return undefined;
+
+      const { seq, ackSubject } = choice.random.pick(consumer.unacknowledged);
+      return { name: consumer.name, seq, ackSubject };
+    },
+    step: onStream((stream, { name, seq }: Acknowledgement, seen) => {
+      const consumer = consumerNamed(stream, name);
+      // An acknowledgement without an answer obliges the consumer to nothing.
+      if (consumer === undefined || seen === undefined) return {};
+
+      const unacknowledged = consumer.unacknowledged.filter((delivery) => delivery.seq !== seq);
+      const acknowledged = [...consumer.acknowledged, seq];
+      return { state: withConsumer(stream, { ...consumer, unacknowledged, acknowledged }) };
+    }),
+  },
+  "consumer-names": {
+    kind: "read",
+    // The meta leader answers, and it may learn of a new consumer a moment after the client. So only audits ask.
+    weight: 0,
+    step: onStream(({ consumers }) => ({ output: consumers.map(({ name }) => name).toSorted() })),
+  },
+  "consumer-info": {
+    kind: "read",
+    weight: 3,
+    draw: (choice) => (isFromCurrentLeader(choice) ? drawName(choice) : undefined),
+    step: onStream((stream, { name }: Named, seen: ConsumerInfo) => {
+      const consumer = consumerNamed(stream, name);
+      if (consumer === undefined) return [];
+
+      const progress = allowedProgress(consumer, seen);
+      const awaitedAcks = Math.min(seen.awaitedAcks, progress.deliveries - consumer.acknowledged.length);
+      return { output: { ...progress, awaitedAcks } };
+    }),
+    isReliable: (_seen, object) => isFromCurrentLeader(object),
+    audit: (choice) => certainConsumers(choice).map(({ name }) => ({ name })),
+  },
+};
