@@ -191,6 +191,8 @@ export interface Violation {
   readonly known?: { readonly title: string; readonly link: string; readonly isAccepted: boolean };
   /** For a replica that stays behind: its node. The clients need not notice that, so no operation names it. */
   readonly replica?: string;
+  /** Set if a hunt in the same results folder has had this fingerprint. The violation then ranks below any new one. */
+  readonly wasFoundBefore?: true;
   /** For a crash: the line of the node's log that most likely says why. Absent if the node gave no reason. */
   readonly logLine?: string;
   /** The trial that fits best among those of `window` (docs/faults.md#trials). */

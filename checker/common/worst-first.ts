@@ -74,6 +74,7 @@ export function worstFirst(violations: readonly Violation[]): readonly Violation
 
   return violations.toSorted(
     (left, right) =>
+      Number(left.wasFoundBefore ?? false) - Number(right.wasFoundBefore ?? false) ||
       evidenceRankOf(right) - evidenceRankOf(left) ||
       severityOf(right.class) - severityOf(left.class) ||
       count(right) - count(left) ||

@@ -1,7 +1,7 @@
 // What the history keeps of the objects. Their operations are judged at once, so only those of an object with a problem are stored.
 import type { JsonValue } from "../../cluster/index.js";
 import { defineEvent, isInteger, isPresent, isString, listOf, object, oneOf } from "../../history/index.js";
-import { outcomes, type Outcome, type TimeNs } from "../../history/index.js";
+import { isTrue, optional, outcomes, type Outcome, type TimeNs } from "../../history/index.js";
 import { problemKinds, type ObjectRequest, type Problem } from "./model.js";
 
 /** One operation on an object, with its end. */
@@ -21,6 +21,8 @@ export interface ObjectProblem extends Problem {
   readonly object: string;
   /** When all replicas of the object were last seen to be right. */
   readonly well_ns: TimeNs;
+  /** Set if a hunt in the same results folder has had such a problem with this operation. */
+  readonly was_found_before?: true;
   /** The latest operations on the object, the oldest first. */
   readonly journal: readonly JournalEntry[];
 }
@@ -36,6 +38,7 @@ export const objectProblem = defineEvent<ObjectProblem>({
     model: isString,
     object: isString,
     well_ns: isInteger,
+    was_found_before: optional(isTrue),
     journal: listOf(
       object<JournalEntry>({ ...ofOperation, time_ns: isInteger, outcome: oneOf([...outcomes, "unreliable"]) }),
     ),

@@ -97,7 +97,6 @@ export const problemKinds = ["wrong answer", "replica divergence", "stuck replic
 
 /** An answer, or the lack of one, that the model does not allow. */
 export interface Problem extends ObjectRequest {
-  /** The class of the violation. */
   readonly kind: (typeof problemKinds)[number];
   readonly node: string;
   /** The answer, or the last error of an unanswered operation. */

@@ -1,5 +1,7 @@
 // Shows with lists in memory which flaws the programs and audits find, and which behaviours they must let pass.
 import { describe, expect, test } from "vitest";
+import { worstFirst } from "../../checker/common/worst-first.js";
+import { systemViolation, type CheckerResult } from "../../checker/index.js";
 import { nodeNames } from "../../cluster/index.js";
 import type { PanelInput } from "../../reports/index.js";
 import { reached } from "./looks.js";
@@ -57,7 +59,8 @@ describe("a wrong answer", () => {
     const run = await afterGoodTrial(readsLackFirst);
     await run.trial();
 
-    const rows = panel.contentOf({ others: run.events } as unknown as PanelInput)?.table?.rows;
+    const rows = panel.contentOf({ others: run.events, verdict: { violations: run.seenLive } } as unknown as PanelInput)
+      ?.table?.rows;
 
     expect(rows?.slice(0, 2).map((row) => row[2])).toEqual(["list", "add"]);
   });
@@ -69,6 +72,21 @@ describe("a wrong answer", () => {
     await run.trial();
 
     expect(run.problems().map(({ object }) => object)).toEqual(expect.arrayContaining(["list-0", "list-1"]));
+  });
+
+  test("that its hunt has found before does not end the run, and ranks below a new violation", async () => {
+    const first = await afterGoodTrial(readsLackFirst);
+    await first.trial();
+    const second = await afterGoodTrial(readsLackFirst);
+    second.sharedStates = first.sharedStates;
+
+    await second.trial();
+
+    const { valid, violations } = (await second.end()) as CheckerResult;
+    const crash = systemViolation("crash", "crash", "exit", 0, "n1 has crashed.");
+    expect(second.seenLive).toEqual([]);
+    expect(valid).toBe(false);
+    expect(worstFirst([...violations, crash])[0]).toBe(crash);
   });
 
   test("that the model excuses after a fault is listed in the verdict, and its trial does not count as checked", async () => {

@@ -37,6 +37,8 @@ class ModelObserver implements Observer {
   readonly #clients: WriterClients[] = [];
   readonly #faultsSeen = new FaultsSeen();
   readonly #loadOver = new AbortController();
+  /** The fingerprints of the violations that no earlier run has had. */
+  readonly #firstFinds = new Set<string>();
   #load: LoadContext | null = null;
   /** Null in a run without trials. */
   #checks: CheckContext | null = null;
@@ -74,7 +76,7 @@ class ModelObserver implements Observer {
         faultsSeen: this.#faultsSeen,
         nowNs: () => recording.nowNs(),
         reachableNodes: () => this.#reachableNodes(),
-        onProblem: (problem) => this.#record(problem),
+        onProblem: (problem) => (isStall(problem) ? this.#recordStall(problem) : this.#recordViolation(problem)),
       });
     });
   }
@@ -190,19 +192,32 @@ class ModelObserver implements Observer {
     }
   }
 
-  #record(problem: ObjectProblem): void {
+  /**
+   * A hunt leaves out the workloads and the faults that keep failing, but each of its runs has the objects. A frequent bug
+   * would end them all, and hide the other bugs. So a run goes on after a violation that its hunt has already found.
+   */
+  #recordViolation(problem: ObjectProblem): void {
+    const { recording, sharedStates } = this.run;
+    const violation = violationOf(problem, recording.nowNs());
+    const { fingerprint } = violation;
+
+    const wasFoundBefore = sharedStates?.read().has(fingerprint) === true && !this.#firstFinds.has(fingerprint);
+    recording.record(objectProblem.of(wasFoundBefore ? { ...problem, was_found_before: true } : problem));
+    if (wasFoundBefore) return;
+
+    this.#firstFinds.add(fingerprint);
+    sharedStates?.add([fingerprint]);
+    // A violation is reported at once only so that it can end the load.
+    if (!this.#loadOver.signal.aborted) this.#checks?.onViolation(violation);
+  }
+
+  #recordStall(problem: ObjectProblem): void {
     const { test, recording } = this.run;
-    const nowNs = recording.nowNs();
-    recording.record(objectProblem.of(problem));
-    if (!isStall(problem)) {
-      // A violation is reported at once only so that it can end the load.
-      if (!this.#loadOver.signal.aborted) this.#checks?.onViolation(violationOf(problem, nowNs));
-      return;
-    }
+    const times = { well_ns: problem.well_ns, began_ns: recording.nowNs() - test.plan.recovery_bound_ms * 1e6 };
+    const detail = { of: shapeOf(problem), ...times, ...boundOf(test.plan) };
 
     this.#hasStalled = true;
-    const times = { well_ns: problem.well_ns, began_ns: nowNs - test.plan.recovery_bound_ms * 1e6 };
-    const detail = { of: shapeOf(problem), ...times, ...boundOf(test.plan) };
+    recording.record(objectProblem.of(problem));
     recording.record({ type: "runner", what: "stalled", detail });
   }
 }

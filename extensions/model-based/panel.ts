@@ -1,8 +1,9 @@
-// The section of a report that lists the operations on the first object with a problem.
+// The section of a report that lists the operations on the object of its worst violation.
+import { failuresOf } from "../../checker/index.js";
 import type { Panel } from "../../reports/index.js";
 import { shown } from "./difference.js";
 import { objectProblem, type JournalEntry } from "./events.js";
-import { checkerName, sentenceOf } from "./violations.js";
+import { checkerName, sentenceOf, shapeOf } from "./violations.js";
 
 const maxRows = 60;
 
@@ -23,8 +24,12 @@ export const panel: Panel = {
   id: "object",
   title: "The object",
   explains: ({ violations }) => violations[0]?.checker === checkerName,
-  contentOf({ others }) {
-    const problem = objectProblem.in(others)[0]?.detail;
+  contentOf({ others, verdict }) {
+    const problems = objectProblem.in(others);
+    const [worst] = failuresOf(verdict).flatMap(({ fingerprint }) =>
+      problems.filter(({ detail }) => fingerprint.endsWith(`/${shapeOf(detail)}`)),
+    );
+    const problem = (worst ?? problems[0])?.detail;
     if (problem === undefined) return null;
 
     const { object, seen, expected, journal } = problem;

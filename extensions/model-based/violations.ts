@@ -36,6 +36,7 @@ export function violationOf(problem: ObjectProblem, timeNs: TimeNs): Violation {
   return {
     ...systemViolation(kind, checkerName, shapeOf(problem), timeNs, sentenceOf(problem)),
     ...(kind === "replica divergence" && { replica: node }),
+    ...(problem.was_found_before === true && { wasFoundBefore: true }),
     window: { fromNs: wellNs, likelyNs: wellNs, toNs: timeNs },
   };
 }
@@ -46,7 +47,9 @@ export function stallSubjectsOf({ name: model, operations }: ObjectModel): reado
     const earlier = history.others.slice(0, history.others.indexOf(stall));
     const problem = objectProblem.in(earlier).at(-1)?.detail;
     if (problem === undefined) throw new Error(`the history does not say why ${stall.detail.of} has stalled`);
-    return { class: problem.kind, seen: describeProblem(problem) };
+
+    const name = problem.kind === "unanswered operation" ? "unavailable" : problem.kind;
+    return { class: name, seen: describeProblem(problem) };
   };
 
   return Object.keys(operations).map((name) => ({ name: shapeOf({ model, function: name }), describe }));

@@ -5,5 +5,6 @@ import { describeInstalled } from "../testing/installed.js";
 import { entry } from "./index.js";
 
 await describeInstalled(entry, "etcd", () => {
-  test("a run is valid when a node dies and returns", () => expectValidRun("etcd", "local"));
+  test("a run with the model of a folder is valid when a node dies and returns", () =>
+    expectValidRun("etcd", "local", { thresholds: "objects=2" }));
 });

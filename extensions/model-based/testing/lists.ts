@@ -44,6 +44,8 @@ export function beginRun(changes: Partial<ObjectModel<List>> = {}) {
     groups: [{ group: 0, members: nodes }],
     paused: null as "all" | null,
     requests: [] as ClientRequest[],
+    /** What the earlier runs of a hunt have passed on. */
+    sharedStates: new Map<string, number>(),
     seenLive: [] as Violation[],
   };
 
@@ -81,6 +83,10 @@ export function beginRun(changes: Partial<ObjectModel<List>> = {}) {
     test: { system, on: {}, plan: { seed: 1, operation_timeout_ms: 1_000, recovery_bound_ms: boundMs } },
     cluster: { nodes, clientAddress: (node: string) => node },
     runtime: { nowMs: () => performance.now(), delay },
+    sharedStates: {
+      read: () => world.sharedStates,
+      add: (states: readonly string[]) => states.forEach((state) => world.sharedStates.set(state, 1)),
+    },
     recording: { nowNs, record, stopLoad: { signal } },
   } as unknown as RunContext);
   const check = observer?.betweenTrials?.({

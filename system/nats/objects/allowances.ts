@@ -4,7 +4,7 @@ import { damagesDisks, isChangeOfMembers } from "../../../nemesis/index.js";
 import type { NatsSettings } from "../settings.js";
 import type { StreamSettings } from "./state.js";
 
-/** The bugs that only runs with the threshold `known-bugs` provoke, because they would end most runs early. */
+/** The bugs that only runs with the threshold `known-bugs` provoke, because most runs would otherwise fail. */
 export const avoidedBugs = {
   limitUndone: "after a kill, NATS 2.14.5 and 2.15.3 bring back a message that a stream's limit had removed",
   staleFirst: "after a purge up to a deleted message, NATS 2.14.5 and 2.15.3 may report a wrong `first_seq`",

@@ -139,6 +139,11 @@ export const consumerOperations: StreamOperations = {
       const acknowledged = [...consumer.acknowledged, seq];
       return { state: withConsumer(stream, { ...consumer, unacknowledged, acknowledged }) };
     }),
+    // A delivery from before the faults must still be open to its acknowledgement.
+    audit: (choice) =>
+      certainConsumers(choice).flatMap(({ name, unacknowledged }) =>
+        unacknowledged.slice(-1).map(({ seq, ackSubject }) => ({ name, seq, ackSubject })),
+      ),
   },
   "consumer-names": {
     kind: "read",

@@ -114,4 +114,4 @@ export const mayHaveDeposedLeader = ({ isCalm, faults }: ObjectView): boolean =>
 
 /** Whether an answer without a quorum behind it, such as that to a read, comes from the stream's current leader. */
 export const isFromCurrentLeader = (object: ObjectView<StreamState>): boolean =>
-  !mayHaveDeposedLeader(object) && addressableStream(object) !== null;
+  object.isCalm || (!mayHaveDeposedLeader(object) && addressableStream(object) !== null);
