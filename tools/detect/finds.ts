@@ -19,11 +19,13 @@ const namesIn = (text: string): readonly string[] => text.match(/\b(?:k|[a-z]+-)
 
 /** `steps` are the wrong steps of the violation's run, whose clock has started at the Unix time `zeroMs`. */
 export function suspectsOf(
-  { key, message, timeNs }: Pick<Violation, "key" | "message" | "timeNs">,
+  { key, message, hints = [], timeNs }: Pick<Violation, "key" | "message" | "hints" | "timeNs">,
   steps: readonly Step[],
   zeroMs: number,
 ): Pick<Find, "onObject" | "elsewhere"> {
-  const names = namesIn(`${JSON.stringify(key)} ${message}`);
+  // A hint may name the files of any object.
+  const facts = hints.reduce((text, hint) => text.replace(hint, ""), message);
+  const names = namesIn(`${JSON.stringify(key)} ${facts}`);
   const earlier = steps.filter(({ afterMs }) => afterMs <= zeroMs + (timeNs ?? Infinity) / 1e6);
   const bugsIn = (some: readonly Step[]): string[] => [...new Set(some.map(({ bug }) => bug))].toSorted();
 

@@ -16,6 +16,8 @@ export type ConsumerProgress = Pick<Consumer, "position" | "deliveries">;
 type ConsumerInfo = ConsumerProgress & { readonly awaitedAcks: number };
 
 const maxConsumers = 3;
+/** Where a consumer starts matters only if the stream has a past. So most consumers wait for this many messages. */
+const minMessagesBefore = 8;
 
 export const consumerNamed = (state: StreamState, name: string): Consumer | undefined =>
   state?.consumers.find((consumer) => consumer.name === name);
@@ -85,6 +87,7 @@ export const consumerOperations: StreamOperations = {
       const { random, unique } = choice;
       const stream = addressableStream(choice);
       if (stream === null || stream.consumers.length >= maxConsumers) return undefined;
+      if (stream.last < minMessagesBefore && random.chance(0.8)) return undefined;
 
       const subject = random.chance(0.5) ? random.pick(stream.settings.subjects) : null;
       const start = random.pick<ConsumerSettings["start"]>(["all", "last_per_subject", drawSeq(stream, random)]);
@@ -97,7 +100,7 @@ export const consumerOperations: StreamOperations = {
   },
   "consumer-delete": {
     kind: "write",
-    weight: 1.5,
+    weight: 3,
     // A late copy of the creation could bring the consumer back.
     draw: (choice) => (mayHaveDeposedLeader(choice) ? undefined : drawName(choice)),
     step: onStream((stream, { name }: Named) => ({
@@ -112,7 +115,7 @@ export const consumerOperations: StreamOperations = {
   },
   fetch: {
     kind: "write",
-    weight: 12,
+    weight: 30,
     draw: drawName,
     step: onStream((stream, { name }: Named, seen: Delivery | null | undefined) => {
       const consumer = consumerNamed(stream, name);
@@ -122,7 +125,7 @@ export const consumerOperations: StreamOperations = {
   },
   acknowledge: {
     kind: "write",
-    weight: 12,
+    weight: 20,
     draw(choice): Acknowledgement | undefined {
       const consumer = drawConsumer(choice);
       if (consumer === undefined || consumer.unacknowledged.length === 0) return undefined;
