@@ -1,6 +1,6 @@
 // The model of docs/object-models.md, through the built command, on a replicated store in Python.
 import { readFileSync, writeFileSync } from "node:fs";
-import { join } from "node:path";
+import { join, resolve } from "node:path";
 import { expect, test } from "vitest";
 import { isNightly } from "../../test/testing/cases.js";
 import { lenientRequirements } from "../../test/testing/minos.js";
@@ -12,8 +12,11 @@ const forgetsRemovals = `
 from store import Store
 
 class ForgetsRemovals(Store):
+    has_restarted = False
+
     def apply(self, function, key, value, at):
-        if not (self.is_recovering and function in ("bucket-remove", "bucket-clear")):
+        self.has_restarted = self.has_restarted or self.is_recovering
+        if not (self.has_restarted and function in ("bucket-remove", "bucket-clear")):
             super().apply(function, key, value, at)
 
 ForgetsRemovals().serve()
@@ -39,7 +42,7 @@ function projectWith(program: string, module = example) {
 const modelled = ["./modelled.mjs", "--on", "local"];
 const runOfPlan = ["run", "--system", ...modelled, "--plan", "plan.json", "--seed", "1"];
 
-test("removed entries that return on one node after its restart are found, also by `minos check`", async () => {
+test("a node that ignores all removals since its restart is found, also by `minos check`", async () => {
   const project = projectWith("forgets_removals");
 
   const { code } = await project.minos(runOfPlan);
@@ -49,10 +52,11 @@ test("removed entries that return on one node after its restart are found, also 
   expect([code, checked.code]).toEqual([1, 1]);
 });
 
-test("the correct store is valid", async () => {
+test("the correct store is valid, also through a client in Python", async () => {
   const project = projectWith("store");
+  const client = `python3 -BS ${resolve("extensions/model-based/testing/client.py")}`;
 
-  const { code, out } = await project.minos(runOfPlan);
+  const { code, out } = await project.minos([...runOfPlan, "--client", client]);
 
   expect(code, out).toBe(0);
   expect(project.verdict().checkers).toContainEqual(expect.objectContaining({ checker: "object models", valid: true }));

@@ -1,7 +1,9 @@
 // Runs the models against real servers. Debian's NATS is too old for them, so these tests build a newer one with Go.
+import { execFile } from "node:child_process";
 import { chmodSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { promisify } from "node:util";
 import { beforeAll, expect, test } from "vitest";
 import type { Verdict } from "../../../checker/index.js";
 import { lenientPlan, minos, temporaryFolder } from "../../../test/testing/minos.js";
@@ -14,8 +16,8 @@ beforeAll(async () => {
   // The nodes may run as another user.
   chmodSync(environment.MINOS_SYSTEMS, 0o755);
 
-  const installed = await minos(["systems", "nats", "--install", version], { environment });
-  expect(installed.code, installed.err).toBe(0);
+  const install = ["dist/cli/main.js", "systems", "nats", "--install", version];
+  await promisify(execFile)(process.execPath, install, { env: { ...process.env, ...environment } });
   return () => rmSync(environment.MINOS_SYSTEMS, { recursive: true });
 }, 900_000);
 
