@@ -49,13 +49,18 @@ export const allowedProgress = (consumer: Consumer, seen: ConsumerProgress | nul
   deliveries: Math.max(consumer.deliveries, seen?.deliveries ?? 0),
 });
 
+const owedMessages = ({ messages }: Stream, { subject, position, owesFrom }: Consumer) =>
+  matching(messages, subject).filter(({ seq }) => seq > position && seq >= (owesFrom ?? Infinity));
+
+/** How many of the owed messages may have been lost on their way before this delivery. */
+const lostBefore = ({ number }: Delivery, { lost, deliveries }: Consumer): number =>
+  lost + Math.max(0, number - deliveries - 1);
+
 /** The delivery itself if it is allowed, and otherwise the one that was due, or null. */
 function allowedDelivery(stream: Stream, consumer: Consumer, seen: Delivery): Delivery | null {
-  const { subject, owesFrom, position, deliveries, acknowledged } = consumer;
+  const { subject, acknowledged } = consumer;
   const wanted = matching(stream.messages, subject);
-  const owed = wanted.filter(({ seq }) => seq > position && seq >= (owesFrom ?? Infinity));
-  const lostCount = Math.max(0, seen.number - deliveries - 1);
-  const due = owed[lostCount];
+  const due = owedMessages(stream, consumer)[lostBefore(seen, consumer)];
 
   const message = stream.messages.find(({ seq }) => seq === seen.seq);
   const isUnwanted = seen.seq > stream.last || (message !== undefined && !wanted.includes(message));
@@ -65,9 +70,12 @@ function allowedDelivery(stream: Stream, consumer: Consumer, seen: Delivery): De
 }
 
 function delivered(stream: Stream, consumer: Consumer, delivery: Delivery): Stream {
+  const skipped = owedMessages(stream, consumer).filter(({ seq }) => seq < delivery.seq);
+
   return withConsumer(stream, {
     ...consumer,
     ...allowedProgress(consumer, { position: delivery.seq, deliveries: delivery.number }),
+    lost: lostBefore(delivery, consumer) - skipped.length,
     // A consumer of the newest values has chosen them by now, so it owes all later messages.
     owesFrom: consumer.owesFrom ?? stream.last + 1,
     unacknowledged: [...consumer.unacknowledged.filter(({ seq }) => seq !== delivery.seq), delivery],
@@ -76,7 +84,7 @@ function delivered(stream: Stream, consumer: Consumer, delivery: Delivery): Stre
 
 function newConsumer({ name, subject, start }: ConsumerSettings): Consumer {
   const owesFrom = typeof start === "number" ? start : { all: 1, last_per_subject: null }[start];
-  return { name, subject, owesFrom, position: 0, deliveries: 0, unacknowledged: [], acknowledged: [] };
+  return { name, subject, owesFrom, position: 0, deliveries: 0, lost: 0, unacknowledged: [], acknowledged: [] };
 }
 
 export const consumerOperations: StreamOperations = {

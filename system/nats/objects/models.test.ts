@@ -67,6 +67,7 @@ describe("a consumer", () => {
 
   test.each<[string, readonly Call[]]>([
     ["seem to skip a message whose delivery was lost", [fetch(4, 3)]],
+    ["seem to skip a message that was lost before a repeated delivery", [fetch(1, 3), fetch(4, 4)]],
     ["deliver an unacknowledged message again", [fetch(1, 2)]],
     ["deliver a message that has just been deleted", [["message-delete", { seq: 3 }], fetch(3, 2)]],
   ])("may %s", (_, calls) => {
@@ -75,6 +76,7 @@ describe("a consumer", () => {
 
   test.each<[string, readonly Call[]]>([
     ["skip a message", [fetch(4, 2)]],
+    ["skip two messages for one lost delivery", [["publish", next, 5], fetch(1, 3), fetch(5, 4)]],
     ["deliver a message outside its filter", [fetch(2, 2)]],
     ["deliver an acknowledged message again", [acknowledge, fetch(1, 2)]],
     ["forget an acknowledgement", [acknowledge, info(1, 1)]],

@@ -40,6 +40,8 @@ export type Consumer = {
   /** The highest `seq` and the highest `number` among the deliveries that have arrived. */
   readonly position: number;
   readonly deliveries: number;
+  /** How many lost deliveries no skipped message accounts for yet. Each may have carried one beyond `position`. */
+  readonly lost: number;
   readonly unacknowledged: readonly Delivery[];
   readonly acknowledged: readonly number[];
 };
