@@ -17,6 +17,21 @@ export interface Find {
 /** The names of keys, such as `k120`, and of modelled objects, such as `stream-3`. */
 const namesIn = (text: string): readonly string[] => text.match(/\b(?:k|[a-z]+-)\d+\b/g) ?? [];
 
+/** The witness that notes the name of a Raft group, and then that of the object to which the group belongs. */
+const witnessOfGroups = "raft-group";
+
+/** Adds the name of its object to each step that names a Raft group. `steps` must include those of the witnesses. */
+export function withObjectsOfGroups(steps: readonly Step[]): readonly Step[] {
+  const groupOf = ({ run, details }: Step): string => `${run} ${details.split(" ")[0]}`;
+  const witnessed = steps.filter(({ bug }) => bug === witnessOfGroups);
+  const objectsByGroup = new Map(witnessed.map((step) => [groupOf(step), step.details.split(" ")[1]]));
+
+  return steps.map((step) => {
+    const object = objectsByGroup.get(groupOf(step));
+    return object === undefined ? step : { ...step, details: `${step.details} ${object}` };
+  });
+}
+
 /** `steps` are the wrong steps of the violation's run, whose clock has started at the Unix time `zeroMs`. */
 export function suspectsOf(
   { key, message, hints = [], timeNs }: Pick<Violation, "key" | "message" | "hints" | "timeNs">,

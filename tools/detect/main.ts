@@ -6,7 +6,7 @@ import { join, resolve } from "node:path";
 import { Argument, Command } from "commander";
 import { packageInfo } from "../../common/index.js";
 import { comparisonOf, type Measurement } from "./comparison.js";
-import { findsBelow } from "./finds.js";
+import { findsBelow, withObjectsOfGroups } from "./finds.js";
 import { measureProcessorTime } from "./processor-time.js";
 import { releaseWithBugs } from "./release.js";
 import { countTrialsBelow } from "./sequences.js";
@@ -54,7 +54,7 @@ async function hunt(checkout: string, chosen: readonly string[], folder: string)
   const [code] = (await once(child, "close")) as [number | null];
   const seconds = (performance.now() - beganMs) / 1000;
   const processorTime = endMeasuring();
-  const steps = switchOff();
+  const steps = withObjectsOfGroups(switchOff());
 
   if (code === null || !codesWithResult.includes(code)) program.error("the hunt has failed; its output says why");
   writeFileSync(join(folder, "steps.jsonl"), steps.map((step) => `${JSON.stringify(step)}\n`).join(""));
