@@ -85,3 +85,7 @@ export type Anomaly =
   | FallingRevision
   | { readonly kind: "read of a failed write"; readonly event: Observation; readonly write: number }
   | { readonly kind: "value from nowhere"; readonly event: Observation };
+
+/** A server finds a watcher's first event by other code than the later ones, so missing it is usually another bug. */
+export const shapeOf = (anomaly: Anomaly): "first event" | "events" =>
+  anomaly.kind === "missed event" && anomaly.before === null ? "first event" : "events";

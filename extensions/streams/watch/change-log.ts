@@ -13,7 +13,7 @@ import { countWhile } from "../../../common/index.js";
 import type { JsonValue, Operation } from "../../../history/index.js";
 import { changesOf, type WatcherInput } from "./calls.js";
 import { asksFor, covers, type Change, type Entry, type Watcher, type Write } from "./change-records.js";
-import type { Anomaly, Observation } from "./anomalies.js";
+import { shapeOf, type Anomaly, type Observation } from "./anomalies.js";
 
 /** Thrown if the history breaks a rule of the workload, and so says nothing about the system. */
 export class Unjudgeable extends Error {}
@@ -32,8 +32,8 @@ export class ChangeLog {
   readonly counts = { events: 0, compacted: 0 };
   /** Watchers were told that a compaction has removed the revisions below this one. */
   oldest = 1;
-  /** The first anomaly. Later ones mostly follow from it, and are not kept. */
-  anomaly: Anomaly | null = null;
+  /** The first anomaly of each shape, in the order in which they have shown. */
+  readonly anomalies: Anomaly[] = [];
   /** The write of each value. Values are unique within a key. */
   readonly puts = new Map<JsonValue, Write>();
   /**
@@ -43,6 +43,10 @@ export class ChangeLog {
   readonly uncertainWrites = new Map<number, Write>();
   /** No watcher has covered this revision, or a higher one. So no earlier answer can have missed a change there. */
   #frontier = 0;
+  /** The watchers that have had an anomaly, by the operation that opened each. Their further answers are not judged. */
+  readonly #wrongWatchers = new Set<number>();
+  /** Whether the changes themselves contradict each other. Any further anomaly could follow from that. */
+  #isContradictory = false;
 
   /** Takes the call of an operation. Throws Unjudgeable. */
   readCall(operation: Operation): void {
@@ -64,7 +68,19 @@ export class ChangeLog {
   /** Takes the answer to an operation. Throws Unjudgeable. */
   readAnswer(operation: Operation): void {
     if (operation.function === "watch") this.#readWatch(operation);
-    else this.anomaly ??= operation.function === "events" ? this.#readEvents(operation) : this.#readWrite(operation);
+    else if (!this.#isContradictory)
+      this.note(operation.function === "events" ? this.#readEvents(operation) : this.#readWrite(operation));
+  }
+
+  /** An anomaly of one watcher says nothing about the others. They are still judged, so that one bug hides no other. */
+  note(anomaly: Anomaly | null): void {
+    if (anomaly === null) return;
+
+    if ("opened" in anomaly) this.#wrongWatchers.add(anomaly.opened);
+    else this.#isContradictory = true;
+
+    const isKnown = this.anomalies.some((known) => known.kind === anomaly.kind && shapeOf(known) === shapeOf(anomaly));
+    if (!isKnown) this.anomalies.push(anomaly);
   }
 
   /**
@@ -85,7 +101,7 @@ export class ChangeLog {
     for (const { seen } of unexplained) {
       const earliest = deletesByName.get(seen.name)?.pop();
       if (earliest === undefined || (earliest.after?.revision ?? 0) >= seen.revision)
-        this.anomaly ??= { kind: "value from nowhere", event: seen };
+        this.note({ kind: "value from nowhere", event: seen });
     }
   }
 
@@ -136,6 +152,8 @@ export class ChangeLog {
     const isOfSession = (watcher?.opened.session ?? watcher?.opened.process) === (session ?? process);
     if (watcher === undefined || (!isOfSession && watcher.opened.process !== process))
       throw new Unjudgeable("its process has not opened this watcher");
+
+    if (this.#wrongWatchers.has(watcher.opened.index)) return null;
 
     watcher.askedNs = callNs;
     watcher.hasFailed = false;
@@ -321,8 +339,7 @@ export class ChangeLog {
     for (const observation of shown) {
       const known = change.entries.find((entry) => entry.seen.name === observation.name);
       if (known !== undefined && isAnswer) known.seen = observation;
-      const anomaly = known === undefined ? this.addEntry(change, observation) : null;
-      if (anomaly !== null) return anomaly;
+      if (known === undefined) this.addEntry(change, observation);
     }
 
     return write === null ? null : assignRevision(write, seen);
@@ -337,24 +354,19 @@ export class ChangeLog {
     );
   }
 
-  /** Notes that an entry has changed, and finds an earlier answer that should have shown that. */
-  addEntry(change: Change, seen: Observation): Anomaly | null {
+  /** Notes that an entry has changed, and an anomaly for each earlier answer that should have shown that. */
+  addEntry(change: Change, seen: Observation): void {
     change.entries.push({ seen, isDelivered: false, claims: noClaims });
-    if (seen.revision >= this.#frontier) return null;
+    if (seen.revision >= this.#frontier) return;
 
     for (const watcher of this.watchers.values()) {
       const { answers } = watcher;
       const answer = answers[countWhile(answers.length, (position) => (answers[position]?.to ?? 0) <= seen.revision)];
       if (answer === undefined || answer.from > seen.revision || !covers(watcher, seen.name)) continue;
-      return {
-        kind: "missed event",
-        opened: watcher.opened.index,
-        before: answer.before,
-        operationIndex: answer.operationIndex,
-        missed: seen,
-      };
+
+      const { before, operationIndex } = answer;
+      this.note({ kind: "missed event", opened: watcher.opened.index, before, operationIndex, missed: seen });
     }
-    return null;
   }
 
   #entryOf({ revision, name }: Observation): Entry | undefined {

@@ -17,7 +17,6 @@ import {
   type Recorded,
   type Result,
   type UnknownReason,
-  type Violation,
 } from "../../../checker/index.js";
 import { plural } from "../../../common/index.js";
 import { itemAt, type JsonValue, type Operation, type ReadonlyList } from "../../../history/index.js";
@@ -103,10 +102,8 @@ class HistoryReader {
 
   /** The result if the history so far has a violation or is malformed, and otherwise null. */
   get failure(): Result | null {
-    const violations: Violation[] = [];
-    for (const { changeLog } of this.keys.values()) {
-      if (changeLog.anomaly !== null) violations.push(explain(changeLog.anomaly, this.operations));
-    }
+    const anomalies = this.keys.values().flatMap(({ changeLog }) => changeLog.anomalies);
+    const violations = anomalies.map((anomaly) => explain(anomaly, this.operations));
 
     if (violations.length > 0) return { valid: false, violations };
     if (this.problem === null) return null;
@@ -187,8 +184,9 @@ function check(run: Recorded): Result {
   const keys = reader.keys.values();
   if (reader.problem === null) {
     for (const { changeLog } of keys) {
-      changeLog.finish();
-      changeLog.anomaly ??= findWrongPreviousState(changeLog);
+      // These two checks need all changes, which the answers of a wrong watcher may have left incomplete.
+      if (changeLog.anomalies.length === 0) changeLog.finish();
+      if (changeLog.anomalies.length === 0) changeLog.note(findWrongPreviousState(changeLog));
     }
   }
   const { failure } = reader;
@@ -214,8 +212,8 @@ function check(run: Recorded): Result {
 const growing = new WeakMap<object, HistoryReader>();
 
 /**
- * Checks histories of changes to entries, and of their watchers (docs/models.md). It reports the first violation of
- * each key.
+ * Checks histories of changes to entries, and of their watchers (docs/models.md). For each key, it reports the first
+ * violation of each kind.
  */
 export const orderedWatches = withModel("watch", {
   name: "watch",

@@ -13,6 +13,7 @@ import {
 import type { Events } from "./watching.js";
 import { itemAt, type Operation, type ReadonlyList } from "../../../history/index.js";
 import type { WatcherInput } from "./calls.js";
+import { shapeOf } from "./anomalies.js";
 import type { MissedEvent, Anomaly, Observation, Received, WrongPrevious } from "./anomalies.js";
 
 type Row = SideBySide["rows"][number];
@@ -187,10 +188,8 @@ export function explain(anomaly: Anomaly, history: ReadonlyList<Operation>): Vio
   const involved = operations
     .map((index) => describer.at(index))
     .toSorted((one, other) => (one.returnNs ?? 0) - (other.returnNs ?? 0));
-  // A server finds a watcher's first event by other code than the later ones, so missing it is usually another bug.
-  const shape = anomaly.kind === "missed event" && anomaly.before === null ? "first event" : "events";
   return {
-    ...violationAt(kind, ["watch", shape], involved, message.charAt(0).toUpperCase() + message.slice(1)),
+    ...violationAt(kind, ["watch", shapeOf(anomaly)], involved, message.charAt(0).toUpperCase() + message.slice(1)),
     sideBySide: { caption: "What each client saw, from left to right", rows },
   };
 }

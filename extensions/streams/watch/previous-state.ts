@@ -12,7 +12,7 @@ import type { ChangeLog } from "./change-log.js";
 import { asksFor, covers } from "./change-records.js";
 import type { Anomaly, Observation } from "./anomalies.js";
 
-/** Returns the first answer that does not fit the state before a change, or null. */
+/** Returns the first answer that does not fit the state before a change, or null. A missed delete goes to the log itself. */
 export function findWrongPreviousState(changeLog: ChangeLog): Anomaly | null {
   const lastChangeByName = new Map<string, Observation>();
   for (const change of changeLog.changes) {
@@ -26,8 +26,8 @@ export function findWrongPreviousState(changeLog: ChangeLog): Anomaly | null {
       // The entry certainly existed before this revision if an event could not truthfully claim to have created it
       // here.
       const hasExisted = !isPossible(changeLog, deleted, { created: true }, lastChangeByName.get(name) ?? null);
-      const anomaly = hasExisted ? changeLog.addEntry(change, deleted) : null;
-      if (anomaly !== null) return anomaly;
+      if (hasExisted) changeLog.addEntry(change, deleted);
+      if (changeLog.anomalies.length > 0) return null;
     }
 
     for (const { seen, claims } of entries) {

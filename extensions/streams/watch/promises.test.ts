@@ -157,3 +157,14 @@ test.each([
   if (file instanceof Error) throw file;
   expect(judgeDocument(file, { asked: {}, budget: {} }).verdict.valid).toBe(valid);
 });
+
+test("the anomaly of one watcher hides no other watcher's on the same key, and a repeated one counts once", () => {
+  const gotBy = (watcher: number, ...events: JsonValue[]): OperationRow => ["events", { watcher }, { events }];
+  const skipping = [watch({ from: 1 }, 1), gotBy(1, x, z), gotBy(1, x)];
+  const early = [watch({ from: 4 }, 2), gotBy(2, y)];
+  const skippingToo = [watch({ from: 1 }, 3), gotBy(3, x, z)];
+
+  const { violations } = verdictOfSteps([...puts, ...skipping, ...early, ...skippingToo]);
+
+  expect(violations.map((violation) => violation.class).toSorted()).toEqual(["early event", "missed event"]);
+});

@@ -45,7 +45,7 @@ test.each<readonly [string, string, (server: Server) => unknown]>([
 ])("a system that %s is detected, also while its history grows", (_, name, defect) => {
   const { events } = play(defect);
   const { violations } = verdictOf(events);
-  expect(violations).toMatchObject([{ class: name }]);
+  expect(new Set(violations.map((violation) => violation.class))).toEqual(new Set([name]));
   const history = new History();
   const run = growingRun({ mode: "run", history, initial: null, faults: [] });
   for (const [place, event] of events.entries()) {
