@@ -28,6 +28,18 @@ test("an admin action without evidence is not done", async () => {
   );
 });
 
+test("an action without effect is reported and not done, and one that fails is not reported", async () => {
+  const results = [Promise.resolve({ missing_effect: "nothing has changed" })];
+  const adminActions = offering({ on: "any", perform: () => results.pop() ?? Promise.reject(new Error("busy")) });
+  const reported: unknown[] = [];
+  adminActions.onMissingEffect((action) => reported.push(action));
+
+  await expect(adminActions.perform("one", n2, never)).rejects.toThrow("but nothing has changed");
+  await expect(adminActions.perform("one", n2, never)).rejects.toThrow("busy");
+
+  expect(reported).toMatchObject([{ name: "one", node: "n2", seen: "nothing has changed" }]);
+});
+
 test("the signal ends an admin action that ignores it", async () => {
   const stop = new AbortController();
   const done = offering({ on: "any", perform: () => new Promise(() => undefined) }).perform("one", n1, stop.signal);

@@ -1,8 +1,10 @@
 // Admin actions are what an administrator asks of a running system, such as a compaction, a snapshot or a transfer of
 // leadership. They run code that a short test would otherwise never reach, so Minos schedules them like faults.
 // A system lists its actions in `System.adminActions`. An action counts only if it returns evidence that it was done.
+// If the system has acknowledged an action that has had no effect, the action returns a `MissingEffect` instead, which
+// run/execute/collectors/missing-effects.ts judges.
 import { setTimeout as elapse } from "node:timers/promises";
-import type { JsonValue } from "../history/index.js";
+import { fieldOf, type JsonValue } from "../history/index.js";
 import type { Cluster, ClusterOptions } from "./cluster.js";
 import { unlessAborted, withLimit } from "../common/index.js";
 import type { Address, NodeName } from "./names.js";
@@ -18,6 +20,23 @@ export interface AdminActions {
    * there is no such evidence, and when `signal` aborts.
    */
   perform(name: string, node: NodeName, signal: AbortSignal): Promise<JsonValue>;
+  /** Calls the listener whenever an action has returned a `MissingEffect`. `perform` then rejects. */
+  onMissingEffect(listener: (action: ActionWithoutEffect) => void): void;
+}
+
+/**
+ * The result of an action that the system has acknowledged, and whose effect is certainly absent. The text says what shows
+ * that, as in "revision 7 is still readable". An error, a time-out or the answer of a node that may lag shows nothing.
+ */
+export type MissingEffect = { readonly missing_effect: string };
+
+export interface ActionWithoutEffect {
+  readonly name: string;
+  readonly node: NodeName;
+  /** The text of its `MissingEffect`. */
+  readonly seen: string;
+  /** The time from the request until now. */
+  readonly tookMs: number;
 }
 
 /** One entry of `System.adminActions`. The system must keep its promises during the action, even if a node crashes. */
@@ -29,8 +48,8 @@ export interface AdminAction {
   /** The action makes no sense in a group of one node, as with a transfer of leadership. */
   readonly needsPeers?: true;
   /**
-   * Sends the request at once, and resolves with the evidence that the system did it. Rejects otherwise.
-   * Calls may overlap, and the node may die during one.
+   * Sends the request at once, and resolves with the evidence that the system did it. Resolves with a
+   * `MissingEffect` if the system only claims so, and rejects otherwise. Calls may overlap, and the node may die during one.
    */
   perform(site: AdminActionSite): Promise<JsonValue>;
 }
@@ -85,7 +104,10 @@ export function adminActionsOf(
   { system, replication }: Pick<ClusterOptions, "system" | "replication">,
 ): AdminActions {
   const offered = new Map(offeredBy(system, replication, cluster.nodes));
+  const listeners: ((action: ActionWithoutEffect) => void)[] = [];
+
   return {
+    onMissingEffect: (listener) => void listeners.push(listener),
     offered: [...offered].map(([name, { on, nodes }]) => ({ name, on, ...(nodes && { nodes }) })),
     perform: (name, node, signal) =>
       withLimit(signal, adminActionLimitMs(system), async (limited) => {
@@ -99,13 +121,19 @@ export function adminActionsOf(
         if (isTransfer && !(await leadsGroupOf(cluster, node, node, limited)))
           throw new Error(`this admin action needs the leader, and ${node} is not the leader`);
 
+        const beganMs = performance.now();
         const evidence = await unlessAborted(limited, action.perform(siteOf(cluster, node, limited)));
         // The user may have written the action in plain JavaScript, so it may return nothing in spite of its type.
         if (evidence == null || evidence === false)
           throw new Error(
             `the admin action "${name}" returned no evidence that it took place, such as the answer of the node`,
           );
-        return evidence;
+
+        const seen = fieldOf(evidence, "missing_effect");
+        if (typeof seen !== "string") return evidence;
+
+        for (const listener of listeners) listener({ name, node, seen, tookMs: performance.now() - beganMs });
+        throw new Error(`${node} acknowledged the admin action "${name}", but ${seen}`);
       }),
   };
 }

@@ -9,7 +9,7 @@ export type { Address, Backend, Cluster, JsonValue, NodeContext, NodeStatus } fr
 export type { ShortStatus } from "../cluster/index.js";
 export type { DescriptionWithFaults as System } from "../nemesis/index.js";
 export type { ChangeSite, Joined, MemberChange, Membership, MemberSite } from "../cluster/index.js";
-export type { AdminActionSite, AdminAction, UpgradeStep } from "../cluster/index.js";
+export type { AdminActionSite, AdminAction, MissingEffect, UpgradeStep } from "../cluster/index.js";
 export type { Client, ClientAnswer, ClientHooks, ClientInvocation } from "../cluster/index.js";
 export { describeClient, runningSystem, withClient, type DescribedClient } from "../cluster/clients/command/index.js";
 export { docker } from "../docker/backend.js";

@@ -72,7 +72,14 @@ export * from "./trial.js";
 export * from "./written-list.js";
 export * from "./executors/numbering.js";
 export { presetNames } from "./presets.js";
-export { damagesDisks, isChangeOfMembers, lossByKindOf, movesClocks, needsLoad } from "./faults/traits.js";
+export {
+  actsOnClients,
+  damagesDisks,
+  isChangeOfMembers,
+  lossByKindOf,
+  movesClocks,
+  needsLoad,
+} from "./faults/traits.js";
 export { maxNamedRequests, requestsField } from "./faults/service-connections.js";
 export type { NemesisExtension } from "./extension.js";
 

@@ -12,6 +12,8 @@ export const endsWithoutLoad = (fault: Fault): boolean =>
 
 export const damagesDisks = (kind: string): boolean => builtInKinds().get(kind)?.damagesDisks === true;
 
+export const actsOnClients = (kind: string): boolean => builtInKinds().get(kind)?.layer === "clients";
+
 export const movesClocks = (kind: string): boolean => builtInKinds().get(kind)?.layer === "clocks";
 
 /**

@@ -14,6 +14,7 @@ import { stuckWritesCheck } from "./between-trials/stuck-writes.js";
 import { collectDecidedLogs } from "./collectors/decided-logs.js";
 import { collectDetours } from "./collectors/detours.js";
 import { collectFlushes } from "./collectors/flushes.js";
+import { collectMissingEffects } from "./collectors/missing-effects.js";
 import { collectPowerCuts } from "./collectors/power-cuts.js";
 import { collectReplicaDigests } from "./collectors/replica-digests.js";
 import { collectSnapshotCounts } from "./collectors/snapshot-counts.js";
@@ -40,6 +41,7 @@ const firstObservers: readonly Observe[] = [
   collectDetours,
   collectDecidedLogs,
   collectReplicaDigests,
+  collectMissingEffects,
 
   // The wait for catch-ups needs the load, so it comes before any check that lets the load rest.
   () => ({ betweenTrials: catchUpCheck }),
