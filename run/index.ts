@@ -76,6 +76,7 @@ export { biteAtPoint, biteAtRequest, biteAtRoute, biteNames, isBiteAtRequest, ty
 export type { RunExtension } from "./extension.js";
 export type { FinalReads, LoadContext, Observe, Observer, RunContext, SharedStates } from "./execute/observer.js";
 export { signalOfWait, type Check, type CheckContext, type CheckOutcome } from "./execute/between-trials/check.js";
+export { reachedByExtensions } from "./judge/extension.js";
 export type { JudgeExtension, NotTestedEntry, ReachedByExtension } from "./judge/extension.js";
 export {
   installedSelfTest,

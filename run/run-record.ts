@@ -124,4 +124,6 @@ export interface SkippedCheck {
   readonly because: string;
   /** What the user can change to get the check, if anything. */
   readonly advice?: string;
+  /** Set if a hunt must not count the trial without this check. */
+  readonly isRequired?: true;
 }

@@ -236,6 +236,13 @@ test("outcomes and functions that never occur", () => {
   ]);
 });
 
+test("a function that was judged beside the workload is not called unused", () => {
+  const timing = { electionTimeoutMs: 500, bootTimeoutMs: 10_000 };
+  const system = { timing, functions: ["get", "put", "cas", "bucket-list"] };
+
+  expect(findingsWith({ system, functionsBeside: ["bucket-list"] })).toEqual([]);
+});
+
 test("a function that the smoke test has not called comes with a workload that calls it", () => {
   const timing = { electionTimeoutMs: 500, bootTimeoutMs: 10_000 };
   const system = { timing, functions: ["get", "put", "cas", "delete"] };

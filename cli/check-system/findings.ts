@@ -64,6 +64,8 @@ export interface SmokeTest {
   readonly reads?: readonly string[] | undefined;
   /** The workloads that a hunt would run besides that of the smoke test. */
   readonly otherWorkloads?: readonly Pick<Workload, "name" | "functions">[];
+  /** The functions whose answers were judged beside the workload, so that the history has no operations of them. */
+  readonly functionsBeside?: readonly string[];
   readonly nodes: readonly string[];
   readonly operationTimeoutMs: number;
   /** How long the cluster took to boot. */
@@ -370,7 +372,9 @@ function mayHaveHappenedDespiteFail(write: Operation, timeoutMs: number): boolea
 }
 
 /** Checks that each function of the system was asked for and answered, and that `cas` shows both of its results. */
-function* functionFindings({ operations, system: { functions }, otherWorkloads }: Observed): Generator<Finding> {
+function* functionFindings(observed: Observed): Generator<Finding> {
+  const { operations, system, otherWorkloads, functionsBeside = [] } = observed;
+  const functions = system.functions.filter((name) => !functionsBeside.includes(name));
   const answered = operations.filter(({ outcome }) => outcome === "ok");
   const unanswered = functions.filter((name) => !answered.some((operation) => operation.function === name));
   for (const name of unanswered)

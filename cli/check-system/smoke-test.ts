@@ -4,14 +4,14 @@
 //
 //   no faults | each way to break a client's connection | kill | terminate | pause | partition | pause of all servers
 //   | the removal of a member, and its return
-import { isTransactionModel } from "../../history/index.js";
+import { History, isTransactionModel } from "../../history/index.js";
 import { nodesOn, servingOf, unsupportedBySystem, type NodeName, type System } from "../../cluster/index.js";
 import { connectionFaults } from "../../nemesis/index.js";
 import { backendNamed, defaultWorkloadOf, moduleAdvice, sourceOf, workloadsOf } from "../../plan/index.js";
 import type { PlanRequest } from "../../plan/index.js";
 import { UsageError } from "../../common/index.js";
 import { afterFirstWrite, mergedLogs, noRequirements, readStoredHistory, workloadSets } from "../../run/index.js";
-import type { OptionValues, PreparedTest, Run } from "../../run/index.js";
+import { reachedByExtensions, type OptionValues, type PreparedTest, type Run } from "../../run/index.js";
 import { fittingWorkload, noWorkloadFits, partsOf, allWorkloads, type Workload } from "../../workloads/index.js";
 import { sinceLoad } from "../../reports/index.js";
 import { readStatuses, workloadsSupportedBy } from "../../campaign/index.js";
@@ -192,6 +192,7 @@ export async function judgeDescription(test: PreparedTest, result: Run) {
     advice,
     reads: workload.reads,
     otherWorkloads: otherWorkloadsOf(test),
+    functionsBeside: reachedByExtensions(History.of(events)).flatMap(({ functions = [] }) => functions),
     system: { ...system, onlyLeaderServes: servingOf(system, nodes).onlyLeaderServes },
     nodes,
     operationTimeoutMs: plan.operation_timeout_ms,

@@ -37,7 +37,7 @@ export async function audit(object: TrackedObject, period: CalmPeriod): Promise<
   if (whyEnded() !== null) return whyEnded();
 
   const nodes = wasStateKnown ? behind.map(({ name }) => name) : period.nodes;
-  const gapOfReplicas = await judgeReplicas(object, { ...period, nodes });
+  const gapOfReplicas = await judgeReplicas(object, period, nodes);
 
   const gap = whyEnded() ?? gapOfReads ?? gapOfReplicas;
   if (gap === null) object.markAudited();
@@ -137,8 +137,12 @@ async function awaitReplicas(
 /** A replica whose answers still change gets this many bounds. */
 const maxBounds = 2;
 
-/** Reports each replica that stays wrong. Returns why some replica could not be judged, or null. */
-async function judgeReplicas(object: TrackedObject, period: CalmPeriod): Promise<string | null> {
+/** Reports each replica on these `nodes` that stays wrong. Returns why some replica could not be judged, or null. */
+async function judgeReplicas(
+  object: TrackedObject,
+  period: CalmPeriod,
+  nodes: readonly NodeName[],
+): Promise<string | null> {
   const { model } = object.site;
   const { boundMs } = period;
 
@@ -150,12 +154,12 @@ async function judgeReplicas(object: TrackedObject, period: CalmPeriod): Promise
       object.possible.states.every((state) => operationOf(model, read).hasCaughtUp?.(read.seen, state) === true),
     );
 
-  let open = await awaitReplicas(object, period, { boundMs: patienceMs, maxBounds });
+  let open = await awaitReplicas(object, { ...period, nodes }, { boundMs: patienceMs, maxBounds });
   await reportReplicas(object, open.filter(staysWrong).filter(hasCaughtUp), "replica divergence", period);
 
   // If an answer does not tell whether its replica lags, only the recovery bound does.
   if (!object.isOver && boundMs !== null && open.some(hidesItsLag)) {
-    open = await awaitReplicas(object, period, { boundMs, maxBounds });
+    open = await awaitReplicas(object, { ...period, nodes }, { boundMs, maxBounds });
     await reportReplicas(object, open.filter(staysWrong).filter(hidesItsLag), "stuck replica", period);
   }
 

@@ -10,6 +10,12 @@ test.each<[string, JsonValue, readonly JsonValue[], string]>([
     [[1, 2]],
     "the answer lacks [2], and the answer should not have [3]",
   ],
+  [
+    "an item that a list has once too often is named",
+    [null, null],
+    [[null, 2]],
+    "the answer lacks [2], and the answer should not have [null]",
+  ],
   ["a list in another order is shown whole", [2, 1], [[1, 2]], "the answer is [2,1] instead of [1,2]"],
   [
     "the nearest of the allowed answers counts",

@@ -14,9 +14,17 @@ const isList = (value: JsonValue | undefined): value is readonly JsonValue[] => 
 const isRecord = (value: JsonValue | undefined): value is Readonly<Record<string, JsonValue>> =>
   typeof value === "object" && value !== null && !isList(value);
 
+/** Equal items count separately, so one of two may be left over. */
 function itemsOnlyIn(items: readonly JsonValue[], others: readonly JsonValue[]): readonly JsonValue[] {
-  const otherTexts = new Set(others.map(canonical));
-  return items.filter((item) => !otherTexts.has(canonical(item)));
+  const unmatched = others.map(canonical);
+  const left: JsonValue[] = [];
+
+  for (const item of items) {
+    const index = unmatched.indexOf(canonical(item));
+    if (index === -1) left.push(item);
+    else unmatched.splice(index, 1);
+  }
+  return left;
 }
 
 /** One clause for each place at which the values differ. `path` has the names of the fields that lead to them. */

@@ -9,5 +9,9 @@ export function reached({ others }: Pick<History, "others">): ReachedByExtension
   const failed = objectProblem.in(others).map(({ detail }) => shapeOf(detail));
   const judged = operationsJudged.in(others).flatMap(({ detail }) => detail);
 
-  return { looks: (failed.length > 0 ? failed : judged).map((operation) => `check of the operation ${operation}`) };
+  return {
+    looks: (failed.length > 0 ? failed : judged).map((operation) => `check of the operation ${operation}`),
+    // The name of a model has no dot, but that of a function may have one.
+    functions: judged.map((operation) => operation.slice(operation.indexOf(".") + 1)),
+  };
 }

@@ -105,7 +105,13 @@ export interface Problem extends ObjectRequest {
   readonly expected: readonly JsonValue[];
 }
 
+/** What a model may have to know of its run. */
+export interface ModelledRun {
+  readonly nodes: readonly NodeName[];
+  readonly thresholds: Thresholds;
+  /** The factor by which the system lives faster than normal (docs/speed.md). */
+  readonly speed: number;
+}
+
 /** A system's models, or a function that fits them to one run. */
-export type ObjectModels =
-  | readonly ObjectModel[]
-  | ((run: { readonly nodes: readonly NodeName[]; readonly thresholds: Thresholds }) => readonly ObjectModel[]);
+export type ObjectModels = readonly ObjectModel[] | ((run: ModelledRun) => readonly ObjectModel[]);

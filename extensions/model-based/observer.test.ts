@@ -89,7 +89,7 @@ describe("a wrong answer", () => {
     expect(worstFirst([...violations, crash])[0]).toBe(crash);
   });
 
-  test("that the model excuses after a fault is listed in the verdict, and its trial does not count as checked", async () => {
+  test("that the model excuses after a fault is listed in the verdict, and its trial counts as untried", async () => {
     const run = await afterGoodTrial(readsLackFirst, {
       excuse: (_problem, { faultsOfRun }) => (faultsOfRun.has("power-cut") ? "it does not sync" : null),
     });
@@ -120,6 +120,19 @@ describe("a replica", () => {
 
   test("that has caught up and differs is a divergence", async () => {
     const run = await afterGoodTrial(lacksFirst, showsCatchUp);
+
+    await run.trial();
+
+    expect(run.seenLive).toMatchObject([{ class: "replica divergence", replica: "n2" }]);
+  });
+
+  test("that differs is a divergence also if only the leader serves other reads", async () => {
+    const run = beginRun(showsCatchUp, { onlyLeaderServes: true });
+    const followersRefuse: Flaw = (request, node) =>
+      node === "n1" || request.function === "copy" ? undefined : { outcome: "fail", error: "not the leader" };
+    run.flaw = followersRefuse;
+    await run.trial();
+    run.flaw = (...call) => followersRefuse(...call) ?? lacksFirst(...call);
 
     await run.trial();
 
@@ -230,6 +243,30 @@ test("a regression requires again the operation that has shown its bug", async (
 
   expect(reached({ others: failing.events }).looks).toEqual(["check of the operation list.list"]);
   expect(reached({ others: valid.events }).looks).toContain("check of the operation list.list");
+  expect(reached({ others: valid.events }).functions).toContain("list");
+});
+
+test("a trial still counts if one object was given up, and the others were audited", async () => {
+  const isOfFirst: Flaw = (request, ...rest) =>
+    request.key === "list-0" ? readsLackFirst(request, ...rest) : undefined;
+  const run = await afterGoodTrial(isOfFirst, { objects: 2, excuse: () => "it is in memory" });
+
+  expect(await run.trial()).toBe("done");
+  expect((await run.end())?.warnings).toContainEqual(expect.stringMatching(/gave up .* because it is in memory/));
+});
+
+test("at a fault, more operations go through the node that it hits than through the others together", async () => {
+  const nodes: string[] = [];
+  const run = beginRun({ objects: 64 });
+  run.beginLoad();
+  await run.wait(100);
+  run.flaw = (_request, node) => void nodes.push(node);
+
+  run.fault("pause", "requested");
+  await run.wait(100);
+
+  expect(nodes.filter((node) => node === "n2").length).toBeGreaterThan(nodes.length / 2);
+  await run.end();
 });
 
 test("no operation is sent while the load must rest", async () => {

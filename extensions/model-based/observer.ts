@@ -13,7 +13,7 @@ import { WriterClients } from "./clients.js";
 import { objectProblem, operationsJudged, type ObjectProblem } from "./events.js";
 import { FaultsSeen } from "./faults-seen.js";
 import type { ObjectModel } from "./model.js";
-import { maxOperations, Program } from "./program.js";
+import { maxOperations, Program, type AuditResult } from "./program.js";
 import { modelsOf } from "./system.js";
 import { ModelTally } from "./tally.js";
 import type { CalmPeriod } from "./until-answered.js";
@@ -21,12 +21,24 @@ import { checkerName, isStall, shapeOf, stallSubjectsOf, violationOf } from "./v
 
 const defaultObjectCount = 4;
 /** While nothing else happens, each object gets one operation this often. */
-const idleEveryMs = 400;
+const idleEveryMs = 1_000;
+
+/** The nodes in the targets of a fault, of which a link such as `n1>n2` has two. */
+const nodesIn = (targets: readonly string[]): readonly string[] => targets.flatMap((target) => target.split(">"));
 
 export function observe(run: RunContext): Observer | null {
-  const models = modelsOf(run.test.system, run.cluster);
+  const models = modelsOf(run.test.system, run.cluster, run.test.plan.speed);
   if (models.length === 0) return null;
   return run.test.on.isVirtual === true ? { checker: notSimulatedChecker } : new ModelObserver(models, run);
+}
+
+/**
+ * What has kept the audits of one model's objects from being complete, or null. An object that is over has nothing left to
+ * compare, and the verdict tells of it. So it leaves no gap, as long as another object of its model was audited.
+ */
+function gapOfModel(audits: readonly AuditResult[]): string | null {
+  const living = audits.filter(({ isOver }) => !isOver);
+  return (living.length > 0 ? living : audits).find(({ gap }) => gap !== null)?.gap ?? null;
 }
 
 class ModelObserver implements Observer {
@@ -76,6 +88,7 @@ class ModelObserver implements Observer {
         faultsSeen: this.#faultsSeen,
         nowNs: () => recording.nowNs(),
         reachableNodes: () => this.#reachableNodes(),
+        onlyLeaderServes: this.#serving.onlyLeaderServes,
         onProblem: (problem) => (isStall(problem) ? this.#recordStall(problem) : this.#recordViolation(problem)),
       });
     });
@@ -93,8 +106,8 @@ class ModelObserver implements Observer {
   see(event: HistoryEvent): void {
     if (this.#faultsSeen.see(event)) for (const program of this.#programs) program.disturb();
 
-    if (event.type === "fault") this.#burst(maxOperations.ofBurst);
-    else if (event.type === "node" && event.what === "leader-change") this.#burst(maxOperations.ofBurst, event.node);
+    if (event.type === "fault") this.#burst(maxOperations.ofBurst, nodesIn(event.targets));
+    else if (event.type === "node" && event.what === "leader-change") this.#burst(maxOperations.ofBurst, [event.node]);
     else if (event.type === "phase" && (event.phase === "final-read" || event.phase === "end")) this.#loadOver.abort();
   }
 
@@ -103,6 +116,7 @@ class ModelObserver implements Observer {
     return {
       name: checkerName,
       task: "compare all replicas of each object with its model",
+      isRequired: true,
       afterTrial: (time) => this.#afterTrial(time, context),
     };
   }
@@ -112,9 +126,9 @@ class ModelObserver implements Observer {
     const hasFailed = this.run.recording.endedByViolation || runnerEvents(history.others, "not-settled").length > 0;
     const period = this.#calmPeriod(interrupted);
 
-    const gaps = await this.#auditAll(hasFailed ? { ...period, boundMs: null } : period);
+    const audits = await this.#auditAll(hasFailed ? { ...period, boundMs: null } : period);
     for (const [index, { site }] of this.#programs.entries())
-      site.tally.gapsAtEnd = (site.tally.gapsAtEnd ?? []).concat(gaps[index] ?? []);
+      site.tally.gapsAtEnd = (site.tally.gapsAtEnd ?? []).concat(audits[index]?.gap ?? []);
 
     const judged = this.#programs.flatMap(({ site: { model, tally } }) =>
       [...tally.judged.keys()].map((name) => shapeOf({ model: model.name, function: name })),
@@ -133,7 +147,7 @@ class ModelObserver implements Observer {
 
   async #afterTrial(time: TimeForChecks, context: CheckContext): Promise<CheckOutcome> {
     const period = this.#calmPeriod(signalOfWait(time, context));
-    const gaps = await this.#auditAll(period);
+    const audits = await this.#auditAll(period);
 
     // If the next fault has a fixed time, the other checks need what is left of it. So the series goes to the background.
     if (time.hasDeadline === true) this.#burst(maxOperations.ofSeries);
@@ -141,13 +155,14 @@ class ModelObserver implements Observer {
       await Promise.all(this.#programs.map((program) => program.sendSeries(period)));
     if (this.#hasStalled) return "stalled";
 
-    const gap = gaps.find((reason) => reason !== null);
+    const models = this.#programs.map(({ site }) => site.model);
+    const auditsOf = (model: ObjectModel) => audits.filter((_, index) => models[index] === model);
+    const [gap] = [...new Set(models)].flatMap((model) => gapOfModel(auditsOf(model)) ?? []);
     return gap === undefined ? "done" : { skippedBecause: gap };
   }
 
-  /** Returns, for each program, what has kept its audit from being complete. */
-  async #auditAll(period: CalmPeriod): Promise<readonly (string | null)[]> {
-    if (period.nodes.length === 0) return this.#programs.map(() => "no intact node was left");
+  async #auditAll(period: CalmPeriod): Promise<readonly AuditResult[]> {
+    if (period.nodes.length === 0) return this.#programs.map(() => ({ gap: "no intact node was left", isOver: false }));
     return Promise.all(this.#programs.map((program) => program.audit(period)));
   }
 
@@ -179,9 +194,13 @@ class ModelObserver implements Observer {
     return isOver || rests ? [] : this.#serving.servers.filter((node) => !this.#faultsSeen.down.has(node));
   }
 
-  #burst(maxCount: number, through?: string): void {
-    const node = this.#serving.servers.find((server) => server === through);
-    for (const program of this.#programs) program.burst(maxCount, node);
+  /**
+   * `concerned` are the nodes at which something has just changed. A leader that was cut off learns of a write only from
+   * its own clients, and a new leader is at its weakest in its first moments.
+   */
+  #burst(maxCount: number, concerned: readonly string[] = []): void {
+    const nodes = concerned.flatMap((name) => this.#serving.servers.filter((server) => server === name));
+    for (const program of this.#programs) program.burst(maxCount, nodes);
   }
 
   async #keepBusy(): Promise<void> {

@@ -18,6 +18,8 @@ export interface ProgramSite extends ObjectSite {
   readonly newKey: () => string;
   /** The servers that may get an operation during the faults. The list is empty while the load must rest. */
   readonly reachableNodes: () => readonly NodeName[];
+  /** Whether the other nodes refuse all operations, so that a burst is best sent where the last answer came from. */
+  readonly onlyLeaderServes: boolean;
 }
 
 /** The most operations of a burst, and of a series between two trials. */
@@ -27,6 +29,17 @@ const maxSeriesMs = 2_000;
 /** An object remembers its past, so it is replaced at its first complete audit after this many operations. */
 const maxOperationsOfObject = 5_000;
 const chanceOfNewWeights = 0.25;
+/** A burst goes through a node at which something has just changed with this chance, and otherwise through any. */
+const chanceOfConcernedNode = 0.6;
+/** An operation that has waited this long in vain is followed by a probe at once. A quicker error waits for the next burst. */
+const longWaitMs = 500;
+
+export interface AuditResult {
+  /** What has kept the audit from being complete, as a clause after "because", or null if nothing has. */
+  readonly gap: string | null;
+  /** Whether the object has contradicted its model, or was given up. */
+  readonly isOver: boolean;
+}
 
 export class Program {
   #object: TrackedObject | null = null;
@@ -35,6 +48,8 @@ export class Program {
   #operationsLeft = 0;
   #isInDoubt = false;
   #node: NodeName | undefined;
+  /** The node that has answered the latest operation of a burst, if one has. */
+  #answeringNode: NodeName | undefined;
   /** The burst that is under way. */
   #burst: Promise<unknown> | null = null;
   #takesBursts = true;
@@ -47,30 +62,31 @@ export class Program {
     this.#object?.disturb();
   }
 
-  /** Sends up to `maxCount` operations in the background, through `node` or else through any. */
-  burst(maxCount: number, node?: NodeName): void {
+  /** Sends up to `maxCount` operations in the background, mostly through one of the `concerned` nodes. */
+  burst(maxCount: number, concerned: readonly NodeName[] = []): void {
     if (!this.#takesBursts) return;
+    const { random } = this.site;
 
-    this.#operationsLeft = Math.max(this.#operationsLeft, this.site.random.integer(1, maxCount));
-    this.#node = node;
+    this.#operationsLeft = Math.max(this.#operationsLeft, random.integer(1, maxCount));
+    this.#node = concerned.length > 0 && random.chance(chanceOfConcernedNode) ? random.pick(concerned) : undefined;
     this.#burst ??= this.#guarded(() => this.#sendBurst()).finally(() => {
       this.#burst = null;
     });
   }
 
-  /** Audits the object. Returns what has kept the audit from being complete, or null. */
-  async audit(period: CalmPeriod): Promise<string | null> {
+  async audit(period: CalmPeriod): Promise<AuditResult> {
     const { model, random, tally } = this.site;
     const gap = await this.#alone(() => audit(this.#currentObject(), period));
 
     const isOld = gap === null && (this.#object?.journal.length ?? 0) > maxOperationsOfObject;
-    if (isOld || this.#object?.isOver === true) {
+    const isOver = this.#object?.isOver === true;
+    if (isOld || isOver) {
       this.#object = null;
       this.#currentObject().settle();
     }
     if (random.chance(chanceOfNewWeights)) this.#weights = drawWeights(model, random);
 
-    return gap === undefined ? (tally.mistake ?? "too many states of an object were possible") : gap;
+    return { gap: gap === undefined ? (tally.mistake ?? "too many states of an object were possible") : gap, isOver };
   }
 
   /** Sends a series of operations, each of which must be answered. */
@@ -99,13 +115,14 @@ export class Program {
   }
 
   async #sendBurst(): Promise<void> {
-    const { random, reachableNodes } = this.site;
+    const { random, reachableNodes, onlyLeaderServes, nowNs } = this.site;
     const object = this.#currentObject();
 
     while (this.#takesBursts && this.#operationsLeft > 0 && !object.isOver) {
       const nodes = reachableNodes();
       if (nodes.length === 0) return;
-      const node = nodes.find((name) => name === this.#node) ?? random.pick(nodes);
+      const wanted = this.#node ?? (onlyLeaderServes ? this.#answeringNode : undefined);
+      const node = nodes.find((name) => name === wanted) ?? random.pick(nodes);
       this.#node = node;
 
       const probe = this.#isInDoubt ? drawProbe(object) : null;
@@ -113,11 +130,19 @@ export class Program {
       if (request === null) return;
 
       this.#operationsLeft -= 1;
-      this.#isInDoubt = !isAnswered(await object.perform(request, node));
-      if (this.#isInDoubt) return;
+      const entry = await object.perform(request, node);
+      this.#isInDoubt = !isAnswered(entry);
+      this.#answeringNode = this.#isInDoubt ? undefined : node;
 
-      // An object that answers again may have a new leader, whose first moments are its weakest.
-      if (probe !== null) this.#operationsLeft = random.integer(1, maxOperations.ofBurst);
+      if (this.#isInDoubt) {
+        // With a probe always under way, the object's next leader is asked as soon as it serves.
+        const hasWaitedLong = nowNs() - entry.time_ns >= longWaitMs * 1e6;
+        this.#operationsLeft = hasWaitedLong ? 1 : 0;
+        this.#node = undefined;
+      } else if (probe !== null) {
+        // An object that answers again may have a new leader, whose first moments are its weakest.
+        this.#operationsLeft = random.integer(1, maxOperations.ofBurst);
+      }
     }
   }
 

@@ -81,8 +81,12 @@ export function withObjectModels<Described extends object>(system: Described, mo
 const attachedTo = ({ objectModels = [] }: { readonly objectModels?: readonly ObjectModels[] }) => objectModels;
 
 /** The models of one run. Throws UsageError if one is malformed, or calls a function that the client lacks. */
-export function modelsOf(system: System, cluster: Pick<Cluster, "nodes" | "thresholds">): readonly ObjectModel[] {
-  const run = { nodes: cluster.nodes, thresholds: cluster.thresholds ?? {} };
+export function modelsOf(
+  system: System,
+  cluster: Pick<Cluster, "nodes" | "thresholds">,
+  speed = 1,
+): readonly ObjectModel[] {
+  const run = { nodes: cluster.nodes, thresholds: cluster.thresholds ?? {}, speed };
   const models = attachedTo(system as object).flatMap((given) => (typeof given === "function" ? given(run) : given));
   assertModels(models);
 

@@ -37,6 +37,8 @@ export interface ReachedByExtension {
   readonly bites?: readonly Bite[];
   /** What the checks have looked at (looks.ts). */
   readonly looks?: readonly string[];
+  /** The functions that the extension has called beside the workload, and whose answers it has judged. */
+  readonly functions?: readonly string[];
   /** What the system has done, by which a hunt tells new trials from old ones (behaviours.ts). */
   readonly behaviours?: readonly Sighting[];
   /** What a hunt adds up over its runs. */

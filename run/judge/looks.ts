@@ -18,7 +18,8 @@ import { reachedByExtensions } from "./extension.js";
 
 export interface LookInput {
   readonly verdict: Pick<Verdict, "violations" | "unknown" | "checkers" | "notTested" | "tested">;
-  readonly record: Pick<RunRecord, "history" | "samples" | "decisions" | "completedChecks">;
+  readonly record: Pick<RunRecord, "history" | "samples" | "decisions" | "completedChecks"> &
+    Partial<Pick<RunRecord, "skippedChecks">>;
   /** The name of the checker that the system brings, if it has one. That of `all` joins its parts with commas. */
   readonly systemChecker: string | undefined;
 }

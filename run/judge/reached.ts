@@ -21,7 +21,10 @@ import { type ReachedByExtension, reachedByExtensions } from "./extension.js";
 
 /** The trials, the workloads and the transitions of one run. */
 export interface Reached {
-  /** The trials that have begun, in their order. A trial is `confirmed` if one of its faults was seen to take effect. */
+  /**
+   * The trials that have begun, in their order. A trial is `confirmed` if one of its faults was seen to take effect, and
+   * no check that it needs was left out.
+   */
   readonly trials: readonly {
     readonly trial: number;
     readonly family: string;
@@ -77,7 +80,7 @@ export function reachedBy(
   inLogs: readonly Sighting[] | null,
 ): Reached {
   const { verdict } = judged;
-  const { history } = judged.record;
+  const { history, skippedChecks = [] } = judged.record;
   const events = history.others;
   const begun = trialsOf(events);
   const transitions = runnerEvents(events, "transition").filter(({ detail }) => effectTransitions.has(detail.kind));
@@ -92,11 +95,12 @@ export function reachedBy(
   const sightings = ofExtensions.flatMap((reached) => reached.behaviours ?? []);
   const behaviours = inLogs === null ? null : behavioursByTrial(events, [...inLogs, ...sightings]);
   const shedTrials = runnerEvents(events, "shed-load").map(({ detail }) => detail.trial);
+  const uncheckedTrials = skippedChecks.filter((check) => check.isRequired === true).map(({ trial }) => trial);
   const trials = begun.map(({ trial, family, beginNs, confirmedKinds }) => ({
     trial,
     family,
     begin_ns: beginNs,
-    confirmed: confirmedKinds.length > 0,
+    confirmed: confirmedKinds.length > 0 && !uncheckedTrials.includes(trial),
     effects: [...new Set([...confirmedKinds, ...consequencesIn(trial)])],
     looks: looksAfterTrial(judged, trial),
     ...(behaviours !== null && { behaviours: behaviours.get(trial) ?? [] }),

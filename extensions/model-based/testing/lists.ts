@@ -36,7 +36,7 @@ function delay(ms: number, signal: AbortSignal): Promise<void> {
   return new Promise((resolve) => (signal.aborted ? resolve() : setTimeout(resolve, ms)));
 }
 
-export function beginRun(changes: Partial<ObjectModel<List>> = {}) {
+export function beginRun(changes: Partial<ObjectModel<List>> = {}, { onlyLeaderServes = false } = {}) {
   const lists = new Map<JsonValue, number[]>();
   const events: HistoryEvent[] = [];
   const world = {
@@ -78,7 +78,8 @@ export function beginRun(changes: Partial<ObjectModel<List>> = {}) {
     observer?.see?.(event);
   }
 
-  const system = withObjectModels({ functions: Object.keys(listOperations), connect }, [{ ...listModel, ...changes }]);
+  const described = { functions: Object.keys(listOperations), connect, onlyLeaderServes };
+  const system = withObjectModels(described, [{ ...listModel, ...changes }]);
   const observer = observe({
     test: { system, on: {}, plan: { seed: 1, operation_timeout_ms: 1_000, recovery_bound_ms: boundMs } },
     cluster: { nodes, clientAddress: (node: string) => node },

@@ -30,6 +30,8 @@ export interface Check extends Pick<Observer, "see" | "checker"> {
   readonly name: string;
   /** What the check does. If it is left out, this completes "Minos did not …" in the list of what was not tested. */
   readonly task: string;
+  /** Set if a hunt must not count a trial after which this check was left out, because its damage may have gone unseen. */
+  readonly isRequired?: true;
 
   /**
    * All faults of a trial are over, the system has served, and the load runs. Resolves to undefined if all is well. The

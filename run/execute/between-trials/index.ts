@@ -114,7 +114,10 @@ export class TrialChecks {
         this.completed.push({ trial, name: check.name, hasObjected });
 
       if (endsChecks || time.stopped.aborted) return;
-      if (obstacle !== null) this.skipped.push({ trial, task: check.task, ...obstacle });
+      if (obstacle === null) continue;
+
+      const { task, isRequired } = check;
+      this.skipped.push({ trial, task, ...obstacle, ...(isRequired && { isRequired }) });
     }
   }
 
