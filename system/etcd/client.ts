@@ -22,35 +22,22 @@ import { watchReads, withWatches } from "../../extensions/streams/index.js";
 
 const readFunctions = ["get", ...watchReads, ...harmlessFunctions];
 
-/**
- * `afterWrite` is given in a run with housekeeping. Reads do not count, so that the tasks rest whenever the
- * writes of the load do.
- */
-export function leanClient(address: Address, { reads }: EtcdSettings, afterWrite?: (channel: Channel) => void): Client {
+/** With `asksForProgress`, each new watcher asks how far it has got. */
+export function leanClient(address: Address, { reads }: EtcdSettings, asksForProgress = false): Client {
   return libraryClient({
     errors,
     reads: readFunctions,
     async open(signal) {
       // This "lease" is the client's hold on a gRPC channel, which it may share with others. It is not a lease of etcd.
       const lease = await leaseChannel(address, signal);
-      const connection = withWatches(
+      return withWatches(
         {
           ...lease,
           perform: (invocation, limit) => perform(lease.channel, invocation, reads === "serializable", limit),
           sessionToken: () => sessionTokenOf(reads === "serializable"),
         },
-        leanDirectories(lease.channel, address, afterWrite !== undefined),
+        leanDirectories(lease.channel, address, asksForProgress),
       );
-      if (afterWrite === undefined) return connection;
-
-      return {
-        ...connection,
-        async perform(invocation, aborted) {
-          const output = await connection.perform(invocation, aborted);
-          if (!readFunctions.includes(invocation.function)) afterWrite(lease.channel);
-          return output;
-        },
-      };
     },
   });
 }

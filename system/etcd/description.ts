@@ -1,20 +1,21 @@
 // How Minos starts etcd, and what it may expect of it.
 import type { DocumentedWeakness, LibraryFlaw, NodeContext, SystemDescription } from "../../cluster/index.js";
 import { etcdLogTooLarge, lossClasses, defaultFields, type CatalogueEntry, type Release } from "../common/entry.js";
-import { Housekeeping, housekeepingThreshold } from "../common/housekeeping.js";
 import { programOf } from "../common/releases.js";
 import { leanClient } from "./client.js";
-import { tasks } from "./housekeeping.js";
 import type { EtcdSettings } from "./index.js";
 import { lifecycleFunctions } from "./lifecycle.js";
 import { memberArgs } from "./member.js";
 import { nativeFunctions } from "./native.js";
 import { membership } from "./membership.js";
+import { abandonLearner } from "./abandoned-learner.js";
 import { adminActions } from "./admin-actions.js";
 import { digest, verificationVariables } from "./self-checks.js";
 import { statusReader } from "./status.js";
 import {
   catchUpVariables,
+  isBefore36,
+  progressRequestsThreshold,
   progressVariables,
   snapshotLines,
   thresholdArgs,
@@ -22,7 +23,7 @@ import {
   watchThresholds,
 } from "./thresholds.js";
 import { upgrades } from "./upgrades.js";
-import { etcdModels } from "./objects/model.js";
+import { etcdModels } from "./objects/index.js";
 import { withObjectModels } from "../../extensions/model-based/index.js";
 import { watchFunctions } from "../../extensions/streams/index.js";
 
@@ -36,7 +37,6 @@ export async function describeEtcd(
 ): Promise<SystemDescription> {
   const clientOf: typeof leanClient =
     settings.client === "etcd3" ? (await import("./etcd3-client.js")).etcd3Client : leanClient;
-  const housekeeping = new Housekeeping(tasks);
   const program = programOf(entry, release, { command: ["/usr/local/bin/etcd"] });
   const description: SystemDescription = {
     ...defaultFields(entry, release),
@@ -87,7 +87,8 @@ export async function describeEtcd(
     // 500 ms after which a member repeats a request for a read index, and would then hardly ever fire before an election.
     maxSpeed: 4,
     claimsDurability: settings.fsync === "on",
-    adminActions,
+    // Many releases before 3.6 have published bugs that such a learner shows at once, and that would hide all others.
+    adminActions: isBefore36(release.version) ? adminActions : { ...adminActions, "abandon-learner": abandonLearner },
     membership,
     thresholds: thresholdsOf(release.version),
     watchThresholds,
@@ -104,13 +105,10 @@ export async function describeEtcd(
     }),
     status: statusReader(),
     digest,
-    async connect(address, _signal, _servers, thresholds = {}) {
-      const interval = thresholds[housekeepingThreshold] ?? 0;
-      if (interval === 0) return clientOf(address, settings);
-      return clientOf(address, settings, (channel) => housekeeping.countOperation(channel, interval));
-    },
+    connect: async (address, _signal, _servers, thresholds = {}) =>
+      clientOf(address, settings, thresholds[progressRequestsThreshold] === 1),
   };
-  return withObjectModels(description, ({ thresholds }) => etcdModels(thresholds, settings));
+  return withObjectModels(description, (run) => etcdModels(run, settings));
 }
 
 function argsOf(context: NodeContext, { version }: Release, { fsync }: EtcdSettings): readonly string[] {

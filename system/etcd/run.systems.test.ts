@@ -5,6 +5,6 @@ import { describeInstalled } from "../testing/installed.js";
 import { entry } from "./index.js";
 
 await describeInstalled(entry, "etcd", () => {
-  test("a run with the model of a folder is valid when a node dies and returns", () =>
+  test("a run with the models of folders and leases is valid when a node dies and returns", () =>
     expectValidRun("etcd", "local", { thresholds: "objects=2" }));
 });

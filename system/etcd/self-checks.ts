@@ -8,7 +8,7 @@ import { ask } from "./admin-actions.js";
 import { header, headerOf } from "./grpc/fields.js";
 
 /** The numbers of the fields of HashKVResponse. */
-export const hashResponse = { hash: 2, compactedTo: 3 } as const;
+const hashResponse = { hash: 2, compactedTo: 3 } as const;
 
 /** A hash of all revisions that a member has kept of all keys. The member reads it atomically with its revision. */
 export async function digest({ admin, signal }: DigestSite): Promise<Digest> {

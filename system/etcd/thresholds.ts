@@ -1,14 +1,16 @@
 // The "thresholds" of etcd: small values for its flags, with which it takes snapshots, commits and compacts often
 // enough for a short test to reach that code. Each flag lists the values that a run may draw.
 import type { NodeContext, System } from "../../cluster/index.js";
-import { housekeepingThreshold } from "../common/housekeeping.js";
 import { objectsThreshold } from "../common/objects.js";
 import { settingsOf, thresholdsOfSwitches, type Switches } from "../common/switches.js";
 
 /**
  * Whether this is etcd 3.4 or 3.5. Some of their flags have the prefix `experimental`.
  */
-const isBefore36 = (version: string): boolean => /^3\.[45]\./.test(version);
+export const isBefore36 = (version: string): boolean => /^3\.[45]\./.test(version);
+
+/** With 1, each new watcher of the client `lean` asks for its progress. */
+export const progressRequestsThreshold = "progress-requests";
 
 const ofAllVersions: NonNullable<System["thresholds"]> = {
   "snapshot-count": [50, 200, 1_000],
@@ -33,7 +35,7 @@ const switches: Switches = {
 const ignoredSwitches: Switches = Object.fromEntries(Object.keys(switches).map((name) => [name, []]));
 
 /**
- * Many releases before 3.6 have published bugs that housekeeping and the model show at once, and that would hide all
+ * Many releases before 3.6 have published bugs that requests for progress and the models show at once, and that would hide all
  * others. So they get both only on request. The switches are written for the flags and the defaults of 3.6. Older releases
  * ignore them, so that a find can be repeated there.
  */
@@ -41,13 +43,13 @@ export const thresholdsOf = (version: string): NonNullable<System["thresholds"]>
   isBefore36(version)
     ? {
         ...ofAllVersions,
-        [housekeepingThreshold]: [0],
+        [progressRequestsThreshold]: [0],
         ...thresholdsOfSwitches(switches, [0]),
         [objectsThreshold]: [0],
       }
     : {
         ...ofAllVersions,
-        [housekeepingThreshold]: [0, 10, 20, 40],
+        [progressRequestsThreshold]: [0, 1, 1, 1],
         ...thresholdsOfSwitches(switches),
         [objectsThreshold]: [2],
       };
@@ -59,7 +61,7 @@ export const thresholdsOf = (version: string): NonNullable<System["thresholds"]>
  */
 export const watchThresholds = { "snapshot-count": [20, 50], "compaction-batch-limit": [3, 4] } as const;
 
-const thresholdsWithoutFlag = ["progress-notify-ms", "assertions", housekeepingThreshold, objectsThreshold];
+const thresholdsWithoutFlag = ["progress-notify-ms", "assertions", progressRequestsThreshold, objectsThreshold];
 
 /** The command-line flags for the run's thresholds. */
 export const thresholdArgs = (version: string, context: NodeContext): readonly string[] =>

@@ -2,6 +2,8 @@
 // is the version of the protocol that all members speak.
 import { getJson, type Address, type Upgradable } from "../../cluster/index.js";
 import { lineOf } from "../common/upgrade-path.js";
+import { removeAbandonedLearners } from "./abandoned-learner.js";
+import { ask } from "./admin-actions.js";
 
 interface VersionPage {
   readonly etcdserver: string;
@@ -18,6 +20,11 @@ export const upgrades: Upgradable = {
   // member converts its files. The upgrade is complete when both have reached the member's own release line.
   async completeUpgrade(admin, signal) {
     const { etcdserver, etcdcluster, storage = etcdcluster } = await pageOf(admin, signal);
-    return [etcdcluster, storage].every((version) => lineOf(version) === lineOf(etcdserver));
+    const isComplete = [etcdcluster, storage].every((version) => lineOf(version) === lineOf(etcdserver));
+
+    // The leader waits for the version of each member, and so would wait for ever for a learner that never starts. An
+    // error does no harm here, because Minos asks again.
+    if (!isComplete) await ask(admin, removeAbandonedLearners, signal).catch(() => null);
+    return isComplete;
   },
 };

@@ -8,6 +8,7 @@ import { retry } from "../common/retry.js";
 import { dial, hangUp, operator, user } from "./client.js";
 import { streamNameOf } from "./groups.js";
 import { jetStreamAt, nodeOfServer } from "./monitoring.js";
+import { parsed, type StreamInfo } from "./objects/api.js";
 
 const answerWithinMs = 5_000;
 /** The stream of the first group, at whose leader faults aim. */
@@ -30,11 +31,10 @@ export async function withConnection<T>(
   }
 }
 
-/** Sends a request to JetStream's API. Rejects if its answer has an error. */
-export async function request(connection: NatsConnection, subject: string, body = ""): Promise<void> {
+/** Sends a request to JetStream's API, and returns its answer. Rejects if that has an error. */
+export async function request<Answer>(connection: NatsConnection, subject: string, body = ""): Promise<Answer> {
   const answer = await connection.request(`$JS.API.${subject}`, body, { timeout: answerWithinMs });
-  const { error } = answer.json<{ readonly error?: { readonly description: string } }>();
-  if (error !== undefined) throw new Error(error.description);
+  return parsed(answer.string()) as Answer;
 }
 
 async function metaLeaderAt(node: NodeName, site: AdminActionSite): Promise<NodeName> {
@@ -90,9 +90,17 @@ export const adminActions = {
         // Creating a stream that exists with the same options changes nothing.
         const options = { name: purgedStream, num_replicas: 1 + site.others.length };
         await request(connection, `STREAM.CREATE.${purgedStream}`, JSON.stringify(options));
-        await connection.request(purgedStream, "", { timeout: answerWithinMs });
+        const stored = await connection.request(purgedStream, "", { timeout: answerWithinMs });
+        const { seq } = parsed(stored.string()) as { readonly seq: number };
         await request(connection, `STREAM.PURGE.${purgedStream}`);
-        return { purged: purgedStream };
+
+        // A replica may lag behind the purge, but not one that has a later message.
+        const later = await connection.request(purgedStream, "", { timeout: answerWithinMs });
+        const { seq: laterSeq } = parsed(later.string()) as { readonly seq: number };
+        const { state } = await request<StreamInfo>(connection, `STREAM.INFO.${purgedStream}`);
+        if (laterSeq <= seq || state.last_seq < laterSeq) throw new Error("a replica that lags has answered");
+
+        return state.first_seq > seq ? { purged: purgedStream } : { missing_effect: `message ${seq} is still stored` };
       }),
   },
   snapshot: {

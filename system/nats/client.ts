@@ -16,11 +16,11 @@ import {
 import { harmlessFunctions } from "../common/lifecycle.js";
 import { errors } from "./errors.js";
 import { bucketNameOf, groupOfKey, streamNameOf } from "./groups.js";
-import type { StreamSite } from "./housekeeping/index.js";
 import { bucketFunctions } from "./lifecycle.js";
 import { queueFunctions } from "./queue.js";
 import { perform, type Key } from "./register.js";
 import type { Reads } from "./settings.js";
+import type { CountOperation } from "./snapshots.js";
 import { logFunctions, performOnLog, tokenOf } from "./stream.js";
 import { bucketDirectories } from "./watch.js";
 import { watchReads, withWatches, type Directories } from "../../extensions/streams/index.js";
@@ -28,7 +28,7 @@ import { watchReads, withWatches, type Directories } from "../../extensions/stre
 export const user = "minos";
 /** The user of the system account, which may remove servers and depose the meta leader. */
 export const operator = "operator";
-/** The account and the user of the modelled streams (objects/), which stay out of the workload's statuses and quotas. */
+/** The account and the user of the modelled streams (objects/), which stay out of the workload's statuses. */
 export const objectsAccount = "objects";
 /** Longer than any time limit of an operation, so that Minos ends a wait before the library does. */
 const libraryTimeoutMs = 120_000;
@@ -52,8 +52,7 @@ interface ClientOptions {
   /** The length to which each message of a log is padded. */
   readonly paddedBytes: number;
   readonly groups: readonly number[];
-  /** Called after each successful operation, with the stream that has served it. */
-  readonly onSuccess: (site: StreamSite) => void;
+  readonly onSuccess: CountOperation;
 }
 
 export function natsClient(address: Address, { reads, paddedBytes, groups, onSuccess }: ClientOptions): Client {
@@ -94,7 +93,7 @@ export function natsClient(address: Address, { reads, paddedBytes, groups, onSuc
         async perform(request, signal) {
           const output = await withAllFunctions.perform(request, signal);
           // The function `events` only fetches what has arrived, and so says nothing about the stream's progress.
-          if (request.function !== "events") onSuccess({ group: groupOfKey(request.key, groups), connection, client });
+          if (request.function !== "events") onSuccess(groupOfKey(request.key, groups), client);
           return output;
         },
       };

@@ -9,13 +9,10 @@ import {
   type SystemDescription,
 } from "../../cluster/index.js";
 import { defaultFields, type CatalogueEntry, type Release } from "../common/entry.js";
-import { housekeepingThreshold } from "../common/housekeeping.js";
 import { objectsThreshold } from "../common/objects.js";
 import { programOf } from "../common/releases.js";
 import { natsClient, objectsAccount, operator, user } from "./client.js";
 import { digest, localPrefix } from "./digest.js";
-import { createHousekeeper } from "./housekeeping/index.js";
-import { memoryQuotaBytes } from "./housekeeping/streams.js";
 import { groupOfKey, groupsOf, streamNameOf } from "./groups.js";
 import { bucketFunctionsOf } from "./lifecycle.js";
 import { queueFunctions } from "./queue.js";
@@ -24,6 +21,7 @@ import { isHealthy, jetStreamAt, nodeOfServer, runningVersion, serverNameOf, str
 import { adminActions } from "./admin-actions.js";
 import { setUp } from "./set-up.js";
 import { weaknessesOf, type NatsSettings } from "./settings.js";
+import { forceSnapshots } from "./snapshots.js";
 import { jetStreamOptionsOf, thresholdChoicesOf } from "./thresholds.js";
 import { natsModels } from "./objects/index.js";
 import { withObjectModels } from "../../extensions/model-based/index.js";
@@ -36,8 +34,8 @@ const configurationFile = "server.conf";
 export function describeNats(entry: CatalogueEntry, release: Release, settings: NatsSettings): SystemDescription {
   const { version } = release;
   const isBefore = (laterVersion: string): boolean => isOlder(version, laterVersion);
-  /** Each cluster gets a new housekeeper at its set-up. */
-  let keepHouse = createHousekeeper({}, 0);
+  /** Each cluster gets new counts at its set-up. */
+  let countOperation = forceSnapshots({});
   const description: SystemDescription = {
     ...defaultFields(entry, release),
     functions: [
@@ -107,7 +105,7 @@ export function describeNats(entry: CatalogueEntry, release: Release, settings: 
       files: [{ path: configurationFile, content: configuration(context, settings) }],
     }),
     setUp(clients, signal, { thresholds }, functions) {
-      keepHouse = createHousekeeper(thresholds, clients.size);
+      countOperation = forceSnapshots(thresholds);
       return withLimit(signal, bootTimeoutMs, (limited) =>
         setUp([...clients.values()], thresholds, limited, functions),
       );
@@ -120,24 +118,25 @@ export function describeNats(entry: CatalogueEntry, release: Release, settings: 
         reads: settings.reads,
         paddedBytes: Number(settings.padding),
         groups: groupsOf(thresholds),
-        onSuccess: (site) => keepHouse(site),
+        onSuccess: (group, client) => countOperation(group, client),
       }),
   };
-  return withObjectModels(description, ({ thresholds, nodes }) => natsModels(thresholds, nodes.length, settings));
+  return withObjectModels(description, ({ thresholds, nodes }) =>
+    natsModels(thresholds, nodes.length, settings, version),
+  );
 }
 
 function configuration(context: NodeContext, { sync_interval }: NatsSettings): string {
   const { listen, peers, dataDirectory, clusterId } = context;
   // The time-out is in seconds. The default of 2 would close connections that a fault only delays.
   const authorization = { user, password, timeout: 600 };
-  const keepsHouse = (context.thresholds[housekeepingThreshold] ?? 0) > 0;
   const hasObjects = (context.thresholds[objectsThreshold] ?? 0) > 0;
   const options = {
     server_name: serverNameOf(context),
     listen: textOf(listen.client),
     authorization: { timeout: authorization.timeout },
     accounts: {
-      [user]: { jetstream: keepsHouse ? { max_mem: memoryQuotaBytes } : "enabled", users: [{ user, password }] },
+      [user]: { jetstream: "enabled", users: [{ user, password }] },
       [operator]: { users: [{ user: operator, password }] },
       ...(hasObjects && { [objectsAccount]: { jetstream: "enabled", users: [{ user: objectsAccount, password }] } }),
     },

@@ -12,7 +12,7 @@ import { createInbox, type Msg, type NatsConnection } from "@nats-io/transport-n
 import type { Digest, DigestSite, JsonValue } from "../../cluster/index.js";
 import { withConnection } from "./admin-actions.js";
 import { user } from "./client.js";
-import { hasRemovals, scratchPrefixOf, streamNameOf } from "./groups.js";
+import { streamNameOf } from "./groups.js";
 import { jetStreamAt } from "./monitoring.js";
 
 /** The first token of the subjects that the routes must not carry. */
@@ -41,7 +41,6 @@ export function sampleUpTo(last: number): readonly number[] {
 }
 
 export async function digest(site: DigestSite): Promise<Digest> {
-  const { group } = site;
   const state = await stateOf(site);
   const { last_seq: position, first_seq, messages, bytes, num_subjects } = state;
   const sample = await withConnection(site, user, (connection) => readLocally(connection, site, sampleUpTo(position)));
@@ -51,7 +50,7 @@ export async function digest(site: DigestSite): Promise<Digest> {
   const { last_seq: positionAfter } = await stateOf(site);
   return {
     position: positionAfter === position ? position : `${position} to ${positionAfter} on ${site.node}`,
-    data: { ...(hasRemovals(group) ? {} : { first_seq, messages, bytes, num_subjects }), ...sample },
+    data: { first_seq, messages, bytes, num_subjects, ...sample },
   };
 }
 
@@ -83,14 +82,13 @@ async function readLocally(connection: NatsConnection, { group, signal }: Digest
     await elapse(resendMs, undefined, { signal });
   }
 
-  return Object.fromEntries([...answers].map(([seq, answer]) => [`message ${seq}`, summaryOf(answer, group)]));
+  return Object.fromEntries([...answers].map(([seq, answer]) => [`message ${seq}`, summaryOf(answer)]));
 }
 
-/** The subject of a message and a checksum of its body. Null if it is absent, or is scratch that may vanish. */
-function summaryOf({ headers, data }: Msg, group: number): JsonValue {
+/** The subject of a message and a checksum of its body. Null if it is absent. */
+function summaryOf({ headers, data }: Msg): JsonValue {
   if (headers?.code === notFound) return null;
   if (headers?.has("Nats-Sequence") !== true) throw new Error(`a direct get failed: ${headers?.status}`);
 
-  const subject = headers.get("Nats-Subject");
-  return subject.startsWith(`${scratchPrefixOf(group)}.`) ? null : `${subject} ${crc32(data)}`;
+  return `${headers.get("Nats-Subject")} ${crc32(data)}`;
 }

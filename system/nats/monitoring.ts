@@ -3,7 +3,7 @@ import { Agent, get, type IncomingMessage } from "node:http";
 import { text } from "node:stream/consumers";
 import type { Address, NodeContext, NodeName } from "../../cluster/index.js";
 import { objectsAccount, user } from "./client.js";
-import { isStreamOfGroup, scratchStream } from "./groups.js";
+import { isStreamOfGroup } from "./groups.js";
 
 /**
  * The server's name, such as `n2`, or `n2_1` after it has rejoined once. A removed server must not return under its old
@@ -73,7 +73,7 @@ interface HealthPage {
 }
 
 /**
- * Whether all that holds a workload's data is healthy. The scratch stream and the modelled streams do not, and neither do
+ * Whether all that holds a workload's data is healthy. The modelled streams do not, and neither do
  * the consumers of the groups. Asking for single streams would not work
  * (findings/nats-stream-health-foreign-consumer.sh).
  */
@@ -85,7 +85,7 @@ export async function isHealthy(admin: Address, signal: AbortSignal): Promise<bo
 
   return errors.every(
     ({ account, stream = "", consumer }) =>
-      account === objectsAccount || stream === scratchStream || (consumer !== undefined && isStreamOfGroup(stream)),
+      account === objectsAccount || (consumer !== undefined && isStreamOfGroup(stream)),
   );
 }
 

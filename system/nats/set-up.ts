@@ -5,7 +5,7 @@ import { allOrFirstError } from "../../common/index.js";
 import type { Address, Thresholds } from "../../cluster/index.js";
 import { retry } from "../common/retry.js";
 import { dial, hangUp } from "./client.js";
-import { bucketNameOf, featuresOf, groupsOf, hasRemovals, scratchPrefixOf, streamNameOf } from "./groups.js";
+import { bucketNameOf, groupsOf, streamNameOf } from "./groups.js";
 import { logFunctions } from "./stream.js";
 import { streamOptionsOf } from "./thresholds.js";
 
@@ -44,12 +44,11 @@ export async function setUp(
       const { streams } = await client.jetstreamManager(false);
       await streams.add({
         name: streamNameOf(group),
-        subjects: [`$KV.${bucketNameOf(group)}.>`, `${scratchPrefixOf(group)}.>`],
+        subjects: [`$KV.${bucketNameOf(group)}.>`],
         num_replicas: servers.length,
         allow_direct: true,
         duplicate_window: nanos(duplicateWindowMs),
         ...(hasOnlyLogs ? {} : bucketOptions),
-        ...(hasRemovals(group) ? featuresOf(connection) : {}),
         ...streamOptionsOf(thresholds),
       });
     };

@@ -1,13 +1,12 @@
-// The thresholds of NATS: how often the clients keep house, and the options that choose other code of the server without
+// The thresholds of NATS: how many streams a run has, and the options that choose other code of the server without
 // changing what it promises. Each lists the values from which a run draws one.
 import { StoreCompression } from "@nats-io/jetstream";
 import { isOlder, password, type System, type Thresholds } from "../../cluster/index.js";
-import { housekeepingThreshold } from "../common/housekeeping.js";
 import { objectsThreshold } from "../common/objects.js";
 import { settingsOf, thresholdsOfSwitches, type Switches } from "../common/switches.js";
-import { snapshotThreshold } from "./housekeeping/index.js";
 import { knownBugsThreshold } from "./objects/index.js";
 import type { NatsSettings } from "./settings.js";
+import { snapshotThreshold } from "./snapshots.js";
 
 type Option = readonly [name: string, value: string | number];
 
@@ -17,18 +16,21 @@ const oneRunInThree = [0, 0, 1] as const;
 
 export function thresholdChoicesOf(version: string, settings: NatsSettings): NonNullable<System["thresholds"]> {
   const isAtLeast = (earlier: string): boolean => !isOlder(version, earlier);
+  // The models know only the bugs of 2.14 and later, so earlier releases get them on request.
+  const hasModels = isAtLeast("2.14");
+
   return {
-    groups: [8],
-    [snapshotThreshold]: [10, 25, 60],
-    [housekeepingThreshold]: [8, 15, 40],
+    // Several groups make one fault cause several elections. The modelled streams do that too.
+    groups: hasModels ? [1, 2] : [8],
+    [snapshotThreshold]: hasModels ? [0] : [10, 25, 60],
     "catch-up-window-kb": [128, 32_768],
     ...thresholdsOfSwitches(switchesOfServers, oneRunInThree),
     ...(isAtLeast("2.10") && thresholdsOfSwitches(switchesOfStreams, oneRunInThree)),
     // The timer that syncs the files also compacts them.
     ...(isAtLeast("2.10") && settings.sync_interval !== "always" && { "sync-every-s": [5, 120] }),
-    // The models need the direct gets of 2.11. They know only the bugs of 2.14 and later, so earlier releases get them on request.
+    // The models need the direct gets of 2.11.
     ...(isAtLeast("2.11") && {
-      [objectsThreshold]: [isAtLeast("2.14") ? 6 : 0],
+      [objectsThreshold]: [hasModels ? 6 : 0],
       [knownBugsThreshold]: [0, 0, 0, 0, 0, 1],
     }),
   };

@@ -58,20 +58,15 @@ export async function openRedis(address: Address, signal: AbortSignal): Promise<
   }
 }
 
-/** A write is `ok` only once `replicasToWaitFor` replicas have it. `afterWrite` is then called. */
-export function redisClient(address: Address, replicasToWaitFor: number, afterWrite?: (redis: Redis) => void): Client {
-  const readFunctions = [...reads, ...harmlessFunctions];
+/** A write is `ok` only once `replicasToWaitFor` replicas have it. */
+export function redisClient(address: Address, replicasToWaitFor: number): Client {
   return libraryClient({
     errors,
-    reads: readFunctions,
+    reads: [...reads, ...harmlessFunctions],
     async open(signal) {
       const redis = await openRedis(address, signal);
       return {
-        async perform(request, limit) {
-          const output = await perform(redis, request, replicasToWaitFor, limit);
-          if (!readFunctions.includes(request.function)) afterWrite?.(redis);
-          return output;
-        },
+        perform: (request, limit) => perform(redis, request, replicasToWaitFor, limit),
         isOpen: () => redis.status === "ready" && redis.stream.writable,
         close: () => redis.disconnect(),
       };

@@ -10,15 +10,16 @@ import {
   type NodeName,
   type SystemDescription,
 } from "../../cluster/index.js";
+import { withObjectModels } from "../../extensions/model-based/index.js";
 import { failoverFaults, lossClasses, defaultFields, type CatalogueEntry, type Release } from "../common/entry.js";
-import { Housekeeping, housekeepingThreshold } from "../common/housekeeping.js";
+import { objectsThreshold } from "../common/objects.js";
 import { programOf } from "../common/releases.js";
 import { retry } from "../common/retry.js";
 import { settingsOf, thresholdsOfSwitches, type Switches } from "../common/switches.js";
 import { digest, functions, openRedis, redisClient } from "./client.js";
-import { tasks } from "./housekeeping.js";
 import type { RedisSettings } from "./index.js";
 import { adminActions } from "./admin-actions.js";
+import { redisModels } from "./objects/model.js";
 import { Sentinels, service } from "./sentinels.js";
 
 const bootTimeoutMs = 30_000;
@@ -44,8 +45,7 @@ const switches: Switches = {
 export function describeRedis(entry: CatalogueEntry, release: Release, settings: RedisSettings): SystemDescription {
   const program = programOf(entry, release, { command: ["redis-server"] });
   const sentinels = new Sentinels();
-  const housekeeping = new Housekeeping(tasks);
-  return {
+  const description: SystemDescription = {
     ...defaultFields(entry, release),
     functions,
     ports: { client: 6379, peer: 6379, admin: 26_379, sentinel: 26_379 },
@@ -90,7 +90,7 @@ export function describeRedis(entry: CatalogueEntry, release: Release, settings:
       // These two are in bytes.
       "auto-aof-rewrite-min-size": [16_384, 65_536],
       "repl-backlog-size": [16_384, 65_536],
-      [housekeepingThreshold]: [20, 60],
+      [objectsThreshold]: [1],
       ...thresholdsOfSwitches(switches),
     },
     snapshotLines: {
@@ -122,11 +122,9 @@ export function describeRedis(entry: CatalogueEntry, release: Release, settings:
     setUp: (clients, signal) => withLimit(signal, bootTimeoutMs, (limited) => untilReplicating(clients, limited)),
     status: sentinels.status,
     digest,
-    connect: async (address, _signal, _servers, thresholds = {}) =>
-      redisClient(address, Number(settings.wait), (redis) =>
-        housekeeping.countOperation(redis, thresholds[housekeepingThreshold]),
-      ),
+    connect: async (address) => redisClient(address, Number(settings.wait)),
   };
+  return withObjectModels(description, ({ thresholds }) => redisModels(thresholds, settings));
 }
 
 const formatAddress = ({ host, port }: Address): string => `${host} ${port}`;
@@ -140,7 +138,7 @@ function configuration({ listenOn, dataDirectory }: NodeContext, portName: strin
 function serverConfiguration(context: NodeContext, settings: RedisSettings): string {
   const { node, nodes, addressOf } = context;
   const [primary = node] = nodes;
-  const { [housekeepingThreshold]: _ofClients, ...thresholds } = context.thresholds;
+  const { [objectsThreshold]: _ofClients, ...thresholds } = context.thresholds;
   return configuration(context, "peer", [
     `replica-announce-ip ${addressOf(node).host}`,
     `replica-announce-port ${addressOf(node).port}`,

@@ -35,12 +35,10 @@ const deletionsPath = "/deletions";
  *
  * The session token is the last zxid. Like ZooKeeper's own client, this one shows it to the next server, which refuses
  * the connection while it is behind. So a client never sees an older state than it has seen before.
- * `onSuccess` is called after each successful operation.
  */
 export function zooKeeperClient(
   open: (signal: AbortSignal, lastZxid?: string) => Promise<Session>,
   reads: Reads,
-  onSuccess?: (session: Session) => void,
 ): Client {
   return libraryClient({
     errors,
@@ -49,11 +47,7 @@ export function zooKeeperClient(
       const session = await open(opening, typeof token === "string" ? token : undefined);
       return {
         ...session,
-        async perform(request, signal) {
-          const output = await perform(session, request, reads, signal);
-          onSuccess?.(session);
-          return output;
-        },
+        perform: (request, signal) => perform(session, request, reads, signal),
         sessionToken: () => session.lastZxid(),
       };
     },

@@ -1,18 +1,19 @@
 // How Minos starts ZooKeeper, and what it may expect of it. README.md explains the choices.
 import { withLimit } from "../../common/index.js";
 import { type Address, type DocumentedWeakness, type SystemDescription } from "../../cluster/index.js";
+import { withObjectModels } from "../../extensions/model-based/index.js";
 import { lossClasses, defaultFields, type CatalogueEntry, type Release } from "../common/entry.js";
-import { Housekeeping, housekeepingThreshold } from "../common/housekeeping.js";
 import { javaCrash } from "../common/java.js";
+import { objectsThreshold } from "../common/objects.js";
 import { retry } from "../common/retry.js";
 import { thresholdsOfSwitches } from "../common/switches.js";
 import { digestOf, zooKeeperClient } from "./client.js";
-import { tasks } from "./housekeeping.js";
 import type { ZooKeeperSettings } from "./index.js";
 import { lifecycleFunctions } from "./lifecycle.js";
 import { launch, switches, syncLimitMs } from "./launch.js";
 import { membership } from "./membership.js";
 import { redialMs } from "./named-peers.js";
+import { zooKeeperModels } from "./objects/model.js";
 import { openSession } from "./session.js";
 import { status } from "./status.js";
 
@@ -21,8 +22,7 @@ type Entry = Pick<CatalogueEntry, "name" | "claim" | "server">;
 const bootTimeoutMs = 60_000;
 
 export function describeZooKeeper(entry: Entry, release: Release, settings: ZooKeeperSettings): SystemDescription {
-  const housekeeping = new Housekeeping(tasks);
-  return {
+  const description: SystemDescription = {
     ...defaultFields(entry, release),
     functions: ["get", "put", "cas", "delete", "set-add", "set-get", "generate", ...Object.keys(lifecycleFunctions)],
     peerAddressing: "per-observer",
@@ -69,7 +69,7 @@ export function describeZooKeeper(entry: Entry, release: Release, settings: ZooK
     thresholds: {
       snapCount: [300, 600, 1_200],
       commitLogCount: [500, 750, 1_000],
-      [housekeepingThreshold]: [20, 60],
+      [objectsThreshold]: [2],
       ...thresholdsOfSwitches(switches),
     },
     snapshotLines: {
@@ -91,13 +91,9 @@ export function describeZooKeeper(entry: Entry, release: Release, settings: ZooK
     },
     status,
     digest: async ({ client, signal }) => digestOf(await openSession(client, signal), signal),
-    connect: async (address, _signal, _servers, thresholds = {}) =>
-      zooKeeperClient(
-        (signal, zxid) => openSession(address, signal, zxid),
-        settings.reads,
-        (session) => housekeeping.countOperation({ session, address }, thresholds[housekeepingThreshold]),
-      ),
+    connect: async (address) => zooKeeperClient((signal, zxid) => openSession(address, signal, zxid), settings.reads),
   };
+  return withObjectModels(description, ({ thresholds }) => zooKeeperModels(thresholds, settings));
 }
 
 /**

@@ -36,5 +36,5 @@
   system: zookeeper
   versions: [3.9.4..3.9.6]
   log: "ERROR ZKDatabase - Committed proposal cached out of order"
-  classes: [lost write, stale read, resurrected write, replica divergence, unavailable, assertion]
+  classes: [lost write, stale read, resurrected write, replica divergence, wrong answer, unavailable, assertion]
   within: 3m

@@ -4,15 +4,15 @@
 import { join } from "node:path";
 import { ClusterError, type Joined, type Launch, type NodeContext, type NodeName } from "../../cluster/index.js";
 import type { CatalogueEntry, Release } from "../common/entry.js";
-import { housekeepingThreshold } from "../common/housekeeping.js";
 import { findJava, leanJavaOptions } from "../common/java.js";
+import { objectsThreshold } from "../common/objects.js";
 import { programOf } from "../common/releases.js";
 import { settingsOf, type Switches } from "../common/switches.js";
 import { electionRelay } from "./election-relay.js";
 import type { ZooKeeperSettings } from "./index.js";
 import { jarsBeside } from "./jars.js";
 import { hostsFileOf, namedAddressesOf, namesRelay } from "./named-peers.js";
-import { sessionTimeoutMs } from "./session.js";
+import { longestSessionMs } from "./raw-session.js";
 
 /** ZooKeeper's basic unit of time, in which its configuration gives the next two limits. */
 const tickMs = 250;
@@ -36,7 +36,7 @@ export const switches: Switches = {
 const javaOptions = [
   ...leanJavaOptions,
   "-Dzookeeper.jmx.log4j.disable=true",
-  // The workload `lifecycle` needs TTL nodes. By default, the leader looks for expired ones only once a minute.
+  // The workload `lifecycle` and the model of a tree need TTL nodes. By default, the leader looks for expired ones only once a minute.
   "-Dzookeeper.extendedTypesEnabled=true",
   "-Dznode.container.checkIntervalMs=500",
   // This class is silenced, because it logs each status request, and a stack trace for each refused client.
@@ -134,14 +134,14 @@ function changingPeers(context: NodeContext, { times, members }: Joined): Peers 
 function configurationOf(context: NodeContext, { forceSync }: ZooKeeperSettings): readonly string[] {
   const { listen, dataDirectory, speed } = context;
   const shortTickMs = Math.ceil(tickMs / speed);
-  const { [housekeepingThreshold]: _ofClients, ...thresholds } = context.thresholds;
+  const { [objectsThreshold]: _ofClients, ...thresholds } = context.thresholds;
   return [
     "standaloneEnabled=false",
     `clientPortAddress=${listen.client.host}`,
     `clientPort=${listen.client.port}`,
     // The limit of connections per client address is switched off, because all clients come from one address.
     "maxClientCnxns=0",
-    `maxSessionTimeout=${sessionTimeoutMs}`,
+    `maxSessionTimeout=${longestSessionMs}`,
     `dataDir=${dataDirectory}`,
     `forceSync=${forceSync}`,
     ...settingsOf(thresholds, switches, (name, value) => `${name}=${value}`),

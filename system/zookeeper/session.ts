@@ -17,7 +17,7 @@ export interface Znode {
 export type MultiStep =
   | { readonly action: "set"; readonly path: string; readonly data: Buffer; readonly version?: number }
   | { readonly action: "check"; readonly path: string; readonly version: number }
-  | { readonly action: "create" | "create-ephemeral" | "delete"; readonly path: string };
+  | { readonly action: "create" | "delete"; readonly path: string };
 
 export interface Session {
   /** Null if the znode is absent. */
@@ -149,8 +149,7 @@ function addStep(transaction: Transaction, step: MultiStep): void {
   if (step.action === "set") transaction.setData(path, step.data);
   else if (step.action === "check") transaction.check(path);
   else if (step.action === "delete") transaction.remove(path);
-  else if (step.action === "create") transaction.create(path, Buffer.from("null"));
-  else transaction.create(path, Buffer.from("null"), zookeeper.CreateMode.EPHEMERAL);
+  else transaction.create(path, Buffer.from("null"));
 
   // The library would turn the version 0 into -1, which means any version. So the version is set behind its back.
   const added = (transaction as Transaction & TransactionSteps).ops.at(-1);

@@ -1,33 +1,36 @@
 // The model of a folder in etcd: a few keys with a common prefix, and the leases to which they may be attached
-// (../README.md#the-model-of-a-folder). Other clients raise the revision too, so the model leaves revisions to the workload `watch`.
-import type { JsonValue, Thresholds } from "../../../cluster/index.js";
+// (../README.md#the-model-of-a-folder). Other clients raise the revision too, so the model leaves the revisions of writes to the workload `watch`.
+import type { JsonValue } from "../../../cluster/index.js";
 import type { Random } from "../../../common/index.js";
 import type { DrawContext, ModelOperation, ObjectModel } from "../../../extensions/model-based/index.js";
-import { damagesDisks } from "../../../nemesis/index.js";
-import { objectsThreshold } from "../../common/objects.js";
-import type { EtcdSettings } from "../index.js";
 import { folderClient } from "./client.js";
-import { leaseNames, leaseNotFound, names, type Condition, type Entry, type Put } from "./requests.js";
-import type { Range, Scan, Step, Transaction } from "./requests.js";
+import { compacted, keyNotFound, leaseNames, leaseNotFound, names } from "./requests.js";
+import type { Condition, Entry, PastScan, Put, Range, Relation, Scan, Step, Transaction } from "./requests.js";
 
 export type Folder = {
   /** In the order of their names. */
   readonly entries: readonly Entry[];
   readonly leases: readonly string[];
+  /** The entries that the folder had at an earlier revision. */
+  readonly bookmark: Bookmark | null;
 };
+type Bookmark = { readonly revision: number; readonly entries: readonly Entry[] };
 
 type Result = { readonly state: Folder; readonly output: JsonValue };
 
 const entryNamed = ({ entries }: Folder, name: string) => entries.find((entry) => entry.name === name);
-const entriesIn = ({ entries }: Folder, { from, to }: Range) =>
+const entriesIn = ({ entries }: Pick<Folder, "entries">, { from, to }: Range) =>
   entries.filter(({ name }) => name >= from && name <= to);
 
 /** Answers the entry that was replaced. */
-function put(folder: Folder, { name, value, lease }: Put): Result {
+function put(folder: Folder, { name, value, lease, keeps }: Put): Result {
   if (lease !== null && !folder.leases.includes(lease)) return { state: folder, output: leaseNotFound };
 
   const previous = entryNamed(folder, name);
-  const written = { name, value, lease, version: (previous?.version ?? 0) + 1 };
+  if (keeps !== undefined && previous === undefined) return { state: folder, output: keyNotFound };
+
+  const kept = keeps === undefined ? {} : { [keeps]: previous?.[keeps] };
+  const written = { name, value, lease, version: (previous?.version ?? 0) + 1, ...kept };
   const entries = names.flatMap((other) => (other === name ? written : (entryNamed(folder, other) ?? [])));
   return { state: { ...folder, entries }, output: previous ?? null };
 }
@@ -38,15 +41,31 @@ function deleteRange(folder: Folder, range: Range): Result {
   return { state: { ...folder, entries: folder.entries.filter((entry) => !deleted.includes(entry)) }, output: deleted };
 }
 
-function scan(folder: Folder, { limit, descends, onlyCounts, ...range }: Scan): JsonValue {
+function scan(folder: Pick<Folder, "entries">, { limit, sortBy, descends, returns, ...range }: Scan): JsonValue {
   const inRange = entriesIn(folder, range);
-  const ordered = descends ? inRange.toReversed() : inRange;
-  return { count: inRange.length, entries: onlyCounts ? [] : ordered.slice(0, limit) };
+  if (returns === "count") return { count: inRange.length, hasMore: false, entries: [] };
+
+  const ascending = inRange.toSorted((first, second) => (first[sortBy] < second[sortBy] ? -1 : 1));
+  const found = (descends ? ascending.toReversed() : ascending).slice(0, limit);
+  const entries = returns === "names" ? found.map(({ name }) => name) : found;
+  return { count: inRange.length, hasMore: inRange.length > limit, entries };
 }
 
-function holds(folder: Folder, { name, relation, version }: Condition): boolean {
-  const actual = entryNamed(folder, name)?.version ?? 0;
-  return { equal: actual === version, greater: actual > version, less: actual < version }[relation];
+function compare<Value extends number | string>(actual: Value, relation: Relation, operand: Value): boolean {
+  const isEqual = actual === operand;
+  return { equal: isEqual, unequal: !isEqual, greater: actual > operand, less: actual < operand }[relation];
+}
+
+/** An empty range counts as one key with the version 0 and without a lease, which fails each comparison of values. */
+function holds(folder: Folder, condition: Condition): boolean {
+  const holdsFor = (entry: Entry | undefined): boolean => {
+    if ("version" in condition) return compare(entry?.version ?? 0, condition.relation, condition.version);
+    if ("lease" in condition) return compare(entry?.lease ?? "", condition.relation, condition.lease ?? "");
+    return entry !== undefined && compare(entry.value, condition.relation, condition.value);
+  };
+
+  const entries = entriesIn(folder, condition);
+  return entries.length === 0 ? holdsFor(undefined) : entries.every(holdsFor);
 }
 
 /** etcd tests all conditions, also those of nested transactions, in the state `before` the outermost one. */
@@ -57,6 +76,9 @@ function transact(folder: Folder, { condition, success, failure }: Transaction, 
   let state = folder;
   for (const step of succeeded ? success : failure) {
     const result = perform(state, step, before);
+    // One put with an unknown lease makes etcd refuse the whole transaction.
+    if (result.output === leaseNotFound) return { state: before, output: leaseNotFound };
+
     state = result.state;
     answers.push(result.output);
   }
@@ -78,18 +100,48 @@ function drawRange(random: Random, among: readonly string[] = names): Range {
 const drawScan = (random: Random): Scan => ({
   ...drawRange(random),
   limit: random.integer(1, names.length),
+  sortBy: random.chance(0.25) ? "value" : "name",
   descends: random.chance(0.3),
-  onlyCounts: random.chance(0.15),
+  returns: random.pickWeighted<Scan["returns"]>([
+    ["entries", 5],
+    ["names", 1],
+    ["count", 1],
+  ]),
 });
+
+/** The value includes the name, so that no two keys have the same one, and their order is certain. */
+function drawPut({ random, unique }: DrawContext<Folder>, among: readonly string[], chanceOfLease: number): Put {
+  const name = random.pick(among);
+  return { name, value: `${unique}${name}`, lease: random.chance(chanceOfLease) ? random.pick(leaseNames) : null };
+}
+
+function drawSinglePut(choice: DrawContext<Folder>): Put {
+  const drawn = drawPut(choice, names, 0.4);
+  if (choice.random.chance(0.8)) return drawn;
+  return choice.random.chance(0.5) ? { ...drawn, keeps: "value" } : { ...drawn, lease: null, keeps: "lease" };
+}
+
+/** The operand is that of a key, or close to it, so that conditions both hold and fail. */
+function drawCondition({ state, random }: DrawContext<Folder>): Condition {
+  const range = drawRange(random);
+  const { version = 0, value = "none", lease = null } = entryNamed(state, range.from) ?? {};
+  const relation = random.pick<Relation>(["equal", "greater", "less", "unequal"]);
+
+  return random.pick<Condition>([
+    { ...range, relation, version: Math.max(0, version + random.integer(-1, 1)) },
+    { ...range, relation, value },
+    { ...range, relation: random.pick(["equal", "unequal"] as const), lease },
+  ]);
+}
 
 /** etcd refuses a transaction that changes a key twice, so each step gets its own part of the names in `among`. */
 function drawSteps(choice: DrawContext<Folder>, among: readonly string[]): readonly Step[] {
-  const { random, unique } = choice;
+  const { random } = choice;
   if (among.length === 0) return [];
 
   const own = among.slice(0, random.integer(1, Math.min(3, among.length)));
   const draws: readonly (readonly [() => Step, weight: number])[] = [
-    [() => ({ put: { name: random.pick(own), value: String(unique), lease: null } }), 4],
+    [() => ({ put: drawPut(choice, own, 0.15) }), 4],
     [() => ({ delete: drawRange(random, own) }), 2],
     [() => ({ scan: drawScan(random) }), 2],
     [() => ({ transaction: drawTransaction(choice, own) }), own.length < among.length ? 1 : 0],
@@ -98,17 +150,14 @@ function drawSteps(choice: DrawContext<Folder>, among: readonly string[]): reado
 }
 
 function drawTransaction(choice: DrawContext<Folder>, among: readonly string[] = names): Transaction {
-  const { state, random } = choice;
-  const name = random.pick(names);
-  const version = Math.max(0, (entryNamed(state, name)?.version ?? 0) + random.integer(-1, 1));
-  const relation = random.pick<Condition["relation"]>(["equal", "greater", "less"]);
-
+  const { random } = choice;
   const success = random.shuffle(drawSteps(choice, among));
   const failure = random.shuffle(drawSteps(choice, among));
-  return { condition: { name, relation, version }, success, failure };
+  return { condition: drawCondition(choice), success, failure };
 }
 
-const everything: Scan = { from: "a", to: "z", limit: 100, descends: false, onlyCounts: false };
+const allNames: Range = { from: "a", to: "z" };
+const everything: Scan = { ...allNames, limit: 100, sortBy: "name", descends: false, returns: "entries" };
 
 const operations: Readonly<Record<string, ModelOperation<Folder>>> = {
   scan: {
@@ -121,14 +170,10 @@ const operations: Readonly<Record<string, ModelOperation<Folder>>> = {
   put: {
     kind: "write",
     weight: 6,
-    draw: ({ random, unique }): Put => ({
-      name: random.pick(names),
-      value: String(unique),
-      lease: random.chance(0.4) ? random.pick(leaseNames) : null,
-    }),
+    draw: drawSinglePut,
     step: put,
     // The scan that follows must show this write, even if the draws have left the folder empty.
-    audit: ({ unique }) => [{ name: "f", value: String(unique), lease: null }],
+    audit: ({ unique }) => [{ name: "f", value: `${unique}f`, lease: null }],
   },
   "delete-range": { kind: "write", weight: 2, draw: ({ random }) => drawRange(random), step: deleteRange },
   transaction: {
@@ -149,14 +194,39 @@ const operations: Readonly<Record<string, ModelOperation<Folder>>> = {
   "lease-revoke": {
     kind: "write",
     draw: ({ random }) => random.pick(leaseNames),
-    step: ({ entries, leases }, lease: string) => ({
+    step: ({ entries, leases, bookmark }, lease: string) => ({
       output: leases.includes(lease),
       state: {
+        bookmark,
         entries: entries.filter((entry) => entry.lease !== lease),
         leases: leases.filter((other) => other !== lease),
       },
     }),
   },
+  // A bookmark changes nothing in etcd. It counts as a write because the model remembers its answer.
+  bookmark: {
+    kind: "write",
+    weight: 0.4,
+    draw: () => allNames,
+    step(folder, _input, seen: Bookmark | undefined) {
+      if (seen === undefined) return {};
+
+      const bookmark = { revision: seen.revision, entries: folder.entries };
+      return { output: bookmark, state: { ...folder, bookmark } };
+    },
+  },
+  // An admin action may compact the revision at any time.
+  "past-scan": {
+    kind: "read",
+    draw: ({ state: { bookmark }, random }) =>
+      bookmark === null ? undefined : { ...drawScan(random), revision: bookmark.revision },
+    step: ({ bookmark }, input: PastScan) => [
+      { output: scan(bookmark ?? { entries: [] }, input) },
+      { output: compacted },
+    ],
+  },
+  // No run comes near the quota of the database, and the checks for corruption are off (../self-checks.ts).
+  alarms: { kind: "read", weight: 0.3, step: () => ({ output: [] }), audit: () => [] },
   "replica-scan": {
     kind: "replica-read",
     draw: () => everything,
@@ -173,20 +243,9 @@ const operations: Readonly<Record<string, ModelOperation<Folder>>> = {
   },
 };
 
-export function etcdModels(thresholds: Thresholds, { fsync }: Pick<EtcdSettings, "fsync">): readonly ObjectModel[] {
-  const objects = thresholds[objectsThreshold] ?? 0;
-  if (objects === 0) return [];
-
-  const folder: ObjectModel<Folder> = {
-    name: "folder",
-    objects,
-    initial: { entries: [], leases: [] },
-    operations,
-    connect: folderClient,
-    excuse(_problem, { faultsOfRun }) {
-      if (fsync === "off" && faultsOfRun.has("power-cut")) return "with --unsafe-no-fsync, a power cut may lose data";
-      return [...faultsOfRun].some(damagesDisks) ? "etcd does not promise to notice a damaged file" : null;
-    },
-  };
-  return [folder];
-}
+export const folderModel: ObjectModel<Folder> = {
+  name: "folder",
+  initial: { entries: [], leases: [], bookmark: null },
+  operations,
+  connect: folderClient,
+};

@@ -12,7 +12,8 @@ export const avoidedBugs = {
 } as const;
 
 type Placement = Pick<StreamSettings["config"], "storage" | "num_replicas">;
-type AnyStream = { readonly settings: { readonly config: Placement } } | null;
+type AnySettings = Pick<StreamSettings, "life" | "mayGetLateRequests"> & { readonly config: Placement };
+type AnyStream = { readonly settings: AnySettings } | null;
 
 const consumerFunctions = ["fetch", "acknowledge", "consumer-info", "replica-consumer"];
 
@@ -32,7 +33,7 @@ function excuseOfPlacement(config: Placement, problem: Problem, object: ObjectVi
 }
 
 export function excuseOf(problem: Problem, object: ObjectView<AnyStream>, settings: NatsSettings): string | null {
-  const { states, pending, faults, faultsOfRun } = object;
+  const { states, audited, pending, faults, faultsOfRun } = object;
   if (faultsOfRun.has("power-cut") && settings.sync_interval !== "always")
     return "NATS acknowledges writes before it syncs them, unless sync_interval is always";
 
@@ -44,6 +45,12 @@ export function excuseOf(problem: Problem, object: ObjectView<AnyStream>, settin
     if (pending.filter((request) => changesLife(request.function)).length > (changesLife(problem.function) ? 1 : 0))
       return "an unanswered request may have created or deleted the stream";
   }
+
+  // A late request is replicated like any other, so it cannot explain replicas that differ.
+  const isOfReplica = problem.kind === "replica divergence" || problem.kind === "stuck replica";
+  const unaudited = states.filter((state) => state?.settings.life !== audited?.settings.life);
+  if (!isOfReplica && unaudited.some((state) => state?.settings.mayGetLateRequests === true))
+    return "a fault may have held back a copy of a request for a deleted stream, which then changes its successor";
 
   const excuses = states.map((state) => state && excuseOfPlacement(state.settings.config, problem, object));
   return excuses.find((excuse) => excuse !== null) ?? null;

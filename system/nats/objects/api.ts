@@ -1,15 +1,15 @@
 // The requests of JetStream's API as the client of the objects needs them, and the parts of their answers that it reads.
 // The library's own wrappers hide which server has answered, and check or repeat some requests themselves.
 // Source: https://docs.nats.io/reference/reference-protocols/nats_api_reference
-import type { NatsConnection } from "@nats-io/transport-node";
+import type { ServerConnection } from "./connections.js";
 import type { Message } from "./state.js";
 
 /** One stream, as one operation reaches it. */
 export interface StreamSite {
   readonly stream: string;
-  readonly connection: NatsConnection;
+  readonly connection: ServerConnection;
   /** A connection of the system account to the same server. */
-  readonly asOperator: NatsConnection;
+  readonly asOperator: ServerConnection;
   readonly timeoutMs: number;
   readonly signal: AbortSignal;
 }
@@ -39,11 +39,13 @@ export function parsed(text: string): unknown {
   return answer;
 }
 
+export const hasCode = (error: unknown, code: number): boolean => error instanceof ApiError && error.code === code;
+
 /** A handler for `catch` that turns the ApiError with this code into an answer. */
 export const answerFor =
   <const Answer>(code: number, answer: Answer) =>
   (error: unknown): Answer => {
-    if (error instanceof ApiError && error.code === code) return answer;
+    if (hasCode(error, code)) return answer;
     throw error;
   };
 
@@ -51,12 +53,16 @@ export const answerFor =
 export async function ask<Answer>(site: StreamSite, verb: string, body?: object, consumer?: string): Promise<Answer> {
   const subject = ["$JS.API", verb, site.stream].concat(consumer ?? []).join(".");
   const payload = body === undefined ? "" : JSON.stringify(body);
-  const answer = await site.connection.request(subject, payload, { timeout: site.timeoutMs });
-  return parsed(answer.string()) as Answer;
+  return parsed(await site.connection.request({ subject, body: payload }, site.signal)) as Answer;
 }
 
 interface Replicated {
-  readonly cluster?: { readonly leader?: string; readonly replicas?: readonly { readonly name: string }[] };
+  readonly cluster?: {
+    readonly leader?: string;
+    /** When that server became the leader. Servers before 2.12 do not say. */
+    readonly leader_since?: string;
+    readonly replicas?: readonly { readonly name: string }[];
+  };
 }
 
 export interface StreamInfo extends Replicated {
@@ -72,7 +78,7 @@ export interface ConsumerInfo extends Replicated {
 
 /** Followers answer too while a group has no leader. The server that answers never lists itself among the replicas. */
 export function fromLeader<Info extends Replicated>(info: Info, { connection }: StreamSite): Info {
-  if (connection.info?.cluster === undefined) return info;
+  if (connection.nats.info?.cluster === undefined) return info;
 
   const { leader, replicas = [] } = info.cluster ?? {};
   if (leader === undefined || replicas.some(({ name }) => name === leader)) throw new Error("a follower has answered");

@@ -1,15 +1,16 @@
 // Performs the operations of the models. The key of an object is the name of its stream, and begins each of its subjects.
-import { createInbox, headers, nanos, type Msg } from "@nats-io/transport-node";
+import { randomUUID } from "node:crypto";
+import { createInbox, headers, nanos, type Msg, type MsgHdrs } from "@nats-io/transport-node";
 import { libraryClient, type Address, type Client, type JsonValue } from "../../../cluster/index.js";
-import { unlessAborted } from "../../../common/index.js";
 import { objectsAccount, operator } from "../client.js";
 import { errors } from "../errors.js";
 import { answerFor, ApiError, ask, bodyOf, errorCodes, fromLeader, messageIn, parsed } from "./api.js";
-import { progressIn, summaryIn, type ConsumerInfo, type StreamInfo, type StreamSite } from "./api.js";
-import { shareConnection } from "./connections.js";
+import { progressIn, summaryIn, type ConsumerInfo, type StreamSite } from "./api.js";
+import { firstResultOf, shareConnection } from "./connections.js";
 import type { Acknowledgement, ConsumerSettings, Named } from "./consumers.js";
+import { leaderSummary } from "./leader-info.js";
 import { localMessages, localStream } from "./local-reads.js";
-import { refused, type Deletion, type Publication, type Purge, type Query } from "./messages.js";
+import { refused, type Batch, type Deletion, type Publication, type Purge, type Query } from "./messages.js";
 import type { Delivery, StreamSettings } from "./state.js";
 
 /** No run lasts this long, so a consumer has no reason to deliver a message twice. */
@@ -23,39 +24,49 @@ const subjectIn = ({ stream }: StreamSite, subject: string | null): string => `$
 /** Sends a request whose answer says only that it has succeeded. */
 const order = (...request: Parameters<typeof ask>): Promise<null> => ask(...request).then(() => null);
 
-/** Resolves with the next message at a subject, or rejects when the signal aborts. */
-async function nextMessage({ connection }: StreamSite, subject: string, signal: AbortSignal): Promise<Msg> {
-  const subscription = connection.subscribe(subject);
-  try {
-    const next = await unlessAborted(signal, subscription[Symbol.asyncIterator]().next());
-    if (next.done === true) throw new Error("connection closed");
-    return next.value;
-  } finally {
-    subscription.unsubscribe();
-  }
+function headersOf(fields: Readonly<Record<string, string | number | undefined>>): { readonly headers?: MsgHdrs } {
+  const present = Object.entries(fields).filter(([, value]) => value !== undefined);
+  if (present.length === 0) return {};
+
+  const messageHeaders = headers();
+  for (const [name, value] of present) messageHeaders.set(name, String(value));
+  return { headers: messageHeaders };
 }
 
-/** A group without a leader mostly gives no answer. So this also asks as soon as a new leader announces itself. */
-async function streamInfo(site: StreamSite): Promise<JsonValue> {
-  const askLeader = async () => summaryIn(fromLeader(await ask<StreamInfo>(site, "STREAM.INFO"), site));
-  const answered = new AbortController();
-  const elected = nextMessage(site, `$JS.EVENT.ADVISORY.STREAM.LEADER_ELECTED.${site.stream}`, answered.signal);
-
-  return Promise.race([askLeader(), elected.then(askLeader)])
-    .catch(answerFor(errorCodes.streamNotFound, null))
-    .finally(() => answered.abort());
-}
+const seqIn = (answer: string): number => (parsed(answer) as { readonly seq: number }).seq;
 
 async function publish(site: StreamSite, publication: Publication & { readonly ttl?: string | null }) {
-  const { subject, after, rollsUp, ttl = null } = publication;
-  const fields = headers();
-  if (after !== undefined) fields.set("Nats-Expected-Last-Subject-Sequence", String(after));
-  if (rollsUp === true) fields.set("Nats-Rollup", "sub");
-  if (ttl !== null) fields.set("Nats-TTL", ttl);
+  const { subject, after, rollsUp, ttl } = publication;
+  const fields = headersOf({
+    "Nats-Expected-Last-Subject-Sequence": after,
+    "Nats-Rollup": rollsUp && "sub",
+    "Nats-TTL": ttl ?? undefined,
+  });
 
-  const options = { timeout: site.timeoutMs, ...(fields.keys().length > 0 && { headers: fields }) };
-  const answer = await site.connection.request(subjectIn(site, subject), bodyOf(publication), options);
-  return (parsed(answer.string()) as { readonly seq: number }).seq;
+  const request = { subject: subjectIn(site, subject), body: bodyOf(publication), ...fields };
+  return seqIn(await site.connection.request(request, site.signal));
+}
+
+/** Source: https://github.com/nats-io/nats-architecture-and-design/blob/main/adr/ADR-50.md */
+async function publishBatch(site: StreamSite, batch: Batch): Promise<number> {
+  const id = randomUUID();
+  const requests = batch.map((publication, index) => ({
+    subject: subjectIn(site, publication.subject),
+    body: bodyOf(publication),
+    ...headersOf({
+      "Nats-Batch-Id": id,
+      "Nats-Batch-Sequence": index + 1,
+      "Nats-Batch-Commit": index === batch.length - 1 ? 1 : undefined,
+    }),
+  }));
+
+  // The server answers each message before the last with an empty text, or with an error.
+  let answer = "";
+  for (const request of requests) {
+    if (answer !== "") throw new Error(`a batch was refused: ${answer}`);
+    answer = await site.connection.request(request, site.signal);
+  }
+  return seqIn(answer);
 }
 
 async function deleteMessage(site: StreamSite, { seq, erases }: Deletion): Promise<JsonValue> {
@@ -94,12 +105,17 @@ function createConsumer(site: StreamSite, { name, subject, start }: ConsumerSett
 
 async function fetchMessage(site: StreamSite, { name }: Named): Promise<Delivery | null> {
   const { connection, stream, signal } = site;
-  const reply = createInbox();
-  const answered = nextMessage(site, reply, signal);
-  const pull = async (): Promise<void> =>
-    connection.publish(`$JS.API.CONSUMER.MSG.NEXT.${stream}.${name}`, '{"batch":1,"no_wait":true}', { reply });
 
-  const [{ reply: ackSubject = "", headers: fields }] = await Promise.all([answered, pull()]);
+  // A delivery keeps the subject of its message, so only a subscription of its own tells which request it answers.
+  const { reply: ackSubject = "", headers: fields } = await firstResultOf<Msg>((resolve, reject) => {
+    const reply = createInbox();
+    const subscription = connection.nats.subscribe(reply, {
+      callback: (error, message) => (error === null ? resolve(message) : reject(error)),
+    });
+
+    connection.nats.publish(`$JS.API.CONSUMER.MSG.NEXT.${stream}.${name}`, '{"batch":1,"no_wait":true}', { reply });
+    return () => subscription.unsubscribe();
+  }, signal);
   if (statusesWithoutMessage.includes(fields?.code ?? 0)) return null;
   if (ackSubject === "") throw new Error(`a fetch failed: ${fields?.status}`);
 
@@ -128,6 +144,7 @@ const writes: Functions = {
   "stream-delete": (site) => order(site, "STREAM.DELETE").catch(answerFor(errorCodes.streamNotFound, null)),
   "stream-step-down": (site) => order(site, "STREAM.LEADER.STEPDOWN"),
   publish: (site, input: Publication) => publish(site, input).catch(answerFor(errorCodes.wrongLastSequence, refused)),
+  "batch-publish": publishBatch,
   "message-delete": deleteMessage,
   purge: (site, { subject, ...extent }: Purge) =>
     order(site, "STREAM.PURGE", subject === null ? extent : { filter: subjectIn(site, subject), ...extent }),
@@ -136,12 +153,12 @@ const writes: Functions = {
     order(site, "CONSUMER.DELETE", undefined, name).catch(answerFor(errorCodes.consumerNotFound, null)),
   "consumer-step-down": (site, { name }: Named) => order(site, "CONSUMER.LEADER.STEPDOWN", undefined, name),
   fetch: fetchMessage,
-  acknowledge: ({ connection, timeoutMs }, { ackSubject }: Acknowledgement) =>
-    connection.request(ackSubject, "+ACK", { timeout: timeoutMs }).then(() => null),
+  acknowledge: ({ connection, signal }, { ackSubject }: Acknowledgement) =>
+    connection.request({ subject: ackSubject, body: "+ACK" }, signal).then(() => null),
 };
 
 const reads: Functions = {
-  "stream-info": streamInfo,
+  "stream-info": leaderSummary,
   "message-get": (site, query: Query) => getMessage(site, query).catch(answerFor(errorCodes.noMessageFound, null)),
   async "consumer-names"(site) {
     const { consumers } = await ask<{ readonly consumers: readonly string[] | null }>(site, "CONSUMER.NAMES");
@@ -184,7 +201,7 @@ export function objectClient(address: Address): Client {
           if (perform === undefined) throw new Error(`the client of NATS' objects has no function ${name}`);
           return perform({ stream: key as string, timeoutMs, signal, ...connections }, input as never);
         },
-        isOpen: () => !ofUser.connection.isClosed() && !ofOperator.connection.isClosed(),
+        isOpen: () => !ofUser.connection.nats.isClosed() && !ofOperator.connection.nats.isClosed(),
         close() {
           ofUser.release();
           ofOperator.release();

@@ -1,5 +1,5 @@
 // The models of NATS' streams and consumers (../README.md#models-of-streams).
-import type { Thresholds } from "../../../cluster/index.js";
+import { isOlder, type Thresholds } from "../../../cluster/index.js";
 import type { ObjectModel } from "../../../extensions/model-based/index.js";
 import { objectsThreshold } from "../../common/objects.js";
 import type { NatsSettings } from "../settings.js";
@@ -19,12 +19,13 @@ export function natsModels(
   thresholds: Thresholds,
   serverCount: number,
   settings: NatsSettings,
+  version: string,
 ): readonly ObjectModel[] {
   const objects = thresholds[objectsThreshold] ?? 0;
   if (objects === 0) return [];
 
   const provokesKnownBugs = thresholds[knownBugsThreshold] === 1;
-  const options = { serverCount, provokesKnownBugs };
+  const options = { serverCount, provokesKnownBugs, hasBatches: !isOlder(version, "2.12") };
 
   const stream: ObjectModel<StreamState> = {
     name: "stream",

@@ -9,7 +9,7 @@ export const smallLimitBytes = 125_000;
 const limits = [{ max_msgs: 10 }, { max_msgs_per_subject: 1 }, { max_msgs_per_subject: 2 }];
 
 export function drawReplicas({ random }: Pick<DrawContext, "random">, { serverCount }: ModelOptions): number {
-  return random.chance(0.2) ? 1 : Math.min(3, serverCount);
+  return random.chance(0.3) ? 1 : Math.min(3, serverCount);
 }
 
 function drawSettings(choice: DrawContext<StreamState>, options: ModelOptions): StreamSettings {
@@ -18,6 +18,7 @@ function drawSettings(choice: DrawContext<StreamState>, options: ModelOptions): 
 
   return {
     life,
+    ...(mayHaveDeposedLeader(choice) && { mayGetLateRequests: true }),
     subjects: ["a", "b", "c", "d"].slice(0, random.integer(2, 4)).map((letter) => `${life}.${letter}`),
     messageBytes: random.pick([[20], [20, 200, 6_000], [3_000, 6_000]]),
     config: {
@@ -28,6 +29,7 @@ function drawSettings(choice: DrawContext<StreamState>, options: ModelOptions): 
       ...(random.chance(0.3) && random.pick(limits)),
       max_bytes: random.chance(0.7) ? smallLimitBytes : -1,
       compression: storage === "file" && random.chance(0.3) ? "s2" : "none",
+      ...(options.hasBatches && random.chance(0.5) && { allow_atomic: true }),
     },
   };
 }
@@ -39,8 +41,12 @@ const isInDoubt = ({ states }: ObjectView<StreamState>): boolean =>
 export const lifecycleOperations = (options: ModelOptions): StreamOperations => ({
   "stream-delete": {
     kind: "write",
-    weight: 1,
-    draw: (choice) => (addressableStream(choice) === null || mayHaveDeposedLeader(choice) ? undefined : null),
+    weight: 2.5,
+    draw(choice) {
+      // Most operations come between the faults, but a deletion matters most while some server cannot learn of it.
+      const isWanted = !choice.isCalm || choice.random.chance(0.2);
+      return isWanted && addressableStream(choice) !== null ? null : undefined;
+    },
     step: () => ({ state: null }),
     audit: (choice) => (isInDoubt(choice) ? [null] : []),
   },

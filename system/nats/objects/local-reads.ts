@@ -1,10 +1,8 @@
 // Reads the replica of a stream that the connected server holds itself. ../digest.ts explains how a direct get can do that.
 import { setTimeout as elapse } from "node:timers/promises";
-import { createInbox, type Msg } from "@nats-io/transport-node";
-import { unlessAborted } from "../../../common/index.js";
 import { objectsAccount } from "../client.js";
-import { localPrefix } from "../digest.js";
 import { ask, fromLeader, messageIn, parsed, type ConsumerInfo, type StreamInfo, type StreamSite } from "./api.js";
+import { firstResultOf } from "./connections.js";
 import type { Message } from "./state.js";
 
 type LocalStream = StreamInfo & { readonly name: string; readonly consumer_detail?: readonly ConsumerInfo[] };
@@ -21,11 +19,11 @@ function reportOf({ asOperator, timeoutMs }: StreamSite): Promise<ServerReport> 
   const recent = reports.get(asOperator);
   if (recent !== undefined) return recent;
 
-  const subject = `$SYS.REQ.SERVER.${asOperator.info?.server_id}.JSZ`;
+  const subject = `$SYS.REQ.SERVER.${asOperator.nats.info?.server_id}.JSZ`;
   const body = JSON.stringify({ account: objectsAccount, streams: true, consumer: true, config: true });
   const report = asOperator
-    .request(subject, body, { timeout: timeoutMs })
-    .then((answer) => parsed(answer.string()) as ServerReport)
+    .request({ subject, body }, AbortSignal.timeout(timeoutMs))
+    .then((answer) => parsed(answer) as ServerReport)
     .finally(() => setTimeout(() => reports.delete(asOperator), reportLastsMs));
   reports.set(asOperator, report);
   return report;
@@ -39,47 +37,50 @@ export async function localStream(site: StreamSite): Promise<LocalStream | undef
 
   const { cluster } = fromLeader(await ask<StreamInfo>(site, "STREAM.INFO"), site);
   const holders = [cluster?.leader, ...(cluster?.replicas ?? []).map(({ name }) => name)];
-  if (holders.includes(site.connection.info?.server_name)) throw new Error("this server lacks its replica");
+  if (holders.includes(site.connection.nats.info?.server_name)) throw new Error("this server lacks its replica");
   return undefined;
 }
 
 /** One of three replicas gets none of this many requests in under 1 % of the cases, and an audit then asks again. */
 const maxRequests = 12;
-const resendMs = 3;
+const resendMs = 8;
 const statuses = { endOfBatch: 204, notFound: 404 } as const;
 
 /** The messages that a direct get of many finds in the server's own replica. */
-export async function localMessages({ stream, connection, signal }: StreamSite, query: object): Promise<Message[]> {
-  const inbox = createInbox(localPrefix);
-  const subscription = connection.subscribe(`${inbox}.*`);
+export function localMessages({ stream, connection, signal }: StreamSite, query: object): Promise<Message[]> {
+  const request = { subject: `$JS.API.DIRECT.GET.${stream}`, body: JSON.stringify(query) };
 
-  try {
-    for (let count = 0; subscription.getReceived() === 0; count += 1) {
-      if (count === maxRequests) throw new Error("this server's replica does not answer direct gets");
+  return firstResultOf<Message[]>((resolve, reject) => {
+    const stops: (() => void)[] = [];
+    const resending = new AbortController();
 
-      connection.publish(`$JS.API.DIRECT.GET.${stream}`, JSON.stringify(query), { reply: `${inbox}.${count}` });
-      await unlessAborted(signal, connection.flush());
-      if (subscription.getReceived() === 0) await elapse(resendMs, undefined, { signal });
-    }
-    return await unlessAborted(signal, firstBatchIn(subscription));
-  } finally {
-    subscription.unsubscribe();
-  }
-}
+    // The replica may answer several of the requests, so each collects its own messages.
+    const sendRequest = (): void => {
+      const messages: Message[] = [];
+      const stop = connection.send(request, "local", (answer) => {
+        resending.abort();
+        const { headers } = answer;
+        if (headers?.code === statuses.endOfBatch || headers?.code === statuses.notFound) return resolve(messages);
+        if (headers?.has("Nats-Sequence") !== true) return reject(new Error(`a direct get failed: ${headers?.status}`));
 
-/** The replica may answer several of the requests, whose answers differ in their subjects. */
-async function firstBatchIn(answers: AsyncIterable<Msg>): Promise<Message[]> {
-  const messages: Message[] = [];
-  let firstSubject: string | undefined;
+        messages.push(messageIn(Number(headers.get("Nats-Sequence")), headers.get("Nats-Subject"), answer.string()));
+      });
+      stops.push(stop);
+    };
 
-  for await (const answer of answers) {
-    firstSubject ??= answer.subject;
-    if (answer.subject !== firstSubject) continue;
+    const sendUntilAnswered = async (): Promise<void> => {
+      while (!resending.signal.aborted) {
+        if (stops.length === maxRequests) throw new Error("this server's replica does not answer direct gets");
 
-    const { headers } = answer;
-    if (headers?.code === statuses.endOfBatch || headers?.code === statuses.notFound) return messages;
-    if (headers?.has("Nats-Sequence") !== true) throw new Error(`a direct get failed: ${headers?.status}`);
-    messages.push(messageIn(Number(headers.get("Nats-Sequence")), headers.get("Nats-Subject"), answer.string()));
-  }
-  throw new Error("the connection has ended during a direct get");
+        sendRequest();
+        await elapse(resendMs * Math.ceil(stops.length / 4));
+      }
+    };
+
+    sendUntilAnswered().catch(reject);
+    return () => {
+      resending.abort();
+      for (const stop of stops) stop();
+    };
+  }, signal);
 }

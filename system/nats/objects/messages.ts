@@ -12,6 +12,8 @@ export type Publication = Omit<Message, "seq"> & {
   /** The message replaces all earlier ones of its subject. */
   readonly rollsUp?: true;
 };
+/** Messages that are stored together, or not at all. */
+export type Batch = readonly Omit<Message, "seq">[];
 export type Deletion = { readonly seq: number; readonly erases: boolean };
 /** Removes the messages of a subject, or of all: those before `seq`, or all but the newest `keep`, or else all. */
 export type Purge = { readonly subject: string | null; readonly seq?: number; readonly keep?: number };
@@ -35,6 +37,8 @@ function keepNewest(messages: readonly Message[], candidates: readonly Message[]
   const removed = count < 0 ? [] : candidates.slice(0, Math.max(0, candidates.length - count));
   return messages.filter((message) => !removed.includes(message));
 }
+
+const isOfLife = (subject: string, { settings }: Stream): boolean => subject.startsWith(`${settings.life}.`);
 
 function published(stream: Stream, { subject, id, bytes, rollsUp }: Publication): Stream {
   const { config } = stream.settings;
@@ -62,6 +66,16 @@ export const summaryOf = ({ settings, last, messages }: Stream) => ({
   count: messages.length,
   subjects: new Set(messages.map(({ subject }) => subject)).size,
 });
+
+/** How far a stream has certainly come. */
+export type Progress = Pick<ReturnType<typeof summaryOf>, "life" | "last">;
+/** `lastOfSameTerm` is set if the leader lacked messages at first, and then had them up to this number (leader-info.ts). */
+export type LeaderSummary = ReturnType<typeof summaryOf> & { readonly lastOfSameTerm?: number };
+
+function certainProgress(object: ObjectView<StreamState>): Progress | null {
+  const stream = certainStream(object);
+  return stream && { life: stream.settings.life, last: Math.min(...object.states.map((state) => state?.last ?? 0)) };
+}
 
 /** Draws the number of a message. Mistakes hide at the ends, so those come most often. The message may be gone. */
 export function drawSeq({ settings, last, messages }: Stream, random: Random): number {
@@ -96,6 +110,16 @@ function drawPublication(choice: DrawContext<StreamState>, options: ModelOptions
   return { ...plain, after: earlier?.seq ?? 0 };
 }
 
+function drawBatch(choice: DrawContext<StreamState>): Batch | undefined {
+  const { random, unique, states } = choice;
+  const stream = certainStream(choice);
+  if (stream?.settings.config.allow_atomic !== true || states.some(isFull)) return undefined;
+
+  const { subjects, messageBytes } = stream.settings;
+  const drawMessage = () => ({ subject: random.pick(subjects), id: unique, bytes: random.pick(messageBytes) });
+  return Array.from({ length: random.integer(2, 3) }, drawMessage);
+}
+
 function drawPurge(choice: DrawContext<StreamState>, options: ModelOptions): Purge | undefined {
   const { random } = choice;
   const stream = removableStream(choice, options);
@@ -119,9 +143,11 @@ export const messageOperations = (options: ModelOptions): StreamOperations => ({
   "stream-info": {
     kind: "read",
     weight: 3,
+    draw: certainProgress,
     step: (state) => ({ output: state && summaryOf(state) }),
     // The server that says "not found" need not be the one that has confirmed the creation.
-    isReliable: (seen, object) => seen !== null && isFromCurrentLeader(object),
+    isReliable: (seen: LeaderSummary | null, object) =>
+      seen !== null && (isFromCurrentLeader(object) || seen.lastOfSameTerm !== undefined),
   },
   publish: {
     kind: "write",
@@ -129,7 +155,7 @@ export const messageOperations = (options: ModelOptions): StreamOperations => ({
     draw: (choice) => drawPublication(choice, options),
     step: onStream((stream, publication: Publication) => {
       const { subject, after } = publication;
-      if (!subject.startsWith(`${stream.settings.life}.`)) return [];
+      if (!isOfLife(subject, stream)) return [];
       if (after !== undefined && after !== (found(stream, { subject })?.seq ?? 0)) return { output: refused };
 
       return { output: stream.last + 1, state: published(stream, publication) };
@@ -137,6 +163,15 @@ export const messageOperations = (options: ModelOptions): StreamOperations => ({
     isReliable: isReliableWrite,
     // A removal has no number. But a replica that has this marker has applied all removals before it.
     audit: ({ state, unique }) => [{ subject: `${state?.settings.life}.marker`, id: unique, bytes: 20 }],
+  },
+  "batch-publish": {
+    kind: "write",
+    weight: 3,
+    draw: drawBatch,
+    step: onStream((stream, batch: Batch) => {
+      if (!batch.every(({ subject }) => isOfLife(subject, stream))) return [];
+      return { output: stream.last + batch.length, state: batch.reduce(published, stream) };
+    }),
   },
   "message-delete": {
     kind: "write",

@@ -9,9 +9,8 @@ import { natsModels } from "./index.js";
 type Call = readonly [name: string, input: JsonValue, answer?: JsonValue];
 
 function modelWith(knownBugs: number) {
-  const [ofStream] = natsModels({ objects: 1, "known-bugs": knownBugs }, 3, {
-    sync_interval: "always",
-  } as NatsSettings);
+  const settings = { sync_interval: "always" } as NatsSettings;
+  const [ofStream] = natsModels({ objects: 1, "known-bugs": knownBugs }, 3, settings, "2.15.3");
   return ofStream ?? expect.unreachable("NATS has no model");
 }
 
@@ -40,6 +39,12 @@ test.each<[string, object, readonly Call[], readonly number[]]>([
   ["a limit of a subject removes its oldest messages", { max_msgs_per_subject: 1 }, [], [2, 4]],
   ["a rollup replaces the messages of its subject", {}, [["publish", { ...next, rollsUp: true }, 5]], [2, 5]],
   ["a failed condition stores nothing", {}, [["publish", { ...next, after: 3 }, "refused"]], [1, 2, 3, 4]],
+  [
+    "a batch stores all its messages, within the limits",
+    { max_msgs: 3 },
+    [["batch-publish", [next, next], 6]],
+    [4, 5, 6],
+  ],
   ["a purge up to a number spares that message", {}, [["purge", { subject: null, seq: 3 }]], [3, 4]],
   ["a purge of a subject may keep its newest messages", {}, [["purge", { subject: "1.a", keep: 2 }]], [2, 3, 4]],
 ])("%s", (_, config, calls, left) => {
@@ -105,6 +110,44 @@ test.each([
   };
 
   expect(model.excuse?.(problem, object) !== null).toBe(isExcused);
+});
+
+describe("during a partition", () => {
+  const { states, pending } = filledStream();
+  const faults = new Set(["partition"]);
+  const disturbance = { isCalm: false, faults, faultsOfRun: faults, restarted: new Set<string>() };
+  const object: ObjectView = { state: states[0], audited: states[0], states, pending, ...disturbance };
+  const oldSummary = { life: 1, last: 3, first: 1, count: 3, subjects: 2 };
+
+  test("an old summary is not judged, because its leader may be deposed", () => {
+    expect(model.operations["stream-info"]?.isReliable?.(oldSummary, object)).toBe(false);
+  });
+
+  test("it is judged if the same leader then has the missing messages", () => {
+    expect(model.operations["stream-info"]?.isReliable?.({ ...oldSummary, lastOfSameTerm: 4 }, object)).toBe(true);
+  });
+
+  test("a late request may explain an answer, but only of a stream that was created meanwhile", () => {
+    const problem: Problem = {
+      kind: "wrong answer",
+      function: "get",
+      input: null,
+      node: "n1",
+      seen: null,
+      expected: [],
+    };
+    const config = { storage: "file", num_replicas: 3 };
+    const afterCreation = (settings: object) => ({
+      ...object,
+      states: [{ settings: { life: 2, config, ...settings } }],
+    });
+    const createdMeanwhile = afterCreation({ mayGetLateRequests: true });
+
+    expect(model.excuse?.(problem, createdMeanwhile)).toContain("its successor");
+    expect(model.excuse?.({ ...problem, kind: "replica divergence" }, createdMeanwhile)).toBeNull();
+    expect(model.excuse?.(problem, { ...createdMeanwhile, audited: createdMeanwhile.states[0] })).toBeNull();
+    expect(model.excuse?.(problem, afterCreation({}))).toBeNull();
+  });
 });
 
 test("only a run that stays away from the known bugs names them", () => {

@@ -8,6 +8,8 @@ export type StreamSettings = {
    * has a deleted stream cannot acknowledge a message for the new one.
    */
   readonly life: number;
+  /** Set if the stream was created while a fault may have held back copies of the requests for its predecessor. */
+  readonly mayGetLateRequests?: true;
   /** The subjects and the sizes from which the writer draws its messages. */
   readonly subjects: readonly string[];
   readonly messageBytes: readonly number[];
@@ -19,6 +21,7 @@ export type StreamSettings = {
     readonly max_msgs_per_subject: number;
     readonly max_bytes: number;
     readonly compression: "none" | "s2";
+    readonly allow_atomic?: true;
   };
 };
 
@@ -61,6 +64,8 @@ export type StreamOperations = Readonly<Record<string, ModelOperation<StreamStat
 /** What the models must know of their run. */
 export interface ModelOptions {
   readonly serverCount: number;
+  /** Whether the servers take atomic batches, as they do since 2.12. */
+  readonly hasBatches: boolean;
   /** Whether the draws include the operations that NATS is known to get wrong (allowances.ts). */
   readonly provokesKnownBugs: boolean;
 }
