@@ -14,7 +14,7 @@ const isList = (value: JsonValue | undefined): value is readonly JsonValue[] => 
 const isRecord = (value: JsonValue | undefined): value is Readonly<Record<string, JsonValue>> =>
   typeof value === "object" && value !== null && !isList(value);
 
-/** Equal items count separately, so one of two may be left over. */
+/** The items that have no match among the others. Each other item matches only once, so one of two equal items may be left. */
 function itemsOnlyIn(items: readonly JsonValue[], others: readonly JsonValue[]): readonly JsonValue[] {
   const unmatched = others.map(canonical);
   const left: JsonValue[] = [];

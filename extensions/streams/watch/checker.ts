@@ -184,7 +184,7 @@ function check(run: Recorded): Result {
   const keys = reader.keys.values();
   if (reader.problem === null) {
     for (const { changeLog } of keys) {
-      // These two checks need all changes, which the answers of a wrong watcher may have left incomplete.
+      // The checks of deletes and of previous values need all changes, and a wrong watcher may have left some unknown.
       if (changeLog.anomalies.length === 0) changeLog.finish();
       if (changeLog.anomalies.length === 0) changeLog.note(findWrongPreviousState(changeLog));
     }

@@ -12,7 +12,7 @@ import type { Observer, RunContext } from "../observer.js";
 
 const checkerName = "admin actions";
 
-/** An action without effect, from its request until it has seen that. */
+/** An action without effect, with the time of its request and the time at which the effect was seen to be missing. */
 export interface TimedAction extends Omit<ActionWithoutEffect, "tookMs"> {
   readonly fromNs: TimeNs;
   readonly toNs: TimeNs;

@@ -29,7 +29,7 @@ for index, command in ipairs(cjson.decode(ARGV[1])) do
 end
 return replies`;
 
-/** These commands reply in any order. */
+/** The commands whose replies list their items in no fixed order. The client sorts those lists for the model. */
 const unordered = new Set(["HKEYS", "HVALS", "SMEMBERS", "SPOP", "SUNION", "SINTER", "SDIFF"]);
 
 /** All clients share this count, because a write may be repeated through another one. */

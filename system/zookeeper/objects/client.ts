@@ -24,7 +24,7 @@ interface Memory {
 /** The memories of a run, by the keys of their trees. */
 export type Memories = Map<string, Memory>;
 
-/** This is not the barrier of the workload, whose zxid the comparison of the replicas takes for their position. */
+/** The trees have a barrier of their own, because Minos takes the zxid of the workload's barrier for a replica's position. */
 const barrierPath = "/barrier-of-trees";
 /** A server grants no less than two ticks, which is this long at the normal speed. */
 const abandonedSessionMs = 500;

@@ -12,7 +12,7 @@ const maxZnodes = 8;
 const maxTransientZnodes = 2;
 const maxStepsOfMulti = 4;
 
-/** These names return often, so a znode meets what its predecessors have left behind. */
+/** The few names that znodes share, so that a new znode often meets what a deleted one of that name has left behind. */
 const reusedNames = ["a", "b", "c"];
 
 export function drawPath({ state, random }: Choice): string {
@@ -34,7 +34,7 @@ const drawData = ({ random, unique }: Choice): string => (random.chance(0.1) ? "
 /** A server keeps each distinct access list once, and counts its uses. So some lists are shared, and some are new. */
 const drawUsers = ({ random, unique }: Choice): Users => random.pick([[], [], ["shared"], [`user-${unique}`]]);
 
-/** This is mostly the session that is in use, and sometimes the one that was closed last. */
+/** Draws the session that is in use, or now and then the one that was closed last. */
 export function drawSession({ state, random }: Choice): number {
   const lastClosed = Math.max(0, ...state.closedSessions);
   return lastClosed > 0 && random.chance(0.1) ? lastClosed : lastClosed + 1;
@@ -51,7 +51,7 @@ function drawMode({ states, random, faultsOfRun }: Choice, isInMulti: boolean): 
     ["ttl", 1],
     ["container", 2 * transientWeight],
     ["expiring", hasTrueClocks ? transientWeight : 0],
-    // Such a znode needs a session of its own.
+    // An abandoned znode needs a session of its own, so it cannot be a part of a multi.
     ["abandoned", isInMulti ? 0 : transientWeight],
   ]);
 }

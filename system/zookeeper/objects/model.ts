@@ -93,7 +93,7 @@ const operations: Readonly<Record<string, Operation>> = {
     draw: (choice) => (choice.state.znodes.some(({ owner }) => owner !== null) ? drawSession(choice) : undefined),
     step: (tree, session: number) => afterAnyRemovals(tree).map((later) => closeSession(later, session)),
   },
-  // This changes nothing, but counts as a write, because the removed znodes must stay away from then on.
+  // Waiting for removals changes nothing, but counts as a write, because the removed znodes must stay away from then on.
   "await-removals": {
     kind: "write",
     weight: 0,

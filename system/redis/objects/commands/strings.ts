@@ -79,7 +79,7 @@ export const strings: Family = {
         return 1;
       },
     },
-    // These two add a letter, so that they make no number which is too long for the model's arithmetic.
+    // APPEND and SETRANGE add a letter, so that they make no number which is too long for the model's arithmetic.
     APPEND: {
       grows: true,
       draw: ({ key, value }) => `${key} v${value}`,
