@@ -39,7 +39,7 @@ export { isCalledIn, promisedConsistencyIn, startOfPhase, unhealedFault } from "
 export * from "./checkers/assertions.js";
 export { clientOf, describeWith, endNs, lastWriteNs, maxShown, unknownUnless } from "./checkers/helpers.js";
 export { hasSurvivedLastWords, isCrash, lastWordsOf } from "./checkers/crash.js";
-export { faultSpans, type FaultSpan, type LossKind } from "./common/faults.js";
+export { affectedNodes, faultSpans, type FaultSpan, type LossKind } from "./common/faults.js";
 export { warmUpOf, type WarmUp } from "./common/warm-up.js";
 export { answers as describeAnswers, line, subject } from "./explain/describe-claims.js";
 export { formatExplanation } from "./explain/format.js";

@@ -293,7 +293,7 @@ function overlapInTime(left: FaultSpan, right: FaultSpan): boolean {
 }
 
 /** The nodes that a fault targets, including both ends of each link. */
-export const affectedNodes = ({ targets }: FaultSpan): readonly string[] =>
+export const affectedNodes = ({ targets }: Pick<FaultSpan, "targets">): readonly string[] =>
   targets.flatMap((target) => target.split(">"));
 
 function cutOf(link: string, evidence: LinkEvidence | undefined): Cut {

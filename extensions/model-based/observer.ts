@@ -1,6 +1,6 @@
 // Connects the programs of a system's models to a run: it tells them of the faults, and has their objects audited after each
 // trial and at the end.
-import type { Checker, ProgressSubject } from "../../checker/index.js";
+import { affectedNodes, type Checker, type ProgressSubject } from "../../checker/index.js";
 import { servingOf, type NodeName, type Serving } from "../../cluster/index.js";
 import { createRandom } from "../../common/index.js";
 import { runnerEvents, type HistoryEvent } from "../../history/index.js";
@@ -22,9 +22,6 @@ import { checkerName, isStall, shapeOf, stallSubjectsOf, violationOf } from "./v
 const defaultObjectCount = 4;
 /** While nothing else happens, each object gets one operation this often. */
 const idleEveryMs = 1_000;
-
-/** The nodes in the targets of a fault, of which a link such as `n1>n2` has two. */
-const nodesIn = (targets: readonly string[]): readonly string[] => targets.flatMap((target) => target.split(">"));
 
 export function observe(run: RunContext): Observer | null {
   const models = modelsOf(run.test.system, run.cluster, run.test.plan.speed);
@@ -106,7 +103,7 @@ class ModelObserver implements Observer {
   see(event: HistoryEvent): void {
     if (this.#faultsSeen.see(event)) for (const program of this.#programs) program.disturb();
 
-    if (event.type === "fault") this.#burst(maxOperations.ofBurst, nodesIn(event.targets));
+    if (event.type === "fault") this.#burst(maxOperations.ofBurst, affectedNodes(event));
     else if (event.type === "node" && event.what === "leader-change") this.#burst(maxOperations.ofBurst, [event.node]);
     else if (event.type === "phase" && (event.phase === "final-read" || event.phase === "end")) this.#loadOver.abort();
   }
