@@ -243,6 +243,16 @@ test("a function that was judged beside the workload is not called unused", () =
   expect(findingsWith({ system, functionsBeside: ["bucket-list"] })).toEqual([]);
 });
 
+test("an answer beside the workload does not make up for a function that never answers the workload", () => {
+  const timing = { electionTimeoutMs: 500, bootTimeoutMs: 10_000 };
+  const system = { timing, functions: ["get", "put", "cas", "delete"] };
+  const unanswered: Asked = { atS: 5.6, node: n1, name: "delete", outcome: "fail", error: "connect ECONNREFUSED" };
+
+  expect(findingsWith({ system, functionsBeside: ["delete"] }, [unanswered])).toMatchObject([
+    { kind: "wrong", message: "no `delete` was ever answered" },
+  ]);
+});
+
 test("a function that the smoke test has not called comes with a workload that calls it", () => {
   const timing = { electionTimeoutMs: 500, bootTimeoutMs: 10_000 };
   const system = { timing, functions: ["get", "put", "cas", "delete"] };

@@ -374,11 +374,12 @@ function mayHaveHappenedDespiteFail(write: Operation, timeoutMs: number): boolea
 /** Checks that each function of the system was asked for and answered, and that `cas` shows both of its results. */
 function* functionFindings(observed: Observed): Generator<Finding> {
   const { operations, system, otherWorkloads, functionsBeside = [] } = observed;
-  const functions = system.functions.filter((name) => !functionsBeside.includes(name));
+  const wasAskedFor = (name: string): boolean => operations.some((operation) => operation.function === name);
+  const functions = system.functions.filter((name) => wasAskedFor(name) || !functionsBeside.includes(name));
   const answered = operations.filter(({ outcome }) => outcome === "ok");
   const unanswered = functions.filter((name) => !answered.some((operation) => operation.function === name));
   for (const name of unanswered)
-    yield operations.some((operation) => operation.function === name)
+    yield wasAskedFor(name)
       ? wrong(`no \`${name}\` was ever answered`, "correct this function of the client, or remove it from `functions`")
       : unused(`\`${name}\` was never asked for`, adviceToCall(name, otherWorkloads));
 
