@@ -73,7 +73,9 @@ export * from "./written-list.js";
 export * from "./executors/numbering.js";
 export { presetNames } from "./presets.js";
 export {
+  actsLikeScheduler,
   actsOnClients,
+  asksOneNodeForAction,
   damagesDisks,
   isChangeOfMembers,
   lossByKindOf,

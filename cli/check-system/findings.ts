@@ -9,6 +9,7 @@
 // A system with a bug also leaves traces that look like such mistakes: a node that has crashed gives no status, and
 // answers no request. So beside a violation, a finding is `wrong` only if it can be the cause of that violation.
 import {
+  affectedNodes,
   causeOf,
   rowOfCause,
   adviceOf,
@@ -135,8 +136,7 @@ const maxAnswerDelayNs = 1.1e9;
 /** Whether no fault affects the node at this time, or has affected it so recently that a request could still fail. */
 function isUndisturbed({ faults, advice }: Observed, node: string, timeNs: number): boolean {
   return faults.every(({ targets, requested, confirmedOff }) => {
-    // A target is a node, or a link such as "n1>n2".
-    const affectsNode = advice.nodesDependOnEachOther || targets.some((target) => target.split(">").includes(node));
+    const affectsNode = advice.nodesDependOnEachOther || affectedNodes({ targets }).includes(node);
     const isBefore = timeNs < (requested ?? Infinity);
     const isAfter = timeNs > (confirmedOff ?? Infinity) + maxAnswerDelayNs;
     return !affectsNode || isBefore || isAfter;

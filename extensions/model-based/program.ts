@@ -47,9 +47,8 @@ export class Program {
   /** How many operations the burst under way may still send. */
   #operationsLeft = 0;
   #isInDoubt = false;
+  /** The node for the next operation of a burst. If there is none, or it is down, any node is drawn. */
   #node: NodeName | undefined;
-  /** The node that has answered the latest operation of a burst, if one has. */
-  #answeringNode: NodeName | undefined;
   /** The burst that is under way. */
   #burst: Promise<unknown> | null = null;
   #takesBursts = true;
@@ -65,10 +64,12 @@ export class Program {
   /** Sends up to `maxCount` operations in the background, mostly through one of the `concerned` nodes. */
   burst(maxCount: number, concerned: readonly NodeName[] = []): void {
     if (!this.#takesBursts) return;
-    const { random } = this.site;
+    const { random, onlyLeaderServes } = this.site;
+
+    if (concerned.length > 0 && random.chance(chanceOfConcernedNode)) this.#node = random.pick(concerned);
+    else if (!onlyLeaderServes) this.#node = undefined;
 
     this.#operationsLeft = Math.max(this.#operationsLeft, random.integer(1, maxCount));
-    this.#node = concerned.length > 0 && random.chance(chanceOfConcernedNode) ? random.pick(concerned) : undefined;
     this.#burst ??= this.#guarded(() => this.#sendBurst()).finally(() => {
       this.#burst = null;
     });
@@ -115,14 +116,13 @@ export class Program {
   }
 
   async #sendBurst(): Promise<void> {
-    const { random, reachableNodes, onlyLeaderServes, nowNs } = this.site;
+    const { random, reachableNodes, nowNs } = this.site;
     const object = this.#currentObject();
 
     while (this.#takesBursts && this.#operationsLeft > 0 && !object.isOver) {
       const nodes = reachableNodes();
       if (nodes.length === 0) return;
-      const wanted = this.#node ?? (onlyLeaderServes ? this.#answeringNode : undefined);
-      const node = nodes.find((name) => name === wanted) ?? random.pick(nodes);
+      const node = nodes.find((name) => name === this.#node) ?? random.pick(nodes);
       this.#node = node;
 
       const probe = this.#isInDoubt ? drawProbe(object) : null;
@@ -132,7 +132,6 @@ export class Program {
       this.#operationsLeft -= 1;
       const entry = await object.perform(request, node);
       this.#isInDoubt = !isAnswered(entry);
-      this.#answeringNode = this.#isInDoubt ? undefined : node;
 
       if (this.#isInDoubt) {
         // With a probe always under way, the object's next leader is asked as soon as it serves.

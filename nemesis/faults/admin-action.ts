@@ -26,6 +26,7 @@ export const adminAction = defineKind("operation", {
   title: (fault) => fault.name,
   begins: (fault, targets) => `The admin action ${fault.name} on ${targets.join(", ")}`,
   countsAs: (fault) => ["operation", `operation ${fault.name}`],
+  nodesAskedForAction: (targets) => targets.length,
   needs: ["admin-actions"],
   needsOfSystem: "[admin actions](deep.md#admin-actions), listed in `adminActions`",
   onlyByName: true,

@@ -120,6 +120,13 @@ export interface FaultDefinition<F extends { readonly kind: string } = { readonl
    * interrupted one (`../transitions/counts.ts`).
    */
   readonly onlySlows?: true;
+  /** The fault does only what any scheduler may do to a program, so it cannot explain a misbehaviour. */
+  readonly actsLikeScheduler?: true;
+  /**
+   * How many nodes the fault asks for an admin action, before it does anything else. An action that one node has
+   * acknowledged must have its effect (`run/execute/collectors/missing-effects.ts`). Default: 0.
+   */
+  nodesAskedForAction?(targets: readonly string[]): number;
   /**
    * The fault takes its targets out without ending their processes, by pausing them or by cutting them off. So they have
    * to catch up when it ends (`../transitions/watch.ts`).

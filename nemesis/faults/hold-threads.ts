@@ -49,6 +49,7 @@ export const holdThreads = defineKind("hold-threads", {
   needsOfSystem: "a program in Go, or a native one with symbols",
   onlyByName: true,
   onlySlows: true,
+  actsLikeScheduler: true,
   problems: ({ seed, functions = [] }) =>
     seed === undefined && functions.length === 0 ? ["it would hold no function, so give it `seed` or `functions`"] : [],
   phrase: (faults, { lasting }) =>

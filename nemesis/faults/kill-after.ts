@@ -34,6 +34,7 @@ export const killAfter = defineKind("kill-after", {
   title: ({ operation }) => `kill after ${operation}`,
   begins: ({ operation }, targets) => `Killed just after the admin action ${operation}: ${listTargets(targets)}`,
   countsAs: ({ operation }) => ["kill-after", "kill", `operation ${operation}`],
+  nodesAskedForAction: () => 1,
   needs: ["admin-actions", "kill"],
   needsOfSystem: "[admin actions](deep.md#admin-actions), listed in `adminActions`",
   onlyByName: true,

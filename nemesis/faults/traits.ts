@@ -1,6 +1,6 @@
 // Answers questions about a fault from the definition of its kind, for code that has only the fault or its event. A kind
 // from `defineFault` is not among the built-in ones. It has none of these traits, and so gets the default answers.
-import type { LossKind } from "../../checker/index.js";
+import type { FaultSpan, LossKind } from "../../checker/index.js";
 import { builtInKinds, type Fault, type FaultKinds } from "./index.js";
 
 /** Whether a kind of fault waits for a write, for a call that a write causes, or for the traffic that it makes. */
@@ -13,6 +13,12 @@ export const endsWithoutLoad = (fault: Fault): boolean =>
 export const damagesDisks = (kind: string): boolean => builtInKinds().get(kind)?.damagesDisks === true;
 
 export const actsOnClients = (kind: string): boolean => builtInKinds().get(kind)?.layer === "clients";
+
+export const actsLikeScheduler = (kind: string): boolean => builtInKinds().get(kind)?.actsLikeScheduler === true;
+
+/** Whether the fault does nothing but ask one node for an admin action, until that action has succeeded. */
+export const asksOneNodeForAction = ({ kind, targets }: Pick<FaultSpan, "kind" | "targets">): boolean =>
+  builtInKinds().get(kind)?.nodesAskedForAction?.(targets) === 1;
 
 export const movesClocks = (kind: string): boolean => builtInKinds().get(kind)?.layer === "clocks";
 

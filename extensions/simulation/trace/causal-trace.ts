@@ -12,7 +12,7 @@
 // The trace of a program that was written for Jepsen's Maelstrom is "opaque": it has messages, but no states or disk
 // writes. `program-steps.ts` finds the steps for such a trace.
 import type { TracedCommand, TraceEvent } from "../../../cluster/index.js";
-import type { Violation } from "../../../checker/index.js";
+import { affectedNodes, type Violation } from "../../../checker/index.js";
 import { nearest, type FaultRecord, type OperationEvents } from "../../../reports/index.js";
 import { clientSteps, traceOperations, type TraceAndHistory, type TracedOperation } from "./client-steps.js";
 import {
@@ -130,9 +130,7 @@ function contextSteps(
   toNs: number,
 ): TraceStep[] {
   const nodes = nodesOfGroups(input.groups, mainSteps);
-  const faults = input.faults.filter(({ targets }) =>
-    targets.some((target) => target.split(">").some((node) => nodes.has(node))),
-  );
+  const faults = input.faults.filter((fault) => affectedNodes(fault).some((node) => nodes.has(node)));
   // The step of a much earlier fault is left out, because it would stretch the time axis and squeeze the other steps.
   // The diagram still tints the time of that fault.
   const longBeforeNs = fromNs - 2 * Math.max(toNs - fromNs, lookBackNs);

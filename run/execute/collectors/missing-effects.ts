@@ -7,7 +7,7 @@ import { packedRunOf, resultOf, systemViolation } from "../../../checker/index.j
 import type { Checker, FaultSpan, Violation } from "../../../checker/index.js";
 import type { ActionWithoutEffect } from "../../../cluster/index.js";
 import { nodeEvents, type HistoryEvent, type TimeNs } from "../../../history/index.js";
-import { actsOnClients, damagesDisks } from "../../../nemesis/index.js";
+import { actsLikeScheduler, actsOnClients, asksOneNodeForAction, damagesDisks } from "../../../nemesis/index.js";
 import type { Observer, RunContext } from "../observer.js";
 
 const checkerName = "admin actions";
@@ -65,12 +65,7 @@ export function judgeMissingEffects(
   return { violations, warnings };
 }
 
-/** Whether the fault does nothing but ask one node for an action, until that action has succeeded. */
-const onlyAsks = ({ kind, targets }: FaultSpan): boolean =>
-  kind === "kill-after" || (kind === "operation" && targets.length === 1);
-
-/** A fault of the clients leaves the nodes alone, and a thread is held only for moments, as any scheduler may hold it. */
-const canUndoActions = ({ kind }: FaultSpan): boolean => !actsOnClients(kind) && kind !== "hold-threads";
+const canUndoActions = ({ kind }: FaultSpan): boolean => !actsOnClients(kind) && !actsLikeScheduler(kind);
 
 /** What else may explain the missing effect, as a clause after "because". Null if nothing does. */
 function excuseFor(
@@ -82,7 +77,7 @@ function excuseFor(
   if (begun.some(({ kind }) => damagesDisks(kind))) return "a fault had damaged a disk";
 
   const overlapping = begun.filter(canUndoActions).filter(({ confirmedOff }) => (confirmedOff ?? Infinity) >= fromNs);
-  const ownFault = overlapping.findLast(onlyAsks);
+  const ownFault = overlapping.findLast(asksOneNodeForAction);
   const otherFault = overlapping.find((fault) => fault !== ownFault);
   if (otherFault !== undefined) return `fault ${otherFault.fault} (${otherFault.kind}) was on meanwhile`;
 
