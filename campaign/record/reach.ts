@@ -37,6 +37,8 @@ export interface HuntReach {
   readonly requests?: readonly ReachedRequest[];
   /** The longest outage of the outside service in a run that was judged. Absent if no such run has called it. */
   readonly longest_outage_ms?: number;
+  /** The operations of which a model of objects has judged answers, each as `MODEL.FUNCTION`. */
+  readonly modelled_operations?: readonly string[];
   /** How many pairs the system allows. It is 0 if the faults are no trials. */
   readonly possible_pairs: number;
   /** The pairs that no run has tried. `attempts` counts the runs in which the pair's trial began, without success. */
@@ -46,6 +48,8 @@ export interface HuntReach {
   readonly untried_families: readonly string[];
   /** The kinds of faults that came due, and never took effect in any run. */
   readonly ineffective_kinds: readonly Omit<TriedKind, "confirmed">[];
+  /** Set if `--nemesis` has chosen the faults, so that the families above are not all that the system allows. */
+  readonly has_chosen_faults?: true;
   /** The families that `--nemesis` names, and of which no pair was tried. The hunt has then not done what it was asked. */
   readonly untried_named_families: readonly string[];
   /** The pairs that were tried, each with the number of its trials. */
@@ -97,6 +101,7 @@ export function reachOf(tally: Tally): HuntReach {
   const withAllPairs = overTime.find(({ pairs }) => pairs > 0 && pairs === possiblePairs.size);
 
   const outagesMs = reached.filter((run) => triedPairsOf(run).length > 0).flatMap((run) => run.longest_outage_ms ?? []);
+  const modelled = [...new Set(reached.flatMap((run) => run.modelled_operations ?? []))].toSorted();
 
   const { work } = tally.header;
   const named = work.kind === "hunt" ? (work.words?.["nemesis"]?.split(",") ?? []) : [];
@@ -118,6 +123,7 @@ export function reachOf(tally: Tally): HuntReach {
     late_crash_points: crashPoints - pointsAfterTwoThirds,
     requests: requestsOf(reached),
     ...(outagesMs.length > 0 && { longest_outage_ms: Math.max(...outagesMs) }),
+    ...(modelled.length > 0 && { modelled_operations: modelled }),
     possible_pairs: possiblePairs.size,
     untried_pairs: [...untried.values()].map((pair) => ({
       ...pair,
@@ -126,6 +132,7 @@ export function reachOf(tally: Tally): HuntReach {
     possible_families: possibleFamilies.length,
     untried_families: possibleFamilies.filter(isUntried),
     ineffective_kinds: ineffectiveKindsOf(reached),
+    ...(named.length > 0 && { has_chosen_faults: true as const }),
     untried_named_families: named.filter((name) => familyNames().includes(name) && isUntried(name)),
     tried_pairs: triedPairs,
     over_time: overTime,
@@ -240,9 +247,16 @@ export function reachLines(reach: HuntReach): readonly string[] {
     ...transitions,
     ...blindSpot,
     ...requestLines(reach.requests ?? []),
+    ...modelLines(reach),
     ...pairLines(reach),
     ...moreTime,
   ];
+}
+
+function modelLines({ modelled_operations: operations = [] }: HuntReach): readonly string[] {
+  const byModel = [...groupBy(operations, (operation) => operation.split(".")[0])];
+  const counts = byModel.map(([model, { length }]) => `${plural(length, "operation")} of ${model}`);
+  return counts.length === 0 ? [] : [`models   judged the answers to ${counts.join(", ")}`];
 }
 
 export const ineffectiveLines = ({ ineffective_kinds: kinds }: HuntReach): readonly string[] =>
@@ -262,7 +276,8 @@ export function describeExtent(reach: HuntReach): string {
 
   const trials = plural(trialCountOf(reach), "trial");
   if (gaps.length > 0) return `only ${trials}, with ${gaps.join(", ")}`;
-  return possible === 0 ? trials : `${trials}, with every family of faults`;
+  if (possible === 0) return trials;
+  return `${trials}, with ${reach.has_chosen_faults === true ? "only the faults of --nemesis" : "every family of faults"}`;
 }
 
 /** After this many attempts, a pair is not expected to work in a later run either. */

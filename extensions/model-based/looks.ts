@@ -13,5 +13,6 @@ export function reached({ others }: Pick<History, "others">): ReachedByExtension
     looks: (failed.length > 0 ? failed : judged).map((operation) => `check of the operation ${operation}`),
     // The name of a model has no dot, but that of a function may have one.
     functions: judged.map((operation) => operation.slice(operation.indexOf(".") + 1)),
+    totals: judged.length > 0 ? { modelled_operations: judged } : undefined,
   };
 }

@@ -42,7 +42,7 @@ export interface ReachedByExtension {
   /** What the system has done, by which a hunt tells new trials from old ones (behaviours.ts). */
   readonly behaviours?: readonly Sighting[];
   /** What a hunt adds up over its runs. */
-  readonly totals?: Pick<Reached, "requests" | "longest_outage_ms"> | undefined;
+  readonly totals?: Pick<Reached, "requests" | "longest_outage_ms" | "modelled_operations"> | undefined;
 }
 
 export const reachedByExtensions = (history: History): readonly ReachedByExtension[] =>

@@ -51,6 +51,8 @@ export interface Reached {
   readonly longest_outage_ms?: number;
   /** The kinds of requests between services. Absent if no service has called another. */
   readonly requests?: readonly ReachedRequest[];
+  /** The operations of which a model of objects has judged answers, each as `MODEL.FUNCTION`. Absent if there are none. */
+  readonly modelled_operations?: readonly string[];
 }
 
 export interface TriedKind {
