@@ -74,7 +74,10 @@ async function readLocally(connection: NatsConnection, { group, signal }: Digest
   for (let round = 0; answers.size < sequences.length; round += 1) {
     if (round === maxRounds)
       throw new Error(`this server's replica of ${streamNameOf(group)} does not answer direct gets yet`);
-    for (const seq of sequences.filter((wanted) => !answers.has(wanted)))
+
+    // A replica that lags answers nothing for a while, so one message is enough until it does.
+    const missing = sequences.filter((seq) => !answers.has(seq));
+    for (const seq of answers.size === 0 ? missing.slice(0, 1) : missing)
       connection.publish(`$JS.API.DIRECT.GET.${streamNameOf(group)}`, JSON.stringify({ seq }), {
         reply: `${inbox}.${seq}`,
       });

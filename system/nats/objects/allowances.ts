@@ -15,7 +15,7 @@ type Placement = Pick<StreamSettings["config"], "storage" | "num_replicas">;
 type AnySettings = Pick<StreamSettings, "life" | "mayGetLateRequests"> & { readonly config: Placement };
 type AnyStream = { readonly settings: AnySettings } | null;
 
-const consumerFunctions = ["fetch", "acknowledge", "consumer-info", "replica-consumer"];
+const consumerFunctions = ["fetch", "acknowledge", "refuse", "consumer-info", "replica-consumer"];
 
 function excuseOfPlacement(config: Placement, problem: Problem, object: ObjectView): string | null {
   const { restarted, faults } = object;

@@ -13,7 +13,7 @@ import { localMessages, localStream } from "./local-reads.js";
 import { refused, type Batch, type Deletion, type Publication, type Purge, type Query } from "./messages.js";
 import type { Delivery, StreamSettings } from "./state.js";
 
-/** No run lasts this long, so a consumer has no reason to deliver a message twice. */
+/** No run lasts this long, so a consumer has no reason to deliver a message twice unless it was refused. */
 const ackWaitMs = 7 * 24 * 60 * 60 * 1_000;
 const maxBatch = 10_000;
 const statusesWithoutMessage: readonly number[] = [404, 408];
@@ -155,6 +155,8 @@ const writes: Functions = {
   fetch: fetchMessage,
   acknowledge: ({ connection, signal }, { ackSubject }: Acknowledgement) =>
     connection.request({ subject: ackSubject, body: "+ACK" }, signal).then(() => null),
+  refuse: ({ connection, signal }, { ackSubject }: Acknowledgement) =>
+    connection.request({ subject: ackSubject, body: "-NAK" }, signal).then(() => null),
 };
 
 const reads: Functions = {

@@ -43,6 +43,14 @@ function drawName(choice: DrawContext<StreamState>): Named | undefined {
   return consumer && { name: consumer.name };
 }
 
+function drawOpenDelivery(choice: DrawContext<StreamState>): Acknowledgement | undefined {
+  const consumer = drawConsumer(choice);
+  if (consumer === undefined || consumer.unacknowledged.length === 0) return undefined;
+
+  const { seq, ackSubject } = choice.random.pick(consumer.unacknowledged);
+  return { name: consumer.name, seq, ackSubject };
+}
+
 /** The progress that is nearest to `seen` among those that are allowed. Lost deliveries may have added to it. */
 export const allowedProgress = (consumer: Consumer, seen: ConsumerProgress | null): ConsumerProgress => ({
   position: Math.max(consumer.position, seen?.position ?? 0),
@@ -134,13 +142,7 @@ export const consumerOperations: StreamOperations = {
   acknowledge: {
     kind: "write",
     weight: 20,
-    draw(choice): Acknowledgement | undefined {
-      const consumer = drawConsumer(choice);
-      if (consumer === undefined || consumer.unacknowledged.length === 0) return undefined;
-
-      const { seq, ackSubject } = choice.random.pick(consumer.unacknowledged);
-      return { name: consumer.name, seq, ackSubject };
-    },
+    draw: drawOpenDelivery,
     step: onStream((stream, { name, seq }: Acknowledgement, seen) => {
       const consumer = consumerNamed(stream, name);
       // An acknowledgement without an answer obliges the consumer to nothing.
@@ -156,6 +158,9 @@ export const consumerOperations: StreamOperations = {
         unacknowledged.slice(-1).map(({ seq, ackSubject }) => ({ name, seq, ackSubject })),
       ),
   },
+  // Only the consumer's leader remembers a refusal, so the message may come again, but need not. The later fetches show
+  // whether a redelivery makes the consumer skip a message, or repeat one that has been acknowledged meanwhile.
+  refuse: { kind: "write", weight: 4, draw: drawOpenDelivery, step: () => ({}) },
   "consumer-names": {
     kind: "read",
     // The meta leader answers, and it may learn of a new consumer a moment after the client. So only audits ask.
