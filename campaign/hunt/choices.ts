@@ -73,7 +73,7 @@ const usualTimeLimitMs = 100_000;
 const singleNodeTimeLimitMs = 45_000;
 const maxTimeLimitMs = 180_000;
 /** A run lasts at least this many election timeouts, so that a slow system gets through some trials too. */
-const electionTimeoutsPerRun = 24;
+const electionTimeoutsPerRun = 36;
 /**
  * The limits of the load are at least these multiples of a cluster's boot and teardown. Where a boot takes minutes, so
  * does the return of a node, and a shorter run would not get through one trial.
@@ -136,7 +136,7 @@ function timeLimitsFor(prepared: PreparedTest, options: OptionValues, speed: num
   return {
     minMs: Math.max(
       minTimeLimitMs,
-      Math.round(neededMs / 4),
+      Math.round(neededMs / 6),
       Math.round(forWorkloadMs / 2),
       Math.round(overheadsPerRun.min * overheadMs),
     ),

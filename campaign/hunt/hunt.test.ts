@@ -231,20 +231,13 @@ describe("on a slow machine", () => {
   const machineAt = (busyShare: number) => ({ name: "a", processors: 2, busy_share: busyShare, load_average: 1 });
 
   test.each([
-    [1_000, 1],
-    [2_500, 2],
-    [9_000, 4],
-  ])(
-    "beside many other clusters, one with an election timeout of %i ms gets the speed %i",
-    (electionTimeoutMs, speed) => {
-      const { prepared } = smallHunt;
-      const system = { ...prepared.system, timing: { ...prepared.system.timing, electionTimeoutMs } };
+    ["has the highest speed if only three clusters may run at a time", 3, 4],
+    ["keeps the normal speed if further clusters can fill the machine", 4, 1],
+  ])("a run %s", (_, clusters, speed) => {
+    const { begin } = sessionOf(smallHunt, undefined, clusters);
 
-      const { begin } = sessionOf({ ...smallHunt, prepared: { ...prepared, system } }, undefined, 8);
-
-      expect(begin()?.speed).toBe(speed);
-    },
-  );
+    expect(begin()?.speed).toBe(speed);
+  });
 
   test("a run of several workloads gets a low rate and few keys, unless the user has chosen them", () => {
     const free = sessionOf({ ...smallHunt, fullRatePerS: 480, fullKeys: 32 }).begin();
@@ -546,6 +539,30 @@ describe("the end of a summary", () => {
     expect(conclusionLines(summary())).toEqual([
       "result   no new violation after only 1 trial, with 2 of 3 families of faults untried, 4 of 6 pairs untried",
     ]);
+  });
+
+  test("does not claim every family of faults if --nemesis has chosen them", () => {
+    const chosen = huntWork(null, { words: { on: "local", nemesis: families.join(",") } });
+    const { make, summary } = sessionOf(smallHunt, newRecord(newResultsFolder(), chosen));
+
+    make(validAfter(3));
+
+    expect(conclusionLines(summary())).toEqual([
+      "result   no new violation after 3 trials, with only the faults of --nemesis",
+    ]);
+  });
+
+  test("counts the different operations that each model has judged in any run", () => {
+    const { make, summary } = sessionOf();
+    const judging = (operations: readonly string[]) => (cell: Cell) =>
+      resultOf(0, { sizes, reached: { ...reachedBy(cell, 3), modelled_operations: operations } });
+
+    make(judging(["stream.publish", "lease.grant"]));
+    make(judging(["stream.publish", "stream.purge"]));
+
+    expect(confidenceLines(summary())).toContain(
+      "models   judged the answers to 1 operation of lease, 2 operations of stream",
+    );
   });
 
   test("names a kind of fault that never took effect, although its trials had other faults that did", () => {

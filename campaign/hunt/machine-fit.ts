@@ -1,10 +1,8 @@
 // Chooses the speed of a hunt's runs, and learns how long a run takes besides its load.
 //
-// Many clusters can wait side by side, while a faster clock needs a tracer, and shorter time-outs can hide a bug. So a run
-// is only as fast as pays. That is the case in two situations (bench/HUNTS.md has the measurements):
-//
-//   elections take several seconds     the speed that brings them down to about one, since even waiting has its cost
-//   only a few clusters may run        the highest speed, since the processors would mostly be idle
+// A higher speed fills the time in which a cluster would wait. But so do other clusters, and they need no tracer, keep the
+// system's own time-outs, and can call a stall a violation. So a run is faster only if few clusters may run at a time, and the
+// processors would mostly be idle (bench/HUNTS.md has the measurements).
 //
 // On a machine that is too slow for a speed, leaders fall without a fault and runs end unknown. So such a run lowers the
 // speed by one, from its size upwards, and a run that had time to spare raises it again.
@@ -23,8 +21,6 @@ import type { Turn } from "./rotation.js";
 const relaxedBusyShare = 0.75;
 /** Up to this many clusters at a time, a higher speed is worth its cost. */
 const fewClusters = 3;
-/** With a shorter election timeout than this, a higher speed costs more than it saves. */
-const cheapestElectionTimeoutMs = 1_000;
 
 export class MachineFit {
   /** The time that each valid run has taken besides its load. The first entry is a guess, for the first runs. */
@@ -49,16 +45,7 @@ export class MachineFit {
 
   speedFor({ nodes }: Pick<Turn, "nodes">): number {
     if (this.hunt.pinned.speed) return this.hunt.speed;
-    if (this.#isSpeedRefused) return 1;
-    if (this.#hasFewClusters) return this.#maxSpeedFor(nodes);
-
-    const { electionTimeoutMs } = this.hunt.prepared.system.timing;
-    const payingSpeed = Math.max(1, Math.floor(electionTimeoutMs / cheapestElectionTimeoutMs));
-    return Math.min(payingSpeed, this.#maxSpeedFor(nodes));
-  }
-
-  get #hasFewClusters(): boolean {
-    return this.maxClusters() <= fewClusters;
+    return this.#isSpeedRefused || this.maxClusters() > fewClusters ? 1 : this.#maxSpeedFor(nodes);
   }
 
   #maxSpeedFor(nodes: number): number {
@@ -75,16 +62,14 @@ export class MachineFit {
       this.#overheadsMs.push(Math.max(0, result.duration_ms - (cell.time_limit_ms ?? 0)));
 
     const busyShare = result.machine?.busy_share ?? null;
-    // Many clusters keep the processors busy on purpose, and their number gives way if that is too much.
-    const hasTimeToSpare = !this.#hasFewClusters || (busyShare !== null && busyShare < relaxedBusyShare);
+    const hasTimeToSpare = busyShare !== null && busyShare < relaxedBusyShare;
     this.#adaptSpeed(cell, result, hasTimeToSpare);
   }
 
   #adaptSpeed(cell: Cell, result: RunSummary, hasTimeToSpare: boolean): void {
     const { nodes = this.hunt.prepared.plan.nodes, speed = 1 } = cell;
 
-    const hasLagged =
-      result.speed?.keptUp === false && (this.#hasFewClusters || result.exit_code === exitCodes.unknown);
+    const hasLagged = result.speed?.keptUp === false;
     // A find that depends on time, or a boot that fails, may be a sign of too much speed as well.
     const wasTooFast = hasLagged || findAtSpeedOf(result) !== undefined || result.error?.code === "system";
     if (wasTooFast && speed > 1) {

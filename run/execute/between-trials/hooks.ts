@@ -192,6 +192,8 @@ export function betweenTrials(test: PreparedTest, run: WorkloadRun, context: Tri
     requestBurstDuringHold: () => bursts.requestDuringHold(),
     async endTrial(detail, time) {
       if (bursts.hasShedMuch) recording.record({ type: "runner", what: "shed-load", detail });
+      // The checks send their own requests, and may wait for a whole bound. A steady load would tell nothing new meanwhile.
+      if (hasBursts(plan.nemesis)) bursts.changeTo("bursts");
 
       const ofLoad = waits.wasUnasked ? tooFewRequests : null;
       const obstacle = noSweeps ?? (waits.wasCutShort ? nextFaultWasDue : ofLoad);

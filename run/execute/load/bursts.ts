@@ -79,8 +79,8 @@ export class Bursts {
   }
 
   /**
-   * Sets the load from now on. It stays through the checks of its trial, until the next trial or the final heal. Null
-   * stands for the steady load outside of trials, which is never shed.
+   * Sets the load from now on, until the next change or the final heal. Null stands for the steady load outside of
+   * trials, which is never shed.
    */
   changeTo(loadOfTrial: TrialLoad | null): void {
     this.#loadOfTrial = loadOfTrial;
