@@ -18,8 +18,23 @@ import { countIn } from "./tally.js";
 import type { TrackedObject } from "./tracked-object.js";
 import { patienceMs, pausesMs, untilAnswered, type CalmPeriod } from "./until-answered.js";
 
-/** Returns what has kept the audit from being complete, as a clause after "because", or null if nothing has. */
+/**
+ * Returns what has kept the audit from being complete, as a clause after "because", or null if nothing has. An incomplete
+ * audit is repeated, because a system may serve long before its deposed leader has become a replica again.
+ */
 export async function audit(object: TrackedObject, period: CalmPeriod): Promise<string | null> {
+  const { clock, repeatAuditsForMs, signal } = period;
+  const endMs = clock.nowMs() + repeatAuditsForMs;
+
+  let gap = await auditOnce(object, period);
+  while (gap !== null && !object.isOver && clock.nowMs() < endMs && !signal.aborted) {
+    await clock.delay(pausesMs.longest, signal);
+    gap = await auditOnce(object, period);
+  }
+  return gap;
+}
+
+async function auditOnce(object: TrackedObject, period: CalmPeriod): Promise<string | null> {
   const whyEnded = (): string | null => {
     if (object.whyOver !== null) return `an object was given up (${object.whyOver})`;
     return period.signal.aborted ? "the time for it was too short" : null;

@@ -269,6 +269,30 @@ test("at a fault, more operations go through the node that it hits than through 
   await run.end();
 });
 
+describe("an audit that a lagging replica has kept incomplete", () => {
+  function runWithLagFor(lagMs: number) {
+    const run = beginRun(showsCatchUp, { electionTimeoutMs: 5_000 });
+    const endMs = performance.now() + lagMs;
+    run.flaw = copyOfN2((list) => (performance.now() < endMs ? [] : list));
+    return run;
+  }
+
+  test("is repeated for four election timeouts", async () => {
+    expect(await runWithLagFor(15_000).trial()).toBe("done");
+    expect(await runWithLagFor(40_000).trial()).toEqual({ skippedBecause: "a replica lagged" });
+  });
+
+  test("is not repeated after the next trial, if the replica still lags", async () => {
+    const run = runWithLagFor(Infinity);
+    await run.trial();
+    const beganMs = performance.now();
+
+    await run.trial();
+
+    expect(performance.now() - beganMs).toBeLessThan(10_000);
+  });
+});
+
 test("no operation is sent while the load must rest", async () => {
   const run = beginRun();
   run.paused = "all";

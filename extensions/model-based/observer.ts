@@ -22,6 +22,8 @@ import { checkerName, isStall, shapeOf, stallSubjectsOf, violationOf } from "./v
 const defaultObjectCount = 4;
 /** While nothing else happens, each object gets one operation this often. */
 const idleEveryMs = 1_000;
+/** An incomplete audit is repeated for this many election timeouts. */
+const electionsForAudit = 4;
 
 export function observe(run: RunContext): Observer | null {
   const models = modelsOf(run.test.system, run.cluster, run.test.plan.speed);
@@ -123,7 +125,7 @@ class ModelObserver implements Observer {
     const hasFailed = this.run.recording.endedByViolation || runnerEvents(history.others, "not-settled").length > 0;
     const period = this.#calmPeriod(interrupted);
 
-    const audits = await this.#auditAll(hasFailed ? { ...period, boundMs: null } : period);
+    const audits = await this.#auditAll(hasFailed ? { ...period, boundMs: null, repeatAuditsForMs: 0 } : period);
     for (const [index, { site }] of this.#programs.entries())
       site.tally.gapsAtEnd = (site.tally.gapsAtEnd ?? []).concat(audits[index]?.gap ?? []);
 
@@ -179,6 +181,7 @@ class ModelObserver implements Observer {
       mustStillServe: (node) => fitServers().includes(node),
       eachNodeServes: !onlyLeaderServes && !clientsRoute,
       boundMs: mustHaveRecovered ? test.plan.recovery_bound_ms : null,
+      repeatAuditsForMs: mustHaveRecovered ? electionsForAudit * test.system.timing.electionTimeoutMs : 0,
       // The clock of the checks stands still while the cluster is frozen.
       clock: this.#checks?.runtime ?? runtime,
       signal,

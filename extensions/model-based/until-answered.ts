@@ -19,6 +19,8 @@ export interface CalmPeriod {
   readonly eachNodeServes: boolean;
   /** The recovery bound, or null if the system need not have recovered. */
   readonly boundMs: number | null;
+  /** For how long an incomplete audit is repeated. */
+  readonly repeatAuditsForMs: number;
   readonly clock: WaitClock;
   /** Aborts when the period is over. */
   readonly signal: AbortSignal;

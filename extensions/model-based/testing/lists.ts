@@ -36,7 +36,10 @@ function delay(ms: number, signal: AbortSignal): Promise<void> {
   return new Promise((resolve) => (signal.aborted ? resolve() : setTimeout(resolve, ms)));
 }
 
-export function beginRun(changes: Partial<ObjectModel<List>> = {}, { onlyLeaderServes = false } = {}) {
+export function beginRun(
+  changes: Partial<ObjectModel<List>> = {},
+  { onlyLeaderServes = false, electionTimeoutMs = 0 } = {},
+) {
   const lists = new Map<JsonValue, number[]>();
   const events: HistoryEvent[] = [];
   const world = {
@@ -78,7 +81,12 @@ export function beginRun(changes: Partial<ObjectModel<List>> = {}, { onlyLeaderS
     observer?.see?.(event);
   }
 
-  const described = { functions: Object.keys(listOperations), connect, onlyLeaderServes };
+  const described = {
+    functions: Object.keys(listOperations),
+    connect,
+    onlyLeaderServes,
+    timing: { electionTimeoutMs },
+  };
   const system = withObjectModels(described, [{ ...listModel, ...changes }]);
   const observer = observe({
     test: { system, on: {}, plan: { seed: 1, operation_timeout_ms: 1_000, recovery_bound_ms: boundMs } },
