@@ -93,7 +93,6 @@ export type { BackgroundContext, BackgroundRequests, Caller, WatchedCall } from 
 export { Questions } from "./execute/between-trials/questions.js";
 export { Execution, type ExecutionInput } from "./execute/execution.js";
 export { Recording } from "./execute/recording.js";
-export type { Sighting } from "./judge/behaviours.js";
 export { nemesisIf, type RemedyOf } from "./judge/not-tested/advice.js";
 export type { WitnessRule } from "./judge/not-tested/rule.js";
 export { isDuring, type WitnessInput } from "./judge/not-tested/run-facts.js";

@@ -16,7 +16,6 @@ import { widenTimerSlack } from "./execute/real/timer-slack.js";
 import { explainBootFailure } from "./failure.js";
 import type { FrozenReport } from "./frozen-report.js";
 import { untilInterrupted } from "./interrupt.js";
-import { sightingsInLogs } from "./judge/behaviours.js";
 import type { Coverage } from "./judge/coverage.js";
 import { judgeRun, type AroundJudging } from "./judge/judge-run.js";
 import { withKnownEnd, withLoggedTimes } from "./judge/known-bugs.js";
@@ -155,8 +154,6 @@ async function executeAndJudge(input: RunInput, aroundJudging: AroundJudging): P
 
   const zeroMs = folder.environment.clock_zero_unix_ms ?? null;
   const bugs = await withLoggedTimes(input.bugs ?? [], directory, zeroMs);
-  // Only runs that share a memory are compared with each other.
-  const inLogs = memory === null || zeroMs === null ? null : await sightingsInLogs(directory, cluster.nodes, zeroMs);
   removeOriginalLogs(directory.path);
   const { verdict, coverage, story, notes } = await judgeRun({ ...input, bugs }, folder, record, aroundJudging);
   const machine = machineLoadSoFar();
@@ -185,7 +182,7 @@ async function executeAndJudge(input: RunInput, aroundJudging: AroundJudging): P
     leftBehind,
     coverage,
     states,
-    reached: reachedBy({ verdict, record, systemChecker: system.checker?.name }, plan.workload.name, inLogs),
+    reached: reachedBy({ verdict, record, systemChecker: system.checker?.name }, plan.workload.name),
     sizes: sizesOf(verdict, record),
     machine,
     frozen,

@@ -553,14 +553,14 @@ describe("the end of a summary", () => {
   });
 
   test("counts the different operations that each model has judged in any run", () => {
-    const { make, summary } = sessionOf();
+    const { make, record } = sessionOf();
     const judging = (operations: readonly string[]) => (cell: Cell) =>
       resultOf(0, { sizes, reached: { ...reachedBy(cell, 3), modelled_operations: operations } });
 
     make(judging(["stream.publish", "lease.grant"]));
     make(judging(["stream.publish", "stream.purge"]));
 
-    expect(confidenceLines(summary())).toContain(
+    expect(confidenceLines(summaryOfFolders([record.folder]))).toContain(
       "models   judged the answers to 1 operation of lease, 2 operations of stream",
     );
   });

@@ -22,7 +22,6 @@ import type { HuntChoice, RealHunt } from "./choices.js";
 import { failureKeyOf } from "./failure-key.js";
 import { frequentlyFailingPairs } from "./frequent-failures.js";
 import { MachineFit } from "./machine-fit.js";
-import { timedTrialsOf, weightedByNovelty } from "./novelty.js";
 import { nextTurn, pairsOf, totalWeightOf, type EndedTurn, type Turn } from "./rotation.js";
 
 /** The load lasts at least this many times as long as the boot and the end of a run, so that little time is wasted. */
@@ -217,11 +216,18 @@ function endedTurnOf(hunt: RealHunt, { cell, result }: DrawnRun): EndedTurn {
   };
 }
 
-/** The time of each family in a run, or undefined if it had no trials. */
-function spentMsIn(result: RunSummary): EndedTurn["spentMs"] {
+/**
+ * The time of each family in a run, or undefined if it had no trials. The end of a run counts for its last trial, so a family
+ * pays for the runs that it ends.
+ */
+function spentMsIn({ reached, duration_ms: durationMs }: RunSummary): EndedTurn["spentMs"] {
+  const trials = reached?.trials ?? [];
   const spentMs = new Map<string, number>();
-  for (const trial of timedTrialsOf(result)) {
-    for (const family of familiesOf(trial)) spentMs.set(family, (spentMs.get(family) ?? 0) + trial.spentMs);
+
+  for (const [index, trial] of trials.entries()) {
+    const endNs = trials[index + 1]?.begin_ns ?? Math.max(trial.begin_ns, durationMs * 1e6);
+    const lengthMs = (endNs - trial.begin_ns) / 1e6;
+    for (const family of familiesOf(trial)) spentMs.set(family, (spentMs.get(family) ?? 0) + lengthMs);
   }
   return spentMs.size === 0 ? undefined : spentMs;
 }
@@ -238,14 +244,13 @@ function rotatedCell(
   { header, shard, tally }: BatchRecord,
   { seed, underWay, machine }: NextRun,
 ): Cell {
-  const results = tally.endedRuns.map(({ result }) => result);
   const rotation = {
     choices: hunt.choices,
     firstSeed: header.work.kind === "hunt" ? header.work.first_seed : seed,
     shard,
     ended: tally.endedRuns.map((run) => endedTurnOf(hunt, run)),
     underWay: underWay.map((cell) => turnOfCell(hunt, cell)),
-    families: weightedByNovelty(hunt.families, results, tally.spent.elapsedMs),
+    families: hunt.families,
   };
   const { choice, ...turn } = nextTurn(rotation, seed);
 

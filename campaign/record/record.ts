@@ -47,7 +47,6 @@ const reached = v.object({
       family: text,
       begin_ns: number,
       confirmed: v.boolean(),
-      behaviours: v.optional(v.array(number)),
     }),
   ),
   fault_kinds: v.optional(v.array(v.object({ kind: text, faults: number, confirmed: number, why: v.optional(text) }))),

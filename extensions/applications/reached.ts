@@ -2,7 +2,7 @@
 // run/judge/bites.ts explains why a regression needs that.
 import { faultSpans, groupBy } from "../../checker/index.js";
 import { itemAt, redacted, requestBreakages } from "../../history/index.js";
-import type { History, HistoryEvent, SeenRequestKind } from "../../history/index.js";
+import type { History, SeenRequestKind } from "../../history/index.js";
 import {
   biteAtRequest,
   biteAtRoute,
@@ -10,7 +10,6 @@ import {
   type Bite,
   type ReachedByExtension,
   type ReachedRequest,
-  type Sighting,
 } from "../../run/index.js";
 import { longestOutageMs } from "./effects/calls.js";
 import { callAbandoned, effectsAwaited, isRefusal, serviceCalled } from "./effects/events.js";
@@ -24,7 +23,6 @@ export function reachedByApplication(history: History): ReachedByExtension {
   return {
     bites: [...abandonedCallsIn(history), ...takeoversIn(history), ...awaitedRetriesIn(history), ...hitsIn(history)],
     looks: [...routes].map(lookAtRoute),
-    behaviours: brokenRequestsIn(others),
     totals: {
       ...(requests.length > 0 && { requests }),
       ...(serviceCalled.in(others).length > 0 && { longest_outage_ms: longestOutageMs(others) }),
@@ -82,12 +80,6 @@ function hitsIn(history: History): readonly Bite[] {
     .map(({ route, timeNs }) => ({ name: biteAtRoute(route), timeNs }));
   return [...atRequests, ...atRoutes];
 }
-
-const brokenRequestsIn = (events: readonly HistoryEvent[]): readonly Sighting[] =>
-  requestBroken.in(events).map(({ time, detail: { link, kind, how } }) => ({
-    name: `${link} ${kind} ${how}`,
-    timeNs: time,
-  }));
 
 function requestsIn({ others }: History): readonly ReachedRequest[] {
   const keyOf = ({ detail }: { readonly detail: Pick<SeenRequestKind, "link" | "kind"> }): string =>

@@ -5,7 +5,6 @@ import type { RemedyOf } from "./not-tested/advice.js";
 import type { FaultEntry } from "./not-tested/entries.js";
 import { installedExtensions } from "../../common/index.js";
 import type { History } from "../../history/index.js";
-import type { Sighting } from "./behaviours.js";
 import type { Bite } from "./bites.js";
 import type { Reached } from "./reached.js";
 
@@ -39,8 +38,6 @@ export interface ReachedByExtension {
   readonly looks?: readonly string[];
   /** The functions that the extension has called beside the workload, and whose answers it has judged. */
   readonly functions?: readonly string[];
-  /** What the system has done, by which a hunt tells new trials from old ones (behaviours.ts). */
-  readonly behaviours?: readonly Sighting[];
   /** What a hunt adds up over its runs. */
   readonly totals?: Pick<Reached, "requests" | "longest_outage_ms" | "modelled_operations"> | undefined;
 }

@@ -26,7 +26,7 @@ test("a trial is untried only if a check that it needs was left out", () => {
   };
   const verdict = { valid: true, violations: [], unknown: [], checkers: [] };
 
-  const { trials } = reachedBy({ record, verdict } as unknown as Parameters<typeof reachedBy>[0], "register", null);
+  const { trials } = reachedBy({ record, verdict } as unknown as Parameters<typeof reachedBy>[0], "register");
 
   expect(trials.map(({ confirmed }) => confirmed)).toEqual([true, true, false]);
 });

@@ -13,7 +13,6 @@ import {
   type TimeNs,
 } from "../../history/index.js";
 import { countTransitions, type TransitionCounts } from "../../nemesis/index.js";
-import { behavioursByTrial, type Sighting } from "./behaviours.js";
 import { bitesIn } from "./bites.js";
 import { looksAfterTrial, looksOfRun, type LookInput } from "./looks.js";
 import { redacted } from "../../history/index.js";
@@ -34,8 +33,6 @@ export interface Reached {
     readonly effects?: readonly string[];
     /** The checks that have looked after the trial (looks.ts). */
     readonly looks?: readonly string[];
-    /** The hashes of what the system first did in this trial (behaviours.ts). Only a run with a `memory` has them. */
-    readonly behaviours?: readonly number[];
     /** Set if an overloaded machine has cost the trial much of its load. It then does not show that a bug is gone. */
     readonly shed_load?: true;
   }[];
@@ -75,12 +72,8 @@ export interface ReachedRequest extends Omit<SeenRequestKind, "moment"> {
 /** The transitions that count as effects of a trial. Others are so short that whether Minos sees them is chance. */
 const effectTransitions: ReadonlySet<string> = new Set(["election", "snapshot-transfer"]);
 
-/** `workloadName` is that of the plan. Without the sightings in the logs, no behaviours are listed. */
-export function reachedBy(
-  judged: LookInput & { readonly verdict: Verdict },
-  workloadName: string,
-  inLogs: readonly Sighting[] | null,
-): Reached {
+/** `workloadName` is that of the plan. */
+export function reachedBy(judged: LookInput & { readonly verdict: Verdict }, workloadName: string): Reached {
   const { verdict } = judged;
   const { history, skippedChecks = [] } = judged.record;
   const events = history.others;
@@ -93,9 +86,6 @@ export function reachedBy(
   const consequencesIn = (trial: number): readonly string[] =>
     consequences.flatMap(({ name, timeNs }) => (trialAt(begun, timeNs)?.trial === trial ? [name] : []));
 
-  const ofExtensions = reachedByExtensions(history);
-  const sightings = ofExtensions.flatMap((reached) => reached.behaviours ?? []);
-  const behaviours = inLogs === null ? null : behavioursByTrial(events, [...inLogs, ...sightings]);
   const shedTrials = runnerEvents(events, "shed-load").map(({ detail }) => detail.trial);
   const uncheckedTrials = skippedChecks.filter((check) => check.isRequired === true).map(({ trial }) => trial);
   const trials = begun.map(({ trial, family, beginNs, confirmedKinds }) => ({
@@ -105,13 +95,12 @@ export function reachedBy(
     confirmed: confirmedKinds.length > 0 && !uncheckedTrials.includes(trial),
     effects: [...new Set([...confirmedKinds, ...consequencesIn(trial)])],
     looks: looksAfterTrial(judged, trial),
-    ...(behaviours !== null && { behaviours: behaviours.get(trial) ?? [] }),
     ...(shedTrials.includes(trial) && { shed_load: true as const }),
   }));
 
   const ofWorkloads = verdict.workloads ?? [{ name: workloadName, valid: verdict.valid }];
   const workloads = ofWorkloads.map(({ name, valid }) => ({ name, judged: valid !== "unknown" }));
-  const totals = ofExtensions.reduce<ReachedByExtension["totals"]>(
+  const totals = reachedByExtensions(history).reduce<ReachedByExtension["totals"]>(
     (all, reached) => ({ ...all, ...reached.totals }),
     {},
   );
