@@ -72,8 +72,11 @@ const minTimeLimitMs = 20_000;
 const usualTimeLimitMs = 100_000;
 const singleNodeTimeLimitMs = 45_000;
 const maxTimeLimitMs = 180_000;
-/** A run lasts at least this many election timeouts, so that a slow system gets through some trials too. */
-const electionTimeoutsPerRun = 36;
+/**
+ * A run lasts this many election timeouts, so that a slow system gets through enough trials to pay for its boot. The last run
+ * of a hunt may be shorter.
+ */
+const electionTimeoutsPerRun = { min: 6, usual: 36 };
 /**
  * The limits of the load are at least these multiples of a cluster's boot and teardown. Where a boot takes minutes, so
  * does the return of a node, and a shorter run would not get through one trial.
@@ -130,17 +133,23 @@ function timeLimitsFor(prepared: PreparedTest, options: OptionValues, speed: num
 
   // The times of the prepared system are those of the plan's speed.
   const electionTimeoutMs = (system.timing.electionTimeoutMs * (plan.speed ?? 1)) / speed;
-  const neededMs = Math.min(maxTimeLimitMs, Math.round(electionTimeoutsPerRun * electionTimeoutMs));
+  const forElectionsMs = (count: number, maxMs: number): number =>
+    Math.min(maxMs, Math.round(count * electionTimeoutMs));
   const forWorkloadMs = workload.minTimeLimitMsOf?.(plan.workload.options) ?? 0;
   const overheadMs = overheadMsOn(prepared.on);
   return {
     minMs: Math.max(
       minTimeLimitMs,
-      Math.round(neededMs / 6),
+      forElectionsMs(electionTimeoutsPerRun.min, maxTimeLimitMs / 4),
       Math.round(forWorkloadMs / 2),
       Math.round(overheadsPerRun.min * overheadMs),
     ),
-    defaultMs: Math.max(usualTimeLimitMs, neededMs, forWorkloadMs, overheadsPerRun.usual * overheadMs),
+    defaultMs: Math.max(
+      usualTimeLimitMs,
+      forElectionsMs(electionTimeoutsPerRun.usual, maxTimeLimitMs),
+      forWorkloadMs,
+      overheadsPerRun.usual * overheadMs,
+    ),
     maxMs: Math.max(maxTimeLimitMs, forWorkloadMs, overheadsPerRun.max * overheadMs),
     // A single node has no elections to wait for, and few families.
     singleNodeMs: Math.max(singleNodeTimeLimitMs, forWorkloadMs, overheadsPerRun.usual * overheadMs),

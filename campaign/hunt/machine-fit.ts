@@ -1,8 +1,8 @@
 // Chooses the speed of a hunt's runs, and learns how long a run takes besides its load.
 //
-// A higher speed fills the time in which a cluster would wait. But so do other clusters, and they need no tracer, keep the
-// system's own time-outs, and can call a stall a violation. So a run is faster only if few clusters may run at a time, and the
-// processors would mostly be idle (bench/HUNTS.md has the measurements).
+// A higher speed fills the time in which a cluster would wait, but so do other clusters. At normal speed, the nodes need no
+// tracer and keep their own time-outs, and a stall counts as a violation. So a run is faster only if few clusters may run at a
+// time, and the processors would mostly be idle (bench/HUNTS.md has the measurements).
 //
 // On a machine that is too slow for a speed, leaders fall without a fault and runs end unknown. So such a run lowers the
 // speed by one, from its size upwards, and a run that had time to spare raises it again.

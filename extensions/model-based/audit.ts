@@ -24,11 +24,13 @@ import { patienceMs, pausesMs, untilAnswered, type CalmPeriod } from "./until-an
  */
 export async function audit(object: TrackedObject, period: CalmPeriod): Promise<string | null> {
   const { clock, repeatAuditsForMs, signal } = period;
-  const endMs = clock.nowMs() + repeatAuditsForMs;
-
   let gap = await auditOnce(object, period);
-  while (gap !== null && !object.isOver && clock.nowMs() < endMs && !signal.aborted) {
+
+  const endMs = clock.nowMs() + repeatAuditsForMs;
+  while (gap !== null && !object.isOver && clock.nowMs() < endMs) {
     await clock.delay(pausesMs.longest, signal);
+    if (signal.aborted) break;
+
     gap = await auditOnce(object, period);
   }
   return gap;

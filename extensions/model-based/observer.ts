@@ -54,6 +54,8 @@ class ModelObserver implements Observer {
   /** Null in a run without trials. */
   #checks: CheckContext | null = null;
   #hasStalled = false;
+  /** Whether the audit after the latest trial was incomplete. Its cause may last for good, so the next one is not repeated. */
+  #wasAuditIncomplete = false;
 
   constructor(
     models: readonly ObjectModel[],
@@ -116,7 +118,11 @@ class ModelObserver implements Observer {
       name: checkerName,
       task: "compare all replicas of each object with its model",
       isRequired: true,
-      afterTrial: (time) => this.#afterTrial(time, context),
+      afterTrial: (time) => {
+        // An audit may wait for a whole bound, and a steady load would tell nothing new meanwhile.
+        const restoreLoad = context.reduceLoad?.();
+        return this.#afterTrial(time, context).finally(restoreLoad);
+      },
     };
   }
 
@@ -146,7 +152,9 @@ class ModelObserver implements Observer {
 
   async #afterTrial(time: TimeForChecks, context: CheckContext): Promise<CheckOutcome> {
     const period = this.#calmPeriod(signalOfWait(time, context));
-    const audits = await this.#auditAll(period);
+    const mayRepeat = time.hasDeadline !== true && !this.#wasAuditIncomplete;
+    const audits = await this.#auditAll(mayRepeat ? period : { ...period, repeatAuditsForMs: 0 });
+    this.#wasAuditIncomplete = audits.some(({ gap, isOver }) => gap !== null && !isOver);
 
     // If the next fault has a fixed time, the other checks need what is left of it. So the series goes to the background.
     if (time.hasDeadline === true) this.#burst(maxOperations.ofSeries);

@@ -52,8 +52,6 @@ export class Program {
   /** The burst that is under way. */
   #burst: Promise<unknown> | null = null;
   #takesBursts = true;
-  /** A gap that has outlasted one trial may last for good, so it does not get to delay each further one. */
-  #wasAuditIncomplete = false;
 
   constructor(readonly site: ProgramSite) {
     this.#weights = drawWeights(site.model, site.random);
@@ -79,12 +77,10 @@ export class Program {
 
   async audit(period: CalmPeriod): Promise<AuditResult> {
     const { model, random, tally } = this.site;
-    const ownPeriod = this.#wasAuditIncomplete ? { ...period, repeatAuditsForMs: 0 } : period;
-    const gap = await this.#alone(() => audit(this.#currentObject(), ownPeriod));
+    const gap = await this.#alone(() => audit(this.#currentObject(), period));
 
     const isOld = gap === null && (this.#object?.journal.length ?? 0) > maxOperationsOfObject;
     const isOver = this.#object?.isOver === true;
-    this.#wasAuditIncomplete = gap !== null && !isOver;
     if (isOld || isOver) {
       this.#object = null;
       this.#currentObject().settle();

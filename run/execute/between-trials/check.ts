@@ -105,6 +105,8 @@ export interface CheckContext extends Pick<PreparedTest, "plan" | "system"> {
   readonly requestBurst: () => void;
   /** Lets that part of the load rest, until the returned function is called. */
   readonly pauseLoad: (of: Paused) => () => void;
+  /** Lets a steady load send only bursts, until the returned function is called. Absent if no trial of the run has bursts. */
+  readonly reduceLoad?: (() => () => void) | undefined;
   /** Ends the run because of a violation that a checker will report, such as the check's own `checker`. */
   readonly onViolation: (violation: Violation) => void;
   /** Records an outage in the history. */

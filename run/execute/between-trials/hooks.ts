@@ -128,6 +128,7 @@ export function betweenTrials(test: PreparedTest, run: WorkloadRun, context: Tri
       watch: { groups: leaders.currentGroups, statusOf: leaders.statusOf },
       writtenOnce,
       pauseLoad: (of) => changes.pause(of).end,
+      reduceLoad: hasBursts(plan.nemesis) ? () => bursts.reduceLoad() : undefined,
     },
     context.checks,
   );
@@ -192,8 +193,6 @@ export function betweenTrials(test: PreparedTest, run: WorkloadRun, context: Tri
     requestBurstDuringHold: () => bursts.requestDuringHold(),
     async endTrial(detail, time) {
       if (bursts.hasShedMuch) recording.record({ type: "runner", what: "shed-load", detail });
-      // The checks send their own requests, and may wait for a whole bound. A steady load would tell nothing new meanwhile.
-      if (hasBursts(plan.nemesis)) bursts.changeTo("bursts");
 
       const ofLoad = waits.wasUnasked ? tooFewRequests : null;
       const obstacle = noSweeps ?? (waits.wasCutShort ? nextFaultWasDue : ofLoad);

@@ -44,6 +44,13 @@ function burstTimesMs(
 const requestAt = (atMs: number): Action => [atMs, (bursts) => bursts.request()];
 const eventAt = (atMs: number, event: object): Action => [atMs, (bursts) => bursts.see(event as HistoryEvent)];
 
+test("a steady load that a check has reduced has bursts until it is restored", () => {
+  let restore = (): void => undefined;
+  const reduce: Action = [1_000, (bursts) => (restore = bursts.reduceLoad())];
+
+  expect(burstTimesMs("steady", 9_000, [reduce, [3_000, () => restore()]])).toEqual([1_000, 2_500]);
+});
+
 test("a resting load is never silent for long, and a steady one has none", () => {
   expect(burstTimesMs("bursts", 4_000)).toEqual([0, 1_500, 3_000]);
   expect(burstTimesMs("steady", 4_000, [requestAt(100)])).toEqual([]);

@@ -79,13 +79,24 @@ export class Bursts {
   }
 
   /**
-   * Sets the load from now on, until the next change or the final heal. Null stands for the steady load outside of
-   * trials, which is never shed.
+   * Sets the load from now on. It stays through the checks of its trial, until the next trial or the final heal. Null
+   * stands for the steady load outside of trials, which is never shed.
    */
   changeTo(loadOfTrial: TrialLoad | null): void {
     this.#loadOfTrial = loadOfTrial;
     this.#times = { fullNs: 0, shedNs: 0, untilNs: this.clock.now() };
     this.#fitLoadToMachine();
+  }
+
+  /** Changes to bursts. The returned function restores the trial's load, unless the final heal has come meanwhile. */
+  reduceLoad(): () => void {
+    const loadOfTrial = this.#loadOfTrial;
+    if (loadOfTrial !== "steady") return () => undefined;
+
+    this.changeTo("bursts");
+    return () => {
+      if (this.#loadOfTrial !== null) this.changeTo(loadOfTrial);
+    };
   }
 
   /** Whether the current trial has done without its load for more than a moment. */

@@ -160,6 +160,7 @@ export const consumerOperations: StreamOperations = {
   },
   // Only the consumer's leader remembers a refusal, so the message may come again, but need not. The later fetches show
   // whether a redelivery makes the consumer skip a message, or repeat one that has been acknowledged meanwhile.
+  // A redelivery that is lost on its way looks like any lost delivery, and so excuses one skipped message.
   refuse: { kind: "write", weight: 4, draw: drawOpenDelivery, step: () => ({}) },
   "consumer-names": {
     kind: "read",
