@@ -24,7 +24,7 @@ export interface ObjectSite {
 }
 
 /** A problem is stored with this many of the latest operations, and of the answers that the model allows. */
-const maxStored = { operations: 400, answers: 8 };
+const maxStored = { operations: 2_000, answers: 8 };
 
 const lateWrite = "a write that got no answer may have taken effect after the next audit";
 
