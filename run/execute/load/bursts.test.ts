@@ -46,7 +46,12 @@ const eventAt = (atMs: number, event: object): Action => [atMs, (bursts) => burs
 
 test("a steady load that a check has reduced has bursts until it is restored", () => {
   let restore = (): void => undefined;
-  const reduce: Action = [1_000, (bursts) => (restore = bursts.reduceLoad())];
+  const reduce: Action = [
+    1_000,
+    (bursts) => {
+      restore = bursts.reduceLoad();
+    },
+  ];
 
   expect(burstTimesMs("steady", 9_000, [reduce, [3_000, () => restore()]])).toEqual([1_000, 2_500]);
 });
