@@ -24,7 +24,7 @@ const minPackedBytes = 4e6;
 const packTimeoutMs = 5_000;
 
 /** Throws UsageError if the variable holds no limit. */
-function limitInBytes(): number {
+export function limitInBytes(): number {
   const text = process.env[limitVariable] || String(defaultLimitMb);
   if (Number(text) > 0) return Number(text) * 1e6;
   throw new UsageError(`${limitVariable}=${text} is not valid`, "give a number of megabytes, or Infinity");

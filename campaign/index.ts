@@ -40,6 +40,9 @@ export type { CiResult } from "./repro/regressions/ci-report.js";
 export { allowedUnknown, commitHere } from "./repro/regressions/continuous-integration.js";
 export { reachOf, reachSoFar } from "./record/reach.js";
 export { realHuntOf, workloadsSupportedBy, type RealHunt } from "./hunt/choices.js";
+export { Finisher } from "./hunt/finisher.js";
+export { avoidingParkedBugs } from "./hunt/parked-bugs.js";
+export { readParkedBugs, type ParkedBug } from "./repro/regressions/parked.js";
 export { realHuntRunner } from "./hunt/runner.js";
 export { distributionOf, type Tally } from "./record/tally.js";
 export {
@@ -60,7 +63,7 @@ export {
   type Repro,
   type StoredRepro,
 } from "./repro/repro.js";
-export { classesOfSignature, matches, noFailure, signatureOf, type Signature } from "./repro/signature.js";
+export { classesOfSignature, matches, noFailure, signatureOf, type Signature } from "./failure/signature.js";
 export { checksOf } from "./repro/regressions/regression-run.js";
 export {
   performChecks,

@@ -43,7 +43,7 @@ export interface BatchSession extends Session {
   readonly eventsTo?: string | undefined;
   /** The file that describes the system. GitHub's annotations point to it. */
   readonly file?: string | null;
-  /** Further work after the summary is written, such as shrinking. Returns more fields for the document of `--json`. */
+  /** Further work after the summary is written, such as the shrinking of a simulated run. Returns more fields for the document of `--json`. */
   after?(summary: Summary): Promise<object>;
 }
 
@@ -182,6 +182,11 @@ async function performWithProgress(session: Session, observer: SessionObserver, 
       live.started(nameOf(run));
       observer.onStart?.(run);
     },
+    onRepeats: (run) => terminal.err(`     repeating the failure of run ${run + 1} with fewer faults`),
+    onRepeated(run) {
+      for (const line of repeatedFindLines(record, run)) terminal.err(line);
+      drawing.refresh();
+    },
     onEnd(run, result) {
       live.ended(nameOf(run));
       observer.onEnd?.(run, result);
@@ -211,8 +216,15 @@ function newFindLines({ header, tally }: BatchRecord, run: number, result: RunSu
   if (!isRealHunt(header)) return result.report === undefined ? [] : [`  report ${result.report}`];
 
   const find = summarise(tally, null).finds?.find(({ runs }) => runs.length === 1 && runs[0] === run + 1);
-  // The commands need an idle machine, so only the summary gives them.
-  return find === undefined ? [] : findLines({ ...find, again: undefined, shrink: undefined });
+  // The hunt is about to repeat the find, so only the summary gives its status and its commands.
+  return find === undefined ? [] : findLines({ ...find, status: undefined, again: undefined, shrink: undefined });
+}
+
+/** Tells what a turn of repeats has shown of the find that this run belongs to. */
+function repeatedFindLines({ tally }: BatchRecord, run: number): readonly string[] {
+  const find = summarise(tally, null).finds?.find(({ runs }) => runs.includes(run + 1));
+  if (find === undefined) return [];
+  return find.confirmed ? findLines({ ...find, again: undefined }) : [`     run ${run + 1}: ${find.status ?? ""}`];
 }
 
 /**

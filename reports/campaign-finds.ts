@@ -14,6 +14,10 @@ export interface FindCard {
   readonly story: string;
   /** The advice and the remarks that stand apart from the story of an id. */
   readonly note?: string | undefined;
+  /** What repeats of the failure have shown, such as its numbered steps and its rate, with one line for each. */
+  readonly experiments?: readonly string[];
+  /** The URL of the report that shows it best. Default: that of its first run. */
+  readonly link?: string | null;
   /** A sentence on a known bug or a documented weakness that explains it, or null. */
   readonly explanation: string | null;
   /** Where it showed first, such as "trial 5, family absence, workload set", or "". */
@@ -45,12 +49,13 @@ export function findsSection(
 }
 
 function card(find: FindCard, runs: readonly CampaignPageRun[], runCount: number): Html {
-  const { title, note, explanation, origin, next } = find;
+  const { title, note, explanation, origin, next, experiments = [] } = find;
   const story = withCode<Content>(find.story, (code) => markup`<code>${code}</code>`, String);
-  const link = runs.find((run) => run.link !== null)?.link ?? null;
+  const link = find.link ?? runs.find((run) => run.link !== null)?.link ?? null;
   const first = `first in run ${find.runs[0]}${origin === "" ? "" : ` (${origin})`}`;
 
   return markup`<article class="card"><h3>${title}</h3><p>${story}</p>${[
+    experiments.map((line) => markup`<p>${line}</p>`),
     note !== undefined && markup`<p class="muted">${note}</p>`,
     explanation !== null && markup`<p><strong>${explanation}</strong></p>`,
     markup`<p class="muted">It showed in ${find.runs.length} of ${plural(runCount, "run")}, ${first}.</p>`,

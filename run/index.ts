@@ -72,7 +72,15 @@ export { brokenConnections, describeSuspect, isContinued, isRepeated } from "./j
 export { parseYaml, readText } from "./user-files.js";
 export { duplicateSignalMs } from "./interrupt.js";
 export { isLookOfCheck, lookAtRoute, routesAmong } from "./judge/looks.js";
-export { biteAtPoint, biteAtRequest, biteAtRoute, biteNames, isBiteAtRequest, type Bite } from "./judge/bites.js";
+export {
+  biteAtPoint,
+  biteAtRequest,
+  biteAtRoute,
+  biteNames,
+  isBiteAtRequest,
+  isHit,
+  type Bite,
+} from "./judge/bites.js";
 export type { RunExtension } from "./extension.js";
 export type { FinalReads, LoadContext, Observe, Observer, RunContext, SharedStates } from "./execute/observer.js";
 export { signalOfWait, type Check, type CheckContext, type CheckOutcome } from "./execute/between-trials/check.js";

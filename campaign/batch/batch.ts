@@ -88,6 +88,7 @@ export async function* batch<O extends RunRequest>(
   try {
     // Each iteration does one thing: it yields a summary, or else starts a run, or else waits.
     while (hasMore || underWay.size + ended.length > 0) {
+      parallel.note?.({ underWay: underWay.size, booting: booting.size, wantsMore: hasMore });
       const [request, result] = ended.shift() ?? [];
       if (request !== undefined && result !== undefined) {
         const summary = await result;
@@ -110,6 +111,7 @@ export async function* batch<O extends RunRequest>(
     clearInterval(timer);
     callerHasLeft.abort();
     await Promise.all(underWay);
+    parallel.note?.({ underWay: 0, booting: 0, wantsMore: false });
     await threads.close();
   }
 

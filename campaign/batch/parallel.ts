@@ -8,9 +8,20 @@ import { availableParallelism, cpus } from "node:os";
 import { runnerStrain, strengthOf } from "../../checker/index.js";
 import type { RunSummary } from "./run-summary.js";
 
+/** What a batch is doing at one moment. */
+export interface BatchLoad {
+  readonly underWay: number;
+  /** How many of the runs under way have not begun their load. */
+  readonly booting: number;
+  /** Whether the batch would start a further run if it were allowed to. */
+  readonly wantsMore: boolean;
+}
+
 /** A limit on concurrent runs. */
 export interface Parallel {
-  /** Whether another run may start. Always true if none is under way. `booting` of them have not begun their load. */
+  /** A batch calls this whenever it wakes up, and at its end. Only a limit that several batches share needs it. */
+  note?(load: BatchLoad): void;
+  /** Whether another run may start. Always true if the limit counts none as under way. `booting` of them have not begun their load. */
   allows(underWay: number, booting?: number): boolean;
   /** Reports a run that has ended, so that the limit can adapt to its lag. */
   ended(run: Partial<RunSummary>): void;

@@ -3,7 +3,7 @@ import { causeOf } from "../../checker/index.js";
 import { kindOfCrash } from "../../common/index.js";
 import { knownBugsIn } from "../../run/index.js";
 import { suspicionOf, type RunSummary } from "../batch/run-summary.js";
-import { signatureOf } from "../repro/signature.js";
+import { signatureOf } from "../failure/signature.js";
 
 /**
  * A key that is equal for runs with the same failure, and empty for a run without one. A violation that is a known bug,

@@ -8,7 +8,7 @@ import type { Cell } from "../record/header.js";
 import { originOf } from "../record/origin.js";
 import type { Pair } from "../record/reach.js";
 import type { DrawnRun } from "../record/tally.js";
-import { signatureOf } from "../repro/signature.js";
+import { signatureOf } from "../failure/signature.js";
 
 /**
  * The pair of a violation after which the system can go on, or null. A loss of data explains whatever follows it, and so

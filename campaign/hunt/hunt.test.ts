@@ -460,9 +460,10 @@ describe("the summary", () => {
     const lines = confidenceLines(summary());
 
     const start = lines.findIndex((line) => line.startsWith("found"));
-    expect(lines.slice(start, start + 5)).toEqual([
+    expect(lines.slice(start, start + 6)).toEqual([
       "found    stale read in 1 run, first in run 1",
       "  why",
+      "  status Seen once, and not repeated yet. The story only suspects the faults that came last.",
       `  in     trial 2, family ${familiesOf(cell)[1]}, workload set`,
       expect.stringMatching(/^ {2}again {2}minos replay .*runs\/one$/),
       expect.stringMatching(/^ {2}shrink minos shrink .*runs\/one$/),

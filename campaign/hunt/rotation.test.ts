@@ -339,3 +339,17 @@ test("a family that needs a new cluster joins every second run, once a run has s
   expect(withEarly(hunt(given))).toEqual([false, true, false, true, false]);
   expect(withEarly(hunt({ ...given, end: (turn) => after(turn, 0) }))).not.toContain(true);
 });
+
+test("a pair is left out after its first failure if that is explained, and otherwise comes again at once", () => {
+  const blamed = { workload: "watch", family: "a" };
+  const comesAgain = (isExplained: boolean): boolean => {
+    const failed = { ...after({ nodes: 3, workloads: keyValue, families }), blamed, isExplained };
+    const next = nextTurn(
+      { choices: oneSet, firstSeed: 7, shard: null, families: [], ended: [failed], underWay: [] },
+      1,
+    );
+    return next.workloads.includes("watch") && next.families.includes("a");
+  };
+
+  expect([comesAgain(true), comesAgain(false)]).toEqual([false, true]);
+});

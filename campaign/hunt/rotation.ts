@@ -15,7 +15,8 @@
 // more. So a family that has led to a failure gets more runs than before, and comes last in each, when the others have
 // had their trials. A pair is left out only when it has failed several times, and then for some runs. Its workload and
 // its family both go on, but in different runs. The very next run does without a workload that has failed as often,
-// because a bug that only watchers see, for example, often shows under many families.
+// because a bug that only watchers see, for example, often shows under many families. Once a failure is explained, its
+// pair is left out at once, and its family gets no more runs than any other.
 import { createRandom } from "../../common/index.js";
 import type { FaultFamily } from "../../nemesis/index.js";
 import { keyOfPair, type Pair } from "../record/reach.js";
@@ -54,6 +55,8 @@ export interface EndedTurn extends Turn {
   readonly triedPairs: readonly Pair[];
   /** What led to the run's failure, or null if it had none. A part is null if the failure does not point to one. */
   readonly blamed: { readonly workload: string | null; readonly family: string | null } | null;
+  /** Whether that failure is a confirmed find or an accepted bug, so that more runs with it would teach nothing. */
+  readonly isExplained?: boolean;
 }
 
 export type Family = Pick<
@@ -363,7 +366,10 @@ function placeOf(pair: Pair, rotation: Rotation<Choice>): number {
   const timeMs = [...ended, ...underWay].filter(hasPair).reduce((sum, turn) => sum + timeMsIn(turn), 0);
 
   const failures = failuresOf(pair.family, rotation);
-  const isPromising = failures > 0 && failures <= promisingFailures;
+  const hasOpenFailure = rotation.ended.some(
+    (turn) => turn.blamed?.family === pair.family && turn.isExplained !== true,
+  );
+  const isPromising = hasOpenFailure && failures <= promisingFailures;
   return firstPlace + timeMs / (weight * (isPromising ? promisingFactor : 1));
 }
 
@@ -381,9 +387,10 @@ function isLeftOut(pair: Pair, ended: readonly EndedTurn[]): boolean {
     return (blamed.workload ?? pair.workload) === pair.workload && (blamed.family ?? pair.family) === pair.family;
   };
 
-  const failures = ended.filter(blamesPair).length;
+  const failed = ended.filter(blamesPair);
+  const toleratedFailures = failed.some(({ isExplained }) => isExplained === true) ? 0 : promisingFailures;
   const runsSince = ended.length - 1 - ended.findLastIndex(blamesPair);
-  return runsSince < Math.min(maxRunsLeftOut, (failures - promisingFailures) * runsLeftOutPerFailure);
+  return runsSince < Math.min(maxRunsLeftOut, (failed.length - toleratedFailures) * runsLeftOutPerFailure);
 }
 
 /**

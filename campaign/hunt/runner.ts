@@ -8,7 +8,7 @@ import { basename, join } from "node:path";
 import { unknownReason } from "../../checker/index.js";
 import { trialsIn, familiesOf, isFaultAtPoint } from "../../nemesis/index.js";
 import { exitCodes, minBackToBackRatePerS } from "../../run/index.js";
-import { isOnlySmall, type RunSummary } from "../batch/run-summary.js";
+import { isOnlySmall, labelOf, type RunSummary } from "../batch/run-summary.js";
 import { DiskLimit } from "../disk-limit.js";
 import { findsAtSpeed, needsFollowUp, type FindAtSpeed } from "../record/finds-at-speed.js";
 import { runNameOf, type Cell } from "../record/header.js";
@@ -17,11 +17,14 @@ import { keyOfPair, triedPairsOf } from "../record/reach.js";
 import type { BatchRecord } from "../record/record.js";
 import type { Runner, Session } from "../record/session.js";
 import type { DrawnRun, Tally } from "../record/tally.js";
+import type { ParkedBug } from "../repro/regressions/parked.js";
 import { endOfHunt, withLateness } from "./budget.js";
 import type { HuntChoice, RealHunt } from "./choices.js";
 import { failureKeyOf } from "./failure-key.js";
+import { failureGroupsIn } from "./finisher.js";
 import { frequentlyFailingPairs } from "./frequent-failures.js";
 import { MachineFit } from "./machine-fit.js";
+import { avoidingParkedBugs, withParkedBugs } from "./parked-bugs.js";
 import { nextTurn, pairsOf, totalWeightOf, type EndedTurn, type Turn } from "./rotation.js";
 
 /** The load lasts at least this many times as long as the boot and the end of a run, so that little time is wasted. */
@@ -34,10 +37,12 @@ const keysPerWorkload = 4;
 
 /** Extends the session's runner, which starts the runs, by the choice of each run. `record` logs choices and results. */
 export function realHuntRunner(
-  hunt: RealHunt,
+  wholeHunt: RealHunt,
   record: BatchRecord,
   session: Pick<Session, "runner" | "workers" | "untilMs">,
+  parked: readonly ParkedBug[] = [],
 ): Runner {
+  const { hunt } = avoidingParkedBugs(wholeHunt, parked);
   const { runner: campaignRunner, workers, untilMs } = session;
   const { tally } = record;
   const machine = new MachineFit(hunt, () => (typeof workers === "number" ? workers : workers.limit));
@@ -45,7 +50,8 @@ export function realHuntRunner(
   const underWay = new Map<number, Cell>();
   /** True until the first run of this process has been requested. */
   let isFirst = true;
-  if (trialsIn(hunt.prepared.plan.nemesis).length > 0) record.canTry(pairsOf(hunt.choices));
+  // The pairs that are avoided count as possible, so that each summary lists them as untried.
+  if (trialsIn(hunt.prepared.plan.nemesis).length > 0) record.canTry(pairsOf(wholeHunt.choices));
 
   const beganMs = performance.now();
   const budgetMs = Math.max(0, untilMs - beganMs);
@@ -95,7 +101,7 @@ export function realHuntRunner(
       const cell = tally.cellOf(run);
       const expectedMs = (cell.time_limit_ms ?? 0) + machine.overheadMs;
       const ended = withLateness(summary, expectedMs, hunt.prepared.plan.recovery_bound_ms);
-      const collected = campaignRunner.collect?.(run, ended) ?? ended;
+      const collected = withParkedBugs(campaignRunner.collect?.(run, ended) ?? ended, parked);
 
       // Only the boot shows whether the nodes' programs can follow a faster clock, and refuses the run if they cannot.
       const isSpeedRefused = collected.error?.code === "usage" && (cell.speed ?? 1) > 1 && !hunt.pinned.speed;
@@ -199,7 +205,14 @@ function turnOfCell({ choices, prepared }: RealHunt, cell: Cell): Turn {
   };
 }
 
-function endedTurnOf(hunt: RealHunt, { cell, result }: DrawnRun): EndedTurn {
+/** The runs whose failure is a confirmed find, or a known bug that the user has accepted. */
+function explainedRunsIn(tally: Tally): readonly number[] {
+  return failureGroupsIn(tally).flatMap(({ subject, runs }) =>
+    runs.filter((run) => subject.repeats?.is_confirmed === true || labelOf(run) === "known bug").map(({ run }) => run),
+  );
+}
+
+function endedTurnOf(hunt: RealHunt, { run, cell, result }: DrawnRun, explainedRuns: readonly number[]): EndedTurn {
   // No run can do without what the user has pinned, so the other half of the pair takes all the blame.
   const origin = originOf(result);
   const blamed = origin && {
@@ -213,6 +226,7 @@ function endedTurnOf(hunt: RealHunt, { cell, result }: DrawnRun): EndedTurn {
     triedPairs: triedPairsOf(result.reached),
     spentMs: spentMsIn(result),
     blamed,
+    isExplained: explainedRuns.includes(run),
   };
 }
 
@@ -244,11 +258,12 @@ function rotatedCell(
   { header, shard, tally }: BatchRecord,
   { seed, underWay, machine }: NextRun,
 ): Cell {
+  const explainedRuns = explainedRunsIn(tally);
   const rotation = {
     choices: hunt.choices,
     firstSeed: header.work.kind === "hunt" ? header.work.first_seed : seed,
     shard,
-    ended: tally.endedRuns.map((run) => endedTurnOf(hunt, run)),
+    ended: tally.endedRuns.map((run) => endedTurnOf(hunt, run, explainedRuns)),
     underWay: underWay.map((cell) => turnOfCell(hunt, cell)),
     families: hunt.families,
   };

@@ -3,7 +3,7 @@ import { groupBy } from "../../checker/index.js";
 import type { FindCard } from "../../reports/index.js";
 import { asTyped, exitCodes } from "../../run/index.js";
 import type { SeenViolation } from "../batch/run-summary.js";
-import { noteOf, titleOfFind, type Find } from "./finds.js";
+import { experimentLines, noteOf, titleOfFind, type Find, type RunGroup } from "./finds.js";
 import { describeOrigin } from "./origin.js";
 import type { Summary, SummaryRow } from "./summary.js";
 
@@ -11,29 +11,36 @@ interface Failures extends Pick<Summary, "finds" | "results"> {
   readonly suspects: Pick<Summary["suspects"], "groups">;
 }
 
-export function findCardsOf({ finds, suspects, results }: Failures): readonly FindCard[] {
-  const ofViolations = finds === null ? cardsByFingerprint(results) : finds.map((find) => cardOfFind(find, results));
+/** Turns the path of a report into its URL on the page, or into null if the report is gone. */
+type LinkTo = (report: string | undefined) => string | null;
+
+export function findCardsOf({ finds, suspects, results }: Failures, linkTo?: LinkTo): readonly FindCard[] {
+  const ofViolations =
+    finds === null ? cardsByFingerprint(results) : finds.map((find) => cardOfFind(find, results, linkTo));
   const ofSuspects = suspects.groups.flatMap((group) =>
-    group.class === undefined
-      ? []
-      : cardOfFind({ ...group, classes: [`suspect: ${group.class}`], other_classes: [] }, results),
+    group.class === undefined ? [] : cardOfGroup(group, `suspect: ${group.class}`),
   );
   return [...ofViolations, ...ofSuspects];
 }
 
+function cardOfGroup({ runs, summary, note, origin, shrink }: RunGroup, title: string): FindCard {
+  const next = shrink === undefined ? null : asTyped(shrink);
+  return { title, story: summary, note, explanation: null, origin: describeOrigin(origin), runs, next };
+}
+
 /** A hunt on real nodes has grouped its failures already. */
-function cardOfFind(find: Find, rows: readonly SummaryRow[]): FindCard {
-  const { classes, runs, summary, note, origin, shrink } = find;
+function cardOfFind(find: Find, rows: readonly SummaryRow[], linkTo?: LinkTo): FindCard {
+  const { classes, runs, status, report, keep } = find;
   const [violation] = rows.find(({ run }) => run === runs[0])?.violations ?? [];
+  // The report may have a more exact name for the first violation than its class, such as "lost write".
+  const title = titleOfFind(find, [...new Set([violation?.name ?? [], classes].flat())]);
+
   return {
-    // The report may have a more exact name for the first violation than its class, such as "lost write".
-    title: titleOfFind(find, [...new Set([violation?.name ?? [], classes].flat())]),
-    story: summary,
-    note,
+    ...cardOfGroup(find, title),
     explanation: violation?.known === undefined ? null : explanationOf(violation),
-    origin: describeOrigin(origin),
-    runs,
-    next: shrink === undefined ? null : asTyped(shrink),
+    experiments: [...experimentLines(find), status ?? []].flat(),
+    link: linkTo?.(report) ?? null,
+    ...(keep !== undefined && { next: asTyped(keep) }),
   };
 }
 

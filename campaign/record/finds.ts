@@ -1,24 +1,20 @@
 // A hunt on real nodes keeps going after a violation, and often meets the same bug again. A find is one distinct
-// failure, together with all runs that ended in it. `failureKeyOf` in `../hunt/failure-key.ts` decides which failures
-// are the same, and each run stores that key in its field `find`.
+// failure, together with all runs that ended in it. `group-failures.ts` decides which failures are the same.
 //
 // Suspects are grouped too: by their cause.
-import { adviceOf, causeOf, getOrCreate, groupBy, type Cause } from "../../checker/index.js";
+import { join } from "node:path";
+import { adviceOf, causeOf, getOrCreate, type Cause, type Conditions } from "../../checker/index.js";
 import { plural } from "../../common/index.js";
 import { allowingCode } from "../../plan/index.js";
-import { quoted } from "../../run/index.js";
+import { isHit, quoted } from "../../run/index.js";
 import { classesOf, labelOf, suspicionOf } from "../batch/run-summary.js";
+import { groupFailures } from "./group-failures.js";
 import { decisiveFailureOf, describeOrigin, isSameCrashAtSpeed, originOf, type Origin } from "./origin.js";
+import { describeRepeats, type Repeats } from "./repeats.js";
 import type { SummaryRow } from "./summary.js";
 
-/** One distinct failure. Apart from the classes and `runs`, the fields describe its first run. */
-export interface Find {
-  /** The class of its symptom, such as "stale read". A known bug, or a lost write, may show under several. */
-  readonly classes: readonly string[];
-  /** Set if its violations have come with a split brain. */
-  readonly split_brain?: true;
-  /** The classes of the further violations in its runs, which may have the same cause or another. */
-  readonly other_classes: readonly string[];
+/** Runs that have ended in the same way. Apart from `runs`, the fields describe the one that stands for them all. */
+export interface RunGroup {
   /** The numbers of the runs that ended in it, counted from 1. Those that had the same crash at speed come last. */
   readonly runs: readonly number[];
   /** The story of the violation, as its report tells it. */
@@ -32,52 +28,90 @@ export interface Find {
   readonly report: string | undefined;
   /** The command that repeats the failure. If the run's files are lost, it makes a new run with the same options. */
   readonly again: string | undefined;
-  /** The command that shrinks the run. A known bug has none, and neither has a run whose files are lost. */
+  /** The command that shrinks the run. A known bug, a confirmed find and a run whose files are lost have none. */
   readonly shrink: string | undefined;
+}
+
+/** One distinct failure. */
+export interface Find extends RunGroup {
+  /** The class of its symptom, such as "stale read". A known bug, or a lost write, may show under several. */
+  readonly classes: readonly string[];
+  /** Set if its violations have come with a split brain. */
+  readonly split_brain?: true;
+  /** The classes of the further violations in its runs, which may have the same cause or another. */
+  readonly other_classes: readonly string[];
+  /** Whether the hunt has shrunk it to a small plan, and measured how often that fails (`repeats.ts`). */
+  readonly confirmed: boolean;
+  /** Says in words how far that has come. Absent for a known bug, and for a run whose files are lost. */
+  readonly status: string | undefined;
+  /** The faults of a confirmed find that shrinking could not remove, as sentences. Empty for any other find. */
+  readonly steps: readonly string[];
+  /** What a further failure must have had in order to join the find. Null if its violation alone decides. */
+  readonly cause: Conditions | null;
+  /** How often the small plan has failed, or null if the find is not confirmed. */
+  readonly measured: Repeats["measured"] | null;
+  /** The other failures that its repeats have met. */
+  readonly other_failures: readonly { readonly summary: string; readonly report: string | undefined }[];
+  /** The command that makes a regression of a confirmed find. */
+  readonly keep: string | undefined;
 }
 
 type Options = Readonly<Record<string, string>>;
 
 /** The finds in the order in which they came. `options` are the command-line options that every run got. */
 export function findsOf(rows: readonly SummaryRow[], options: Options): readonly Find[] {
-  const violated = rows.filter(({ valid }) => valid === false);
-  const finds: Find[] = [];
-
-  for (const sameRuns of groupBy(violated, (row) => row.find ?? classesOf(row).join()).values()) {
-    const [first] = sameRuns;
-    if (first === undefined) continue;
-    const { report, find, violations = [], story = [] } = first;
-    const summary = story.length > 0 ? story.join(" ") : (first.summary ?? "");
-    const directory = directoryOf(first);
-
-    const isShrinkable = directory !== undefined && sameRuns.some((row) => labelOf(row) !== "known bug");
-    const shrink = isShrinkable ? commandFor("shrink", directory, options) : undefined;
-    const again = directory === undefined ? first.again : commandFor("replay", directory, options);
+  return groupFailures(rows.filter(({ valid }) => valid === false)).map(({ subject, runs: sameRuns }) => {
+    const directory = directoryOf(subject);
     const classes = [...new Set(sameRuns.flatMap((row) => decisiveFailureOf(row)?.class ?? []))];
-    // If the system's documentation allows the violation, the key of the find ends with the message that says so. Look up
-    // where the documentation says it.
-    const source = violations.find(
-      ({ documented }) => documented !== undefined && find?.endsWith(documented.message) === true,
-    )?.documented?.source;
+    const runsAtSpeed = rows.filter((row) => isSameCrashAtSpeed(row, subject));
 
-    const runsAtSpeed = rows.filter((row) => isSameCrashAtSpeed(row, first));
+    const isOpen = directory !== undefined && sameRuns.some((row) => labelOf(row) !== "known bug");
+    const confirmed = subject.repeats?.is_confirmed === true;
+    const { steps = [], measured = null, signature, other_failures: others = [] } = subject.repeats ?? {};
 
-    finds.push({
+    return {
       classes,
-      ...(decisiveFailureOf(first)?.splitBrain && { split_brain: true }),
+      ...(decisiveFailureOf(subject)?.splitBrain && { split_brain: true }),
       other_classes: [...new Set(sameRuns.flatMap(classesOf))].filter((name) => !classes.includes(name)),
       runs: [...sameRuns, ...runsAtSpeed].map(({ run }) => run),
-      summary: source === undefined ? summary : `The system documents this (${source}). ${summary}`,
-      note: noteOf(first),
-      origin: originOf(first),
+      ...accountOf(subject),
       directory,
-      report,
-      again,
-      shrink,
-    });
-  }
-  return finds;
+      confirmed,
+      status: isOpen ? describeRepeats(subject.repeats, sameRuns.length) : undefined,
+      steps: confirmed ? steps : [],
+      cause: signature?.conditions ?? null,
+      measured: confirmed ? measured : null,
+      other_failures: others.map(({ summary, report }) => ({ summary, report: pathIn(directory, report) })),
+      again: directory === undefined ? subject.again : commandFor("replay", directory, options),
+      shrink: isOpen && !confirmed ? commandFor("shrink", directory, options) : undefined,
+      keep: isOpen && confirmed ? commandFor("ci add", directory, options) : undefined,
+    };
+  });
 }
+
+/**
+ * What a find tells of its failure. The story of the recorded run names whatever faults came last. So a confirmed find has
+ * the violation and the report of a repeat instead, which has had only the needed faults.
+ */
+function accountOf(row: SummaryRow): Pick<Find, "summary" | "note" | "origin" | "report"> {
+  const { report, find, violations = [], story = [], repeats } = row;
+  // If the system's documentation allows the violation, the key of the find ends with the message that says so. Look up
+  // where the documentation says it.
+  const source = violations.find(
+    ({ documented }) => documented !== undefined && find?.endsWith(documented.message) === true,
+  )?.documented?.source;
+  const opening = source === undefined ? "" : `The system documents this (${source}). `;
+
+  const proof = repeats?.is_confirmed === true ? repeats.latest : undefined;
+  if (proof != null)
+    return { summary: opening + proof.message, origin: null, report: pathIn(directoryOf(row), proof.report) ?? report };
+
+  const summary = opening + (story.length > 0 ? story.join(" ") : (row.summary ?? ""));
+  return { summary, note: noteOf(row), origin: originOf(row), report };
+}
+
+const pathIn = (directory: string | undefined, path: string | null): string | undefined =>
+  directory === undefined || path === null ? undefined : join(directory, path);
 
 /** `allowingCode` reads the settings under their name in a plan. On the command line they are `--set`. */
 const commandFor = (command: string, directory: string, options: Options): string =>
@@ -90,7 +124,7 @@ const directoryOf = ({ directory }: SummaryRow): string | undefined =>
   typeof directory === "string" ? directory : undefined;
 
 /** The suspects that have one cause. Apart from `cause` and `runs`, the fields describe the first of them. */
-export interface SuspectGroup extends Omit<Find, "classes" | "other_classes"> {
+export interface SuspectGroup extends RunGroup {
   readonly cause: Cause;
   /** What is overdue, such as "overdue effect". Only such a suspect has a story, and can be shrunk. */
   readonly class: string | undefined;
@@ -137,14 +171,32 @@ export const titleOfFind = (find: Find, names: readonly string[]): string =>
 
 /** The terminal lines of a find. */
 export function findLines(find: Find): readonly string[] {
-  const { classes, runs, summary, note, origin, report, again, shrink } = find;
+  const { classes, runs, summary, status, note, origin, report, again, shrink, keep, confirmed } = find;
   const beside = find.other_classes.join(", ");
   const heading = `found    ${titleOfFind(find, classes)} in ${describeRuns(runs)}`;
-  const also = describeLaterRuns(runs.slice(1));
+  const also = confirmed ? undefined : describeLaterRuns(runs.slice(1));
+  const otherFailures = find.other_failures.flatMap((other) =>
+    detailLines({ other: `a repeat had another failure: ${other.summary}`, "": other.report }),
+  );
+
   return [
     heading,
     `  ${summary}`,
-    ...detailLines({ note, in: describeOrigin(origin), report, again, shrink, also, beside }),
+    ...experimentLines(find).map((line) => `  ${line}`),
+    ...detailLines({ status, note, in: describeOrigin(origin), report, again, shrink, keep, also, beside }),
+    ...otherFailures,
+  ];
+}
+
+/** The numbered steps of a confirmed find, and then the calls and requests that its faults have hit each time. */
+export function experimentLines({ confirmed, steps, cause }: Find): readonly string[] {
+  if (!confirmed) return [];
+  if (steps.length === 0) return ["It needs no fault."];
+
+  const hits = cause?.within.filter(isHit) ?? [];
+  return [
+    ...steps.map((step, index) => `${index + 1}. ${step}`),
+    ...(hits.length === 0 ? [] : [`Each failure had: ${hits.join("; ")}.`]),
   ];
 }
 
@@ -161,7 +213,7 @@ export function suspectLines(group: SuspectGroup): readonly string[] {
 
 const maxNamedRuns = 5;
 
-/** Runs are grouped by their symptom, and one symptom may have several causes. So the later runs deserve a look too. */
+/** The runs of an unconfirmed find share only their symptom, which may have several causes. So each deserves a look. */
 function describeLaterRuns(runs: readonly number[]): string | undefined {
   if (runs.length === 0) return undefined;
   const numbers = [...runs.slice(0, maxNamedRuns), ...(runs.length > maxNamedRuns ? ["…"] : [])].join(", ");

@@ -27,6 +27,7 @@ import type { BatchFolder } from "./folder.js";
 import { cellSchema, isJob, isSimulatedHunt, runNumber, type Cell, type Header } from "./header.js";
 import { retainedResult } from "./large-campaign.js";
 import { keyOfPair, type Pair } from "./reach.js";
+import { repeatsSchema, type Repeats } from "./repeats.js";
 import type { Shard } from "./shards.js";
 import { resultWithoutDetails, Tally } from "./tally.js";
 
@@ -97,6 +98,8 @@ const lineSchema = v.object({
   possible_pairs: v.optional(v.array(v.object({ workload: text, family: text }))),
   /** A result that is not `final`, such as that of an interrupted run, is replaced when the run is made again. */
   ended: v.array(v.object({ run: runNumber, final: v.boolean(), result: resultSchema })),
+  /** What the repeats of these failed runs have shown so far. A later entry for a run replaces an earlier one. */
+  repeated: v.optional(v.array(v.object({ run: runNumber, repeats: repeatsSchema }))),
   /**
    * The valid runs of a simulated hunt, in short form. Each has the run's number, its sizes in the order of `sizeNames`,
    * and the states that it was the first or the second to reach (`tally.ts` explains states).
@@ -155,6 +158,7 @@ function addLine(tally: Tally, line: Line, folder: BatchFolder): void {
   for (const { run, cell } of line.drawn ?? []) tally.drawn.set(run, cell);
   for (const { run, pid, session_pid } of line.started) tally.started(run, pid, session_pid);
   for (const { run, final, result } of line.ended) tally.ended(run, withPathsIn(folder.directory, result), final);
+  for (const { run, repeats } of line.repeated ?? []) tally.repeats.set(run, repeats);
   if (line.not_tested !== undefined) tally.notTested = untestedInBoth(tally.notTested, line.not_tested);
 
   for (const [run, figures, states] of line.valid) {
@@ -271,6 +275,13 @@ export class BatchRecord {
     if (isBrief) this.#line.valid.push([run, sizeNames.map((name) => sizes[name]), states ?? []]);
     else this.#line.ended.push({ run, final, result: states === undefined ? result : { ...result, states } });
     if (!isBrief || performance.now() - this.#lastWrite.atMs >= writeEveryMs) this.#write();
+  }
+
+  /** Records what the repeats of a failed run have shown so far. */
+  repeated(run: number, repeats: Repeats): void {
+    this.tally.repeats.set(run, repeats);
+    this.#line.repeated = [{ run, repeats }];
+    this.#write();
   }
 
   /** Writes what is left. Later results go to a new record. */

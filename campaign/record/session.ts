@@ -8,7 +8,7 @@ import { join } from "node:path";
 import { UsageError } from "../../common/index.js";
 import { exitCodes } from "../../run/index.js";
 import { batch, type BatchOptions, type RunRequest } from "../batch/batch.js";
-import { isStarved } from "../batch/parallel.js";
+import { isStarved, type Parallel } from "../batch/parallel.js";
 import { summaryOfError, type RunSummary } from "../batch/run-summary.js";
 import { longestTimerMs } from "../batch/threads.js";
 import { BatchFolder } from "./folder.js";
@@ -30,10 +30,19 @@ export interface Runner {
   cleanUp?(): Promise<void>;
 }
 
+/** Work that makes runs of its own beside those of a session, as a hunt does when it repeats its finds. */
+export interface WorkBesideRuns {
+  /** The limit for the session's runs, which leaves room for that work. */
+  readonly roomOfRuns: Parallel;
+  /** Works until `runs` has settled, and perhaps a little longer. */
+  performBeside(runs: Promise<unknown>, observer: SessionObserver): Promise<void>;
+}
+
 export interface Session extends Pick<BatchOptions<unknown>, "workers" | "executable"> {
   /** Where the results go. It also has the results of earlier sessions. */
   readonly record: BatchRecord;
   readonly runner: Runner;
+  readonly beside?: WorkBesideRuns;
   /** The code that each run loads anew. The session stops if the user changes it. */
   readonly code?: CodeUnderTest;
   /**
@@ -49,6 +58,9 @@ export interface SessionObserver {
   onEnd?(run: number, result: RunSummary): void;
   /** Receives each line that a run on real nodes prints while it is under way. */
   onLine?(run: number, line: string): void;
+  /** Called when a hunt begins a turn of repeats of this failed run, and when it has recorded their result. */
+  onRepeats?(run: number): void;
+  onRepeated?(run: number): void;
 }
 
 /** The reason that `performSession` returns if it stopped at its deadline. */
@@ -97,10 +109,13 @@ export function* openRuns(record: BatchRecord): Generator<number> {
 
 /** Makes and records the open runs. Returns why it stopped early, or null. */
 export async function performSession(session: Session, observer: SessionObserver): Promise<string | null> {
-  const { record, runner } = session;
+  const { record, runner, beside } = session;
   await runner.cleanUp?.();
   record.begin();
-  return performRuns(session, openRuns(record), observer);
+
+  const runs = performRuns({ ...session, workers: beside?.roomOfRuns ?? session.workers }, openRuns(record), observer);
+  await beside?.performBeside(runs, observer);
+  return runs;
 }
 
 /** Makes and records these runs. Returns why it stopped early, or null. */

@@ -32,7 +32,7 @@ export function summaryPage(summary: Summary, directory: string, live = false): 
     valid: summary.valid,
     heading: headingOf(summary),
     headline: sentences.filter(Boolean).join(" "),
-    finds: findCardsOf(summary),
+    finds: findCardsOf(summary, (report) => linkTo(report, directory)),
     ...(hunt !== null && { reach: reachOfPage(summary, hunt, directory) }),
     runs: summary.results.map((row) => pageRun(row, directory)),
     ...(listsAll ? {} : { allRuns: summary.runs }),

@@ -25,6 +25,7 @@ import {
 import { combinationsOf, isLarge, rowsToList, type Combination } from "./large-campaign.js";
 import { reachOf, whyReachIsTooSmall, type HuntReach } from "./reach.js";
 import { tallyOf } from "./record.js";
+import type { Repeats } from "./repeats.js";
 import { timeIsUp } from "./session.js";
 import { allShards, shardSize, type Shard } from "./shards.js";
 import type { HuntFigures, SizeDistributions, Tally } from "./tally.js";
@@ -47,6 +48,8 @@ export interface SummaryRow
   readonly attempts: number;
   /** The result of an earlier attempt on a machine that was too busy. */
   readonly starved_before?: RunSummary;
+  /** What a hunt on real nodes has learned by repeating the run's failure. */
+  readonly repeats?: Repeats;
   /** The command that makes a run of a hunt again. In simulation, it also shrinks the violation. */
   readonly again?: string;
   readonly [more: string]: unknown;
@@ -131,6 +134,7 @@ function rowOf(tally: Tally, run: number): SummaryRow {
   // A hunt draws a run anew for each attempt, so the options must be those of the attempt that has the result.
   const cell = tally.endedRuns.find(({ result }) => result === last)?.cell ?? tally.cellOf(run);
   const { workload, nemesis, settings, seed, on = null } = cell;
+  const repeats = tally.repeats.get(run);
   const loadArgs = work.kind === "hunt" ? work.load_words : [];
   const command = isSimulatedHunt(tally.header)
     ? [`hunt --seed ${seed} --runs 1`]
@@ -148,6 +152,7 @@ function rowOf(tally: Tally, run: number): SummaryRow {
     seed: last?.seed ?? seed,
     exit_code: last?.exit_code ?? null,
     ...(starvedBefore === undefined ? {} : { starved_before: starvedBefore }),
+    ...(repeats !== undefined && { repeats }),
     ...(work.kind === "hunt" && { again: ["minos", ...command, ...loadArgs.map((arg) => quoted(arg))].join(" ") }),
   };
 }

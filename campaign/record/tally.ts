@@ -20,6 +20,7 @@ import { cellOf, isRealHunt, shardsOf, type Cell, type Header } from "./header.j
 import { maxListed } from "./large-campaign.js";
 import { findAtSpeedOf } from "./origin.js";
 import type { Pair } from "./reach.js";
+import type { Repeats } from "./repeats.js";
 import type { Shard } from "./shards.js";
 
 /** What is known about one run, which may have been attempted several times. */
@@ -122,6 +123,8 @@ export class Tally {
   readonly endedRuns: DrawnRun[] = [];
   /** The pairs of a workload and a family of faults that such a hunt can try, by `keyOfPair`. */
   readonly possiblePairs = new Map<string, Pair>();
+  /** What the repeats of such a hunt's failed runs have shown, by the numbers of those runs. */
+  readonly repeats = new Map<number, Repeats>();
   readonly #runStates = new Map<number, RunState>();
   /** The runs of a hunt that are not valid and keep their details, by their label, such as "violation". */
   readonly #listedByLabel = new Map<string, number[]>();

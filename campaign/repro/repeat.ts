@@ -4,7 +4,7 @@
 import { failuresOf, type UnknownReason, type Validity } from "../../checker/index.js";
 import type { Plan } from "../../run/index.js";
 import type { Repro } from "./repro.js";
-import { matches, type Signature, type Symptom } from "./signature.js";
+import { matches, type Signature, type Symptom } from "../failure/signature.js";
 
 /** What a tally reads of a run. */
 export interface Result {

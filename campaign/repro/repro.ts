@@ -1,5 +1,5 @@
 // A repro is a failure that can be run again: the plan of the failed run, and the signature by which the same failure
-// is recognised in a new run (`signature.ts`). Shrinking, replays and regressions all start from one.
+// is recognised in a new run (`../failure/signature.ts`). Shrinking, replays and regressions all start from one.
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import * as v from "valibot";
@@ -8,7 +8,7 @@ import { checkedPlan, parseContent, sourceOf } from "../../plan/index.js";
 import { UsageError } from "../../common/index.js";
 import { noRequirements, readJson, readStoredVerdict, runDirectoryAt, type Plan } from "../../run/index.js";
 import { classesOf } from "../batch/run-summary.js";
-import { noFailure, signatureOf, type Signature } from "./signature.js";
+import { noFailure, signatureOf, type Signature } from "../failure/signature.js";
 import { modesOfExtensions } from "../extension.js";
 
 /** `P` is the form in which a runner takes the plan, such as the path of its file. */

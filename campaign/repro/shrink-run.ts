@@ -5,8 +5,9 @@ import { join, resolve } from "node:path";
 import { orUsageError } from "../../common/index.js";
 import type { ClusterSettings } from "../../plan/index.js";
 import { foldersIn, writeJson } from "../../run/index.js";
-import { DiskLimit } from "../disk-limit.js";
+import { DiskLimit, limitInBytes } from "../disk-limit.js";
 import type { InjectedFault } from "./injected-faults.js";
+import type { Signature } from "../failure/signature.js";
 import { planFileFor, type Candidate } from "./trials/candidate.js";
 import type { Find, Symptom } from "./trials/find.js";
 import { shrinkFolderOf, shrinkJournalOf } from "./trials/journal.js";
@@ -15,18 +16,23 @@ import {
   inProcesses,
   measurementIn,
   measuringAttemptsIn,
+  provenSignatureOf,
   Repeater,
+  type ProcessRunOptions,
   type RepeaterOptions,
   type RepeatObserver,
   type RunPlans,
 } from "./trials/repeater.js";
 import { Search, type Attempt } from "./trials/search.js";
 
-export interface ShrinkRunOptions extends Pick<RepeaterOptions, "budgetMs" | "signal">, RepeatObserver {
+export interface ShrinkRunOptions
+  extends Pick<RepeaterOptions, "budgetMs" | "signal">, Pick<ProcessRunOptions, "room" | "cutOff">, RepeatObserver {
   /** The file of the `minos` program. */
   readonly executable: string | undefined;
   /** The user's options for the cluster, such as the path of Toxiproxy. */
   readonly cluster: ClusterSettings;
+  /** The share of the usual limit of disk space that the runs may take. Default: 1. */
+  readonly diskShare?: number;
   /** Called before the first run, if an earlier `minos shrink` of the same find has left this many runs. */
   onResume?(runs: number): void;
 }
@@ -43,6 +49,8 @@ export interface ShrunkRun {
   readonly end: Repeater["end"];
   /** Whether any run has shown the failure again. If not, `best` is the whole find. */
   readonly isReproduced: boolean;
+  /** Whether it has, and each part of `best` is so probably needed that the search tries no further removal. */
+  readonly isMinimal: boolean;
   readonly best: Candidate;
   /** How often the plan loops its suspected trial. */
   readonly passes: number;
@@ -54,6 +62,8 @@ export interface ShrunkRun {
   readonly measurement: Measurement;
   /** How the result has failed, in the fresh runs or else in the run that has proved it. */
   readonly symptoms: readonly Symptom[];
+  /** Which violations are the same bug, with the cause that the result's failures have shown. */
+  readonly signature: Signature;
   readonly attempts: readonly Attempt[];
   readonly folder: string;
   readonly planFile: string;
@@ -64,7 +74,7 @@ export interface ShrunkRun {
  * Throws UsageError if the run's folder cannot be written, or if the runs come to no verdict.
  */
 export async function shrinkRun(find: Find, options: ShrinkRunOptions): Promise<ShrunkRun> {
-  const { executable, signal, cluster } = options;
+  const { executable, signal, cluster, room, cutOff, diskShare } = options;
   const folder = shrinkFolderOf(find);
   orUsageError(
     "the run's folder cannot be written",
@@ -89,7 +99,7 @@ export async function shrinkRun(find: Find, options: ShrinkRunOptions): Promise<
   const args = Object.entries(flags).flatMap(([name, value]) => (value == null ? [] : [`--${name}`, value]));
   const repeater = new Repeater(search, {
     ...options,
-    run: withinDiskLimit(inProcesses(find, { executable, signal, args }), flags.results),
+    run: withinDiskLimit(inProcesses(find, { executable, signal, args, room, cutOff }), flags.results, diskShare),
     onAttempt(attempt, number) {
       journal.append(attempt);
       keepBest();
@@ -102,8 +112,8 @@ export async function shrinkRun(find: Find, options: ShrinkRunOptions): Promise<
 }
 
 /** Keeps the runs in `resultsFolder` within the limit, also those of an earlier call and those that were dropped. */
-function withinDiskLimit(run: RunPlans, resultsFolder: string): RunPlans {
-  const diskLimit = new DiskLimit();
+function withinDiskLimit(run: RunPlans, resultsFolder: string, diskShare = 1): RunPlans {
+  const diskLimit = new DiskLimit(diskShare * limitInBytes());
   const countAll = (): void => {
     for (const name of foldersIn(resultsFolder)) diskLimit.addAllIn(resolve(resultsFolder, name));
   };
@@ -138,7 +148,21 @@ export function resultOf(search: Search): Omit<ShrunkRun, "end" | "folder" | "pl
   const symptomsIn = (runs: readonly Attempt[]): readonly Symptom[] => runs.flatMap(({ symptom }) => symptom ?? []);
   const symptoms = measurement.failures > 0 ? symptomsIn(measuring) : symptomsIn(attempts).slice(-1);
   const variations = search.adoptedVariations;
-  return { isReproduced, best, passes, needs, variations, measuring, measurement, symptoms, attempts };
+  const signature = provenSignatureOf(search);
+  const isMinimal = isReproduced && search.mostShrinking(Infinity) === null;
+  return {
+    isReproduced,
+    isMinimal,
+    best,
+    passes,
+    needs,
+    variations,
+    measuring,
+    measurement,
+    symptoms,
+    signature,
+    attempts,
+  };
 }
 
 /** Whether a candidate has everything of `best` but this one fault. It may have more. */

@@ -102,6 +102,16 @@ export interface CauseWindow {
   readonly functions?: readonly string[];
   /** The trials whose faults fit the window, in their order. Only the verdict of a run with trials has them. */
   readonly trials?: readonly TrialMark[];
+  /** What the faults had done by the end of the window. Only the verdict of a run has this. */
+  readonly conditions?: Conditions;
+}
+
+/** Kinds of faults, and the calls and requests that they have hit. run/judge/conditions.ts explains them. */
+export interface Conditions {
+  /** Those of the trial that fits the window best. In a run without trials, these are all of them. */
+  readonly within: readonly string[];
+  /** Those of any time up to the end of the window. */
+  readonly before: readonly string[];
 }
 
 /** The window of a write that is missing at the end of the history, and that nobody has looked for in between. */

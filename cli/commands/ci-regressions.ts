@@ -32,7 +32,7 @@ interface SharedFlags {
   readonly budget?: number;
 }
 
-type AddFlags = Pick<AddInput, "measure" | "name" | "title" | "allowCode" | "knownBad">;
+type AddFlags = Pick<AddInput, "measure" | "name" | "title" | "allowCode" | "knownBad" | "park">;
 
 const defaultRenewMs = 120_000;
 
@@ -54,6 +54,12 @@ export function registerRegressionCommands(ci: Command, session: Session): void 
         "--measure <what>",
         "Keep a performance regression, which compares this cost of an operation and does not judge the answers.",
       ).choices(measureNames),
+    )
+    .addOption(
+      new Option(
+        "--park",
+        "The bug stays open for now. `minos ci` and hunts then accept its failure and no other, and `minos ci` fails once the bug has gone.",
+      ).conflicts(["knownBad", "measure"]),
     )
     .addOption(allowCodeOption())
     .action(async (path: string, flags: AddFlags) => {

@@ -3,9 +3,18 @@
 // Such a hunt starts each run as a campaign does, as a process of `minos run`. But it has no list of runs: each one's
 // size, workloads, faults and speed are chosen when it is about to start (campaign/hunt/).
 import { join, relative } from "node:path";
-import { argsOfOptions, cellOf, realHuntOf, realHuntRunner } from "../../campaign/index.js";
-import type { HuntWork, RealHunt, Summary } from "../../campaign/index.js";
-import { messageOf, UsageError } from "../../common/index.js";
+import {
+  argsOfOptions,
+  avoidingParkedBugs,
+  cellOf,
+  defaultRegressions,
+  Finisher,
+  readParkedBugs,
+  realHuntOf,
+  realHuntRunner,
+} from "../../campaign/index.js";
+import type { HuntWork, ParkedBug, RealHunt } from "../../campaign/index.js";
+import { UsageError } from "../../common/index.js";
 import { sourceOf } from "../../plan/index.js";
 import { forgetStates, type ExitCode } from "../../run/index.js";
 import { folded } from "../labelled.js";
@@ -13,7 +22,6 @@ import { optionsFrom, clusterSettingsFrom } from "../run-options.js";
 import type { Terminal } from "../terminal.js";
 import { openAndPerformBatch, runOptionsOf, sessionOf } from "./campaign.js";
 import type { HuntFlags } from "./hunt.js";
-import { performShrink } from "./shrink.js";
 import type { HuntOfMode } from "../extension.js";
 import { openHunt, type OpenHunt } from "./hunt-folder.js";
 import { isHitOfRequest } from "../../cluster/index.js";
@@ -84,20 +92,15 @@ async function perform(flags: HuntFlags, terminal: Terminal): Promise<ExitCode> 
   // An application has no version that would tell a change of its code. So each new hunt breaks all requests again.
   if (record.tally.endedRuns.length === 0) forgetStates(words.crashPointFile, isHitOfRequest);
 
-  /**
-   * With --shrink-budget, shrinks one run of each kind of violation that the hunt has found (`finds`). A find that cannot
-   * be shrunk has no `shrink` command. The finds share the time equally.
-   */
-  const shrinkFinds = async ({ finds, stopped }: Summary): Promise<object> => {
-    if (shrinkBudget === undefined || finds === null || stopped === "interrupted") return {};
-    const shrinkable = finds.filter(({ shrink }) => shrink !== undefined);
-    const limits = { ...words, budget: shrinkBudget / shrinkable.length, allowCode: true };
-
-    // The document of --json belongs to the hunt, so shrinking must not replace it.
-    const withoutDocument = { ...terminal, document: () => undefined };
-    for (const { directory } of shrinkable)
-      await performShrink(directory ?? "", limits, withoutDocument).catch((error) => terminal.err(messageOf(error)));
-    return {};
+  const { bugs: parked, foreign } = readParkedBugs(defaultRegressions, hunt.prepared.plan);
+  for (const name of foreign)
+    terminal.err(
+      `The bug ${name} was parked with another system, client, version or setting, so this hunt does not accept it.`,
+    );
+  const { avoided } = avoidingParkedBugs(hunt, parked);
+  const tellOfParkedBugs = async (): Promise<object> => {
+    for (const line of parkedLines(parked, avoided)) terminal.out(line);
+    return { parked: parked.map(({ name }) => name), avoided_families: avoided };
   };
 
   return openAndPerformBatch(async () => {
@@ -106,8 +109,27 @@ async function perform(flags: HuntFlags, terminal: Terminal): Promise<ExitCode> 
     const firstRun = { plans: [{}], words, cells: [cellOf(record.header, 0)] };
     const runs = { work: firstRun, prepared: hunt.prepared, leftMs };
     const session = await sessionOf(options, record, runs, terminal);
-    return { ...session, runner: realHuntRunner(hunt, record, session), after: shrinkFinds };
+
+    const runner = realHuntRunner(hunt, record, session, parked);
+    // The folder of a job may lie behind a network, which is too slow for the disks of a cluster.
+    if (record.isWorker && shrinkBudget === undefined) return { ...session, runner, after: tellOfParkedBugs };
+
+    const cluster = clusterSettingsFrom(ofEveryRun);
+    const beside = new Finisher(record, { ...session, cluster, extraMs: shrinkBudget ?? 0 });
+    return { ...session, runner, beside, after: tellOfParkedBugs };
   }, terminal);
+}
+
+/** Says which bugs the hunt has put up with, and what it has left untested for their sake. */
+function parkedLines(parked: readonly ParkedBug[], avoided: readonly string[]): readonly string[] {
+  const lines = parked.map(({ name, title }) => `parked   ${name}: ${title}`);
+  if (avoided.length === 0) return lines;
+
+  const families = `${avoided.length === 1 ? "family" : "families"} ${avoided.join(", ")}`;
+  return [
+    ...lines,
+    `  The hunt has left out the ${families}, and so says nothing about further bugs that need those faults.`,
+  ];
 }
 
 /** The file that remembers which crash points were tried. All hunts in the same version of a system share it. */

@@ -46,7 +46,7 @@ export function registerShrink(command: Command, session: Session): void {
 }
 
 /** Shrinks the run at `path`. The exit code is 0 if fresh runs of the result have failed, so that its rate is known. */
-export async function performShrink(path: string, flags: ShrinkFlags, terminal: Terminal): Promise<ExitCode> {
+async function performShrink(path: string, flags: ShrinkFlags, terminal: Terminal): Promise<ExitCode> {
   const repro = readRepro(path);
   if (flags.allowCode !== true) assertNoCode(repro.plan, join(path, "plan.json"));
 

@@ -6,6 +6,7 @@ import type { History } from "../../history/index.js";
 import { servingIn } from "../prepare/prepare.js";
 import type { PreparedTest } from "../prepare/test.js";
 import { withClientCauses, withLibraryFlaws } from "./client-causes.js";
+import { withConditions } from "./conditions.js";
 import { withDocumentation } from "./documented.js";
 import { isBeyondClockTolerance } from "./exemptions.js";
 import { withFileCauses } from "./file-changes.js";
@@ -79,6 +80,8 @@ const annotations: readonly Annotation[] = [
   },
   // The group that holds the key, so that the report tells of the right leader.
   { apply: withGroups },
+  // What the faults had done by then. The annotations above may have narrowed the window.
+  { apply: (verdict, { history, faults }) => withConditions(verdict, history, faults) },
   // An entry in a list of known bugs.
   { apply: (verdict, { test, history }) => withKnownBugs(verdict, test.bugs ?? [], history) },
 ];

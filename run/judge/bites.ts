@@ -10,16 +10,23 @@ import { reachedByExtensions } from "./extension.js";
 /** Regressions store these names, so they must not be reworded. */
 export const biteNames = ["abandoned call", "call taken over", "abandoned request", "retry awaited"] as const;
 
+const pointPrefix = "fault at ";
 const requestPrefix = "broken request ";
 
 /** The name of the bite of a fault that has struck at this crash point. */
-export const biteAtPoint = (point: string): string => `fault at ${point}`;
+export const biteAtPoint = (point: string): string => `${pointPrefix}${point}`;
 
 /** The name of the bite of a fault that has broken this kind of request between two services. */
 export const biteAtRequest = ({ link, kind }: { readonly link: string; readonly kind: string }): string =>
   `${requestPrefix}${link} ${kind}`;
 
+/** The same name without a link, for the conditions of a violation, which know only the kind. */
+export const biteAtKindOfRequest = (kind: string): string => `${requestPrefix}${kind}`;
+
 export const isBiteAtRequest = (name: string): boolean => name.startsWith(requestPrefix);
+
+/** Whether a name is that of a crash point or of a request that a fault has hit. */
+export const isHit = (name: string): boolean => name.startsWith(pointPrefix) || isBiteAtRequest(name);
 
 /** The name of the bite of a fault that has disturbed a call to this route of the outside service. */
 export const biteAtRoute = (route: string): string => `disturbed call ${route}`;
@@ -40,17 +47,24 @@ function abandonedRequestsIn(history: History): readonly Bite[] {
   );
 }
 
+interface HitPoint {
+  readonly point: string;
+  /** The index of the fault that has struck there. */
+  readonly fault: number;
+  readonly timeNs: TimeNs;
+}
+
 /** The crash points that the faults have hit. */
-function hitPointsIn({ others }: History): readonly Bite[] {
+export function hitPointsIn({ others }: History): readonly HitPoint[] {
   return others.flatMap((event) => {
     if (event.type !== "fault" || event.stage !== "confirmed-on") return [];
     const points = Object.values(event.evidence.nodes ?? {}).flatMap(({ crash_point: point }) => point ?? []);
-    return points.map((point) => ({ name: biteAtPoint(point), timeNs: event.time }));
+    return points.map((point) => ({ point, fault: event.fault, timeNs: event.time }));
   });
 }
 
 export const bitesIn = (history: History): readonly Bite[] => [
   ...abandonedRequestsIn(history),
-  ...hitPointsIn(history),
+  ...hitPointsIn(history).map(({ point, timeNs }) => ({ name: biteAtPoint(point), timeNs })),
   ...reachedByExtensions(history).flatMap(({ bites = [] }) => bites),
 ];

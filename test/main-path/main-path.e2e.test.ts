@@ -1,5 +1,5 @@
-// Takes a bug along the main path of Minos, on real processes: a hunt finds it, shrinking reduces it to one fault, and
-// its regression is red until the bug is fixed. server/server.mjs describes the bug. It needs no race, and the family
+// Takes a bug along the main path of Minos, on real processes: a hunt finds it and reduces it to one fault, and
+// its regression is red until the bug is parked or fixed. server/server.mjs describes the bug. It needs no race, and the family
 // `restarts` has an orderly stop among its first trials, so every seed finds it.
 import { cpSync, readFileSync, writeFileSync } from "node:fs";
 import { join, resolve } from "node:path";
@@ -15,6 +15,7 @@ const huntOptions = [
   ["--speed", "1"],
   ["--runs", "1"],
   ["--seed", "3"],
+  ["--shrink-budget", "5m"],
 ].flat();
 const divergence = { class: "replica divergence", fingerprint: "replica divergence/digests/data" };
 
@@ -30,9 +31,9 @@ function createProject() {
       expect(ended.code, ended.err + ended.out).toBe(code);
       return documentOf(ended);
     },
-    fixBug(): void {
-      const file = join(cwd, "server/server.mjs");
-      writeFileSync(file, readFileSync(file, "utf8").replace("hasBug = true", "hasBug = false"));
+    replaceIn(path: string, text: string, replacement: string): void {
+      const file = join(cwd, path);
+      writeFileSync(file, readFileSync(file, "utf8").replace(text, replacement));
     },
   };
 }
@@ -48,31 +49,40 @@ function eventsAfterOrderlyStop(directory: string): readonly string[] {
     .filter((what) => ["trial-begin", "trial-end", "live-violation"].includes(what));
 }
 
-test("a hunt's find shrinks to a regression that is red until its bug is fixed", { timeout: 600_000 }, async () => {
-  const project = createProject();
+test(
+  "a hunt confirms its find, whose regression is red unless it is parked or fixed",
+  { timeout: 600_000 },
+  async () => {
+    const project = createProject();
 
-  const hunt = await project.expectExit(1, "hunt", ...huntOptions);
-  expect(hunt).toMatchObject({
-    finds: [{ classes: [divergence.class], origin: { family: "restarts" } }],
-    results: [{ violations: [divergence] }],
-  });
+    const hunt = await project.expectExit(1, "hunt", ...huntOptions);
+    expect(hunt).toMatchObject({
+      finds: [{ classes: [divergence.class], confirmed: true, cause: { within: ["terminate"] } }],
+      results: [{ violations: [{ ...divergence, trial: { family: "restarts" } }] }],
+    });
 
-  // The checks of the very trial that did the damage must have seen it, and no later comparison.
-  const find = (hunt as unknown as Summary).finds?.[0]?.directory ?? expect.fail("the find has no folder");
-  expect(eventsAfterOrderlyStop(find)).toEqual(["live-violation", "trial-end"]);
+    // The checks of the very trial that did the damage must have seen it, and no later comparison.
+    const find = (hunt as unknown as Summary).finds?.[0]?.directory ?? expect.fail("the find has no folder");
+    expect(eventsAfterOrderlyStop(find)).toEqual(["live-violation", "trial-end"]);
 
-  const shrunk = await project.expectExit(0, "shrink", find, "--allow-code");
-  expect(shrunk).toMatchObject({ end: "finished", reproduced: true, faults: [{ fault: { kind: "terminate" } }] });
+    // The hunt has done the work of this command, which therefore only tells its result.
+    const shrunk = await project.expectExit(0, "shrink", find, "--allow-code");
+    expect(shrunk).toMatchObject({ end: "finished", reproduced: true, faults: [{ fault: { kind: "terminate" } }] });
 
-  const added = await project.expectExit(0, "ci", "add", find, "--allow-code", "--name", "skipped-entry");
-  expect(added).toMatchObject({
-    regression: { kind: "repeats", effects: expect.arrayContaining(["terminate", "check digests with figures"]) },
-  });
+    const added = await project.expectExit(0, "ci", "add", find, "--allow-code", "--name", "skipped-entry", "--park");
+    expect(added).toMatchObject({
+      regression: { kind: "repeats", effects: expect.arrayContaining(["terminate", "check digests with figures"]) },
+    });
 
-  const red = await project.expectExit(1, "ci");
-  expect(red).toMatchObject({ checks: [{ name: "skipped-entry", outcome: "violated", violation: divergence }] });
+    const parked = await project.expectExit(0, "ci");
+    expect(parked).toMatchObject({ checks: [{ name: "skipped-entry", outcome: "parked" }] });
 
-  project.fixBug();
-  const green = await project.expectExit(0, "ci");
-  expect(green).toMatchObject({ passed: true, checks: [{ name: "skipped-entry", outcome: "passed" }] });
-});
+    project.replaceIn("regressions/skipped-entry/regression.json", '"parked": true', '"parked": false');
+    const red = await project.expectExit(1, "ci");
+    expect(red).toMatchObject({ checks: [{ name: "skipped-entry", outcome: "violated", violation: divergence }] });
+
+    project.replaceIn("server/server.mjs", "hasBug = true", "hasBug = false");
+    const green = await project.expectExit(0, "ci");
+    expect(green).toMatchObject({ passed: true, checks: [{ name: "skipped-entry", outcome: "passed" }] });
+  },
+);

@@ -4,9 +4,11 @@
 // is of the kind `performance`. Otherwise the mode of the run chooses the kind.
 import { basename, relative } from "node:path";
 import { processFolder } from "../../../cluster/index.js";
+import { UsageError } from "../../../common/index.js";
 import {
   isModule,
   isPath,
+  isVirtualBackend,
   knownBadOf,
   assertNoCode,
   sourceOf,
@@ -48,6 +50,8 @@ export interface AddInput extends CiContext, RepeatObserver {
   readonly knownBad?: string;
   /** A real run is repeated to measure how often it fails. No repeat starts after this time. Default: ten minutes. */
   readonly budgetMs?: number;
+  /** Whether the bug stays open for now, so that its regression is expected to fail. Default: false. */
+  readonly park?: boolean;
   /** Whether a module or patch that the run names may run. Default: false. */
   readonly allowCode?: boolean;
 }
@@ -97,6 +101,14 @@ export async function addRegression(input: AddInput): Promise<AddedRegression> {
 async function draftOf(repro: StoredRepro, input: DraftInput, measure?: MeasureName): Promise<RegressionDraft> {
   const { path } = repro;
   const { knownBad } = input;
+  const isOpenBugOnRealNodes =
+    repro.valid === false && (knownBad ?? measure) === undefined && !isVirtualBackend(repro.plan.on);
+  if (input.park === true && !isOpenBugOnRealNodes)
+    throw new UsageError(
+      "--park needs a violation on real nodes that the current build still has",
+      "to accept a suspect or a bug in simulation, describe it in a list for --known-bugs (docs/campaigns.md#known-bugs)",
+    );
+
   // The user's fix overwrites a system that is edited in place, so no build with the bug remains.
   if (sourceOf(repro.plan).isEditedInPlace && (knownBad ?? measure) !== undefined) throw noBuildsToCompare(path);
   if (measure === undefined) return modeOf(repro.plan).draftRegression(repro, input);

@@ -8,16 +8,25 @@ import { formatDuration, plural, UsageError } from "../../../common/index.js";
 import { allowingCode, flagsOfKnownBad, withKnownBad, withRelativePaths } from "../../../plan/index.js";
 import { quoted, type Plan } from "../../../run/index.js";
 import { hasFailure, readRepro, type StoredRepro } from "../repro.js";
-import { classesOfSignature } from "../signature.js";
+import { classesOfSignature } from "../../failure/signature.js";
 import { planFileFor } from "../trials/candidate.js";
 import { readFind, type Find } from "../trials/find.js";
 import { journalIn, shrinkJournalOf } from "../trials/journal.js";
-import { cleanTrialsNeeded, passesFor } from "../trials/measurement.js";
-import { inProcesses, measurementIn, Repeater, withPlanFile, type RepeatObserver } from "../trials/repeater.js";
+import { cleanTrialsNeeded, minFailuresForRate, passesFor } from "../trials/measurement.js";
+import {
+  failuresIn,
+  inProcesses,
+  measurementIn,
+  provenSignatureOf,
+  Repeater,
+  withPlanFile,
+  type RepeatObserver,
+} from "../trials/repeater.js";
 import { Search } from "../trials/search.js";
 import { longerFaultMsOf } from "../trials/varied-faults.js";
 import { reasonOf } from "./check.js";
 import { runOnCluster, type CiContext } from "./cluster-runs.js";
+import { canBeParked } from "./parked.js";
 import { performOnCurrentBuild } from "./real-regression.js";
 import { formatFields, type RegressionDraft } from "./regressions.js";
 
@@ -26,14 +35,14 @@ export interface RepeatsOptions extends CiContext, RepeatObserver {
   readonly knownBad: string | null;
   /** The time for measuring the rate. */
   readonly budgetMs: number;
+  /** Whether the bug stays open for now, so that its regression is expected to fail. */
+  readonly park?: boolean;
 }
 
 /** A regression that would take longer is refused, because it would hold up every commit. */
 const maxCheckMs = 30 * 60_000;
 /** A fix is confirmed on several fresh clusters. So where they boot slowly, it may take this many times their overhead. */
 const maxCheckPerOverhead = 90;
-/** With fewer failures, the lower bound of the rate is so low that more measuring pays at once. */
-const minFailures = 3;
 /** A run without a violation is tried this often on the known-bad build, to get one that has the bug. */
 const triesOnKnownBad = 3;
 
@@ -62,7 +71,7 @@ export async function createRepeatsRegression(repro: StoredRepro, options: Repea
   });
   // If the system has changed since it was shrunk, it may have the fix already. Further runs would then spoil the rate.
   const mayBeFixed = knownBad === null && ofShrinking.some(({ build }) => build !== find.build);
-  if (!mayBeFixed || measurementIn(search).failures < minFailures) {
+  if (!mayBeFixed || measurementIn(search).failures < minFailuresForRate) {
     await repeater.reproduce();
     await repeater.measure();
   }
@@ -70,9 +79,16 @@ export async function createRepeatsRegression(repro: StoredRepro, options: Repea
     throw new UsageError("interrupted: no regression was added", "run the same command again to continue");
 
   const draft = draftOf(search, repro.path);
+  if (options.park === true && !canBeParked(draft.file))
+    throw new UsageError(
+      `the repeats of ${repro.path} do not say what the faults had done, so a parked bug would excuse others too`,
+      "an older Minos has made them; remove the folder shrink in that run, and add it again",
+    );
   if (knownBad !== null) await assertCurrentBuildPasses(draft, repro.path, options);
   journal.remove();
-  return draft;
+
+  const parkedFile = { ...draft.file, parked: true };
+  return options.park === true ? { ...draft, file: parkedFile } : draft;
 }
 
 /** Runs a plan that was valid on the known-bad build, and returns the first run with a violation. */
@@ -94,7 +110,7 @@ function draftOf(search: Search, path: string) {
   const { find } = search;
   const { effects, ...measured } = measurementIn(search);
   const clean = cleanTrialsNeeded(measured);
-  if (measured.failures < minFailures) throw neverFailedError(search, path);
+  if (measured.failures < minFailuresForRate) throw neverFailedError(search, path);
 
   const { candidate, passes: measuredPasses } = search.result;
   const choice = { candidate, passes: passesFor(clean, measuredPasses) };
@@ -107,7 +123,10 @@ function draftOf(search: Search, path: string) {
     );
   }
 
-  const { signature, symptom } = find;
+  const { symptom } = find;
+  const signature = provenSignatureOf(search);
+  const { crash, conditions } = signature;
+  const sideEffects = [...new Set(failuresIn(search).flatMap(({ otherViolations = [] }) => otherViolations))];
   const failure = signature.isSplitBrain === true ? "a split brain" : symptom.class;
   const workloads = symptom.workload === null ? candidate.workloads : [symptom.workload];
   const subject = `The ${workloads.length === 1 ? "workload" : "workloads"} ${workloads.join(", ")}`;
@@ -124,6 +143,10 @@ function draftOf(search: Search, path: string) {
     classes: [...classesOfSignature(signature)],
     ...(signature.fingerprints !== undefined && { fingerprints: [...signature.fingerprints] }),
     ...(signature.isSplitBrain === true && { split_brain: true as const }),
+    ...(crash !== undefined && { crash }),
+    ...(conditions !== undefined && { cause: { within: [...conditions.within], before: [...conditions.before] } }),
+    ...(sideEffects.length > 0 && { side_effects: sideEffects }),
+    ...(signature.excludesDocumented === false && { documented: true as const }),
     measured,
     effects: [...effects],
     ...(longerFaultMs !== undefined && { longer_fault_ms: longerFaultMs }),
@@ -141,7 +164,7 @@ function neverFailedError(search: Search, path: string): UsageError {
   const { attempts, isReproduced } = search;
   if (isReproduced)
     return new UsageError(
-      `the time was over before the rate of the violation of ${path} was measured: that takes ${minFailures} failures, and Minos has counted ${measurementIn(search).failures} so far`,
+      `the time was over before the rate of the violation of ${path} was measured: that takes ${minFailuresForRate} failures, and Minos has counted ${measurementIn(search).failures} so far`,
       "run the same command again, which goes on from here, or give it more time with --budget",
     );
 

@@ -63,8 +63,12 @@ export type Outcome =
       readonly report?: string;
       /** What else is known, such as how many of the runs showed the violation. */
       readonly remarks?: readonly string[];
+      /** Set if the violation is not the bug for which the regression was added. */
+      readonly isOtherBug?: true;
       readonly runs?: number;
     }
+  /** A parked bug has failed as expected, or is `fixed`, which its team has yet to note. */
+  | { readonly kind: "parked" | "fixed"; readonly why: string; readonly runs?: number }
   /** The check would not have seen its bug. For example, a build that is known to have the bug passes it too. */
   | { readonly kind: "ineffective"; readonly why: string }
   /** The current build got no verdict for a reason that may hide a bug, which `--allow-unknown` does not tolerate. */

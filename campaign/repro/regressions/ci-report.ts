@@ -37,6 +37,8 @@ const exitCodeByKind: Partial<Record<Outcome["kind"], ExitCode>> = {
   crashed: exitCodes.crash,
   suspect: exitCodes.unknown,
   ineffective: exitCodes.unknown,
+  // Nothing is wrong with the system, but hunts would accept the bug's return until somebody closes it.
+  fixed: exitCodes.unknown,
 };
 
 /** The exit code that an outcome forces, or undefined if it forces none. */
@@ -53,9 +55,9 @@ export function exitCodeOfCi(results: readonly CheckResult[], allowed = 0): Exit
 /** The reason for an outcome, after a word for its kind, as in `unknown: starved: …`. */
 export function whyOf(outcome: Outcome): string {
   const reason = reasonOf(outcome);
-  if (outcome.kind === "violated") return reason;
+  if (outcome.kind === "violated") return outcome.isOtherBug === true ? `probably another bug: ${reason}` : reason;
   if (outcome.kind === "passed") return `passed; ${reason}`;
-  const isUnknown = outcome.kind !== "skipped" && outcome.kind !== "crashed";
+  const isUnknown = !["skipped", "crashed", "parked", "fixed"].includes(outcome.kind);
   const prefix = isUnknown ? "unknown: " : "";
   return `${prefix}${outcome.kind}: ${reason}`;
 }
@@ -72,9 +74,11 @@ const worstFirst = [
   "crashed",
   "suspect",
   "ineffective",
+  "fixed",
   "undecided",
   "starved",
   "skipped",
+  "parked",
   "passed",
 ] as const;
 
@@ -106,6 +110,9 @@ function linesOf(results: readonly CiResult[], allowed: number): readonly string
     return [...violationLines(worst, worst.outcome), countLine, unknown, ...otherDetails];
 
   const { name, title, file } = worst.check;
+  if (worst.outcome.kind === "fixed")
+    return [`FIXED    ${name}: ${title}`, worst.outcome.why, countLine, unknown, ...otherDetails];
+
   const heading = exitCodeOfOutcome(worst.outcome) === exitCodes.crash ? "CRASH" : "UNKNOWN";
   return [
     `${heading}  ${name}: ${title}`,
@@ -169,10 +176,12 @@ function violationLines(result: CiResult, outcome: Extract<Outcome, { kind: "vio
   const { violation, unstored, remarks = [] } = outcome;
   const rerunLabel = result.replayFile === null ? "rerun   " : "replay  ";
 
-  const lines = [
-    `VIOLATION  ${violation.class} (${violation.fingerprint}) in ${check.name}: ${check.title}`,
-    violation.message,
-  ];
+  const place =
+    outcome.isOtherBug === true
+      ? `under the plan of ${check.name}, but it does not fit that bug, and is probably another`
+      : `in ${check.name}: ${check.title}`;
+
+  const lines = [`VIOLATION  ${violation.class} (${violation.fingerprint}) ${place}`, violation.message];
   if (unstored !== undefined) lines.push(`fault    ${unstored.faults}`);
   lines.push(`${rerunLabel} ${rerunCommandOf(result) ?? ""}`);
   if (reportFile !== null || unstored !== undefined)
@@ -197,13 +206,15 @@ function passedLines(results: readonly CiResult[], countLine: string): readonly 
   const whichDetect = onlyRepeated.length === 0 ? allDetect : someDetect;
   const canariesWere = passedCanaries === 1 ? "1 canary was" : `${passedCanaries} canaries were`;
   const canaries = passedCanaries === 0 ? "" : `, and ${canariesWere} detected`;
-  const hasOnlyRepeats = onlyRepeated.length > 0 && detecting === 0;
+  const parkedCount = results.filter(({ outcome }) => outcome.kind === "parked").length;
+  const hasOnlyRepeats = onlyRepeated.length + parkedCount > 0 && detecting === 0;
+  const violations = parkedCount === 0 ? "no violation" : `no violation but ${plural(parkedCount, "parked bug")}`;
   const whatLooksFurther = detecting === 0 ? "minos campaign looks" : "minos hunt and minos campaign look";
 
   return [
     // The heading is not "VALID". A valid verdict promises a minimum of operations and faults, which these short runs
     // need not reach.
-    `PASSED   ${plural(passedRegressions, "regression")} in ${took}, no violation`,
+    `PASSED   ${plural(passedRegressions + parkedCount, "regression")} in ${took}, ${violations}`,
     countLine,
     ...(hasOnlyRepeats ? [] : [`checked  ${whichDetect} known-bad build${canaries}`]),
     ...onlyRepeated.map(({ check, outcome }) => `repeated ${check.name}: ${reasonOf(outcome)}`),
@@ -218,6 +229,8 @@ const caseStates = {
   crashed: "failed",
   suspect: "unknown",
   ineffective: "unknown",
+  parked: "unneeded",
+  fixed: "unknown",
   undecided: "unknown",
   starved: "unknown",
   skipped: "skipped",
@@ -228,7 +241,7 @@ function caseOf(result: CiResult): Case {
   const violation = outcome.kind === "violated" ? outcome.violation : null;
   return {
     group: check.part,
-    name: check.name,
+    name: outcome.kind === "violated" && outcome.isOtherBug === true ? `another bug, met by ${check.name}` : check.name,
     file: check.file,
     tookMs,
     state: outcome.kind === "skipped" && check.isOptional === true ? "unneeded" : caseStates[outcome.kind],
@@ -252,6 +265,7 @@ function adviceOf(results: readonly CiResult[]): string {
     return "take the folder `store` from this job's artifacts (or run the line `replay` or `rerun` on this commit), open the report, and fix the system. Do not only run the job again: a violation stays a violation.";
   if (kinds.has("suspect")) return adviceForSuspects;
   if (kinds.has("ineffective")) return "a regression no longer detects its bug. See `docs/ci.md#what-minos-ci-runs`.";
+  if (kinds.has("fixed")) return 'a parked bug no longer fails. Remove "parked" from its `regression.json`.';
   if (kinds.has("starved"))
     return "the machine had too little time, which says nothing of the system. Run the job again on one that is less busy, or give it more time (`--budget`).";
   return "nothing was shown to be wrong or right. Give it more time (`--budget`), or read the reason above.";

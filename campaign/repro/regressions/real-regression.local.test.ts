@@ -15,6 +15,8 @@ interface Behaviour {
   readonly knownBadFailsIn?: number | null;
   readonly effects?: readonly string[];
   readonly fingerprint?: string;
+  /** The kinds of the faults before each violation. */
+  readonly faults?: readonly string[];
   /** The code of the reason for which each run is unknown. */
   readonly unknown?: string;
 }
@@ -22,14 +24,15 @@ interface Behaviour {
 const script = `
   const { readFileSync } = require("node:fs");
   const behaviour = JSON.parse(readFileSync(__dirname + "/behaviour.json"));
-  const { effects = ["kill", "election"], fingerprint = "one leader", unknown } = behaviour;
+  const { effects = ["kill", "election"], fingerprint = "one leader", faults = ["kill"], unknown } = behaviour;
   const plan = JSON.parse(readFileSync(process.argv[process.argv.indexOf("--plan") + 1]));
   const passes = (plan.faults ?? plan.nemesis.trials).at(-1)?.times ?? 0;
   const failsIn = (process.argv.includes("M14") ? behaviour.knownBadFailsIn : behaviour.failsIn) ?? Infinity;
   const fails = failsIn <= passes;
 
   const trials = Array.from({ length: Math.min(passes, failsIn) }, (_, index) => ({ trial: index + 1, begin_ns: index, effects }));
-  const violation = { class: "assertion", checker: "assertions", fingerprint, message: "Two leaders.", timeNs: failsIn };
+  const window = { fromNs: 0, likelyNs: 0, toNs: failsIn, conditions: { within: faults, before: faults } };
+  const violation = { class: "assertion", checker: "assertions", fingerprint, message: "Two leaders.", timeNs: failsIn, window };
   console.log(JSON.stringify({
     valid: unknown ? "unknown" : !fails,
     summary: "",
@@ -88,6 +91,45 @@ test("a violation ends the regression, and names its trial", async () => {
     kind: "violated",
     remarks: ["in trial 3; 6 clean trials would make it fixed"],
   });
+});
+
+const cause = { within: ["kill"], before: [] };
+
+test("a violation without the regression's cause fails it as another bug", async () => {
+  expect(await perform({ failsIn: 1, faults: ["pause"] }, { cause })).toMatchObject({
+    kind: "violated",
+    isOtherBug: true,
+    remarks: expect.arrayContaining([
+      "it looks like the regression's own bug, but came without what that bug needs: kill",
+    ]),
+  });
+});
+
+test("a parked bug that still fails is only listed", async () => {
+  expect(await perform({ failsIn: 2 }, { cause, parked: true })).toEqual({
+    kind: "parked",
+    why: "it still fails as expected, in trial 2",
+    runs: 1,
+  });
+});
+
+test("a parked bug does not excuse the same violation with another cause", async () => {
+  const outcome = await perform({ failsIn: 1, faults: ["pause"] }, { cause, parked: true });
+
+  expect(outcome).toMatchObject({ kind: "violated", isOtherBug: true });
+});
+
+test("a parked bug that stays away for three times the clean trials must be closed", async () => {
+  const outcome = await perform({}, { cause, parked: true, clean: { trials: 4, clusters: 1 } });
+
+  expect(outcome).toMatchObject({
+    kind: "fixed",
+    why: expect.stringMatching(/^the parked bug has not shown in 12 clean trials in 3 clusters; remove "parked" from /),
+  });
+});
+
+test("a parked bug is not called fixed by runs without a verdict", async () => {
+  expect(await perform({ unknown: "starved" }, { cause, parked: true })).toMatchObject({ kind: "starved" });
 });
 
 test("a regression whose trials have no election any more is ineffective", async () => {

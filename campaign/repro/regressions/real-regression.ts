@@ -3,12 +3,16 @@
 // When the regression was added, Minos measured how often its plan fails, and derived how many clean trials in how many
 // clusters show that the bug is gone (`../trials/measurement.ts`). The current build must pass these, and then some
 // varied faults (`../trials/varied-faults.ts`). If the regression has a known-bad build, which is a version of the system
-// that still has the bug, that build must also still fail.
+// that still has the bug, that build must also still fail. If its bug is parked, the current build must fail instead.
 import { createHash } from "node:crypto";
 import { dirname, join } from "node:path";
 import { formatDuration, plural } from "../../../common/index.js";
+import type { JsonValue } from "../../../history/index.js";
 import { readPlanFields, readPlanFile, sourceOf } from "../../../plan/index.js";
 import { makeFolder, writeJson, type Plan } from "../../../run/index.js";
+import type { RunSummary, SeenViolation } from "../../batch/run-summary.js";
+import { lackingConditions } from "../../failure/cause.js";
+import { hasShapeOf, type Signature } from "../../failure/signature.js";
 import {
   confidenceAfter,
   countTrials,
@@ -19,8 +23,9 @@ import {
 import { kindOfEnd, outcomeOf, type Outcome as TrialsOfRun } from "../trials/outcome.js";
 import { effectsToRequire, tryVariedFaults, type VariedPlan } from "../trials/varied-faults.js";
 import { reasonOf, type Outcome } from "./check.js";
-import { runOnCluster, runOnClusters, type CiContext } from "./cluster-runs.js";
-import { knownBadBuildOf, type RepeatsRegression } from "./regressions.js";
+import { runOnCluster, runOnClusters, type CiContext, type ClusterResult } from "./cluster-runs.js";
+import { canBeParked, doubtfulDeathIn, violationsOfBug } from "./parked.js";
+import { knownBadBuildOf, signatureOfRegression, type BugOfRegression, type RepeatsRegression } from "./regressions.js";
 import { addUp, countKinds, kindOfRun } from "../../batch/account.js";
 import { roomForRepeats } from "../../batch/machine-room.js";
 
@@ -31,7 +36,7 @@ const factorForKnownBad = 3;
 /** A check gives up if fewer than `minShare` of its trials count, once it has made `minTrials` in two clusters. */
 const idleTrials = { minShare: 1 / 3, minTrials: 6, minClusters: 2 };
 
-type EndedRun = TrialsOfRun & { readonly outcome: Outcome };
+type EndedRun = TrialsOfRun & { readonly outcome: Outcome; readonly result: RunSummary };
 
 /** What the runs of one build have shown. */
 class Series {
@@ -81,9 +86,8 @@ export type RepeatsToPerform = Pick<
   | "name"
   | "folder"
   | "known_bad"
-  | "classes"
-  | "fingerprints"
-  | "split_brain"
+  | keyof BugOfRegression
+  | "parked"
   | "measured"
   | "effects"
   | "longer_fault_ms"
@@ -98,7 +102,7 @@ interface SeriesOptions {
 }
 
 async function runSeries(regression: RepeatsToPerform, options: SeriesOptions, context: CiContext): Promise<Series> {
-  const { name, folder, classes, fingerprints, split_brain: isSplitBrain, effects } = regression;
+  const { name, folder, effects } = regression;
   const { knownBad, wanted, endsSeries } = options;
   const planFile = join(folder, "plan.json");
   const { faults } = readPlanFile(planFile);
@@ -128,15 +132,34 @@ async function runSeries(regression: RepeatsToPerform, options: SeriesOptions, c
       underWay -= 1;
       if (context.signal.aborted && kindOfRun(run) === "unjudged") continue;
 
-      series.runs.push({
-        ...outcomeOf(run, faults ?? [], { classes, fingerprints, isSplitBrain }),
-        outcome: run.outcome,
-      });
+      series.runs.push(endedRunOf(run, faults ?? [], signatureOfRegression(regression)));
       if (isOver()) break;
       if (!series.has(wanted)) showProgress();
     }
   }
   return series;
+}
+
+/** Reads how a run has ended. If it had only another violation than the regression's own, its outcome says so. */
+function endedRunOf(run: ClusterResult, trials: readonly JsonValue[], signature: Signature): EndedRun {
+  const ended = outcomeOf(run, trials, signature);
+  const { outcome, violations = [] } = run;
+  if (outcome.kind !== "violated" || ended.end !== "other") return { ...ended, result: run, outcome };
+
+  const remarks = [describeOtherBug(violations[0], signature)];
+  return { ...ended, result: run, outcome: { ...outcome, remarks, isOtherBug: true } };
+}
+
+function describeOtherBug(violation: SeenViolation | undefined, signature: Signature): string {
+  const { conditions, isSplitBrain = false } = signature;
+  if (isSplitBrain && violation?.splitBrain === undefined)
+    return "this violation came without the split brain for which the regression was added";
+  if (violation === undefined || conditions === undefined || !hasShapeOf(signature, violation))
+    return "the regression was added for another kind of violation";
+
+  const lacking = lackingConditions(conditions, violation.window?.conditions);
+  if (lacking.length === 0) return "the system documents the regression's own bug, but not this one";
+  return `it looks like the regression's own bug, but came without what that bug needs: ${lacking.join(", ")}`;
 }
 
 function describeProgress({ counted, beganMs }: Series, wanted: TrialCounts): string {
@@ -151,6 +174,8 @@ function describeProgress({ counted, beganMs }: Series, wanted: TrialCounts): st
 /** Runs the trials on the current build, and then on the known-bad build until that shows the bug. */
 export async function performRepeats(regression: RepeatsToPerform, context: CiContext): Promise<Outcome> {
   const { folder, known_bad: knownBad } = regression;
+  if (regression.parked === true) return performParked(regression, context);
+
   const current = await performOnCurrentBuild(regression, context);
   if (current.kind !== "passed" || knownBad === undefined) return current;
 
@@ -179,34 +204,88 @@ export async function performRepeats(regression: RepeatsToPerform, context: CiCo
   };
 }
 
+/**
+ * Repeats the plan of a parked bug until it fails. Like a known-bad build, it gets more trials than a fix needs, so that luck
+ * hardly ever makes `minos ci` red.
+ */
+async function performParked(regression: RepeatsToPerform, context: CiContext): Promise<Outcome> {
+  const { folder, clean } = regression;
+  if (!canBeParked(regression))
+    return {
+      kind: "ineffective",
+      why: 'it is parked without a "cause", and would excuse other bugs; add its run again with --park',
+    };
+
+  const wanted = { trials: factorForKnownBad * clean.trials, clusters: factorForKnownBad * clean.clusters };
+  const series = await runSeries(regression, { knownBad: null, wanted, endsSeries: rulesOutFix }, context);
+
+  const { made, counted, runs } = series;
+  const last = runs.at(-1);
+  if (last?.outcome.kind === "violated" && last.end === "failed") {
+    const { violations = [] } = last.result;
+    const excused = violationsOfBug(regression, violations);
+    const other = violations.find((violation) => !excused.includes(violation));
+    const death = doubtfulDeathIn(last.result);
+
+    if (other !== undefined) {
+      const remarks = [describeOtherBug(other, signatureOfRegression(regression))];
+      return { ...last.outcome, violation: other, remarks, isOtherBug: true };
+    }
+    if (death !== undefined) return { kind: "suspect", why: `beside the parked bug, ${death.message}` };
+    return { kind: "parked", why: `it still fails as expected, in trial ${made.trials}`, runs: runs.length };
+  }
+
+  if (!isClean(series, wanted, context)) return outcomeOfUncleanSeries(regression, series, wanted, context);
+
+  const passed = `${plural(counted.trials, "clean trial")} in ${plural(counted.clusters, "cluster")}`;
+  const advice = `remove "parked" from ${join(folder, "regression.json")}, so that this regression keeps it fixed`;
+  return { kind: "fixed", why: `the parked bug has not shown in ${passed}; ${advice}`, runs: runs.length };
+}
+
+const rulesOutFix = ({ outcome }: EndedRun): boolean => ["violated", "suspect"].includes(outcome.kind);
+
+/** Whether a series has all the clean trials that are wanted, and no run that may have hidden a violation. */
+function isClean(series: Series, wanted: TrialCounts, { signal }: CiContext): boolean {
+  const { runs } = series;
+  if (runs.at(-1)?.outcome.kind === "crashed") return false;
+
+  const kinds = countKinds(runs.map(({ end }) => kindOfEnd[end]));
+  return addUp(kinds, { hasEnoughClean: series.has(wanted), isCutShort: signal.aborted }) === true;
+}
+
 /** Repeats the plan until enough trials were clean, or a run has a violation. A run without a verdict is made again. */
 export async function performOnCurrentBuild(regression: RepeatsToPerform, context: CiContext): Promise<Outcome> {
-  const { folder, clean: wanted, measured } = regression;
-  const endsSeries = ({ outcome }: EndedRun): boolean => ["violated", "suspect"].includes(outcome.kind);
-  const series = await runSeries(regression, { knownBad: null, wanted, endsSeries }, context);
+  const { clean: wanted, measured } = regression;
+  const series = await runSeries(regression, { knownBad: null, wanted, endsSeries: rulesOutFix }, context);
+  if (!isClean(series, wanted, context)) return outcomeOfUncleanSeries(regression, series, wanted, context);
 
+  const { counted, runs } = series;
+  const replaced = series.unknownRuns === 0 ? "" : `, besides ${plural(series.unknownRuns, "inconclusive run")}`;
+  const passed = `${plural(counted.trials, "clean trial")} in ${plural(counted.clusters, "cluster")}`;
+  const withBug = `with the bug, ${measured.failures} of ${measured.trials} failed`;
+  // A user may have lowered `clean` to save time, so the confidence follows from the trials that were made.
+  const confidence = Math.min(fixedConfidence, confidenceAfter(counted, measured));
+  const why = `fixed with ${Math.floor(confidence * 100)} % confidence: ${passed}${replaced}; ${withBug}`;
+  return performVariedFaults(regression, { why, runs }, context);
+}
+
+/** Says why a series on the current build has not got its clean trials. */
+function outcomeOfUncleanSeries(
+  { folder }: RepeatsToPerform,
+  series: Series,
+  wanted: TrialCounts,
+  context: CiContext,
+): Outcome {
   const { counted, runs } = series;
   const last = runs.at(-1)?.outcome ?? { kind: "skipped", why: "interrupted" };
   if (last.kind === "violated") {
     const trial = runs.reduce((sum, { trials }) => sum + trials.length, 0);
     const remark = `in trial ${trial}; ${plural(wanted.trials, "clean trial")} would make it fixed`;
-    const remarks = [remark, ...describePinnedFields(last.plan, join(folder, "plan.json"))];
-    if (regression.split_brain === true && runs.at(-1)?.end === "other")
-      remarks.push("this violation came without the split brain for which the regression was added");
-    return { ...last, remarks, runs: runs.length };
+    const pinned = describePinnedFields(last.plan, join(folder, "plan.json"));
+    return { ...last, remarks: [remark, ...pinned, ...(last.remarks ?? [])], runs: runs.length };
   }
   if (last.kind === "crashed" || last.kind === "suspect" || last.kind === "skipped") return last;
 
-  const kinds = countKinds(runs.map(({ end }) => kindOfEnd[end]));
-  if (addUp(kinds, { hasEnoughClean: series.has(wanted), isCutShort: context.signal.aborted }) === true) {
-    const replaced = series.unknownRuns === 0 ? "" : `, besides ${plural(series.unknownRuns, "inconclusive run")}`;
-    const passed = `${plural(counted.trials, "clean trial")} in ${plural(counted.clusters, "cluster")}`;
-    const withBug = `with the bug, ${measured.failures} of ${measured.trials} failed`;
-    // A user may have lowered `clean` to save time, so the confidence follows from the trials that were made.
-    const confidence = Math.min(fixedConfidence, confidenceAfter(counted, measured));
-    const why = `fixed with ${Math.floor(confidence * 100)} % confidence: ${passed}${replaced}; ${withBug}`;
-    return performVariedFaults(regression, { why, runs }, context);
-  }
   if (series.isIdle) {
     const advice = `give the check back what it needs, or change the fault in ${join(folder, "plan.json")} until it bites; if the change is intended, remove that from "effects" in ${join(folder, "regression.json")}`;
     return {
@@ -234,7 +313,9 @@ async function performVariedFaults(
   { why, runs }: { readonly why: string; readonly runs: readonly EndedRun[] },
   context: CiContext,
 ): Promise<Outcome> {
-  const { name, folder, classes, fingerprints, split_brain: isSplitBrain, measured, effects } = regression;
+  const { name, folder, measured, effects } = regression;
+  // A varied plan hits other calls and requests on purpose, so the recorded cause would not fit it.
+  const signature = { ...signatureOfRegression(regression), conditions: undefined };
   let runCount = runs.length;
 
   const run = async (varied: VariedPlan): Promise<EndedRun | null> => {
@@ -243,7 +324,7 @@ async function performVariedFaults(
     if (context.signal.aborted && kindOfRun(ended) === "unjudged") return null;
 
     runCount += 1;
-    return { ...outcomeOf(ended, varied.trials, { classes, fingerprints, isSplitBrain }), outcome: ended.outcome };
+    return endedRunOf(ended, varied.trials, signature);
   };
   const result = await tryVariedFaults({
     plan: readPlanFields(join(folder, "plan.json")),
@@ -260,7 +341,8 @@ async function performVariedFaults(
 
   const { outcome } = last;
   const circumstance = `with ${result.name}, after the recorded faults had passed`;
-  if (outcome.kind === "violated") return { ...outcome, remarks: [circumstance], runs: runCount };
+  if (outcome.kind === "violated")
+    return { ...outcome, remarks: [circumstance, ...(outcome.remarks ?? [])], runs: runCount };
   if (outcome.kind === "passed") return { kind: "ineffective", why: `no fault took effect ${circumstance}` };
   if (outcome.kind === "crashed" || outcome.kind === "suspect")
     return { ...outcome, why: `${circumstance}: ${outcome.why}` };

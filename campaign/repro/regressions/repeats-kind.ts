@@ -30,10 +30,14 @@ function requirementsOf(regression: RepeatsRegression): readonly string[] {
   const needed = `${plural(clean.trials, "clean trial")} in at least ${plural(clean.clusters, "cluster")}`;
   const roughRateAdvice =
     "note     the rate is still rough; to need fewer clean trials, remove this regression before you fix the bug, and add the run again with a larger --budget";
+  const meanwhile =
+    regression.parked === true
+      ? "it is parked, so minos ci and hunts accept this failure, and minos ci is red once it has gone"
+      : "until it is fixed, minos ci is red";
   const confidence = `with ${fixedConfidence * 100} % confidence on a machine like this`;
   return [
     knownBad === undefined
-      ? `fails    in ${describeRate(measured)}; until it is fixed, minos ci is red`
+      ? `fails    in ${describeRate(measured)}; ${meanwhile}`
       : `known bad ${knownBad}: ${classes.join(", ")}, in ${describeRate(measured)}`,
     `fixed    after ${needed}, ${confidence}; these runs take about ${formatDuration(tookMs)} together`,
     ...(isExactEnough(measured) ? [] : [roughRateAdvice]),

@@ -31,7 +31,7 @@ import { injectedFaults, type InjectedFault } from "../injected-faults.js";
 import { aimedAtSuspects } from "./suspects.js";
 import { commandOfRegression } from "../regressions/regressions.js";
 import { assertViolation, type StoredRepro } from "../repro.js";
-import { certainByMs, matches, signatureOf, type Signature } from "../signature.js";
+import { certainByMs, matches, signatureOf, type Signature } from "../../failure/signature.js";
 
 /** How a failure shows: the class of its violation, and the workload that has seen it if the run had several. */
 export interface Symptom {

@@ -9,6 +9,7 @@ import * as v from "valibot";
 import { orUsageError, UsageError } from "../../../common/index.js";
 import { parseContent } from "../../../plan/index.js";
 import { readStoredText } from "../../../run/index.js";
+import { conditionsSchema } from "../../failure/cause.js";
 import { parseRecordedFault } from "../injected-faults.js";
 import type { Find } from "./find.js";
 import { ends } from "./outcome.js";
@@ -41,6 +42,8 @@ const entrySchema = v.looseObject({
   trials: v.array(strings),
   seenAfterTrials: v.nullable(count),
   symptom: v.nullable(v.object({ class: v.string(), workload: v.nullable(v.string()) })),
+  failure: v.optional(v.object({ message: v.string(), conditions: v.optional(conditionsSchema) })),
+  otherViolations: v.optional(strings),
   requests: v.optional(v.array(v.object({ link: v.string(), kind: v.string() }))),
   tookMs: v.number(),
   summary: v.string(),

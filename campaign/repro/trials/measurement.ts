@@ -28,6 +28,9 @@ export interface Measurement {
 /** A number of trials, and of the clusters over which they are spread. */
 export type TrialCounts = Pick<Measurement, "trials" | "clusters">;
 
+/** With fewer failures, the lower bound of the rate is so low that more measuring pays at once. */
+export const minFailuresForRate = 3;
+
 /** A system that still has the bug is taken for fixed with a chance of at most 1 minus this. */
 export const fixedConfidence = 0.95;
 /**

@@ -5,14 +5,14 @@
 //
 // This run has made three trials, of which one failed. Only the first failure of a run counts, and nothing after it,
 // because the damage that it has done may last and would show again and again. A plan without a loop is one trial.
-import { failuresOf, ownerOf } from "../../../checker/index.js";
+import { failuresOf, ownerOf, type Conditions } from "../../../checker/index.js";
 import type { JsonValue } from "../../../history/index.js";
 import type { Reached } from "../../../run/index.js";
 import { exitCodes } from "../../../run/index.js";
 import { kindOfRun, rulesOutGreen, type RunKind } from "../../batch/account.js";
 import { isStarved } from "../../batch/parallel.js";
 import type { RunSummary } from "../../batch/run-summary.js";
-import { certainByMs, damagedByMs, matches, type Signature } from "../signature.js";
+import { certainByMs, damagedByMs, matches, type Signature } from "../../failure/signature.js";
 import { symptomOf, type Symptom } from "./find.js";
 import { hasLoop, loopedTrialsOf } from "./loop.js";
 
@@ -45,6 +45,10 @@ export interface Outcome {
   readonly seenAfterTrials: number | null;
   /** How the failure has shown. Null unless the run has `failed`. */
   readonly symptom: Symptom | null;
+  /** The message of the failure, and what the faults had done by then. Absent unless the run has `failed`. */
+  readonly failure?: { readonly message: string; readonly conditions?: Conditions | undefined };
+  /** The fingerprints of the violations that are not the failure, the worst first. Absent if there are none. */
+  readonly otherViolations?: readonly string[];
   /** Set if the run is unknown because of the test itself, as when a fault has missed, and not because of the machine. */
   readonly isTestAtFault?: true;
   /** The kinds of requests that the services have sent each other, if any. */
@@ -72,6 +76,7 @@ export function outcomeOf(run: RunSummary, trials: readonly JsonValue[], signatu
   const violations = failuresOf(run);
   const matching = violations.filter((violation) => matches(signature, violation));
   const [failure] = matching;
+  const others = violations.filter((violation) => !matching.includes(violation));
 
   // The failure counts for the last trial of its window. That can only make it seem rarer than it is.
   const decisive = failure === undefined ? violations : matching;
@@ -90,6 +95,8 @@ export function outcomeOf(run: RunSummary, trials: readonly JsonValue[], signatu
     trials: passes.map((effects) => [...effects, ...looks]),
     seenAfterTrials: isInFirstPass ? begun.length : null,
     symptom: failure === undefined ? null : symptomOf(failure),
+    ...(failure !== undefined && { failure: { message: failure.message, conditions: failure.window?.conditions } }),
+    ...(others.length > 0 && { otherViolations: [...new Set(others.map(({ fingerprint }) => fingerprint))] }),
     ...(isTestAtFault(run) && { isTestAtFault: true }),
     ...(requests !== undefined && { requests: requests.map(({ link, kind }) => ({ link, kind })) }),
     tookMs: run.duration_ms,

@@ -3,7 +3,7 @@
 //
 //   replay    reproduce
 //   ci add    reproduce, measure
-//   shrink    shrink, tune, measure
+//   shrink    shrink, tune, measure      and so does a hunt with each of its finds
 //
 // Several runs may be under way at once. When one of them changes the best candidate, the others are dropped, unless
 // they all have the new one. Otherwise all of them end and count. A failure ends its run early, so counting only the
@@ -23,7 +23,10 @@ import { UsageError } from "../../../common/index.js";
 import { writeJson } from "../../../run/index.js";
 import { batch } from "../../batch/batch.js";
 import type { Parallel } from "../../batch/parallel.js";
+import type { CutOff } from "../../batch/process-deadline.js";
 import { suspicionOf, type RunSummary } from "../../batch/run-summary.js";
+import { commonConditions } from "../../failure/cause.js";
+import { withCause, type Signature } from "../../failure/signature.js";
 import { planFileFor, type CandidatePlan, type Choice } from "./candidate.js";
 import { isExactEnough, measurementOf, type Measurement } from "./measurement.js";
 import { outcomeOf } from "./outcome.js";
@@ -242,17 +245,29 @@ function willBeMeasured(search: Search, { candidate, passes }: Choice, underWay:
 export const measurementIn = (search: Search): Measurement =>
   measurementOf(measuringAttemptsIn(search), search.result.passes);
 
+/** The runs in which the result of a search has shown the failure. */
+export const failuresIn = (search: Search): readonly Attempt[] =>
+  search.attemptsOf(search.best).filter(({ end }) => end === "failed");
+
+/** The signature of a search's failure, with the conditions that it had each time that its result showed it. */
+export const provenSignatureOf = (search: Search): Signature =>
+  withCause(search.find.signature, commonConditions(failuresIn(search).map(({ failure }) => failure?.conditions)));
+
 export interface ProcessRunOptions {
   /** The file of the `minos` program. Default: the built one. */
   readonly executable: string | undefined;
   readonly signal: AbortSignal;
   /** Further options of `minos run`, such as the results folder. */
   readonly args: readonly string[];
+  /** The limit on runs at a time. Default: what the machine and the plan allow. */
+  readonly room?: Parallel | undefined;
+  /** When each run must end, even if it is stuck. Default: never. */
+  readonly cutOff?: CutOff | undefined;
 }
 
 /** Runs each plan as a `minos run` in a process of its own. The caller has checked that the plan's code may run. */
-export function inProcesses(find: Find, { executable, signal, args }: ProcessRunOptions): RunPlans {
-  let workers: Parallel | number | undefined;
+export function inProcesses(find: Find, { executable, signal, args, room, cutOff }: ProcessRunOptions): RunPlans {
+  let workers: Parallel | number | undefined = room;
 
   return async function* (runs) {
     workers ??= await roomForRepeats(trialsIn(find.plan.nemesis), find.folder, find.plan);
@@ -264,7 +279,7 @@ export function inProcesses(find: Find, { executable, signal, args }: ProcessRun
         const planFile = join(temporary, String(count), "plan.json");
         mkdirSync(dirname(planFile));
         writeJson(planFile, planned.plan);
-        yield { planned, args: ["--plan", planFile, "--allow-code", ...args] };
+        yield { planned, args: ["--plan", planFile, "--allow-code", ...args], ...(cutOff && { cutOff }) };
       }
     }
 

@@ -68,6 +68,7 @@ export const outsideServiceFault = defineKind("outside-service", {
   title: ({ how }) => descriptions[how].title,
   begins: ({ how }) => descriptions[how].begins,
   ends: () => "The outside service answers again",
+  countsAs: ({ how }) => ["outside-service", `outside-service ${how}`],
   layer: "clients",
   needs: ["outside-service"],
   needsOfSystem: "a client with the function `submit`",

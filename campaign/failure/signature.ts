@@ -3,13 +3,14 @@
 // A new run never repeats the operations of the recorded one, so violations cannot be compared in detail. A signature
 // describes the failure just narrowly enough that shrinking does not wander off to another bug. Usually it
 // is a list of classes, such as "stale read". A fingerprint is narrower: it also tells, for example, which assertion
-// failed.
-import { isAsBad, type Violation } from "../../checker/index.js";
+// failed. Once experiments have shown the cause of the failure (`cause.ts`), that is a part of the signature too.
+import { isAsBad, type Conditions, type Violation } from "../../checker/index.js";
 import { kindOfCrash, UsageError } from "../../common/index.js";
+import { lackingConditions, sizeOfCause } from "./cause.js";
 
 /** What a signature reads of a violation. A summary or a replay file may know only some of it. */
 export type Symptom = Pick<Violation, "class"> &
-  Partial<Pick<Violation, "checker" | "fingerprint" | "documented" | "evidence" | "logLine" | "splitBrain">>;
+  Partial<Pick<Violation, "checker" | "fingerprint" | "documented" | "evidence" | "logLine" | "splitBrain" | "window">>;
 
 export interface Signature {
   /** A violation of any of these classes counts. */
@@ -21,7 +22,11 @@ export interface Signature {
   /** Narrows the failure to these fingerprints, whatever their classes are. */
   readonly fingerprints?: readonly string[] | undefined;
   /** Narrows a crash to those that the same kind of log line reports (`kindOfCrash`). */
-  readonly crash?: string;
+  readonly crash?: string | undefined;
+  /** Narrows the failure to those whose id was in a broken request of one of these kinds. */
+  readonly requests?: readonly string[];
+  /** Narrows the failure to those that have had all these conditions. */
+  readonly conditions?: Conditions | undefined;
   /** The failure is a split brain. Any violation that comes with one counts, and a plain loss in a failover does not. */
   readonly isSplitBrain?: boolean | undefined;
   /** Widens the failure to all that this checker finds. */
@@ -75,6 +80,7 @@ export function signatureOf(violations: readonly Symptom[], askedClasses?: reado
   if (worst === undefined)
     throw new UsageError("--class: the run has no such violation", `its violations are: ${seenClasses.join(", ")}`);
 
+  const { requests = [] } = worst.window ?? {};
   return {
     classes: askedClasses ?? seenClasses.filter((name) => isSameSymptom(name, worst)),
     isLoss: askedClasses === undefined && mayBeLoss(worst),
@@ -82,6 +88,8 @@ export function signatureOf(violations: readonly Symptom[], askedClasses?: reado
     // they count only if the recorded violation is allowed too.
     excludesDocumented: worst.documented === undefined,
     ...(askedClasses === undefined && worst.splitBrain !== undefined && { isSplitBrain: true }),
+    // Two flaws of an application may each lose an id, and the statements that they lie at tell them apart.
+    ...(askedClasses === undefined && requests.length > 0 && { requests }),
     ...(classesOfSeveralBugs.includes(worst.class) &&
       worst.fingerprint !== undefined && { fingerprints: [worst.fingerprint] }),
   };
@@ -89,6 +97,15 @@ export function signatureOf(violations: readonly Symptom[], askedClasses?: reado
 
 /** Whether a violation is the failure that the signature describes. */
 export function matches(signature: Signature, violation: Symptom): boolean {
+  const { requests, conditions } = signature;
+  const { window } = violation;
+  if (requests !== undefined && !requests.some((kind) => window?.requests?.includes(kind) === true)) return false;
+  if (conditions !== undefined && lackingConditions(conditions, window?.conditions).length > 0) return false;
+  return hasShapeOf(signature, violation);
+}
+
+/** Whether a violation looks like the failure, whatever has led to it. */
+export function hasShapeOf(signature: Signature, violation: Symptom): boolean {
   const { classes, isLoss = false, excludesDocumented = false, fingerprints, crash, checker } = signature;
   const { isSplitBrain = false } = signature;
   if (isSplitBrain && violation.splitBrain === undefined) return false;
@@ -97,6 +114,19 @@ export function matches(signature: Signature, violation: Symptom): boolean {
   if (crash !== undefined && crash !== kindOfCrash(violation.logLine ?? "")) return false;
   if (checker !== undefined) return violation.checker === checker;
   return isSplitBrain || classes.includes(violation.class) || (isLoss && mayBeLoss(violation));
+}
+
+/** A failed assertion, and a crash with its log line, name their bug by themselves, whatever faults have led to them. */
+export const namesItsBug = ({ crash, fingerprints, classes }: Signature): boolean =>
+  crash !== undefined || (fingerprints !== undefined && classes.includes("assertion"));
+
+/**
+ * Adds to a signature the conditions that its failure needs. Without any, nothing ties a loss under another class to this
+ * bug, so only its own classes count then.
+ */
+export function withCause({ requests: _requests, ...shape }: Signature, conditions: Conditions | undefined): Signature {
+  if (namesItsBug(shape) || conditions === undefined) return shape;
+  return { ...shape, conditions, ...(sizeOfCause(conditions) === 0 && { isLoss: false }) };
 }
 
 /** All classes under which the failure may appear. */

@@ -1,0 +1,62 @@
+// Lets several batches share the room of one machine, as a hunt's search and its repeats do.
+//
+// Each batch gets a `Parallel` of its own, and the limit of the whole counts the runs of all. A free place goes to the
+// waiting batch whose runs have had the least time so far. So a batch that joins late gets all places until it has caught
+// up, and a batch that keeps waiting gets half of the time in the long run:
+//
+//   search    ██████████████              ██████████████████████████████
+//   search    ██████████████████████                          ██████████
+//   repeats                 ██████████████
+//   repeats                         ██████████████████████████
+import type { BatchLoad, Parallel } from "./parallel.js";
+
+interface Member {
+  load: BatchLoad;
+  /** The sum of the times of its runs. */
+  spentMs: number;
+}
+
+export class SharedRoom {
+  readonly #members: Member[] = [];
+  #countedUntilMs: number;
+
+  constructor(
+    private readonly room: Parallel,
+    private readonly nowMs = (): number => performance.now(),
+  ) {
+    this.#countedUntilMs = nowMs();
+  }
+
+  /** The limit for one more member, which may make one batch after another. */
+  join(): Parallel {
+    const member: Member = { load: { underWay: 0, booting: 0, wantsMore: false }, spentMs: 0 };
+    this.#members.push(member);
+
+    const { room } = this;
+    return {
+      get limit() {
+        return room.limit;
+      },
+      note: (load) => {
+        this.#countTime();
+        member.load = load;
+      },
+      allows: () => this.#allows(member),
+      ended: (run) => room.ended(run),
+    };
+  }
+
+  #allows(member: Member): boolean {
+    if (this.#members.some(({ load, spentMs }) => load.wantsMore && spentMs < member.spentMs)) return false;
+
+    const totalOf = (count: "underWay" | "booting"): number =>
+      this.#members.reduce((sum, { load }) => sum + load[count], 0);
+    return this.room.allows(totalOf("underWay"), totalOf("booting"));
+  }
+
+  #countTime(): void {
+    const atMs = this.nowMs();
+    for (const member of this.#members) member.spentMs += member.load.underWay * (atMs - this.#countedUntilMs);
+    this.#countedUntilMs = atMs;
+  }
+}

@@ -1,0 +1,49 @@
+// What the repeats of a failure show about its cause, and which further violations fit it.
+import { expect, test } from "vitest";
+import type { CauseWindow } from "../../checker/index.js";
+import { commonConditions } from "./cause.js";
+import { matches, signatureOf, withCause, type Symptom } from "./signature.js";
+
+const lossWith = (window: Partial<CauseWindow>): Symptom => ({
+  class: "lost effect",
+  checker: "effects",
+  window: { fromNs: 0, likelyNs: 0, toNs: 1, ...window },
+});
+
+test("a cause has only the conditions that every failure had", () => {
+  const recorded = { within: ["pause", "kill", "broken request COMMIT"], before: ["partition", "pause", "kill"] };
+  const repeat = { within: ["kill", "broken request COMMIT", "broken request SELECT"], before: ["partition", "kill"] };
+
+  expect(commonConditions([recorded, repeat])).toEqual({
+    within: ["kill", "broken request COMMIT"],
+    before: ["partition"],
+  });
+});
+
+test("no cause is claimed if one of the failures has not listed its conditions", () => {
+  expect(commonConditions([undefined, { within: ["kill"], before: ["kill"] }])).toBeUndefined();
+});
+
+test("a needed fault fits only within the window, unless the cause had it earlier too", () => {
+  const shape = signatureOf([lossWith({})]);
+  const afterEarlierKill = lossWith({ conditions: { within: ["pause"], before: ["kill", "pause"] } });
+
+  expect(matches(withCause(shape, { within: ["kill"], before: [] }), afterEarlierKill)).toBe(false);
+  expect(matches(withCause(shape, { within: ["pause"], before: ["kill"] }), afterEarlierKill)).toBe(true);
+});
+
+test("shrinking does not take an id that was lost at another statement, or at none, for the same failure", () => {
+  const signature = signatureOf([lossWith({ requests: ["COMMIT", "SELECT orders"] })]);
+
+  const fits = [["COMMIT"], ["DELETE jobs"], []].map((requests) => matches(signature, lossWith({ requests })));
+
+  expect(fits).toEqual([true, false, false]);
+});
+
+test("a failed assertion is the same bug under any faults", () => {
+  const assertion = { class: "assertion", fingerprint: "assertion/assertions/one-leader" };
+
+  const signature = withCause(signatureOf([assertion]), { within: ["kill"], before: [] });
+
+  expect(matches(signature, assertion)).toBe(true);
+});

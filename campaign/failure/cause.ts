@@ -1,0 +1,39 @@
+// Says what the cause of a bug is, as far as experiments can show it, and whether a further failure has that cause.
+//
+// Each violation lists its conditions, which are all that the faults had done by then (run/judge/conditions.ts). Most of
+// them are innocent. Shrinking removes the faults that the failure does not need, and the conditions that are left in
+// every failure of the small plan are its cause:
+//
+//   the recorded run    latency, pause, kill-caller, kill, broken request COMMIT
+//
+//   a repeat            kill-caller, kill, broken request COMMIT, broken request SELECT
+//   another repeat      kill-caller, kill, broken request COMMIT
+//   the cause           kill-caller, kill, broken request COMMIT
+//
+// Igor (Jiang and others, CCS 2021) likewise groups crashes only after it has minimised them.
+import * as v from "valibot";
+import type { Conditions } from "../../checker/index.js";
+
+export const conditionsSchema = v.object({ within: v.array(v.string()), before: v.array(v.string()) });
+
+/** The conditions that all these failures have had. Undefined if there is none, or if one has not listed its own. */
+export function commonConditions(failures: readonly (Conditions | undefined)[]): Conditions | undefined {
+  const [first] = failures;
+  if (first === undefined || failures.includes(undefined)) return undefined;
+
+  const common = (part: keyof Conditions): readonly string[] =>
+    first[part].filter((name) => failures.every((failure) => failure?.[part].includes(name) === true));
+  const within = common("within");
+  return { within, before: common("before").filter((name) => !within.includes(name)) };
+}
+
+/** The conditions of a cause that a failure has not had. */
+export function lackingConditions(cause: Conditions, failure: Conditions | undefined): readonly string[] {
+  const lacking = (part: keyof Conditions): readonly string[] =>
+    cause[part].filter((name) => failure?.[part].includes(name) !== true);
+  return [...lacking("within"), ...lacking("before")];
+}
+
+/** How many conditions a cause has. The fewer they are, the more failures it explains. */
+export const sizeOfCause = (cause: Conditions | undefined): number =>
+  cause === undefined ? 0 : cause.within.length + cause.before.length;

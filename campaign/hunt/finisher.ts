@@ -1,0 +1,234 @@
+// Finishes the finds of a hunt while its search goes on: repeats each, shrinks it, and measures how often it fails.
+//
+// This is the work of `minos shrink`, and it leaves the same files, so `minos ci add` needs no further run. The finds
+// take turns, because one that hardly ever comes again must not hold up the others:
+//
+//   search    |------- run 1 -------✗|---- run 4 ----|------- run 6 -------|--- run 8 ---|
+//             |---------- run 2 ----------✗|   |------- run 5 -------|------ run 7 ------|
+//   repeats                          |-- find 1, confirmed --|---- find 2 ----|- find 2 -|
+//
+// The search and the repeats share the machine, and the repeats get at most about half of it (../batch/shared-room.ts).
+// syzkaller likewise reproduces each crash beside its search.
+import { existsSync } from "node:fs";
+import { relative } from "node:path";
+import { setTimeout as elapse } from "node:timers/promises";
+import { groupBy } from "../../checker/index.js";
+import { messageOf } from "../../common/index.js";
+import type { ClusterSettings } from "../../plan/index.js";
+import { fixedParallel, type Parallel } from "../batch/parallel.js";
+import { labelOf, type RunSummary } from "../batch/run-summary.js";
+import { SharedRoom } from "../batch/shared-room.js";
+import { longestTimerMs } from "../batch/threads.js";
+import { groupFailures } from "../record/group-failures.js";
+import { decisiveFailureOf } from "../record/origin.js";
+import type { BatchRecord } from "../record/record.js";
+import type { Repeats } from "../record/repeats.js";
+import type { Session, SessionObserver, WorkBesideRuns } from "../record/session.js";
+import type { Tally } from "../record/tally.js";
+import { readRepro } from "../repro/repro.js";
+import { shrinkRun, type ShrunkRun } from "../repro/shrink-run.js";
+import { stepsOfFaults } from "../repro/steps.js";
+import { readFind, type Find } from "../repro/trials/find.js";
+import { minFailuresForRate } from "../repro/trials/measurement.js";
+import { describeRate } from "../repro/trials/rate-text.js";
+import { isSameCandidate } from "../repro/trials/search.js";
+
+/** A turn lasts this many times the boot and the end of a cluster, which makes 200 s for local processes. */
+const turnPerOverhead = 20;
+/** A turn that is shorter than this many of those times would end before its first run. */
+const minTurnPerOverhead = 2;
+/** A find that has not come again gets no second turn while this few runs have shown it. */
+const minRunsForSecondTry = 2;
+const maxTurns = { reproduced: 4, notReproduced: 2, afterError: 2 };
+/** The repeats of each find may take this share of the limit of disk space, beside the runs of the search. */
+const diskSharePerFind = 0.1;
+/** A repeat that has not ended this long after the hunt's time is killed. */
+const cleanEndMs = 15_000;
+const pollEveryMs = 250;
+
+export interface FinisherOptions extends Pick<Session, "workers" | "executable" | "untilMs" | "code"> {
+  /** The user's options for the cluster, such as the path of Toxiproxy. */
+  readonly cluster: ClusterSettings;
+  /** How long the repeats may go on after the search has ended. */
+  readonly extraMs: number;
+}
+
+/** A failed run that stands for a find, and that has further repeats coming. */
+interface OpenFind {
+  readonly run: number;
+  readonly directory: string;
+  readonly repeats: Repeats | undefined;
+}
+
+export class Finisher implements WorkBesideRuns {
+  readonly roomOfRuns: Parallel;
+  readonly #roomOfRepeats: Parallel;
+
+  constructor(
+    private readonly record: BatchRecord,
+    private readonly options: FinisherOptions,
+  ) {
+    const { workers } = options;
+    const shared = new SharedRoom(typeof workers === "number" ? fixedParallel(workers) : workers);
+    this.roomOfRuns = shared.join();
+    this.#roomOfRepeats = shared.join();
+  }
+
+  /** Gives the open finds their turns until `search` has settled, and then for `extraMs` while any is left. */
+  async performBeside(search: Promise<unknown>, observer: SessionObserver): Promise<void> {
+    const { untilMs, extraMs } = this.options;
+    const timeIsOver = new AbortController();
+    const signal = AbortSignal.any([observer.signal, timeIsOver.signal]);
+    let isSearching = true;
+    let endMs = Infinity;
+    let timer: NodeJS.Timeout | undefined;
+    const endAt = (atMs: number): void => {
+      endMs = atMs;
+      clearTimeout(timer);
+      timer = setTimeout(() => timeIsOver.abort(), Math.min(longestTimerMs, Math.max(0, atMs - performance.now())));
+    };
+
+    // The search may have to wait for a place before it notices the end of its time, so the repeats must not wait for it.
+    endAt(untilMs + extraMs);
+    const searched = Promise.allSettled([search]).then(() => {
+      isSearching = false;
+      endAt(Math.min(endMs, performance.now() + extraMs));
+    });
+
+    /** The runs that can have no turn any more, mostly because too little time is left. */
+    const passedOver = new Set<number>();
+    try {
+      while (!signal.aborted && performance.now() < endMs) {
+        const next = openFindsIn(this.record.tally).find(({ run }) => !passedOver.has(run));
+        if (next === undefined && !isSearching) break;
+
+        if (next === undefined) await Promise.race([searched, elapse(pollEveryMs)]);
+        else if (!(await this.#takeTurn(next, endMs, { ...observer, signal }))) passedOver.add(next.run);
+      }
+    } finally {
+      await searched;
+      clearTimeout(timer);
+    }
+  }
+
+  /** Shrinks a find for one turn, and records what that has shown. Resolves to false if it can have no turn. */
+  async #takeTurn({ run, directory, repeats }: OpenFind, endMs: number, observer: SessionObserver): Promise<boolean> {
+    const { executable, cluster, code } = this.options;
+    // Repeats of changed code would say nothing about the find.
+    if (code?.hasChanged() === true) return false;
+
+    const turns = (repeats?.turns ?? 0) + 1;
+
+    try {
+      // The user has named the hunt's system, so its code may run.
+      const find = await readFind(readRepro(directory), { cluster });
+      const budgetMs = Math.min(endMs - performance.now(), turnPerOverhead * find.overheadMs);
+      if (budgetMs < minTurnPerOverhead * find.overheadMs) return false;
+
+      observer.onRepeats?.(run);
+      const limits = { budgetMs, signal: observer.signal, room: this.#roomOfRepeats, diskShare: diskSharePerFind };
+      const cutOff = { interruptAtMs: endMs, killAtMs: endMs + cleanEndMs };
+      const shrunk = await shrinkRun(find, { ...limits, cutOff, executable, cluster });
+      if (shrunk.attempts.length === 0) return false;
+
+      this.record.repeated(run, repeatsOf(find, shrunk, turns));
+    } catch (error) {
+      // The violation stands whatever becomes of its repeats, so their error must not end the hunt.
+      this.record.repeated(run, { ...noRepeats, ...repeats, turns, error: messageOf(error) });
+    }
+    observer.onRepeated?.(run);
+    return true;
+  }
+}
+
+const noRepeats: Repeats = {
+  turns: 0,
+  is_confirmed: false,
+  is_reproduced: false,
+  clean_trials: 0,
+  measured: { failures: 0, trials: 0, clusters: 0 },
+  rate: "",
+  steps: [],
+  latest: null,
+  other_failures: [],
+};
+
+/** The failed runs of a hunt, as its summary groups them. */
+export function failureGroupsIn(tally: Tally) {
+  const failed = tally.listed().flatMap((run) => {
+    const { last } = tally.state(run);
+    if (last?.valid !== false) return [];
+
+    const directory = typeof last["directory"] === "string" ? last["directory"] : undefined;
+    return { ...last, run, directory, repeats: tally.repeats.get(run) };
+  });
+  return groupFailures(failed);
+}
+
+/**
+ * The finds that deserve a turn, in their order. A symptom that no confirmed find has comes first, because it is most
+ * likely a further bug. Otherwise those with fewer turns do.
+ */
+export function openFindsIn(tally: Tally): readonly OpenFind[] {
+  const groups = failureGroupsIn(tally);
+  const confirmedSymptoms = groups
+    .filter(({ subject }) => subject.repeats?.is_confirmed === true)
+    .map(({ subject }) => subject.find);
+
+  const open = groups.flatMap(({ subject, runs }) => {
+    const chosen = [subject, ...runs].find(canBeRepeated);
+    if (chosen?.directory === undefined || !deservesTurn(subject.repeats, runs.length)) return [];
+
+    const { run, directory, repeats } = chosen;
+    return { run, directory, repeats, rank: (repeats?.turns ?? 0) + Number(confirmedSymptoms.includes(subject.find)) };
+  });
+  return open.toSorted((first, second) => first.rank - second.rank);
+}
+
+/**
+ * Repeats look for the worst violation of their run. If a known bug explains that one, they would confirm the wrong bug. The
+ * limit of disk space may also have taken the run's files.
+ */
+function canBeRepeated(run: RunSummary & { readonly directory: string | undefined }): boolean {
+  const hasFiles = run.directory !== undefined && existsSync(run.directory);
+  return hasFiles && labelOf(run) !== "known bug" && decisiveFailureOf(run) === run.violations?.[0];
+}
+
+function deservesTurn(repeats: Repeats | undefined, runs: number): boolean {
+  if (repeats === undefined) return true;
+  if (repeats.is_confirmed) return false;
+  if (repeats.error !== undefined) return repeats.turns < maxTurns.afterError;
+  if (repeats.is_reproduced) return repeats.turns < maxTurns.reproduced;
+  return runs >= minRunsForSecondTry && repeats.turns < maxTurns.notReproduced;
+}
+
+function repeatsOf(find: Find, shrunk: ShrunkRun, turns: number): Repeats {
+  const { attempts, best, measurement, signature } = shrunk;
+  const { effects: _effects, ...measured } = measurement;
+  // The limit of disk space may have taken a report.
+  const inFolder = (report: string | null): string | null =>
+    report !== null && existsSync(report) ? relative(find.folder, report) : null;
+
+  const failed = attempts.filter(({ end, candidate }) => end === "failed" && isSameCandidate(candidate, best));
+  const latest = failed.findLast(({ report }) => report !== null && existsSync(report)) ?? failed.at(-1);
+  const others = groupBy(
+    attempts.filter(({ end }) => end === "other"),
+    ({ otherViolations }) => otherViolations?.[0],
+  );
+  const isConfirmed = shrunk.isMinimal && measured.failures >= minFailuresForRate;
+
+  return {
+    turns,
+    is_confirmed: isConfirmed,
+    is_reproduced: shrunk.isReproduced,
+    clean_trials: attempts.reduce((sum, { end, trials }) => sum + (end === "clean" ? trials.length : 0), 0),
+    measured,
+    rate: describeRate(measured),
+    steps: [...stepsOfFaults(best.injected, find.limits.kinds)],
+    latest: latest?.failure ? { message: latest.failure.message, report: inFolder(latest.report) } : null,
+    ...(isConfirmed && { signature }),
+    other_failures: [...others.values()].flatMap(([first]) =>
+      first === undefined ? [] : { summary: first.summary.split("\n")[0] ?? "", report: inFolder(first.report) },
+    ),
+  };
+}

@@ -1,0 +1,251 @@
+// What the repeats of its finds, and parked bugs, change in a hunt on real nodes. The results are made up.
+import { mkdirSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { describe, expect, test } from "vitest";
+import type { Conditions } from "../../checker/index.js";
+import { prepareRun } from "../../plan/index.js";
+import { labelOf, type RunSummary, type SeenViolation } from "../batch/run-summary.js";
+import { findLines } from "../record/finds.js";
+import type { BatchRecord } from "../record/record.js";
+import type { Repeats } from "../record/repeats.js";
+import { summarise } from "../record/summary.js";
+import { readParkedBugs, type ParkedBug } from "../repro/regressions/parked.js";
+import { signatureOf, withCause } from "../failure/signature.js";
+import { huntWork, newRecord, newResultsFolder, reopened, resultOf } from "../testing/records.js";
+import { realHuntOf } from "./choices.js";
+import { failureKeyOf } from "./failure-key.js";
+import { openFindsIn } from "./finisher.js";
+import { avoidingParkedBugs, withParkedBugs } from "./parked-bugs.js";
+import "../../system/extension.js";
+
+const conditionsOf = (faults: readonly string[]): Conditions => ({ within: faults, before: faults });
+
+function violationAfter(faults: readonly string[], name = "lost write"): SeenViolation {
+  const window = { fromNs: 0, likelyNs: 0, toNs: 1, conditions: conditionsOf(faults) };
+  return { class: name, checker: "c", fingerprint: `${name}/c`, message: "why", window };
+}
+
+const signatureNeeding = (faults: readonly string[]) =>
+  withCause(signatureOf([violationAfter(faults)]), { within: faults, before: [] });
+
+/** A hunt each of whose runs has ended with one of these violations. */
+function huntWith(...violations: readonly SeenViolation[]): BatchRecord {
+  const record = newRecord(newResultsFolder(), huntWork(null, { words: { on: "local" } }));
+
+  for (const [run, violation] of violations.entries()) {
+    const directory = join(record.folder.directory, `run-${run + 1}`, "stamp");
+    mkdirSync(directory, { recursive: true });
+    const failure = { violations: [violation], directory, story: ["Minos paused n1.", "A write was lost."] };
+    record.ended(run, resultOf(1, { ...failure, find: failureKeyOf(failure) }), true);
+  }
+  return record;
+}
+
+const inVain: Repeats = {
+  turns: 1,
+  is_confirmed: false,
+  is_reproduced: false,
+  clean_trials: 24,
+  measured: { failures: 0, trials: 0, clusters: 0 },
+  rate: "",
+  steps: [],
+  latest: null,
+  other_failures: [],
+};
+
+const confirmedWith = (faults: readonly string[]): Repeats => ({
+  ...inVain,
+  is_confirmed: true,
+  is_reproduced: true,
+  measured: { failures: 5, trials: 5, clusters: 5 },
+  rate: "5 of 5 trials (at least 47 %)",
+  steps: ["Killed: n1, for 2 s."],
+  latest: { message: "The write of 7 was lost.", report: "shrink/report.html" },
+  signature: signatureNeeding(faults),
+});
+
+const findsIn = ({ tally }: BatchRecord) => summarise(tally, null).finds ?? [];
+const runsOfFinds = (record: BatchRecord) => findsIn(record).map(({ runs }) => runs);
+
+describe("the finds of a hunt", () => {
+  test("a confirmed find takes the runs that fit its cause, and leaves those that only look like it", () => {
+    const record = huntWith(violationAfter(["pause", "kill"]), violationAfter(["pause"]), violationAfter(["kill"]));
+    expect(runsOfFinds(record)).toEqual([[1, 2, 3]]);
+
+    record.repeated(0, confirmedWith(["kill"]));
+
+    expect(runsOfFinds(record)).toEqual([[1, 3], [2]]);
+  });
+
+  test("two symptoms of one loss become one find once its cause is known", () => {
+    const record = huntWith(violationAfter(["kill"]), violationAfter(["kill"], "stale read"));
+    expect(runsOfFinds(record)).toEqual([[1], [2]]);
+
+    record.repeated(0, confirmedWith(["kill"]));
+
+    expect(findsIn(record)).toMatchObject([{ classes: ["lost write", "stale read"], runs: [1, 2] }]);
+  });
+
+  test("a find whose cause was too narrow joins one that needs less", () => {
+    const atPoint = ["kill", "fault at sync wal"];
+    const record = huntWith(violationAfter(atPoint), violationAfter(["kill"]), violationAfter(atPoint));
+
+    record.repeated(0, confirmedWith(atPoint));
+    record.repeated(1, confirmedWith(["kill"]));
+
+    expect(findsIn(record)).toMatchObject([{ runs: [1, 2, 3], cause: { within: ["kill"] } }]);
+  });
+
+  test("two confirmed causes stay apart, also if the run of one happened to have the faults of the other", () => {
+    const record = huntWith(violationAfter(["partition", "pause", "kill"]), violationAfter(["kill"]));
+
+    record.repeated(0, confirmedWith(["partition", "pause"]));
+    record.repeated(1, confirmedWith(["kill"]));
+
+    expect(runsOfFinds(record)).toEqual([[1], [2]]);
+  });
+
+  test("a confirmed find tells the failure of its small plan, and offers the regression, also after a resume", () => {
+    const record = huntWith(violationAfter(["pause", "kill", "broken request COMMIT"]));
+    record.repeated(0, confirmedWith(["kill", "broken request COMMIT"]));
+    const directory = join(record.folder.directory, "run-1", "stamp");
+
+    expect(findsIn(reopened(record)).flatMap(findLines)).toEqual([
+      "found    lost write in 1 run, first in run 1",
+      "  The write of 7 was lost.",
+      "  1. Killed: n1, for 2 s.",
+      "  Each failure had: broken request COMMIT.",
+      "  status Confirmed: these steps failed in 5 of 5 trials (at least 47 %).",
+      `  report ${directory}/shrink/report.html`,
+      `  again  minos replay ${directory}`,
+      `  keep   minos ci add ${directory}`,
+    ]);
+  });
+
+  test("a find that did not come again says that its story only suspects", () => {
+    const record = huntWith(violationAfter(["pause"]));
+
+    record.repeated(0, inVain);
+
+    expect(findsIn(record)).toMatchObject([
+      {
+        confirmed: false,
+        summary: "Minos paused n1. A write was lost.",
+        status:
+          "Seen once: it did not come again in 24 trials with some or all of its faults. The story only suspects the faults that came last.",
+        keep: undefined,
+      },
+    ]);
+  });
+});
+
+describe("the turns of repeats", () => {
+  const openRunsOf = ({ tally }: BatchRecord) => openFindsIn(tally).map(({ run }) => run + 1);
+
+  test("a new symptom comes before another cause of a confirmed one, which itself gets no further turn", () => {
+    const record = huntWith(violationAfter(["kill"]), violationAfter(["pause"]), violationAfter([], "unavailable"));
+
+    record.repeated(0, confirmedWith(["kill"]));
+
+    expect(openRunsOf(record)).toEqual([3, 2]);
+  });
+
+  test("a failure that did not come again gets a second turn only if the search has met it twice", () => {
+    const once = huntWith(violationAfter(["kill"]));
+    const twice = huntWith(violationAfter(["kill"]), violationAfter(["kill"]));
+
+    for (const record of [once, twice]) record.repeated(0, inVain);
+
+    expect([openRunsOf(once), openRunsOf(twice)]).toEqual([[], [1]]);
+  });
+
+  test("a run whose worst violation is a known bug is not repeated for a lesser one", () => {
+    const record = huntWith(violationAfter(["kill"], "crash"));
+    const { last } = record.tally.state(0);
+    const known = { ...violationAfter(["kill"]), known: { title: "a gap", link: "https://x", isAccepted: true } };
+    const mixed = huntWith();
+
+    mixed.ended(0, resultOf(1, { ...last, violations: [known, ...(last?.violations ?? [])] }), true);
+
+    expect([openRunsOf(record), openRunsOf(mixed)]).toEqual([[1], []]);
+  });
+
+  test("an accepted bug is not repeated", () => {
+    const known = { title: "a gap", link: "https://x", isAccepted: true };
+
+    expect(openRunsOf(huntWith({ ...violationAfter(["kill"]), known }))).toEqual([]);
+  });
+});
+
+describe("a parked bug", () => {
+  const bug: ParkedBug = {
+    name: "lost",
+    title: "A kill loses a write.",
+    folder: "regressions/lost",
+    classes: ["lost write"],
+    cause: { within: ["kill"], before: [] },
+    side_effects: ["unavailable/c"],
+    families: ["restarts"],
+  };
+  const labelWith = (run: Partial<RunSummary>, parked = bug) => labelOf(withParkedBugs(resultOf(1, run), [parked]));
+
+  test("excuses a violation that fits its cause", () => {
+    expect(labelWith({ violations: [violationAfter(["pause", "kill"])] })).toBe("known bug");
+  });
+
+  test("does not excuse the same symptom under other faults", () => {
+    expect(labelWith({ violations: [violationAfter(["pause"])] })).toBe("violation");
+  });
+
+  test("does not excuse a further violation of its run", () => {
+    const violations = [violationAfter(["kill"]), violationAfter(["kill"], "crash")];
+
+    expect(labelWith({ violations })).toBe("violation");
+  });
+
+  test("excuses its usual side effect only beside its own violation", () => {
+    const outage = violationAfter(["kill"], "unavailable");
+
+    expect(labelWith({ violations: [violationAfter(["kill"]), outage] })).toBe("known bug");
+    expect(labelWith({ violations: [outage] })).toBe("violation");
+  });
+
+  test("excuses nothing if only its class is known", () => {
+    const { cause: _cause, ...withoutCause } = bug;
+
+    expect(labelWith({ violations: [violationAfter(["kill"])] }, withoutCause)).toBe("violation");
+  });
+
+  test("that the system documents does not excuse a violation that it does not", () => {
+    expect(labelWith({ violations: [violationAfter(["kill"])] }, { ...bug, documented: true })).toBe("violation");
+  });
+
+  test("takes its family out of a hunt, unless the user has chosen the faults", async () => {
+    const familiesOf = async (nemesis?: string) => {
+      const options = { on: "local", nodes: 3, workload: "register", ...(nemesis !== undefined && { nemesis }) };
+      const { hunt } = avoidingParkedBugs(await realHuntOf(options), [bug]);
+      return hunt.choices.flatMap(({ pairs }) => pairs.map(({ family }) => family));
+    };
+
+    expect(await familiesOf()).not.toContain("restarts");
+    expect(await familiesOf("restarts,churn")).toContain("restarts");
+  });
+
+  test("holds only for the settings under which it has shown, and only while it is parked", async () => {
+    const { plan } = await prepareRun({ flags: { on: "local", nemesis: "restarts", seed: 1 }, file: null });
+    const root = newResultsFolder();
+    const counts = { trials: 5, clusters: 5 };
+    const common = { format: "minos-regression", version: 1, kind: "repeats", title: "Lost.", took_ms: 1 };
+    const regression = { ...common, classes: ["lost write"], effects: [], measured: { failures: 5, ...counts } };
+
+    for (const [name, parked] of Object.entries({ open: true, closed: false })) {
+      mkdirSync(join(root, name));
+      writeFileSync(join(root, name, "plan.json"), JSON.stringify(plan));
+      writeFileSync(join(root, name, "regression.json"), JSON.stringify({ ...regression, clean: counts, parked }));
+    }
+
+    expect(readParkedBugs(root, plan).bugs).toMatchObject([{ name: "open", families: ["restarts"] }]);
+    expect(readParkedBugs(root, { ...plan, settings: "DB_PASSWORD=another" }).bugs).toHaveLength(1);
+    expect(readParkedBugs(root, { ...plan, settings: "fsync=off" })).toEqual({ bugs: [], foreign: ["open"] });
+  });
+});

@@ -1,0 +1,78 @@
+// Decides which failed runs of a hunt on real nodes have met the same bug.
+//
+// A confirmed find has a cause (../failure/cause.ts), and takes each run whose failure fits it. The other runs can only be
+// grouped by their symptom (../hunt/failure-key.ts), until the hunt has confirmed one of them:
+//
+//   run 2   lost write after a kill        confirmed: it needs the kill     find 1
+//   run 5   stale read after a kill        fits that cause                  find 1
+//   run 6   lost write after a partition   does not fit                     find 2, not confirmed yet
+//
+// A cause may be narrower than its bug, as when a kill at a crash point was shrunk although any kill would do. So a confirmed
+// find joins another that looks alike and needs only a part of its conditions, and brings its runs along.
+import { groupBy } from "../../checker/index.js";
+import { classesOf, type RunSummary } from "../batch/run-summary.js";
+import { lackingConditions, sizeOfCause } from "../failure/cause.js";
+import { hasShapeOf, matches, type Signature } from "../failure/signature.js";
+import { decisiveFailureOf } from "./origin.js";
+import type { Repeats } from "./repeats.js";
+
+/** What the grouping reads of a run. */
+export type FailedRun = Pick<RunSummary, "violations" | "unknown" | "find"> & {
+  readonly repeats?: Repeats | undefined;
+};
+
+export interface FailureGroup<Run> {
+  /** The run that stands for the group: the confirmed one, or else the one that the hunt repeats, or else the first. */
+  readonly subject: Run;
+  /** All its runs, in the given order. */
+  readonly runs: readonly Run[];
+}
+
+/** A known bug and a documented weakness have an explanation already, whatever faults have provoked them. */
+function hasExplanation(run: FailedRun): boolean {
+  const { known, documented } = decisiveFailureOf(run) ?? {};
+  return (known ?? documented) !== undefined;
+}
+
+function fits(run: FailedRun, signature: Signature | undefined): boolean {
+  const failure = decisiveFailureOf(run);
+  return signature !== undefined && failure !== undefined && !hasExplanation(run) && matches(signature, failure);
+}
+
+/** Compares the proven causes of two confirmed runs. The innocent faults of the runs themselves must not count here. */
+function hasWiderCause(wide: FailedRun, narrow: FailedRun): boolean {
+  const { signature } = wide.repeats ?? {};
+  const failure = decisiveFailureOf(narrow);
+  if (signature === undefined || failure === undefined || !hasShapeOf(signature, failure)) return false;
+  if (signature.conditions === undefined) return true;
+
+  const { within = [], before = [] } = narrow.repeats?.signature?.conditions ?? {};
+  return lackingConditions(signature.conditions, { within, before: [...within, ...before] }).length === 0;
+}
+
+/** The groups in the order of their first runs. */
+export function groupFailures<Run extends FailedRun>(failed: readonly Run[]): readonly FailureGroup<Run>[] {
+  const confirmed = failed
+    .filter((run) => run.repeats?.signature !== undefined && !hasExplanation(run))
+    .toSorted((first, second) => conditionCountOf(first) - conditionCountOf(second));
+
+  /** For each confirmed run, the one with the widest cause that explains it, which may be that run itself. */
+  const subjects = new Map<Run, Run>();
+  for (const run of confirmed) {
+    const wider = [...subjects.keys()].find((other) => hasWiderCause(other, run));
+    subjects.set(run, (wider && subjects.get(wider)) ?? run);
+  }
+
+  const subjectOf = (run: Run): Run | undefined => {
+    const explaining = subjects.has(run) ? run : confirmed.findLast((other) => fits(run, other.repeats?.signature));
+    return explaining && subjects.get(explaining);
+  };
+  const groups = groupBy(failed, (run) => subjectOf(run) ?? run.find ?? classesOf(run).join());
+
+  return [...groups].flatMap(([key, runs]) => {
+    const subject = typeof key === "string" ? (runs.find(({ repeats }) => repeats !== undefined) ?? runs[0]) : key;
+    return subject === undefined ? [] : { subject, runs };
+  });
+}
+
+const conditionCountOf = ({ repeats }: FailedRun): number => sizeOfCause(repeats?.signature?.conditions);

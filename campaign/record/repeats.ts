@@ -1,0 +1,52 @@
+// What a hunt records about the repeats of one failed run (../hunt/finisher.ts), and how its summary words that.
+import * as v from "valibot";
+import { plural } from "../../common/index.js";
+import { conditionsSchema } from "../failure/cause.js";
+import type { Signature } from "../failure/signature.js";
+
+const text = v.string();
+const count = v.pipe(v.number(), v.safeInteger(), v.minValue(0));
+
+const signatureSchema = v.custom<Signature>((value) =>
+  v.is(v.looseObject({ classes: v.array(text), conditions: v.optional(conditionsSchema) }), value),
+);
+
+export const repeatsSchema = v.object({
+  /** How often the hunt has turned to this run. */
+  turns: count,
+  /** A find is *confirmed* if shrinking has come to its end, and fresh runs of the small plan have given its rate. */
+  is_confirmed: v.boolean(),
+  /** Whether any repeat has shown the failure. */
+  is_reproduced: v.boolean(),
+  /** The trials of the valid repeats, with those of plans that lacked some faults. */
+  clean_trials: count,
+  /** How often the smallest plan has failed in fresh runs. */
+  measured: v.object({ failures: count, trials: count, clusters: count }),
+  /** The same in words. */
+  rate: text,
+  /** One sentence for each fault of that plan, in their order. */
+  steps: v.array(text),
+  /** The latest failure of a repeat. Its report is a path within the folder of the recorded run. */
+  latest: v.nullable(v.object({ message: text, report: v.nullable(text) })),
+  /** Which violations are this bug. Present once the find is confirmed. */
+  signature: v.optional(signatureSchema),
+  /** The first repeat with each other failure, which may be a bug that the search has not met. */
+  other_failures: v.array(v.object({ summary: text, report: v.nullable(text) })),
+  /** Why Minos could not go on repeating the run. */
+  error: v.optional(text),
+});
+
+export type Repeats = v.InferOutput<typeof repeatsSchema>;
+
+/** Says how far the experiments have come. `runs` is the number of the search's runs that have had the failure. */
+export function describeRepeats(repeats: Repeats | undefined, runs: number): string {
+  if (repeats?.is_confirmed === true) return `Confirmed: these steps failed in ${repeats.rate}.`;
+
+  const seen = runs === 1 ? "Seen once" : "Not confirmed";
+  const suspicion = "The story only suspects the faults that came last.";
+  if (repeats === undefined) return `${seen}, and not repeated yet. ${suspicion}`;
+  if (repeats.error !== undefined) return `${seen}. ${suspicion} The repeats have ended early: ${repeats.error}`;
+  if (!repeats.is_reproduced)
+    return `${seen}: it did not come again in ${plural(repeats.clean_trials, "trial")} with some or all of its faults. ${suspicion}`;
+  return `Not confirmed: it came again with ${plural(repeats.steps.length, "fault")}, but the time was too short to finish shrinking. ${suspicion}`;
+}

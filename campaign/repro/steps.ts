@@ -1,0 +1,40 @@
+// Words the faults of a shrunk plan as steps that somebody could follow without Minos.
+import { formatDuration } from "../../common/index.js";
+import { describeFault, type FaultKinds } from "../../nemesis/index.js";
+import type { InjectedFault } from "./injected-faults.js";
+
+/** A time below this is hard to keep by hand, and the order of the steps says enough. */
+const minToldOffsetMs = 50;
+
+const capitalised = (text: string): string => text.charAt(0).toUpperCase() + text.slice(1);
+
+/**
+ * One sentence for each fault, as in "Paused: n2, for 709 ms, from 200 ms into step 1." The nodes are those of the
+ * recorded run.
+ */
+export function stepsOfFaults(injected: readonly InjectedFault[], kinds: FaultKinds): readonly string[] {
+  return injected.map((step) => {
+    const { fault, targets } = step;
+    const role = "target" in fault && fault.target.by === "leader" ? " (the leader)" : "";
+    const action = capitalised(describeFault(fault, targets, kinds).begins) + role;
+    if (!isInForeground(step)) return `${action}, during the steps that follow.`;
+
+    const length = fault.for_ms > 0 ? `, for ${formatDuration(fault.for_ms)}` : "";
+    return `${action}${length}${describeStart(step, injected)}.`;
+  });
+}
+
+/** Says when a step begins, counted from the first step of its sequence. */
+function describeStart(step: InjectedFault, all: readonly InjectedFault[]): string {
+  const first = all.find((other) => isOfSameSequence(other, step)) ?? step;
+  if (first === step) return all.find(isInForeground) === step ? "" : ", once the system serves again";
+
+  const name = `step ${all.indexOf(first) + 1}`;
+  const offsetMs = Math.round((step.startNs - first.startNs) / 1e6);
+  return offsetMs < minToldOffsetMs ? `, together with ${name}` : `, from ${formatDuration(offsetMs)} into ${name}`;
+}
+
+const isInForeground = ({ fault }: InjectedFault): boolean => fault.background !== true;
+
+const isOfSameSequence = (first: InjectedFault, second: InjectedFault): boolean =>
+  isInForeground(first) && first.fault.trial === second.fault.trial && first.fault.sequence === second.fault.sequence;

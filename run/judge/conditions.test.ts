@@ -1,0 +1,35 @@
+// Which faults a violation lists as its conditions. The faults are made up, and each has a trial of its own.
+import { expect, test } from "vitest";
+import { systemViolation, type FaultSpan, type Verdict } from "../../checker/index.js";
+import type { History } from "../../history/index.js";
+import { withConditions } from "./conditions.js";
+
+const secondNs = 1e9;
+
+/** The spans of a fault that counts as these kinds. It begins as many seconds into the run as its trial's number says. */
+const faultIn = (trial: number, ...kinds: readonly string[]) =>
+  kinds.map((kind) => ({ fault: trial, trial, kind, requested: trial * secondNs }) as FaultSpan);
+
+function conditionsAfter(faults: readonly FaultSpan[], requests: readonly string[] = []) {
+  const violation = {
+    ...systemViolation("lost write", "set", "element", 2.5 * secondNs, "It was lost."),
+    trial: { trial: 2, family: "listed" },
+    window: { fromNs: 0, likelyNs: 2 * secondNs, toNs: 2.5 * secondNs, requests },
+  };
+  const verdict = { violations: [violation] } as unknown as Verdict;
+
+  return withConditions(verdict, { others: [] } as unknown as History, faults).violations[0]?.window?.conditions;
+}
+
+test("the best trial's faults stand apart from the earlier ones, and later ones are left out", () => {
+  const faults = [...faultIn(1, "partition"), ...faultIn(2, "kill-caller", "kill"), ...faultIn(3, "pause")];
+
+  expect(conditionsAfter(faults, ["COMMIT"])).toEqual({
+    within: ["kill-caller", "kill", "broken request COMMIT"],
+    before: ["partition", "kill-caller", "kill"],
+  });
+});
+
+test("the kill that comes with a damaged file does not count as one", () => {
+  expect(conditionsAfter(faultIn(2, "damage-file", "kill"))?.within).toEqual(["damage-file"]);
+});

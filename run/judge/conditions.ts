@@ -1,0 +1,49 @@
+// Notes with each violation what the faults had done by then. These are its *conditions*.
+//
+// Two bugs can show as the same violation, and the faults that they need tell them apart. One run cannot say which of its
+// faults were needed, so the conditions list them all, in words that are equal for equal faults of different runs:
+//
+//   trials    | 1: partition | 2: kill at a crash point | 3: pause |
+//   window             [--------------------]✗        trial 2 fits best
+//
+//   within    crash-point, kill, fault at sync wal/#.wal
+//   before    the same, and partition
+//
+// Repeats of a shrunk plan then show which conditions a bug has every time (campaign/failure/cause.ts).
+import type { Conditions, FaultSpan, Verdict, Violation } from "../../checker/index.js";
+import type { History } from "../../history/index.js";
+import { damagesDisks } from "../../nemesis/index.js";
+import { biteAtKindOfRequest, biteAtPoint, hitPointsIn } from "./bites.js";
+
+/** Adds the conditions to the window of each violation. `faults` are those of `effectiveFaults`. */
+export function withConditions(verdict: Verdict, history: History, faults: readonly FaultSpan[]): Verdict {
+  if (verdict.violations.length === 0) return verdict;
+
+  // A fault that damages a disk also stops its node, but a loss after it must not pass for one that a mere kill causes.
+  const damaging = new Set(faults.filter(({ kind }) => damagesDisks(kind)).map(({ fault }) => fault));
+  const counted = faults.filter(({ kind, fault }) => damagesDisks(kind) || !damaging.has(fault));
+
+  const points = hitPointsIn(history);
+  const namesOf = (some: readonly FaultSpan[]): readonly string[] =>
+    some.flatMap(({ kind, fault }) => [
+      kind,
+      ...points.filter((hit) => hit.fault === fault).map(({ point }) => biteAtPoint(point)),
+    ]);
+
+  const violations = verdict.violations.map((violation): Violation => {
+    const { window } = violation;
+    if (window === undefined) return violation;
+
+    const begun = counted.filter(({ requested }) => requested !== null && requested <= window.toNs);
+    const fitting = begun.filter(({ trial }) => violation.trial === undefined || trial === violation.trial.trial);
+    // A fault breaks dozens of requests, so only those count that have carried the violation's id.
+    const requests = (window.requests ?? []).map(biteAtKindOfRequest);
+
+    const conditions: Conditions = {
+      within: [...new Set([...namesOf(fitting), ...requests])],
+      before: [...new Set(namesOf(begun))],
+    };
+    return { ...violation, window: { ...window, conditions } };
+  });
+  return { ...verdict, violations };
+}
