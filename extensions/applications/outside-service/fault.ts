@@ -12,7 +12,7 @@ import {
   type Observation,
 } from "../../../nemesis/index.js";
 import { outsideServiceOf } from "./service.js";
-import { serviceTroubles, type ServiceTrouble } from "../effects/events.js";
+import { isRefusal, serviceTroubles, type ServiceTrouble } from "../effects/events.js";
 
 const descriptions: Readonly<Record<ServiceTrouble, { readonly title: string; readonly begins: string }>> = {
   "lose-answer": { title: "lost answers of the service", begins: "The outside service loses every second answer" },
@@ -68,7 +68,8 @@ export const outsideServiceFault = defineKind("outside-service", {
   title: ({ how }) => descriptions[how].title,
   begins: ({ how }) => descriptions[how].begins,
   ends: () => "The outside service answers again",
-  countsAs: ({ how }) => ["outside-service", `outside-service ${how}`],
+  // A refused call has no effect, and any other trouble hides one from the caller. These two provoke different bugs.
+  countsAs: ({ how }) => ["outside-service", isRefusal(how) ? "refused calls" : "hidden effects"],
   layer: "clients",
   needs: ["outside-service"],
   needsOfSystem: "a client with the function `submit`",
