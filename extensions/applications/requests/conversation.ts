@@ -4,6 +4,7 @@
 // each answer lies in the bytes that it has just read, so it can break the connection at exactly that place.
 import type { Unreadable } from "../../../history/index.js";
 import type { DirectedLink } from "../../../cluster/index.js";
+import type { FrameContent } from "./ids.js";
 import type { Sighting } from "./kinds.js";
 import { protocolOf } from "./protocols/index.js";
 import { beginsTls, type Decoder, type Frame, type Message, type Side } from "./protocols/protocol.js";
@@ -15,6 +16,8 @@ import type { TracedRequest } from "./events.js";
 const maxFrameBytes = 8 * 1024 * 1024;
 const maxUnanswered = 1_000;
 const maxIdsOfRequest = 200;
+/** Keys are looked for only in the first frames of a message, such as the first rows of a long answer. */
+const maxFramesWithKeys = 50;
 
 /** A request whose record is not complete yet. */
 export type OpenRequest = { -readonly [Field in keyof TracedRequest]: TracedRequest[Field] };
@@ -32,6 +35,14 @@ interface Unanswered {
   readonly correlation: number | string | undefined;
 }
 
+/** What the frames of one message have said so far. */
+interface Content {
+  ids: readonly number[];
+  readonly frames: FrameContent[];
+}
+
+const noContent = (): Content => ({ ids: [], frames: [] });
+
 const union = (first: readonly number[], second: readonly number[]): readonly number[] =>
   second.length === 0 ? first : [...new Set([...first, ...second])].slice(0, maxIdsOfRequest);
 
@@ -40,10 +51,10 @@ export class Conversation {
   readonly number: number;
   #decoder: Decoder | undefined;
   #unreadable: Unreadable | undefined;
-  /** For each side, the bytes of its incomplete frame, and the ids in the earlier frames of its incomplete message. */
-  readonly #unread: Record<Side, { bytes: Buffer; ids: readonly number[] }> = {
-    caller: { bytes: Buffer.alloc(0), ids: [] },
-    server: { bytes: Buffer.alloc(0), ids: [] },
+  /** For each side, the bytes of its incomplete frame, and the earlier frames of its incomplete message. */
+  readonly #unread: Record<Side, { bytes: Buffer; content: Content }> = {
+    caller: { bytes: Buffer.alloc(0), content: noContent() },
+    server: { bytes: Buffer.alloc(0), content: noContent() },
   };
   readonly #unanswered: Unanswered[] = [];
   #transaction: { readonly number: number; ids: readonly number[]; hasData: boolean } | null = null;
@@ -82,16 +93,19 @@ export class Conversation {
       const frame = this.#nextFrame(side, performance.now() - ageMs);
       if (frame === null) return;
 
-      if (this.#unreadable !== "encrypted")
-        unread.ids = union(unread.ids, this.trace.ids.namedIn(unread.bytes.subarray(0, frame.length)));
+      const { content } = unread;
+      if (this.#unreadable !== "encrypted") {
+        const read = this.trace.ids.read(unread.bytes.subarray(0, frame.length), frame.values);
+        content.ids = union(content.ids, read.ids);
+        if (content.frames.length < maxFramesWithKeys) content.frames.push(read);
+      }
       unread.bytes = unread.bytes.subarray(frame.length);
       if (frame.message === undefined) continue;
 
-      const { ids } = unread;
-      unread.ids = [];
+      unread.content = noContent();
       const place = { start, end: Math.max(0, bytes.length - unread.bytes.length) };
       start = place.end;
-      this.#take(frame.message, ids, time, (sighting, request) => onPassage?.({ ...sighting, ...place, request }));
+      this.#take(frame.message, content, time, (sighting, request) => onPassage?.({ ...sighting, ...place, request }));
     }
   }
 
@@ -119,13 +133,14 @@ export class Conversation {
   /** Handles a complete message. `pass` sees its request before that is recorded. */
   #take(
     message: Message,
-    ids: readonly number[],
+    content: Content,
     time: number,
     pass: (sighting: Sighting, request: OpenRequest) => void,
   ): void {
     if (message.type === "ignored") return;
 
-    const request = message.type === "answer" ? this.#answer(message, ids, time) : this.#begin(message, ids, time);
+    const request =
+      message.type === "answer" ? this.#answer(message, content, time) : this.#begin(message, content, time);
     if (request === undefined) return;
 
     const sighting = this.#sightingOf(request, message);
@@ -139,28 +154,24 @@ export class Conversation {
     else this.trace.record(request);
   }
 
-  #begin(message: Extract<Message, { kind: string }>, ids: readonly number[], time: number): OpenRequest {
+  #begin(message: Extract<Message, { kind: string }>, content: Content, time: number): OpenRequest {
     const { from: caller, to: server } = this.link;
-    const request = {
-      time,
-      caller,
-      server,
-      connection: this.number,
-      kind: this.trace.kinds.of(this.link).bounded(message.kind),
-      ids,
-    };
+    const kind = this.trace.kinds.of(this.link).bounded(message.kind);
+    const ids = this.#withIdsOfKeys(kind, content, content.ids);
+
+    const request = { time, caller, server, connection: this.number, kind, ids };
     return message.type === "push"
       ? { ...request, pushed: true }
       : { ...request, transaction: this.#transaction?.number };
   }
 
   /** Completes the request to which an answer belongs. Returns undefined if that request was not seen. */
-  #answer(answer: Extract<Message, { type: "answer" }>, ids: readonly number[], time: number): OpenRequest | undefined {
+  #answer(answer: Extract<Message, { type: "answer" }>, content: Content, time: number): OpenRequest | undefined {
     const position = this.#unanswered.findIndex(({ correlation }) => correlation === answer.correlation);
     const request = position < 0 ? undefined : this.#unanswered.splice(position, 1)[0]?.request;
     if (request === undefined) return undefined;
 
-    request.ids = union(request.ids, ids);
+    request.ids = this.#withIdsOfKeys(`answer to ${request.kind}`, content, union(request.ids, content.ids));
     request.answer = { time, summary: answer.summary };
 
     if (answer.isInTransaction === true)
@@ -171,6 +182,10 @@ export class Conversation {
     this.#transaction.ids = union(this.#transaction.ids, request.ids);
     this.#transaction.hasData ||= answer.hasData;
     return request;
+  }
+
+  #withIdsOfKeys(subject: string, { frames }: Content, named: readonly number[]): readonly number[] {
+    return union(named, this.trace.ids.followKeys(subject, frames, named));
   }
 
   #sightingOf({ kind, ids }: OpenRequest, message: Message): Sighting {

@@ -11,20 +11,20 @@ test.each([
   ["as an integer of MySQL or BSON", Buffer.from(bigEndian.toReversed())],
   ["inside Base64", Buffer.from(`{"body": "${btoa(`[[${submittedId}], {}]`)}"}`)],
 ])("an id is found %s", (_, frame) => {
-  expect(recordingTrace().trace.ids.namedIn(frame)).toEqual([submittedId]);
+  expect(recordingTrace().trace.ids.read(frame).ids).toEqual([submittedId]);
 });
 
 test("a number that nobody has submitted is no id", () => {
-  expect(recordingTrace().trace.ids.namedIn(Buffer.from(`${submittedId + 1} ${submittedId}0`))).toEqual([]);
+  expect(recordingTrace().trace.ids.read(Buffer.from(`${submittedId + 1} ${submittedId}0`)).ids).toEqual([]);
 });
 
 test("a UUID stands for the id beside which it first came, until it comes beside another", () => {
   const { ids } = recordingTrace().trace;
   ids.add(submittedId + 1);
 
-  ids.namedIn(Buffer.from(`${submittedId} ${uuid}`));
-  expect(ids.namedIn(Buffer.from(uuid))).toEqual([submittedId]);
+  ids.read(Buffer.from(`${submittedId} ${uuid}`));
+  expect(ids.read(Buffer.from(uuid)).ids).toEqual([submittedId]);
 
-  ids.namedIn(Buffer.from(`${submittedId + 1} ${uuid}`));
-  expect(ids.namedIn(Buffer.from(uuid))).toEqual([]);
+  ids.read(Buffer.from(`${submittedId + 1} ${uuid}`));
+  expect(ids.read(Buffer.from(uuid)).ids).toEqual([]);
 });

@@ -6,7 +6,11 @@
 //
 //   LPUSH jobs {"order": 1100000042, "tag": "5f0c…"}     names 1100000042
 //   HDEL unacked 5f0c…                                   names it too
+//
+// Other keys, such as the number of a row, take some jobs to learn (keys.ts).
 import { effectIds } from "../../../history/index.js";
+import { GivenKeys } from "./keys.js";
+import { possibleKeysIn } from "./possible-keys.js";
 
 /** Only the start of a large frame is searched. */
 const maxSearchedBytes = 32_768;
@@ -14,18 +18,28 @@ const maxUuids = 200_000;
 
 const uuidPattern = /[\da-f]{8}-[\da-f]{4}-[\da-f]{4}-[\da-f]{4}-[\da-f]{12}/g;
 const base64Pattern = /[\w+/-]{14,}/g;
+const printable = /^[ -~]+$/;
+
+/** What one frame says, before the rest of its message is known. */
+export interface FrameContent {
+  /** The submitted ids that the frame names, by themselves or by a UUID. */
+  readonly ids: readonly number[];
+  /** The frame's values as text, followed by what their Base64 hides. */
+  readonly values: readonly string[];
+}
 
 export class SubmittedIds {
   readonly #ids = new Set<number>();
   /** The id for which each UUID stands, or null if it stands for none, as the name of a worker does. */
   readonly #idsByUuid = new Map<string, number | null>();
+  readonly #keys = new GivenKeys();
 
   add(id: number): void {
     this.#ids.add(id);
   }
 
-  /** The submitted ids that a frame names. */
-  namedIn(frame: Buffer): readonly number[] {
+  /** Reads a frame. `values` are those that its decoder has found. Without any, all its bytes count as one value. */
+  read(frame: Buffer, values?: readonly string[]): FrameContent {
     const bytes = frame.subarray(0, maxSearchedBytes);
     const text = bytes.toString("latin1");
     const decoded = (text.match(base64Pattern) ?? []).map((word) => Buffer.from(word, "base64").toString("latin1"));
@@ -34,7 +48,25 @@ export class SubmittedIds {
 
     const uuids = text.match(uuidPattern) ?? [];
     for (const uuid of uuids) this.#learn(uuid, named);
-    return named.length > 0 ? named : uuids.flatMap((uuid) => this.#idsByUuid.get(uuid) ?? []);
+
+    const ids = named.length > 0 ? named : uuids.flatMap((uuid) => this.#idsByUuid.get(uuid) ?? []);
+    return { ids, values: [...(values ?? [text]), ...decoded.filter((word) => printable.test(word))] };
+  }
+
+  /**
+   * The ids that the keys in a complete message stand for. If the message, or the request that it answers, has `named` ids
+   * already, its keys are learned instead. `subject` is the same for all messages whose values have the same meaning.
+   */
+  followKeys(subject: string, frames: readonly FrameContent[], named: readonly number[]): readonly number[] {
+    return frames.flatMap(({ ids, values }) => {
+      const keys = possibleKeysIn(values);
+      const found = named.length === 0 ? this.#keys.idsOf(subject, keys) : [];
+
+      // Each row of an answer is a frame, and may be about another id.
+      const [id, ...others] = [ids, found, named].find(({ length }) => length > 0) ?? [];
+      if (id !== undefined && others.length === 0) this.#keys.learn(subject, keys, id);
+      return found;
+    });
   }
 
   #learn(uuid: string, named: readonly number[]): void {

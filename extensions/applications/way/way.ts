@@ -11,6 +11,7 @@
 //
 // This file has the data that the page carries, and what the page and the Markdown both derive from it.
 import { plural } from "../../../reports/viewer/src/format.js";
+import { subjectOfStatement } from "../requests/protocols/sql.js";
 
 /** The lifelines that are no nodes. The name of a node has no spaces, so it cannot be one of these. */
 export const clientLifeline = "the client";
@@ -113,11 +114,18 @@ export function rowsOf({ steps, partsAt }: Way, showsAll = false): readonly Row[
 /** What a long SQL statement can best do without: the columns that it selects, and its longer parentheses. */
 const dispensableParts = [/(?<=^select ).{20,}?(?= from )/i, /(?<=\()(?:[^()]|\([^()]*\)){16,}(?=\))/g];
 
-/** Shortens a request so that its verb and its table remain. */
+/** Shortens a request so that its verb and its table or function remain, even if these alone exceed `maxLength`. */
 export function abbreviated(text: string, maxLength: number): string {
   let short = text;
   for (const part of dispensableParts) if (short.length > maxLength) short = short.replace(part, "…");
-  return truncated(short, maxLength);
+  short = truncated(short, maxLength);
+
+  const subject = subjectOfStatement(text);
+  if (subject === undefined || short.includes(subject)) return short;
+  if (text.startsWith(subject)) return `${subject} …`;
+
+  const [verb] = text.split(" ", 1);
+  return text.startsWith(`${verb} ${subject}`) ? `${verb} ${subject} …` : `${verb} … ${subject} …`;
 }
 
 export function truncated(text: string, maxLength: number): string {

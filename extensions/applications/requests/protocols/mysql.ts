@@ -22,6 +22,8 @@ class MysqlDecoder implements Decoder {
   #capabilities: number | null = null;
   #isLoggedIn = false;
   #status = 0;
+  /** The key that the latest packet of the server has reported for a new row, or 0. */
+  #insertedId = 0;
   /** The set of rows that the server is sending. An older caller gets an end marker after the columns too. */
   #result: { rows: number; endMarkersLeft: number } | null = null;
 
@@ -38,7 +40,8 @@ class MysqlDecoder implements Decoder {
   }
 
   server(bytes: Buffer): Frame | null {
-    return packetOf(bytes, (body, sequence) => {
+    this.#insertedId = 0;
+    const frame = packetOf(bytes, (body, sequence) => {
       if (body[0] === headers.error) return this.#endAnswer(`error ${body.readUInt16LE(1)}`);
       if (!this.#isLoggedIn) {
         this.#isLoggedIn = body[0] === headers.ok;
@@ -50,6 +53,7 @@ class MysqlDecoder implements Decoder {
       const beginsResult = sequence === 1 || (this.#status & statuses.moreResults) !== 0;
       return beginsResult ? this.#beginResult(body) : ignored;
     });
+    return frame === null || this.#insertedId === 0 ? frame : { ...frame, values: [String(this.#insertedId)] };
   }
 
   get #dialect(): Dialect {
@@ -105,6 +109,7 @@ class MysqlDecoder implements Decoder {
 
     const changedRows = integerAt(body, 1);
     const insertedId = integerAt(body, changedRows.end);
+    this.#insertedId = insertedId.value;
     this.#status = body.readUInt16LE(insertedId.end);
     return this.#endResult(changedRows.value, "ok");
   }

@@ -12,6 +12,7 @@ import {
   type Message,
   type Protocol,
 } from "./protocol.js";
+import { valuesOfCaller, valuesOfServer } from "./postgresql-values.js";
 import { preparation, SqlSession, statementWithoutValues, unknownStatement } from "./sql.js";
 
 /** The first frames of a caller have no type, but a version. That of the requests for TLS or a cancellation is 1234. */
@@ -29,7 +30,7 @@ class PostgresqlDecoder implements Decoder {
 
   caller(bytes: Buffer): Frame | null {
     if (beginsTls(bytes)) throw new Error("the connection is encrypted from here on");
-    if (bytes[0] !== 0) return typedFrame(bytes, (type, body) => this.#requestOf(type, body));
+    if (bytes[0] !== 0) return typedFrame(bytes, (type, body) => this.#requestOf(type, body), valuesOfCaller);
     if (bytes.length < 8 || bytes.length < bytes.readUInt32BE(0)) return null;
 
     this.#awaitsSingleByte = bytes.readUInt16BE(4) === versions.special;
@@ -38,7 +39,7 @@ class PostgresqlDecoder implements Decoder {
   }
 
   server(bytes: Buffer): Frame | null {
-    if (!this.#awaitsSingleByte) return typedFrame(bytes, (type, body) => this.#answerOf(type, body));
+    if (!this.#awaitsSingleByte) return typedFrame(bytes, (type, body) => this.#answerOf(type, body), valuesOfServer);
 
     this.#awaitsSingleByte = false;
     return { length: 1, message: ignored };
@@ -116,12 +117,18 @@ const withoutValues = (latin1: string): string =>
   statementWithoutValues(Buffer.from(latin1, "latin1").toString(), "postgresql");
 
 /** Reads a frame that has a letter for its type, its length, and its body. */
-function typedFrame(bytes: Buffer, messageOf: (type: string, body: Buffer) => Message | undefined): Frame | null {
+function typedFrame(
+  bytes: Buffer,
+  messageOf: (type: string, body: Buffer) => Message | undefined,
+  valuesOf: (type: string, body: Buffer) => Frame["values"],
+): Frame | null {
   if (bytes.length < 5) return null;
   const length = 1 + bytes.readUInt32BE(1);
   if (bytes.length < length) return null;
 
-  return { length, message: messageOf(bytes.toString("latin1", 0, 1), bytes.subarray(5, length)) };
+  const type = bytes.toString("latin1", 0, 1);
+  const body = bytes.subarray(5, length);
+  return { length, message: messageOf(type, body), values: valuesOf(type, body) };
 }
 
 export const postgresql: Protocol = {

@@ -31,6 +31,11 @@ export const ignored: Message = { type: "ignored" };
 export interface Frame {
   readonly length: number;
   readonly message?: Message | undefined;
+  /**
+   * The application's values in the frame, as text. A binary protocol gives them so that Minos can follow the keys of rows
+   * (../keys.ts). By default, the frame's bytes are read as one text.
+   */
+  readonly values?: readonly string[] | undefined;
 }
 
 /**

@@ -74,6 +74,16 @@ const write = /\b(?:(?:insert|replace|merge)(?: ignore)? into|(?<!for |key |do )
 /** Whether a kind is a statement that writes, or the commit of one. */
 export const isWrite = (kind: string): boolean => write.test(kind);
 
+/** The parts of a statement that may say what it is about. The first that a statement has says most. */
+const subjects = [write, /\bfrom [\w.]+(?=\()/i, /\bfrom [\w.]+/i, /(?<=^select )[\w.]+(?=\()/i];
+
+/**
+ * The words that name the table or the function that matters in a statement, such as "UPDATE jobs" or "FROM fetch_job".
+ * Undefined if the kind has none.
+ */
+export const subjectOfStatement = (kind: string): string | undefined =>
+  subjects.map((pattern) => pattern.exec(kind)?.[0]).find((subject) => subject !== undefined);
+
 /** Names the requests of one connection. */
 export class SqlSession {
   #firstWrite: string | undefined;

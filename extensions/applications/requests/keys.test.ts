@@ -1,0 +1,126 @@
+// Plays an application whose jobs carry only the number of an order, and checks to which ids its requests are assigned.
+import { expect, test } from "vitest";
+import { Conversation } from "./conversation.js";
+import { link, recordingTrace, resp, submittedId } from "./testing/recording-trace.js";
+
+const int16 = (value: number): Buffer => Buffer.from([value >> 8, value & 0xff]);
+const int32 = (value: number): Buffer => Buffer.from(value.toString(16).padStart(8, "0"), "hex");
+
+function frame(type: string, ...parts: readonly (Buffer | string)[]): Buffer {
+  const body = Buffer.concat(parts.map((part) => Buffer.from(part)));
+  return Buffer.concat([Buffer.from(type), int32(body.length + 4), body]);
+}
+
+const valueList = (values: readonly (Buffer | string)[]): readonly (Buffer | string)[] => [
+  int16(values.length),
+  ...values.flatMap((value) => [int32(value.length), value]),
+];
+
+class Application {
+  readonly #recorded = recordingTrace();
+  readonly #database = new Conversation(this.#recorded.trace, link);
+  readonly #redis = new Conversation(this.#recorded.trace, link);
+  #submitted = 0;
+  lastOrder = 0;
+  lastJob = 0;
+
+  /** Sends a statement to PostgreSQL, and returns the ids that Minos has assigned to it. */
+  query(statement: string, parameters: readonly (Buffer | string)[], row: readonly string[] = []) {
+    const parse = frame("P", `\0${statement}\0`, int16(0));
+    const bind = frame("B", "\0\0", int16(0), ...valueList(parameters), int16(0));
+    this.#database.read("caller", Buffer.concat([parse, bind, frame("S")]));
+    this.#database.read("server", Buffer.concat([frame("D", ...valueList(row)), frame("Z", "I")]));
+    return this.#recorded.requests.at(-1)?.ids;
+  }
+
+  /** Sends a command to Redis, and returns the ids that Minos has assigned to it. */
+  command(words: readonly string[], answer = "+OK\r\n") {
+    this.#redis.read("caller", Buffer.from(resp(...words)));
+    this.#redis.read("server", Buffer.from(answer));
+    return this.#recorded.requests.at(-1)?.ids;
+  }
+
+  insertOrder() {
+    const id = submittedId + this.#submitted;
+    this.#submitted += 1;
+    this.#recorded.trace.ids.add(id);
+
+    this.lastOrder += 1;
+    this.query("INSERT INTO orders (mail) VALUES ($1) RETURNING id", [String(id)], [String(this.lastOrder)]);
+    return { id, order: this.lastOrder };
+  }
+
+  submit() {
+    const { id, order } = this.insertOrder();
+    this.lastJob += 1;
+    this.query("SELECT defer_job($1)", [`{"priority": 1, "order": ${order}}`], [String(this.lastJob)]);
+    return { id, order, job: this.lastJob };
+  }
+
+  /** Does a job, and returns the ids that Minos has assigned to each of its statements. */
+  work({ order, job }: { readonly order: number; readonly job: number }) {
+    return [
+      this.query("SELECT * FROM fetch_job($1)", ["1"], [String(job), `{"order": ${order}}`]),
+      this.query("UPDATE orders SET done = true WHERE id = $1", [int32(order)]),
+      this.query("SELECT finish_job($1)", [int16(job)]),
+    ];
+  }
+
+  doJobs(count: number): this {
+    for (let left = count; left > 0; left -= 1) this.work(this.submit());
+    return this;
+  }
+}
+
+test("an id is followed through the number of its order, and on through that of its job", () => {
+  const application = new Application();
+  application.lastJob = 500;
+  const submitted = application.doJobs(20).submit();
+
+  expect(application.work(submitted)).toEqual([[submitted.id], [submitted.id], [submitted.id]]);
+});
+
+test.each(["lastOrder", "lastJob"] as const)("two counters are told apart once %s has skipped a number", (counter) => {
+  const application = new Application().doJobs(30);
+  application[counter] += 1;
+  const submitted = application.doJobs(5).submit();
+
+  expect(application.work(submitted)).toEqual([[submitted.id], [submitted.id], [submitted.id]]);
+});
+
+test("a job that has waited behind hundreds of others is still followed", () => {
+  const application = new Application();
+  application.lastJob = 5_000;
+  application.doJobs(20);
+  const backlog = Array.from({ length: 300 }, () => application.submit());
+
+  const assigned = backlog.map((job) => application.work(job));
+
+  expect(assigned).toEqual(backlog.map(({ id }) => [[id], [id], [id]]));
+});
+
+test("neither a constant nor a slow counter is taken for a key", () => {
+  const application = new Application();
+
+  const assigned = Array.from({ length: 40 }, (_, beat) =>
+    application.doJobs(10).query("UPDATE workers SET beats = $1 WHERE id = $2", [String(beat + 1), "2"]),
+  );
+
+  expect(assigned.flat()).toEqual([]);
+});
+
+test("a key is followed into Base64, and on to the UUID with which its job is acknowledged", () => {
+  const application = new Application();
+  const producer = "5f0c1a2b-0000-4000-8000-abcdefabcdef";
+
+  const jobs = Array.from({ length: 20 }, () => {
+    const { id, order } = application.insertOrder();
+    const tag = `${String(order).padStart(8, "a")}-0000-4000-8000-abcdefabcdef`;
+    const body = btoa(`[[${order}], {}, {"chain": null}]`);
+    application.command(["LPUSH", "jobs", `{"body": "${body}", "from": "${producer}", "tag": "${tag}"}`]);
+    return { id, assigned: application.command(["HDEL", "unacked", tag]) };
+  });
+
+  expect(jobs.at(-1)?.assigned).toEqual([jobs.at(-1)?.id]);
+  expect(application.command(["SADD", "producers", producer])).toEqual([]);
+});

@@ -1,0 +1,120 @@
+// Follows an id through the keys that the application gives it, such as the numbers of its row and of its job.
+//
+//   INSERT INTO orders (mail) VALUES (1100000042) RETURNING id   ──► 17     the order's key
+//   SELECT defer_job('{"order": 17}')                            ──► 23     the job's key
+//   SELECT finish_job(23)
+//
+// A small number means nothing by itself, since there is also an order 23. So Minos learns from the traffic which *field*
+// refers to which. A field is a label (possible-keys.ts) in one kind of request or answer. It *holds keys* if it has stood beside
+// single ids, with another value for each. Another field *refers* to it if each new value there has just been its newest
+// key, or one of the newest. That takes five to ten jobs for each step of the chain.
+//
+// Two counters may run in step, so that a field seems to refer to both. That does no harm while they agree. When a failed
+// insert has put one ahead, the wrong one lacks the next number or has only an old key for it, and so loses its lead.
+import { getOrCreate } from "../../../checker/index.js";
+import type { PossibleKey } from "./possible-keys.js";
+
+const limits = { fields: 2_000, valuesOfField: 5_000 };
+/** A field refers to another from the score `needed` on. The best score stops at `max`, so that a rival can catch up. */
+const scores = { needed: 4, max: 8, ofUnknownValue: -1 };
+/** A field holds keys only if it has this many values for each one that has stood beside two ids. */
+const minKeysPerConflict = 4;
+/** A field that repeats its values more often than this, on average, counts something, such as tries or queued jobs. */
+const maxSightingsPerValue = 20;
+
+interface Key {
+  readonly id: number;
+  /** The field has got this many keys before this one. */
+  readonly ordinal: number;
+}
+
+class Field {
+  readonly #keys = new Map<string, Key>();
+  #keyCount = 0;
+  #conflictCount = 0;
+
+  /** The values that have come here without an id. */
+  readonly #unexplained = new Set<string>();
+  #unexplainedCount = 0;
+  #sightingCount = 0;
+  /** How well each other field has explained those values. */
+  readonly #scores = new Map<Field, number>();
+
+  get holdsKeys(): boolean {
+    return this.#keyCount > 0 && this.#conflictCount * minKeysPerConflict <= this.#keyCount;
+  }
+
+  learn(value: string, id: number): void {
+    const known = this.#keys.get(value);
+    if (known !== undefined) {
+      if (known.id !== id) this.#conflictCount += 1;
+      return;
+    }
+
+    this.#keys.set(value, { id, ordinal: this.#keyCount });
+    this.#keyCount += 1;
+    forgetOldest(this.#keys);
+  }
+
+  /** The id for which a value in this field stands, if the field is known to refer to one of `fields`. */
+  idOf(value: string, fields: Iterable<Field>): number | undefined {
+    this.#sightingCount += 1;
+    if (!this.#unexplained.has(value)) {
+      this.#unexplained.add(value);
+      this.#unexplainedCount += 1;
+      forgetOldest(this.#unexplained);
+      this.#updateScores(value, fields);
+    }
+    if (this.#sightingCount > this.#unexplainedCount * maxSightingsPerValue) return undefined;
+
+    const referred = [...this.#scores].filter(([field, score]) => score >= scores.needed && field.holdsKeys);
+    const [best] = referred.toSorted(([, first], [, second]) => second - first);
+    return best === undefined ? undefined : best[0].#keys.get(value)?.id;
+  }
+
+  /** An old key adds almost nothing. So a backlog neither teaches nor unteaches, and a slow counter never scores enough. */
+  #updateScores(value: string, fields: Iterable<Field>): void {
+    for (const field of fields) {
+      const key = field.holdsKeys ? field.#keys.get(value) : undefined;
+      const gain = key === undefined ? scores.ofUnknownValue : 1 / (field.#keyCount - key.ordinal);
+      this.#setScore(field, (this.#scores.get(field) ?? 0) + gain);
+    }
+
+    const excess = Math.max(scores.max, ...this.#scores.values()) - scores.max;
+    for (const [field, score] of this.#scores) this.#setScore(field, score - excess);
+  }
+
+  #setScore(field: Field, score: number): void {
+    if (score > 0) this.#scores.set(field, score);
+    else this.#scores.delete(field);
+  }
+}
+
+function forgetOldest(values: Map<string, Key> | Set<string>): void {
+  const [oldest] = values.keys();
+  if (oldest !== undefined && values.size > limits.valuesOfField) values.delete(oldest);
+}
+
+/** In both methods, `subject` tells the kind of the request, and whether the values are from it or from its answer. */
+export class GivenKeys {
+  readonly #fields = new Map<string, Field>();
+
+  /** Notes values that have stood beside a single id. */
+  learn(subject: string, values: readonly PossibleKey[], id: number): void {
+    for (const { label, value } of values) this.#fieldAt(subject, label)?.learn(value, id);
+  }
+
+  /** The ids whose keys are among values that have come without an id. */
+  idsOf(subject: string, values: readonly PossibleKey[]): readonly number[] {
+    const ids = values.flatMap(
+      ({ label, value }) => this.#fieldAt(subject, label)?.idOf(value, this.#fields.values()) ?? [],
+    );
+    return [...new Set(ids)];
+  }
+
+  #fieldAt(subject: string, label: string): Field | undefined {
+    const name = `${subject} ${label}`;
+    if (this.#fields.size >= limits.fields) return this.#fields.get(name);
+    return getOrCreate(this.#fields, name, () => new Field());
+  }
+}

@@ -1,0 +1,54 @@
+// Reads the parameters and the rows in the frames of PostgreSQL as text, so that Minos can follow the keys among them.
+//
+// The types of binary values were agreed on earlier, perhaps before Minos watched the connection. So they are guessed from
+// the bytes: a value that is not printable, and has the length of an integer or a UUID, is taken for one.
+import { textAt } from "./protocol.js";
+
+const maxValuesOfList = 64;
+const maxValueBytes = 4_096;
+const uuidBytes = 16;
+/** A binary array begins with its number of dimensions, a flag, the type of its items, its length and its first index. */
+const arrayHeaderBytes = 20;
+
+/** The values of a caller's frame: the parameters of a Bind, or the whole text of a statement. */
+export function valuesOfCaller(type: string, body: Buffer): readonly string[] {
+  if (type === "Q") return [textAt(body, 0)];
+  if (type === "P") return [textAt(body, textAt(body, 0).length + 1)];
+  if (type !== "B") return [];
+
+  // Bind has the names of its portal and its statement, and a code for the format of each parameter.
+  const statementStart = textAt(body, 0).length + 1;
+  const formatsStart = statementStart + textAt(body, statementStart).length + 1;
+  const valuesStart = formatsStart + 2 + 2 * body.readUInt16BE(formatsStart);
+  return listAt(body, valuesStart + 2, body.readUInt16BE(valuesStart));
+}
+
+/** The values of a server's frame: the columns of a DataRow, or the payload of a NotificationResponse. */
+export function valuesOfServer(type: string, body: Buffer): readonly string[] {
+  if (type === "A") return [body.toString("latin1", 4)];
+  return type === "D" ? listAt(body, 2, body.readUInt16BE(0)) : [];
+}
+
+/** Reads values that each begin with their length, which is negative for NULL. */
+function listAt(bytes: Buffer, start: number, count: number): readonly string[] {
+  const values: string[] = [];
+  let position = start;
+  while (values.length < Math.min(count, maxValuesOfList) && position + 4 <= bytes.length) {
+    const length = Math.max(0, bytes.readInt32BE(position));
+    values.push(textOf(bytes.subarray(position + 4, position + 4 + Math.min(length, maxValueBytes))));
+    position += 4 + length;
+  }
+  return values;
+}
+
+function textOf(value: Buffer): string {
+  const text = value.toString("latin1");
+  const isBinary = /[^ -~]/.test(text);
+  if (isBinary && (value.length === 2 || value.length === 4)) return String(value.readUIntBE(0, value.length));
+  if (isBinary && value.length === 8) return value.readUInt16BE(0) === 0 ? String(value.readUIntBE(2, 6)) : "";
+  if (isBinary && value.length === uuidBytes)
+    return value.toString("hex").replace(/(.{8})(.{4})(.{4})(.{4})/, "$1-$2-$3-$4-");
+
+  const isArray = value.length > arrayHeaderBytes && value.readUInt32BE(0) === 1;
+  return isArray ? listAt(value, arrayHeaderBytes, value.readUInt32BE(12)).join() : text;
+}
