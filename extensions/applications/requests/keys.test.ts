@@ -83,7 +83,18 @@ test("an id is followed through the number of its order, and on through that of 
 test.each(["lastOrder", "lastJob"] as const)("two counters are told apart once %s has skipped a number", (counter) => {
   const application = new Application().doJobs(30);
   application[counter] += 1;
-  const submitted = application.doJobs(5).submit();
+  application.doJobs(5);
+
+  for (let left = 30; left > 0; left -= 1) {
+    const submitted = application.submit();
+    expect(application.work(submitted)).toEqual([[submitted.id], [submitted.id], [submitted.id]]);
+  }
+});
+
+test.each(["lastOrder", "lastJob"] as const)("two counters are told apart if %s is one ahead all along", (counter) => {
+  const application = new Application();
+  application[counter] += 1;
+  const submitted = application.doJobs(30).submit();
 
   expect(application.work(submitted)).toEqual([[submitted.id], [submitted.id], [submitted.id]]);
 });

@@ -56,29 +56,45 @@ class Field {
     forgetOldest(this.#keys);
   }
 
-  /** The id for which a value in this field stands, if the field is known to refer to one of `fields`. */
-  idOf(value: string, fields: Iterable<Field>): number | undefined {
+  /**
+   * The id for which a value in this field stands, if the field is known to refer to one of `fields`. `passedIds` are those
+   * that earlier messages of this kind were about.
+   */
+  idOf(value: string, fields: Iterable<Field>, passedIds: ReadonlySet<number>): number | undefined {
     this.#sightingCount += 1;
     if (!this.#unexplained.has(value)) {
       this.#unexplained.add(value);
       this.#unexplainedCount += 1;
       forgetOldest(this.#unexplained);
-      this.#updateScores(value, fields);
+      this.#updateScores(value, fields, passedIds);
     }
     if (this.#sightingCount > this.#unexplainedCount * maxSightingsPerValue) return undefined;
 
-    const referred = [...this.#scores].filter(([field, score]) => score >= scores.needed && field.holdsKeys);
-    const [best] = referred.toSorted(([, first], [, second]) => second - first);
-    return best === undefined ? undefined : best[0].#keys.get(value)?.id;
+    const referred = [...this.#scores].filter(([, score]) => score >= scores.needed);
+    const bestFirst = referred.toSorted(([, first], [, second]) => second - first);
+    return bestFirst.map(([field]) => field.#keyOf(value)).find((key) => key !== undefined)?.id;
   }
 
-  /** An old key adds almost nothing. So a backlog neither teaches nor unteaches, and a slow counter never scores enough. */
-  #updateScores(value: string, fields: Iterable<Field>): void {
-    for (const field of fields) {
-      const key = field.holdsKeys ? field.#keys.get(value) : undefined;
-      const gain = key === undefined ? scores.ofUnknownValue : 1 / (field.#keyCount - key.ordinal);
-      this.#setScore(field, (this.#scores.get(field) ?? 0) + gain);
+  #keyOf(value: string): Key | undefined {
+    return this.holdsKeys ? this.#keys.get(value) : undefined;
+  }
+
+  /**
+   * An old key adds almost nothing. So a backlog neither teaches nor unteaches, and a slow counter never scores enough.
+   * An id that has passed already adds nothing, or a counter that is one ahead would fit as well as the right one.
+   * Fields that name the same id gain alike, so that an earlier one can stand in if Minos has not read the latest yet.
+   */
+  #updateScores(value: string, fields: Iterable<Field>, passedIds: ReadonlySet<number>): void {
+    const guesses = [...fields].map((field) => ({ field, key: field.#keyOf(value) }));
+    const gainsById = new Map<number | undefined, number>([[undefined, scores.ofUnknownValue]]);
+    for (const { field, key } of guesses) {
+      if (key === undefined || passedIds.has(key.id)) continue;
+      const gain = 1 / (field.#keyCount - key.ordinal);
+      gainsById.set(key.id, Math.max(gain, gainsById.get(key.id) ?? 0));
     }
+
+    for (const { field, key } of guesses)
+      this.#setScore(field, (this.#scores.get(field) ?? 0) + (gainsById.get(key?.id) ?? 0));
 
     const excess = Math.max(scores.max, ...this.#scores.values()) - scores.max;
     for (const [field, score] of this.#scores) this.#setScore(field, score - excess);
@@ -90,7 +106,7 @@ class Field {
   }
 }
 
-function forgetOldest(values: Map<string, Key> | Set<string>): void {
+function forgetOldest<Value>(values: Map<Value, Key> | Set<Value>): void {
   const [oldest] = values.keys();
   if (oldest !== undefined && values.size > limits.valuesOfField) values.delete(oldest);
 }
@@ -98,6 +114,8 @@ function forgetOldest(values: Map<string, Key> | Set<string>): void {
 /** In both methods, `subject` tells the kind of the request, and whether the values are from it or from its answer. */
 export class GivenKeys {
   readonly #fields = new Map<string, Field>();
+  /** For each subject, the ids that its keys have stood for. */
+  readonly #passedIds = new Map<string, Set<number>>();
 
   /** Notes values that have stood beside a single id. */
   learn(subject: string, values: readonly PossibleKey[], id: number): void {
@@ -106,9 +124,15 @@ export class GivenKeys {
 
   /** The ids whose keys are among values that have come without an id. */
   idsOf(subject: string, values: readonly PossibleKey[]): readonly number[] {
+    const passedIds = getOrCreate(this.#passedIds, subject, () => new Set<number>());
     const ids = values.flatMap(
-      ({ label, value }) => this.#fieldAt(subject, label)?.idOf(value, this.#fields.values()) ?? [],
+      ({ label, value }) => this.#fieldAt(subject, label)?.idOf(value, this.#fields.values(), passedIds) ?? [],
     );
+
+    for (const id of ids) {
+      passedIds.add(id);
+      forgetOldest(passedIds);
+    }
     return [...new Set(ids)];
   }
 

@@ -1,5 +1,5 @@
 // Captured packets become requests, whatever TCP has done to them.
-import { expect, test } from "vitest";
+import { expect, test, vi } from "vitest";
 import { SegmentReader } from "./segments.js";
 import { link, recordingTrace, resp } from "./testing/recording-trace.js";
 
@@ -42,6 +42,21 @@ test("after missing bytes, the connection is followed again from its next reques
   expect(kindsIn(captured(0), captured(1, get.slice(0, 9)), captured(100, "rest"), captured(104, del))).toEqual([
     "DEL jobs",
   ]);
+});
+
+test("the packets of two captures are read in the order in which they were seen, whichever is delivered first", () => {
+  const { trace, requests } = recordingTrace();
+  const readerOfServer = () => new SegmentReader(trace, new Map([["10.0.0.2", link]]));
+  const subscribeTo = (channel: string) => Buffer.concat([captured(0), captured(1, resp("SUBSCRIBE", channel))]);
+  const earlier = subscribeTo("earlier");
+  vi.advanceTimersByTime(5);
+  const later = subscribeTo("later");
+
+  readerOfServer().read(later);
+  readerOfServer().read(earlier);
+  trace.packets.flush();
+
+  expect(requests.map(({ kind }) => kind)).toEqual(["SUBSCRIBE earlier", "SUBSCRIBE later"]);
 });
 
 test("the requests of a relay or of a client are left out", () => {

@@ -6,6 +6,7 @@ import { join } from "node:path";
 import { packageInfo } from "../../../common/index.js";
 import type { DirectedLink } from "../../../cluster/index.js";
 import { Conversation } from "./conversation.js";
+import { monotonicMs } from "./packet-order.js";
 import type { Side } from "./protocols/protocol.js";
 import type { RequestTrace } from "./trace.js";
 
@@ -25,6 +26,8 @@ interface Stream {
 
 export class SegmentReader {
   #unread: Buffer = Buffer.alloc(0);
+  /** When the latest packet was seen. Its stamp is not exact, and must not put it before an earlier one of this capture. */
+  #latestMs = -Infinity;
   readonly #streams = new Map<string, Stream>();
 
   /** `linksByAddress` has the link of each caller of the server, by the caller's IP addresses. */
@@ -38,14 +41,19 @@ export class SegmentReader {
     let unread = Buffer.concat([this.#unread, output]);
     while (unread.length >= headerLength && unread.length >= headerLength + unread.readUInt32LE(8)) {
       const end = headerLength + unread.readUInt32LE(8);
-      const ageMs = Number(process.hrtime.bigint() - unread.readBigInt64LE(0)) / 1e6;
-      this.#readPacket(unread.subarray(headerLength, end), unread.readUInt32LE(12) === 1 ? "server" : "caller", ageMs);
+      const packet = unread.subarray(headerLength, end);
+      const side = unread.readUInt32LE(12) === 1 ? "server" : "caller";
+      const seenMs = Math.max(this.#latestMs, Number(unread.readBigInt64LE(0)) / 1e6);
+
+      this.#latestMs = seenMs;
+      this.trace.packets.add(seenMs, () => this.#readPacket(packet, side, monotonicMs() - seenMs));
       unread = unread.subarray(end);
     }
     this.#unread = unread;
   }
 
   close(): void {
+    this.trace.packets.flush();
     for (const key of this.#streams.keys()) this.#end(key);
   }
 

@@ -9,6 +9,7 @@ import type { SeenRequestKind, TimeNs } from "../../../history/index.js";
 import type { DirectedLink } from "../../../cluster/index.js";
 import { SubmittedIds } from "./ids.js";
 import type { RequestKinds, Sighting } from "./kinds.js";
+import { PacketOrder } from "./packet-order.js";
 import type { BrokenRequest, TracedRequest } from "./events.js";
 
 export interface RequestListener {
@@ -22,6 +23,7 @@ export interface RequestListener {
 
 export class RequestTrace {
   readonly ids = new SubmittedIds();
+  readonly packets = new PacketOrder();
   listener: RequestListener | null = null;
   #lastNumber = 0;
 
