@@ -183,8 +183,8 @@ async function performWithProgress(session: Session, observer: SessionObserver, 
       observer.onStart?.(run);
     },
     onRepeats: (run) => terminal.err(`     repeating the failure of run ${run + 1} with fewer faults`),
-    onRepeated(run) {
-      for (const line of repeatedFindLines(record, run)) terminal.err(line);
+    onRepeated(run, directory) {
+      for (const line of repeatedFindLines(record, run, directory)) terminal.err(line);
       drawing.refresh();
     },
     onEnd(run, result) {
@@ -221,8 +221,9 @@ function newFindLines({ header, tally }: BatchRecord, run: number, result: RunSu
 }
 
 /** Tells what a turn of repeats has shown of the find that this run belongs to. */
-function repeatedFindLines({ tally }: BatchRecord, run: number): readonly string[] {
-  const find = summarise(tally, null).finds?.find(({ runs }) => runs.includes(run + 1));
+function repeatedFindLines({ tally }: BatchRecord, run: number, directory: string): readonly string[] {
+  const finds = summarise(tally, null).finds ?? [];
+  const find = finds.find((found) => found.directory === directory) ?? finds.find(({ runs }) => runs.includes(run + 1));
   if (find === undefined) return [];
   return find.confirmed ? findLines({ ...find, again: undefined }) : [`     run ${run + 1}: ${find.status ?? ""}`];
 }

@@ -24,6 +24,8 @@ export interface FindCard {
   readonly origin: string;
   /** The numbers of its runs. */
   readonly runs: readonly number[];
+  /** Set if only a repeat of that run has shown it. */
+  readonly isOfRepeat?: boolean;
   /** The command that takes it further, or null if there is none. */
   readonly next: string | null;
 }
@@ -53,12 +55,16 @@ function card(find: FindCard, runs: readonly CampaignPageRun[], runCount: number
   const story = withCode<Content>(find.story, (code) => markup`<code>${code}</code>`, String);
   const link = find.link ?? runs.find((run) => run.link !== null)?.link ?? null;
   const first = `first in run ${find.runs[0]}${origin === "" ? "" : ` (${origin})`}`;
+  const where =
+    find.isOfRepeat === true
+      ? `in a repeat of run ${find.runs[0]}`
+      : `in ${find.runs.length} of ${plural(runCount, "run")}, ${first}`;
 
   return markup`<article class="card"><h3>${title}</h3><p>${story}</p>${[
     experiments.map((line) => markup`<p>${line}</p>`),
     note !== undefined && markup`<p class="muted">${note}</p>`,
     explanation !== null && markup`<p><strong>${explanation}</strong></p>`,
-    markup`<p class="muted">It showed in ${find.runs.length} of ${plural(runCount, "run")}, ${first}.</p>`,
+    markup`<p class="muted">It showed ${where}.</p>`,
     markup`<div class="actions">${link !== null && markup`<a class="open" href="${link}">Open the report</a>`}${marks(runs)}</div>`,
     next !== null && markup`<p>Next, run <code>${next}</code></p>`,
   ]}</article>`;

@@ -12,19 +12,20 @@
 import { existsSync } from "node:fs";
 import { relative } from "node:path";
 import { setTimeout as elapse } from "node:timers/promises";
-import { groupBy } from "../../checker/index.js";
 import { messageOf } from "../../common/index.js";
 import type { ClusterSettings } from "../../plan/index.js";
 import { fixedParallel, type Parallel } from "../batch/parallel.js";
 import { labelOf, type RunSummary } from "../batch/run-summary.js";
 import { SharedRoom } from "../batch/shared-room.js";
 import { longestTimerMs } from "../batch/threads.js";
+import { withFailedRepeats, type FailedRunOrRepeat } from "../record/failed-repeats.js";
 import { groupFailures } from "../record/group-failures.js";
 import { decisiveFailureOf } from "../record/origin.js";
 import type { BatchRecord } from "../record/record.js";
-import type { Repeats } from "../record/repeats.js";
+import type { Experiments } from "../record/repeats.js";
 import type { Session, SessionObserver, WorkBesideRuns } from "../record/session.js";
 import type { Tally } from "../record/tally.js";
+import type { ParkedBug } from "../repro/regressions/parked.js";
 import { readRepro } from "../repro/repro.js";
 import { shrinkRun, type ShrunkRun } from "../repro/shrink-run.js";
 import { stepsOfFaults } from "../repro/steps.js";
@@ -32,6 +33,7 @@ import { readFind, type Find } from "../repro/trials/find.js";
 import { minFailuresForRate } from "../repro/trials/measurement.js";
 import { describeRate } from "../repro/trials/rate-text.js";
 import { isSameCandidate } from "../repro/trials/search.js";
+import { otherFailuresIn, withTurn } from "./other-failures.js";
 
 /** A turn lasts this many times the boot and the end of a cluster, which makes 200 s for local processes. */
 const turnPerOverhead = 20;
@@ -51,13 +53,18 @@ export interface FinisherOptions extends Pick<Session, "workers" | "executable" 
   readonly cluster: ClusterSettings;
   /** How long the repeats may go on after the search has ended. */
   readonly extraMs: number;
+  /** The bugs that the user has parked, and the value of `--known-bugs`. A repeat that meets such a bug gives no new find. */
+  readonly parked: readonly ParkedBug[];
+  readonly knownBugs: string | undefined;
 }
 
 /** A failed run that stands for a find, and that has further repeats coming. */
 interface OpenFind {
   readonly run: number;
   readonly directory: string;
-  readonly repeats: Repeats | undefined;
+  /** Present if the failure is not that of the search's run, but of a repeat in this folder within it. */
+  readonly repeatFolder?: string | undefined;
+  readonly repeats: Experiments | undefined;
 }
 
 export class Finisher implements WorkBesideRuns {
@@ -95,15 +102,15 @@ export class Finisher implements WorkBesideRuns {
       endAt(Math.min(endMs, performance.now() + extraMs));
     });
 
-    /** The runs that can have no turn any more, mostly because too little time is left. */
-    const passedOver = new Set<number>();
+    /** The folders of the runs that can have no turn any more, mostly because too little time is left. */
+    const passedOver = new Set<string>();
     try {
       while (!signal.aborted && performance.now() < endMs) {
-        const next = openFindsIn(this.record.tally).find(({ run }) => !passedOver.has(run));
+        const next = openFindsIn(this.record.tally).find(({ directory }) => !passedOver.has(directory));
         if (next === undefined && !isSearching) break;
 
         if (next === undefined) await Promise.race([searched, elapse(pollEveryMs)]);
-        else if (!(await this.#takeTurn(next, endMs, { ...observer, signal }))) passedOver.add(next.run);
+        else if (!(await this.#takeTurn(next, endMs, { ...observer, signal }))) passedOver.add(next.directory);
       }
     } finally {
       await searched;
@@ -112,12 +119,14 @@ export class Finisher implements WorkBesideRuns {
   }
 
   /** Shrinks a find for one turn, and records what that has shown. Resolves to false if it can have no turn. */
-  async #takeTurn({ run, directory, repeats }: OpenFind, endMs: number, observer: SessionObserver): Promise<boolean> {
-    const { executable, cluster, code } = this.options;
+  async #takeTurn(open: OpenFind, endMs: number, observer: SessionObserver): Promise<boolean> {
+    const { run, directory, repeatFolder, repeats } = open;
+    const { executable, cluster, code, parked, knownBugs } = this.options;
     // Repeats of changed code would say nothing about the find.
     if (code?.hasChanged() === true) return false;
 
     const turns = (repeats?.turns ?? 0) + 1;
+    const earlier = this.record.tally.repeats.get(run);
 
     try {
       // The user has named the hunt's system, so its code may run.
@@ -128,20 +137,23 @@ export class Finisher implements WorkBesideRuns {
       observer.onRepeats?.(run);
       const limits = { budgetMs, signal: observer.signal, room: this.#roomOfRepeats, diskShare: diskSharePerFind };
       const cutOff = { interruptAtMs: endMs, killAtMs: endMs + cleanEndMs };
-      const shrunk = await shrinkRun(find, { ...limits, cutOff, executable, cluster });
+      const shrunk = await shrinkRun(find, { ...limits, cutOff, executable, cluster, knownBugs });
       if (shrunk.attempts.length === 0) return false;
 
-      this.record.repeated(run, repeatsOf(find, shrunk, turns));
+      const experiments = experimentsOf(find, shrunk, turns);
+      const others = otherFailuresIn(find, shrunk.attempts, parked);
+      this.record.repeated(run, withTurn(earlier, { repeatFolder, experiments, others }));
     } catch (error) {
       // The violation stands whatever becomes of its repeats, so their error must not end the hunt.
-      this.record.repeated(run, { ...noRepeats, ...repeats, turns, error: messageOf(error) });
+      const experiments = { ...noExperiments, ...repeats, turns, error: messageOf(error) };
+      this.record.repeated(run, withTurn(earlier, { repeatFolder, experiments, others: [] }));
     }
-    observer.onRepeated?.(run);
+    observer.onRepeated?.(run, directory);
     return true;
   }
 }
 
-const noRepeats: Repeats = {
+const noExperiments: Experiments = {
   turns: 0,
   is_confirmed: false,
   is_reproduced: false,
@@ -150,19 +162,20 @@ const noRepeats: Repeats = {
   rate: "",
   steps: [],
   latest: null,
-  other_failures: [],
 };
+
+type NumberedRun = RunSummary & FailedRunOrRepeat & { readonly run: number; readonly directory: string | undefined };
 
 /** The failed runs of a hunt, as its summary groups them. */
 export function failureGroupsIn(tally: Tally) {
-  const failed = tally.listed().flatMap((run) => {
+  const failed = tally.listed().flatMap((run): NumberedRun | [] => {
     const { last } = tally.state(run);
     if (last?.valid !== false) return [];
 
     const directory = typeof last["directory"] === "string" ? last["directory"] : undefined;
     return { ...last, run, directory, repeats: tally.repeats.get(run) };
   });
-  return groupFailures(failed);
+  return groupFailures(withFailedRepeats(failed));
 }
 
 /**
@@ -179,8 +192,9 @@ export function openFindsIn(tally: Tally): readonly OpenFind[] {
     const chosen = [subject, ...runs].find(canBeRepeated);
     if (chosen?.directory === undefined || !deservesTurn(subject.repeats, runs.length)) return [];
 
-    const { run, directory, repeats } = chosen;
-    return { run, directory, repeats, rank: (repeats?.turns ?? 0) + Number(confirmedSymptoms.includes(subject.find)) };
+    const { run, directory, repeatFolder, repeats } = chosen;
+    const rank = (repeats?.turns ?? 0) + Number(confirmedSymptoms.includes(subject.find));
+    return { run, directory, repeatFolder, repeats, rank };
   });
   return open.toSorted((first, second) => first.rank - second.rank);
 }
@@ -189,12 +203,12 @@ export function openFindsIn(tally: Tally): readonly OpenFind[] {
  * Repeats look for the worst violation of their run. If a known bug explains that one, they would confirm the wrong bug. The
  * limit of disk space may also have taken the run's files.
  */
-function canBeRepeated(run: RunSummary & { readonly directory: string | undefined }): boolean {
+function canBeRepeated(run: NumberedRun): boolean {
   const hasFiles = run.directory !== undefined && existsSync(run.directory);
   return hasFiles && labelOf(run) !== "known bug" && decisiveFailureOf(run) === run.violations?.[0];
 }
 
-function deservesTurn(repeats: Repeats | undefined, runs: number): boolean {
+function deservesTurn(repeats: Experiments | undefined, runs: number): boolean {
   if (repeats === undefined) return true;
   if (repeats.is_confirmed) return false;
   if (repeats.error !== undefined) return repeats.turns < maxTurns.afterError;
@@ -202,7 +216,7 @@ function deservesTurn(repeats: Repeats | undefined, runs: number): boolean {
   return runs >= minRunsForSecondTry && repeats.turns < maxTurns.notReproduced;
 }
 
-function repeatsOf(find: Find, shrunk: ShrunkRun, turns: number): Repeats {
+function experimentsOf(find: Find, shrunk: ShrunkRun, turns: number): Experiments {
   const { attempts, best, measurement, signature } = shrunk;
   const { effects: _effects, ...measured } = measurement;
   // The limit of disk space may have taken a report.
@@ -211,10 +225,6 @@ function repeatsOf(find: Find, shrunk: ShrunkRun, turns: number): Repeats {
 
   const failed = attempts.filter(({ end, candidate }) => end === "failed" && isSameCandidate(candidate, best));
   const latest = failed.findLast(({ report }) => report !== null && existsSync(report)) ?? failed.at(-1);
-  const others = groupBy(
-    attempts.filter(({ end }) => end === "other"),
-    ({ otherViolations }) => otherViolations?.[0],
-  );
   const isConfirmed = shrunk.isMinimal && measured.failures >= minFailuresForRate;
 
   return {
@@ -227,8 +237,5 @@ function repeatsOf(find: Find, shrunk: ShrunkRun, turns: number): Repeats {
     steps: [...stepsOfFaults(best.injected, find.limits.kinds)],
     latest: latest?.failure ? { message: latest.failure.message, report: inFolder(latest.report) } : null,
     ...(isConfirmed && { signature }),
-    other_failures: [...others.values()].flatMap(([first]) =>
-      first === undefined ? [] : { summary: first.summary.split("\n")[0] ?? "", report: inFolder(first.report) },
-    ),
   };
 }

@@ -7,7 +7,7 @@ import { prepareRun } from "../../plan/index.js";
 import { labelOf, type RunSummary, type SeenViolation } from "../batch/run-summary.js";
 import { findLines } from "../record/finds.js";
 import type { BatchRecord } from "../record/record.js";
-import type { Repeats } from "../record/repeats.js";
+import type { OtherFailure, Repeats } from "../record/repeats.js";
 import { summarise } from "../record/summary.js";
 import { readParkedBugs, type ParkedBug } from "../repro/regressions/parked.js";
 import { signatureOf, withCause } from "../failure/signature.js";
@@ -15,6 +15,7 @@ import { huntWork, newRecord, newResultsFolder, reopened, resultOf } from "../te
 import { realHuntOf } from "./choices.js";
 import { failureKeyOf } from "./failure-key.js";
 import { openFindsIn } from "./finisher.js";
+import { withTurn } from "./other-failures.js";
 import { avoidingParkedBugs, withParkedBugs } from "./parked-bugs.js";
 import "../../system/extension.js";
 
@@ -136,6 +137,62 @@ describe("the finds of a hunt", () => {
         keep: undefined,
       },
     ]);
+  });
+});
+
+describe("another failure in the repeats of a find", () => {
+  const otherFailure = (violation: SeenViolation): OtherFailure => ({
+    folder: "shrink/runs/7",
+    violation,
+    find: failureKeyOf({ violations: [violation] }),
+  });
+
+  function huntWhoseRepeatHad(violation: SeenViolation, ...laterRuns: readonly SeenViolation[]): BatchRecord {
+    const record = huntWith(violationAfter(["pause", "kill"]), ...laterRuns);
+    mkdirSync(join(record.folder.directory, "run-1", "stamp", "shrink/runs/7"), { recursive: true });
+    record.repeated(0, { ...confirmedWith(["kill"]), other_failures: [otherFailure(violation)] });
+    return record;
+  }
+
+  test("is a new find if it has done without the cause, and gets its turn", () => {
+    const record = huntWhoseRepeatHad(violationAfter(["pause"]));
+    const directory = join(record.folder.directory, "run-1", "stamp", "shrink/runs/7");
+
+    const [, second] = findsIn(reopened(record)).map(findLines);
+
+    expect(second?.[0]).toBe("found    lost write in a repeat of run 1");
+    expect(second).toContain(`  shrink minos shrink ${directory}`);
+    expect(openFindsIn(record.tally)).toMatchObject([{ run: 0, directory, repeatFolder: "shrink/runs/7" }]);
+  });
+
+  test("is confirmed by its own turn, which leaves the first find as it was", () => {
+    const record = huntWhoseRepeatHad(violationAfter(["pause"]));
+    const turn = { repeatFolder: "shrink/runs/7", experiments: confirmedWith(["pause"]), others: [] };
+
+    record.repeated(0, withTurn(record.tally.repeats.get(0), turn));
+
+    expect(findsIn(reopened(record)).map(({ cause }) => cause?.within)).toEqual([["kill"], ["pause"]]);
+    expect(openFindsIn(record.tally)).toEqual([]);
+  });
+
+  test("joins a run of the search that has its symptom", () => {
+    const record = huntWhoseRepeatHad(violationAfter(["pause"]), violationAfter(["partition"]));
+
+    expect(runsOfFinds(record)).toEqual([[1], [2]]);
+  });
+
+  test("is only listed with the find if it has had the same faults, unless it is a crash", () => {
+    const withOutage = huntWhoseRepeatHad(violationAfter(["kill"], "unavailable"));
+    const withCrash = huntWhoseRepeatHad(violationAfter(["kill"], "crash"));
+
+    expect(findsIn(withOutage)).toMatchObject([{ other_failures: [{ summary: "why" }] }]);
+    expect(findsIn(withCrash)).toMatchObject([{ other_failures: [] }, { classes: ["crash"], only_in_repeat: true }]);
+  });
+
+  test("is no find if it is a known bug", () => {
+    const known = { title: "a gap", link: "https://x", isAccepted: true };
+
+    expect(findsIn(huntWhoseRepeatHad({ ...violationAfter(["pause"]), known }))).toHaveLength(1);
   });
 });
 

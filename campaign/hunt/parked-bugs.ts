@@ -8,7 +8,10 @@ import { doubtfulDeathIn, violationsOfBug, type ParkedBug } from "../repro/regre
 import type { RealHunt } from "./choices.js";
 
 /** Marks the violations of a run that a parked bug explains. */
-export function withParkedBugs(run: RunSummary, bugs: readonly ParkedBug[]): RunSummary {
+export function withParkedBugs<Run extends Pick<RunSummary, "violations" | "unknown">>(
+  run: Run,
+  bugs: readonly ParkedBug[],
+): Run {
   const { violations } = run;
   if (violations === undefined || bugs.length === 0) return run;
 

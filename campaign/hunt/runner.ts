@@ -208,7 +208,10 @@ function turnOfCell({ choices, prepared }: RealHunt, cell: Cell): Turn {
 /** The runs whose failure is a confirmed find, or a known bug that the user has accepted. */
 function explainedRunsIn(tally: Tally): readonly number[] {
   return failureGroupsIn(tally).flatMap(({ subject, runs }) =>
-    runs.filter((run) => subject.repeats?.is_confirmed === true || labelOf(run) === "known bug").map(({ run }) => run),
+    runs
+      .filter(({ repeatFolder }) => repeatFolder === undefined)
+      .filter((run) => subject.repeats?.is_confirmed === true || labelOf(run) === "known bug")
+      .map(({ run }) => run),
   );
 }
 

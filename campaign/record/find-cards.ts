@@ -31,7 +31,8 @@ function cardOfGroup({ runs, summary, note, origin, shrink }: RunGroup, title: s
 /** A hunt on real nodes has grouped its failures already. */
 function cardOfFind(find: Find, rows: readonly SummaryRow[], linkTo?: LinkTo): FindCard {
   const { classes, runs, status, report, keep } = find;
-  const [violation] = rows.find(({ run }) => run === runs[0])?.violations ?? [];
+  const isOfRepeat = find.only_in_repeat === true;
+  const [violation] = isOfRepeat ? [] : (rows.find(({ run }) => run === runs[0])?.violations ?? []);
   // The report may have a more exact name for the first violation than its class, such as "lost write".
   const title = titleOfFind(find, [...new Set([violation?.name ?? [], classes].flat())]);
 
@@ -39,6 +40,7 @@ function cardOfFind(find: Find, rows: readonly SummaryRow[], linkTo?: LinkTo): F
     ...cardOfGroup(find, title),
     explanation: violation?.known === undefined ? null : explanationOf(violation),
     experiments: [...experimentLines(find), status ?? []].flat(),
+    isOfRepeat,
     link: linkTo?.(report) ?? null,
     ...(keep !== undefined && { next: asTyped(keep) }),
   };

@@ -6,8 +6,9 @@ import { join } from "node:path";
 import { adviceOf, causeOf, getOrCreate, type Cause, type Conditions } from "../../checker/index.js";
 import { plural } from "../../common/index.js";
 import { allowingCode } from "../../plan/index.js";
-import { isHit, quoted } from "../../run/index.js";
+import { isHit, quoted, runDirectoryAt } from "../../run/index.js";
 import { classesOf, labelOf, suspicionOf } from "../batch/run-summary.js";
+import { isFindOfItsOwn, withFailedRepeats } from "./failed-repeats.js";
 import { groupFailures } from "./group-failures.js";
 import { decisiveFailureOf, describeOrigin, isSameCrashAtSpeed, originOf, type Origin } from "./origin.js";
 import { describeRepeats, type Repeats } from "./repeats.js";
@@ -50,7 +51,9 @@ export interface Find extends RunGroup {
   readonly cause: Conditions | null;
   /** How often the small plan has failed, or null if the find is not confirmed. */
   readonly measured: Repeats["measured"] | null;
-  /** The other failures that its repeats have met. */
+  /** Set if no run of the search has had the failure, but only a repeat of another find. `runs` then has the repeated run. */
+  readonly only_in_repeat?: true;
+  /** The other failures that its repeats have met under its own faults. */
   readonly other_failures: readonly { readonly summary: string; readonly report: string | undefined }[];
   /** The command that makes a regression of a confirmed find. */
   readonly keep: string | undefined;
@@ -60,20 +63,24 @@ type Options = Readonly<Record<string, string>>;
 
 /** The finds in the order in which they came. `options` are the command-line options that every run got. */
 export function findsOf(rows: readonly SummaryRow[], options: Options): readonly Find[] {
-  return groupFailures(rows.filter(({ valid }) => valid === false)).map(({ subject, runs: sameRuns }) => {
+  const failed = withFailedRepeats(rows.filter(({ valid }) => valid === false));
+
+  return groupFailures(failed).map(({ subject, runs: sameRuns }) => {
     const directory = directoryOf(subject);
+    const ofSearch = sameRuns.filter(({ repeatFolder }) => repeatFolder === undefined);
     const classes = [...new Set(sameRuns.flatMap((row) => decisiveFailureOf(row)?.class ?? []))];
     const runsAtSpeed = rows.filter((row) => isSameCrashAtSpeed(row, subject));
 
     const isOpen = directory !== undefined && sameRuns.some((row) => labelOf(row) !== "known bug");
     const confirmed = subject.repeats?.is_confirmed === true;
-    const { steps = [], measured = null, signature, other_failures: others = [] } = subject.repeats ?? {};
+    const { steps = [], measured = null, signature } = subject.repeats ?? {};
 
     return {
       classes,
       ...(decisiveFailureOf(subject)?.splitBrain && { split_brain: true }),
       other_classes: [...new Set(sameRuns.flatMap(classesOf))].filter((name) => !classes.includes(name)),
-      runs: [...sameRuns, ...runsAtSpeed].map(({ run }) => run),
+      runs: [...(ofSearch.length > 0 ? ofSearch : [subject]), ...runsAtSpeed].map(({ run }) => run),
+      ...(ofSearch.length === 0 && { only_in_repeat: true }),
       ...accountOf(subject),
       directory,
       confirmed,
@@ -81,7 +88,7 @@ export function findsOf(rows: readonly SummaryRow[], options: Options): readonly
       steps: confirmed ? steps : [],
       cause: signature?.conditions ?? null,
       measured: confirmed ? measured : null,
-      other_failures: others.map(({ summary, report }) => ({ summary, report: pathIn(directory, report) })),
+      other_failures: sameRuns.flatMap(otherFailuresOf),
       again: directory === undefined ? subject.again : commandFor("replay", directory, options),
       shrink: isOpen && !confirmed ? commandFor("shrink", directory, options) : undefined,
       keep: isOpen && confirmed ? commandFor("ci add", directory, options) : undefined,
@@ -108,6 +115,18 @@ function accountOf(row: SummaryRow): Pick<Find, "summary" | "note" | "origin" | 
 
   const summary = opening + (story.length > 0 ? story.join(" ") : (row.summary ?? ""));
   return { summary, note: noteOf(row), origin: originOf(row), report };
+}
+
+function otherFailuresOf(row: SummaryRow): Find["other_failures"] {
+  const { repeats } = row;
+  if (repeats === undefined) return [];
+
+  return repeats.other_failures
+    .filter((other) => !isFindOfItsOwn(other, repeats))
+    .map(({ violation, folder }) => {
+      const directory = pathIn(directoryOf(row), folder);
+      return { summary: violation.message, report: directory && runDirectoryAt(directory).reportFile };
+    });
 }
 
 const pathIn = (directory: string | undefined, path: string | null): string | undefined =>
@@ -173,7 +192,8 @@ export const titleOfFind = (find: Find, names: readonly string[]): string =>
 export function findLines(find: Find): readonly string[] {
   const { classes, runs, summary, status, note, origin, report, again, shrink, keep, confirmed } = find;
   const beside = find.other_classes.join(", ");
-  const heading = `found    ${titleOfFind(find, classes)} in ${describeRuns(runs)}`;
+  const where = find.only_in_repeat === true ? `a repeat of run ${runs[0]}` : describeRuns(runs);
+  const heading = `found    ${titleOfFind(find, classes)} in ${where}`;
   const also = confirmed ? undefined : describeLaterRuns(runs.slice(1));
   const otherFailures = find.other_failures.flatMap((other) =>
     detailLines({ other: `a repeat had another failure: ${other.summary}`, "": other.report }),

@@ -14,11 +14,11 @@ import { classesOf, type RunSummary } from "../batch/run-summary.js";
 import { lackingConditions, sizeOfCause } from "../failure/cause.js";
 import { hasShapeOf, matches, type Signature } from "../failure/signature.js";
 import { decisiveFailureOf } from "./origin.js";
-import type { Repeats } from "./repeats.js";
+import type { Experiments } from "./repeats.js";
 
 /** What the grouping reads of a run. */
 export type FailedRun = Pick<RunSummary, "violations" | "unknown" | "find"> & {
-  readonly repeats?: Repeats | undefined;
+  readonly repeats?: Experiments | undefined;
 };
 
 export interface FailureGroup<Run> {

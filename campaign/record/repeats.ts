@@ -1,6 +1,7 @@
 // What a hunt records about the repeats of one failed run (../hunt/finisher.ts), and how its summary words that.
 import * as v from "valibot";
 import { plural } from "../../common/index.js";
+import type { SeenViolation } from "../batch/run-summary.js";
 import { conditionsSchema } from "../failure/cause.js";
 import type { Signature } from "../failure/signature.js";
 
@@ -11,7 +12,11 @@ const signatureSchema = v.custom<Signature>((value) =>
   v.is(v.looseObject({ classes: v.array(text), conditions: v.optional(conditionsSchema) }), value),
 );
 
-export const repeatsSchema = v.object({
+const violationSchema = v.custom<SeenViolation>((value) =>
+  v.is(v.looseObject({ class: text, fingerprint: text, message: text }), value),
+);
+
+const experimentsSchema = v.object({
   /** How often the hunt has turned to this run. */
   turns: count,
   /** A find is *confirmed* if shrinking has come to its end, and fresh runs of the small plan have given its rate. */
@@ -30,16 +35,34 @@ export const repeatsSchema = v.object({
   latest: v.nullable(v.object({ message: text, report: v.nullable(text) })),
   /** Which violations are this bug. Present once the find is confirmed. */
   signature: v.optional(signatureSchema),
-  /** The first repeat with each other failure, which may be a bug that the search has not met. */
-  other_failures: v.array(v.object({ summary: text, report: v.nullable(text) })),
   /** Why Minos could not go on repeating the run. */
   error: v.optional(text),
 });
 
+/** A repeat that has ended in another failure than the one that it has looked for. */
+const otherFailureSchema = v.object({
+  /** The repeat's folder, as a path within that of the recorded run. */
+  folder: text,
+  /** The violation that stands for the repeat, and the key of its symptom (../hunt/failure-key.ts). */
+  violation: violationSchema,
+  find: text,
+  /** Present if the failure has become a find of its own, and has had a turn. */
+  repeats: v.optional(experimentsSchema),
+});
+
+export const repeatsSchema = v.object({
+  ...experimentsSchema.entries,
+  /** The first repeat with each other failure, which may be a bug that the search has not met. */
+  other_failures: v.array(otherFailureSchema),
+});
+
+/** What the experiments on one failure have shown. */
+export type Experiments = v.InferOutput<typeof experimentsSchema>;
+export type OtherFailure = v.InferOutput<typeof otherFailureSchema>;
 export type Repeats = v.InferOutput<typeof repeatsSchema>;
 
 /** Says how far the experiments have come. `runs` is the number of the search's runs that have had the failure. */
-export function describeRepeats(repeats: Repeats | undefined, runs: number): string {
+export function describeRepeats(repeats: Experiments | undefined, runs: number): string {
   if (repeats?.is_confirmed === true) return `Confirmed: these steps failed in ${repeats.rate}.`;
 
   const seen = runs === 1 ? "Seen once" : "Not confirmed";

@@ -58,9 +58,10 @@ export interface SessionObserver {
   onEnd?(run: number, result: RunSummary): void;
   /** Receives each line that a run on real nodes prints while it is under way. */
   onLine?(run: number, line: string): void;
-  /** Called when a hunt begins a turn of repeats of this failed run, and when it has recorded their result. */
+  /** Called when a hunt begins a turn of repeats of this failed run. */
   onRepeats?(run: number): void;
-  onRepeated?(run: number): void;
+  /** Called when it has recorded their result. `directory` is the folder of the run, or of its repeat with another failure. */
+  onRepeated?(run: number, directory: string): void;
 }
 
 /** The reason that `performSession` returns if it stopped at its deadline. */

@@ -49,7 +49,7 @@ export interface SummaryRow
   /** The result of an earlier attempt on a machine that was too busy. */
   readonly starved_before?: RunSummary;
   /** What a hunt on real nodes has learned by repeating the run's failure. */
-  readonly repeats?: Repeats;
+  readonly repeats?: Repeats | undefined;
   /** The command that makes a run of a hunt again. In simulation, it also shrinks the violation. */
   readonly again?: string;
   readonly [more: string]: unknown;

@@ -31,6 +31,8 @@ export interface ShrinkRunOptions
   readonly executable: string | undefined;
   /** The user's options for the cluster, such as the path of Toxiproxy. */
   readonly cluster: ClusterSettings;
+  /** The lists of known bugs that the user has accepted, as `--known-bugs` takes them. */
+  readonly knownBugs?: string | undefined;
   /** The share of the usual limit of disk space that the runs may take. Default: 1. */
   readonly diskShare?: number;
   /** Called before the first run, if an earlier `minos shrink` of the same find has left this many runs. */
@@ -74,7 +76,7 @@ export interface ShrunkRun {
  * Throws UsageError if the run's folder cannot be written, or if the runs come to no verdict.
  */
 export async function shrinkRun(find: Find, options: ShrinkRunOptions): Promise<ShrunkRun> {
-  const { executable, signal, cluster, room, cutOff, diskShare } = options;
+  const { executable, signal, cluster, room, cutOff, diskShare, knownBugs } = options;
   const folder = shrinkFolderOf(find);
   orUsageError(
     "the run's folder cannot be written",
@@ -95,7 +97,12 @@ export async function shrinkRun(find: Find, options: ShrinkRunOptions): Promise<
   };
   keepBest();
 
-  const flags = { results: join(folder, "runs"), toxiproxy: cluster.toxiproxy, "base-image": cluster.baseImage };
+  const flags = {
+    results: join(folder, "runs"),
+    toxiproxy: cluster.toxiproxy,
+    "base-image": cluster.baseImage,
+    "known-bugs": knownBugs,
+  };
   const args = Object.entries(flags).flatMap(([name, value]) => (value == null ? [] : [`--${name}`, value]));
   const repeater = new Repeater(search, {
     ...options,

@@ -115,7 +115,8 @@ async function perform(flags: HuntFlags, terminal: Terminal): Promise<ExitCode> 
     if (record.isWorker && shrinkBudget === undefined) return { ...session, runner, after: tellOfParkedBugs };
 
     const cluster = clusterSettingsFrom(ofEveryRun);
-    const beside = new Finisher(record, { ...session, cluster, extraMs: shrinkBudget ?? 0 });
+    const accepted = { parked, knownBugs: ofEveryRun["knownBugs"] };
+    const beside = new Finisher(record, { ...session, ...accepted, cluster, extraMs: shrinkBudget ?? 0 });
     return { ...session, runner, beside, after: tellOfParkedBugs };
   }, terminal);
 }
