@@ -89,3 +89,11 @@ test("a folder of the user keeps its files if a node's data is a link to it", ()
 
   expect(readdirSync(usersFolder)).toEqual(["notes"]);
 });
+
+test("the repeats in the folder of a find do not cost any run its logs", () => {
+  const sizes = { [log]: 10, "shrink/runs/cluster/wal": 2_000 };
+
+  const { runs } = limitedRuns([violation("oversold"), valid], sizes);
+
+  expect(runs.map((run) => readFileSync(join(run, log)).length)).toEqual([10_000, 10_000]);
+});

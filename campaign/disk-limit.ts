@@ -12,6 +12,7 @@ import { foldersIn, nodeDataOf, readJson, runDirectoryAt, storedLogsOf, timeOfSt
 import type { RunSummary } from "./batch/run-summary.js";
 import { failureKeyOf } from "./hunt/failure-key.js";
 import { findAtSpeedOf } from "./record/origin.js";
+import { shrinkFolderOf } from "./repro/trials/journal.js";
 
 const limitVariable = "MINOS_DISK_LIMIT_MB";
 const defaultLimitMb = 100;
@@ -37,6 +38,13 @@ export function bytesOnDisk(path: string): number {
 
   const entries = stats.isDirectory() ? namesIn(path) : [];
   return entries.reduce((sum, name) => sum + bytesOnDisk(join(path, name)), Math.max(stats.size, stats.blocks * 512));
+}
+
+/** The repeats of a run lie in its folder, perhaps with clusters that are under way. They have a limit of their own. */
+function bytesOfRun(folder: string): number {
+  const entries = namesIn(folder).map((name) => join(folder, name));
+  const ownEntries = entries.filter((path) => path !== shrinkFolderOf({ folder }));
+  return ownEntries.reduce((sum, path) => sum + bytesOnDisk(path), 0);
 }
 
 /** A file that cannot be removed only costs space, and must not end a hunt. */
@@ -113,7 +121,7 @@ export class DiskLimit {
     // A valid run has only the files that the system has asked to collect.
     if (!isValid && !this.#keepsData(folder, failure)) removers.data(folder);
 
-    const bytes = bytesOnDisk(folder);
+    const bytes = bytesOfRun(folder);
     this.#runs.set(folder, { folder, isValid, failure, removed: new Set(), bytes });
     this.#bytes += bytes;
     this.#makeRoom();
@@ -168,7 +176,7 @@ export class DiskLimit {
       run.removed.add(part);
       if (part === "everything") this.#runs.delete(run.folder);
 
-      const bytes = bytesOnDisk(run.folder);
+      const bytes = bytesOfRun(run.folder);
       this.#bytes += bytes - run.bytes;
       run.bytes = bytes;
     }
@@ -183,5 +191,5 @@ function isNamed(run: EndedRun, all: readonly EndedRun[]): boolean {
   if (run.failure === "") return false;
 
   const alike = all.filter(({ failure }) => failure === run.failure).map(({ folder }) => folder);
-  return [alike[0], alike.toSorted()[0], alike.at(-1)].includes(run.folder) || existsSync(join(run.folder, "shrink"));
+  return [alike[0], alike.toSorted()[0], alike.at(-1)].includes(run.folder) || existsSync(shrinkFolderOf(run));
 }
