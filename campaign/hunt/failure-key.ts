@@ -3,6 +3,7 @@ import { causeOf } from "../../checker/index.js";
 import { kindOfCrash } from "../../common/index.js";
 import { knownBugsIn } from "../../run/index.js";
 import { suspicionOf, type RunSummary } from "../batch/run-summary.js";
+import { reportsOf } from "../failure/crash-reports.js";
 import { signatureOf } from "../failure/signature.js";
 
 /**
@@ -23,6 +24,7 @@ export function failureKeyOf(run: Pick<RunSummary, "valid" | "violations" | "unk
   if (worst === undefined) return documentedMessage ?? [...knownBugsIn(violations)].join();
 
   const { fingerprints = [worst.name ?? worst.class] } = signatureOf([worst]);
-  // All crashes have the same class. So the key also has the kind of the log line that reported the crash.
-  return `${fingerprints.join()} ${kindOfCrash(worst.logLine ?? "")}`;
+  // All crashes have the same class. So the key also has the kinds of the log lines that reported the crash.
+  const kinds = new Set(reportsOf(worst, violations).map(({ logLine = "" }) => kindOfCrash(logLine)));
+  return `${fingerprints.join()} ${[...kinds].toSorted().join()}`;
 }

@@ -189,11 +189,12 @@ export function openFindsIn(tally: Tally): readonly OpenFind[] {
     .map(({ subject }) => subject.find);
 
   const open = groups.flatMap(({ subject, runs }) => {
-    const chosen = [subject, ...runs].find(canBeRepeated);
-    if (chosen?.directory === undefined || !deservesTurn(subject.repeats, runs.length)) return [];
+    const turns = runs.reduce((sum, { repeats }) => sum + (repeats?.turns ?? 0), 0);
+    const [chosen] = runs.filter(canBeRepeated).toSorted((first, second) => workLeftOf(first) - workLeftOf(second));
+    if (chosen?.directory === undefined || !deservesTurn(subject.repeats, turns, runs.length)) return [];
 
     const { run, directory, repeatFolder, repeats } = chosen;
-    const rank = (repeats?.turns ?? 0) + Number(confirmedSymptoms.includes(subject.find));
+    const rank = turns + Number(confirmedSymptoms.includes(subject.find));
     return { run, directory, repeatFolder, repeats, rank };
   });
   return open.toSorted((first, second) => first.rank - second.rank);
@@ -208,12 +209,22 @@ function canBeRepeated(run: NumberedRun): boolean {
   return hasFiles && labelOf(run) !== "known bug" && decisiveFailureOf(run) === run.violations?.[0];
 }
 
-function deservesTurn(repeats: Experiments | undefined, runs: number): boolean {
-  if (repeats === undefined) return true;
-  if (repeats.is_confirmed) return false;
-  if (repeats.error !== undefined) return repeats.turns < maxTurns.afterError;
-  if (repeats.is_reproduced) return repeats.turns < maxTurns.reproduced;
-  return runs >= minRunsForSecondTry && repeats.turns < maxTurns.notReproduced;
+/**
+ * Estimates how much shrinking a run still needs, in faults. The first run of a find may have ten times as many as a later one.
+ * A run that has come again is worth more than an untried one, and a run that has not is the last choice.
+ */
+function workLeftOf({ repeats, sizes }: NumberedRun): number {
+  if (repeats === undefined) return sizes?.faults ?? 0;
+  return repeats.is_reproduced ? repeats.steps.length / 2 : Number.MAX_VALUE;
+}
+
+/** `turns` and `runs` count those of the whole find, and `best` is what its furthest run has shown. */
+function deservesTurn(best: Experiments | undefined, turns: number, runs: number): boolean {
+  if (best === undefined) return true;
+  if (best.is_confirmed) return false;
+  if (best.error !== undefined) return turns < maxTurns.afterError;
+  if (best.is_reproduced) return turns < maxTurns.reproduced;
+  return runs >= minRunsForSecondTry && turns < maxTurns.notReproduced;
 }
 
 function experimentsOf(find: Find, shrunk: ShrunkRun, turns: number): Experiments {

@@ -3,6 +3,7 @@ import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, test } from "vitest";
 import type { Conditions } from "../../checker/index.js";
+import { kindOfCrash } from "../../common/index.js";
 import { prepareRun } from "../../plan/index.js";
 import { labelOf, type RunSummary, type SeenViolation } from "../batch/run-summary.js";
 import { findLines } from "../record/finds.js";
@@ -30,13 +31,16 @@ const signatureNeeding = (faults: readonly string[]) =>
   withCause(signatureOf([violationAfter(faults)]), { within: faults, before: [] });
 
 /** A hunt each of whose runs has ended with one of these violations. */
-function huntWith(...violations: readonly SeenViolation[]): BatchRecord {
+const huntWith = (...violations: readonly SeenViolation[]): BatchRecord =>
+  huntOfRuns(...violations.map((violation) => ({ violations: [violation] })));
+
+function huntOfRuns(...results: readonly Pick<RunSummary, "violations" | "sizes">[]): BatchRecord {
   const record = newRecord(newResultsFolder(), huntWork(null, { words: { on: "local" } }));
 
-  for (const [run, violation] of violations.entries()) {
+  for (const [run, result] of results.entries()) {
     const directory = join(record.folder.directory, `run-${run + 1}`, "stamp");
     mkdirSync(directory, { recursive: true });
-    const failure = { violations: [violation], directory, story: ["Minos paused n1.", "A write was lost."] };
+    const failure = { ...result, directory, story: ["Minos paused n1.", "A write was lost."] };
     record.ended(run, resultOf(1, { ...failure, find: failureKeyOf(failure) }), true);
   }
   return record;
@@ -104,6 +108,27 @@ describe("the finds of a hunt", () => {
     record.repeated(1, confirmedWith(["kill"]));
 
     expect(runsOfFinds(record)).toEqual([[1], [2]]);
+  });
+
+  test("one crash is one find, whichever of its reports has come first, and a later crash is no part of it", () => {
+    const crash = (logLine: string, timeNs = 1e9): SeenViolation => ({
+      ...violationAfter([], "crash"),
+      logLine,
+      timeNs,
+    });
+    const panic = crash("a job has failed");
+    const exit = crash("panic: the index differs");
+    const record = huntOfRuns(
+      { violations: [panic, exit] },
+      { violations: [exit, panic] },
+      { violations: [crash("out of range"), crash("a job has failed", 9e9)] },
+    );
+    expect(runsOfFinds(record)).toEqual([[1, 2], [3]]);
+
+    const signature = { classes: ["crash"], crash: kindOfCrash("a job has failed") };
+    record.repeated(0, { ...confirmedWith([]), signature });
+
+    expect(runsOfFinds(record)).toEqual([[1, 2], [3]]);
   });
 
   test("a confirmed find tells the failure of its small plan, and offers the regression, also after a resume", () => {
@@ -213,7 +238,20 @@ describe("the turns of repeats", () => {
 
     for (const record of [once, twice]) record.repeated(0, inVain);
 
-    expect([openRunsOf(once), openRunsOf(twice)]).toEqual([[], [1]]);
+    expect([openRunsOf(once), openRunsOf(twice)]).toEqual([[], [2]]);
+  });
+
+  test("the run with the fewest faults is repeated, until shrinking has brought another one further", () => {
+    const runWith = (faults: number) => ({
+      violations: [violationAfter(["kill"])],
+      sizes: { operations: 9, completed: 9, faults, skipped_faults: 0, simulated_ms: 1 },
+    });
+    const record = huntOfRuns(runWith(70), runWith(10));
+    expect(openRunsOf(record)).toEqual([2]);
+
+    record.repeated(0, { ...inVain, is_reproduced: true, steps: ["Killed: n1.", "Paused: n2."] });
+
+    expect(openRunsOf(record)).toEqual([1]);
   });
 
   test("a run whose worst violation is a known bug is not repeated for a lesser one", () => {

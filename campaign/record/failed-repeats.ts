@@ -53,6 +53,7 @@ function fieldsOfRepeat({ folder, violation, find, repeats }: OtherFailure, dire
     story: [],
     notes: [],
     reached: undefined,
+    sizes: undefined,
     repeats: repeats && { ...repeats, other_failures: [] },
   };
 }

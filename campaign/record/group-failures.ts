@@ -10,8 +10,9 @@
 // A cause may be narrower than its bug, as when a kill at a crash point was shrunk although any kill would do. So a confirmed
 // find joins another that looks alike and needs only a part of its conditions, and brings its runs along.
 import { groupBy } from "../../checker/index.js";
-import { classesOf, type RunSummary } from "../batch/run-summary.js";
+import { classesOf, type RunSummary, type SeenViolation } from "../batch/run-summary.js";
 import { lackingConditions, sizeOfCause } from "../failure/cause.js";
+import { reportsOf } from "../failure/crash-reports.js";
 import { hasShapeOf, matches, type Signature } from "../failure/signature.js";
 import { decisiveFailureOf } from "./origin.js";
 import type { Experiments } from "./repeats.js";
@@ -22,7 +23,7 @@ export type FailedRun = Pick<RunSummary, "violations" | "unknown" | "find"> & {
 };
 
 export interface FailureGroup<Run> {
-  /** The run that stands for the group: the confirmed one, or else the one that the hunt repeats, or else the first. */
+  /** The run that stands for the group: the confirmed one, or else the repeated one that has come furthest, or else the first. */
   readonly subject: Run;
   /** All its runs, in the given order. */
   readonly runs: readonly Run[];
@@ -34,16 +35,19 @@ function hasExplanation(run: FailedRun): boolean {
   return (known ?? documented) !== undefined;
 }
 
-function fits(run: FailedRun, signature: Signature | undefined): boolean {
+/** The violations that report the failure which stands for a run. */
+function reportsIn(run: FailedRun): readonly SeenViolation[] {
   const failure = decisiveFailureOf(run);
-  return signature !== undefined && failure !== undefined && !hasExplanation(run) && matches(signature, failure);
+  return failure === undefined ? [] : reportsOf(failure, run.violations);
 }
+
+const fits = (run: FailedRun, signature: Signature | undefined): boolean =>
+  signature !== undefined && !hasExplanation(run) && reportsIn(run).some((report) => matches(signature, report));
 
 /** Compares the proven causes of two confirmed runs. The innocent faults of the runs themselves must not count here. */
 function hasWiderCause(wide: FailedRun, narrow: FailedRun): boolean {
   const { signature } = wide.repeats ?? {};
-  const failure = decisiveFailureOf(narrow);
-  if (signature === undefined || failure === undefined || !hasShapeOf(signature, failure)) return false;
+  if (signature === undefined || !reportsIn(narrow).some((report) => hasShapeOf(signature, report))) return false;
   if (signature.conditions === undefined) return true;
 
   const { within = [], before = [] } = narrow.repeats?.signature?.conditions ?? {};
@@ -70,9 +74,16 @@ export function groupFailures<Run extends FailedRun>(failed: readonly Run[]): re
   const groups = groupBy(failed, (run) => subjectOf(run) ?? run.find ?? classesOf(run).join());
 
   return [...groups].flatMap(([key, runs]) => {
-    const subject = typeof key === "string" ? (runs.find(({ repeats }) => repeats !== undefined) ?? runs[0]) : key;
+    const subject = typeof key === "string" ? (furthestOf(runs) ?? runs[0]) : key;
     return subject === undefined ? [] : { subject, runs };
   });
+}
+
+/** Of the runs that the hunt has repeated, the one that has come again with the fewest faults. */
+function furthestOf<Run extends FailedRun>(runs: readonly Run[]): Run | undefined {
+  const faultsOf = ({ repeats }: Run): number => (repeats?.is_reproduced ? repeats.steps.length : Number.MAX_VALUE);
+  const repeated = runs.filter(({ repeats }) => repeats !== undefined);
+  return repeated.toSorted((first, second) => faultsOf(first) - faultsOf(second))[0];
 }
 
 const conditionCountOf = ({ repeats }: FailedRun): number => sizeOfCause(repeats?.signature?.conditions);

@@ -6,7 +6,14 @@ import type { InjectedFault } from "./injected-faults.js";
 /** A time below this is hard to keep by hand, and the order of the steps says enough. */
 const minToldOffsetMs = 50;
 
-const capitalised = (text: string): string => text.charAt(0).toUpperCase() + text.slice(1);
+/** A fault of this length only stands for a node that starts again at once. */
+const maxUntoldLengthMs = 1;
+
+/** A sentence may begin with the name of a node, which keeps its spelling. */
+function capitalised(text: string, targets: readonly string[]): string {
+  if (targets.some((node) => text.startsWith(`${node} `))) return text;
+  return text.charAt(0).toUpperCase() + text.slice(1);
+}
 
 /**
  * One sentence for each fault, as in "Paused: n2, for 709 ms, from 200 ms into step 1." The nodes are those of the
@@ -16,10 +23,10 @@ export function stepsOfFaults(injected: readonly InjectedFault[], kinds: FaultKi
   return injected.map((step) => {
     const { fault, targets } = step;
     const role = "target" in fault && fault.target.by === "leader" ? " (the leader)" : "";
-    const action = capitalised(describeFault(fault, targets, kinds).begins) + role;
+    const action = capitalised(describeFault(fault, targets, kinds).begins, targets) + role;
     if (!isInForeground(step)) return `${action}, during the steps that follow.`;
 
-    const length = fault.for_ms > 0 ? `, for ${formatDuration(fault.for_ms)}` : "";
+    const length = fault.for_ms > maxUntoldLengthMs ? `, for ${formatDuration(fault.for_ms)}` : "";
     return `${action}${length}${describeStart(step, injected)}.`;
   });
 }
