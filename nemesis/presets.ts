@@ -176,8 +176,8 @@ const search: Traits = { isSearch: true, isPerTier: true };
 /** A family as a hunt draws it. That is also what its name means in `--nemesis`. */
 export const asInHunt = (family: Family): ChosenFamily => ({ ...family, ...search, isRandomised: true });
 
-/** The families with which a run of a hunt begins, if its workload can take them. */
-export const openingFamilies = (): readonly ChosenFamily[] =>
+/** The families with which a run of `explore` begins, if its workload can take them. */
+const openingFamilies = (): readonly ChosenFamily[] =>
   allFamilies()
     .filter(({ opensEachRun }) => opensEachRun)
     .map(asInHunt);

@@ -331,6 +331,16 @@ test("a family that opens a hunt begins its first two runs, even before favourit
   expect(runs.map((run) => run.families[0] === "f")).toEqual([true, true, false]);
 });
 
+test("a family that opens each run does so only until it has led to a failure", () => {
+  const given = { runs: 4, families: [{ name: "f", weight: 1, opensEachRun: true } as const] };
+  const failingAtOnce = (turn: Turn): EndedTurn =>
+    turn.families[0] === "f" ? { ...after(turn, 1), blamed: { workload: null, family: "f" } } : after(turn);
+  const openedByIt = (runs: readonly Turn[]) => runs.map((run) => run.families[0] === "f");
+
+  expect(openedByIt(hunt(given))).toEqual([true, true, true, true]);
+  expect(openedByIt(hunt({ ...given, end: failingAtOnce }))).toEqual([true, false, false, false]);
+});
+
 test("a family that needs a new cluster joins every second run, once a run has shown that the test works", () => {
   const choices = [{ nodes: 3, weight: 1, pairs: pairsOf(keyValue, [...families, "early"]) }];
   const given = { runs: 5, choices, families: [{ name: "early", weight: 1, beginsRun: true } as const] };

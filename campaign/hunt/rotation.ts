@@ -67,6 +67,7 @@ export type Family = Pick<
   | "interceptsFiles"
   | "hasLongTrials"
   | "opensHunt"
+  | "opensEachRun"
   | "beginsRun"
   | "needsConsent"
   | "bestSeenBy"
@@ -174,13 +175,20 @@ function queuedTurn<C extends Choice>(rotation: Rotation<C>, seed: number): Turn
   const blockedFamilies = familiesIn(leftOut.filter(isOfRun));
   const due = queue.filter((pair) => isOfRun(pair) && !blockedFamilies.includes(pair.family));
   const ordered = inOrderOfTrials(familiesOfRun(due, rotation), familiesIn(due), choice, rotation);
-  const isEarly = rotation.ended.length + rotation.underWay.length < openingRuns;
-  const opening = familiesIn(due).filter(
-    (name) => isEarly && familyNamed(name, rotation).opensHunt === true && failuresOf(name, rotation) === 0,
-  );
+  const opening = openingAmong(familiesIn(due), rotation);
   const passedOver = isPassedOver(head.family, rotation) ? [head.family] : [];
   const families = distinct([...opening, ...passedOver, ...ordered]);
   return { choice, nodes: choice.nodes, workloads: fewOf(workloads, families, choice, rotation), families };
+}
+
+/** The families that come before all others. One that has led to a failure would end each run before the others had a trial. */
+function openingAmong(names: readonly string[], rotation: Rotation<Choice>): readonly string[] {
+  const withoutFailure = names.filter((name) => failuresOf(name, rotation) === 0);
+  const thatHave = (trait: "opensEachRun" | "opensHunt"): readonly string[] =>
+    withoutFailure.filter((name) => familyNamed(name, rotation)[trait] === true);
+
+  const isEarly = rotation.ended.length + rotation.underWay.length < openingRuns;
+  return [...thatHave("opensEachRun"), ...(isEarly ? thatHave("opensHunt") : [])];
 }
 
 /**

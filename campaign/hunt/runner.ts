@@ -152,7 +152,8 @@ function wantedLengthMs(
     families,
   );
   const names = nemesis?.split(",") ?? [];
-  const hasFavourite = choices.some((choice) => choice.nodes === nodes && choice.favourites?.includes(names[0] ?? ""));
+  const first = names.find((name) => families.find((family) => family.name === name)?.opensEachRun !== true) ?? "";
+  const hasFavourite = choices.some((choice) => choice.nodes === nodes && choice.favourites?.includes(first));
   // The run behind a frequent failure is the only one in which its family gets many trials, so it has the full length.
   const hasFullLength = nemesis === null || onViolation === "continue";
   const shareOfWeights = hasFullLength ? 1 : totalWeightOf(names, families) / allWeights;

@@ -20,8 +20,8 @@ const familiesOfTrials = (faults: readonly DrawnFault[]) => [
 ];
 const namesFor = (limits: ScheduleLimits) => exploredFamilies(limits).map(({ name }) => name);
 
-test("each run of an election begins with a trial that stalls the leader for two to three leases", () => {
-  const faults = drawn({ ...election, seed: 1, nemesis: "partition-shapes" });
+test("each exploring run of an election begins with a trial that stalls the leader for two to three leases", () => {
+  const faults = drawn({ ...election, seed: 1, nemesis: "explore" });
 
   const stall = faults.findLast(({ trial }) => trial === 1);
 
@@ -37,8 +37,8 @@ test("a rule of the user gets no faults of the outside service because it has a 
   expect(namesFor({ ...application, workload })).not.toContain("outside-failures");
 });
 
-test("each run of an application begins with a trial that disturbs the outside service in all five ways", () => {
-  const faults = drawn({ ...application, seed: 1, nemesis: "partition-shapes" });
+test("each exploring run of an application begins with a trial that disturbs the outside service in all five ways", () => {
+  const faults = drawn({ ...application, seed: 1, nemesis: "explore" });
 
   const opening = faults.filter(({ trial, background }) => trial === 1 && background !== true);
 
@@ -57,5 +57,5 @@ test.each([1, 2, 3, 4])("with the seed %i, an application gets its families in t
 
   const faults = drawn({ ...application, seed, nemesis: named.join(",") });
 
-  expect(familiesOfTrials(faults).slice(0, 5)).toEqual(["outside-failures", ...named]);
+  expect(familiesOfTrials(faults).slice(0, 4)).toEqual(named);
 });

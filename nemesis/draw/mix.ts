@@ -13,7 +13,6 @@ import {
   asInHunt,
   huntDefaults,
   mainFirst,
-  openingFamilies,
   presetNames,
   presets,
   waiveLeaderChanges,
@@ -74,8 +73,7 @@ function presetOf(name: string): Preset {
 const presetOfFamily = (family: Family): Preset => ({
   name: family.name,
   ...huntDefaults,
-  // A row that the test cannot take would push this family behind those that are named after it.
-  families: (limits) => [openingFamilies().filter((opening) => canTake(opening, limits)), [asInHunt(family)]],
+  families: [[asInHunt(family)]],
   assertFits(limits) {
     if (canTake(asInHunt(family), limits)) return;
 

@@ -54,6 +54,11 @@ export interface FaultFamily {
    * a few trials, so its first runs begin with this one.
    */
   readonly opensHunt?: true;
+  /**
+   * Only one workload can take the family, and it aims at the very promise of that workload. So each run of `explore` begins
+   * with it, and so does each run of a hunt until the family has led to a failure.
+   */
+  readonly opensEachRun?: true;
   /** The family needs a consent of the user, who then expects to see it. So a hunt tries it before other favourites. */
   readonly needsConsent?: true;
   /**
@@ -80,11 +85,6 @@ export interface Family extends FaultFamily {
   readonly needsSteadyLoad?: true;
   /** A sequence of the family disturbs a tier together with the clients or the outside service, so it gets whole groups. */
   readonly choosesTiers?: true;
-  /**
-   * Only one workload can take the family, and it aims at the very promise of that workload. A run without it would say
-   * little, so each run with families of a hunt begins with it, unasked.
-   */
-  readonly opensEachRun?: true;
   /**
    * The family's steps wait for the nodes to replace a leader that they no longer hear. An operator need not do that, so
    * a system with an appointed leader gets the family only by name.
