@@ -33,6 +33,7 @@ export interface Passage extends Sighting {
 interface Unanswered {
   readonly request: OpenRequest;
   readonly correlation: number | string | undefined;
+  readonly content: Content;
 }
 
 /** What the frames of one message have said so far. */
@@ -150,7 +151,7 @@ export class Conversation {
     if (message.type === "answer" && message.isInTransaction !== true) this.#transaction = null;
     const awaitsAnswer = message.type === "request" && message.isOneWay !== true;
     if (awaitsAnswer && this.#unanswered.length < maxUnanswered)
-      this.#unanswered.push({ request, correlation: message.correlation });
+      this.#unanswered.push({ request, correlation: message.correlation, content });
     else this.trace.record(request);
   }
 
@@ -168,8 +169,13 @@ export class Conversation {
   /** Completes the request to which an answer belongs. Returns undefined if that request was not seen. */
   #answer(answer: Extract<Message, { type: "answer" }>, content: Content, time: number): OpenRequest | undefined {
     const position = this.#unanswered.findIndex(({ correlation }) => correlation === answer.correlation);
-    const request = position < 0 ? undefined : this.#unanswered.splice(position, 1)[0]?.request;
-    if (request === undefined) return undefined;
+    const [asked] = position < 0 ? [] : this.#unanswered.splice(position, 1);
+    if (asked === undefined) return undefined;
+
+    // A request that looks a row up by its key may get the id only in its answer, and that explains the key.
+    const { request } = asked;
+    if (request.ids.length === 0 && content.ids.length === 1)
+      this.trace.ids.followKeys(request.kind, asked.content.frames, content.ids);
 
     request.ids = this.#withIdsOfKeys(`answer to ${request.kind}`, content, union(request.ids, content.ids));
     request.answer = { time, summary: answer.summary };

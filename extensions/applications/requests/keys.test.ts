@@ -110,6 +110,18 @@ test("a job that has waited behind hundreds of others is still followed", () => 
   expect(assigned).toEqual(backlog.map(({ id }) => [[id], [id], [id]]));
 });
 
+test("a key is learned behind a backlog too, if a statement looks the id up by it", () => {
+  const application = new Application();
+  const backlog = Array.from({ length: 300 }, () => application.insertOrder());
+
+  const assigned = backlog.slice(0, 10).map(({ id, order }) => {
+    application.query("SELECT mail FROM orders WHERE id = $1", [int32(order)], [String(id)]);
+    return application.query("UPDATE orders SET done = true WHERE id = $1", [int32(order)]);
+  });
+
+  expect(assigned.at(-1)).toEqual([backlog[9]?.id]);
+});
+
 test("neither a constant nor a slow counter is taken for a key", () => {
   const application = new Application();
 

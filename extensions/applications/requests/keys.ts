@@ -7,12 +7,12 @@
 // A small number means nothing by itself, since there is also an order 23. So Minos learns from the traffic which *field*
 // refers to which. A field is a label (possible-keys.ts) in one kind of request or answer. It *holds keys* if it has stood beside
 // single ids, with another value for each. Another field *refers* to it if each new value there has just been its newest
-// key, or one of the newest. That takes five to ten jobs for each step of the chain.
+// key, or one of the newest. That takes five jobs or more for each step of the chain.
 //
 // Two counters may run in step, so that a field seems to refer to both. That does no harm while they agree. When a failed
 // insert has put one ahead, the wrong one lacks the next number or has only an old key for it, and so loses its lead.
 import { getOrCreate } from "../../../checker/index.js";
-import type { PossibleKey } from "./possible-keys.js";
+import { isUuid, type PossibleKey } from "./possible-keys.js";
 
 const limits = { fields: 2_000, valuesOfField: 5_000 };
 /** A field refers to another from the score `needed` on. The best score stops at `max`, so that a rival can catch up. */
@@ -80,7 +80,8 @@ class Field {
   }
 
   /**
-   * An old key adds almost nothing. So a backlog neither teaches nor unteaches, and a slow counter never scores enough.
+   * An old number adds almost nothing. So a backlog neither teaches nor unteaches, and a slow counter never scores enough.
+   * A UUID is never equal by chance, and adds as much at any age.
    * An id that has passed already adds nothing, or a counter that is one ahead would fit as well as the right one.
    * Fields that name the same id gain alike, so that an earlier one can stand in if Minos has not read the latest yet.
    */
@@ -89,7 +90,7 @@ class Field {
     const gainsById = new Map<number | undefined, number>([[undefined, scores.ofUnknownValue]]);
     for (const { field, key } of guesses) {
       if (key === undefined || passedIds.has(key.id)) continue;
-      const gain = 1 / (field.#keyCount - key.ordinal);
+      const gain = isUuid(value) ? 1 : 1 / (field.#keyCount - key.ordinal);
       gainsById.set(key.id, Math.max(gain, gainsById.get(key.id) ?? 0));
     }
 

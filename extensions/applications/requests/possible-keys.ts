@@ -19,6 +19,9 @@ const keyOrWord = new RegExp(`(${uuid}|${number})|[a-z]{2,}`, "gi");
 const onlyNumbers = /^[[{]?[\d, ]+[\]}]?$/;
 const wordBeforeList = /^(?:in|any|array)$/i;
 
+/** Whether a possible key is a UUID, and not a number. */
+export const isUuid = (key: string): boolean => key.includes("-");
+
 export function possibleKeysIn(values: readonly string[]): readonly PossibleKey[] {
   const keys: PossibleKey[] = [];
 

@@ -106,11 +106,32 @@ export function decisiveStepOf(allSteps: readonly Step[]): Step | undefined {
   const inVain = calls.findLast((call) => isDisturbed(call) && !doneRoutes.has(call.kind));
   if (doneRoutes.size > 0 && inVain !== undefined) return inVain;
 
+  const ofUsedUpTry = decisiveOfUsedUpTry(steps);
+  if (ofUsedUpTry !== undefined) return ofUsedUpTry;
+
   // What has hit the node that had the id last comes first, and then the latest of the other faults.
   const last = steps.findLast((step) => isCertain(step) && isSubstantial(step));
   const sinceLast = last === undefined ? [] : steps.slice(steps.indexOf(last));
-  const atItsNode = sinceLast.filter(({ from }) => from === last?.from || from === last?.to);
-  return firstDisturbed(atItsNode) ?? firstDisturbed(steps.toReversed());
+  return firstDisturbed(atNodesOf(last, sinceLast)) ?? firstDisturbed(steps.toReversed());
+}
+
+const atNodesOf = (request: Step | undefined, steps: readonly Step[]): readonly Step[] =>
+  steps.filter(({ from }) => from === request?.from || from === request?.to);
+
+/**
+ * A queue may hand a job out again, only for the worker to find no row to work on any more. The id was then lost in the
+ * last try that still found one, and the faults of the later deliveries are innocent.
+ */
+function decisiveOfUsedUpTry(steps: readonly Step[]): Step | undefined {
+  const statements = steps.filter((step) => isCertain(step) && /^\d+ rows?$/.test(step.answer ?? ""));
+  const inVain = statements.at(-1);
+  if (inVain?.answer !== "0 rows") return undefined;
+
+  const lastTry = statements.findLast(({ kind, answer }) => kind === inVain.kind && answer !== inVain.answer);
+  if (lastTry === undefined) return undefined;
+
+  const between = steps.slice(steps.indexOf(lastTry), steps.indexOf(inVain));
+  return firstDisturbed(atNodesOf(lastTry, between)) ?? firstDisturbed(between);
 }
 
 function describeSubmits({ id, submits, accepted }: Submission): string {

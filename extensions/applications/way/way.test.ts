@@ -63,6 +63,17 @@ test("a broken request in the transaction of another id stays out", () => {
   );
 });
 
+test("a job that comes again and finds no row is blamed on its first try, and not on a break of the second", () => {
+  const claim = (atMs: number, summary: string) =>
+    request(atMs, "UPDATE orders SET claimed", { ids: [failedId], answer: { time: (atMs + 1) * 1e6, summary } });
+  const broken = (atMs: number, kind: string) => request(atMs, kind, { ids: [failedId], broken: "answer-lost" });
+  const steps = [claim(2100, "1 row"), broken(2110, "GET template"), claim(5000, "0 rows"), broken(5010, "HDEL jobs")];
+
+  const { failed } = told(sampleApplication(steps));
+
+  expect(failed.steps.find(({ isDecisive }) => isDecisive === true)?.text).toBe("GET template");
+});
+
 test("a request that has waited stands at the time of its answer", () => {
   const answer = { time: 2003e6, summary: "1 item" };
 
