@@ -10,7 +10,7 @@ import { assertNoMountIn, isOwnFolder, logFile, logTimesFile, namesIn, removeFol
 import { orElse, UsageError, writeAtomically } from "../common/index.js";
 import { foldersIn, nodeDataOf, readJson, runDirectoryAt, storedLogsOf, timeOfStamp } from "../run/index.js";
 import type { RunSummary } from "./batch/run-summary.js";
-import { failureKeyOf } from "./hunt/failure-key.js";
+import { keyWithRequestsOf } from "./hunt/failure-key.js";
 import { findAtSpeedOf } from "./record/origin.js";
 import { shrinkFolderOf } from "./repro/trials/journal.js";
 
@@ -116,7 +116,7 @@ export class DiskLimit {
     if (this.#runs.has(folder) || !existsSync(folder)) return;
 
     const outcome: Result = result ?? orElse({}, () => readJson(runDirectoryAt(folder).verdictFile) as Result);
-    const failure = failureKeyOf(outcome) || (findAtSpeedOf(outcome)?.withheld?.class ?? "");
+    const failure = keyWithRequestsOf(outcome) || (findAtSpeedOf(outcome)?.withheld?.class ?? "");
     const isValid = outcome.valid === true;
     // A valid run has only the files that the system has asked to collect.
     if (!isValid && !this.#keepsData(folder, failure)) removers.data(folder);

@@ -176,6 +176,10 @@ const search: Traits = { isSearch: true, isPerTier: true };
 /** A family as a hunt draws it. That is also what its name means in `--nemesis`. */
 export const asInHunt = (family: Family): ChosenFamily => ({ ...family, ...search, isRandomised: true });
 
+/** The families that each run with families of a hunt begins with, if its workload can take them. */
+export const familiesNeededForVerdict = (): readonly ChosenFamily[] =>
+  openingFamilies().filter(({ isNeededForVerdict }) => isNeededForVerdict);
+
 /** The families with which a run of `explore` begins, if its workload can take them. */
 const openingFamilies = (): readonly ChosenFamily[] =>
   allFamilies()

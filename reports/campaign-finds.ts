@@ -24,7 +24,7 @@ export interface FindCard {
   readonly origin: string;
   /** The numbers of its runs. */
   readonly runs: readonly number[];
-  /** Set if only a repeat of that run has shown it. */
+  /** Set if no run of the search has had the failure, but only a repeat of the run in `runs`. */
   readonly isOfRepeat?: boolean;
   /** The command that takes it further, or null if there is none. */
   readonly next: string | null;

@@ -11,6 +11,12 @@ export function reportsOf(failure: SeenViolation, violations: readonly SeenViola
   if (logLine === undefined || timeNs == null) return [failure];
 
   const isOfSameCrash = (other: SeenViolation): boolean =>
-    other.logLine !== undefined && Math.abs((other.timeNs ?? Infinity) - timeNs) <= sameCrashNs;
+    other.logLine !== undefined &&
+    subjectOf(other) === subjectOf(failure) &&
+    other.known?.title === failure.known?.title &&
+    Math.abs((other.timeNs ?? Infinity) - timeNs) <= sameCrashNs;
   return violations.filter(isOfSameCrash);
 }
+
+/** The message of a crash begins with its node, as in "Node n2 exited". */
+const subjectOf = ({ message }: SeenViolation): string => message.split(" ", 2).join(" ");

@@ -5,6 +5,7 @@ import { knownBugsIn } from "../../run/index.js";
 import { suspicionOf, type RunSummary } from "../batch/run-summary.js";
 import { reportsOf } from "../failure/crash-reports.js";
 import { signatureOf } from "../failure/signature.js";
+import { decisiveFailureOf } from "../record/origin.js";
 
 /**
  * A key that is equal for runs with the same failure, and empty for a run without one. A violation that is a known bug,
@@ -27,4 +28,10 @@ export function failureKeyOf(run: Pick<RunSummary, "valid" | "violations" | "unk
   // All crashes have the same class. So the key also has the kinds of the log lines that reported the crash.
   const kinds = new Set(reportsOf(worst, violations).map(({ logLine = "" }) => kindOfCrash(logLine)));
   return `${fingerprints.join()} ${[...kinds].toSorted().join()}`;
+}
+
+/** The key of a failure, with the broken requests that carried its id. Those tell two flaws of an application apart. */
+export function keyWithRequestsOf(run: Pick<RunSummary, "valid" | "violations" | "unknown">): string {
+  const { requests = [] } = decisiveFailureOf(run)?.window ?? {};
+  return [failureKeyOf(run), ...requests].join();
 }

@@ -53,8 +53,9 @@ export interface FinisherOptions extends Pick<Session, "workers" | "executable" 
   readonly cluster: ClusterSettings;
   /** How long the repeats may go on after the search has ended. */
   readonly extraMs: number;
-  /** The bugs that the user has parked, and the value of `--known-bugs`. A repeat that meets such a bug gives no new find. */
+  /** The bugs that the user has parked. A repeat that meets one gives no new find. */
   readonly parked: readonly ParkedBug[];
+  /** The value of `--known-bugs`, which the repeats get too. */
   readonly knownBugs: string | undefined;
 }
 
@@ -62,8 +63,8 @@ export interface FinisherOptions extends Pick<Session, "workers" | "executable" 
 interface OpenFind {
   readonly run: number;
   readonly directory: string;
-  /** Present if the failure is not that of the search's run, but of a repeat in this folder within it. */
-  readonly repeatFolder?: string | undefined;
+  /** Leads from the search's run to the repeat that has had the failure. Empty if that run has had it itself. */
+  readonly repeatFolders: readonly string[];
   readonly repeats: Experiments | undefined;
 }
 
@@ -120,7 +121,7 @@ export class Finisher implements WorkBesideRuns {
 
   /** Shrinks a find for one turn, and records what that has shown. Resolves to false if it can have no turn. */
   async #takeTurn(open: OpenFind, endMs: number, observer: SessionObserver): Promise<boolean> {
-    const { run, directory, repeatFolder, repeats } = open;
+    const { run, directory, repeatFolders, repeats } = open;
     const { executable, cluster, code, parked, knownBugs } = this.options;
     // Repeats of changed code would say nothing about the find.
     if (code?.hasChanged() === true) return false;
@@ -142,11 +143,11 @@ export class Finisher implements WorkBesideRuns {
 
       const experiments = experimentsOf(find, shrunk, turns);
       const others = otherFailuresIn(find, shrunk.attempts, parked);
-      this.record.repeated(run, withTurn(earlier, { repeatFolder, experiments, others }));
+      this.record.repeated(run, withTurn(earlier, { repeatFolders, experiments, others }));
     } catch (error) {
       // The violation stands whatever becomes of its repeats, so their error must not end the hunt.
       const experiments = { ...noExperiments, ...repeats, turns, error: messageOf(error) };
-      this.record.repeated(run, withTurn(earlier, { repeatFolder, experiments, others: [] }));
+      this.record.repeated(run, withTurn(earlier, { repeatFolders, experiments, others: [] }));
     }
     observer.onRepeated?.(run, directory);
     return true;
@@ -193,9 +194,9 @@ export function openFindsIn(tally: Tally): readonly OpenFind[] {
     const [chosen] = runs.filter(canBeRepeated).toSorted((first, second) => workLeftOf(first) - workLeftOf(second));
     if (chosen?.directory === undefined || !deservesTurn(subject.repeats, turns, runs.length)) return [];
 
-    const { run, directory, repeatFolder, repeats } = chosen;
+    const { run, directory, repeatFolders = [], repeats } = chosen;
     const rank = turns + Number(confirmedSymptoms.includes(subject.find));
-    return { run, directory, repeatFolder, repeats, rank };
+    return { run, directory, repeatFolders, repeats, rank };
   });
   return open.toSorted((first, second) => first.rank - second.rank);
 }

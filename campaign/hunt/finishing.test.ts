@@ -110,7 +110,7 @@ describe("the finds of a hunt", () => {
     expect(runsOfFinds(record)).toEqual([[1], [2]]);
   });
 
-  test("one crash is one find, whichever of its reports has come first, and a later crash is no part of it", () => {
+  test("one crash is one find, whichever of its reports has come first, and a later or remote crash is no part of it", () => {
     const crash = (logLine: string, timeNs = 1e9): SeenViolation => ({
       ...violationAfter([], "crash"),
       logLine,
@@ -121,7 +121,7 @@ describe("the finds of a hunt", () => {
     const record = huntOfRuns(
       { violations: [panic, exit] },
       { violations: [exit, panic] },
-      { violations: [crash("out of range"), crash("a job has failed", 9e9)] },
+      { violations: [crash("out of range"), crash("a job has failed", 9e9), { ...panic, message: "Node n2 exited" }] },
     );
     expect(runsOfFinds(record)).toEqual([[1, 2], [3]]);
 
@@ -168,7 +168,7 @@ describe("the finds of a hunt", () => {
 describe("another failure in the repeats of a find", () => {
   const otherFailure = (violation: SeenViolation): OtherFailure => ({
     folder: "shrink/runs/7",
-    violation,
+    violations: [violation],
     find: failureKeyOf({ violations: [violation] }),
   });
 
@@ -187,16 +187,21 @@ describe("another failure in the repeats of a find", () => {
 
     expect(second?.[0]).toBe("found    lost write in a repeat of run 1");
     expect(second).toContain(`  shrink minos shrink ${directory}`);
-    expect(openFindsIn(record.tally)).toMatchObject([{ run: 0, directory, repeatFolder: "shrink/runs/7" }]);
+    expect(openFindsIn(record.tally)).toMatchObject([{ run: 0, directory, repeatFolders: ["shrink/runs/7"] }]);
   });
 
   test("is confirmed by its own turn, which leaves the first find as it was", () => {
     const record = huntWhoseRepeatHad(violationAfter(["pause"]));
-    const turn = { repeatFolder: "shrink/runs/7", experiments: confirmedWith(["pause"]), others: [] };
+    const turn = {
+      repeatFolders: ["shrink/runs/7"],
+      experiments: confirmedWith(["pause"]),
+      others: [otherFailure(violationAfter(["pause"], "unavailable"))],
+    };
 
     record.repeated(0, withTurn(record.tally.repeats.get(0), turn));
 
     expect(findsIn(reopened(record)).map(({ cause }) => cause?.within)).toEqual([["kill"], ["pause"]]);
+    expect(findsIn(record).map((find) => find.other_failures.length)).toEqual([0, 1]);
     expect(openFindsIn(record.tally)).toEqual([]);
   });
 

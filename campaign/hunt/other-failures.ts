@@ -1,15 +1,17 @@
 // Keeps the other failures that the repeats of a find have met. ../record/failed-repeats.ts makes finds of some of them.
 import { existsSync } from "node:fs";
-import { dirname, join, relative } from "node:path";
+import { dirname, relative } from "node:path";
 import { groupBy } from "../../checker/index.js";
+import { orElse } from "../../common/index.js";
 import { readStoredVerdict, runDirectoryAt } from "../../run/index.js";
-import { withoutProof } from "../batch/run-summary.js";
+import { withoutProof, type SeenViolation } from "../batch/run-summary.js";
+import { reportsOf } from "../failure/crash-reports.js";
 import { decisiveFailureOf } from "../record/origin.js";
 import type { Experiments, OtherFailure, Repeats } from "../record/repeats.js";
 import type { ParkedBug } from "../repro/regressions/parked.js";
 import type { Find } from "../repro/trials/find.js";
 import type { Attempt } from "../repro/trials/search.js";
-import { failureKeyOf } from "./failure-key.js";
+import { failureKeyOf, keyWithRequestsOf } from "./failure-key.js";
 import { withParkedBugs } from "./parked-bugs.js";
 
 /** The other failures of these attempts, as far as their files are still there. Their folders lie within that of the find. */
@@ -21,38 +23,47 @@ export function otherFailuresIn(
   return attempts.flatMap(({ end, report }) => {
     if (end !== "other" || report === null || !existsSync(report)) return [];
 
+    // The violation of the find stands whatever has become of the files of this repeat.
     const directory = runDirectoryAt(dirname(report));
-    const { violations, unknown } = readStoredVerdict(directory);
-    const run = withParkedBugs({ violations, unknown }, parked);
+    const verdict = orElse(null, () => readStoredVerdict(directory));
+    const run = withParkedBugs({ violations: verdict?.violations ?? [], unknown: verdict?.unknown ?? [] }, parked);
     const decisive = decisiveFailureOf(run);
     if (decisive === undefined) return [];
 
-    const { window, logLine } = decisive;
-    const violation = { ...withoutProof(decisive), ...(window && { window }), ...(logLine && { logLine }) };
-    return { folder: relative(find.folder, directory.path), violation, find: failureKeyOf(run) };
+    // A shrink follows the worst violation, so the hunt must be able to see if that is another one.
+    const kept = new Set([...run.violations.slice(0, 1), ...reportsOf(decisive, run.violations)]);
+    return {
+      folder: relative(find.folder, directory.path),
+      violations: [...kept].map(inBrief),
+      find: failureKeyOf(run),
+    };
   });
 }
 
+function inBrief(violation: SeenViolation): SeenViolation {
+  const { window, logLine, timeNs = null } = violation;
+  return { ...withoutProof(violation), timeNs, ...(window && { window }), ...(logLine && { logLine }) };
+}
+
 export interface Turn {
-  /** Present if the turn was that of another failure, which has this folder within that of the search's run. */
-  readonly repeatFolder: string | undefined;
+  /** Leads from the search's run to the repeat that has had the turn. Empty if that run has had it itself. */
+  readonly repeatFolders: readonly string[];
   readonly experiments: Experiments;
   readonly others: readonly OtherFailure[];
 }
 
 /** Adds what a turn has shown to what was known about a run of the search. */
-export function withTurn(earlier: Repeats | undefined, { repeatFolder, experiments, others }: Turn): Repeats {
-  const met = others.map((other) => ({ ...other, folder: join(repeatFolder ?? "", other.folder) }));
-  const firstOfEach = [...groupBy([...(earlier?.other_failures ?? []), ...met], identityOf).values()].flatMap((alike) =>
-    alike.slice(0, 1),
-  );
-  if (earlier === undefined || repeatFolder === undefined) return { ...experiments, other_failures: firstOfEach };
+export function withTurn(earlier: Repeats | undefined, turn: Turn): Repeats {
+  const [folder, ...deeper] = turn.repeatFolders;
+  if (earlier === undefined || folder === undefined) {
+    const groups = groupBy([...(earlier?.other_failures ?? []), ...turn.others], keyWithRequestsOf);
+    return { ...turn.experiments, other_failures: [...groups.values()].flatMap((alike) => alike.slice(0, 1)) };
+  }
 
-  const updated = firstOfEach.map((other) =>
-    other.folder === repeatFolder ? { ...other, repeats: experiments } : other,
+  const updated = earlier.other_failures.map((other) =>
+    other.folder === folder
+      ? { ...other, repeats: withTurn(other.repeats, { ...turn, repeatFolders: deeper }) }
+      : other,
   );
   return { ...earlier, other_failures: updated };
 }
-
-/** Two flaws of an application may each lose an id, and the statements that they lie at tell them apart. */
-const identityOf = ({ find, violation }: OtherFailure): string => [find, ...(violation.window?.requests ?? [])].join();

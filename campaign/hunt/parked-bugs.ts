@@ -33,7 +33,8 @@ export function avoidingParkedBugs(
   bugs: readonly ParkedBug[],
 ): { readonly hunt: RealHunt; readonly avoided: readonly string[] } {
   const provoking = bugs.flatMap(({ families }) => families);
-  const avoided = hunt.families.map(({ name }) => name).filter((name) => provoking.includes(name));
+  const avoidable = hunt.families.filter(({ isNeededForVerdict }) => isNeededForVerdict !== true);
+  const avoided = avoidable.map(({ name }) => name).filter((name) => provoking.includes(name));
 
   const choices = hunt.choices
     .map((choice) => ({ ...choice, pairs: choice.pairs.filter(({ family }) => !avoided.includes(family)) }))

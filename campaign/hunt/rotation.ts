@@ -68,6 +68,7 @@ export type Family = Pick<
   | "hasLongTrials"
   | "opensHunt"
   | "opensEachRun"
+  | "isNeededForVerdict"
   | "beginsRun"
   | "needsConsent"
   | "bestSeenBy"
@@ -184,11 +185,11 @@ function queuedTurn<C extends Choice>(rotation: Rotation<C>, seed: number): Turn
 /** The families that come before all others. One that has led to a failure would end each run before the others had a trial. */
 function openingAmong(names: readonly string[], rotation: Rotation<Choice>): readonly string[] {
   const withoutFailure = names.filter((name) => failuresOf(name, rotation) === 0);
-  const thatHave = (trait: "opensEachRun" | "opensHunt"): readonly string[] =>
+  const namesWithTrait = (trait: "opensEachRun" | "opensHunt"): readonly string[] =>
     withoutFailure.filter((name) => familyNamed(name, rotation)[trait] === true);
 
   const isEarly = rotation.ended.length + rotation.underWay.length < openingRuns;
-  return [...thatHave("opensEachRun"), ...(isEarly ? thatHave("opensHunt") : [])];
+  return [...namesWithTrait("opensEachRun"), ...(isEarly ? namesWithTrait("opensHunt") : [])];
 }
 
 /**

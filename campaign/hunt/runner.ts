@@ -210,7 +210,7 @@ function turnOfCell({ choices, prepared }: RealHunt, cell: Cell): Turn {
 function explainedRunsIn(tally: Tally): readonly number[] {
   return failureGroupsIn(tally).flatMap(({ subject, runs }) =>
     runs
-      .filter(({ repeatFolder }) => repeatFolder === undefined)
+      .filter(({ repeatFolders }) => repeatFolders === undefined)
       .filter((run) => subject.repeats?.is_confirmed === true || labelOf(run) === "known bug")
       .map(({ run }) => run),
   );

@@ -7,53 +7,58 @@ import { join } from "node:path";
 import { runDirectoryAt } from "../../run/index.js";
 import { lackingConditions } from "../failure/cause.js";
 import type { FailedRun } from "./group-failures.js";
+import { decisiveFailureOf } from "./origin.js";
 import type { OtherFailure, Repeats } from "./repeats.js";
 
 /** A run of the search, or a repeat of one. Both have the number of that run. */
 export interface FailedRunOrRepeat extends FailedRun {
   readonly directory?: unknown;
-  /** Present for a repeat: its folder within that of the search's run. */
-  readonly repeatFolder?: string | undefined;
-  readonly repeats?: Repeats | undefined;
+  /** Present for a repeat: its folder within that of the search's run. A repeat of a repeat has one more, and so on. */
+  readonly repeatFolders?: readonly string[] | undefined;
 }
 
 const classesThatNameTheirBug = ["crash", "assertion"];
 
-export function isFindOfItsOwn({ violation }: OtherFailure, { signature }: Repeats): boolean {
-  if (violation.known !== undefined) return false;
-  if (classesThatNameTheirBug.includes(violation.class)) return true;
+/** Whether another failure that has come in these repeats is a further find. */
+export function isFindOfItsOwn(other: OtherFailure, { signature }: Repeats): boolean {
+  const failure = decisiveFailureOf(other);
+  if (failure === undefined || failure.known !== undefined) return false;
+  if (classesThatNameTheirBug.includes(failure.class)) return true;
 
   const cause = signature?.conditions;
-  return cause !== undefined && lackingConditions(cause, violation.window?.conditions).length > 0;
+  return cause !== undefined && lackingConditions(cause, failure.window?.conditions).length > 0;
 }
 
 /** The failed runs of a search, followed by those of their repeats that count as failed runs too. */
 export function withFailedRepeats<Run extends FailedRunOrRepeat>(runs: readonly Run[]): readonly Run[] {
   const repeated = runs.flatMap((run) => {
-    const { directory, repeats } = run;
+    const { directory, repeats, repeatFolders = [] } = run;
     if (typeof directory !== "string" || repeats === undefined) return [];
 
     const ownFinds = repeats.other_failures.filter((other) => isFindOfItsOwn(other, repeats));
-    return ownFinds.map((other) => ({ ...run, ...fieldsOfRepeat(other, directory) }));
+    return ownFinds.map((other) => ({
+      ...run,
+      ...fieldsOfRepeat(other, join(directory, other.folder)),
+      repeatFolders: [...repeatFolders, other.folder],
+    }));
   });
-  return [...runs, ...repeated];
+  return repeated.length === 0 ? runs : [...runs, ...withFailedRepeats(repeated)];
 }
 
-/** Replaces all that a run says about its own failure. */
-function fieldsOfRepeat({ folder, violation, find, repeats }: OtherFailure, directoryOfRun: string) {
-  const directory = join(directoryOfRun, folder);
+/** The fields with which a repeat replaces all that its run says about its own failure. */
+function fieldsOfRepeat(other: OtherFailure, directory: string) {
+  const { violations, find, repeats } = other;
   return {
     directory,
     report: runDirectoryAt(directory).reportFile,
-    repeatFolder: folder,
-    violations: [violation],
+    violations,
     unknown: [],
     find,
-    summary: violation.message,
+    summary: decisiveFailureOf(other)?.message ?? "",
     story: [],
     notes: [],
     reached: undefined,
     sizes: undefined,
-    repeats: repeats && { ...repeats, other_failures: [] },
+    repeats,
   };
 }

@@ -67,7 +67,7 @@ export function findsOf(rows: readonly SummaryRow[], options: Options): readonly
 
   return groupFailures(failed).map(({ subject, runs: sameRuns }) => {
     const directory = directoryOf(subject);
-    const ofSearch = sameRuns.filter(({ repeatFolder }) => repeatFolder === undefined);
+    const ofSearch = sameRuns.filter(({ repeatFolders }) => repeatFolders === undefined);
     const classes = [...new Set(sameRuns.flatMap((row) => decisiveFailureOf(row)?.class ?? []))];
     const runsAtSpeed = rows.filter((row) => isSameCrashAtSpeed(row, subject));
 
@@ -123,9 +123,12 @@ function otherFailuresOf(row: SummaryRow): Find["other_failures"] {
 
   return repeats.other_failures
     .filter((other) => !isFindOfItsOwn(other, repeats))
-    .map(({ violation, folder }) => {
-      const directory = pathIn(directoryOf(row), folder);
-      return { summary: violation.message, report: directory && runDirectoryAt(directory).reportFile };
+    .map((other) => {
+      const directory = pathIn(directoryOf(row), other.folder);
+      return {
+        summary: decisiveFailureOf(other)?.message ?? "",
+        report: directory && runDirectoryAt(directory).reportFile,
+      };
     });
 }
 

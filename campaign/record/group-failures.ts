@@ -15,11 +15,11 @@ import { lackingConditions, sizeOfCause } from "../failure/cause.js";
 import { reportsOf } from "../failure/crash-reports.js";
 import { hasShapeOf, matches, type Signature } from "../failure/signature.js";
 import { decisiveFailureOf } from "./origin.js";
-import type { Experiments } from "./repeats.js";
+import type { Repeats } from "./repeats.js";
 
 /** What the grouping reads of a run. */
 export type FailedRun = Pick<RunSummary, "violations" | "unknown" | "find"> & {
-  readonly repeats?: Experiments | undefined;
+  readonly repeats?: Repeats | undefined;
 };
 
 export interface FailureGroup<Run> {
@@ -79,11 +79,12 @@ export function groupFailures<Run extends FailedRun>(failed: readonly Run[]): re
   });
 }
 
-/** Of the runs that the hunt has repeated, the one that has come again with the fewest faults. */
+/** Of the runs that the hunt has repeated, a confirmed one, or else the one that has come again with the fewest faults. */
 function furthestOf<Run extends FailedRun>(runs: readonly Run[]): Run | undefined {
   const faultsOf = ({ repeats }: Run): number => (repeats?.is_reproduced ? repeats.steps.length : Number.MAX_VALUE);
   const repeated = runs.filter(({ repeats }) => repeats !== undefined);
-  return repeated.toSorted((first, second) => faultsOf(first) - faultsOf(second))[0];
+  const confirmed = repeated.find(({ repeats }) => repeats?.is_confirmed === true);
+  return confirmed ?? repeated.toSorted((first, second) => faultsOf(first) - faultsOf(second))[0];
 }
 
 const conditionCountOf = ({ repeats }: FailedRun): number => sizeOfCause(repeats?.signature?.conditions);

@@ -39,27 +39,37 @@ const experimentsSchema = v.object({
   error: v.optional(text),
 });
 
-/** A repeat that has ended in another failure than the one that it has looked for. */
-const otherFailureSchema = v.object({
-  /** The repeat's folder, as a path within that of the recorded run. */
-  folder: text,
-  /** The violation that stands for the repeat, and the key of its symptom (../hunt/failure-key.ts). */
-  violation: violationSchema,
-  find: text,
-  /** Present if the failure has become a find of its own, and has had a turn. */
-  repeats: v.optional(experimentsSchema),
-});
-
-export const repeatsSchema = v.object({
-  ...experimentsSchema.entries,
-  /** The first repeat with each other failure, which may be a bug that the search has not met. */
-  other_failures: v.array(otherFailureSchema),
-});
-
 /** What the experiments on one failure have shown. */
 export type Experiments = v.InferOutput<typeof experimentsSchema>;
-export type OtherFailure = v.InferOutput<typeof otherFailureSchema>;
-export type Repeats = v.InferOutput<typeof repeatsSchema>;
+
+export interface Repeats extends Experiments {
+  /** The first repeat with each other failure, which may be a bug that the search has not met. */
+  readonly other_failures: readonly OtherFailure[];
+}
+
+/** A repeat that has ended in another failure than the one that it has looked for. */
+export interface OtherFailure {
+  /** The repeat's folder, as a path within that of the run that it has repeated. */
+  readonly folder: string;
+  /** The repeat's worst violation, and those that report its failure. */
+  readonly violations: readonly SeenViolation[];
+  /** The key of its symptom (../hunt/failure-key.ts). */
+  readonly find: string;
+  /** Present if the failure has become a find of its own, and has had a turn. */
+  readonly repeats?: Repeats | undefined;
+}
+
+export const repeatsSchema: v.GenericSchema<Repeats> = v.object({
+  ...experimentsSchema.entries,
+  other_failures: v.array(
+    v.object({
+      folder: text,
+      violations: v.array(violationSchema),
+      find: text,
+      repeats: v.optional(v.lazy(() => repeatsSchema)),
+    }),
+  ),
+});
 
 /** Says how far the experiments have come. `runs` is the number of the search's runs that have had the failure. */
 export function describeRepeats(repeats: Experiments | undefined, runs: number): string {

@@ -60,7 +60,7 @@ export interface SessionObserver {
   onLine?(run: number, line: string): void;
   /** Called when a hunt begins a turn of repeats of this failed run. */
   onRepeats?(run: number): void;
-  /** Called when it has recorded their result. `directory` is the folder of the run, or of its repeat with another failure. */
+  /** Called when a hunt has recorded the result of such a turn. `directory` is the folder of the run or repeat that has had it. */
   onRepeated?(run: number, directory: string): void;
 }
 

@@ -20,8 +20,8 @@ const familiesOfTrials = (faults: readonly DrawnFault[]) => [
 ];
 const namesFor = (limits: ScheduleLimits) => exploredFamilies(limits).map(({ name }) => name);
 
-test("each exploring run of an election begins with a trial that stalls the leader for two to three leases", () => {
-  const faults = drawn({ ...election, seed: 1, nemesis: "explore" });
+test("each run of an election begins with a trial that stalls the leader for two to three leases", () => {
+  const faults = drawn({ ...election, seed: 1, nemesis: "partition-shapes" });
 
   const stall = faults.findLast(({ trial }) => trial === 1);
 

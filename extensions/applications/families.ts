@@ -44,6 +44,7 @@ export const families: readonly Family[] = [
     weight: 40,
     needsSteadyLoad: true,
     opensEachRun: true,
+    isNeededForVerdict: true,
     draw: faultsOfCandidates,
   },
   {

@@ -11,6 +11,7 @@ import { variantsOf } from "../families/kinds.js";
 import type { Nemesis } from "../generators/nemesis.js";
 import {
   asInHunt,
+  familiesNeededForVerdict,
   huntDefaults,
   mainFirst,
   presetNames,
@@ -73,7 +74,8 @@ function presetOf(name: string): Preset {
 const presetOfFamily = (family: Family): Preset => ({
   name: family.name,
   ...huntDefaults,
-  families: [[asInHunt(family)]],
+  // A row that the test cannot take would push this family behind those that are named after it.
+  families: (limits) => [familiesNeededForVerdict().filter((needed) => canTake(needed, limits)), [asInHunt(family)]],
   assertFits(limits) {
     if (canTake(asInHunt(family), limits)) return;
 

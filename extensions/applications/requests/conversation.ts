@@ -59,6 +59,8 @@ export class Conversation {
   };
   readonly #unanswered: Unanswered[] = [];
   #transaction: { readonly number: number; ids: readonly number[]; hasData: boolean } | null = null;
+  /** The ids that a key has stood for since the connection was last idle. */
+  readonly #idsOfKeys = new Set<number>();
 
   /**
    * With `isJoinedLate`, the start of the connection was not seen. Its requests are then recorded, but faults do not learn
@@ -139,6 +141,7 @@ export class Conversation {
     pass: (sighting: Sighting, request: OpenRequest) => void,
   ): void {
     if (message.type === "ignored") return;
+    if (this.isIdle) this.#idsOfKeys.clear();
 
     const request =
       message.type === "answer" ? this.#answer(message, content, time) : this.#begin(message, content, time);
@@ -191,7 +194,9 @@ export class Conversation {
   }
 
   #withIdsOfKeys(subject: string, { frames }: Content, named: readonly number[]): readonly number[] {
-    return union(named, this.trace.ids.followKeys(subject, frames, named));
+    const found = this.trace.ids.followKeys(subject, frames, named);
+    for (const id of found) if (this.#idsOfKeys.size < maxIdsOfRequest) this.#idsOfKeys.add(id);
+    return union(named, found);
   }
 
   #sightingOf({ kind, ids }: OpenRequest, message: Message): Sighting {
@@ -202,6 +207,7 @@ export class Conversation {
       moment,
       connection: this.number,
       ids: union(ids, this.#transaction?.ids ?? []),
+      hasIdOfKey: this.#idsOfKeys.size > 0,
       hasData: hasOwnData || this.#transaction?.hasData === true,
       unreadable: this.#unreadable,
     };

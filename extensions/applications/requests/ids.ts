@@ -58,13 +58,16 @@ export class SubmittedIds {
    * already, its keys are learned instead. `subject` is the same for all messages whose values have the same meaning.
    */
   followKeys(subject: string, frames: readonly FrameContent[], named: readonly number[]): readonly number[] {
+    if (this.#ids.size === 0) return [];
+
     return frames.flatMap(({ ids, values }) => {
       const keys = possibleKeysIn(values);
       const found = named.length === 0 ? this.#keys.idsOf(subject, keys) : [];
 
       // Each row of an answer is a frame, and may be about another id.
-      const [id, ...others] = [ids, found, named].find(({ length }) => length > 0) ?? [];
-      if (id !== undefined && others.length === 0) this.#keys.learn(subject, keys, id);
+      const idsOfFrame = ids.length > 0 ? ids : [...found, ...named];
+      const [id] = idsOfFrame;
+      if (id !== undefined && idsOfFrame.length === 1) this.#keys.learn(subject, keys, id);
       return found;
     });
   }

@@ -23,6 +23,7 @@ class Application {
   #submitted = 0;
   lastOrder = 0;
   lastJob = 0;
+  readonly kinds = this.#recorded.trace.kinds.of(link);
 
   /** Sends a statement to PostgreSQL, and returns the ids that Minos has assigned to it. */
   query(statement: string, parameters: readonly (Buffer | string)[], row: readonly string[] = []) {
@@ -120,6 +121,17 @@ test("a key is learned behind a backlog too, if a statement looks the id up by i
   });
 
   expect(assigned.at(-1)).toEqual([backlog[9]?.id]);
+});
+
+test("a request whose key is not known is still worth a fault, and does not make Minos forget its field", () => {
+  const application = new Application().doJobs(20);
+  const kind = "SELECT finish_job(?)";
+
+  for (let job = 900; job < 920; job += 1) application.query("SELECT finish_job($1)", [int16(job)]);
+  const submitted = application.submit();
+
+  expect(application.kinds.isIdle({ kind, moment: "request", connection: 1, ids: [], hasData: false })).toBe(false);
+  expect(application.work(submitted).at(-1)).toEqual([submitted.id]);
 });
 
 test("neither a constant nor a slow counter is taken for a key", () => {

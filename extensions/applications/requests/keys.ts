@@ -11,12 +11,14 @@
 //
 // Two counters may run in step, so that a field seems to refer to both. That does no harm while they agree. When a failed
 // insert has put one ahead, the wrong one lacks the next number or has only an old key for it, and so loses its lead.
-import { getOrCreate } from "../../../checker/index.js";
+import { getOrCreate, groupBy } from "../../../checker/index.js";
 import { isUuid, type PossibleKey } from "./possible-keys.js";
 
 const limits = { fields: 2_000, valuesOfField: 5_000 };
 /** A field refers to another from the score `needed` on. The best score stops at `max`, so that a rival can catch up. */
 const scores = { needed: 4, max: 8, ofUnknownValue: -1 };
+/** A field with fewer keys may have a label that never comes again, so no other field is compared with it yet. */
+const minKeysOfSource = 2;
 /** A field holds keys only if it has this many values for each one that has stood beside two ids. */
 const minKeysPerConflict = 4;
 /** A field that repeats its values more often than this, on average, counts something, such as tries or queued jobs. */
@@ -24,7 +26,7 @@ const maxSightingsPerValue = 20;
 
 interface Key {
   readonly id: number;
-  /** The field has got this many keys before this one. */
+  /** The key's position among all that its field has learned, counted from 0. */
   readonly ordinal: number;
 }
 
@@ -41,7 +43,7 @@ class Field {
   readonly #scores = new Map<Field, number>();
 
   get holdsKeys(): boolean {
-    return this.#keyCount > 0 && this.#conflictCount * minKeysPerConflict <= this.#keyCount;
+    return this.#keyCount >= minKeysOfSource && this.#conflictCount * minKeysPerConflict <= this.#keyCount;
   }
 
   learn(value: string, id: number): void {
@@ -79,26 +81,33 @@ class Field {
     return this.holdsKeys ? this.#keys.get(value) : undefined;
   }
 
-  /**
-   * An old number adds almost nothing. So a backlog neither teaches nor unteaches, and a slow counter never scores enough.
-   * A UUID is never equal by chance, and adds as much at any age.
-   * An id that has passed already adds nothing, or a counter that is one ahead would fit as well as the right one.
-   * Fields that name the same id gain alike, so that an earlier one can stand in if Minos has not read the latest yet.
-   */
+  /** Scores the other fields by how well they explain a new value. Those that were scored before and lack it lose a point. */
   #updateScores(value: string, fields: Iterable<Field>, passedIds: ReadonlySet<number>): void {
-    const guesses = [...fields].map((field) => ({ field, key: field.#keyOf(value) }));
-    const gainsById = new Map<number | undefined, number>([[undefined, scores.ofUnknownValue]]);
-    for (const { field, key } of guesses) {
-      if (key === undefined || passedIds.has(key.id)) continue;
-      const gain = isUuid(value) ? 1 : 1 / (field.#keyCount - key.ordinal);
-      gainsById.set(key.id, Math.max(gain, gainsById.get(key.id) ?? 0));
-    }
+    const guesses = [...fields].flatMap((field) => field.#guessAt(value) ?? []);
+    // A relay reads its requests before the captures have delivered theirs, so a value that no field has proves nothing.
+    if (guesses.length === 0) return;
 
-    for (const { field, key } of guesses)
-      this.#setScore(field, (this.#scores.get(field) ?? 0) + (gainsById.get(key?.id) ?? 0));
+    for (const [field, score] of this.#scores)
+      if (field.#keyOf(value) === undefined) this.#setScore(field, score + scores.ofUnknownValue);
+
+    // Fields that name the same id gain alike, so that an earlier one can stand in if Minos has not read the latest yet.
+    for (const [id, alike] of groupBy(guesses, (guess) => guess.id)) {
+      // A counter that is one ahead always names the id of the message before, and must not gain by that.
+      const gain = passedIds.has(id) ? 0 : Math.max(...alike.map(({ freshness }) => freshness));
+      for (const { field } of alike) this.#setScore(field, (this.#scores.get(field) ?? 0) + gain);
+    }
 
     const excess = Math.max(scores.max, ...this.#scores.values()) - scores.max;
     for (const [field, score] of this.#scores) this.#setScore(field, score - excess);
+  }
+
+  /**
+   * The id for which this field has a value as its key. The freshness is 1 for the newest key, 1/2 for the one before, and so
+   * on. So a slow counter, which equals only old keys, never scores enough. A UUID is never equal by chance, and always has 1.
+   */
+  #guessAt(value: string): { readonly field: Field; readonly id: number; readonly freshness: number } | undefined {
+    const key = this.#keyOf(value);
+    return key && { field: this, id: key.id, freshness: isUuid(value) ? 1 : 1 / (this.#keyCount - key.ordinal) };
   }
 
   #setScore(field: Field, score: number): void {
@@ -112,22 +121,34 @@ function forgetOldest<Value>(values: Map<Value, Key> | Set<Value>): void {
   if (oldest !== undefined && values.size > limits.valuesOfField) values.delete(oldest);
 }
 
-/** In both methods, `subject` tells the kind of the request, and whether the values are from it or from its answer. */
+/**
+ * The fields of one run's traffic, with the keys that they hold. In both methods, `subject` tells the kind of the request,
+ * and whether the values are from the request or from its answer.
+ */
 export class GivenKeys {
+  /** The fields by their names, with the least recently used one first. */
   readonly #fields = new Map<string, Field>();
+  /** The fields that hold keys. Most fields hold none, and a new value is compared only with these. */
+  readonly #sources = new Set<Field>();
   /** For each subject, the ids that its keys have stood for. */
   readonly #passedIds = new Map<string, Set<number>>();
 
   /** Notes values that have stood beside a single id. */
   learn(subject: string, values: readonly PossibleKey[], id: number): void {
-    for (const { label, value } of values) this.#fieldAt(subject, label)?.learn(value, id);
+    for (const { label, value } of values) {
+      const field = this.#fieldAt(subject, label);
+      field.learn(value, id);
+
+      if (field.holdsKeys) this.#sources.add(field);
+      else this.#sources.delete(field);
+    }
   }
 
   /** The ids whose keys are among values that have come without an id. */
   idsOf(subject: string, values: readonly PossibleKey[]): readonly number[] {
     const passedIds = getOrCreate(this.#passedIds, subject, () => new Set<number>());
     const ids = values.flatMap(
-      ({ label, value }) => this.#fieldAt(subject, label)?.idOf(value, this.#fields.values(), passedIds) ?? [],
+      ({ label, value }) => this.#fieldAt(subject, label).idOf(value, this.#sources, passedIds) ?? [],
     );
 
     for (const id of ids) {
@@ -137,9 +158,18 @@ export class GivenKeys {
     return [...new Set(ids)];
   }
 
-  #fieldAt(subject: string, label: string): Field | undefined {
+  /** A label may have a word of the data, so new fields keep coming, and the unused ones must make room. */
+  #fieldAt(subject: string, label: string): Field {
     const name = `${subject} ${label}`;
-    if (this.#fields.size >= limits.fields) return this.#fields.get(name);
-    return getOrCreate(this.#fields, name, () => new Field());
+    const field = this.#fields.get(name) ?? new Field();
+    this.#fields.delete(name);
+    this.#fields.set(name, field);
+
+    const [unused] = this.#fields.size > limits.fields ? this.#fields : [];
+    if (unused !== undefined) {
+      this.#fields.delete(unused[0]);
+      this.#sources.delete(unused[1]);
+    }
+    return field;
   }
 }

@@ -21,6 +21,8 @@ export interface Sighting {
   readonly connection: number;
   /** The ids that the request, or its transaction so far, has named. */
   readonly ids: readonly number[];
+  /** Set if Minos knows one of them only by a key (keys.ts). It misses some keys, so others of the kind may lack their ids. */
+  readonly hasIdOfKey?: boolean;
   /** Whether the request, or its transaction so far, has found or changed something. */
   readonly hasData: boolean;
   readonly unreadable?: Unreadable | undefined;
@@ -55,14 +57,14 @@ export class LinkKinds {
   }
 
   /** Notes a sighting, and returns whether it is the first of its kind and its moment. */
-  note({ kind, moment, ids, hasData }: Sighting): boolean {
+  note({ kind, moment, ids, hasIdOfKey = false, hasData }: Sighting): boolean {
     const moments = this.#lastSeen.get(kind) ?? { request: { ...neverSeen }, answer: { ...neverSeen } };
     this.#lastSeen.set(kind, moments);
 
     const seen = moments[moment];
     const isFirst = seen.timeMs === -Infinity;
     seen.timeMs = this.nowMs();
-    seen.hadId ||= ids.length > 0;
+    seen.hadId ||= ids.length > 0 && !hasIdOfKey;
     seen.hadData ||= hasData;
     return isFirst;
   }

@@ -38,7 +38,8 @@ export function possibleKeysIn(values: readonly string[]): readonly PossibleKey[
         continue;
       }
 
-      keys.push({ label: `${index} ${lastWord} ${position}`, value: key });
+      // A stored piece of a string would keep the whole text of its frame alive, so the key is copied.
+      keys.push({ label: `${index} ${lastWord} ${position}`, value: Buffer.from(key).toString() });
       if (keys.length === maxKeysOfFrame) return keys;
       if (!isList && !wordBeforeList.test(lastWord)) position += 1;
     }

@@ -43,7 +43,9 @@ export class SegmentReader {
       const end = headerLength + unread.readUInt32LE(8);
       const packet = unread.subarray(headerLength, end);
       const side = unread.readUInt32LE(12) === 1 ? "server" : "caller";
-      const seenMs = Math.max(this.#latestMs, Number(unread.readBigInt64LE(0)) / 1e6);
+      // A step of the wall clock can put a stamp into the future, where its packet would hold up all later ones.
+      const stampMs = Math.min(monotonicMs(), Number(unread.readBigInt64LE(0)) / 1e6);
+      const seenMs = Math.max(this.#latestMs, stampMs);
 
       this.#latestMs = seenMs;
       this.trace.packets.add(seenMs, () => this.#readPacket(packet, side, monotonicMs() - seenMs));

@@ -124,13 +124,13 @@ const atNodesOf = (request: Step | undefined, steps: readonly Step[]): readonly 
  */
 function decisiveOfUsedUpTry(steps: readonly Step[]): Step | undefined {
   const statements = steps.filter((step) => isCertain(step) && /^\d+ rows?$/.test(step.answer ?? ""));
-  const inVain = statements.at(-1);
-  if (inVain?.answer !== "0 rows") return undefined;
+  const latest = statements.at(-1);
+  if (latest?.answer !== "0 rows") return undefined;
 
-  const lastTry = statements.findLast(({ kind, answer }) => kind === inVain.kind && answer !== inVain.answer);
+  const lastTry = statements.findLast(({ kind, answer }) => kind === latest.kind && answer !== latest.answer);
   if (lastTry === undefined) return undefined;
 
-  const between = steps.slice(steps.indexOf(lastTry), steps.indexOf(inVain));
+  const between = steps.slice(steps.indexOf(lastTry), steps.indexOf(latest));
   return firstDisturbed(atNodesOf(lastTry, between)) ?? firstDisturbed(between);
 }
 

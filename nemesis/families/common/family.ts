@@ -59,6 +59,8 @@ export interface FaultFamily {
    * with it, and so does each run of a hunt until the family has led to a failure.
    */
   readonly opensEachRun?: true;
+  /** A run without this opening family comes to no verdict. So it joins any other families unasked, and is never avoided. */
+  readonly isNeededForVerdict?: true;
   /** The family needs a consent of the user, who then expects to see it. So a hunt tries it before other favourites. */
   readonly needsConsent?: true;
   /**

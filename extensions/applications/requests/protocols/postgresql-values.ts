@@ -43,7 +43,9 @@ function listAt(bytes: Buffer, start: number, count: number): readonly string[] 
 
 function textOf(value: Buffer): string {
   const text = value.toString("latin1");
-  const isBinary = /[^ -~]/.test(text);
+  // A binary `jsonb` is its text behind the number of its version.
+  const isJson = value[0] === 1 && /^[[{]/.test(text.slice(1)) && value.length > 2;
+  const isBinary = !isJson && /[^ -~]/.test(text);
   if (isBinary && (value.length === 2 || value.length === 4)) return String(value.readUIntBE(0, value.length));
   if (isBinary && value.length === 8) return value.readUInt16BE(0) === 0 ? String(value.readUIntBE(2, 6)) : "";
   if (isBinary && value.length === uuidBytes)
