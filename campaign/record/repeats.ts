@@ -79,6 +79,8 @@ export function describeRepeats(repeats: Experiments | undefined, runs: number):
   const suspicion = "The story only suspects the faults that came last.";
   if (repeats === undefined) return `${seen}, and not repeated yet. ${suspicion}`;
   if (repeats.error !== undefined) return `${seen}. ${suspicion} The repeats have ended early: ${repeats.error}`;
+  if (!repeats.is_reproduced && repeats.clean_trials === 0)
+    return `${seen}: its repeats have ended in other failures, or without a verdict. ${suspicion}`;
   if (!repeats.is_reproduced)
     return `${seen}: it did not come again in ${plural(repeats.clean_trials, "trial")} with some or all of its faults. ${suspicion}`;
   return `Not confirmed: it came again with ${plural(repeats.steps.length, "fault")}, but the time was too short to finish shrinking. ${suspicion}`;

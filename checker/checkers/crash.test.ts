@@ -50,6 +50,9 @@ test("crashes share a fingerprint only if their lines are of one kind, and it qu
 
   expect(fingerprintOf("KeyError: 'segment'")).toMatch(/^crash\/crash\/exited KeyError \w{6}$/);
   expect(fingerprintOf("no segment 17 in /tmp/a")).toBe(fingerprintOf("no segment 4 in /tmp/b"));
+  expect(fingerprintOf(`the file ${"/deep".repeat(50)}/log.1 has no header`)).toBe(
+    fingerprintOf("the file /tmp/log.2 has no header"),
+  );
   expect(fingerprintOf("no segment 17 in /tmp/a")).not.toBe(fingerprintOf("no header 17 in /tmp/a"));
 });
 

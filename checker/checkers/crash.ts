@@ -249,4 +249,12 @@ export function lastWordsOf(event: NodeEnd): NodeDetails["exited"]["last_words"]
 }
 
 const maxQuotedLength = 200;
-const shorten = (line = ""): string => line.trim().slice(0, maxQuotedLength);
+/** Matches the start of a long absolute path, up to its last two parts. */
+const startOfPath = /(?<![\w/:.])(?:\/[\w.-]+){3,}(?=(?:\/[\w.-]+){2})/g;
+
+/** The folder of a run must not decide which words fit, or one crash would get another fingerprint in a deeper folder. */
+function shorten(line = ""): string {
+  const trimmed = line.trim();
+  const short = trimmed.length > maxQuotedLength ? trimmed.replaceAll(startOfPath, "…") : trimmed;
+  return short.slice(0, maxQuotedLength);
+}
