@@ -16,7 +16,7 @@ import type { Conditions } from "../../checker/index.js";
 
 export const conditionsSchema = v.object({ within: v.array(v.string()), before: v.array(v.string()) });
 
-/** The conditions that all these failures have had. Undefined if there is none, or if one has not listed its own. */
+/** The conditions that all these failures have had. Undefined without a failure, or if one has not listed its own. */
 export function commonConditions(failures: readonly (Conditions | undefined)[]): Conditions | undefined {
   const [first] = failures;
   if (first === undefined || failures.includes(undefined)) return undefined;

@@ -63,7 +63,7 @@ export interface FinisherOptions extends Pick<Session, "workers" | "executable" 
 interface OpenFind {
   readonly run: number;
   readonly directory: string;
-  /** Leads from the search's run to the repeat that has had the failure. Empty if that run has had it itself. */
+  /** The folders that lead from the search's run to the repeat with the failure. Empty if the failure is that of the run. */
   readonly repeatFolders: readonly string[];
   readonly repeats: Experiments | undefined;
 }

@@ -46,7 +46,7 @@ function inBrief(violation: SeenViolation): SeenViolation {
 }
 
 export interface Turn {
-  /** Leads from the search's run to the repeat that has had the turn. Empty if that run has had it itself. */
+  /** The folders that lead from the search's run to the repeat whose turn it was. Empty if it was the turn of that run. */
   readonly repeatFolders: readonly string[];
   readonly experiments: Experiments;
   readonly others: readonly OtherFailure[];

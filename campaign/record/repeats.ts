@@ -27,7 +27,7 @@ const experimentsSchema = v.object({
   clean_trials: count,
   /** How often the smallest plan has failed in fresh runs. */
   measured: v.object({ failures: count, trials: count, clusters: count }),
-  /** The same in words. */
+  /** The measured rate in words, such as "5 of 5 trials (at least 47 %)". */
   rate: text,
   /** One sentence for each fault of that plan, in their order. */
   steps: v.array(text),

@@ -108,9 +108,9 @@ export interface CauseWindow {
 
 /** Kinds of faults, and the calls and requests that they have hit. run/judge/conditions.ts explains them. */
 export interface Conditions {
-  /** Those of the trial that fits the window best. In a run without trials, these are all of them. */
+  /** The conditions of the trial that fits the violation's window best. In a run without trials, all earlier faults count. */
   readonly within: readonly string[];
-  /** Those of any time up to the end of the window. */
+  /** The conditions of all faults that had begun by the end of the violation's window, in any trial. */
   readonly before: readonly string[];
 }
 

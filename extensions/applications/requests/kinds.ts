@@ -21,7 +21,7 @@ export interface Sighting {
   readonly connection: number;
   /** The ids that the request, or its transaction so far, has named. */
   readonly ids: readonly number[];
-  /** Set if Minos knows one of them only by a key (keys.ts). It misses some keys, so others of the kind may lack their ids. */
+  /** Set if Minos knows one of the ids only by a key (keys.ts). It misses some keys, so other requests of the kind may lack ids. */
   readonly hasIdOfKey?: boolean;
   /** Whether the request, or its transaction so far, has found or changed something. */
   readonly hasData: boolean;
