@@ -92,6 +92,7 @@ export {
   arrayOrEmpty,
   canonical,
   fieldOf,
+  firstOfEach,
   getOrCreate,
   groupBy,
   numberIn,

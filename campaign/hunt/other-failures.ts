@@ -1,7 +1,7 @@
 // Keeps the other failures that the repeats of a find have met. ../record/failed-repeats.ts makes finds of some of them.
 import { existsSync } from "node:fs";
 import { dirname, relative } from "node:path";
-import { groupBy } from "../../checker/index.js";
+import { firstOfEach } from "../../checker/index.js";
 import { orElse } from "../../common/index.js";
 import { readStoredVerdict, runDirectoryAt } from "../../run/index.js";
 import { withoutProof, type SeenViolation } from "../batch/run-summary.js";
@@ -56,8 +56,8 @@ export interface Turn {
 export function withTurn(earlier: Repeats | undefined, turn: Turn): Repeats {
   const [folder, ...deeper] = turn.repeatFolders;
   if (earlier === undefined || folder === undefined) {
-    const groups = groupBy([...(earlier?.other_failures ?? []), ...turn.others], keyWithRequestsOf);
-    return { ...turn.experiments, other_failures: [...groups.values()].flatMap((alike) => alike.slice(0, 1)) };
+    const others = [...(earlier?.other_failures ?? []), ...turn.others];
+    return { ...turn.experiments, other_failures: firstOfEach(others, keyWithRequestsOf) };
   }
 
   const updated = earlier.other_failures.map((other) =>
