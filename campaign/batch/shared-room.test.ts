@@ -6,7 +6,7 @@ import { SharedRoom } from "./shared-room.js";
 function sharedMachine() {
   const clock = { nowMs: 0 };
   const room = new SharedRoom(fixedParallel(2), () => clock.nowMs);
-  return { clock, search: room.join(), repeats: room.join() };
+  return { clock, search: room.join(0.75), repeats: room.join(0.25) };
 }
 
 const waitingWith = (underWay: number) => ({ underWay, booting: 0, wantsMore: true });
@@ -20,7 +20,7 @@ test("the runs of one batch count against the limit of the other", () => {
   expect(repeats.allows(0)).toBe(false);
 });
 
-test("a batch that joins late gets the free places until its runs have had as much time", () => {
+test("a batch that joins late gets the free places until its runs have had their share of the time", () => {
   const { clock, search, repeats } = sharedMachine();
   search.note?.(waitingWith(2));
   clock.nowMs = 10_000;
@@ -29,7 +29,12 @@ test("a batch that joins late gets the free places until its runs have had as mu
   repeats.note?.(waitingWith(1));
   expect([search.allows(0), repeats.allows(1)]).toEqual([false, true]);
 
-  clock.nowMs = 31_000;
+  // The search has had 20 s, so a quarter of the whole is reached after 6.7 s.
+  clock.nowMs = 16_000;
+  repeats.note?.(waitingWith(1));
+  expect([search.allows(0), repeats.allows(1)]).toEqual([false, true]);
+
+  clock.nowMs = 17_000;
   repeats.note?.(waitingWith(1));
   expect([search.allows(0), repeats.allows(1)]).toEqual([true, false]);
 });

@@ -1,20 +1,24 @@
 // Lets several batches share the room of one machine, as a hunt's search and its repeats do.
 //
 // Each batch gets a `Parallel` of its own, and the limit of the whole counts the runs of all. A free place goes to the
-// waiting batch whose runs have had the least time so far. So a batch that joins late gets all places until it has caught
-// up, and a batch that keeps waiting gets half of the time in the long run:
+// waiting batch whose runs have had the least time so far, in proportion to its share. So a batch that joins late gets all
+// places until it has caught up, and then keeps to its share. Here, the repeats have a quarter:
 //
-//   search    ██████████████              ██████████████████████████████
-//   search    ██████████████████████                          ██████████
-//   repeats                 ██████████████
-//   repeats                         ██████████████████████████
+//   search    ██████████████        ██████████████████████████████████████
+//   search    ██████████████████        ██████████████████████        ████
+//   repeats                 ████████                          ████████
+//   repeats                     ████████
 import type { BatchLoad, Parallel } from "./parallel.js";
 
 interface Member {
+  readonly share: number;
   load: BatchLoad;
-  /** The sum of the times of its runs. */
+  /** The sum of the times of the member's runs. */
   spentMs: number;
 }
+
+/** How long all members together would have run if this one had had exactly its share. */
+const weightedMsOf = ({ spentMs, share }: Member): number => spentMs / share;
 
 export class SharedRoom {
   readonly #members: Member[] = [];
@@ -27,9 +31,12 @@ export class SharedRoom {
     this.#countedUntilMs = nowMs();
   }
 
-  /** The limit for one more member, which may make one batch after another. */
-  join(): Parallel {
-    const member: Member = { load: { underWay: 0, booting: 0, wantsMore: false }, spentMs: 0 };
+  /**
+   * The limit for one more member, which may make one batch after another. `share` is the part of the time that the member
+   * gets while all want more, and is above 0. A member may exceed it as long as no other is waiting.
+   */
+  join(share: number): Parallel {
+    const member: Member = { share, load: { underWay: 0, booting: 0, wantsMore: false }, spentMs: 0 };
     this.#members.push(member);
 
     const { room } = this;
@@ -47,7 +54,8 @@ export class SharedRoom {
   }
 
   #allows(member: Member): boolean {
-    if (this.#members.some(({ load, spentMs }) => load.wantsMore && spentMs < member.spentMs)) return false;
+    const goesFirst = (other: Member): boolean => other.load.wantsMore && weightedMsOf(other) < weightedMsOf(member);
+    if (this.#members.some(goesFirst)) return false;
 
     const totalOf = (count: "underWay" | "booting"): number =>
       this.#members.reduce((sum, { load }) => sum + load[count], 0);

@@ -7,7 +7,7 @@
 //             |---------- run 2 ----------✗|   |------- run 5 -------|------ run 7 ------|
 //   repeats                          |-- find 1, confirmed --|---- find 2 ----|- find 2 -|
 //
-// The search and the repeats share the machine, and the repeats get at most about half of it (../batch/shared-room.ts).
+// The search and the repeats share the machine, and the repeats get at most about a quarter of it (../batch/shared-room.ts).
 // syzkaller likewise reproduces each crash beside its search.
 import { existsSync } from "node:fs";
 import { relative } from "node:path";
@@ -35,6 +35,8 @@ import { describeRate } from "../repro/trials/rate-text.js";
 import { isSameCandidate } from "../repro/trials/search.js";
 import { otherFailuresIn, withTurn } from "./other-failures.js";
 
+/** The repeats get this share of the machine's time. With half of it, hunts missed bugs in releases that have several. */
+const shareOfRepeats = 0.25;
 /** A turn lasts this many times the boot and the end of a cluster, which makes 200 s for local processes. */
 const turnPerOverhead = 20;
 /** A turn that is shorter than this many of those times would end before its first run. */
@@ -78,8 +80,8 @@ export class Finisher implements WorkBesideRuns {
   ) {
     const { workers } = options;
     const shared = new SharedRoom(typeof workers === "number" ? fixedParallel(workers) : workers);
-    this.roomOfRuns = shared.join();
-    this.#roomOfRepeats = shared.join();
+    this.roomOfRuns = shared.join(1 - shareOfRepeats);
+    this.#roomOfRepeats = shared.join(shareOfRepeats);
   }
 
   /** Gives the open finds their turns until `search` has settled, and then for `extraMs` while any is left. */
