@@ -41,8 +41,7 @@ export { allowedUnknown, commitHere } from "./repro/regressions/continuous-integ
 export { reachOf, reachSoFar } from "./record/reach.js";
 export { realHuntOf, workloadsSupportedBy, type RealHunt } from "./hunt/choices.js";
 export { Finisher } from "./hunt/finisher.js";
-export { avoidingParkedBugs } from "./hunt/parked-bugs.js";
-export { readParkedBugs, type ParkedBug } from "./repro/regressions/parked.js";
+export { avoidingParkedBugs, parkedBugsOf, withParkedRegressions } from "./hunt/parked-bugs.js";
 export { realHuntRunner } from "./hunt/runner.js";
 export { distributionOf, type Tally } from "./record/tally.js";
 export {
@@ -63,7 +62,6 @@ export {
   type Repro,
   type StoredRepro,
 } from "./repro/repro.js";
-export { classesOfSignature, matches, noFailure, signatureOf, type Signature } from "./failure/signature.js";
 export { checksOf } from "./repro/regressions/regression-run.js";
 export {
   performChecks,

@@ -2,20 +2,12 @@
 //
 // A real run may fail one time and pass the next, so the result consists of counts. Its rate comes only from the last
 // runs, which are called fresh. The earlier runs would overstate it, because the plan was chosen for failing in them.
-import {
-  describeRate,
-  classesOfSignature,
-  lowerBoundsOf,
-  trialsOf,
-  type Find,
-  type ShrunkRun,
-  type Symptom,
-} from "../campaign/index.js";
+import { describeRate, lowerBoundsOf, trialsOf, type Find, type ShrunkRun, type Symptom } from "../campaign/index.js";
 import { groupBy } from "../checker/index.js";
 import { formatDuration, plural } from "../common/index.js";
 import { describeFault, type Fault } from "../nemesis/index.js";
 import { allowingCode } from "../plan/index.js";
-import { quoted } from "../run/index.js";
+import { classesOfSignature, quoted } from "../run/index.js";
 import { folded, labelled } from "./labelled.js";
 import { fromHere } from "./perform-run.js";
 
@@ -63,6 +55,7 @@ export function shrinkDocument(find: Find, shrunk: ShrunkRun) {
       clean_trials_without: cleanTrialsWithout,
     })),
     workloads: best.workloads,
+    ...(best.modelWrites !== undefined && { model_writes: best.modelWrites }),
     trials_per_cluster: shrunk.passes,
     variations: shrunk.variations,
     measured: { ...measurement, lower_bound: lowerBoundsOf(measurement).ofTrials },
@@ -140,6 +133,7 @@ function resultLines(document: ShrinkDocument): readonly string[] {
   return [
     ...folded("shrunk", `The failure ${size}, under the ${load}.`),
     ...folded("fails in", rateText(document)),
+    ...(document.model_writes === undefined ? [] : folded("writes", document.model_writes.join(", "))),
     ...(hasChanged ? folded("symptom", change) : []),
     ...(variations.length === 0 ? [] : folded("more often", `with ${variations.join(", and with ")}`)),
     ...faults.slice(0, maxNamed).flatMap((fault) => faultLines(fault, document.trials_per_cluster)),

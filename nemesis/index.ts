@@ -77,11 +77,13 @@ export {
   actsOnClients,
   asksOneNodeForAction,
   damagesDisks,
+  detailsOf,
   isChangeOfMembers,
   lossByKindOf,
   movesClocks,
   needsLoad,
 } from "./faults/traits.js";
+export { isCallError } from "./faults/points/wait-at-point.js";
 export { maxNamedRequests, requestsField } from "./faults/service-connections.js";
 export type { NemesisExtension } from "./extension.js";
 

@@ -24,6 +24,7 @@ import {
 } from "../run/index.js";
 import { hasTransactions, withDefaultOptions, formOf, type Workload } from "../workloads/index.js";
 import { backendNamed, defaultWorkloadOf, workloadNamed, nemesisNamed, type ClusterSettings } from "./names.js";
+import { listsAmong, withParkedBugs } from "./parked-bugs.js";
 import { givenOptions, type PlanRequest } from "./request.js";
 import { controlRunOf, provenanceOf } from "./rerun.js";
 import { parseSettingPairs } from "./settings.js";
@@ -62,7 +63,11 @@ export function storedTest(plan: Plan, system: System): PreparedTest {
 /** Turns a request into a test with its complete plan. Throws UsageError or ClusterError. */
 export async function prepareRun(request: PlanRequest, settings: ClusterSettings = {}): Promise<PreparedRun> {
   const prepared = await prepare(await testOf(request, settings));
-  return { ...prepared, subject: reportSubjectOf(prepared.plan), provenance: provenanceOf(request, prepared) };
+  return {
+    ...withParkedBugs(prepared, givenOptions(request).known_bugs),
+    subject: reportSubjectOf(prepared.plan),
+    provenance: provenanceOf(request, prepared),
+  };
 }
 
 /** The command of a control run (see `controlRunOf`). Undefined if there is none, or if Minos would refuse it. */
@@ -141,7 +146,7 @@ export async function testOf(
     requirements: request.file?.requirements,
     onViolation,
     budget: { timeMs: options.checker_time_ms, memoryMb: options.checker_memory_mb },
-    knownBugs: options.known_bugs,
+    knownBugs: listsAmong(options.known_bugs),
     labels: copiedOptions(options),
   };
   return canary === undefined ? test : requireSelfTest().apply(test, canary);

@@ -9,7 +9,8 @@ export type { HuntPlanOptions, SystemWithParts } from "./prepare/parts.js";
 export * from "./prepare/source.js";
 export type { SetupAdvice } from "./prepare/setup-advice.js";
 export { readStoredHistory, readTrace, reportInputOf } from "./judge/report-input.js";
-export { knownBugsOf } from "./prepare/known-bugs.js";
+export { bugFields, conditionsSchema, type BugOfRegression } from "./prepare/bug-of-regression.js";
+export { knownBugOfRegression, knownBugsOf, type KnownBug } from "./prepare/known-bugs.js";
 export { describeKnown, knownBugsIn, withKnownBugs } from "./judge/known-bugs.js";
 export {
   finalReadsOption,
@@ -77,10 +78,27 @@ export {
   biteAtRequest,
   biteAtRoute,
   biteNames,
+  isBiteAtPoint,
   isBiteAtRequest,
   isHit,
   type Bite,
 } from "./judge/bites.js";
+export { commonConditions, lackingConditions, sizeOfCause } from "./judge/cause.js";
+export { canBeParked, signatureOfRegression, violationsOfBug } from "./judge/parked-bugs.js";
+export {
+  certainByMs,
+  classesOfSignature,
+  damagedByMs,
+  hasShapeOf,
+  matches,
+  namesItsBug,
+  narrowedToCrash,
+  noFailure,
+  signatureOf,
+  withCause,
+  type Signature,
+  type Symptom,
+} from "./judge/signature.js";
 export type { RunExtension } from "./extension.js";
 export type { FinalReads, LoadContext, Observe, Observer, RunContext, SharedStates } from "./execute/observer.js";
 export { signalOfWait, type Check, type CheckContext, type CheckOutcome } from "./execute/between-trials/check.js";

@@ -11,7 +11,7 @@ import {
   isFavourite,
   trialsIn,
 } from "../../nemesis/index.js";
-import { sourceOf, testOf, workloadsOf, type ClusterSettings } from "../../plan/index.js";
+import { sourceOf, testOf, withParkedBugs, workloadsOf, type ClusterSettings } from "../../plan/index.js";
 import {
   hasOwnRule,
   highestSpeed,
@@ -86,7 +86,7 @@ const overheadsPerRun = { min: 1.5, usual: 3, max: 6 };
 /** Each of the user's `options` holds for all runs. Throws what `minos run` would throw with them. */
 export async function realHuntOf(options: OptionValues, cluster: ClusterSettings = {}): Promise<RealHunt> {
   const test = await testOf({ flags: { nemesis: "explore", ...options }, file: null }, cluster);
-  const prepared = await prepare(test);
+  const prepared = withParkedBugs(await prepare(test), options.known_bugs);
   const { plan } = prepared;
 
   // Only the families of a search are made for any speed. Faults that the user has named keep the normal one.

@@ -1,10 +1,9 @@
 // Decides which runs of a hunt on real nodes have ended in the same failure, and so form one find.
 import { causeOf } from "../../checker/index.js";
 import { kindOfCrash } from "../../common/index.js";
-import { knownBugsIn } from "../../run/index.js";
+import { knownBugsIn, signatureOf } from "../../run/index.js";
 import { suspicionOf, type RunSummary } from "../batch/run-summary.js";
-import { reportsOf } from "../failure/crash-reports.js";
-import { signatureOf } from "../failure/signature.js";
+import { reportsOf } from "../record/crash-reports.js";
 import { decisiveFailureOf } from "../record/origin.js";
 
 /**
@@ -24,10 +23,10 @@ export function failureKeyOf(run: Pick<RunSummary, "valid" | "violations" | "unk
   if (decisive?.splitBrain !== undefined) return `split brain ${documentedMessage ?? ""}`;
   if (worst === undefined) return documentedMessage ?? [...knownBugsIn(violations)].join();
 
-  const { fingerprints = [worst.name ?? worst.class] } = signatureOf([worst]);
+  const { fingerprints = [worst.name ?? worst.class], model = [] } = signatureOf([worst]);
   // All crashes have the same class. So the key also has the kinds of the log lines that reported the crash.
   const kinds = new Set(reportsOf(worst, violations).map(({ logLine = "" }) => kindOfCrash(logLine)));
-  return `${fingerprints.join()} ${[...kinds].toSorted().join()}`;
+  return `${fingerprints.concat(model).join()} ${[...kinds].toSorted().join()}`;
 }
 
 /** The key of a failure, with the broken requests that carried its id. Those tell two flaws of an application apart. */

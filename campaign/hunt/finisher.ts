@@ -25,10 +25,9 @@ import type { BatchRecord } from "../record/record.js";
 import type { Experiments } from "../record/repeats.js";
 import type { Session, SessionObserver, WorkBesideRuns } from "../record/session.js";
 import type { Tally } from "../record/tally.js";
-import type { ParkedBug } from "../repro/regressions/parked.js";
 import { readRepro } from "../repro/repro.js";
 import { shrinkRun, type ShrunkRun } from "../repro/shrink-run.js";
-import { stepsOfFaults } from "../repro/steps.js";
+import { stepsOf } from "../repro/steps.js";
 import { readFind, type Find } from "../repro/trials/find.js";
 import { minFailuresForRate } from "../repro/trials/measurement.js";
 import { describeRate } from "../repro/trials/rate-text.js";
@@ -55,9 +54,7 @@ export interface FinisherOptions extends Pick<Session, "workers" | "executable" 
   readonly cluster: ClusterSettings;
   /** How long the repeats may go on after the search has ended. */
   readonly extraMs: number;
-  /** The bugs that the user has parked. A repeat that meets one gives no new find. */
-  readonly parked: readonly ParkedBug[];
-  /** The value of `--known-bugs`, which the repeats get too. */
+  /** The value of `--known-bugs`. The repeats get it too, so that one which meets a known bug gives no new find. */
   readonly knownBugs: string | undefined;
 }
 
@@ -124,7 +121,7 @@ export class Finisher implements WorkBesideRuns {
   /** Shrinks a find for one turn, and records what that has shown. Resolves to false if it can have no turn. */
   async #takeTurn(open: OpenFind, endMs: number, observer: SessionObserver): Promise<boolean> {
     const { run, directory, repeatFolders, repeats } = open;
-    const { executable, cluster, code, parked, knownBugs } = this.options;
+    const { executable, cluster, code, knownBugs } = this.options;
     // Repeats of changed code would say nothing about the find.
     if (code?.hasChanged() === true) return false;
 
@@ -144,7 +141,7 @@ export class Finisher implements WorkBesideRuns {
       if (shrunk.attempts.length === 0) return false;
 
       const experiments = experimentsOf(find, shrunk, turns);
-      const others = otherFailuresIn(find, shrunk.attempts, parked);
+      const others = otherFailuresIn(find, shrunk.attempts);
       this.record.repeated(run, withTurn(earlier, { repeatFolders, experiments, others }));
     } catch (error) {
       // The violation stands whatever becomes of its repeats, so their error must not end the hunt.
@@ -191,9 +188,12 @@ export function openFindsIn(tally: Tally): readonly OpenFind[] {
     .filter(({ subject }) => subject.repeats?.is_confirmed === true)
     .map(({ subject }) => subject.find);
 
+  // Each repeat has the size of its run, and a larger cluster takes more of the machine.
+  const costOf = (run: NumberedRun): number => workLeftOf(run) * (tally.cellOf(run.run).nodes ?? 1);
+
   const open = groups.flatMap(({ subject, runs }) => {
     const turns = runs.reduce((sum, { repeats }) => sum + (repeats?.turns ?? 0), 0);
-    const [chosen] = runs.filter(canBeRepeated).toSorted((first, second) => workLeftOf(first) - workLeftOf(second));
+    const [chosen] = runs.filter(canBeRepeated).toSorted((first, second) => costOf(first) - costOf(second));
     if (chosen?.directory === undefined || !deservesTurn(subject.repeats, turns, runs.length)) return [];
 
     const { run, directory, repeatFolders = [], repeats } = chosen;
@@ -213,11 +213,13 @@ function canBeRepeated(run: NumberedRun): boolean {
 }
 
 /**
- * Estimates how much shrinking a run still needs, in faults. The first run of a find may have ten times as many as a later one.
+ * Estimates how much shrinking a run still needs, in faults and their details. The first run of a find may have ten times as many as a later one.
  * A run that has come again is worth more than an untried one, and a run that has not is the last choice.
  */
-function workLeftOf({ repeats, sizes }: NumberedRun): number {
-  if (repeats === undefined) return sizes?.faults ?? 0;
+function workLeftOf(run: NumberedRun): number {
+  const { repeats, sizes } = run;
+  const { within = [] } = decisiveFailureOf(run)?.window?.conditions ?? {};
+  if (repeats === undefined) return (sizes?.faults ?? 0) + within.length;
   return repeats.is_reproduced ? repeats.steps.length / 2 : Number.MAX_VALUE;
 }
 
@@ -231,7 +233,7 @@ function deservesTurn(best: Experiments | undefined, turns: number, runs: number
 }
 
 function experimentsOf(find: Find, shrunk: ShrunkRun, turns: number): Experiments {
-  const { attempts, best, measurement, signature } = shrunk;
+  const { attempts, best, measurement, signature, cause, sideEffects } = shrunk;
   const { effects: _effects, ...measured } = measurement;
   // The limit of disk space may have taken a report.
   const inFolder = (report: string | null): string | null =>
@@ -248,8 +250,8 @@ function experimentsOf(find: Find, shrunk: ShrunkRun, turns: number): Experiment
     clean_trials: attempts.reduce((sum, { end, trials }) => sum + (end === "clean" ? trials.length : 0), 0),
     measured,
     rate: describeRate(measured),
-    steps: [...stepsOfFaults(best.injected, find.limits.kinds)],
+    steps: [...stepsOf(best, find.limits.kinds)],
     latest: latest?.failure ? { message: latest.failure.message, report: inFolder(latest.report) } : null,
-    ...(isConfirmed && { signature }),
+    ...(isConfirmed && { signature, cause, side_effects: [...sideEffects] }),
   };
 }

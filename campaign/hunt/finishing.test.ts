@@ -1,23 +1,19 @@
-// What the repeats of its finds, and parked bugs, change in a hunt on real nodes. The results are made up.
-import { mkdirSync, writeFileSync } from "node:fs";
+// What the repeats of its finds change in a hunt on real nodes. The results are made up.
+import { mkdirSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, test } from "vitest";
 import type { Conditions } from "../../checker/index.js";
 import { kindOfCrash } from "../../common/index.js";
-import { prepareRun } from "../../plan/index.js";
-import { labelOf, type RunSummary, type SeenViolation } from "../batch/run-summary.js";
+import { signatureOf, withCause } from "../../run/index.js";
+import type { RunSummary, SeenViolation } from "../batch/run-summary.js";
 import { findLines } from "../record/finds.js";
 import type { BatchRecord } from "../record/record.js";
 import type { OtherFailure, Repeats } from "../record/repeats.js";
 import { summarise } from "../record/summary.js";
-import { readParkedBugs, type ParkedBug } from "../repro/regressions/parked.js";
-import { signatureOf, withCause } from "../failure/signature.js";
 import { huntWork, newRecord, newResultsFolder, reopened, resultOf } from "../testing/records.js";
-import { realHuntOf } from "./choices.js";
 import { failureKeyOf } from "./failure-key.js";
 import { openFindsIn } from "./finisher.js";
 import { withTurn } from "./other-failures.js";
-import { avoidingParkedBugs, withParkedBugs } from "./parked-bugs.js";
 import "../../system/extension.js";
 
 const conditionsOf = (faults: readonly string[]): Conditions => ({ within: faults, before: faults });
@@ -67,6 +63,7 @@ const confirmedWith = (faults: readonly string[]): Repeats => ({
   steps: ["Killed: n1, for 2 s."],
   latest: { message: "The write of 7 was lost.", report: "shrink/report.html" },
   signature: signatureNeeding(faults),
+  cause: { within: faults, before: [] },
 });
 
 const findsIn = ({ tally }: BatchRecord) => summarise(tally, null).finds ?? [];
@@ -83,12 +80,21 @@ describe("the finds of a hunt", () => {
   });
 
   test("two symptoms of one loss become one find once its cause is known", () => {
-    const record = huntWith(violationAfter(["kill"]), violationAfter(["kill"], "stale read"));
+    const record = huntWith(violationAfter(["kill", "pause"]), violationAfter(["kill"], "stale read"));
     expect(runsOfFinds(record)).toEqual([[1], [2]]);
 
     record.repeated(0, confirmedWith(["kill"]));
 
     expect(findsIn(record)).toMatchObject([{ classes: ["lost write", "stale read"], runs: [1, 2] }]);
+  });
+
+  test("before that, they are one find only if the rarer symptom has had what all runs of the other have in common", () => {
+    const losses = [violationAfter(["power-cut", "pause"]), violationAfter(["power-cut", "latency"])];
+    const staleRead = violationAfter(["power-cut"], "stale read");
+
+    const record = huntWith(staleRead, ...losses, violationAfter(["pause"], "replica divergence"));
+
+    expect(runsOfFinds(record)).toEqual([[1, 2, 3], [4]]);
   });
 
   test("a find whose cause was too narrow joins one that needs less", () => {
@@ -99,6 +105,40 @@ describe("the finds of a hunt", () => {
     record.repeated(1, confirmedWith(["kill"]));
 
     expect(findsIn(record)).toMatchObject([{ runs: [1, 2, 3], cause: { within: ["kill"] } }]);
+  });
+
+  test("a run with the cause joins under a symptom that has come with the find's repeats, and under no other", () => {
+    const withDuplicateId = (faults: readonly string[]) => violationAfter(faults, "duplicate id");
+    const outage = violationAfter(["kill"], "unavailable");
+    const record = huntWith(violationAfter(["kill"]), withDuplicateId(["kill"]), withDuplicateId(["pause"]), outage);
+
+    record.repeated(0, { ...confirmedWith(["kill"]), side_effects: ["duplicate id/c"] });
+
+    expect(runsOfFinds(record)).toEqual([[1, 2], [3], [4]]);
+  });
+
+  test.each([
+    ["are one find if both need the same crash point", ["kill", "fault at sync wal"], [[1, 2]]],
+    ["stay apart if both need only a kill", ["kill"], [[1], [2]]],
+  ])("a confirmed loss and a confirmed crash %s", (_, faults, runs) => {
+    const crash = { ...violationAfter(faults, "crash"), logLine: "bad checksum" };
+    const record = huntWith(violationAfter(faults), crash);
+
+    record.repeated(0, confirmedWith(faults));
+    record.repeated(1, { ...confirmedWith(faults), signature: { classes: ["crash"], crash: "bad checksum" } });
+
+    expect(runsOfFinds(record)).toEqual(runs);
+  });
+
+  test("wrong answers are one find only if their objects have the same model", () => {
+    const wrongAnswerOf = (model: string): SeenViolation => ({
+      ...violationAfter([], "wrong answer"),
+      window: { fromNs: 0, likelyNs: 0, toNs: 1, object: { model, writes: [] } },
+    });
+
+    const record = huntWith(wrongAnswerOf("stream"), wrongAnswerOf("consumer"), wrongAnswerOf("stream"));
+
+    expect(runsOfFinds(record)).toEqual([[1, 3], [2]]);
   });
 
   test("two confirmed causes stay apart, also if the run of one happened to have the faults of the other", () => {
@@ -213,10 +253,20 @@ describe("another failure in the repeats of a find", () => {
 
   test("is only listed with the find if it has had the same faults, unless it is a crash", () => {
     const withOutage = huntWhoseRepeatHad(violationAfter(["kill"], "unavailable"));
-    const withCrash = huntWhoseRepeatHad(violationAfter(["kill"], "crash"));
+    const withCrash = huntWhoseRepeatHad({ ...violationAfter(["kill"], "crash"), logLine: "bad checksum" });
 
     expect(findsIn(withOutage)).toMatchObject([{ other_failures: [{ summary: "why" }] }]);
     expect(findsIn(withCrash)).toMatchObject([{ other_failures: [] }, { classes: ["crash"], only_in_repeat: true }]);
+  });
+
+  test("is a symptom of the find even as a crash if the find needs a crash point, and so are later runs with it", () => {
+    const atPoint = ["kill", "fault at sync wal"];
+    const crash = { ...violationAfter(atPoint, "crash"), logLine: "bad checksum" };
+    const record = huntWith(violationAfter(atPoint), crash);
+
+    record.repeated(0, { ...confirmedWith(atPoint), other_failures: [otherFailure(crash)] });
+
+    expect(findsIn(record)).toMatchObject([{ classes: ["lost write", "crash"], runs: [1, 2] }]);
   });
 
   test("is no find if it is a known bug", () => {
@@ -274,78 +324,5 @@ describe("the turns of repeats", () => {
     const known = { title: "a gap", link: "https://x", isAccepted: true };
 
     expect(openRunsOf(huntWith({ ...violationAfter(["kill"]), known }))).toEqual([]);
-  });
-});
-
-describe("a parked bug", () => {
-  const bug: ParkedBug = {
-    name: "lost",
-    title: "A kill loses a write.",
-    folder: "regressions/lost",
-    classes: ["lost write"],
-    cause: { within: ["kill"], before: [] },
-    side_effects: ["unavailable/c"],
-    families: ["restarts"],
-  };
-  const labelWith = (run: Partial<RunSummary>, parked = bug) => labelOf(withParkedBugs(resultOf(1, run), [parked]));
-
-  test("excuses a violation that fits its cause", () => {
-    expect(labelWith({ violations: [violationAfter(["pause", "kill"])] })).toBe("known bug");
-  });
-
-  test("does not excuse the same symptom under other faults", () => {
-    expect(labelWith({ violations: [violationAfter(["pause"])] })).toBe("violation");
-  });
-
-  test("does not excuse a further violation of its run", () => {
-    const violations = [violationAfter(["kill"]), violationAfter(["kill"], "crash")];
-
-    expect(labelWith({ violations })).toBe("violation");
-  });
-
-  test("excuses its usual side effect only beside its own violation", () => {
-    const outage = violationAfter(["kill"], "unavailable");
-
-    expect(labelWith({ violations: [violationAfter(["kill"]), outage] })).toBe("known bug");
-    expect(labelWith({ violations: [outage] })).toBe("violation");
-  });
-
-  test("excuses nothing if only its class is known", () => {
-    const { cause: _cause, ...withoutCause } = bug;
-
-    expect(labelWith({ violations: [violationAfter(["kill"])] }, withoutCause)).toBe("violation");
-  });
-
-  test("that the system documents does not excuse a violation that it does not", () => {
-    expect(labelWith({ violations: [violationAfter(["kill"])] }, { ...bug, documented: true })).toBe("violation");
-  });
-
-  test("takes its family out of a hunt, unless the user has chosen the faults", async () => {
-    const familiesOf = async (nemesis?: string) => {
-      const options = { on: "local", nodes: 3, workload: "register", ...(nemesis !== undefined && { nemesis }) };
-      const { hunt } = avoidingParkedBugs(await realHuntOf(options), [bug]);
-      return hunt.choices.flatMap(({ pairs }) => pairs.map(({ family }) => family));
-    };
-
-    expect(await familiesOf()).not.toContain("restarts");
-    expect(await familiesOf("restarts,churn")).toContain("restarts");
-  });
-
-  test("holds only for the settings under which it has shown, and only while it is parked", async () => {
-    const { plan } = await prepareRun({ flags: { on: "local", nemesis: "restarts", seed: 1 }, file: null });
-    const root = newResultsFolder();
-    const counts = { trials: 5, clusters: 5 };
-    const common = { format: "minos-regression", version: 1, kind: "repeats", title: "Lost.", took_ms: 1 };
-    const regression = { ...common, classes: ["lost write"], effects: [], measured: { failures: 5, ...counts } };
-
-    for (const [name, parked] of Object.entries({ open: true, closed: false })) {
-      mkdirSync(join(root, name));
-      writeFileSync(join(root, name, "plan.json"), JSON.stringify(plan));
-      writeFileSync(join(root, name, "regression.json"), JSON.stringify({ ...regression, clean: counts, parked }));
-    }
-
-    expect(readParkedBugs(root, plan).bugs).toMatchObject([{ name: "open", families: ["restarts"] }]);
-    expect(readParkedBugs(root, { ...plan, settings: "DB_PASSWORD=another" }).bugs).toHaveLength(1);
-    expect(readParkedBugs(root, { ...plan, settings: "fsync=off" })).toEqual({ bugs: [], foreign: ["open"] });
   });
 });

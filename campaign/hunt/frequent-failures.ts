@@ -4,11 +4,11 @@
 // compactions never shows, however many runs the family gets. So when a pair of a workload and a family has failed twice
 // in the same way, it gets one run to itself that goes on after violations. The worst violation of that run is then
 // its find.
+import { signatureOf } from "../../run/index.js";
 import type { Cell } from "../record/header.js";
 import { originOf } from "../record/origin.js";
 import type { Pair } from "../record/reach.js";
 import type { DrawnRun } from "../record/tally.js";
-import { signatureOf } from "../failure/signature.js";
 
 /**
  * The pair of a violation after which the system can go on, or null. A loss of data explains whatever follows it, and so

@@ -5,20 +5,17 @@ import { firstOfEach } from "../../checker/index.js";
 import { orElse } from "../../common/index.js";
 import { readStoredVerdict, runDirectoryAt } from "../../run/index.js";
 import { withoutProof, type SeenViolation } from "../batch/run-summary.js";
-import { reportsOf } from "../failure/crash-reports.js";
+import { reportsOf } from "../record/crash-reports.js";
 import { decisiveFailureOf } from "../record/origin.js";
 import type { Experiments, OtherFailure, Repeats } from "../record/repeats.js";
-import type { ParkedBug } from "../repro/regressions/parked.js";
 import type { Find } from "../repro/trials/find.js";
 import type { Attempt } from "../repro/trials/search.js";
 import { failureKeyOf, keyWithRequestsOf } from "./failure-key.js";
-import { withParkedBugs } from "./parked-bugs.js";
 
 /** The other failures of these attempts, as far as their files are still there. Their folders lie within that of the find. */
 export function otherFailuresIn(
   find: Pick<Find, "folder">,
   attempts: readonly Pick<Attempt, "end" | "report">[],
-  parked: readonly ParkedBug[],
 ): readonly OtherFailure[] {
   return attempts.flatMap(({ end, report }) => {
     if (end !== "other" || report === null || !existsSync(report)) return [];
@@ -26,7 +23,7 @@ export function otherFailuresIn(
     // The violation of the find stands whatever has become of the files of this repeat.
     const directory = runDirectoryAt(dirname(report));
     const verdict = orElse(null, () => readStoredVerdict(directory));
-    const run = withParkedBugs({ violations: verdict?.violations ?? [], unknown: verdict?.unknown ?? [] }, parked);
+    const run = { violations: verdict?.violations ?? [], unknown: verdict?.unknown ?? [] };
     const decisive = decisiveFailureOf(run);
     if (decisive === undefined) return [];
 

@@ -1,38 +1,35 @@
-// Lets a hunt go on in spite of the bugs that the user has parked (../repro/regressions/parked.ts).
+// Lets a hunt go on in spite of the bugs that the user has parked (docs/ci.md#park-an-open-bug).
 //
-// A parked bug is a known bug whose sign is its cause. The hunt accepts a violation only if it fits that cause, and marks
-// it as a list of known bugs would. It also leaves out the family of faults that the bug's regression repeats, or most of
-// its runs would end there.
-import type { RunSummary } from "../batch/run-summary.js";
-import { doubtfulDeathIn, violationsOfBug, type ParkedBug } from "../repro/regressions/parked.js";
+// Each run accepts them as known bugs. The hunt also leaves out the family of faults that a bug's regression repeats, or
+// most of its runs would end there.
+import { join } from "node:path";
+import { familiesOf } from "../../nemesis/index.js";
+import { parkedFoldersIn, readPlanFile } from "../../plan/index.js";
+import type { KnownBug } from "../../run/index.js";
+import { defaultRegressions } from "../repro/regressions/regressions.js";
+import { loopedTrialsOf } from "../repro/trials/loop.js";
 import type { RealHunt } from "./choices.js";
 
-/** Marks the violations of a run that a parked bug explains. */
-export function withParkedBugs<Run extends Pick<RunSummary, "violations" | "unknown">>(
-  run: Run,
-  bugs: readonly ParkedBug[],
-): Run {
-  const { violations } = run;
-  if (violations === undefined || bugs.length === 0) return run;
+type RunOptions = Readonly<Record<string, string>>;
 
-  const isAccepted = doubtfulDeathIn(run) === undefined;
-  const marked = violations.map((violation) => {
-    const bug = bugs.find((parked) => violationsOfBug(parked, violations).includes(violation));
-    if (bug === undefined || violation.known?.isAccepted === true) return violation;
-    return { ...violation, known: { title: bug.title, link: bug.folder, isAccepted } };
-  });
-  return { ...run, violations: marked };
+/** Adds the project's regressions to the option `--known-bugs` of a hunt's runs, if a bug is parked there. */
+export function withParkedRegressions(options: RunOptions): RunOptions {
+  if (parkedFoldersIn(defaultRegressions).length === 0) return options;
+
+  const sources = new Set([...(options["knownBugs"]?.split(",") ?? []), defaultRegressions]);
+  return { ...options, knownBugs: [...sources].join() };
 }
 
+/** The parked bugs that apply to the system of a hunt. */
+export const parkedBugsOf = ({ prepared }: RealHunt): readonly KnownBug[] =>
+  prepared.bugs?.filter(({ parked }) => parked !== undefined) ?? [];
+
 /**
- * The hunt without the families that provoke the parked bugs, and their names. It keeps them if the user has chosen the
+ * The hunt without the families that provoke its parked bugs, and their names. It keeps them if the user has chosen the
  * faults, or if no other family would be left.
  */
-export function avoidingParkedBugs(
-  hunt: RealHunt,
-  bugs: readonly ParkedBug[],
-): { readonly hunt: RealHunt; readonly avoided: readonly string[] } {
-  const provoking = bugs.flatMap(({ families }) => families);
+export function avoidingParkedBugs(hunt: RealHunt): { readonly hunt: RealHunt; readonly avoided: readonly string[] } {
+  const provoking = parkedBugsOf(hunt).flatMap(({ link: folder }) => familiesRepeatedBy(folder));
   const avoidable = hunt.families.filter(({ isNeededForVerdict }) => isNeededForVerdict !== true);
   const avoided = avoidable.map(({ name }) => name).filter((name) => provoking.includes(name));
 
@@ -42,4 +39,10 @@ export function avoidingParkedBugs(
   if (hunt.pinned.nemesis || choices.length === 0) return { hunt, avoided: [] };
 
   return { hunt: { ...hunt, choices }, avoided };
+}
+
+function familiesRepeatedBy(regressionFolder: string): readonly string[] {
+  const { earlier, loop } = loopedTrialsOf(readPlanFile(join(regressionFolder, "plan.json")).faults ?? []);
+  const repeated = loop?.faults ?? earlier.slice(-1);
+  return repeated.flatMap(familiesOf);
 }

@@ -17,14 +17,13 @@ import { keyOfPair, triedPairsOf } from "../record/reach.js";
 import type { BatchRecord } from "../record/record.js";
 import type { Runner, Session } from "../record/session.js";
 import type { DrawnRun, Tally } from "../record/tally.js";
-import type { ParkedBug } from "../repro/regressions/parked.js";
 import { endOfHunt, withLateness } from "./budget.js";
 import type { HuntChoice, RealHunt } from "./choices.js";
 import { failureKeyOf } from "./failure-key.js";
 import { failureGroupsIn } from "./finisher.js";
 import { frequentlyFailingPairs } from "./frequent-failures.js";
 import { MachineFit } from "./machine-fit.js";
-import { avoidingParkedBugs, withParkedBugs } from "./parked-bugs.js";
+import { avoidingParkedBugs } from "./parked-bugs.js";
 import { nextTurn, pairsOf, totalWeightOf, type EndedTurn, type Turn } from "./rotation.js";
 
 /** The load lasts at least this many times as long as the boot and the end of a run, so that little time is wasted. */
@@ -40,9 +39,8 @@ export function realHuntRunner(
   wholeHunt: RealHunt,
   record: BatchRecord,
   session: Pick<Session, "runner" | "workers" | "untilMs">,
-  parked: readonly ParkedBug[] = [],
 ): Runner {
-  const { hunt } = avoidingParkedBugs(wholeHunt, parked);
+  const { hunt } = avoidingParkedBugs(wholeHunt);
   const { runner: campaignRunner, workers, untilMs } = session;
   const { tally } = record;
   const machine = new MachineFit(hunt, () => (typeof workers === "number" ? workers : workers.limit));
@@ -101,7 +99,7 @@ export function realHuntRunner(
       const cell = tally.cellOf(run);
       const expectedMs = (cell.time_limit_ms ?? 0) + machine.overheadMs;
       const ended = withLateness(summary, expectedMs, hunt.prepared.plan.recovery_bound_ms);
-      const collected = withParkedBugs(campaignRunner.collect?.(run, ended) ?? ended, parked);
+      const collected = campaignRunner.collect?.(run, ended) ?? ended;
 
       // Only the boot shows whether the nodes' programs can follow a faster clock, and refuses the run if they cannot.
       const isSpeedRefused = collected.error?.code === "usage" && (cell.speed ?? 1) > 1 && !hunt.pinned.speed;

@@ -2,13 +2,26 @@
 //
 // A repeat has few faults, and they are those that the find needs. If it shows another violation under the same faults, that
 // may well be one more symptom of the same bug, and it is only listed with the find. But it is a further find if it has done
-// without some of the find's cause, or if it names its bug by itself, as a crash does.
+// without some of the find's cause. So is a failure that names its bug by itself, as a crash does, unless the cause is as
+// narrow as one crash point. A log that is written wrongly at that point may be refused in one run and misread in the next.
 import { join } from "node:path";
-import { runDirectoryAt } from "../../run/index.js";
-import { lackingConditions } from "../failure/cause.js";
-import type { FailedRun } from "./group-failures.js";
+import {
+  isBiteAtPoint,
+  lackingConditions,
+  namesItsBug,
+  narrowedToCrash,
+  runDirectoryAt,
+  signatureOf,
+} from "../../run/index.js";
+import type { Conditions } from "../../checker/index.js";
+import type { RunSummary } from "../batch/run-summary.js";
 import { decisiveFailureOf } from "./origin.js";
 import type { OtherFailure, Repeats } from "./repeats.js";
+
+/** What the grouping reads of a run. */
+export type FailedRun = Pick<RunSummary, "violations" | "unknown" | "find"> & {
+  readonly repeats?: Repeats | undefined;
+};
 
 /** A run of the search, or a repeat of one. Both have the number of that run. */
 export interface FailedRunOrRepeat extends FailedRun {
@@ -17,16 +30,16 @@ export interface FailedRunOrRepeat extends FailedRun {
   readonly repeatFolders?: readonly string[] | undefined;
 }
 
-const classesThatNameTheirBug = ["crash", "assertion"];
+/** Whether a cause has a crash point. Shrinking has tried to do without that, so the bug lies at this very call. */
+export const isAtCrashPoint = (cause: Conditions | undefined): boolean => cause?.within.some(isBiteAtPoint) === true;
 
 /** Whether another failure that has come in these repeats is a further find. */
-export function isFindOfItsOwn(other: OtherFailure, { signature }: Repeats): boolean {
+export function isFindOfItsOwn(other: OtherFailure, { cause }: Repeats): boolean {
   const failure = decisiveFailureOf(other);
   if (failure === undefined || failure.known !== undefined) return false;
-  if (classesThatNameTheirBug.includes(failure.class)) return true;
+  if (cause !== undefined && lackingConditions(cause, failure.window?.conditions).length > 0) return true;
 
-  const cause = signature?.conditions;
-  return cause !== undefined && lackingConditions(cause, failure.window?.conditions).length > 0;
+  return !isAtCrashPoint(cause) && namesItsBug(narrowedToCrash(signatureOf([failure]), [failure]));
 }
 
 /** The failed runs of a search, followed by those of their repeats that count as failed runs too. */

@@ -1,26 +1,25 @@
 // Decides which failed runs of a hunt on real nodes have met the same bug.
 //
-// A confirmed find has a cause (../failure/cause.ts), and takes each run whose failure fits it. The other runs can only be
+// A confirmed find has a cause (run/judge/cause.ts), and takes each run whose failure fits it. The other runs can only be
 // grouped by their symptom (../hunt/failure-key.ts), until the hunt has confirmed one of them:
 //
 //   run 2   lost write after a kill        confirmed: it needs the kill     find 1
 //   run 5   stale read after a kill        fits that cause                  find 1
 //   run 6   lost write after a partition   does not fit                     find 2, not confirmed yet
 //
-// A cause may be narrower than its bug, as when a kill at a crash point was shrunk although any kill would do. So a confirmed
-// find joins another that looks alike and needs only a part of its conditions, and brings its runs along.
+// One bug may have several symptoms. A run with the cause therefore fits too if it has a violation that the repeats of the find
+// have also shown.
+//
+// A cause may be narrower than its bug, as when a rare failure has kept a fault that only makes it likelier. So a confirmed
+// find joins another that looks alike and needs only a part of its conditions, and brings its runs along. Two finds that need
+// the same crash point do not have to look alike.
 import { groupBy } from "../../checker/index.js";
-import { classesOf, type RunSummary, type SeenViolation } from "../batch/run-summary.js";
-import { lackingConditions, sizeOfCause } from "../failure/cause.js";
-import { reportsOf } from "../failure/crash-reports.js";
-import { hasShapeOf, matches, type Signature } from "../failure/signature.js";
+import { commonConditions, hasShapeOf, lackingConditions, matches, signatureOf, sizeOfCause } from "../../run/index.js";
+import { classesOf, type SeenViolation } from "../batch/run-summary.js";
+import { reportsOf } from "./crash-reports.js";
+import { isAtCrashPoint, isFindOfItsOwn, type FailedRun } from "./failed-repeats.js";
 import { decisiveFailureOf } from "./origin.js";
 import type { Repeats } from "./repeats.js";
-
-/** What the grouping reads of a run. */
-export type FailedRun = Pick<RunSummary, "violations" | "unknown" | "find"> & {
-  readonly repeats?: Repeats | undefined;
-};
 
 export interface FailureGroup<Run> {
   /** The run that stands for the group: the confirmed one, or else the repeated one that has come furthest, or else the first. */
@@ -41,17 +40,35 @@ function reportsIn(run: FailedRun): readonly SeenViolation[] {
   return failure === undefined ? [] : reportsOf(failure, run.violations);
 }
 
-const fits = (run: FailedRun, signature: Signature | undefined): boolean =>
-  signature !== undefined && !hasExplanation(run) && reportsIn(run).some((report) => matches(signature, report));
+/** Whether a run has the bug that these repeats have confirmed. */
+function fits(run: FailedRun, repeats: Repeats | undefined): boolean {
+  if (repeats?.signature === undefined || hasExplanation(run)) return false;
+
+  const { signature } = repeats;
+  return reportsIn(run).some((report) => matches(signature, report) || isFurtherSymptom(report, repeats));
+}
+
+function isFurtherSymptom({ fingerprint, window }: SeenViolation, repeats: Repeats): boolean {
+  const { cause, side_effects: sideEffects = [], other_failures: otherFailures } = repeats;
+  // Without any condition, nothing ties two symptoms to each other.
+  if (cause === undefined || sizeOfCause(cause) === 0) return false;
+  if (lackingConditions(cause, window?.conditions).length > 0) return false;
+
+  const symptoms = otherFailures.filter((other) => !isFindOfItsOwn(other, repeats)).flatMap(reportsIn);
+  return sideEffects.includes(fingerprint) || symptoms.some((symptom) => symptom.fingerprint === fingerprint);
+}
 
 /** Compares the proven causes of two confirmed runs. The innocent faults of the runs themselves must not count here. */
 function hasWiderCause(wide: FailedRun, narrow: FailedRun): boolean {
-  const { signature } = wide.repeats ?? {};
-  if (signature === undefined || !reportsIn(narrow).some((report) => hasShapeOf(signature, report))) return false;
-  if (signature.conditions === undefined) return true;
+  const { signature, cause } = wide.repeats ?? {};
+  if (signature === undefined) return false;
 
-  const { within = [], before = [] } = narrow.repeats?.signature?.conditions ?? {};
-  return lackingConditions(signature.conditions, { within, before: [...within, ...before] }).length === 0;
+  const looksAlike = reportsIn(narrow).some((report) => hasShapeOf(signature, report));
+  if (looksAlike && signature.conditions === undefined) return true;
+  if (cause === undefined || !(looksAlike || isAtCrashPoint(cause))) return false;
+
+  const { within = [], before = [] } = narrow.repeats?.cause ?? {};
+  return lackingConditions(cause, { within, before: [...within, ...before] }).length === 0;
 }
 
 /** The groups in the order of their first runs. */
@@ -68,15 +85,48 @@ export function groupFailures<Run extends FailedRun>(failed: readonly Run[]): re
   }
 
   const subjectOf = (run: Run): Run | undefined => {
-    const explaining = subjects.has(run) ? run : confirmed.findLast((other) => fits(run, other.repeats?.signature));
+    const explaining = subjects.has(run) ? run : confirmed.findLast((other) => fits(run, other.repeats));
     return explaining && subjects.get(explaining);
   };
-  const groups = groupBy(failed, (run) => subjectOf(run) ?? run.find ?? classesOf(run).join());
+  const symptomOf = symptomsAmong(failed.filter((run) => subjectOf(run) === undefined));
+  const groups = groupBy(failed, (run) => subjectOf(run) ?? symptomOf(run));
 
   return [...groups].flatMap(([key, runs]) => {
     const subject = typeof key === "string" ? (furthestOf(runs) ?? runs[0]) : key;
     return subject === undefined ? [] : { subject, runs };
   });
+}
+
+/**
+ * Returns the key by which each of these runs is grouped, none of which fits a confirmed find. One loss of data shows under
+ * several classes. So the runs of one such class take the key of a more frequent one, if each has had all that its runs have in common.
+ */
+function symptomsAmong(runs: readonly FailedRun[]): (run: FailedRun) => string {
+  const keyOf = (run: FailedRun): string => run.find ?? classesOf(run).join();
+  const losses = [...groupBy(runs, keyOf)]
+    .filter(([, alike]) => alike.every(isPlainLoss))
+    .toSorted(([, first], [, second]) => second.length - first.length);
+
+  const joinedKeys = new Map<string, string>();
+  for (const [index, [key, alike]] of losses.entries()) {
+    const [otherKey] = losses.slice(0, index).find(([, others]) => haveFaultsOf(others, alike)) ?? [];
+    if (otherKey !== undefined) joinedKeys.set(key, joinedKeys.get(otherKey) ?? otherKey);
+  }
+  return (run) => joinedKeys.get(keyOf(run)) ?? keyOf(run);
+}
+
+function isPlainLoss(run: FailedRun): boolean {
+  const { isLoss = false, isSplitBrain = false } = signatureOf(reportsIn(run));
+  return isLoss && !isSplitBrain && !hasExplanation(run);
+}
+
+const conditionsOf = (run: FailedRun) => decisiveFailureOf(run)?.window?.conditions;
+
+/** Whether the failures of `first` all came in trials with some same faults, and those of `second` did too. */
+function haveFaultsOf(first: readonly FailedRun[], second: readonly FailedRun[]): boolean {
+  const { within = [] } = commonConditions(first.map(conditionsOf)) ?? {};
+  const hasAll = (run: FailedRun): boolean => lackingConditions({ within, before: [] }, conditionsOf(run)).length === 0;
+  return within.length > 0 && second.every(hasAll);
 }
 
 /** Of the runs that the hunt has repeated, a confirmed one, or else the one that has come again with the fewest faults. */
@@ -87,4 +137,4 @@ function furthestOf<Run extends FailedRun>(runs: readonly Run[]): Run | undefine
   return confirmed ?? repeated.toSorted((first, second) => faultsOf(first) - faultsOf(second))[0];
 }
 
-const conditionCountOf = ({ repeats }: FailedRun): number => sizeOfCause(repeats?.signature?.conditions);
+const conditionCountOf = ({ repeats }: FailedRun): number => sizeOfCause(repeats?.cause);

@@ -1,9 +1,9 @@
 // What a hunt records about the repeats of one failed run (../hunt/finisher.ts), and how its summary words that.
 import * as v from "valibot";
 import { plural } from "../../common/index.js";
+import { conditionsSchema, type Signature } from "../../run/index.js";
+import type { Conditions } from "../../checker/index.js";
 import type { SeenViolation } from "../batch/run-summary.js";
-import { conditionsSchema } from "../failure/cause.js";
-import type { Signature } from "../failure/signature.js";
 
 const text = v.string();
 const count = v.pipe(v.number(), v.safeInteger(), v.minValue(0));
@@ -29,12 +29,16 @@ const experimentsSchema = v.object({
   measured: v.object({ failures: count, trials: count, clusters: count }),
   /** The measured rate in words, such as "5 of 5 trials (at least 47 %)". */
   rate: text,
-  /** One sentence for each fault of that plan, in their order. */
+  /** One sentence for each fault of the smallest plan, in their order, and then one for the program of a model. */
   steps: v.array(text),
   /** The latest failure of a repeat. Its report is a path within the folder of the recorded run. */
   latest: v.nullable(v.object({ message: text, report: v.nullable(text) })),
   /** Which violations are this bug. Present once the find is confirmed. */
   signature: v.optional(signatureSchema),
+  /** What the faults had done before each failure of the small plan. Present with `signature`, which has it too unless it names its bug. */
+  cause: v.optional(v.custom<Conditions>((value) => v.is(conditionsSchema, value))),
+  /** The fingerprints of the further violations that have come with the failures of the small plan. */
+  side_effects: v.optional(v.array(text)),
   /** Why Minos could not go on repeating the run. */
   error: v.optional(text),
 });
@@ -83,5 +87,5 @@ export function describeRepeats(repeats: Experiments | undefined, runs: number):
     return `${seen}: its repeats have ended in other failures, or without a verdict. ${suspicion}`;
   if (!repeats.is_reproduced)
     return `${seen}: it did not come again in ${plural(repeats.clean_trials, "trial")} with some or all of its faults. ${suspicion}`;
-  return `Not confirmed: it came again with ${plural(repeats.steps.length, "fault")}, but the time was too short to finish shrinking. ${suspicion}`;
+  return `Not confirmed: it came again with ${plural(repeats.steps.length, "step")}, but the time was too short to finish shrinking. ${suspicion}`;
 }

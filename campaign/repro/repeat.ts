@@ -2,9 +2,8 @@
 // says which violations are the same failure. The shrinking and the replays of simulated runs use `repeat`.
 // Each brings a `Runner`, which knows how to make one of its runs: in this thread, in a worker thread or in a process.
 import { failuresOf, type UnknownReason, type Validity } from "../../checker/index.js";
-import type { Plan } from "../../run/index.js";
+import { matches, type Plan, type Signature, type Symptom } from "../../run/index.js";
 import type { Repro } from "./repro.js";
-import { matches, type Signature, type Symptom } from "../failure/signature.js";
 
 /** What a tally reads of a run. */
 export interface Result {

@@ -1,14 +1,22 @@
 // A repro is a failure that can be run again: the plan of the failed run, and the signature by which the same failure
-// is recognised in a new run (`../failure/signature.ts`). Shrinking, replays and regressions all start from one.
+// is recognised in a new run (`run/judge/signature.ts`). Shrinking, replays and regressions all start from one.
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import * as v from "valibot";
 import { failuresOf, type Validity, type Violation } from "../../checker/index.js";
 import { checkedPlan, parseContent, sourceOf } from "../../plan/index.js";
 import { UsageError } from "../../common/index.js";
-import { noRequirements, readJson, readStoredVerdict, runDirectoryAt, type Plan } from "../../run/index.js";
+import {
+  noFailure,
+  noRequirements,
+  readJson,
+  readStoredVerdict,
+  runDirectoryAt,
+  signatureOf,
+  type Plan,
+  type Signature,
+} from "../../run/index.js";
 import { classesOf } from "../batch/run-summary.js";
-import { noFailure, signatureOf, type Signature } from "../failure/signature.js";
 import { modesOfExtensions } from "../extension.js";
 
 /** `P` is the form in which a runner takes the plan, such as the path of its file. */

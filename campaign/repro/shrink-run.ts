@@ -4,20 +4,23 @@ import { existsSync, mkdirSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { orUsageError } from "../../common/index.js";
 import type { ClusterSettings } from "../../plan/index.js";
-import { foldersIn, writeJson } from "../../run/index.js";
+import { foldersIn, writeJson, type Signature } from "../../run/index.js";
+import type { Conditions } from "../../checker/index.js";
 import { DiskLimit, limitInBytes } from "../disk-limit.js";
 import type { InjectedFault } from "./injected-faults.js";
-import type { Signature } from "../failure/signature.js";
 import { planFileFor, type Candidate } from "./trials/candidate.js";
 import type { Find, Symptom } from "./trials/find.js";
 import { shrinkFolderOf, shrinkJournalOf } from "./trials/journal.js";
 import { cleanTrialsNeeded, type Measurement } from "./trials/measurement.js";
+import { keysOf, keysOfFaults } from "./trials/parts.js";
 import {
   inProcesses,
   measurementIn,
   measuringAttemptsIn,
+  provenCauseOf,
   provenSignatureOf,
   Repeater,
+  sideEffectsIn,
   type ProcessRunOptions,
   type RepeaterOptions,
   type RepeatObserver,
@@ -31,7 +34,7 @@ export interface ShrinkRunOptions
   readonly executable: string | undefined;
   /** The user's options for the cluster, such as the path of Toxiproxy. */
   readonly cluster: ClusterSettings;
-  /** The lists of known bugs that the user has accepted, as `--known-bugs` takes them. */
+  /** The known bugs that the user has accepted, as `--known-bugs` takes them. */
   readonly knownBugs?: string | undefined;
   /** The share of the usual limit of disk space that the runs may take. Default: 1. */
   readonly diskShare?: number;
@@ -66,6 +69,10 @@ export interface ShrunkRun {
   readonly symptoms: readonly Symptom[];
   /** Which violations are the same bug, with the cause that the result's failures have shown. */
   readonly signature: Signature;
+  /** The conditions of all failures of the result. The signature of a crash does without them. */
+  readonly cause: Conditions | undefined;
+  /** The fingerprints of the further violations that have come with the failures of the result. */
+  readonly sideEffects: readonly string[];
   readonly attempts: readonly Attempt[];
   readonly folder: string;
   readonly planFile: string;
@@ -168,14 +175,15 @@ export function resultOf(search: Search): Omit<ShrunkRun, "end" | "folder" | "pl
     measurement,
     symptoms,
     signature,
+    cause: provenCauseOf(search),
+    sideEffects: sideEffectsIn(search),
     attempts,
   };
 }
 
 /** Whether a candidate has everything of `best` but this one fault. It may have more. */
 function lacksOnly(lacking: InjectedFault, candidate: Candidate, best: Candidate): boolean {
-  const has = ({ index }: InjectedFault): boolean => candidate.injected.some((fault) => fault.index === index);
-  const hasLoad =
-    best.workloads.every((name) => candidate.workloads.includes(name)) && (candidate.keepsTimes || !best.keepsTimes);
-  return hasLoad && best.injected.every((fault) => has(fault) === (fault.index !== lacking.index));
+  const keys = keysOf(candidate);
+  const lackingKeys = keysOfFaults([lacking]);
+  return [...keysOf(best)].every((key) => keys.has(key) !== lackingKeys.includes(key));
 }

@@ -2,6 +2,7 @@
 import { formatDuration } from "../../common/index.js";
 import { describeFault, type FaultKinds } from "../../nemesis/index.js";
 import type { InjectedFault } from "./injected-faults.js";
+import type { Candidate } from "./trials/candidate.js";
 
 /** A time below this is hard to keep by hand, and the order of the steps says enough. */
 const minToldOffsetMs = 50;
@@ -15,11 +16,20 @@ function capitalised(text: string, targets: readonly string[]): string {
   return text.charAt(0).toUpperCase() + text.slice(1);
 }
 
+/** The steps of a candidate: its faults, and then the writes of the program if a model of objects has seen the failure. */
+export function stepsOf({ injected, modelWrites }: Candidate, kinds: FaultKinds): readonly string[] {
+  const ofFaults = stepsOfFaults(injected, kinds);
+  if (modelWrites === undefined) return ofFaults;
+
+  const opening = injected.length === 0 ? "Without any fault" : "All the while";
+  return [...ofFaults, `${opening}, a client reads an object, and draws its writes from ${modelWrites.join(", ")}.`];
+}
+
 /**
  * One sentence for each fault, as in "Paused: n2, for 709 ms, from 200 ms into step 1." The nodes are those of the
  * recorded run.
  */
-export function stepsOfFaults(injected: readonly InjectedFault[], kinds: FaultKinds): readonly string[] {
+function stepsOfFaults(injected: readonly InjectedFault[], kinds: FaultKinds): readonly string[] {
   return injected.map((step) => {
     const { fault, targets } = step;
     const role = "target" in fault && fault.target.by === "leader" ? " (the leader)" : "";

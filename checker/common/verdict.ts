@@ -100,10 +100,19 @@ export interface CauseWindow {
   readonly requests?: readonly string[];
   /** The functions at which threads were held nearest to the violation, with the nearest first. */
   readonly functions?: readonly string[];
+  /** The object of the violation, if a model of objects has seen it. */
+  readonly object?: ModelledObject;
   /** The trials whose faults fit the window, in their order. Only the verdict of a run with trials has them. */
   readonly trials?: readonly TrialMark[];
   /** What the faults had done by the end of the window. Only the verdict of a run has this. */
   readonly conditions?: Conditions;
+}
+
+export interface ModelledObject {
+  /** The name of the object's model. */
+  readonly model: string;
+  /** The names of all writes that were sent to the object, each once, with the latest first. */
+  readonly writes: readonly string[];
 }
 
 /** Kinds of faults, and the calls and requests that they have hit. run/judge/conditions.ts explains them. */

@@ -2,21 +2,22 @@
 //
 // Such a hunt starts each run as a campaign does, as a process of `minos run`. But it has no list of runs: each one's
 // size, workloads, faults and speed are chosen when it is about to start (campaign/hunt/).
-import { join, relative } from "node:path";
+import { basename, join, relative } from "node:path";
 import {
   argsOfOptions,
   avoidingParkedBugs,
   cellOf,
   defaultRegressions,
   Finisher,
-  readParkedBugs,
+  parkedBugsOf,
   realHuntOf,
   realHuntRunner,
+  withParkedRegressions,
 } from "../../campaign/index.js";
-import type { HuntWork, ParkedBug, RealHunt } from "../../campaign/index.js";
+import type { HuntWork, RealHunt } from "../../campaign/index.js";
 import { UsageError } from "../../common/index.js";
-import { sourceOf } from "../../plan/index.js";
-import { forgetStates, type ExitCode } from "../../run/index.js";
+import { parkedFoldersIn, sourceOf } from "../../plan/index.js";
+import { forgetStates, type ExitCode, type KnownBug } from "../../run/index.js";
 import { folded } from "../labelled.js";
 import { optionsFrom, clusterSettingsFrom } from "../run-options.js";
 import type { Terminal } from "../terminal.js";
@@ -43,7 +44,7 @@ export const realHunt: HuntOfMode = { takes: async () => true, dryRun, perform }
  * these options in the field `words`.
  */
 const prepareRealHunt = (runOptions: Readonly<Record<string, string>>) =>
-  realHuntOf(optionsFrom(runOptions), clusterSettingsFrom(runOptions));
+  realHuntOf(optionsFrom(withParkedRegressions(runOptions)), clusterSettingsFrom(runOptions));
 
 /** Prepares a new hunt. Returns it with the fields that its folder stores about its runs. Throws UsageError. */
 async function beginRealHunt(flags: HuntFlags) {
@@ -87,20 +88,22 @@ async function perform(flags: HuntFlags, terminal: Terminal): Promise<ExitCode> 
 
   const { record, work, hunt, leftMs } = open;
   const { results, parallel, shrinkBudget } = flags;
-  const { speed: _speed, ...ofEveryRun } = work.words ?? {};
+  // The hunt's folder does not store the parked bugs, so a resumed hunt accepts those that were parked meanwhile.
+  const { speed: _speed, ...ofEveryRun } = withParkedRegressions(work.words ?? {});
   const words = { ...ofEveryRun, crashPointFile: memoryFileOf(open) };
   // An application has no version that would tell a change of its code. So each new hunt breaks all requests again.
   if (record.tally.endedRuns.length === 0) forgetStates(words.crashPointFile, isHitOfRequest);
 
-  const { bugs: parked, foreign } = readParkedBugs(defaultRegressions, hunt.prepared.plan);
-  for (const name of foreign)
+  const parked = parkedBugsOf(hunt);
+  const foreign = parkedFoldersIn(defaultRegressions).filter((folder) => !parked.some(({ link }) => link === folder));
+  for (const folder of foreign)
     terminal.err(
-      `The bug ${name} was parked with another system, client, version or setting, so this hunt does not accept it.`,
+      `The bug ${basename(folder)} was not parked for this hunt's system, client, version and settings, so the hunt does not accept it.`,
     );
-  const { avoided } = avoidingParkedBugs(hunt, parked);
+  const { avoided } = avoidingParkedBugs(hunt);
   const tellOfParkedBugs = async (): Promise<object> => {
     for (const line of parkedLines(parked, avoided)) terminal.out(line);
-    return { parked: parked.map(({ name }) => name), avoided_families: avoided };
+    return { parked: parked.map(({ link }) => basename(link)), avoided_families: avoided };
   };
 
   return openAndPerformBatch(async () => {
@@ -110,20 +113,20 @@ async function perform(flags: HuntFlags, terminal: Terminal): Promise<ExitCode> 
     const runs = { work: firstRun, prepared: hunt.prepared, leftMs };
     const session = await sessionOf(options, record, runs, terminal);
 
-    const runner = realHuntRunner(hunt, record, session, parked);
+    const runner = realHuntRunner(hunt, record, session);
     // The folder of a job may lie behind a network, which is too slow for the disks of a cluster.
     if (record.isWorker && shrinkBudget === undefined) return { ...session, runner, after: tellOfParkedBugs };
 
     const cluster = clusterSettingsFrom(ofEveryRun);
-    const accepted = { parked, knownBugs: ofEveryRun["knownBugs"] };
-    const beside = new Finisher(record, { ...session, ...accepted, cluster, extraMs: shrinkBudget ?? 0 });
+    const { knownBugs } = ofEveryRun;
+    const beside = new Finisher(record, { ...session, knownBugs, cluster, extraMs: shrinkBudget ?? 0 });
     return { ...session, runner, beside, after: tellOfParkedBugs };
   }, terminal);
 }
 
 /** Says which bugs the hunt has put up with, and what it has left untested for their sake. */
-function parkedLines(parked: readonly ParkedBug[], avoided: readonly string[]): readonly string[] {
-  const lines = parked.map(({ name, title }) => `parked   ${name}: ${title}`);
+function parkedLines(parked: readonly KnownBug[], avoided: readonly string[]): readonly string[] {
+  const lines = parked.map(({ link, title }) => `parked   ${basename(link)}: ${title}`);
   if (avoided.length === 0) return lines;
 
   const families = `${avoided.length === 1 ? "family" : "families"} ${avoided.join(", ")}`;

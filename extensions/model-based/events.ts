@@ -25,6 +25,8 @@ export interface ObjectProblem extends Problem {
   readonly was_found_before?: true;
   /** The latest operations on the object, the oldest first. */
   readonly journal: readonly JournalEntry[];
+  /** The names of all writes in the object's life, each once, with the latest first. An older history lacks them. */
+  readonly writes?: readonly string[];
 }
 
 const ofOperation = { function: isString, input: isPresent, node: isString, seen: isPresent };
@@ -39,6 +41,7 @@ export const objectProblem = defineEvent<ObjectProblem>({
     object: isString,
     well_ns: isInteger,
     was_found_before: optional(isTrue),
+    writes: optional(listOf(isString)),
     journal: listOf(
       object<JournalEntry>({ ...ofOperation, time_ns: isInteger, outcome: oneOf([...outcomes, "unreliable"]) }),
     ),

@@ -14,7 +14,7 @@ import { objectProblem, operationsJudged, type ObjectProblem } from "./events.js
 import { FaultsSeen } from "./faults-seen.js";
 import type { ObjectModel } from "./model.js";
 import { maxOperations, Program, type AuditResult } from "./program.js";
-import { modelsOf } from "./system.js";
+import { modelsOf, withOnlyWrites } from "./system.js";
 import { ModelTally } from "./tally.js";
 import type { CalmPeriod } from "./until-answered.js";
 import { checkerName, isStall, shapeOf, stallSubjectsOf, violationOf } from "./violations.js";
@@ -27,8 +27,9 @@ const electionsForAudit = 4;
 
 export function observe(run: RunContext): Observer | null {
   const models = modelsOf(run.test.system, run.cluster, run.test.plan.speed);
+  const narrowed = withOnlyWrites(models, run.test.plan.model_writes);
   if (models.length === 0) return null;
-  return run.test.on.isVirtual === true ? { checker: notSimulatedChecker } : new ModelObserver(models, run);
+  return run.test.on.isVirtual === true ? { checker: notSimulatedChecker } : new ModelObserver(narrowed, run);
 }
 
 /**

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import type { System } from "../../cluster/index.js";
-import { modelsOf, withObjectModels } from "./system.js";
+import { modelsOf, withObjectModels, withOnlyWrites } from "./system.js";
 import { listModel, listOperations } from "./testing/lists.js";
 
 const { add, list } = listOperations;
@@ -25,4 +25,17 @@ test("further models do not replace those that a system has", () => {
   const second = withObjectModels(first, () => [{ ...listModel, name: "other" }]);
 
   expect(modelsIn(second).map(({ name }) => name)).toEqual(["list", "other"]);
+});
+
+test("the option model_writes lets the other writes of its model rest, and leaves other models alone", () => {
+  const wider = { ...listModel, operations: { add, append: add, list } };
+
+  const [narrowed, other] = withOnlyWrites([wider, { ...wider, name: "other" }], "list.append");
+
+  expect(narrowed?.operations).toEqual({ add: { ...add, weight: 0 }, append: add, list });
+  expect(other?.operations).toEqual(wider.operations);
+});
+
+test("the option model_writes refuses a name that is no write", () => {
+  expect(() => withOnlyWrites([listModel], "list.list")).toThrow(/^--model-writes: .*list\.list/);
 });

@@ -1,7 +1,8 @@
 // Attaches models to a system, and checks their form, because a model may come from plain JavaScript.
 import * as v from "valibot";
 import { plainCopyOf, type Cluster, type System } from "../../cluster/index.js";
-import { UsageError } from "../../common/index.js";
+import { unknownName, UsageError } from "../../common/index.js";
+import { operationsOfKind } from "./draws.js";
 import { operationKinds, type ObjectModel, type ObjectModels } from "./model.js";
 
 const hint = "see docs/object-models.md#the-fields-of-a-model";
@@ -99,4 +100,27 @@ export function modelsOf(
       );
   }
   return models;
+}
+
+/**
+ * Applies the option `model_writes`, with which shrinking narrows a program. A write that it leaves out gets the weight 0, so
+ * only an audit may still send it. Throws UsageError for a name that is no write of these models.
+ */
+export function withOnlyWrites(models: readonly ObjectModel[], option: string | undefined): readonly ObjectModel[] {
+  const kept = option?.split(",") ?? [];
+  const writesOf = (model: ObjectModel): readonly string[] =>
+    operationsOfKind(model, "write").map(([name]) => `${model.name}.${name}`);
+
+  const allWrites = models.flatMap(writesOf);
+  const unknown = kept.find((name) => !allWrites.includes(name));
+  if (unknown !== undefined) throw unknownName("write of a model", unknown, allWrites, "--model-writes: ");
+
+  return models.map((model) => {
+    if (!writesOf(model).some((name) => kept.includes(name))) return model;
+
+    const resting = operationsOfKind(model, "write")
+      .filter(([name]) => !kept.includes(`${model.name}.${name}`))
+      .map(([name, operation]) => [name, { ...operation, weight: 0 }] as const);
+    return { ...model, operations: { ...model.operations, ...Object.fromEntries(resting) } };
+  });
 }

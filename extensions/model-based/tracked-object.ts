@@ -173,7 +173,13 @@ export class TrackedObject {
       object: this.key,
       well_ns: this.#audited.timeNs,
       journal: this.journal.slice(-maxStored.operations),
+      writes: this.#latestWrites(),
     });
+  }
+
+  #latestWrites(): readonly string[] {
+    const names = new Set(this.journal.map((entry) => entry.function).toReversed());
+    return [...names].filter((name) => this.site.model.operations[name]?.kind === "write");
   }
 
   giveUp(reason: string): void {

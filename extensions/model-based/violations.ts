@@ -32,12 +32,12 @@ export function sentenceOf(problem: ObjectProblem): string {
 }
 
 export function violationOf(problem: ObjectProblem, timeNs: TimeNs): Violation {
-  const { kind, node, well_ns: wellNs } = problem;
+  const { kind, node, model, writes = [], well_ns: wellNs } = problem;
   return {
     ...systemViolation(kind, checkerName, shapeOf(problem), timeNs, sentenceOf(problem)),
     ...(kind === "replica divergence" && { replica: node }),
     ...(problem.was_found_before === true && { wasFoundBefore: true }),
-    window: { fromNs: wellNs, likelyNs: wellNs, toNs: timeNs },
+    window: { fromNs: wellNs, likelyNs: wellNs, toNs: timeNs, object: { model, writes } },
   };
 }
 

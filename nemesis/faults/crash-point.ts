@@ -38,6 +38,7 @@ import { flag, name, oneOf, optional, whole, type Frozen } from "./fields.js";
 import { problemsOfAdminAction } from "./admin-action.js";
 import { endsWithRestart, confirmRecovered, confirmStopped } from "./processes.js";
 import { killAll, startUpToDateLast, peersOf, type Peers, phraseWithPeers } from "./peers.js";
+import { detailsOfCrash } from "./points/details.js";
 import { seedOfCut, unsynced } from "./power-cut.js";
 import { alternatives, fileCallOf } from "./phrase.js";
 
@@ -149,6 +150,7 @@ export const crashPoint = defineKind("crash-point", {
     const nodes = [...targeted, ...peers.behind, ...peers.upToDate];
     return planProcessFault(nodes, view, injectAtPoint(targeted, peers, spec, seedOfCut(random)));
   },
+  detailsOf: detailsOfCrash,
   draw: ({ target, members, random }) => ({
     // A group of one has no follower, so the slice leaves it only the role "leader".
     target: target(singleNodeRoles.slice(0, members.length)),

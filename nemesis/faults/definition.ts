@@ -67,6 +67,14 @@ export type TestedByFault =
 /** The fields of a fault other than its kind. */
 type FieldsOf<F> = F extends unknown ? Omit<F, "kind"> : never;
 
+/** Something that shrinking can remove from a fault, as it removes the crash point and leaves a plain kill. */
+export interface FaultDetail {
+  /** For example "crash point". */
+  readonly name: string;
+  /** The fault without this detail. It may be of another kind, and keeps all fields that are not those of its kind. */
+  readonly simpler: { readonly kind: string };
+}
+
 export interface FaultDefinition<F extends { readonly kind: string } = { readonly kind: string }> {
   readonly kind: F["kind"];
   /** Parses a fault of this kind. */
@@ -180,6 +188,14 @@ export interface FaultDefinition<F extends { readonly kind: string } = { readonl
    * or a restart also removes a delay, a step that slows its targets is injected anew (`../executors/exact-sequence.ts`).
    */
   mayBeOverlaidBy?(fault: F, later: { readonly kind: string }): boolean;
+
+  // How it is shrunk.
+
+  /**
+   * What the fault does beyond a simpler one, which a failure may not need. `targets` are all nodes that the fault has hit.
+   * Default: it is as simple as can be.
+   */
+  detailsOf?(fault: F, targets: readonly string[]): readonly FaultDetail[];
 
   // How it is drawn.
 

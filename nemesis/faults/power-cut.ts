@@ -23,6 +23,11 @@ export const unsynced = optional(
   "What the power cut does to [data that is not synced](durability.md#what-a-cut-leaves). Default: `drop`.",
 );
 
+/** The name of the detail by which a power cut differs from a kill. A crash point may have it too. */
+export const powerCutDetail = "power cut";
+/** The upper limit of the field `behind_ms`. */
+export const maxBehindMs = 3_000;
+
 /** The kinds of fault that cannot be in one run with a power cut, and why. */
 const excludes = {
   "disk-full": "the disks that power-cut needs cannot be filled, so use these faults in separate runs",
@@ -32,7 +37,7 @@ const excludes = {
 export const powerCut = defineKind("power-cut", {
   fields: {
     behind_ms: optional(
-      whole(1, 3_000),
+      whole(1, maxBehindMs),
       "Kills a minority of the group this long before, and the rest just after the cut. The rest returns last.",
     ),
     hang_ms: optional(whole(1, 2_000), "The target's disk takes no write for this long before the cut."),
@@ -70,6 +75,9 @@ export const powerCut = defineKind("power-cut", {
     return planProcessFault(nodes, view, cutPower(targeted, peers, behindMs, cut));
   },
   beginsAfterMs: ({ behind_ms = 0, hang_ms = 0 }) => behind_ms + hang_ms,
+  detailsOf({ behind_ms: behindMs, hang_ms: _hangMs, unsynced: _unsynced, flush, ...common }, targets) {
+    return flush === true ? [] : [{ name: powerCutDetail, simpler: plainKill(common, behindMs, targets) }];
+  },
 });
 
 /** The default of `watch_ms`: file names that were made this long before the cut may be taken back. */
@@ -97,6 +105,17 @@ export const unsyncedNames = defineKind("unsynced-names", {
     return planProcessFault(targeted, view, cutPower(targeted, noPeers, 0, { hangMs: 0, flush: false, watchNamesMs }));
   },
   beginsAfterMs: ({ watch_ms: watchMs = defaultWatchMs }) => watchMs,
+  detailsOf: ({ watch_ms: _watchMs, ...common }) => [
+    { name: "unsynced names", simpler: { ...common, kind: "power-cut" } },
+    { name: powerCutDetail, simpler: plainKill(common) },
+  ],
+});
+
+/** A kill in the place of a fault that has this `behind_ms`. Such a fault has also taken its peers down, which `targets` name. */
+export const plainKill = (common: object, behindMs?: number, targets: readonly string[] = []) => ({
+  ...common,
+  kind: "kill",
+  ...(behindMs !== undefined && targets.length > 0 && { target: { by: "name", nodes: targets } }),
 });
 
 /**

@@ -12,6 +12,16 @@ export const endsWithoutLoad = (fault: Fault): boolean =>
 
 export const damagesDisks = (kind: string): boolean => builtInKinds().get(kind)?.damagesDisks === true;
 
+/** What shrinking can remove from a fault, each with the fault that is then left. `targets` are the nodes that it has hit. */
+export function detailsOf<F extends Fault>(
+  fault: F,
+  targets: readonly string[],
+): readonly { readonly name: string; readonly simpler: F }[] {
+  const details = builtInKinds().get(fault.kind)?.detailsOf?.(fault, targets) ?? [];
+  // A definition keeps the fields that it does not know, such as the times of a listed fault.
+  return details.map(({ name, simpler }) => ({ name, simpler: simpler as F }));
+}
+
 export const actsOnClients = (kind: string): boolean => builtInKinds().get(kind)?.layer === "clients";
 
 export const actsLikeScheduler = (kind: string): boolean => builtInKinds().get(kind)?.actsLikeScheduler === true;

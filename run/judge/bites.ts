@@ -5,16 +5,21 @@
 // regression requires of each trial what its faults did while they showed the bug (campaign/repro/trials/measurement.ts).
 // A fault that aims at a call or at a request may also hit another one than before, so its bite names what it has hit.
 import { runnerEvents, type History, type TimeNs } from "../../history/index.js";
+import { isCallError } from "../../nemesis/index.js";
 import { reachedByExtensions } from "./extension.js";
 
 /** Regressions store these names, so they must not be reworded. */
 export const biteNames = ["abandoned call", "call taken over", "abandoned request", "retry awaited"] as const;
 
 const pointPrefix = "fault at ";
+const errorPrefix = "error at ";
 const requestPrefix = "broken request ";
 
 /** The name of the bite of a fault that has struck at this crash point. */
 export const biteAtPoint = (point: string): string => `${pointPrefix}${point}`;
+
+/** The name under which the conditions of a violation say that a fault has made the call at this point fail. */
+export const errorAtPoint = (point: string): string => `${errorPrefix}${point}`;
 
 /** The name of the bite of a fault that has broken this kind of request between two services. */
 export const biteAtRequest = ({ link, kind }: { readonly link: string; readonly kind: string }): string =>
@@ -23,10 +28,12 @@ export const biteAtRequest = ({ link, kind }: { readonly link: string; readonly 
 /** The same name without a link, for the conditions of a violation, which know only the kind. */
 export const biteAtKindOfRequest = (kind: string): string => `${requestPrefix}${kind}`;
 
+export const isBiteAtPoint = (name: string): boolean => name.startsWith(pointPrefix);
+
 export const isBiteAtRequest = (name: string): boolean => name.startsWith(requestPrefix);
 
 /** Whether a name is that of a crash point or of a request that a fault has hit. */
-export const isHit = (name: string): boolean => name.startsWith(pointPrefix) || isBiteAtRequest(name);
+export const isHit = (name: string): boolean => isBiteAtPoint(name) || isBiteAtRequest(name);
 
 /** The name of the bite of a fault that has disturbed a call to this route of the outside service. */
 export const biteAtRoute = (route: string): string => `disturbed call ${route}`;
@@ -47,10 +54,12 @@ function abandonedRequestsIn(history: History): readonly Bite[] {
   );
 }
 
-interface HitPoint {
+export interface HitPoint {
   readonly point: string;
   /** The index of the fault that has struck there. */
   readonly fault: number;
+  /** Whether the fault has made the call fail. Otherwise it has only stopped the node there. */
+  readonly isError: boolean;
   readonly timeNs: TimeNs;
 }
 
@@ -59,7 +68,8 @@ export function hitPointsIn({ others }: History): readonly HitPoint[] {
   return others.flatMap((event) => {
     if (event.type !== "fault" || event.stage !== "confirmed-on") return [];
     const points = Object.values(event.evidence.nodes ?? {}).flatMap(({ crash_point: point }) => point ?? []);
-    return points.map((point) => ({ point, fault: event.fault, timeNs: event.time }));
+    const isError = "how" in event.spec && isCallError(String(event.spec.how));
+    return points.map((point) => ({ point, fault: event.fault, isError, timeNs: event.time }));
   });
 }
 

@@ -10,7 +10,11 @@ const secondNs = 1e9;
 const faultIn = (trial: number, ...kinds: readonly string[]) =>
   kinds.map((kind) => ({ fault: trial, trial, kind, requested: trial * secondNs }) as FaultSpan);
 
-function conditionsAfter(faults: readonly FaultSpan[], requests: readonly string[] = []) {
+function conditionsAfter(
+  faults: readonly FaultSpan[],
+  requests: readonly string[] = [],
+  others: readonly object[] = [],
+) {
   const violation = {
     ...systemViolation("lost write", "set", "element", 2.5 * secondNs, "It was lost."),
     trial: { trial: 2, family: "listed" },
@@ -18,7 +22,7 @@ function conditionsAfter(faults: readonly FaultSpan[], requests: readonly string
   };
   const verdict = { violations: [violation] } as unknown as Verdict;
 
-  return withConditions(verdict, { others: [] } as unknown as History, faults).violations[0]?.window?.conditions;
+  return withConditions(verdict, { others } as unknown as History, faults).violations[0]?.window?.conditions;
 }
 
 test("the best trial's faults stand apart from the earlier ones, and later ones are left out", () => {
@@ -32,4 +36,18 @@ test("the best trial's faults stand apart from the earlier ones, and later ones 
 
 test("the kill that comes with a damaged file does not count as one", () => {
   expect(conditionsAfter(faultIn(2, "damage-file", "kill"))?.within).toEqual(["damage-file"]);
+});
+
+test.each([
+  ["a call that has failed is told apart from the point itself", "EIO", ["fault at sync log", "error at sync log"]],
+  ["a call that was only held is no error", "hold", ["fault at sync log"]],
+])("%s", (_, how, hits) => {
+  const evidence = { nodes: { n1: { crash_point: "sync log" } } };
+  const hit = { type: "fault", stage: "confirmed-on", fault: 2, spec: { how }, evidence };
+
+  expect(conditionsAfter(faultIn(2, "crash-point"), [], [hit])?.within).toEqual(["crash-point", ...hits]);
+});
+
+test("a power cut counts as a kill too, so it fits a cause that shrinking has reduced to one", () => {
+  expect(conditionsAfter(faultIn(2, "power-cut"))?.within).toEqual(["power-cut", "kill"]);
 });

@@ -9,11 +9,18 @@
 //   within    crash-point, kill, fault at sync wal/#.wal
 //   before    the same, and partition
 //
-// Repeats of a shrunk plan then show which conditions a bug has every time (campaign/failure/cause.ts).
+// Repeats of a shrunk plan then show which conditions a bug has every time (cause.ts).
 import type { Conditions, FaultSpan, Verdict, Violation } from "../../checker/index.js";
 import type { History } from "../../history/index.js";
 import { damagesDisks } from "../../nemesis/index.js";
-import { biteAtKindOfRequest, biteAtPoint, hitPointsIn } from "./bites.js";
+import { biteAtKindOfRequest, biteAtPoint, errorAtPoint, hitPointsIn, type HitPoint } from "./bites.js";
+
+/** A power cut also kills its node, and shrinking may find that this kill is all that a bug needs. */
+const namesOfKind = (kind: string): readonly string[] => (kind === "power-cut" ? [kind, "kill"] : [kind]);
+
+/** A bug that ignores the error of a call is another one than a bug that cannot stand a crash at that call. */
+const namesOfHit = ({ point, isError }: HitPoint): readonly string[] =>
+  isError ? [biteAtPoint(point), errorAtPoint(point)] : [biteAtPoint(point)];
 
 /** Adds the conditions to the window of each violation. `faults` are those of `effectiveFaults`. */
 export function withConditions(verdict: Verdict, history: History, faults: readonly FaultSpan[]): Verdict {
@@ -26,8 +33,8 @@ export function withConditions(verdict: Verdict, history: History, faults: reado
   const points = hitPointsIn(history);
   const namesOf = (some: readonly FaultSpan[]): readonly string[] =>
     some.flatMap(({ kind, fault }) => [
-      kind,
-      ...points.filter((hit) => hit.fault === fault).map(({ point }) => biteAtPoint(point)),
+      ...namesOfKind(kind),
+      ...points.filter((hit) => hit.fault === fault).flatMap(namesOfHit),
     ]);
 
   const violations = verdict.violations.map((violation): Violation => {

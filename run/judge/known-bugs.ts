@@ -6,6 +6,8 @@
 // of its classes that follows such a sign closely. An entry without a sign only labels violations as "possibly" this
 // bug. ../prepare/known-bugs.ts reads the lists, and docs/campaigns.md#known-bugs has the rules for users.
 //
+// A parked regression is a known bug too, and its sign is the cause that its repeats have shown (parked-bugs.ts).
+//
 // A crash or an outage needs more than a line nearby, because a node may survive a known error and then fail over another.
 // known-signs.ts has the rules for those two. Damage to data outlives a node and shows through any, so it has no such rule.
 import { causeOf, isDeath, type Verdict, type Violation } from "../../checker/index.js";
@@ -13,6 +15,7 @@ import { EndedAtBoot, isReportOfDeath, lastWordsOfLog } from "../../cluster/inde
 import type { History, HistoryEvent, NodeEvent } from "../../history/index.js";
 import { bugOfSuspicion, withKnownCause } from "./known-causes.js";
 import { hasEndedWith, hasLineOf, isEnd, Outage, readLagNs, type NodeEnd } from "./known-signs.js";
+import { violationsOfBug } from "./parked-bugs.js";
 import { linesOf } from "../stored-runs/node-logs.js";
 import { storedNodes, type RunDirectory } from "../stored-runs/results-folder.js";
 import type { KnownBug, Sign } from "../prepare/known-bugs.js";
@@ -50,11 +53,16 @@ export function withKnownBugs(verdict: Verdict, bugs: readonly KnownBug[], histo
       isDeath(reason) && reason.withheld === undefined && bugOfSuspicion(reason, bugs, history)?.isAccepted !== true,
   );
 
-  const explainedByBug = bugs.map((bug) => violationsExplainedBy(bug, verdict.violations, history));
+  const explainedByBug = bugs.map((bug) =>
+    bug.parked === undefined
+      ? violationsExplainedBy(bug, verdict.violations, history)
+      : violationsOfBug(bug.parked, verdict.violations),
+  );
   const bugsWithoutSign = bugs.filter(({ log, assertion }) => log === undefined && assertion === undefined);
 
   const violations = verdict.violations.map((violation) => {
-    const certain = bugs.find((_, index) => explainedByBug[index]?.includes(violation));
+    const explaining = bugs.filter((_, index) => explainedByBug[index]?.includes(violation));
+    const certain = explaining.find(({ isAccepted }) => isAccepted) ?? explaining[0];
     if (certain !== undefined) {
       const isAccepted = certain.isAccepted && death === undefined;
       return { ...violation, known: { title: certain.title, link: certain.link, isAccepted } };

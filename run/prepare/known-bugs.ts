@@ -7,6 +7,7 @@ import { isOlder } from "../../cluster/index.js";
 import { packageInfo, parseDuration, UsageError } from "../../common/index.js";
 import { regexSourceOfGlob } from "../../nemesis/index.js";
 import { parseYaml, readText } from "../user-files.js";
+import type { BugOfRegression } from "./bug-of-regression.js";
 import type { PreparedTest } from "./test.js";
 
 const textMatching = (form: RegExp, message: string) => v.pipe(v.string(message), v.regex(form, message));
@@ -66,12 +67,21 @@ export interface KnownBug extends v.InferOutput<typeof entrySchema> {
   readonly isAccepted: boolean;
   /** Where and when the line was logged. The judge adds this after the run. */
   readonly logged?: readonly Sign[];
+  /** Set if the bug is no entry of a list, but a parked regression. Its `link` is then the regression's folder. */
+  readonly parked?: BugOfRegression;
 }
 
 /** One appearance of a bug's line, or one failure of its assertion. */
 export interface Sign {
   readonly node: string;
   readonly timeNs: number;
+}
+
+/** A parked bug is always accepted. Its cause is its only sign, so it has none of those that a list can name. */
+export function knownBugOfRegression(title: string, folder: string, parked: BugOfRegression): KnownBug {
+  const noScope = { system: "", names: [], versions: [], settings: [] };
+  const noSigns = { line: null, errorPattern: null, classes: [], causes: [], within: "0s", withinNs: 0 };
+  return { ...noScope, ...noSigns, title, link: folder, isAccepted: true, parked };
 }
 
 function readBugs(path: string, isAccepted: boolean): KnownBug[] {

@@ -34,16 +34,17 @@ function folderOfPrograms(): string {
   return process.env["JARS"] ?? resolve(".cache/jar", hash.digest("hex").slice(0, 12));
 }
 
-/** Builds the variant unless it exists, and returns the path of its program. It needs Go. */
+/** Builds the variant unless it exists, and returns the path of its program. `a+b` has both patches. It needs Go. */
 export function jarProgram(variant: string): string {
   const path = join(folderOfPrograms(), variant);
   if (existsSync(path)) return path;
   const cwd = mkdtempSync(join(tmpdir(), "minos-jar-"));
   try {
     cpSync(jarFile("server"), cwd, { recursive: true });
-    const folder = variantFolders.find((name) => variantsIn(name).includes(variant));
-    const patch = jarFile(`${folder}/${variant}.patch`);
-    if (variant !== "plain") execFileSync("git", ["apply", "--unidiff-zero", patch], { cwd });
+    for (const patch of variant === "plain" ? [] : variant.split("+")) {
+      const folder = variantFolders.find((name) => variantsIn(name).includes(patch));
+      execFileSync("git", ["apply", "--unidiff-zero", jarFile(`${folder}/${patch}.patch`)], { cwd });
+    }
     mkdirSync(join(path, ".."), { recursive: true });
     const env = { ...process.env, CGO_ENABLED: "0", GOTOOLCHAIN: "local" };
     // Another file of tests may build the same variant at the same time.

@@ -6,19 +6,18 @@
 import { dirname } from "node:path";
 import { formatDuration, plural, UsageError } from "../../../common/index.js";
 import { allowingCode, flagsOfKnownBad, withKnownBad, withRelativePaths } from "../../../plan/index.js";
-import { quoted, type Plan } from "../../../run/index.js";
+import { canBeParked, classesOfSignature, quoted, type Plan } from "../../../run/index.js";
 import { hasFailure, readRepro, type StoredRepro } from "../repro.js";
-import { classesOfSignature } from "../../failure/signature.js";
 import { planFileFor } from "../trials/candidate.js";
 import { readFind, type Find } from "../trials/find.js";
 import { journalIn, shrinkJournalOf } from "../trials/journal.js";
 import { cleanTrialsNeeded, minFailuresForRate, passesFor } from "../trials/measurement.js";
 import {
-  failuresIn,
   inProcesses,
   measurementIn,
   provenSignatureOf,
   Repeater,
+  sideEffectsIn,
   withPlanFile,
   type RepeatObserver,
 } from "../trials/repeater.js";
@@ -26,7 +25,6 @@ import { Search } from "../trials/search.js";
 import { longerFaultMsOf } from "../trials/varied-faults.js";
 import { reasonOf } from "./check.js";
 import { runOnCluster, type CiContext } from "./cluster-runs.js";
-import { canBeParked } from "./parked.js";
 import { performOnCurrentBuild } from "./real-regression.js";
 import { formatFields, type RegressionDraft } from "./regressions.js";
 
@@ -125,8 +123,8 @@ function draftOf(search: Search, path: string) {
 
   const { symptom } = find;
   const signature = provenSignatureOf(search);
-  const { crash, conditions } = signature;
-  const sideEffects = [...new Set(failuresIn(search).flatMap(({ otherViolations = [] }) => otherViolations))];
+  const { crash, model, conditions } = signature;
+  const sideEffects = sideEffectsIn(search);
   const failure = signature.isSplitBrain === true ? "a split brain" : symptom.class;
   const workloads = symptom.workload === null ? candidate.workloads : [symptom.workload];
   const subject = `The ${workloads.length === 1 ? "workload" : "workloads"} ${workloads.join(", ")}`;
@@ -144,8 +142,9 @@ function draftOf(search: Search, path: string) {
     ...(signature.fingerprints !== undefined && { fingerprints: [...signature.fingerprints] }),
     ...(signature.isSplitBrain === true && { split_brain: true as const }),
     ...(crash !== undefined && { crash }),
+    ...(model !== undefined && { model }),
     ...(conditions !== undefined && { cause: { within: [...conditions.within], before: [...conditions.before] } }),
-    ...(sideEffects.length > 0 && { side_effects: sideEffects }),
+    ...(sideEffects.length > 0 && { side_effects: [...sideEffects] }),
     ...(signature.excludesDocumented === false && { documented: true as const }),
     measured,
     effects: [...effects],

@@ -9,10 +9,20 @@ import { dirname, join } from "node:path";
 import { formatDuration, plural } from "../../../common/index.js";
 import type { JsonValue } from "../../../history/index.js";
 import { readPlanFields, readPlanFile, sourceOf } from "../../../plan/index.js";
-import { makeFolder, writeJson, type Plan } from "../../../run/index.js";
+import {
+  canBeParked,
+  hasShapeOf,
+  lackingConditions,
+  makeFolder,
+  signatureOfRegression,
+  violationsOfBug,
+  writeJson,
+  type BugOfRegression,
+  type Plan,
+  type Signature,
+} from "../../../run/index.js";
+import { isDeath } from "../../../checker/index.js";
 import type { RunSummary, SeenViolation } from "../../batch/run-summary.js";
-import { lackingConditions } from "../../failure/cause.js";
-import { hasShapeOf, type Signature } from "../../failure/signature.js";
 import {
   confidenceAfter,
   countTrials,
@@ -24,8 +34,7 @@ import { kindOfEnd, outcomeOf, type Outcome as TrialsOfRun } from "../trials/out
 import { effectsToRequire, tryVariedFaults, type VariedPlan } from "../trials/varied-faults.js";
 import { reasonOf, type Outcome } from "./check.js";
 import { runOnCluster, runOnClusters, type CiContext, type ClusterResult } from "./cluster-runs.js";
-import { canBeParked, doubtfulDeathIn, violationsOfBug } from "./parked.js";
-import { knownBadBuildOf, signatureOfRegression, type BugOfRegression, type RepeatsRegression } from "./regressions.js";
+import { knownBadBuildOf, type RepeatsRegression } from "./regressions.js";
 import { addUp, countKinds, kindOfRun } from "../../batch/account.js";
 import { roomForRepeats } from "../../batch/machine-room.js";
 
@@ -241,6 +250,10 @@ async function performParked(regression: RepeatsToPerform, context: CiContext): 
   const advice = `remove "parked" from ${join(folder, "regression.json")}, so that this regression keeps it fixed`;
   return { kind: "fixed", why: `the parked bug has not shown in ${passed}; ${advice}`, runs: runs.length };
 }
+
+/** A violation hides the suspicions of its run, and no parked bug explains a node that has died for an unknown reason. */
+const doubtfulDeathIn = ({ unknown = [] }: RunSummary) =>
+  unknown.find((reason) => isDeath(reason) && reason.withheld === undefined);
 
 const rulesOutFix = ({ outcome }: EndedRun): boolean => ["violated", "suspect"].includes(outcome.kind);
 

@@ -9,10 +9,8 @@ import { copyFileSync, existsSync, mkdirSync, rmSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
 import * as v from "valibot";
 import { unknownName, UsageError, orElse } from "../../../common/index.js";
-import { quoted, readJson, writeJson } from "../../../run/index.js";
+import { bugFields, quoted, readJson, writeJson } from "../../../run/index.js";
 import { isPath, readPlanFields, withContext } from "../../../plan/index.js";
-import { conditionsSchema } from "../../failure/cause.js";
-import type { Signature } from "../../failure/signature.js";
 import { measureNames } from "./measures.js";
 import type { RepeatObserver } from "../trials/repeater.js";
 import type { Outcome } from "./check.js";
@@ -70,20 +68,8 @@ export const repeatsSchema = v.object({
   ...common,
   known_bad: v.exactOptional(withKnownBad.known_bad),
   kind: v.literal("repeats"),
-  classes: strings,
-  /** The fingerprints of failed assertions. The known-bad build must fail one of these, and not just any assertion. */
-  fingerprints: v.exactOptional(strings),
-  /** The known-bad build must show a split brain, and not just any loss. */
-  split_brain: v.exactOptional(v.literal(true)),
-  /** The kind of the log line with which the bug crashes a node (`kindOfCrash`). */
-  crash: v.exactOptional(text),
-  /** What the faults had done before each failure (`../../failure/cause.ts`). A violation without all of that is another bug. */
-  cause: v.exactOptional(conditionsSchema),
-  /** The fingerprints of the further violations that came with the bug, such as an outage after its crash. */
-  side_effects: v.exactOptional(strings),
-  /** The system's documentation allows the bug's violation. */
-  documented: v.exactOptional(v.literal(true)),
-  /** The bug is still open, so the regression is expected to fail (`parked.ts`). */
+  ...bugFields,
+  /** The bug is still open, so the regression is expected to fail (docs/ci.md#park-an-open-bug). */
   parked: v.exactOptional(v.boolean()),
   /** While the system had the bug, it failed this often in so many trials, which were spread over so many clusters. */
   measured: v.object({ failures: integerFrom(1), trials: integerFrom(1), clusters: integerFrom(1) }),
@@ -109,18 +95,6 @@ export interface RegressionLocation {
 export type Regression = RegressionFile & RegressionLocation;
 export type PerformanceRegression = v.InferOutput<typeof performanceSchema> & RegressionLocation;
 export type RepeatsRegression = v.InferOutput<typeof repeatsSchema> & RegressionLocation;
-
-/** The fields of a regression that describe its bug. */
-export type BugOfRegression = Pick<
-  RepeatsRegression,
-  "classes" | "fingerprints" | "split_brain" | "crash" | "cause" | "side_effects" | "documented"
->;
-
-/** Which violations are the bug of this regression. */
-export function signatureOfRegression(regression: BugOfRegression): Signature {
-  const { classes, fingerprints, split_brain: isSplitBrain, crash, cause } = regression;
-  return { classes, fingerprints, isSplitBrain, crash, conditions: cause };
-}
 
 export interface RenewOptions {
   /** How long to search for the bug. */

@@ -134,7 +134,9 @@ export class Belief {
 
   /** The forecasts for `enough`, for `enough` without the first removal, without the first two, and so on. */
   forecasts(removals: readonly (readonly Key[])[] = []): readonly Forecast[] {
-    const positions = new Map(removals.flatMap((keys, position) => keys.map((key) => [key, position] as const)));
+    // Several removals may name one key, which is then gone with the first of them.
+    const removedKeys = removals.flatMap((keys, position) => keys.map((key) => [key, position] as const));
+    const positions = new Map(removedKeys.toReversed());
     const weightsByCount = Array.from({ length: removals.length + 1 }, () => frequencies.map(() => 0));
 
     for (const { needs, weights } of this.#guesses) {

@@ -26,6 +26,8 @@ export interface Candidate {
   /** The faults that are kept. Each has its index and the number of its trial in the recorded run. */
   readonly injected: readonly InjectedFault[];
   readonly workloads: readonly string[];
+  /** The writes that the program of a model may draw. Absent unless a model of objects has seen the failure. */
+  readonly modelWrites?: readonly string[];
   /** Whether the faults keep their recorded times, so that as much data is written before them. */
   readonly keepsTimes: boolean;
   /** Whether the loop has all trials, and not only the last. Together they then count as one trial. */
@@ -41,9 +43,10 @@ export interface Choice {
 }
 
 /** The whole find. If its violation has no time, any trial may have caused it, so all of them are looped. */
-export const recordedCandidateOf = ({ injected, plan, seenMs }: Find): Candidate => ({
+export const recordedCandidateOf = ({ injected, plan, modelWrites = [], seenMs }: Find): Candidate => ({
   injected,
   workloads: plan.workload.name.split(","),
+  ...(modelWrites.length > 0 && { modelWrites }),
   keepsTimes: true,
   loopsAll: seenMs === Infinity,
   ratePerS: plan.rate_per_s,
@@ -227,7 +230,7 @@ export type CandidatePlan = ReturnType<typeof planFileFor>;
  */
 export function planFileFor(find: Find, choice: Choice) {
   const { candidate } = choice;
-  const { injected, ratePerS, thresholds } = candidate;
+  const { injected, modelWrites, ratePerS, thresholds } = candidate;
   const { requirements, requirements_not_asked: _waived, upgrade_to, ...rest } = find.plan;
   const kept = Object.entries(requirements).filter(
     ([name, value]) => name.startsWith("max_") || (value === 0 && name !== "confirmed_faults"),
@@ -240,6 +243,7 @@ export function planFileFor(find: Find, choice: Choice) {
     ...(rest.on_violation === "freeze" ? { on_violation: "end" as const } : {}),
     ...(thresholds === null ? {} : { thresholds }),
     ...loadOf(find, candidate),
+    ...(modelWrites !== undefined && { model_writes: modelWrites.join() }),
     rate_per_s: ratePerS,
     time_limit_ms: timeLimitMsOf(find, choice),
     nemesis: scheduleOf(find, choice),

@@ -2,9 +2,9 @@
 import { existsSync, realpathSync, statSync } from "node:fs";
 import { join } from "node:path";
 import * as v from "valibot";
-import type { Violation } from "../../../checker/index.js";
+import type { ModelledObject, Violation } from "../../../checker/index.js";
 import { overheadMsOn } from "../../../cluster/index.js";
-import { kindOfCrash, messageOf, UsageError } from "../../../common/index.js";
+import { messageOf, UsageError } from "../../../common/index.js";
 import type { FaultEvent } from "../../../history/index.js";
 import {
   numbered,
@@ -16,14 +16,19 @@ import {
 } from "../../../nemesis/index.js";
 import { isVirtualBackend, planFileOf, prepareRun, type ClusterSettings } from "../../../plan/index.js";
 import {
+  certainByMs,
   DamagedFile,
+  matches,
+  narrowedToCrash,
   readStoredText,
   runDirectoryAt,
   scheduleLimits,
+  signatureOf,
   workloadOptionsOf,
   type Plan,
   type PreparedTest,
   type RunDirectory,
+  type Signature,
 } from "../../../run/index.js";
 import { sharesOf } from "../../../workloads/index.js";
 import { codeUnderTest, type CodeUnderTest } from "../code-under-test.js";
@@ -31,7 +36,6 @@ import { injectedFaults, type InjectedFault } from "../injected-faults.js";
 import { aimedAtSuspects } from "./suspects.js";
 import { commandOfRegression } from "../regressions/regressions.js";
 import { assertViolation, type StoredRepro } from "../repro.js";
-import { certainByMs, matches, signatureOf, type Signature } from "../../failure/signature.js";
 
 /** How a failure shows: the class of its violation, and the workload that has seen it if the run had several. */
 export interface Symptom {
@@ -56,6 +60,8 @@ export interface Find {
   readonly suspectedTrials?: { readonly best: number; readonly last: number };
   /** The window of the violation, if it says that the damage was done before it showed, as that of a lost effect does. */
   readonly narrowWindow?: Violation["window"];
+  /** If a model of objects has seen the violation: the writes that its object has had, with the latest first. */
+  readonly modelWrites?: readonly string[];
   readonly limits: ScheduleLimits;
   /** The guess at the time that a run takes besides its load, until runs have shown it. */
   readonly overheadMs: number;
@@ -122,6 +128,7 @@ export async function readFind(repro: StoredRepro, { classes, cluster = {} }: Fi
     seenMs,
     ...(trial && { suspectedTrials: { best: trial.trial, last: (window?.trials?.at(-1) ?? trial).trial } }),
     ...(window !== undefined && window.toNs / 1e6 < seenMs && { narrowWindow: window }),
+    ...(window?.object !== undefined && { modelWrites: modelWritesOf(window.object) }),
     limits,
     overheadMs: overheadMsOn(prepared.on),
     sizesByWorkload: sizesByWorkloadOf(prepared, limits),
@@ -131,20 +138,14 @@ export async function readFind(repro: StoredRepro, { classes, cluster = {} }: Fi
   };
 }
 
+/** The writes of an object in the form of the option `model_writes`. */
+const modelWritesOf = ({ model, writes }: ModelledObject): readonly string[] =>
+  writes.map((write) => `${model}.${write}`);
+
 export const symptomOf = (violation: Pick<Violation, "class" | "workload">): Symptom => ({
   class: violation.class,
   workload: violation.workload ?? null,
 });
-
-/**
- * All crashes have the same class. One that another log line reports is another bug, which a search must not follow.
- */
-function narrowedToCrash(signature: Signature, violations: readonly Violation[]): Signature {
-  const worst = violations.find((violation) => matches(signature, violation));
-  return worst?.class === "crash" && worst.logLine !== undefined
-    ? { ...signature, crash: kindOfCrash(worst.logLine) }
-    : signature;
-}
 
 function sizesByWorkloadOf(prepared: PreparedTest, { groups }: ScheduleLimits): Find["sizesByWorkload"] {
   const { parts } = prepared.workload;

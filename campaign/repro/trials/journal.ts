@@ -8,8 +8,7 @@ import { dirname, join } from "node:path";
 import * as v from "valibot";
 import { orUsageError, UsageError } from "../../../common/index.js";
 import { parseContent } from "../../../plan/index.js";
-import { readStoredText } from "../../../run/index.js";
-import { conditionsSchema } from "../../failure/cause.js";
+import { conditionsSchema, readStoredText } from "../../../run/index.js";
 import { parseRecordedFault } from "../injected-faults.js";
 import type { Find } from "./find.js";
 import { ends } from "./outcome.js";
@@ -31,8 +30,11 @@ const entrySchema = v.looseObject({
   stage: v.picklist(stages),
   passes: count,
   candidate: v.looseObject({
-    injected: v.array(v.looseObject({ index: count, fault: anyFault, startNs: v.number(), endNs: v.number() })),
+    injected: v.array(
+      v.looseObject({ index: count, fault: anyFault, targets: strings, startNs: v.number(), endNs: v.number() }),
+    ),
     workloads: v.pipe(strings, v.minLength(1)),
+    modelWrites: v.optional(strings),
     keepsTimes: v.boolean(),
     loopsAll: v.boolean(),
     ratePerS: v.union([v.number(), v.literal("max")]),

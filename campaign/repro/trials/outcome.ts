@@ -7,12 +7,11 @@
 // because the damage that it has done may last and would show again and again. A plan without a loop is one trial.
 import { failuresOf, ownerOf, type Conditions } from "../../../checker/index.js";
 import type { JsonValue } from "../../../history/index.js";
-import type { Reached } from "../../../run/index.js";
+import { certainByMs, damagedByMs, matches, type Reached, type Signature } from "../../../run/index.js";
 import { exitCodes } from "../../../run/index.js";
 import { kindOfRun, rulesOutGreen, type RunKind } from "../../batch/account.js";
 import { isStarved } from "../../batch/parallel.js";
 import type { RunSummary } from "../../batch/run-summary.js";
-import { certainByMs, damagedByMs, matches, type Signature } from "../../failure/signature.js";
 import { symptomOf, type Symptom } from "./find.js";
 import { hasLoop, loopedTrialsOf } from "./loop.js";
 

@@ -20,13 +20,11 @@ import { mkdirSync, rmSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { scratchFolder } from "../../../cluster/index.js";
 import { UsageError } from "../../../common/index.js";
-import { writeJson } from "../../../run/index.js";
+import { commonConditions, withCause, writeJson, type Signature } from "../../../run/index.js";
 import { batch } from "../../batch/batch.js";
 import type { Parallel } from "../../batch/parallel.js";
 import type { CutOff } from "../../batch/process-deadline.js";
 import { suspicionOf, type RunSummary } from "../../batch/run-summary.js";
-import { commonConditions } from "../../failure/cause.js";
-import { withCause, type Signature } from "../../failure/signature.js";
 import { planFileFor, type CandidatePlan, type Choice } from "./candidate.js";
 import { isExactEnough, measurementOf, type Measurement } from "./measurement.js";
 import { outcomeOf } from "./outcome.js";
@@ -34,6 +32,7 @@ import { isSameCandidate, type Attempt, type Search, type NextRun } from "./sear
 import { roomForRepeats } from "../../batch/machine-room.js";
 import type { Find } from "./find.js";
 import { trialsIn } from "../../../nemesis/index.js";
+import type { Conditions } from "../../../checker/index.js";
 
 /** A run that the search has asked for, with its plan. */
 interface PlannedRun {
@@ -246,12 +245,19 @@ export const measurementIn = (search: Search): Measurement =>
   measurementOf(measuringAttemptsIn(search), search.result.passes);
 
 /** The runs in which the result of a search has shown the failure. */
-export const failuresIn = (search: Search): readonly Attempt[] =>
+const failuresIn = (search: Search): readonly Attempt[] =>
   search.attemptsOf(search.best).filter(({ end }) => end === "failed");
 
-/** The signature of a search's failure, with the conditions that it had each time that its result showed it. */
-export const provenSignatureOf = (search: Search): Signature =>
-  withCause(search.find.signature, commonConditions(failuresIn(search).map(({ failure }) => failure?.conditions)));
+/** The fingerprints of the further violations that have come with the failures of a search's result. */
+export const sideEffectsIn = (search: Search): readonly string[] => [
+  ...new Set(failuresIn(search).flatMap(({ otherViolations = [] }) => otherViolations)),
+];
+
+/** The conditions that a search's failure had each time that its result showed it. */
+export const provenCauseOf = (search: Search): Conditions | undefined =>
+  commonConditions(failuresIn(search).map(({ failure }) => failure?.conditions));
+
+export const provenSignatureOf = (search: Search): Signature => withCause(search.find.signature, provenCauseOf(search));
 
 export interface ProcessRunOptions {
   /** The file of the `minos` program. Default: the built one. */

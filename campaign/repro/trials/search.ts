@@ -22,7 +22,7 @@ import {
 } from "./candidate.js";
 import type { Find } from "./find.js";
 import type { Outcome } from "./outcome.js";
-import { keysOf, partsOf, withoutKeys, type Key } from "./parts.js";
+import { keysOf, keysOfFaults, removablePartsOf, withoutKeys, type Key } from "./parts.js";
 import { judgeVariation, variationsOf } from "./tuning.js";
 
 /**
@@ -42,8 +42,6 @@ export interface NextRun extends Choice {
 /** A run that has been made. */
 export type Attempt = NextRun & Outcome;
 
-/** The search does not try again to remove a part that it believes to be needed with this probability. */
-const settledFrom = 0.97;
 /**
  * The worth of a removal grows more slowly than its size. Any failure also teaches the rate, and makes the next runs
  * shorter, so a small removal that is likely to work beats a bold one.
@@ -80,13 +78,13 @@ function textOf(candidate: Candidate): string {
 export const isSameCandidate = (first: Candidate, second: Candidate): boolean => textOf(first) === textOf(second);
 
 /** Whether a single fault is all that a search could still remove. */
-const hasOneFault = ({ injected, workloads, keepsTimes }: Candidate): boolean =>
-  injected.length === 1 && workloads.length === 1 && !keepsTimes;
+const hasOneFault = ({ injected, workloads, modelWrites, keepsTimes }: Candidate): boolean =>
+  keysOfFaults(injected).length === 1 && workloads.length === 1 && modelWrites === undefined && !keepsTimes;
 
 /** One way to spend a run, with what it promises. */
 interface Prospect {
   readonly choice: Choice;
-  /** The number of faults and workloads that a failure would remove. */
+  /** The number of keys (`parts.ts`) that a failure would remove. */
   readonly removedSize: number;
   readonly failuresPerMs: number;
 }
@@ -297,15 +295,15 @@ export class Search {
    * also the candidate without only the second of these parts, that without only the third, and so on.
    */
   #prospects(leftMs: number, isWide = false): readonly Prospect[] {
-    const removable = partsOf(this.find, this.best, this.#belief.needOf)
-      .filter(({ keys, need }) => need < settledFrom && !keys.some((key) => this.#restoredKeys.has(key)))
+    const removable = removablePartsOf(this.find, this.best, this.#belief.needOf)
+      .filter(({ keys }) => !keys.some((key) => this.#restoredKeys.has(key)))
       .toSorted((first, second) => first.need / first.size - second.need / second.size);
 
     const candidates = [this.best];
     const removals: (readonly Key[])[] = [];
     for (const { keys } of removable) {
       const smaller = withoutKeys(itemAt(candidates, removals.length), keys);
-      if (smaller.workloads.length === 0) continue;
+      if (smaller.workloads.length === 0 || smaller.modelWrites?.length === 0) continue;
       candidates.push(smaller);
       removals.push(keys);
     }

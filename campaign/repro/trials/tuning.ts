@@ -35,7 +35,7 @@ export function variationsOf(find: Find, best: Candidate, larger: Candidate | nu
   const canRestore = larger !== null && restoredCount > 0 && restoredCount <= maxRestoredFaults;
 
   const variations: readonly (readonly [name: string, change: Partial<Candidate>])[] = [
-    ["the faults that were removed last", canRestore ? { injected: larger.injected } : {}],
+    ["the faults that were removed last", canRestore ? withFaultsOf(larger, best) : {}],
     ["a loop over all trials", trialsOf(best).length > 1 ? { loopsAll: true } : {}],
     ["twice the rate", withRateTimes(2, find, best)],
     ["the smallest thresholds", withThresholds(Math.min, find, best)],
@@ -47,6 +47,13 @@ export function variationsOf(find: Find, best: Candidate, larger: Candidate | nu
   return variations
     .map(([name, change]) => ({ name, candidate: { ...best, ...change } }))
     .filter(({ candidate }) => JSON.stringify(candidate) !== bestAsText);
+}
+
+/** A fault that `best` still has stays as simple as it is, or a detail that is not needed would become a part of the cause. */
+function withFaultsOf(larger: Candidate, best: Candidate): Partial<Candidate> {
+  return {
+    injected: larger.injected.map((fault) => best.injected.find(({ index }) => index === fault.index) ?? fault),
+  };
 }
 
 function withRateTimes(factor: number, { plan }: Find, { ratePerS }: Candidate): Partial<Candidate> {

@@ -10,7 +10,7 @@ import * as v from "valibot";
 import { messageOf, UsageError, plural } from "../../../common/index.js";
 import type { TraceEvent } from "../../../cluster/index.js";
 import { Trace } from "../cluster/index.js";
-import { finalReadsOption, listOption, type Plan } from "../../../run/index.js";
+import { finalReadsOption, listOption, matches, type Plan } from "../../../run/index.js";
 import { isPath, systemNamed, withKnownBad, type BuildChoice } from "../../../plan/index.js";
 import { simulateAndJudge } from "../run/simulate-and-judge.js";
 import {
@@ -18,7 +18,6 @@ import {
   formatFields,
   isOnlySmall,
   knownBadBuildOf,
-  matches,
   processorMsSince,
   readRegressionFile,
   regressionFields,

@@ -25,13 +25,14 @@ import {
   quoted,
   readJson,
   run as runTest,
-  type RunObserver,
+  signatureOf,
   writeText,
   type Plan,
+  type RunObserver,
   type SourceOptions,
 } from "../../../run/index.js";
 import { historyHash } from "../run/simulate-and-judge.js";
-import { classesOf, loadSchema, signatureOf, type EndedRun, type StoredRepro } from "../../../campaign/index.js";
+import { classesOf, loadSchema, type EndedRun, type StoredRepro } from "../../../campaign/index.js";
 import type { System } from "../../../cluster/index.js";
 
 /** The format version of a replay file. */

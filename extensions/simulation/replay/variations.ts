@@ -1,12 +1,11 @@
 // Tells whether a bug of a Maelstrom program is fixed. A case is the shrunk failing run that a hunt has found. Any
 // change of the program shifts its timing, so the case alone may pass although the bug is still there. So Minos also
 // runs variations: the same requests and faults with other seeds, which give the nodes and links other random numbers.
-import { noRequirements, type Plan } from "../../../run/index.js";
+import { noFailure, noRequirements, type Plan } from "../../../run/index.js";
 import { assertHasVerdict, type TryRun } from "../hunt/guard.js";
 import {
   allRuns,
   isOnlySmall,
-  noFailure,
   oneByOne,
   repeat,
   seedsFrom,

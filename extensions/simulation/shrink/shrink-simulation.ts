@@ -5,17 +5,9 @@
 import { createHash } from "node:crypto";
 import { simulateAndJudge, type JudgedSimulation } from "../run/simulate-and-judge.js";
 import { sourceOf } from "../../../plan/index.js";
-import type { Plan, SystemWithParts } from "../../../run/index.js";
+import { signatureOf, type Plan, type Signature, type SystemWithParts } from "../../../run/index.js";
 import { needsWatchdog, withWatchdog, type TryRun } from "../hunt/guard.js";
-import {
-  oneByOne,
-  repeat,
-  reproductionIn,
-  signatureOf,
-  type Repro,
-  type Result,
-  type Signature,
-} from "../../../campaign/index.js";
+import { oneByOne, repeat, reproductionIn, type Repro, type Result } from "../../../campaign/index.js";
 import { variationSeeds } from "../replay/variations.js";
 import { blackBoxPasses, smallFaults, smallOperations, worldPasses, type SimulatedRepro } from "./passes.js";
 import { shrink } from "./shrink.js";

@@ -142,6 +142,10 @@ export const optionTable = {
     type: text("names", /^(?:[a-z][a-z0-9,-]{0,511}|[^\n]{1,500}\.m?[jt]s(?:,[a-z][a-z0-9-]*)*)$/, "the names of workloads or the paths of their modules, separated by commas"), default: "register", group: "Workload and faults", inPlan: "elsewhere",
     help: "What the clients do, such as register. Give a name, or the path of your own module, such as ./seats.mjs. Several workloads, such as \"register,set\", run at the same time. See docs/workloads.md.",
   },
+  model_writes: {
+    type: text("names", /^[^,\n]{1,200}(?:,[^,\n]{1,200}){0,199}$/, "MODEL.FUNCTION, or several with commas between them"), group: "Workload and faults",
+    help: "The only writes that a model of objects may draw, such as \"stream.create,stream.publish\". A model that is not named keeps all of its writes. Shrinking sets this option. See docs/object-models.md.",
+  },
   consistency: {
     type: {
       ...choice(consistencyModels),
@@ -211,8 +215,8 @@ export const optionTable = {
     help: "What to do at the first violation. With `freeze`, Minos pauses all nodes, copies their data, and tells you how to inspect them.",
   },
   known_bugs: {
-    type: text("file", pathPattern, "the path of a file, or shipped"), group: "Checks and results", inPlan: "elsewhere",
-    help: "A file that lists known bugs. These bugs then do not fail a campaign or a hunt. Write `shipped` for the list that comes with Minos, and separate several lists with commas. See docs/campaigns.md#known-bugs.",
+    type: text("file", pathPattern, "the path of a file or of a folder, or shipped"), group: "Checks and results", inPlan: "elsewhere",
+    help: "A file that lists known bugs, or a folder of regressions with parked bugs. These bugs then do not fail a campaign or a hunt. Write `shipped` for the list that comes with Minos, and separate several with commas. See docs/campaigns.md#known-bugs.",
   },
   checker_time_ms: {
     type: duration(100, hourMs), default: 60_000, group: "Checks and results", inPlan: "elsewhere", field: "checker.time_ms",

@@ -1,6 +1,6 @@
 // Says what the cause of a bug is, as far as experiments can show it, and whether a further failure has that cause.
 //
-// Each violation lists its conditions, which are all that the faults had done by then (run/judge/conditions.ts). Most of
+// Each violation lists its conditions, which are all that the faults had done by then (conditions.ts). Most of
 // them are innocent. Shrinking removes the faults that the failure does not need, and the conditions that are left in
 // every failure of the small plan are its cause:
 //
@@ -11,10 +11,7 @@
 //   the cause           kill-caller, kill, broken request COMMIT
 //
 // Igor (Jiang and others, CCS 2021) likewise groups crashes only after it has minimised them.
-import * as v from "valibot";
 import type { Conditions } from "../../checker/index.js";
-
-export const conditionsSchema = v.object({ within: v.array(v.string()), before: v.array(v.string()) });
 
 /** The conditions that all these failures have had. Undefined without a failure, or if one has not listed its own. */
 export function commonConditions(failures: readonly (Conditions | undefined)[]): Conditions | undefined {

@@ -23,6 +23,8 @@ export interface Signature {
   readonly fingerprints?: readonly string[] | undefined;
   /** Narrows a crash to those that the same kind of log line reports (`kindOfCrash`). */
   readonly crash?: string | undefined;
+  /** Narrows the failure to those of the objects of this model (docs/object-models.md). */
+  readonly model?: string | undefined;
   /** Narrows the failure to those whose id was in a broken request of one of these kinds. */
   readonly requests?: readonly string[];
   /** Narrows the failure to those that have had all these conditions. */
@@ -80,7 +82,7 @@ export function signatureOf(violations: readonly Symptom[], askedClasses?: reado
   if (worst === undefined)
     throw new UsageError("--class: the run has no such violation", `its violations are: ${seenClasses.join(", ")}`);
 
-  const { requests = [] } = worst.window ?? {};
+  const { requests = [], object } = worst.window ?? {};
   return {
     classes: askedClasses ?? seenClasses.filter((name) => isSameSymptom(name, worst)),
     isLoss: askedClasses === undefined && mayBeLoss(worst),
@@ -90,9 +92,19 @@ export function signatureOf(violations: readonly Symptom[], askedClasses?: reado
     ...(askedClasses === undefined && worst.splitBrain !== undefined && { isSplitBrain: true }),
     // Two flaws of an application may each lose an id, and the statements that they lie at tell them apart.
     ...(askedClasses === undefined && requests.length > 0 && { requests }),
+    // Lost data shows in any object, but a wrong answer of a stream is another bug than one of a consumer.
+    ...(askedClasses === undefined && object !== undefined && !mayBeLoss(worst) && { model: object.model }),
     ...(classesOfSeveralBugs.includes(worst.class) &&
       worst.fingerprint !== undefined && { fingerprints: [worst.fingerprint] }),
   };
+}
+
+/** All crashes have the same class. One that another log line reports is another bug, which a search must not follow. */
+export function narrowedToCrash(signature: Signature, violations: readonly Symptom[]): Signature {
+  const worst = violations.find((violation) => matches(signature, violation));
+  return worst?.class === "crash" && worst.logLine !== undefined
+    ? { ...signature, crash: kindOfCrash(worst.logLine) }
+    : signature;
 }
 
 /** Whether a violation is the failure that the signature describes. */
@@ -107,8 +119,9 @@ export function matches(signature: Signature, violation: Symptom): boolean {
 /** Whether a violation looks like the failure, whatever has led to it. */
 export function hasShapeOf(signature: Signature, violation: Symptom): boolean {
   const { classes, isLoss = false, excludesDocumented = false, fingerprints, crash, checker } = signature;
-  const { isSplitBrain = false } = signature;
+  const { isSplitBrain = false, model } = signature;
   if (isSplitBrain && violation.splitBrain === undefined) return false;
+  if (model !== undefined && model !== violation.window?.object?.model) return false;
   if (fingerprints !== undefined) return fingerprints.some((fingerprint) => fingerprint === violation.fingerprint);
   if (excludesDocumented && violation.documented !== undefined) return false;
   if (crash !== undefined && crash !== kindOfCrash(violation.logLine ?? "")) return false;

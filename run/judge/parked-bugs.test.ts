@@ -1,0 +1,64 @@
+// Which violations a parked bug excuses, and above all which it does not. The verdicts are made up.
+import { expect, test } from "vitest";
+import { systemViolation, type Verdict, type Violation } from "../../checker/index.js";
+import { History } from "../../history/index.js";
+import type { BugOfRegression } from "../prepare/bug-of-regression.js";
+import { knownBugOfRegression } from "../prepare/known-bugs.js";
+import { withKnownBugs } from "./known-bugs.js";
+
+function violationAfter(faults: readonly string[], name: Violation["class"] = "lost write"): Violation {
+  const window = { fromNs: 0, likelyNs: 0, toNs: 1, conditions: { within: faults, before: faults } };
+  return { ...systemViolation(name, "c", "shape", 1, "It went wrong."), window };
+}
+
+const outage = violationAfter(["kill"], "unavailable");
+const lossAtKill: BugOfRegression = {
+  classes: ["lost write"],
+  cause: { within: ["kill"], before: [] },
+  side_effects: [outage.fingerprint],
+};
+
+function judged(violations: readonly Violation[], bug = lossAtKill): Verdict {
+  const verdict = { valid: false, summary: "Violation.", violations, unknown: [] } as unknown as Verdict;
+  const parked = knownBugOfRegression("A kill loses a write.", "regressions/lost", bug);
+  return withKnownBugs(verdict, [parked], History.of([]));
+}
+
+const excused = (...given: Parameters<typeof judged>): readonly boolean[] =>
+  judged(...given).violations.map(({ known }) => known?.isAccepted === true);
+
+test("a violation that fits the cause is a known bug, and the verdict names its regression", () => {
+  const verdict = judged([violationAfter(["pause", "kill"])]);
+
+  expect(verdict.violations[0]?.known).toEqual({
+    title: "A kill loses a write.",
+    link: "regressions/lost",
+    isAccepted: true,
+  });
+  expect(verdict.valid).toBe(false);
+});
+
+test("the same symptom under other faults is not excused", () => {
+  expect(excused([violationAfter(["pause"])])).toEqual([false]);
+});
+
+test("a further violation of the run is not excused", () => {
+  expect(excused([violationAfter(["kill"]), violationAfter(["kill"], "crash")])).toEqual([true, false]);
+});
+
+test("the usual side effect is excused only beside the bug's own violation", () => {
+  expect(excused([violationAfter(["kill"]), outage])).toEqual([true, true]);
+  expect(excused([outage])).toEqual([false]);
+});
+
+test("a bug of which only the class is known excuses nothing", () => {
+  expect(excused([violationAfter(["kill"])], { classes: ["lost write"] })).toEqual([false]);
+});
+
+test("a weakness that the system documents does not excuse a violation that it does not", () => {
+  expect(excused([violationAfter(["kill"])], { ...lossAtKill, documented: true })).toEqual([false]);
+});
+
+test("a bug of one model's objects excuses no violation that has come without them", () => {
+  expect(excused([violationAfter(["kill"])], { ...lossAtKill, model: "stream" })).toEqual([false]);
+});

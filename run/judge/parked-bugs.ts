@@ -1,0 +1,34 @@
+// Decides which violations are the bug of a regression, and so which of them that bug excuses while it is parked.
+//
+// A parked bug is a known bug (known-bugs.ts) whose sign is its cause. Whatever is excused here makes no CI red, so each
+// doubt is decided against the excuse.
+import type { BugOfRegression } from "../prepare/bug-of-regression.js";
+import { hasShapeOf, matches, namesItsBug, type Signature, type Symptom } from "./signature.js";
+
+/** Which violations are the bug of this regression. */
+export function signatureOfRegression(regression: BugOfRegression): Signature {
+  const { classes, fingerprints, split_brain: isSplitBrain, crash, model, cause } = regression;
+  return { classes, fingerprints, isSplitBrain, crash, model, conditions: cause };
+}
+
+/** Whether a regression knows more of its bug than the class. A class alone would excuse many other bugs too. */
+export const canBeParked = (bug: BugOfRegression): boolean =>
+  bug.cause !== undefined || namesItsBug(signatureOfRegression(bug));
+
+/** The violations of a run that a parked bug explains: those that fit its cause, and what always comes with them. */
+export function violationsOfBug<Seen extends Symptom & { readonly fingerprint: string }>(
+  bug: BugOfRegression,
+  violations: readonly Seen[],
+): readonly Seen[] {
+  if (!canBeParked(bug)) return [];
+
+  const signature = signatureOfRegression(bug);
+  const { side_effects: sideEffects = [], documented = false } = bug;
+  // A weakness that the system documents must not stand for a bug that it does not.
+  const isOwn = (violation: Seen): boolean =>
+    matches(signature, violation) && (!documented || violation.documented !== undefined);
+  const isSideEffect = (violation: Seen): boolean =>
+    sideEffects.includes(violation.fingerprint) && !hasShapeOf(signature, violation);
+
+  return violations.some(isOwn) ? violations.filter((violation) => isOwn(violation) || isSideEffect(violation)) : [];
+}

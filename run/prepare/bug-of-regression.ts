@@ -1,0 +1,28 @@
+// What a regression stores about its bug. ../judge/parked-bugs.ts compares that with the violations of a run.
+import * as v from "valibot";
+
+const text = v.pipe(v.string(), v.nonEmpty());
+const strings = v.pipe(v.array(text), v.minLength(1));
+
+export const conditionsSchema = v.object({ within: v.array(v.string()), before: v.array(v.string()) });
+
+/** The fields of `regression.json` that describe its bug. */
+export const bugFields = {
+  classes: strings,
+  /** The fingerprints of failed assertions. The known-bad build must fail one of these, and not just any assertion. */
+  fingerprints: v.exactOptional(strings),
+  /** The known-bad build must show a split brain, and not just any loss. */
+  split_brain: v.exactOptional(v.literal(true)),
+  /** The kind of the log line with which the bug crashes a node (`kindOfCrash`). */
+  crash: v.exactOptional(text),
+  /** The model of the objects that show the bug. */
+  model: v.exactOptional(text),
+  /** What the faults had done before each failure (../judge/cause.ts). A violation without all of that is another bug. */
+  cause: v.exactOptional(conditionsSchema),
+  /** The fingerprints of the further violations that came with the bug, such as an outage after its crash. */
+  side_effects: v.exactOptional(strings),
+  /** The system's documentation allows the bug's violation. */
+  documented: v.exactOptional(v.literal(true)),
+};
+
+export type BugOfRegression = v.InferOutput<v.ObjectSchema<typeof bugFields, undefined>>;
