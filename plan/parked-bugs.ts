@@ -15,6 +15,7 @@ import {
   type Plan,
   type PreparedTest,
 } from "../run/index.js";
+import { unmasked } from "../cluster/index.js";
 import { parseContent } from "./foreign-plan.js";
 import { readPlanFields } from "./plan-file.js";
 import { withRelativePaths } from "./rerun.js";
@@ -72,7 +73,11 @@ function readParkedBugs(root: string, plan: Plan): readonly KnownBug[] {
 /** A bug is parked only for the system, the client, the version and the settings with which it has shown. */
 function identityOf(plan: Partial<Plan>): string {
   const { paths, commands } = sourceOf(plan);
-  // A stored plan has a placeholder for the value of a secret.
+  // A password may differ from machine to machine, and has no bearing on the bug.
   const settings = plan.settings?.split(",").filter((setting) => !isSecretName(setting.split("=")[0] ?? ""));
-  return JSON.stringify([plan.system, paths, commands, plan.profile, plan.system_version, settings?.toSorted() ?? []]);
+  const texts = [...commands, ...(settings?.toSorted() ?? [])].map(withValuesOfPlaceholders);
+  return JSON.stringify([plan.system, paths, plan.profile, plan.system_version, texts]);
 }
+
+/** A stored plan has a placeholder for each value that may be secret. One that this machine does not know equals nothing. */
+const withValuesOfPlaceholders = (text: string): string => orElse(text, () => unmasked(text, "the option"));

@@ -1,8 +1,8 @@
 // Which regressions a hunt takes for parked bugs, and what it leaves out for their sake.
 import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { expect, test } from "vitest";
-import { prepareRun } from "../../plan/index.js";
+import { expect, onTestFinished, test, vi } from "vitest";
+import { prepareRun, withParkedBugs } from "../../plan/index.js";
 import { newResultsFolder } from "../testing/records.js";
 import { realHuntOf } from "./choices.js";
 import { avoidingParkedBugs, parkedBugsOf } from "./parked-bugs.js";
@@ -35,6 +35,18 @@ test("a regression is a known bug only while it is parked", async () => {
 test("a parked bug holds only for the settings under which it has shown, apart from secrets", async () => {
   expect(await parkedIn(await newRegressions({ settings: "fsync=off" }))).toHaveLength(0);
   expect(await parkedIn(await newRegressions({ settings: "DB_PASSWORD=another" }))).toHaveLength(1);
+});
+
+test("a setting that the stored plan has masked is compared by its value", async () => {
+  const root = await newRegressions({ settings: "FLAWS=masked-0a1b2c3d" });
+  const { prepared } = await realHuntOf(options);
+  const bugsWith = (settings: string) =>
+    withParkedBugs({ ...prepared, plan: { ...prepared.plan, settings } }, root).bugs;
+  vi.stubEnv("MINOS_MASKED_0A1B2C3D", "gives-up");
+  onTestFinished(() => void vi.unstubAllEnvs());
+
+  expect(bugsWith("FLAWS=gives-up")).toHaveLength(1);
+  expect(bugsWith("FLAWS=none")).toHaveLength(0);
 });
 
 test("a parked bug takes its family out of a hunt, unless the user has chosen the faults", async () => {

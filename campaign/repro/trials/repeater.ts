@@ -71,6 +71,8 @@ const reserve = { failures: 6, minShare: 0.15, maxShare: 0.25 };
 /** If a failure is rare, shrinking leaves this share of the budget to tuning, once the plan has at most `fewFaults`. */
 const tuningShare = 0.1;
 const fewFaults = 4;
+/** After this many failures, a search knows well enough whether its failure is frequent. */
+const failuresForFirstRate = 5;
 
 export class Repeater {
   #firstStartMs = Infinity;
@@ -124,11 +126,32 @@ export class Repeater {
       const forShrinkingMs = forTuningMs - (isWorthTuning ? tuningShare * this.options.budgetMs : 0);
       const removal = search.mostShrinking(forShrinkingMs, underWay);
 
-      if (removal !== null && forShrinkingMs > 0) return removal;
+      if (removal !== null && forShrinkingMs > 0) return this.#earlyMeasuring(leftMs, underWay) ?? removal;
       if (variation !== null && forTuningMs > 0) return variation;
       this.#isCutShort = removal !== null || variation !== null;
       return this.#nextMeasuring(leftMs, underWay);
     });
+  }
+
+  /**
+   * A miss proves little while the rate is unknown. So if the removals from a small plan miss before the failure has come a
+   * few times, the measurement of that plan comes first. If it fails every time, a few clean trials then prove each part.
+   */
+  #earlyMeasuring(leftMs: number, underWay: readonly NextRun[]): NextRun | null {
+    const { attempts, best } = this.search;
+    const failureCount = attempts.filter(({ end }) => end === "failed").length;
+    const measuringCount = underWay.filter(({ stage }) => stage === "measuring").length;
+    if (best.injected.length > fewFaults || failureCount + measuringCount >= failuresForFirstRate) return null;
+
+    const sinceRemoval = attempts.slice(
+      attempts.findLastIndex(({ stage, end }) => stage !== "measuring" && end === "failed") + 1,
+    );
+    const hasMissed = sinceRemoval.some(({ stage }) => stage === "shrinking");
+    // A rare failure would take long to measure, and its plan may still change.
+    const seemsFrequent = sinceRemoval.every(
+      ({ stage, end, trials }) => stage !== "measuring" || (end === "failed" && trials.length <= 2),
+    );
+    return hasMissed && seemsFrequent ? this.#nextMeasuring(leftMs, underWay) : null;
   }
 
   #msForMeasuring(): number {

@@ -75,6 +75,17 @@ test("a failure that comes every time is measured in five fresh runs, and each f
   expect(needs.every(({ cleanTrialsWithout }) => cleanTrialsWithout > 0)).toBe(true);
 });
 
+test("a small find whose removals miss is measured first, so that a few more misses prove its faults", async () => {
+  const search = new Search({ ...simulatedFind, injected: simulatedFind.injected.slice(22) });
+
+  await repeaterOf({ run: runsWith(always([22, 23]), 1) }, search).shrink();
+
+  const stages = search.attempts.map(({ stage }) => stage);
+  expect(stages.indexOf("measuring")).toBeLessThan(stages.lastIndexOf("shrinking"));
+  expect(search.attempts.filter(({ end }) => end === "clean").length).toBeLessThan(8);
+  expect(indexesOf(search)).toEqual([22, 23]);
+});
+
 test("a failure in an earlier trial shows that the later ones are not needed", async () => {
   expect(indexesOf(await shrunk(always([7])))).toEqual([7]);
 });
