@@ -21,6 +21,8 @@ type Row = SideBySide["rows"][number];
 interface Description {
   /** The class of the violation. Default: the kind of the anomaly. */
   readonly kind?: string;
+  /** The end of the violation's fingerprint. Default: `shapeOf` the anomaly. */
+  readonly shape?: string;
   readonly message: string;
   /** The indices of the operations involved. */
   readonly operations: readonly number[];
@@ -110,7 +112,9 @@ class Describer {
     }
 
     const next = shown[nextIndex] ?? { revision: Number(progress), operationIndex };
-    return this.#describeSequence(opened, previous ?? before, next, missed);
+    const description = this.#describeSequence(opened, previous ?? before, next, missed);
+    // A server sends its notifications by other code than its events, so one that comes too early is usually another bug.
+    return nextIndex < 0 ? { ...description, shape: "progress notification" } : description;
   }
 
   /**
@@ -183,13 +187,13 @@ class Describer {
 
 export function explain(anomaly: Anomaly, history: ReadonlyList<Operation>): Violation {
   const describer = new Describer(history);
-  const { kind = anomaly.kind, message, operations, rows } = describer.describe(anomaly);
+  const { kind = anomaly.kind, shape = shapeOf(anomaly), message, operations, rows } = describer.describe(anomaly);
 
   const involved = operations
     .map((index) => describer.at(index))
     .toSorted((one, other) => (one.returnNs ?? 0) - (other.returnNs ?? 0));
   return {
-    ...violationAt(kind, ["watch", shapeOf(anomaly)], involved, message.charAt(0).toUpperCase() + message.slice(1)),
+    ...violationAt(kind, ["watch", shape], involved, message.charAt(0).toUpperCase() + message.slice(1)),
     sideBySide: { caption: "What each client saw, from left to right", rows },
   };
 }

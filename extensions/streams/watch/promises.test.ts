@@ -168,3 +168,11 @@ test("the anomaly of one watcher hides no other watcher's on the same key, and a
 
   expect(violations.map((violation) => violation.class).toSorted()).toEqual(["early event", "missed event"]);
 });
+
+test("a change that a notification has overtaken has another fingerprint than one that an event has", () => {
+  const fingerprintWith = (answer: OperationRow) =>
+    verdictOfSteps([...puts, watch(), answer]).violations[0]?.fingerprint;
+
+  expect(fingerprintWith(progress(3))).toBe("missed event/watch/progress notification");
+  expect(fingerprintWith(got(z))).toBe("missed event/watch/first event");
+});
