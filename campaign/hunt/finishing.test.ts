@@ -171,6 +171,20 @@ describe("the finds of a hunt", () => {
     expect(runsOfFinds(record)).toEqual([[1, 2], [3]]);
   });
 
+  test("two panics stay apart although the same handler has reported both", () => {
+    const reportsOf = (panic: string): readonly SeenViolation[] =>
+      ["a job has failed", panic].map((logLine) => ({ ...violationAfter([], "crash"), logLine, timeNs: 1e9 }));
+    const record = huntOfRuns(
+      { violations: reportsOf("panic: the index differs") },
+      { violations: reportsOf("panic: the event is too old") },
+    );
+
+    const signature = { classes: ["crash"], crash: kindOfCrash("a job has failed") };
+    record.repeated(0, { ...confirmedWith([]), signature });
+
+    expect(runsOfFinds(record)).toEqual([[1], [2]]);
+  });
+
   test("a confirmed find tells the failure of its small plan, and offers the regression, also after a resume", () => {
     const record = huntWith(violationAfter(["pause", "kill", "broken request COMMIT"]));
     record.repeated(0, confirmedWith(["kill", "broken request COMMIT"]));

@@ -1,5 +1,6 @@
 // One crash may be reported by several violations: one for each line of its panic, and one for the node's exit. Minos reads
 // the log and sees the exit independently, so their order differs between runs, and no single line stands for the bug.
+import { kindOfCrash } from "../../common/index.js";
 import type { SeenViolation } from "../batch/run-summary.js";
 
 /** The reports of one crash lie within this time. */
@@ -17,6 +18,19 @@ export function reportsOf(failure: SeenViolation, violations: readonly SeenViola
     Math.abs((other.timeNs ?? Infinity) - timeNs) <= sameCrashNs;
   return violations.filter(isOfSameCrash);
 }
+
+/**
+ * Whether the reports of two crashes show that they are different bugs. Two panics may share a line, such as that of the
+ * handler which has caught them both. And Minos may have missed a report, so each crash must have a line that the other lacks.
+ */
+export function areDifferentCrashes(first: readonly SeenViolation[], second: readonly SeenViolation[]): boolean {
+  const hasOwnLine = (reports: readonly SeenViolation[], others: readonly SeenViolation[]): boolean =>
+    kindsOfLinesIn(reports).some((kind) => !kindsOfLinesIn(others).includes(kind));
+  return hasOwnLine(first, second) && hasOwnLine(second, first);
+}
+
+const kindsOfLinesIn = (reports: readonly SeenViolation[]): readonly string[] =>
+  reports.flatMap(({ logLine }) => (logLine === undefined ? [] : kindOfCrash(logLine)));
 
 /** The message of a crash begins with its node, as in "Node n2 exited". */
 const subjectOf = ({ message }: SeenViolation): string => message.split(" ", 2).join(" ");

@@ -16,7 +16,7 @@
 import { groupBy } from "../../checker/index.js";
 import { commonConditions, hasShapeOf, lackingConditions, matches, signatureOf, sizeOfCause } from "../../run/index.js";
 import { classesOf, type SeenViolation } from "../batch/run-summary.js";
-import { reportsOf } from "./crash-reports.js";
+import { areDifferentCrashes, reportsOf } from "./crash-reports.js";
 import { isAtCrashPoint, isFindOfItsOwn, type FailedRun } from "./failed-repeats.js";
 import { decisiveFailureOf } from "./origin.js";
 import type { Repeats } from "./repeats.js";
@@ -40,12 +40,16 @@ function reportsIn(run: FailedRun): readonly SeenViolation[] {
   return failure === undefined ? [] : reportsOf(failure, run.violations);
 }
 
-/** Whether a run has the bug that these repeats have confirmed. */
-function fits(run: FailedRun, repeats: Repeats | undefined): boolean {
+/** Whether a run has the bug that the repeats of another have confirmed. */
+function fits(run: FailedRun, confirmed: FailedRun): boolean {
+  const { repeats } = confirmed;
   if (repeats?.signature === undefined || hasExplanation(run)) return false;
 
   const { signature } = repeats;
-  return reportsIn(run).some((report) => matches(signature, report) || isFurtherSymptom(report, repeats));
+  const reports = reportsIn(run);
+  if (areDifferentCrashes(reports, reportsIn(confirmed))) return false;
+
+  return reports.some((report) => matches(signature, report) || isFurtherSymptom(report, repeats));
 }
 
 function isFurtherSymptom({ fingerprint, window }: SeenViolation, repeats: Repeats): boolean {
@@ -63,7 +67,9 @@ function hasWiderCause(wide: FailedRun, narrow: FailedRun): boolean {
   const { signature, cause } = wide.repeats ?? {};
   if (signature === undefined) return false;
 
-  const looksAlike = reportsIn(narrow).some((report) => hasShapeOf(signature, report));
+  const reports = reportsIn(narrow);
+  const hasShape = reports.some((report) => hasShapeOf(signature, report));
+  const looksAlike = hasShape && !areDifferentCrashes(reports, reportsIn(wide));
   if (looksAlike && signature.conditions === undefined) return true;
   if (cause === undefined || !(looksAlike || isAtCrashPoint(cause))) return false;
 
@@ -85,7 +91,7 @@ export function groupFailures<Run extends FailedRun>(failed: readonly Run[]): re
   }
 
   const subjectOf = (run: Run): Run | undefined => {
-    const explaining = subjects.has(run) ? run : confirmed.findLast((other) => fits(run, other.repeats));
+    const explaining = subjects.has(run) ? run : confirmed.findLast((other) => fits(run, other));
     return explaining && subjects.get(explaining);
   };
   const symptomOf = symptomsAmong(failed.filter((run) => subjectOf(run) === undefined));
