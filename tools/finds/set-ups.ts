@@ -72,7 +72,7 @@ function orders(queue: string, ...bugs: readonly PlantedBug[]): SetUp {
 }
 
 const releases = {
-  etcd: { options: [], ownBugs: /object lease-|lease ended early|consistent_index/ },
+  etcd: { options: [], ownBugs: /object lease-|lease ended early|consistent_index|crc mismatch/ },
   nats: { options: ["--set", "sync_interval=always"] },
 } as const;
 
