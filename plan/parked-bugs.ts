@@ -79,5 +79,8 @@ function identityOf(plan: Partial<Plan>): string {
   return JSON.stringify([plan.system, paths, plan.profile, plan.system_version, texts]);
 }
 
-/** A stored plan has a placeholder for each value that may be secret. One that this machine does not know equals nothing. */
+/**
+ * A stored plan has a placeholder for each value that may be secret. If this machine does not know the value, the placeholder
+ * stays, and the parked bug then applies to no run.
+ */
 const withValuesOfPlaceholders = (text: string): string => orElse(text, () => unmasked(text, "the option"));

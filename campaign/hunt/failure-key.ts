@@ -1,9 +1,8 @@
 // Decides which runs of a hunt on real nodes have ended in the same failure, and so form one find.
 import { causeOf } from "../../checker/index.js";
-import { kindOfCrash } from "../../common/index.js";
 import { knownBugsIn, signatureOf } from "../../run/index.js";
 import { suspicionOf, type RunSummary } from "../batch/run-summary.js";
-import { reportsOf } from "../record/crash-reports.js";
+import { kindsOfLinesIn, reportsOf } from "../record/crash-reports.js";
 import { decisiveFailureOf } from "../record/origin.js";
 
 /**
@@ -25,7 +24,7 @@ export function failureKeyOf(run: Pick<RunSummary, "valid" | "violations" | "unk
 
   const { fingerprints = [worst.name ?? worst.class], model = [] } = signatureOf([worst]);
   // All crashes have the same class. So the key also has the kinds of the log lines that reported the crash.
-  const kinds = new Set(reportsOf(worst, violations).map(({ logLine = "" }) => kindOfCrash(logLine)));
+  const kinds = new Set(kindsOfLinesIn(reportsOf(worst, violations)));
   return `${fingerprints.concat(model).join()} ${[...kinds].toSorted().join()}`;
 }
 

@@ -27,7 +27,7 @@ import type { Session, SessionObserver, WorkBesideRuns } from "../record/session
 import type { Tally } from "../record/tally.js";
 import { readRepro } from "../repro/repro.js";
 import { shrinkRun, type ShrunkRun } from "../repro/shrink-run.js";
-import { stepsOf } from "../repro/steps.js";
+import { describeSteps } from "../repro/steps.js";
 import { readFind, type Find } from "../repro/trials/find.js";
 import { minFailuresForRate } from "../repro/trials/measurement.js";
 import { describeRate } from "../repro/trials/rate-text.js";
@@ -250,7 +250,7 @@ function experimentsOf(find: Find, shrunk: ShrunkRun, turns: number): Experiment
     clean_trials: attempts.reduce((sum, { end, trials }) => sum + (end === "clean" ? trials.length : 0), 0),
     measured,
     rate: describeRate(measured),
-    steps: [...stepsOf(best, find.limits.kinds)],
+    steps: [...describeSteps(best, find.limits.kinds)],
     latest: latest?.failure ? { message: latest.failure.message, report: inFolder(latest.report) } : null,
     ...(isConfirmed && { signature, cause, side_effects: [...sideEffects] }),
   };

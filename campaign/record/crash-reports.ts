@@ -29,7 +29,8 @@ export function areDifferentCrashes(first: readonly SeenViolation[], second: rea
   return hasOwnLine(first, second) && hasOwnLine(second, first);
 }
 
-const kindsOfLinesIn = (reports: readonly SeenViolation[]): readonly string[] =>
+/** The kinds of the log lines with which these violations have reported a crash. */
+export const kindsOfLinesIn = (reports: readonly SeenViolation[]): readonly string[] =>
   reports.flatMap(({ logLine }) => (logLine === undefined ? [] : kindOfCrash(logLine)));
 
 /** The message of a crash begins with its node, as in "Node n2 exited". */

@@ -52,6 +52,7 @@ function fits(run: FailedRun, confirmed: FailedRun): boolean {
   return reports.some((report) => matches(signature, report) || isFurtherSymptom(report, repeats));
 }
 
+/** Whether a violation has the cause of a confirmed find, and has also come in the repeats of that find. */
 function isFurtherSymptom({ fingerprint, window }: SeenViolation, repeats: Repeats): boolean {
   const { cause, side_effects: sideEffects = [], other_failures: otherFailures } = repeats;
   // Without any condition, nothing ties two symptoms to each other.
@@ -104,8 +105,10 @@ export function groupFailures<Run extends FailedRun>(failed: readonly Run[]): re
 }
 
 /**
- * Returns the key by which each of these runs is grouped, none of which fits a confirmed find. One loss of data shows under
- * several classes. So the runs of one such class take the key of a more frequent one, if each has had all that its runs have in common.
+ * Returns a function that gives the key of each run's group. `runs` are those that fit no confirmed find.
+ *
+ * One loss of data shows under several classes. Suppose that ten runs have lost a write, and a power cut is all that they have
+ * in common. If each of the fewer runs with a stale read has had a power cut too, those runs get the key of the lost write.
  */
 function symptomsAmong(runs: readonly FailedRun[]): (run: FailedRun) => string {
   const keyOf = (run: FailedRun): string => run.find ?? classesOf(run).join();
@@ -128,7 +131,7 @@ function isPlainLoss(run: FailedRun): boolean {
 
 const conditionsOf = (run: FailedRun) => decisiveFailureOf(run)?.window?.conditions;
 
-/** Whether the failures of `first` all came in trials with some same faults, and those of `second` did too. */
+/** Whether the runs in `first` have at least one condition in common, and each run in `second` has had all of those too. */
 function haveFaultsOf(first: readonly FailedRun[], second: readonly FailedRun[]): boolean {
   const { within = [] } = commonConditions(first.map(conditionsOf)) ?? {};
   const hasAll = (run: FailedRun): boolean => lackingConditions({ within, before: [] }, conditionsOf(run)).length === 0;

@@ -17,7 +17,7 @@ function capitalised(text: string, targets: readonly string[]): string {
 }
 
 /** The steps of a candidate: its faults, and then the writes of the program if a model of objects has seen the failure. */
-export function stepsOf({ injected, modelWrites }: Candidate, kinds: FaultKinds): readonly string[] {
+export function describeSteps({ injected, modelWrites }: Candidate, kinds: FaultKinds): readonly string[] {
   const ofFaults = stepsOfFaults(injected, kinds);
   if (modelWrites === undefined) return ofFaults;
 

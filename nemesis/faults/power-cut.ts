@@ -111,7 +111,10 @@ export const unsyncedNames = defineKind("unsynced-names", {
   ],
 });
 
-/** A kill in the place of a fault that has this `behind_ms`. Such a fault has also taken its peers down, which `targets` name. */
+/**
+ * A kill in the place of a power cut or a crash point. `common` has the fields that every fault has, such as its target. A fault
+ * with `behind_ms` has also killed the peers of its target, so the kill then names all of `targets`, the nodes that went down.
+ */
 export const plainKill = (common: object, behindMs?: number, targets: readonly string[] = []) => ({
   ...common,
   kind: "kill",

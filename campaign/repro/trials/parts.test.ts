@@ -2,7 +2,7 @@
 import { expect, test } from "vitest";
 import { parseSchedule, stepsOf, trialsIn, type Step, type Trial } from "../../../nemesis/index.js";
 import { inSeries, runsWith, simulatedFind } from "../../testing/simulated-find.js";
-import { stepsOf as sentencesOf } from "../steps.js";
+import { describeSteps } from "../steps.js";
 import { planFileFor, type CandidatePlan } from "./candidate.js";
 import { plannedFaults, type Find } from "./find.js";
 import { Repeater } from "./repeater.js";
@@ -70,7 +70,7 @@ test("a program keeps only the writes that its failure needs, and its steps name
 
   const { best } = await shrunk(find, (plan) => needed.every((name) => plan.model_writes?.split(",").includes(name)));
 
-  expect(sentencesOf(best, find.limits.kinds).at(-1)).toBe(
+  expect(describeSteps(best, find.limits.kinds).at(-1)).toBe(
     "All the while, a client reads an object, and draws its writes from stream.delete, stream.create.",
   );
 });

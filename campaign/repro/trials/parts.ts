@@ -110,7 +110,7 @@ export function removablePartsOf(
   return [...parts.filter(({ need }) => need < settledFrom), ...writes.filter(({ need }) => need < writeSettledFrom)];
 }
 
-/** For each detail of a fault, the keys that go with it. A call can fail only at a crash point, so that takes both along. */
+/** For each detail of a fault, the keys that its removal takes away. Removing a crash point also removes its failed call. */
 function removalsOfDetails(injected: InjectedFault): readonly (readonly Key[])[] {
   return detailsOf(injected.fault, injected.targets).map(({ simpler }) => {
     const keptKeys = keysOfDetails({ ...injected, fault: simpler });

@@ -73,6 +73,8 @@ const tuningShare = 0.1;
 const fewFaults = 4;
 /** After this many failures, a search knows well enough whether its failure is frequent. */
 const failuresForFirstRate = 5;
+/** A failure seems frequent as long as each measuring run shows it within this many trials. */
+const maxTrialsOfQuickFailure = 2;
 
 export class Repeater {
   #firstStartMs = Infinity;
@@ -143,13 +145,13 @@ export class Repeater {
     const measuringCount = underWay.filter(({ stage }) => stage === "measuring").length;
     if (best.injected.length > fewFaults || failureCount + measuringCount >= failuresForFirstRate) return null;
 
-    const sinceRemoval = attempts.slice(
-      attempts.findLastIndex(({ stage, end }) => stage !== "measuring" && end === "failed") + 1,
-    );
+    const lastRemovalIndex = attempts.findLastIndex(({ stage, end }) => stage !== "measuring" && end === "failed");
+    const sinceRemoval = attempts.slice(lastRemovalIndex + 1);
     const hasMissed = sinceRemoval.some(({ stage }) => stage === "shrinking");
     // A rare failure would take long to measure, and its plan may still change.
     const seemsFrequent = sinceRemoval.every(
-      ({ stage, end, trials }) => stage !== "measuring" || (end === "failed" && trials.length <= 2),
+      ({ stage, end, trials }) =>
+        stage !== "measuring" || (end === "failed" && trials.length <= maxTrialsOfQuickFailure),
     );
     return hasMissed && seemsFrequent ? this.#nextMeasuring(leftMs, underWay) : null;
   }

@@ -32,6 +32,7 @@ function withoutError(fault: Crash, targets: readonly string[]): FaultDetail["si
   return held;
 }
 
+/** The fields that choose the moment of a crash and the fate of its call. A plain kill or power cut has none of them. */
 const fieldsOfMoment = [
   "how",
   "point",
