@@ -1,41 +1,76 @@
-// Looks for the bugs that a frequent one hides within its own family of faults.
+// Looks for the bugs that a frequent one hides.
 //
 // A run ends at its first violation. If every second compaction makes a watcher miss an event, a bug that needs ten
 // compactions never shows, however many runs the family gets. So when a pair of a workload and a family has failed twice
 // in the same way, it gets one run to itself that goes on after violations. The worst violation of that run is then
 // its find.
+//
+// A workload may also fail in the same way under many families, and the rotation then does without it more and more.
+// Other workloads go on with most of its families, but not with those that need this very workload, as compactions need
+// watchers. So these families get such a run too.
+import { groupBy } from "../../checker/index.js";
 import { signatureOf } from "../../run/index.js";
 import type { Cell } from "../record/header.js";
 import { originOf } from "../record/origin.js";
 import type { Pair } from "../record/reach.js";
 import type { DrawnRun } from "../record/tally.js";
 
-/**
- * The pair of a violation after which the system can go on, or null. A loss of data explains whatever follows it, and so
- * does a failure of no single workload, such as a crash.
- */
-function pairOfTransientFailure({ result }: DrawnRun): Pair | null {
-  const { violations = [] } = result;
+/** What a run gets that goes on after violations. */
+export interface ContinuingRun {
+  readonly workload: string;
+  readonly families: readonly string[];
+}
+
+/** A violation after which the system can go on. `find` is equal for those with the same symptom. */
+type TransientFailure = Pair & { readonly find: string };
+
+/** A loss of data is not transient, because it explains whatever follows it. Neither is a failure of no single workload, such as a crash. */
+function transientFailureOf({ result }: DrawnRun): TransientFailure | null {
+  const { violations = [], find = "" } = result;
   const mayBeLoss = violations.some((violation) => signatureOf([violation]).isLoss === true);
   if (violations.length === 0 || mayBeLoss) return null;
 
   const { workload = null, family = null } = originOf(result) ?? {};
-  return workload === null || family === null ? null : { workload, family };
+  return workload === null || family === null ? null : { workload, family, find };
+}
+
+/** One failure for each key that several have. */
+function repeatedBy(failures: readonly TransientFailure[], keyOf: (failure: TransientFailure) => string) {
+  return [...groupBy(failures, keyOf).values()].flatMap((alike) => (alike.length > 1 ? alike.slice(0, 1) : []));
+}
+
+/** The families that work with this workload, and with none of the others. Empty if there are no others. */
+function familiesThatNeed(workload: string, pairs: readonly Pair[]): readonly string[] {
+  const ofOthers = pairs.filter((pair) => pair.workload !== workload).map(({ family }) => family);
+  if (ofOthers.length === 0) return [];
+
+  return pairs.map(({ family }) => family).filter((family) => !ofOthers.includes(family));
 }
 
 const wasInterrupted = ({ result }: DrawnRun): boolean =>
   result.unknown?.some(({ cause }) => cause === "cut-short") === true;
 
-/** The pairs that are due for such a run. Each family gets only one. */
-export function frequentlyFailingPairs(endedRuns: readonly DrawnRun[], underWay: readonly Cell[]): readonly Pair[] {
+/** The continuing runs that are due. Each family gets only one. `pairs` are all that the hunt can try, each once. */
+export function dueContinuingRuns(
+  endedRuns: readonly DrawnRun[],
+  underWay: readonly Cell[],
+  pairs: readonly Pair[],
+): readonly ContinuingRun[] {
   const cells = [...endedRuns.filter((run) => !wasInterrupted(run)).map(({ cell }) => cell), ...underWay];
-  const servedFamilies = cells.filter((cell) => cell.on_violation === "continue").map(({ nemesis }) => nemesis);
+  const continuing = cells.filter((cell) => cell.on_violation === "continue");
+  const servedFamilies = continuing.flatMap(({ nemesis }) => nemesis?.split(",") ?? []);
 
-  const failures = endedRuns.flatMap((run) => {
-    const pair = pairOfTransientFailure(run);
-    return pair === null || servedFamilies.includes(pair.family)
-      ? []
-      : [{ pair, key: `${pair.family} ${run.result.find}` }];
-  });
-  return failures.filter(({ key }) => failures.filter((other) => other.key === key).length > 1).map(({ pair }) => pair);
+  const failures = endedRuns.flatMap((run) => transientFailureOf(run) ?? []);
+  const ofFamilies = repeatedBy(failures, ({ family, find }) => `${family} ${find}`);
+  const ofWorkloads = repeatedBy(failures, ({ workload, find }) => `${workload} ${find}`);
+
+  return [
+    ...ofFamilies.map(({ workload, family }) => ({ workload, families: [family] })),
+    ...ofWorkloads.map(({ workload }) => ({ workload, families: familiesThatNeed(workload, pairs) })),
+  ]
+    .map(({ workload, families }) => ({
+      workload,
+      families: families.filter((name) => !servedFamilies.includes(name)),
+    }))
+    .filter(({ families }) => families.length > 0);
 }

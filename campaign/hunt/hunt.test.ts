@@ -137,10 +137,10 @@ describe("a run", () => {
   /** A stale read of the workload `set` under the family `churn`. */
   const staleReadInChurn = (cell: Cell): RunSummary => staleRead({ ...cell, nemesis: "recovery,churn,stale-leaders" });
 
-  const failureInChurn =
-    (className: string) =>
+  const failureIn =
+    (family: string, className: string) =>
     (cell: Cell): RunSummary => {
-      const result = staleReadInChurn(cell);
+      const result = staleRead({ ...cell, nemesis: family });
       return {
         ...result,
         violations: (result.violations ?? []).map((violation) => ({ ...violation, class: className })),
@@ -149,7 +149,7 @@ describe("a run", () => {
 
   test("goes on after violations once, with only the pair that has failed twice in the same way", () => {
     const { make, begin } = sessionOf();
-    const missedEvent = failureInChurn("missed event");
+    const missedEvent = failureIn("churn", "missed event");
 
     const cells = [make(missedEvent), make(missedEvent), begin(), begin()];
 
@@ -157,9 +157,25 @@ describe("a run", () => {
     expect(cells[2]).toMatchObject({ nemesis: "churn", workload: "set" });
   });
 
+  test("goes on after violations once, with the families that need a workload which has failed twice in the same way", () => {
+    const usual = choiceOf(3);
+    const choice = { ...usual, pairs: [...usual.pairs, { workload: "set", family: "compactions" }] };
+    const { make, begin } = sessionOf({ ...smallHunt, choices: [choice] });
+
+    const cells = [
+      make(failureIn("churn", "early event")),
+      make(failureIn("recovery", "early event")),
+      begin(),
+      begin(),
+    ];
+
+    expect(cells.map((cell) => cell?.on_violation)).toEqual([undefined, undefined, "continue", undefined]);
+    expect(cells[2]).toMatchObject({ nemesis: "compactions", workload: "set" });
+  });
+
   test("never goes on after a loss of data, which would explain all that follows", () => {
     const { make } = sessionOf();
-    const lostWrite = failureInChurn("lost write");
+    const lostWrite = failureIn("churn", "lost write");
 
     const cells = [make(lostWrite), make(lostWrite), make(lostWrite)];
 

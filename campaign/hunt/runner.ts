@@ -13,7 +13,7 @@ import { DiskLimit } from "../disk-limit.js";
 import { findsAtSpeed, needsFollowUp, type FindAtSpeed } from "../record/finds-at-speed.js";
 import { runNameOf, type Cell } from "../record/header.js";
 import { findAtSpeedOf, originOf } from "../record/origin.js";
-import { keyOfPair, triedPairsOf } from "../record/reach.js";
+import { triedPairsOf } from "../record/reach.js";
 import type { BatchRecord } from "../record/record.js";
 import type { Runner, Session } from "../record/session.js";
 import type { DrawnRun, Tally } from "../record/tally.js";
@@ -21,7 +21,7 @@ import { endOfHunt, withLateness } from "./budget.js";
 import type { HuntChoice, RealHunt } from "./choices.js";
 import { failureKeyOf } from "./failure-key.js";
 import { failureGroupsIn } from "./finisher.js";
-import { frequentlyFailingPairs } from "./frequent-failures.js";
+import { dueContinuingRuns } from "./frequent-failures.js";
 import { MachineFit } from "./machine-fit.js";
 import { avoidingParkedBugs } from "./parked-bugs.js";
 import { nextTurn, pairsOf, totalWeightOf, type EndedTurn, type Turn } from "./rotation.js";
@@ -275,15 +275,17 @@ function rotatedCell(
   return cellOfTurn(hunt, choice, turn, speed);
 }
 
-/** The run that looks behind a frequent failure, on the most usual size that allows its pair. Null if none is due. */
+/** The run that looks behind a frequent failure, on the most usual size that allows its pairs. Null if none is due. */
 function continuingCell(hunt: RealHunt, tally: Tally, { underWay, machine }: NextRun): Cell | null {
   if (hunt.pinned.nemesis) return null;
 
-  for (const failing of frequentlyFailingPairs(tally.endedRuns, underWay)) {
-    const choice = hunt.choices.find(({ pairs }) => pairs.map(keyOfPair).includes(keyOfPair(failing)));
+  for (const { workload, families } of dueContinuingRuns(tally.endedRuns, underWay, pairsOf(hunt.choices))) {
+    const possibleIn = ({ pairs }: HuntChoice): readonly string[] =>
+      families.filter((family) => pairs.some((pair) => pair.workload === workload && pair.family === family));
+    const choice = hunt.choices.find((candidate) => possibleIn(candidate).length > 0);
     if (choice === undefined) continue;
 
-    const turn = { nodes: choice.nodes, workloads: [failing.workload], families: [failing.family] };
+    const turn = { nodes: choice.nodes, workloads: [workload], families: possibleIn(choice) };
     const speed = needsNormalSpeed(hunt, tally) ? 1 : machine.speedFor(turn);
     return { ...cellOfTurn(hunt, choice, turn, speed), on_violation: "continue" };
   }
