@@ -66,7 +66,7 @@ export function shrinkDocument(find: Find, shrunk: ShrunkRun) {
     symptom_changed: symptoms.length > 0 && !symptoms.some((shown) => isSameSymptom(shown, symptom, best.workloads)),
     runs: attempts.length,
     duration_ms: attempts.reduce((sum, { tookMs }) => sum + tookMs, 0),
-    report: attempts.findLast(({ end }) => end === "failed")?.report ?? null,
+    report: shrunk.confirmed?.report ?? attempts.findLast(({ end }) => end === "failed")?.report ?? null,
     plan: shrunk.planFile,
     again: commandFor("run --plan", shrunk.planFile),
     keep: commandFor("ci add", folder),

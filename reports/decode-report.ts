@@ -4,6 +4,7 @@ import { unpackSections } from "./encoding/pack-sections.js";
 import type { LogTable } from "./logs/entries.js";
 import { logTableOf } from "./logs/table.js";
 import { decodeRun, type Run } from "./viewer/src/run.js";
+import { readConfirmation } from "./story/confirmation.js";
 import { storyOf, type Story } from "./story/story.js";
 import { installedExtensions } from "../common/index.js";
 import type { ReportsExtension } from "./extension.js";
@@ -23,5 +24,6 @@ export function decodeReport(input: StreamedReport, payload = encodePayload(inpu
   if (story === null) return { run, logs, story };
 
   const retellings = installedExtensions<ReportsExtension>().flatMap(({ retell }) => retell ?? []);
-  return { run, logs, story: retellings.reduce((told, retell) => retell(told, { run, logs, input }), story) };
+  const retold = retellings.reduce((told, retell) => retell(told, { run, logs, input }), story);
+  return { run, logs, story: { ...retold, confirmation: readConfirmation(input) } };
 }

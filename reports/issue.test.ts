@@ -8,6 +8,7 @@ import { withhold, type FaultEvent } from "../history/index.js";
 import { builtInKinds } from "../nemesis/index.js";
 import { fillViewer } from "./build.js";
 import { issueParagraphs } from "./issue.js";
+import { confirmationFileName } from "./story/confirmation.js";
 import { payloadOf } from "./testing/payload-of.js";
 import { sampleRun } from "./testing/sample-run.js";
 import { forgetSecrets } from "../history/testing/forget-secrets.js";
@@ -165,4 +166,21 @@ test("a withheld value leaves the logs and errors of the Markdown and the page, 
   expect(text).toMatch(/\| put 73519824 \|[^]*unlocked with \*\*\*/);
   expect(table.texts).toEqual(["unlocked with ***"]);
   expect(payload.operations.errorTemplates).toEqual(['"code ***"']);
+});
+
+test("only the issue of a confirmed failure has steps to reproduce it, with their rate", () => {
+  const operations = [put("k", 1, 0), put("k", 2, 2), get("k", 1, 8)];
+  const confirmation = { steps: ["Killed: n1.", "Paused: n2."], rate: "4 of 5 trials", log_lines: ["dropped a tail"] };
+  const readLines = (name: string) => (name === confirmationFileName ? [confirmation] : []);
+
+  expect(textOf(operations, kill(0, 6, 7))).not.toContain("Steps to reproduce");
+  expect(textOf(operations, kill(0, 6, 7), undefined, { readLines })).toContain(
+    [
+      "## Steps to reproduce",
+      "1. Killed: n1.",
+      "2. Paused: n2.",
+      "With these steps, the failure came in 4 of 5 trials.",
+      '- Each failure has logged "dropped a tail"',
+    ].join("\n"),
+  );
 });

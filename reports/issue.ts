@@ -86,6 +86,7 @@ export function issueParagraphs(input: ReportInput): readonly string[] {
     escapeMarkdown(`Minos, a fault-injection tester, found: ${findings}.${tested} ${promiseOf(run, violation)}`),
     escapeMarkdown(documented && `The system documents this: ${documented.message} ${documented.source}`),
     escapeMarkdown(known && `Known bug: ${known.title} ${known.link}`),
+    ...section("Steps to reproduce", describeConfirmation(story)),
     ...describeFigure(story),
     ...section("Advice and notes", [markdownList(notesOf(story))]),
     ...section("Leads", describeLeads(story)),
@@ -104,6 +105,17 @@ function describeBriefly({ circumstances, outcome }: Story): string {
   const markdownOf = (sentences: readonly string[]): string =>
     withCode(sentences.join(" "), (code) => `\`${oneLine(code)}\``, escapeMarkdown).join("");
   return `${markdownOf(circumstances)} **${markdownOf(outcome)}**`;
+}
+
+function describeConfirmation({ confirmation }: Story): readonly string[] {
+  if (confirmation === null) return [];
+
+  const { steps, rate, log_lines: logLines } = confirmation;
+  return [
+    steps.map((step, index) => `${index + 1}. ${escapeMarkdown(step)}`).join("\n"),
+    escapeMarkdown(`${steps.length === 0 ? "Without any fault" : "With these steps"}, the failure came in ${rate}.`),
+    markdownList(logLines.map((line) => `Each failure has logged "${line}"`)),
+  ];
 }
 
 function describeFigure({ figure }: Story): readonly string[] {

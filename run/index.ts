@@ -83,7 +83,7 @@ export {
   isHit,
   type Bite,
 } from "./judge/bites.js";
-export { commonConditions, lackingConditions, sizeOfCause } from "./judge/cause.js";
+export { commonConditions, isAlike, lackingConditions, sizeOfCause } from "./judge/cause.js";
 export { canBeParked, signatureOfRegression, violationsOfBug } from "./judge/parked-bugs.js";
 export {
   certainByMs,

@@ -22,14 +22,14 @@ export function failureKeyOf(run: Pick<RunSummary, "valid" | "violations" | "unk
   if (decisive?.splitBrain !== undefined) return `split brain ${documentedMessage ?? ""}`;
   if (worst === undefined) return documentedMessage ?? [...knownBugsIn(violations)].join();
 
-  const { fingerprints = [worst.name ?? worst.class], model = [] } = signatureOf([worst]);
+  const { fingerprints = [worst.name ?? worst.class], model = [], site = [] } = signatureOf([worst]);
   // All crashes have the same class. So the key also has the kinds of the log lines that reported the crash.
   const kinds = new Set(kindsOfLinesIn(reportsOf(worst, violations)));
-  return `${fingerprints.concat(model).join()} ${[...kinds].toSorted().join()}`;
+  return `${fingerprints.concat(model, site).join()} ${[...kinds].toSorted().join()}`;
 }
 
-/** The key of a failure, with the broken requests that carried its id. Those tell two flaws of an application apart. */
+/** The key of a failure, with the broken requests that carried its id. Without a site, those tell two flaws apart. */
 export function keyWithRequestsOf(run: Pick<RunSummary, "valid" | "violations" | "unknown">): string {
-  const { requests = [] } = decisiveFailureOf(run)?.window ?? {};
-  return [failureKeyOf(run), ...requests].join();
+  const { requests = [], site } = decisiveFailureOf(run)?.window ?? {};
+  return [failureKeyOf(run), ...(site === undefined ? requests : [])].join();
 }

@@ -29,9 +29,7 @@ import { readRepro } from "../repro/repro.js";
 import { shrinkRun, type ShrunkRun } from "../repro/shrink-run.js";
 import { describeSteps } from "../repro/steps.js";
 import { readFind, type Find } from "../repro/trials/find.js";
-import { minFailuresForRate } from "../repro/trials/measurement.js";
 import { describeRate } from "../repro/trials/rate-text.js";
-import { isSameCandidate } from "../repro/trials/search.js";
 import { otherFailuresIn, withTurn } from "./other-failures.js";
 
 /** The repeats get this share of the machine's time. With half of it, hunts missed bugs in releases that have several. */
@@ -233,25 +231,19 @@ function deservesTurn(best: Experiments | undefined, turns: number, runs: number
 }
 
 function experimentsOf(find: Find, shrunk: ShrunkRun, turns: number): Experiments {
-  const { attempts, best, measurement, signature, cause, sideEffects } = shrunk;
+  const { attempts, best, measurement, signature, cause, sideEffects, confirmed } = shrunk;
   const { effects: _effects, ...measured } = measurement;
-  // The limit of disk space may have taken a report.
-  const inFolder = (report: string | null): string | null =>
-    report !== null && existsSync(report) ? relative(find.folder, report) : null;
-
-  const failed = attempts.filter(({ end, candidate }) => end === "failed" && isSameCandidate(candidate, best));
-  const latest = failed.findLast(({ report }) => report !== null && existsSync(report)) ?? failed.at(-1);
-  const isConfirmed = shrunk.isMinimal && measured.failures >= minFailuresForRate;
+  const report = confirmed?.report == null ? null : relative(find.folder, confirmed.report);
 
   return {
     turns,
-    is_confirmed: isConfirmed,
+    is_confirmed: confirmed !== null,
     is_reproduced: shrunk.isReproduced,
     clean_trials: attempts.reduce((sum, { end, trials }) => sum + (end === "clean" ? trials.length : 0), 0),
     measured,
     rate: describeRate(measured),
     steps: [...describeSteps(best, find.limits.kinds)],
-    latest: latest?.failure ? { message: latest.failure.message, report: inFolder(latest.report) } : null,
-    ...(isConfirmed && { signature, cause, side_effects: [...sideEffects] }),
+    latest: confirmed && { message: confirmed.summary, report },
+    ...(confirmed !== null && { signature, cause, side_effects: [...sideEffects], log_lines: confirmed.log_lines }),
   };
 }

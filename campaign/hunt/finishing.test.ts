@@ -79,6 +79,24 @@ describe("the finds of a hunt", () => {
     expect(runsOfFinds(record)).toEqual([[1, 3], [2]]);
   });
 
+  test("losses are grouped by their sites, whatever their faults were, before and after one is confirmed", () => {
+    const lostAt = (site: string, fault: string): SeenViolation => {
+      const window = { fromNs: 0, likelyNs: 0, toNs: 1, conditions: conditionsOf([fault]), site };
+      return { ...violationAfter([fault], "lost effect"), window };
+    };
+    const first = lostAt("INSERT", "kill");
+    const record = huntWith(first, lostAt("SELECT", "kill"), lostAt("INSERT", "lost-answers"));
+    expect(runsOfFinds(record)).toEqual([[1, 3], [2]]);
+
+    const signature = withCause(signatureOf([first]), conditionsOf(["kill"]));
+    record.repeated(0, { ...confirmedWith(["kill"]), signature, side_effects: [first.fingerprint] });
+
+    expect(findsIn(record)).toMatchObject([
+      { runs: [1, 3], site: "INSERT" },
+      { runs: [2], site: "SELECT" },
+    ]);
+  });
+
   test("two symptoms of one loss become one find once its cause is known", () => {
     const record = huntWith(violationAfter(["kill", "pause"]), violationAfter(["kill"], "stale read"));
     expect(runsOfFinds(record)).toEqual([[1], [2]]);

@@ -24,10 +24,15 @@ export interface ContinuingRun {
 /** A violation after which the system can go on. `find` is equal for those with the same symptom. */
 type TransientFailure = Pair & { readonly find: string };
 
-/** A loss of data is not transient, because it explains whatever follows it. Neither is a failure of no single workload, such as a crash. */
+/**
+ * A loss of data is not transient, because it explains whatever follows it, and a lost effect ends its run in any case. Neither is
+ * a failure of no single workload, such as a crash.
+ */
 function transientFailureOf({ result }: DrawnRun): TransientFailure | null {
   const { violations = [], find = "" } = result;
-  const mayBeLoss = violations.some((violation) => signatureOf([violation]).isLoss === true);
+  const mayBeLoss = violations.some(
+    (violation) => violation.class === "lost effect" || signatureOf([violation]).isLoss === true,
+  );
   if (violations.length === 0 || mayBeLoss) return null;
 
   const { workload = null, family = null } = originOf(result) ?? {};

@@ -341,6 +341,18 @@ test("a family that opens each run does so only until it has led to a failure", 
   expect(openedByIt(hunt({ ...given, end: failingAtOnce }))).toEqual([true, false, false, false]);
 });
 
+test("a family that opens each run opens no second one before its first trial has passed", () => {
+  const choices = [{ nodes: 3, weight: 1, pairs: pairsOf(keyValue, families) }];
+  const traits = [{ name: "f", weight: 1, opensEachRun: true } as const];
+  const rotation = { choices, firstSeed: 1, shard: null, ended: [], underWay: [], families: traits };
+  const first = nextTurn(rotation, 1);
+
+  const beside = nextTurn({ ...rotation, underWay: [first] }, 2);
+  const later = nextTurn({ ...rotation, ended: [after(first)], underWay: [first] }, 3);
+
+  expect([first, beside, later].map((run) => run.families[0] === "f")).toEqual([true, false, true]);
+});
+
 test("a family that needs a new cluster joins every second run, once a run has shown that the test works", () => {
   const choices = [{ nodes: 3, weight: 1, pairs: pairsOf(keyValue, [...families, "early"]) }];
   const given = { runs: 5, choices, families: [{ name: "early", weight: 1, beginsRun: true } as const] };

@@ -182,14 +182,23 @@ function queuedTurn<C extends Choice>(rotation: Rotation<C>, seed: number): Turn
   return { choice, nodes: choice.nodes, workloads: fewOf(workloads, families, choice, rotation), families };
 }
 
-/** The families that come before all others. One that has led to a failure would end each run before the others had a trial. */
+/**
+ * The families that come before all others. One that has led to a failure would end each run before the others had a trial.
+ * So until its first trial has passed, a family opens only one run at a time.
+ */
 function openingAmong(names: readonly string[], rotation: Rotation<Choice>): readonly string[] {
   const withoutFailure = names.filter((name) => failuresOf(name, rotation) === 0);
   const namesWithTrait = (trait: "opensEachRun" | "opensHunt"): readonly string[] =>
     withoutFailure.filter((name) => familyNamed(name, rotation)[trait] === true);
 
   const isEarly = rotation.ended.length + rotation.underWay.length < openingRuns;
-  return [...namesWithTrait("opensEachRun"), ...(isEarly ? namesWithTrait("opensHunt") : [])];
+  const awaitsFirstResult = (name: string): boolean =>
+    familyNamed(name, rotation).isNeededForVerdict !== true &&
+    rotation.underWay.some(({ families }) => families[0] === name) &&
+    !rotation.ended.some(({ begunFamilies }) => begunFamilies.includes(name));
+
+  const ofEachRun = namesWithTrait("opensEachRun").filter((name) => !awaitsFirstResult(name));
+  return [...ofEachRun, ...(isEarly ? namesWithTrait("opensHunt") : [])];
 }
 
 /**

@@ -7,7 +7,9 @@
 import { basename, join } from "node:path";
 import { unknownReason } from "../../checker/index.js";
 import { trialsIn, familiesOf, isFaultAtPoint } from "../../nemesis/index.js";
+import { workloadsOf } from "../../plan/index.js";
 import { exitCodes, minBackToBackRatePerS } from "../../run/index.js";
+import { partsOf } from "../../workloads/index.js";
 import { isOnlySmall, labelOf, type RunSummary } from "../batch/run-summary.js";
 import { DiskLimit } from "../disk-limit.js";
 import { findsAtSpeed, needsFollowUp, type FindAtSpeed } from "../record/finds-at-speed.js";
@@ -168,13 +170,15 @@ function wantedLengthMs(
 
 /** The fields of a cell that make its load cheap, unless the user has chosen them. */
 function loadOf({ fullRatePerS, fullKeys, prepared }: RealHunt, { workload }: Cell): Pick<Cell, "rate_per_s" | "keys"> {
-  const workloadCount = (workload ?? prepared.workload.name).split(",").length;
+  const offered = [...partsOf(prepared.workload), ...workloadsOf(prepared.system)];
+  const names = (workload ?? prepared.workload.name).split(",");
+  const workloads = names.map((name) => offered.find((candidate) => candidate.name === name) ?? {});
   // Trials with a steady load get the lowest rate at which a run keeps its requirements of strength.
-  const steadyRatePerS = minBackToBackRatePerS(workloadCount);
+  const steadyRatePerS = minBackToBackRatePerS(workloads);
 
   return {
     ...(fullRatePerS !== null && { rate_per_s: Math.min(fullRatePerS, steadyRatePerS) }),
-    ...(fullKeys !== null && workloadCount > 1 && { keys: Math.min(fullKeys, keysPerWorkload) }),
+    ...(fullKeys !== null && workloads.length > 1 && { keys: Math.min(fullKeys, keysPerWorkload) }),
   };
 }
 

@@ -37,6 +37,7 @@ export const isAtCrashPoint = (cause: Conditions | undefined): boolean => cause?
 export function isFindOfItsOwn(other: OtherFailure, { cause }: Repeats): boolean {
   const failure = decisiveFailureOf(other);
   if (failure === undefined || failure.known !== undefined) return false;
+  if (failure.window?.site !== undefined) return true;
   if (cause !== undefined && lackingConditions(cause, failure.window?.conditions).length > 0) return true;
 
   return !isAtCrashPoint(cause) && namesItsBug(narrowedToCrash(signatureOf([failure]), [failure]));

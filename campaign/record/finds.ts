@@ -49,6 +49,10 @@ export interface Find extends RunGroup {
   readonly steps: readonly string[];
   /** What a further failure must have had in order to join the find. Null if its violation alone decides. */
   readonly cause: Conditions | null;
+  /** The request or the call at which the bug lies, whatever fault provokes it. Absent unless its violation names one. */
+  readonly site?: string;
+  /** The unusual log lines that each failure of a confirmed find has had. */
+  readonly log_lines: readonly string[];
   /** How often the small plan has failed, or null if the find is not confirmed. */
   readonly measured: Repeats["measured"] | null;
   /** Set if no run of the search has had the failure, but only a repeat of another find. `runs` then has the repeated run. */
@@ -73,7 +77,8 @@ export function findsOf(rows: readonly SummaryRow[], options: Options): readonly
 
     const isOpen = directory !== undefined && sameRuns.some((row) => labelOf(row) !== "known bug");
     const confirmed = subject.repeats?.is_confirmed === true;
-    const { steps = [], measured = null, signature } = subject.repeats ?? {};
+    const { steps = [], measured = null, signature, log_lines: logLines = [] } = subject.repeats ?? {};
+    const site = decisiveFailureOf(subject)?.window?.site;
 
     return {
       classes,
@@ -87,6 +92,8 @@ export function findsOf(rows: readonly SummaryRow[], options: Options): readonly
       status: isOpen ? describeRepeats(subject.repeats, sameRuns.length) : undefined,
       steps: confirmed ? steps : [],
       cause: signature?.conditions ?? null,
+      ...(site !== undefined && { site }),
+      log_lines: logLines,
       measured: confirmed ? measured : null,
       other_failures: sameRuns.flatMap(otherFailuresOf),
       again: directory === undefined ? subject.again : commandFor("replay", directory, options),
@@ -211,15 +218,17 @@ export function findLines(find: Find): readonly string[] {
   ];
 }
 
-/** The numbered steps of a confirmed find, and then the calls and requests that its faults have hit each time. */
-export function experimentLines({ confirmed, steps, cause }: Find): readonly string[] {
-  if (!confirmed) return [];
-  if (steps.length === 0) return ["It needs no fault."];
+/** The site of a find. A confirmed one also has its numbered steps, and what its faults have hit and its nodes have logged each time. */
+export function experimentLines({ confirmed, steps, cause, site, log_lines: logLines }: Find): readonly string[] {
+  const ofSite = site === undefined ? [] : [`In each of its runs, it has happened at ${site}.`];
+  if (!confirmed) return ofSite;
 
   const hits = cause?.within.filter(isHit) ?? [];
   return [
-    ...steps.map((step, index) => `${index + 1}. ${step}`),
+    ...(steps.length === 0 ? ["It needs no fault."] : steps.map((step, index) => `${index + 1}. ${step}`)),
+    ...ofSite,
     ...(hits.length === 0 ? [] : [`Each failure had: ${hits.join("; ")}.`]),
+    ...logLines.map((line) => `Each failure logged: ${line}`),
   ];
 }
 

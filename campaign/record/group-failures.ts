@@ -14,7 +14,15 @@
 // find joins another that looks alike and needs only a part of its conditions, and brings its runs along. Two finds that need
 // the same crash point do not have to look alike.
 import { groupBy } from "../../checker/index.js";
-import { commonConditions, hasShapeOf, lackingConditions, matches, signatureOf, sizeOfCause } from "../../run/index.js";
+import {
+  commonConditions,
+  hasShapeOf,
+  isAlike,
+  lackingConditions,
+  matches,
+  signatureOf,
+  sizeOfCause,
+} from "../../run/index.js";
 import { classesOf, type SeenViolation } from "../batch/run-summary.js";
 import { areDifferentCrashes, reportsOf } from "./crash-reports.js";
 import { isAtCrashPoint, isFindOfItsOwn, type FailedRun } from "./failed-repeats.js";
@@ -55,6 +63,8 @@ function fits(run: FailedRun, confirmed: FailedRun): boolean {
 /** Whether a violation has the cause of a confirmed find, and has also come in the repeats of that find. */
 function isFurtherSymptom({ fingerprint, window }: SeenViolation, repeats: Repeats): boolean {
   const { cause, side_effects: sideEffects = [], other_failures: otherFailures } = repeats;
+  // One fault may provoke two flaws, and their sites tell them apart.
+  if (window?.site !== undefined) return false;
   // Without any condition, nothing ties two symptoms to each other.
   if (cause === undefined || sizeOfCause(cause) === 0) return false;
   if (lackingConditions(cause, window?.conditions).length > 0) return false;
@@ -72,10 +82,12 @@ function hasWiderCause(wide: FailedRun, narrow: FailedRun): boolean {
   const hasShape = reports.some((report) => hasShapeOf(signature, report));
   const looksAlike = hasShape && !areDifferentCrashes(reports, reportsIn(wide));
   if (looksAlike && signature.conditions === undefined) return true;
-  if (cause === undefined || !(looksAlike || isAtCrashPoint(cause))) return false;
+  const sharesCrashPoint = isAtCrashPoint(cause) && narrow.repeats?.signature?.site === undefined;
+  if (cause === undefined || !(looksAlike || sharesCrashPoint)) return false;
 
   const { within = [], before = [] } = narrow.repeats?.cause ?? {};
-  return lackingConditions(cause, { within, before: [...within, ...before] }).length === 0;
+  const conditions = { within, before: [...within, ...before] };
+  return lackingConditions(cause, conditions, looksAlike ? isAlike : undefined).length === 0;
 }
 
 /** The groups in the order of their first runs. */

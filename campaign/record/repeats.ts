@@ -31,7 +31,7 @@ const experimentsSchema = v.object({
   rate: text,
   /** One sentence for each fault of the smallest plan, in their order, and then one for the program of a model. */
   steps: v.array(text),
-  /** The latest failure of a repeat. Its report is a path within the folder of the recorded run. */
+  /** The story of a confirmed find, from one of its repeats. Its report is a path within the folder of the recorded run. */
   latest: v.nullable(v.object({ message: text, report: v.nullable(text) })),
   /** Which violations are this bug. Present once the find is confirmed. */
   signature: v.optional(signatureSchema),
@@ -39,6 +39,8 @@ const experimentsSchema = v.object({
   cause: v.optional(v.custom<Conditions>((value) => v.is(conditionsSchema, value))),
   /** The fingerprints of the further violations that have come with the failures of the small plan. */
   side_effects: v.optional(v.array(text)),
+  /** The unusual log lines that have come before the damage in the recorded run, and in its repeats too. */
+  log_lines: v.optional(v.array(text)),
   /** Why Minos could not go on repeating the run. */
   error: v.optional(text),
 });

@@ -7,6 +7,7 @@ import type { ClusterSettings } from "../../plan/index.js";
 import { foldersIn, writeJson, type Signature } from "../../run/index.js";
 import type { Conditions } from "../../checker/index.js";
 import { DiskLimit, limitInBytes } from "../disk-limit.js";
+import { confirm, type ConfirmedStory } from "./confirm.js";
 import type { InjectedFault } from "./injected-faults.js";
 import { planFileFor, type Candidate } from "./trials/candidate.js";
 import type { Find, Symptom } from "./trials/find.js";
@@ -74,6 +75,8 @@ export interface ShrunkRun {
   /** The fingerprints of the further violations that have come with the failures of the result. */
   readonly sideEffects: readonly string[];
   readonly attempts: readonly Attempt[];
+  /** Null unless the plan is as small as it gets, and its rate is known. */
+  readonly confirmed: ConfirmedStory | null;
   readonly folder: string;
   readonly planFile: string;
 }
@@ -122,7 +125,8 @@ export async function shrinkRun(find: Find, options: ShrinkRunOptions): Promise<
   });
 
   await repeater.shrink();
-  return { ...resultOf(search), end: repeater.end, folder, planFile };
+  const result = resultOf(search);
+  return { ...result, confirmed: confirm(find, result), end: repeater.end, folder, planFile };
 }
 
 /** Keeps the runs in `resultsFolder` within the limit, also those of an earlier call and those that were dropped. */
@@ -146,7 +150,7 @@ function withinDiskLimit(run: RunPlans, resultsFolder: string, diskShare = 1): R
 }
 
 /** What a search has shown. */
-export function resultOf(search: Search): Omit<ShrunkRun, "end" | "folder" | "planFile"> {
+export function resultOf(search: Search): Omit<ShrunkRun, "confirmed" | "end" | "folder" | "planFile"> {
   const { best, attempts, isReproduced } = search;
   const { passes } = search.result;
   const measuring = measuringAttemptsIn(search);

@@ -6,10 +6,14 @@ import { awaitLateTicks } from "./progress/late-ticks.js";
 import { boundOf, type FinalReads, type Observer, type RunContext, type RunningWorkload } from "../../run/index.js";
 import { partsOf } from "../../workloads/index.js";
 import { collectServiceCalls } from "./outside-service/service-calls.js";
-import { collectRequests } from "./requests/collector.js";
+import { collectRequests, type RequestCollector } from "./requests/collector.js";
 import { collectRuleJudgement } from "./rule/rule-judgement.js";
 import { subjectsOfApplications } from "./progress/stalls.js";
 import { Candidates, electionOf } from "./election/candidates.js";
+import { effectsAwaited, lossesLocated } from "./effects/events.js";
+import { effectsAt } from "./effects/submissions.js";
+import { sitesOfLosses } from "./way/sites.js";
+import type { History } from "../../history/index.js";
 
 export function observeApplication(run: RunContext): Observer | null {
   const calls = collectServiceCalls(run);
@@ -28,7 +32,10 @@ export function observeApplication(run: RunContext): Observer | null {
     },
     ...(election && { backgroundRequests: (context) => new Candidates({ ...election, ...context }) }),
     betweenTrials: progressCheck,
-    prolongFinalReads: (reads) => awaitLateWork(run, reads, effects),
+    async prolongFinalReads(reads) {
+      await awaitLateWork(run, reads, effects);
+      if (requests !== null) await locateLosses(run, reads.history, requests);
+    },
     hasWaitedInVain,
     awaits: subjectsOfApplications,
   };
@@ -56,4 +63,15 @@ async function awaitLateWork(run: RunContext, reads: FinalReads, effects: Runnin
     },
     interrupted,
   });
+}
+
+/** Records where the ids were lost, if a wait for them was in vain. The checker cannot tell, because the history lacks the requests. */
+async function locateLosses({ recording }: RunContext, history: History, collector: RequestCollector): Promise<void> {
+  const wait = effectsAwaited.in(history.others).find(({ detail }) => detail.outcome !== "arrived");
+  if (wait === undefined) return;
+
+  const requests = (await collector.storedRequests()).filter(({ time }) => time <= wait.time);
+  const operations = history.where((index) => ["submit", "effects"].includes(history.function(index)));
+  const sites = sitesOfLosses(effectsAt(operations, history.others, wait.time), requests, history.others);
+  if (sites.length > 0) recording.record(lossesLocated.of({ sites }));
 }

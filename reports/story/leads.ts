@@ -12,7 +12,7 @@
 import { getOrCreate, groupBy } from "../../checker/index.js";
 import { countWhile } from "../../common/index.js";
 import type { LogEntry, LogTable } from "../logs/entries.js";
-import { logLevels, withoutTimestamp } from "../logs/line.js";
+import { logLevels, parseLine, withoutTimestamp } from "../logs/line.js";
 import { plural, seconds } from "../viewer/src/format.js";
 import { operationOf } from "../viewer/src/run.js";
 import { listed, shortened } from "./phrases.js";
@@ -22,6 +22,8 @@ export interface Lead {
   /** The first line of its kind, or the words for an event. */
   readonly text: string;
   readonly timeNs: number;
+  /** Equal for the log lines of one kind, in any run. An event has none. */
+  readonly kind?: string;
   /** Who has logged it, how often, and how seldom that happened before. */
   readonly evidence: string;
 }
@@ -138,6 +140,7 @@ function leadOf({ inScene, periods }: Occurrences, { earlier, toNs: violationNs 
   return {
     text: shortened(withoutTimestamp(first.text).replaceAll(fieldOfOrigin, "")),
     timeNs: first.timeNs,
+    ...(first.type === "line" && { kind: parseLine(first.text).kind }),
     evidence: `${source} ${when}. ${before}`,
   };
 }

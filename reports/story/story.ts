@@ -21,11 +21,14 @@ import {
   nameInLogs,
 } from "./answer.js";
 import { describeMachine, describeReaction, describeRoles, groupOf } from "./cluster.js";
+import type { Confirmation } from "./confirmation.js";
 import { describeFaults } from "./fault-phrases.js";
 import { leadsOf, type Lead } from "./leads.js";
 import { sceneOf } from "./scene.js";
 
 export interface Story extends Span {
+  /** What repeats have shown about the cause. Without it, the faults of the story are only suspects. */
+  readonly confirmation: Confirmation | null;
   /** The roles of the nodes, the faults, and what the cluster did then. Empty if the history has none of that. */
   readonly circumstances: readonly string[];
   /** Which answer was wrong, or what else broke. */
@@ -93,6 +96,7 @@ export function storyOf(run: Run, logs: LogTable, faultKinds: ReportedKinds): St
   const circumstances = [...describeRoles(scene, group), ...describeFaults(scene), ...describeReaction(scene, group)];
 
   return {
+    confirmation: null,
     fromNs: scene.fromNs,
     toNs: scene.toNs,
     circumstances,

@@ -30,6 +30,17 @@ export const biteAtKindOfRequest = (kind: string): string => `${requestPrefix}${
 
 export const isBiteAtPoint = (name: string): boolean => name.startsWith(pointPrefix);
 
+/** Matches the ending of a file that will be renamed when it is complete. */
+const temporaryEnding = /[._-](?:tmp|temp|new|part|partial)$/;
+
+/** The file of a bite at a crash point, such as "snapshot" for `fault at sync snapshot.tmp`. Null for any other name. */
+export function fileOfBite(name: string): string | null {
+  if (!isBiteAtPoint(name)) return null;
+
+  const [_call, file] = name.slice(pointPrefix.length).split(" ");
+  return file?.replace(temporaryEnding, "") ?? null;
+}
+
 export const isBiteAtRequest = (name: string): boolean => name.startsWith(requestPrefix);
 
 /** Whether a name is that of a crash point or of a request that a fault has hit. */

@@ -47,3 +47,29 @@ test("a failed assertion is the same bug under any faults", () => {
 
   expect(matches(signature, assertion)).toBe(true);
 });
+
+test("a crash at another call on the same file fits a cause, but one at another file or another failed call does not", () => {
+  const fitsCause = (cause: readonly string[], within: readonly string[]): boolean =>
+    matches(
+      withCause(signatureOf([lossWith({})]), { within: cause, before: [] }),
+      lossWith({ conditions: { within, before: within } }),
+    );
+
+  expect(fitsCause(["fault at rename snapshot"], ["fault at sync snapshot.tmp"])).toBe(true);
+  expect(fitsCause(["fault at rename snapshot"], ["fault at sync log.#"])).toBe(false);
+  expect(fitsCause(["error at sync log.#"], ["error at write log.#"])).toBe(false);
+});
+
+test("a failure with a site is the same bug under any faults, and another bug at any other site", () => {
+  const signature = withCause(signatureOf([lossWith({ site: "INSERT", requests: ["INSERT"] })]), {
+    within: ["lost-answers"],
+    before: [],
+  });
+  const conditions = { within: ["kill"], before: ["kill"] };
+
+  const fits = [{ site: "INSERT" }, { site: "SELECT" }, {}].map((place) =>
+    matches(signature, lossWith({ ...place, conditions })),
+  );
+
+  expect(fits).toEqual([true, false, false]);
+});

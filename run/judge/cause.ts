@@ -12,6 +12,7 @@
 //
 // Igor (Jiang and others, CCS 2021) likewise groups crashes only after it has minimised them.
 import type { Conditions } from "../../checker/index.js";
+import { fileOfBite } from "./bites.js";
 
 /** The conditions that all these failures have had. Undefined without a failure, or if one has not listed its own. */
 export function commonConditions(failures: readonly (Conditions | undefined)[]): Conditions | undefined {
@@ -24,10 +25,21 @@ export function commonConditions(failures: readonly (Conditions | undefined)[]):
   return { within, before: common("before").filter((name) => !within.includes(name)) };
 }
 
-/** The conditions of a cause that a failure has not had. */
-export function lackingConditions(cause: Conditions, failure: Conditions | undefined): readonly string[] {
+/**
+ * A bug may lie between two calls, such as the removal of a log and the renaming of a snapshot. A crash at any call in between
+ * provokes it, and shrinking keeps only one of them. So two crash points are alike if they are at the same file.
+ */
+export const isAlike = (first: string, second: string): boolean =>
+  first === second || (fileOfBite(first) !== null && fileOfBite(first) === fileOfBite(second));
+
+/** The conditions of a cause that a failure has not had. By default, only the very same condition counts. */
+export function lackingConditions(
+  cause: Conditions,
+  failure: Conditions | undefined,
+  isMetBy = (name: string, other: string): boolean => name === other,
+): readonly string[] {
   const lacking = (part: keyof Conditions): readonly string[] =>
-    cause[part].filter((name) => failure?.[part].includes(name) !== true);
+    cause[part].filter((name) => failure?.[part].some((other) => isMetBy(name, other)) !== true);
   return [...lacking("within"), ...lacking("before")];
 }
 

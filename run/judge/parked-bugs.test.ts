@@ -62,3 +62,13 @@ test("a weakness that the system documents does not excuse a violation that it d
 test("a bug of one model's objects excuses no violation that has come without them", () => {
   expect(excused([violationAfter(["kill"])], { ...lossAtKill, model: "stream" })).toEqual([false]);
 });
+
+test("a bug with a site excuses its violation under any faults, and none at another site, even one that came with it", () => {
+  const lostAt = (site: string): Violation => {
+    const violation = violationAfter(["pause"], "lost effect");
+    return { ...violation, window: { fromNs: 0, likelyNs: 0, toNs: 1, site } };
+  };
+  const bug = { classes: ["lost effect"], site: "INSERT", side_effects: [lostAt("SELECT").fingerprint] };
+
+  expect(excused([lostAt("INSERT"), lostAt("SELECT")], bug)).toEqual([true, false]);
+});

@@ -7,8 +7,8 @@ import { hasShapeOf, matches, namesItsBug, type Signature, type Symptom } from "
 
 /** Which violations are the bug of this regression. */
 export function signatureOfRegression(regression: BugOfRegression): Signature {
-  const { classes, fingerprints, split_brain: isSplitBrain, crash, model, cause } = regression;
-  return { classes, fingerprints, isSplitBrain, crash, model, conditions: cause };
+  const { classes, fingerprints, split_brain: isSplitBrain, crash, model, site, cause } = regression;
+  return { classes, fingerprints, isSplitBrain, crash, model, site, conditions: cause };
 }
 
 /** Whether a regression knows more of its bug than the class. A class alone would excuse many other bugs too. */
@@ -28,7 +28,9 @@ export function violationsOfBug<Seen extends Symptom & { readonly fingerprint: s
   const isOwn = (violation: Seen): boolean =>
     matches(signature, violation) && (!documented || violation.documented !== undefined);
   const isSideEffect = (violation: Seen): boolean =>
-    sideEffects.includes(violation.fingerprint) && !hasShapeOf(signature, violation);
+    sideEffects.includes(violation.fingerprint) &&
+    violation.window?.site === undefined &&
+    !hasShapeOf(signature, violation);
 
   return violations.some(isOwn) ? violations.filter((violation) => isOwn(violation) || isSideEffect(violation)) : [];
 }

@@ -6,7 +6,7 @@
 // failed. Once experiments have shown the cause of the failure (`cause.ts`), that is a part of the signature too.
 import { isAsBad, type Conditions, type Violation } from "../../checker/index.js";
 import { kindOfCrash, UsageError } from "../../common/index.js";
-import { lackingConditions, sizeOfCause } from "./cause.js";
+import { isAlike, lackingConditions, sizeOfCause } from "./cause.js";
 
 /** What a signature reads of a violation. A summary or a replay file may know only some of it. */
 export type Symptom = Pick<Violation, "class"> &
@@ -25,6 +25,8 @@ export interface Signature {
   readonly crash?: string | undefined;
   /** Narrows the failure to those of the objects of this model (docs/object-models.md). */
   readonly model?: string | undefined;
+  /** Narrows the failure to those with this site (`CauseWindow`). */
+  readonly site?: string | undefined;
   /** Narrows the failure to those whose id was in a broken request of one of these kinds. */
   readonly requests?: readonly string[];
   /** Narrows the failure to those that have had all these conditions. */
@@ -82,7 +84,7 @@ export function signatureOf(violations: readonly Symptom[], askedClasses?: reado
   if (worst === undefined)
     throw new UsageError("--class: the run has no such violation", `its violations are: ${seenClasses.join(", ")}`);
 
-  const { requests = [], object } = worst.window ?? {};
+  const { requests = [], object, site } = worst.window ?? {};
   return {
     classes: askedClasses ?? seenClasses.filter((name) => isSameSymptom(name, worst)),
     isLoss: askedClasses === undefined && mayBeLoss(worst),
@@ -91,7 +93,7 @@ export function signatureOf(violations: readonly Symptom[], askedClasses?: reado
     excludesDocumented: worst.documented === undefined,
     ...(askedClasses === undefined && worst.splitBrain !== undefined && { isSplitBrain: true }),
     // Two flaws of an application may each lose an id, and the statements that they lie at tell them apart.
-    ...(askedClasses === undefined && requests.length > 0 && { requests }),
+    ...(askedClasses === undefined && (site === undefined ? requests.length > 0 && { requests } : { site })),
     // Lost data shows in any object, but a wrong answer of a stream is another bug than one of a consumer.
     ...(askedClasses === undefined && object !== undefined && !mayBeLoss(worst) && { model: object.model }),
     ...(classesOfSeveralBugs.includes(worst.class) &&
@@ -112,16 +114,17 @@ export function matches(signature: Signature, violation: Symptom): boolean {
   const { requests, conditions } = signature;
   const { window } = violation;
   if (requests !== undefined && !requests.some((kind) => window?.requests?.includes(kind) === true)) return false;
-  if (conditions !== undefined && lackingConditions(conditions, window?.conditions).length > 0) return false;
+  if (conditions !== undefined && lackingConditions(conditions, window?.conditions, isAlike).length > 0) return false;
   return hasShapeOf(signature, violation);
 }
 
 /** Whether a violation looks like the failure, whatever has led to it. */
 export function hasShapeOf(signature: Signature, violation: Symptom): boolean {
   const { classes, isLoss = false, excludesDocumented = false, fingerprints, crash, checker } = signature;
-  const { isSplitBrain = false, model } = signature;
+  const { isSplitBrain = false, model, site } = signature;
   if (isSplitBrain && violation.splitBrain === undefined) return false;
   if (model !== undefined && model !== violation.window?.object?.model) return false;
+  if (site !== undefined && site !== violation.window?.site) return false;
   if (fingerprints !== undefined) return fingerprints.some((fingerprint) => fingerprint === violation.fingerprint);
   if (excludesDocumented && violation.documented !== undefined) return false;
   if (crash !== undefined && crash !== kindOfCrash(violation.logLine ?? "")) return false;
@@ -129,9 +132,9 @@ export function hasShapeOf(signature: Signature, violation: Symptom): boolean {
   return isSplitBrain || classes.includes(violation.class) || (isLoss && mayBeLoss(violation));
 }
 
-/** A failed assertion, and a crash with its log line, name their bug by themselves, whatever faults have led to them. */
-export const namesItsBug = ({ crash, fingerprints, classes }: Signature): boolean =>
-  crash !== undefined || (fingerprints !== undefined && classes.includes("assertion"));
+/** A failed assertion, a crash with its log line, and a violation with a site name their bug, whatever faults have led to them. */
+export const namesItsBug = ({ crash, site, fingerprints, classes }: Signature): boolean =>
+  crash !== undefined || site !== undefined || (fingerprints !== undefined && classes.includes("assertion"));
 
 /**
  * Adds to a signature the conditions that its failure needs. Without any, nothing ties a loss under another class to this

@@ -17,6 +17,8 @@ export const bugFields = {
   crash: v.exactOptional(text),
   /** The model of the objects that show the bug. */
   model: v.exactOptional(text),
+  /** The request or the call at which the bug lies. A violation with another site, or with none, is another bug. */
+  site: v.exactOptional(text),
   /** What the faults had done before each failure (../judge/cause.ts). A violation without all of that is another bug. */
   cause: v.exactOptional(conditionsSchema),
   /** The fingerprints of the further violations that came with the bug, such as an outage after its crash. */

@@ -55,18 +55,19 @@ const minTimeMs = 20_000;
 const minRatePerS = 100;
 /**
  * With several workloads, the requirements that need many operations are those of each workload. Back-to-back trials
- * waive the rest of them, so such a run keeps the requirements of presets down to this rate.
+ * waive the rest of them, so such a run keeps the requirements of presets down to this rate. So does an application, which
+ * does much work for each id that it accepts, and whose ids are each judged by themselves.
  */
-const minRateOfSeveralPerS = 40;
+const reducedMinRatePerS = 40;
 /** A load of bursts offers about this many operations a second, whatever the rate of its plan. */
 const rateOfBurstsPerS = 20;
 const tooFewOperations = (limitPerS: number): string => `there are fewer than ${limitPerS} operations/s`;
 
 /**
- * The lowest rate at which a run with back-to-back trials and this many workloads keeps the requirements of presets.
+ * The lowest rate at which a run with back-to-back trials and these workloads keeps the requirements of presets.
  */
-export const minBackToBackRatePerS = (workloadCount: number): number =>
-  workloadCount > 1 ? minRateOfSeveralPerS : minRatePerS;
+export const minBackToBackRatePerS = (workloads: readonly Pick<Workload, "awaitsEffects">[]): number =>
+  workloads.length > 1 || workloads.some(({ awaitsEffects }) => awaitsEffects) ? reducedMinRatePerS : minRatePerS;
 
 const faultsAreBrief = "each fault is brief, and reads follow it";
 const mayLeadAgain = "a restarted leader may lead again";
@@ -211,7 +212,7 @@ function whyNoPresetRequirements(
   if (on.isVirtual === true) return "in virtual time, where a run is one of thousands";
   if (timeLimitMs < minTimeMs) return `the run is shorter than ${minTimeMs / 1000} s`;
 
-  const limitPerS = isBackToBack(schedule) ? minBackToBackRatePerS(partsOf(workload).length) : minRatePerS;
+  const limitPerS = isBackToBack(schedule) ? minBackToBackRatePerS(partsOf(workload)) : minRatePerS;
   return ratePerS < limitPerS && tooFewOperations(limitPerS);
 }
 

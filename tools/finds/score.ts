@@ -2,7 +2,10 @@
 import type { Summary } from "../../campaign/index.js";
 import type { PlantedBug, SetUp } from "./set-ups.js";
 
-export type ScoredFind = Pick<NonNullable<Summary["finds"]>[number], "summary" | "steps" | "cause" | "confirmed">;
+export type ScoredFind = Pick<
+  NonNullable<Summary["finds"]>[number],
+  "summary" | "steps" | "cause" | "site" | "confirmed"
+>;
 
 export interface Score {
   readonly finds: number;
@@ -15,8 +18,8 @@ export interface Score {
   readonly namingGuilty: number;
 }
 
-const hasSignOf = ({ sign }: PlantedBug, { summary, steps, cause }: ScoredFind): boolean =>
-  sign.test([summary, ...steps, ...(cause?.within ?? [])].join("\n"));
+const hasSignOf = ({ sign }: PlantedBug, { summary, steps, cause, site = "" }: ScoredFind): boolean =>
+  sign.test([summary, site, ...steps, ...(cause?.within ?? [])].join("\n"));
 
 /** The most bugs that can each be given a find of their own. */
 function countFoundBugs([bug, ...others]: readonly PlantedBug[], finds: readonly ScoredFind[]): number {
@@ -35,7 +38,9 @@ function countFoundBugs([bug, ...others]: readonly PlantedBug[], finds: readonly
 function namesGuilty(find: ScoredFind, bugs: readonly PlantedBug[]): boolean {
   const [firstStep = "It needs no fault."] = find.steps;
   const brokenRequests = find.cause?.within.filter((name) => name.startsWith("broken request")) ?? [];
-  return bugs.some((bug) => hasSignOf(bug, find) && bug.guilty.test([firstStep, ...brokenRequests].join("\n")));
+  return bugs.some(
+    (bug) => hasSignOf(bug, find) && bug.guilty.test([firstStep, find.site ?? "", ...brokenRequests].join("\n")),
+  );
 }
 
 export function scoreOf({ bugs, ownBugs }: Pick<SetUp, "bugs" | "ownBugs">, allFinds: readonly ScoredFind[]): Score {

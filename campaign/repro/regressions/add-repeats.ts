@@ -123,7 +123,7 @@ function draftOf(search: Search, path: string) {
 
   const { symptom } = find;
   const signature = provenSignatureOf(search);
-  const { crash, model, conditions } = signature;
+  const { crash, model, site, conditions } = signature;
   const sideEffects = sideEffectsIn(search);
   const failure = signature.isSplitBrain === true ? "a split brain" : symptom.class;
   const workloads = symptom.workload === null ? candidate.workloads : [symptom.workload];
@@ -143,6 +143,7 @@ function draftOf(search: Search, path: string) {
     ...(signature.isSplitBrain === true && { split_brain: true as const }),
     ...(crash !== undefined && { crash }),
     ...(model !== undefined && { model }),
+    ...(site !== undefined && { site }),
     ...(conditions !== undefined && { cause: { within: [...conditions.within], before: [...conditions.before] } }),
     ...(sideEffects.length > 0 && { side_effects: [...sideEffects] }),
     ...(signature.excludesDocumented === false && { documented: true as const }),

@@ -12,6 +12,7 @@ import { readPlanFields, readPlanFile, sourceOf } from "../../../plan/index.js";
 import {
   canBeParked,
   hasShapeOf,
+  isAlike,
   lackingConditions,
   makeFolder,
   signatureOfRegression,
@@ -160,13 +161,16 @@ function endedRunOf(run: ClusterResult, trials: readonly JsonValue[], signature:
 }
 
 function describeOtherBug(violation: SeenViolation | undefined, signature: Signature): string {
-  const { conditions, isSplitBrain = false } = signature;
+  const { conditions, site, isSplitBrain = false } = signature;
   if (isSplitBrain && violation?.splitBrain === undefined)
     return "this violation came without the split brain for which the regression was added";
+  const otherSite = violation?.window?.site;
+  if (site !== undefined && otherSite !== undefined && otherSite !== site)
+    return `the regression's own bug lies at ${site}, and this one at ${otherSite}`;
   if (violation === undefined || conditions === undefined || !hasShapeOf(signature, violation))
     return "the regression was added for another kind of violation";
 
-  const lacking = lackingConditions(conditions, violation.window?.conditions);
+  const lacking = lackingConditions(conditions, violation.window?.conditions, isAlike);
   if (lacking.length === 0) return "the system documents the regression's own bug, but not this one";
   return `it looks like the regression's own bug, but came without what that bug needs: ${lacking.join(", ")}`;
 }

@@ -1,6 +1,7 @@
 // When the checker of effects dares to judge, and what it says. effects.property.test.ts covers its rules.
 import { expect, test } from "vitest";
 import type { HistoryEvent, Outcome } from "../../../history/index.js";
+import type { Violation } from "../../../checker/index.js";
 import type { Recorded } from "../../../checker/common/judge-input.js";
 import { operation } from "../../../checker/testing/builders.js";
 import { effectsModel } from "./checker.js";
@@ -49,6 +50,18 @@ test("a repeat after a lost answer is told with both calls, and with the advice 
   expect(violations?.map(({ message }) => message)).toEqual([
     "The id 1100000001 was submitted by process 0 (api) at 0.000 s, and accepted. The outside service carried it out twice: for POST /charges by relay at 2.000 s, whose answer Minos dropped, and again for POST /charges by relay at 3.000 s. A caller without an answer cannot know whether its call was carried out, so exactly once needs an idempotency key: send the same header Idempotency-Key with each try.",
   ]);
+});
+
+test("a duplicate has a site only if the remedy is the same under any fault", () => {
+  const siteOf = (keys: readonly (string | undefined)[], promise: Partial<EffectsPromise> = {}) => {
+    const calls = [...keys.map((key) => ({ route: "POST /charges", idempotency_key: key })), { ids: [second] }];
+    const [violation] = checker.check(runWith(calls, "stopped", promise)).violations as readonly Violation[];
+    return violation?.window?.site;
+  };
+
+  expect(siteOf([undefined, undefined])).toBe("POST /charges without an idempotency key");
+  expect(siteOf(["a", "b"])).toBe("POST /charges with a new idempotency key");
+  expect(siteOf([undefined, undefined], { delivery: "at-most-once" })).toBeUndefined();
 });
 
 const brokenAt = (seconds: number, kind: string, id: number): HistoryEvent => ({

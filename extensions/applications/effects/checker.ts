@@ -13,7 +13,7 @@
 // only if the run has waited for it on a healed system (extensions/applications/progress/late-effects.ts), and either for a bound that the
 // user has stated, or until the client said that no work was left. After any other wait, it is only overdue.
 import { formatDuration, plural } from "../../../common/index.js";
-import { type DeclaredEvent, filter, type HistoryEvent, type Operation, type TimeNs } from "../../../history/index.js";
+import { type DeclaredEvent, type HistoryEvent, type Operation, type TimeNs } from "../../../history/index.js";
 import {
   answers,
   canonical,
@@ -47,10 +47,11 @@ import {
   whyTurnedAway,
   whyUnread,
 } from "./calls.js";
-import { Explainer, isOnlyOverdue, modelName, type FirstEffect } from "./explain.js";
+import { Explainer, isOnlyOverdue, modelName, type FirstEffect, type LocatedLoss } from "./explain.js";
 import { calmUntilNs, firstSeriesOf, whyNoFaultBegan, whyRestless } from "./first-id.js";
 import { routeOf } from "./routes.js";
 import {
+  effectsAt,
   effectsIn,
   firstPossibleSubmit,
   missingEffects,
@@ -61,7 +62,7 @@ import {
   type Submission,
 } from "./submissions.js";
 import { lateEffectNsOf } from "./windows.js";
-import { effectsAwaited, type EffectsAwaited } from "./events.js";
+import { effectsAwaited, lossesLocated, type EffectsAwaited } from "./events.js";
 
 /** Keeps the first few violations of each class, one for each id, because many listings may show the same one. */
 class Findings {
@@ -196,15 +197,6 @@ function decisiveWaitOf(others: readonly HistoryEvent[]): Awaited {
   return waits.find(({ detail }) => detail.outcome !== "arrived") ?? waits.findLast(({ time }) => time >= finalReadsNs);
 }
 
-/** The effects as they were at the end of a wait. */
-function effectsAt(run: Recorded, timeNs: TimeNs): Effects {
-  const operations = filter(listsOf(run).operations, ({ callNs }) => callNs <= timeNs);
-  return effectsIn(
-    operations,
-    othersOf(run).filter((event) => event.type === "header" || event.time <= timeNs),
-  );
-}
-
 /** Why the accepted ids without an effect may still get one, or null if the wait for them was complete. */
 function doubtOfLoss(run: Recorded, awaited: Awaited): string | null {
   const isRunOfMinos = othersOf(run).some(({ type }) => type === "phase");
@@ -261,10 +253,23 @@ const habitReason = (suspected: Violation, finding: string, route = ""): Unknown
     "list the routes that each id must take, with effect: true in the workload's option routes (docs/outside-service.md#routes)",
 });
 
+/** The losses that a verdict lists. Each site gets one before any gets a second, so that a frequent flaw hides no rare one. */
+function examplesOf(losses: readonly MissingEffect[], others: readonly HistoryEvent[]): readonly LocatedLoss[] {
+  const { sites = [] } = lossesLocated.in(others)[0]?.detail ?? {};
+  const bySite = sites.map(({ site, ids }) =>
+    losses.filter(({ submission }) => ids.includes(submission.id)).map((loss) => ({ ...loss, site })),
+  );
+
+  const firsts = bySite.flatMap((alike) => alike.slice(0, 1));
+  const further = bySite.flatMap((alike) => alike.slice(1));
+  if (firsts.length === 0) return losses.slice(0, maxShown);
+  return [...firsts, ...further].slice(0, Math.max(maxShown, firsts.length));
+}
+
 /** `ofWholeRun` may have effects that came after the decisive wait, and so too late. */
 function judgeLosses(run: Recorded, ofWholeRun: Effects, awaited: Awaited, total: number): Losses {
   const isBetweenTrials = awaited !== undefined && awaited.time < (startOfPhase(othersOf(run), "heal") ?? 0);
-  const effects = isBetweenTrials ? effectsAt(run, awaited.time) : ofWholeRun;
+  const effects = isBetweenTrials ? effectsAt(listsOf(run).operations, othersOf(run), awaited.time) : ofWholeRun;
   const { missing, hasMarks } = missingAfter(awaited, run, effects);
   if (missing.length === 0) return {};
 
@@ -289,9 +294,9 @@ function judgeLosses(run: Recorded, ofWholeRun: Effects, awaited: Awaited, total
   const shown = certain.length > 0 ? certain : lost;
   const lateNsOf = (loss: MissingEffect): TimeNs | undefined =>
     isBetweenTrials ? lateEffectNsOf(ofWholeRun, loss, awaited.time) : undefined;
-  const violations = shown
-    .slice(0, maxShown)
-    .map((loss) => withCount(explainer.lost(loss, awaited, lateNsOf(loss)), shown.length, total));
+  const violations = examplesOf(shown, othersOf(run)).map((loss) =>
+    withCount(explainer.lost(loss, awaited, lateNsOf(loss)), shown.length, total),
+  );
 
   const [first] = violations;
   if (first === undefined) return { unknown: [unmarkedReason(run, finding)] };

@@ -102,6 +102,13 @@ export type EffectsAwaited = Bound & {
   readonly is_retry_unseen?: boolean | undefined;
 };
 
+/** The first few of the lost ids whose ways have ended at one request or call (../way/sites.ts). */
+export type LossSite = {
+  /** Absent for the ids that have made all the steps of a healthy one. */
+  readonly site?: string | undefined;
+  readonly ids: readonly string[];
+};
+
 const troublePhrases: Readonly<Record<ServiceTrouble, string>> = {
   "lose-answer": ", and Minos dropped the answer",
   refuse: ", and Minos refused the call",
@@ -160,6 +167,15 @@ export const effectsAwaited = defineEvent<EffectsAwaited>({
     began_ns: optional(isNumber),
     is_retry_unseen: optional(isBoolean),
   }),
+});
+
+/** After a wait in vain, the run has followed the lost ids through the requests. The most frequent site comes first. */
+export const lossesLocated = defineEvent<{ readonly sites: readonly LossSite[] }>({
+  what: "losses-located",
+  detail: object<{ readonly sites: readonly LossSite[] }>({
+    sites: listOf(object<LossSite>({ site: optional(isString), ids: listOf(isString) })),
+  }),
+  mark: () => "none",
 });
 
 /** A caller has closed its connection while the outside service held its call. */

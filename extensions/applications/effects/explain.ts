@@ -34,6 +34,9 @@ export interface FirstEffect {
   readonly occurrence: Occurrence;
 }
 
+/** A missing effect, with the request or the call at which its id was lost, if the run has found that out (../way/sites.ts). */
+export type LocatedLoss = MissingEffect & { readonly site?: string | undefined };
+
 /** Formats the moment of an operation, as in `at 1.203 s`. */
 type At = Parameters<Parameters<typeof describeWith>[1]>[0];
 
@@ -78,6 +81,28 @@ function remedyOf(first: TimedCall, second: TimedCall): string {
   if (firstKey === secondKey)
     return "The calls had the same idempotency key, but the service was told to ignore keys. Exactly once needs a service that honours them.";
   return `The calls had different idempotency keys, "${firstKey}" and "${secondKey}". Exactly once needs the same key for each try of one id.`;
+}
+
+/**
+ * The site of a duplicate that no fault is to blame for, or null. Exactly once needs the same idempotency key for each try,
+ * so a route without one is a single bug, whatever has made the application try again. An application that looks its ids
+ * up may do without keys, and so may one that promises less.
+ */
+function siteOfDuplicate(
+  effects: Effects,
+  { submits }: Submission,
+  first?: TimedCall,
+  second?: TimedCall,
+): string | null {
+  const reliesOnKeys =
+    effects.promise.delivery === "exactly-once" && !effects.calls.some(({ result }) => result === "lookup");
+  // The application may have taken a second submit for new work, which no key of a call can prevent.
+  if (!reliesOnKeys || submits.length > 1 || first === undefined || second === undefined) return null;
+
+  const route = second.route ?? second.method;
+  if (first.idempotency_key === undefined || second.idempotency_key === undefined)
+    return `${route} without an idempotency key`;
+  return first.idempotency_key === second.idempotency_key ? null : `${route} with a new idempotency key`;
 }
 
 function describeOvertaking({ count, timeNs }: Overtaking): string {
@@ -153,7 +178,8 @@ export class Explainer {
     );
     const ofRoute = this.#onRoute(second.call?.route);
     const seenNs = violation.timeNs ?? 0;
-    const window = windowOfDuplicate(ofRoute, submission, seenNs, this.events);
+    const site = siteOfDuplicate(this.effects, submission, first.call, second.call);
+    const window = { ...windowOfDuplicate(ofRoute, submission, seenNs, this.events), ...(site !== null && { site }) };
     return { ...violation, window: atBrokenRequest(window, ofRoute, submission, seenNs, this.events) };
   }
 
@@ -224,8 +250,8 @@ export class Explainer {
    * `awaited` tells how long the run has waited. The history of another tool has no such event. `lateNs` is the time of an
    * effect that came after that wait.
    */
-  lost(missing: MissingEffect, awaited: DeclaredEvent<EffectsAwaited> | undefined, lateNs?: number): Violation {
-    const { submission, listing, route } = missing;
+  lost(missing: LocatedLoss, awaited: DeclaredEvent<EffectsAwaited> | undefined, lateNs?: number): Violation {
+    const { submission, listing, route, site } = missing;
     const overtaking = overtakingOf(this.effects, missing);
     // The history of another tool may count lines, which must not be told as seconds.
     const overtaken = overtaking === null || awaited === undefined ? "" : ` ${describeOvertaking(overtaking)}`;
@@ -236,6 +262,7 @@ export class Explainer {
     const { name, wait, hints: hintsOnWait } = describeWait(awaited?.detail);
     const hints = route?.because === "attempted" ? [...hintsOnWait, hintOnOptionalRoute] : hintsOnWait;
     const where = route === undefined ? "" : ` on ${route.name}, but only on other routes`;
+    const ending = site === undefined ? "" : ` Compared with the healthy ids, its way ended at ${site}.`;
 
     const evidenceOf = (at: At): string => {
       if (listing !== null) return `${this.#listed(listing, at)} lacked it.${this.#disturbance(submission)}`;
@@ -244,13 +271,13 @@ export class Explainer {
     };
     const message = (at: At): string =>
       lateNs === undefined
-        ? `${describeSubmits(submission, at)} It never had an effect${where}. ${evidenceOf(at)}${overtaken}${wait}`
+        ? `${describeSubmits(submission, at)} It never had an effect${where}. ${evidenceOf(at)}${ending}${overtaken}${wait}`
         : `${describeSubmits(submission, at)} It had no effect while the load was off.${wait} ${describeLateEffect(lateNs)}`;
 
     const timeNs = listing === null ? awaited?.time : undefined;
     const violation = this.#violation(name, submission.submits, listing, timeNs, message, hints);
     const seenNs = violation.timeNs ?? 0;
-    const window = windowOfLoss(ofRoute, missing, seenNs);
+    const window = { ...windowOfLoss(ofRoute, missing, seenNs), ...(site !== undefined && { site }) };
     return { ...violation, window: atBrokenRequest(window, ofRoute, missing.submission, seenNs, this.events) };
   }
 

@@ -5,6 +5,7 @@
 // has carried out. A client that lists the effects gives one sequence with each answer. Such a listing may be stale, so
 // each is judged by itself, and only the last ones must be complete.
 import {
+  filter,
   type DeclaredEvent,
   type HistoryEvent,
   type JsonValue,
@@ -129,6 +130,14 @@ export function effectsIn(operations: Iterable<Operation>, others: readonly Hist
     firstFaultNs,
     warmUp: warmUpOf(others, firstFaultNs),
   };
+}
+
+/** The effects as they were at an earlier time, such as the end of a wait. */
+export function effectsAt(operations: Iterable<Operation>, others: readonly HistoryEvent[], timeNs: TimeNs): Effects {
+  return effectsIn(
+    filter(operations, ({ callNs }) => callNs <= timeNs),
+    others.filter((event) => event.type === "header" || event.time <= timeNs),
+  );
 }
 
 const sequenceOfListing = (listing: Operation): EffectSequence => ({

@@ -3,12 +3,19 @@
 import { createWriteStream, type WriteStream } from "node:fs";
 import { join } from "node:path";
 import { redacted } from "../../../history/index.js";
-import type { Observer, RunContext } from "../../../run/index.js";
+import { readJsonLines, type Observer, type RunContext } from "../../../run/index.js";
+import { orElse } from "../../../common/index.js";
 import { requestBroken, requestKindSeen, requestsFileName, type TracedRequest } from "./events.js";
+import { readTracedRequests } from "./traced-requests.js";
 
 const maxStoredRequests = 200_000;
 
-export function collectRequests({ cluster, recording, directory, sharedStates }: RunContext): Observer | null {
+export interface RequestCollector extends Observer {
+  /** Reads back the requests that have ended so far. */
+  storedRequests(): Promise<readonly TracedRequest[]>;
+}
+
+export function collectRequests({ cluster, recording, directory, sharedStates }: RunContext): RequestCollector | null {
   const trace = cluster.serviceConnections?.trace;
   if (trace === undefined || directory === undefined) return null;
 
@@ -43,6 +50,10 @@ export function collectRequests({ cluster, recording, directory, sharedStates }:
         onNewKind: (detail) => recording.record(requestKindSeen.of(detail)),
         onBreak: (detail) => recording.record(requestBroken.of(detail)),
       };
+    },
+    async storedRequests() {
+      if (file !== undefined) await new Promise((resolve) => file?.write("", resolve));
+      return readTracedRequests({ readLines: () => orElse([], () => readJsonLines(path)) });
     },
     async afterTeardown() {
       trace.listener = null;

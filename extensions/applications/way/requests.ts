@@ -94,11 +94,16 @@ export class RequestIndex {
     this.#byCaller = groupBy(sorted, ({ caller }) => caller);
   }
 
-  requestsOf(id: number, submits: readonly Operation[]): RequestsOfId {
+  /** The requests that name an id, and the others of their transactions. */
+  certainRequestsOf(id: number): ReadonlySet<TracedRequest> {
     const naming = this.#naming.filter(({ ids }) => ids.includes(id));
     // A transaction may handle a batch. Its requests for the other ids matter only if one of them was broken.
     const isShared = ({ ids, broken }: TracedRequest) => ids.length === 0 || ids.includes(id) || broken !== undefined;
-    const certain = new Set(naming.flatMap((request) => this.#transactionOf(request)).filter(isShared));
+    return new Set(naming.flatMap((request) => this.#transactionOf(request)).filter(isShared));
+  }
+
+  requestsOf(id: number, submits: readonly Operation[]): RequestsOfId {
+    const certain = this.certainRequestsOf(id);
 
     const calls = this.effects.calls.filter(({ ids }) => ids.includes(id));
     const activities: readonly Activity[] = [

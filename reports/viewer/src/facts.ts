@@ -92,8 +92,12 @@ export const modelMeanings: Readonly<Record<string, string>> = {
   eventual: "A read returns some write, and in the end all replicas return the last one.",
 };
 
+/** The promise that a violation breaks, what it means, and which weaker promises still hold. */
+export const promiseOf = (run: Run, violation: Violation): string =>
+  [brokenPromiseOf(run, violation), ...stillHolding(run.payload.verdict)].join(" ");
+
 /** The promise that a violation breaks, and what it means. */
-export function promiseOf({ payload: { plan, verdict, run } }: Run, violation: Violation): string {
+export function brokenPromiseOf({ payload: { plan, verdict, run } }: Run, violation: Violation): string {
   const bound = isRecorded(plan) ? "in time" : `within ${plan.recovery_bound_ms / 1000} s`;
   const promiseByClass = new Map([
     ["crash", "no node ends or panics by itself"],
@@ -103,6 +107,9 @@ export function promiseOf({ payload: { plan, verdict, run } }: Run, violation: V
     ["no leader", `a candidate leads ${bound} after the last lease has ended`],
     ["stuck replica", `each replica follows its group ${bound} after the last fault has ended`],
     ["replica divergence", "all replicas agree on their data"],
+    ["lost effect", "each accepted id has its effect in the end"],
+    ["duplicate effect", "no id has its effect twice"],
+    ["reordered effect", "the ids of one key have their effects in the order of their submits"],
   ]);
 
   const checkedModel = violation.checker === "linearizability" ? "linearizable" : run.model;
@@ -111,7 +118,7 @@ export function promiseOf({ payload: { plan, verdict, run } }: Run, violation: V
   const modelPromise =
     model in modelMeanings ? `${model}. ${modelMeanings[model]}` : `the rules of the model "${model}".`;
   const promise = promiseByClass.has(violation.class) ? `${promiseByClass.get(violation.class)}.` : modelPromise;
-  return [`The promise that was tested: ${promise}`, ...stillHolding(verdict)].join(" ");
+  return `The promise that was tested: ${promise}`;
 }
 
 /** The window of a violation's cause. A verdict that `judge` has not made has none, and gets the violation's moment. */

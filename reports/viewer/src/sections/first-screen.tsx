@@ -4,12 +4,13 @@ import type { ComponentChild } from "preact";
 import { useState } from "preact/hooks";
 import type { Validity, Violation } from "../../../../checker/index.js";
 import { isRecorded } from "../../../payload.js";
+import type { Confirmation } from "../../../story/confirmation.js";
 import { withCode } from "../../../story/phrases.js";
 import type { Story } from "../../../story/story.js";
 import { describeFurtherViolations, kindsOf, meaningOf, ownerSentences } from "../../../verdict-labels.js";
 import { signPaths, verdictNames, verdictTitles } from "../../../verdict-labels.js";
 import { Button, Drawing, PlainButton } from "../components.js";
-import { testedSystemOf } from "../facts.js";
+import { brokenPromiseOf, testedSystemOf } from "../facts.js";
 import { plural } from "../format.js";
 import { setTheme, type Theme } from "../palette.js";
 import { isVirtual, type Run } from "../run.js";
@@ -109,6 +110,34 @@ function Leads({ story, viewModel }: Omit<StoryProperties, "run">) {
 const prose = (sentences: readonly string[]) =>
   withCode<ComponentChild>(sentences.join(" "), (code) => <code>{code}</code>, String);
 
+/** The broken promise, and the faults that repeats have shown the failure to need. */
+function ConfirmedSteps({ promise, steps, rate, log_lines: logLines }: Confirmation & { readonly promise: string }) {
+  return (
+    <div class="confirmed value-text">
+      <p>{promise}</p>
+      <h2>
+        Confirmed{" "}
+        <span class="muted">
+          {steps.length === 0 ? "Without any fault, it" : "With these steps, it"} was broken in {rate}.
+        </span>
+      </h2>
+      {steps.length > 0 && (
+        <ol>
+          {steps.map((step) => (
+            <li key={step}>{step}</li>
+          ))}
+        </ol>
+      )}
+      {logLines.map((line) => (
+        <p key={line} class="muted">
+          Each failure has logged <code>{line}</code>
+        </p>
+      ))}
+      <h2>What happened in this repeat</h2>
+    </div>
+  );
+}
+
 function StoryText({ circumstances, outcome, opensWithOutcome, figure }: Story) {
   if (figure !== null) {
     return (
@@ -132,7 +161,9 @@ function StoryText({ circumstances, outcome, opensWithOutcome, figure }: Story) 
 function StoryRemarks({ run, story, viewModel, violation }: StoryProperties & { readonly violation: Violation }) {
   const { verdict, plan } = run.payload;
   const { documented, known } = violation;
-  const remarks = [...story.remarks, ...describeFurtherViolations(verdict)];
+  const isSuspicion = story.confirmation === null && story.faults.length > 0 && !isRecorded(plan) && !isVirtual(run);
+  const suspicion = isSuspicion ? ["These faults are only suspects, until shrinking shows that they are needed."] : [];
+  const remarks = [...story.remarks, ...suspicion, ...describeFurtherViolations(verdict)];
   const reasonCount = verdict.unknown.length + verdict.warnings.length;
 
   const showTimeline = (): void => {
@@ -224,6 +255,9 @@ export function FirstScreen({ run, story, viewModel }: SectionProperties) {
               </span>
             )}
           </h1>
+          {hasStory && story.confirmation !== null && (
+            <ConfirmedSteps {...story.confirmation} promise={brokenPromiseOf(run, violation)} />
+          )}
           {hasStory ? <StoryText {...story} /> : <Meaning run={run} />}
           {figure === null && remarks}
         </div>

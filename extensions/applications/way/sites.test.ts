@@ -1,0 +1,122 @@
+// Where ids are lost in a made-up application. A worker takes a job from a queue, reads its order, and calls the outside service.
+import { expect, test } from "vitest";
+import type { Violation } from "../../../checker/index.js";
+import { operation } from "../../../checker/testing/builders.js";
+import { historyOf } from "../../../checker/testing/events-of.js";
+import type { HistoryEvent } from "../../../history/index.js";
+import { effectsModel } from "../effects/checker.js";
+import { effectsAwaited, effectsPromised, lossesLocated } from "../effects/events.js";
+import { effectsIn } from "../effects/submissions.js";
+import type { TracedRequest } from "../requests/events.js";
+import { call, request } from "../testing/sample-application.js";
+import { sitesOfLosses } from "./sites.js";
+
+type Happening = TracedRequest | HistoryEvent;
+/** Makes one step of the way of an id, at a given time. */
+type Step = (atMs: number, id: number) => Happening;
+
+const select = "SELECT mail FROM orders WHERE id = ?";
+const sends =
+  (kind: string, more: Partial<TracedRequest> = {}): Step =>
+  (atMs, id) =>
+    request(atMs, kind, { ids: [id], ...more });
+const withAnswer = (summary: string) => ({ answer: { time: 0, summary } });
+
+const insert = sends("INSERT INTO orders", { caller: "api" });
+const enqueue = sends("LPUSH jobs", { caller: "api", server: "queue" });
+const dequeue = sends("BRPOP jobs", { server: "queue" });
+const read = sends(select);
+const claim = sends("UPDATE orders SET taken");
+const cancel = sends("UPDATE orders SET cancelled");
+const readNothing = sends(select, withAnswer("0 rows"));
+const refusedCall: Step = (atMs, id) => call(atMs, id, { trouble: "refuse", result: "refused" });
+const death: Step = (atMs) => ({ type: "node", time: atMs * 1e6, node: "worker", what: "exited" }) as HistoryEvent;
+
+const queued = [insert, enqueue, dequeue];
+const healthyWay = [...queued, read, call];
+
+/** A run with ten ids on the healthy way, and then one for each of `lostWays`. Each id has ten seconds to itself. */
+function runWith(lostWays: readonly (readonly Step[])[], healthy: readonly Step[] = healthyWay) {
+  const ways = [...Array.from({ length: 10 }, () => healthy), ...lostWays];
+  const idOf = (index: number): number => 1_100_000_000 + index;
+  const submits = ways.map((_, index) => operation(0, "submit", idOf(index), null, index * 1e10, index * 1e10 + 1e6));
+  const happenings = ways.flatMap((way, index) =>
+    way.map((step, place) => step(index * 10_000 + 200 * (place + 1), idOf(index))),
+  );
+
+  const events = [
+    { time: 0, ...effectsPromised.of({ delivery: "at-least-once", ordered: false, source: "service" }) },
+    ...happenings.filter((happening) => "type" in happening),
+  ];
+  const requests = happenings.filter((happening) => "server" in happening);
+  return { submits, events, sites: sitesOfLosses(effectsIn(submits, events), requests, events) };
+}
+
+const sitesOf = (...args: Parameters<typeof runWith>) => runWith(...args).sites.map(({ site }) => site);
+
+test("an order that is cancelled unread has one site, whether its request, its answer or its database was lost", () => {
+  const afterwards = [cancel, dequeue, readNothing];
+  const lostRequest = [...queued, sends(select, { broken: "request-lost", answer: undefined }), ...afterwards];
+  const lostAnswer = [...queued, sends(select, { broken: "answer-lost" }), ...afterwards];
+
+  expect(sitesOf([lostRequest, lostAnswer, [...queued, ...afterwards]])).toEqual([select]);
+});
+
+test("an id that is given up after a refusal is lost at that call, although its job comes again", () => {
+  expect(sitesOf([[...queued, read, refusedCall, cancel, dequeue, readNothing]])).toEqual(["a failed POST /charges"]);
+});
+
+test("a refusal that an id has survived is not its site", () => {
+  expect(sitesOf([[...queued, read, refusedCall, dequeue, read, death]])).toEqual(["BRPOP jobs"]);
+});
+
+test("a worker that dies loses its job at its last write, whatever it has read since", () => {
+  expect(
+    sitesOf([
+      [...queued, death],
+      [...queued, read, death],
+    ]),
+  ).toEqual(["BRPOP jobs"]);
+});
+
+test("a death after a write has the site of a lost answer to that write", () => {
+  const lostAnswer = [...queued, sends("UPDATE orders SET taken", { broken: "answer-lost" })];
+
+  expect(sitesOf([[...queued, claim, death], lostAnswer], [...queued, claim, call])).toEqual([
+    "UPDATE orders SET taken",
+  ]);
+});
+
+test("a death after the worker has given the id up does not move the site", () => {
+  expect(sitesOf([[...queued, cancel, death]])).toEqual([select]);
+});
+
+test("an id that was never stored, and one that was never enqueued, have different sites, the more frequent one first", () => {
+  expect(sitesOf([[], [insert], [insert]])).toEqual(["LPUSH jobs", "INSERT INTO orders"]);
+});
+
+test("an id that Minos has not recognised in the queue is not lost there if a worker has had it", () => {
+  expect(sitesOf([[insert, cancel, readNothing]])).toEqual([select]);
+});
+
+test("no loss has a site if Minos sees the ids only in the calls", () => {
+  expect(sitesOf([[refusedCall]], [call])).toEqual([]);
+});
+
+test("a verdict shows a rare site beside a frequent one", () => {
+  const { submits, events, sites } = runWith([...Array.from({ length: 8 }, () => [insert]), []]);
+  const waitInVain = { time: 1e12, ...effectsAwaited.of({ outcome: "stopped", bound_ms: 30_000 }) };
+  const history = historyOf(submits, [...events, waitInVain, { time: 1e12, ...lossesLocated.of({ sites }) }]);
+  const recorded = {
+    mode: "run",
+    initial: null,
+    faults: [],
+    operations: [...history],
+    events: [...history.events],
+  } as const;
+
+  const violations = effectsModel.checker.check(recorded).violations as readonly Violation[];
+
+  expect(violations.slice(0, 2).map(({ window }) => window?.site)).toEqual(["LPUSH jobs", "INSERT INTO orders"]);
+  expect(violations[0]?.message).toContain("Compared with the healthy ids, its way ended at LPUSH jobs.");
+});

@@ -1,0 +1,194 @@
+// Finds the *site* of each lost id: the request or the call at which its way (way.ts) has ended.
+//
+// Many faults can provoke one flaw of an application, and one fault can provoke several flaws. If a worker cancels an order
+// that it cannot read, it does so after a lost request, a lost answer, and a crash of the database alike. So the faults say
+// little about which flaw has lost an id, and a comparison with the ids that had their effects says more:
+//
+//   usual way      INSERT   LPUSH   BRPOP   SELECT   POST /mails
+//   id 1           INSERT   LPUSH   BRPOP   –                       site: SELECT, the first step that it lacks
+//   id 2           INSERT   LPUSH   BRPOP   SELECT   refused        site: a failed POST /mails
+//   id 3           INSERT   LPUSH   BRPOP   SELECT   worker died    site: BRPOP, the last write of that worker
+//
+// A read changes nothing, so it does not matter whether a worker dies before or after it. And a worker that dies after a
+// write leaves the same behind as one that has lost the answer to it, so both ids get the same site.
+import { firstOfEach, groupBy, maxShown } from "../../../checker/index.js";
+import { nodeEvents, type HistoryEvent, type TimeNs } from "../../../history/index.js";
+import type { LossSite } from "../effects/events.js";
+import { missingEffects, type Effects, type Submission, type TimedCall } from "../effects/submissions.js";
+import type { TracedRequest } from "../requests/events.js";
+import { isWrite } from "../requests/protocols/sql.js";
+import { momentOf, RequestIndex } from "./requests.js";
+import { serviceLifeline } from "./way.js";
+
+/** A request or a call that has named an id. */
+interface Visit {
+  readonly kind: string;
+  readonly caller: string;
+  readonly server: string;
+  readonly timeNs: TimeNs;
+  /** What the caller has got. A message that needs no answer is `unanswered`, as is a request to a server that has died. */
+  readonly outcome: "done" | "empty" | "unanswered" | "failed";
+}
+
+/** A visit that nearly all healthy ids make on the way to their effects. */
+interface UsualStep extends Pick<Visit, "kind" | "server" | "outcome"> {
+  readonly callers: ReadonlySet<string>;
+}
+
+type Exit = ReturnType<typeof nodeEvents>[number];
+
+/** The usual way is learned from at least `min` and at most `max` healthy ids. */
+const healthyIds = { min: 5, max: 60 };
+/** A step is usual if this share of those ids has made it. Minos does not recognise each id in each of its requests. */
+const minShareOfUsualStep = 0.7;
+/** Of more lost ids than this, only a sample is followed. */
+const maxLostIds = 300;
+/** A caller that exits within this time of its last step with an id was still working on that id. */
+const maxWorkNs = 2e9;
+/** Calls and requests are timed by different processes, so their order is uncertain within this time. */
+const maxSkewNs = 1e8;
+
+const emptyAnswer = /^(?:0 rows|nothing)$/;
+const readOfStore = /^(?:select .*\bfrom [\w."`]+(?: |$)|[hm]?get|exists|find\b)/i;
+
+const isRead = (kind: string): boolean => readOfStore.test(kind) && !isWrite(kind);
+const isStep = (visit: Visit, { kind, outcome }: UsualStep): boolean =>
+  visit.kind === kind && visit.outcome === outcome;
+
+const isUsual = (visit: Visit, usual: readonly UsualStep[]): boolean => usual.some((step) => isStep(visit, step));
+const isCall = ({ server }: Pick<Visit, "server">): boolean => server === serviceLifeline;
+
+function outcomeOf({ answer, broken }: TracedRequest): Visit["outcome"] {
+  const hasGotAnswer = broken === undefined || broken === "closed-after-answer" || broken === "caller-killed";
+  if (!hasGotAnswer || answer?.summary.startsWith("error") === true) return "failed";
+  if (answer === undefined) return "unanswered";
+  return emptyAnswer.test(answer.summary) ? "empty" : "done";
+}
+
+function visitOfCall({ method, route, caller, timeNs, result }: TimedCall): Visit {
+  const outcome = result === "carried-out" || result === "repeat" ? "done" : "failed";
+  return { kind: route ?? method, caller, server: serviceLifeline, timeNs, outcome };
+}
+
+/** The visits of an id, in their order. */
+function visitsOf({ id, submits }: Submission, effects: Effects, index: RequestIndex): readonly Visit[] {
+  const certain = index.certainRequestsOf(Number(id));
+  const ofRequests = [...certain].map((request): Visit => {
+    const { kind, caller, server } = request;
+    return { kind, caller, server, timeNs: momentOf(request, submits[0].callNs), outcome: outcomeOf(request) };
+  });
+
+  const calls = effects.calls.filter(({ ids, result }) => ids.includes(Number(id)) && result !== "lookup");
+  return [...ofRequests, ...calls.map(visitOfCall)].toSorted((first, second) => first.timeNs - second.timeNs);
+}
+
+/** What follows the last call cannot lose an id. If the client lists the effects, there is no call, and any step may be the effect. */
+function untilLastCall(visits: readonly Visit[]): readonly Visit[] {
+  const lastIndex = visits.findLastIndex(isCall);
+  return lastIndex === -1 ? visits : visits.slice(0, lastIndex + 1);
+}
+
+/** The steps that nearly all of these ways have, in their usual order. */
+function usualStepsOf(ways: readonly (readonly Visit[])[]): readonly UsualStep[] {
+  const keyOf = ({ kind, outcome }: Visit): string => `${outcome} ${kind}`;
+  const firstVisits = ways.flatMap((way) =>
+    [...groupBy(untilLastCall(way), keyOf).values()].flatMap(([visit], position) =>
+      visit === undefined ? [] : { ...visit, position },
+    ),
+  );
+
+  const steps = [...groupBy(firstVisits, keyOf).values()].flatMap((alike) => {
+    const [first] = alike;
+    if (first === undefined || alike.length < minShareOfUsualStep * ways.length) return [];
+
+    const meanPosition = alike.reduce((sum, { position }) => sum + position, 0) / alike.length;
+    return { ...first, callers: new Set(alike.map(({ caller }) => caller)), meanPosition };
+  });
+  return steps.toSorted((first, second) => first.meanPosition - second.meanPosition);
+}
+
+/**
+ * The first usual step that an id lacks. Minos may not have recognised the id in some requests, such as those to its queue. But
+ * if a node is first seen with the id at some step, the id has passed all steps before that one.
+ */
+function firstLackingStep(visits: readonly Visit[], usual: readonly UsualStep[]): UsualStep | undefined {
+  const placeOf = (visit: Visit): number => usual.findIndex(({ kind }) => kind === visit.kind);
+  const usualVisits = visits.filter((visit) => placeOf(visit) !== -1);
+  const passedCount = Math.max(0, ...firstOfEach(usualVisits, ({ caller }) => caller).map(placeOf));
+
+  return usual.slice(passedCount).find((step) => !visits.some((visit) => isStep(visit, step)));
+}
+
+/**
+ * A visit of the last try in which an id has come furthest. A lost id may be delivered again and again, but such a later try
+ * ends sooner, because the job finds nothing to do. So this is the visit of the step that was made for the last time first.
+ */
+function visitOfLastTry(visits: readonly Visit[], usual: readonly UsualStep[]): Visit | undefined {
+  const made = usual.flatMap((step) => {
+    const visit = visits.findLast((candidate) => isStep(candidate, step));
+    return visit === undefined ? [] : { step, visit };
+  });
+
+  const lastCallers = made.at(-1)?.step.callers;
+  const ofLastCallers = made.filter(({ visit }) => lastCallers?.has(visit.caller) === true).map(({ visit }) => visit);
+  return ofLastCallers.toSorted((first, second) => first.timeNs - second.timeNs)[0];
+}
+
+/** Whether a caller has died in the middle of its usual work on an id. `visits` are all that it has made with that id. */
+function hasDiedAtWork(visits: readonly Visit[], usual: readonly UsualStep[], exitNs: TimeNs): boolean {
+  // The request that was under way at the exit has no answer.
+  const last = visits.findLast(
+    (visit) => visit.timeNs <= exitNs && (isUsual(visit, usual) || visit.outcome !== "unanswered"),
+  );
+  return last !== undefined && isUsual(last, usual) && exitNs - last.timeNs <= maxWorkNs;
+}
+
+function siteOf(visits: readonly Visit[], usual: readonly UsualStep[], exits: readonly Exit[]): string | null {
+  const lacking = firstLackingStep(visits, usual);
+  const lastTry = visitOfLastTry(visits, usual);
+  if (lacking === undefined || lastTry === undefined) return lacking?.kind ?? null;
+
+  const failedCall = visits.findLast((visit) => isCall(visit) && visit.outcome === "failed");
+  if (failedCall !== undefined && failedCall.timeNs >= lastTry.timeNs - maxSkewNs) return `a failed ${failedCall.kind}`;
+
+  const ofCaller = visits.filter(({ caller }) => caller === lastTry.caller);
+  const exit = exits.find(({ node, time }) => node === lastTry.caller && time >= lastTry.timeNs);
+  const hasDied = exit !== undefined && hasDiedAtWork(ofCaller, usual, exit.time);
+  // Minos sees each call that arrives. If none has, something has stopped the caller as a death would have.
+  if (!hasDied && !isCall(lacking)) return lacking.kind;
+
+  const made = usual.filter((step) => ofCaller.some((visit) => isStep(visit, step)));
+  return (made.findLast(({ kind }) => !isRead(kind)) ?? lastTry).kind;
+}
+
+/** At most `count` items, which are spread evenly over all. */
+function sampleOf<Item>(items: readonly Item[], count: number): readonly Item[] {
+  const stride = Math.ceil(items.length / count);
+  return items.filter((_, index) => index % stride === 0);
+}
+
+/**
+ * The sites of the accepted ids that lack an effect, with the most frequent first. Empty if Minos has not seen the ids in the
+ * requests between the services, or too few healthy ones. `events` are those of the history.
+ */
+export function sitesOfLosses(
+  effects: Effects,
+  requests: readonly TracedRequest[],
+  events: readonly HistoryEvent[],
+): readonly LossSite[] {
+  const lost = new Set(missingEffects(effects, () => true).map(({ submission }) => submission));
+  const healthy = effects.submissions.all.filter((submission) => submission.accepted !== null && !lost.has(submission));
+  if (lost.size === 0 || healthy.length < healthyIds.min) return [];
+
+  const index = new RequestIndex(requests, effects);
+  const usual = usualStepsOf(sampleOf(healthy, healthyIds.max).map((id) => visitsOf(id, effects, index)));
+  if (usual.every(isCall)) return [];
+
+  const exits = nodeEvents(events, "exited");
+  const siteOfId = (submission: Submission): string | null =>
+    siteOf(visitsOf(submission, effects, index), usual, exits);
+  const bySite = [...groupBy(sampleOf([...lost], maxLostIds), siteOfId)];
+  return bySite
+    .toSorted(([, first], [, second]) => second.length - first.length)
+    .map(([site, alike]) => ({ ...(site !== null && { site }), ids: alike.slice(0, maxShown).map(({ id }) => id) }));
+}

@@ -1,0 +1,21 @@
+// What the repeats of a failure have shown. Shrinking leaves this in the folder of the last repeat that has failed, and the
+// story of that repeat then begins with it. The story of any other run can only suspect its faults.
+import * as v from "valibot";
+import type { ReportInput } from "../encode-payload.js";
+
+/** The file in a run's folder. It has a single line. */
+export const confirmationFileName = "confirmation.jsonl";
+
+const confirmationSchema = v.object({
+  /** One sentence for each fault that the failure needs, in their order. Empty if it needs none. */
+  steps: v.array(v.string()),
+  /** How often fresh runs with these steps have failed, such as "5 of 5 trials (at least 47 %)". */
+  rate: v.string(),
+  /** The unusual log lines that have come before the damage in the first run, and in the repeats too. */
+  log_lines: v.array(v.string()),
+});
+
+export type Confirmation = v.InferOutput<typeof confirmationSchema>;
+
+export const readConfirmation = ({ readLines }: Pick<ReportInput, "readLines">): Confirmation | null =>
+  readLines?.(confirmationFileName).find((line) => v.is(confirmationSchema, line)) ?? null;
