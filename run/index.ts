@@ -83,7 +83,7 @@ export {
   isHit,
   type Bite,
 } from "./judge/bites.js";
-export { commonConditions, isAlike, lackingConditions, sizeOfCause } from "./judge/cause.js";
+export { commonConditions, isSameConditionOrFile, lackingConditions, sizeOfCause } from "./judge/cause.js";
 export { canBeParked, signatureOfRegression, violationsOfBug } from "./judge/parked-bugs.js";
 export {
   certainByMs,
@@ -92,6 +92,7 @@ export {
   hasShapeOf,
   matches,
   namesItsBug,
+  sideEffectNameOf,
   narrowedToCrash,
   noFailure,
   signatureOf,

@@ -6,7 +6,7 @@ import { SharedRoom } from "./shared-room.js";
 function sharedMachine() {
   const clock = { nowMs: 0 };
   const room = new SharedRoom(fixedParallel(2), () => clock.nowMs);
-  return { clock, search: room.join(0.75), repeats: room.join(0.25) };
+  return { clock, search: room.join(() => 0.75), repeats: room.join(() => 0.25) };
 }
 
 const waitingWith = (underWay: number) => ({ underWay, booting: 0, wantsMore: true });

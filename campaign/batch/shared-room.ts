@@ -11,14 +11,11 @@
 import type { BatchLoad, Parallel } from "./parallel.js";
 
 interface Member {
-  readonly share: number;
+  readonly share: () => number;
   load: BatchLoad;
-  /** The sum of the times of the member's runs. */
-  spentMs: number;
+  /** How long all members together would have run if the runs of this one had always been exactly its share. */
+  weightedMs: number;
 }
-
-/** How long all members together would have run if this one had had exactly its share. */
-const weightedMsOf = ({ spentMs, share }: Member): number => spentMs / share;
 
 export class SharedRoom {
   readonly #members: Member[] = [];
@@ -32,11 +29,11 @@ export class SharedRoom {
   }
 
   /**
-   * The limit for one more member, which may make one batch after another. `share` is the part of the time that the member
-   * gets while all want more, and is above 0. A member may exceed it as long as no other is waiting.
+   * The limit for one more member, which may make one batch after another. `share` gives the part of the time that the member
+   * now gets while all want more, which is above 0. A member may exceed it as long as no other is waiting.
    */
-  join(share: number): Parallel {
-    const member: Member = { share, load: { underWay: 0, booting: 0, wantsMore: false }, spentMs: 0 };
+  join(share: () => number): Parallel {
+    const member: Member = { share, load: { underWay: 0, booting: 0, wantsMore: false }, weightedMs: 0 };
     this.#members.push(member);
 
     const { room } = this;
@@ -54,7 +51,7 @@ export class SharedRoom {
   }
 
   #allows(member: Member): boolean {
-    const goesFirst = (other: Member): boolean => other.load.wantsMore && weightedMsOf(other) < weightedMsOf(member);
+    const goesFirst = (other: Member): boolean => other.load.wantsMore && other.weightedMs < member.weightedMs;
     if (this.#members.some(goesFirst)) return false;
 
     const totalOf = (count: "underWay" | "booting"): number =>
@@ -64,7 +61,8 @@ export class SharedRoom {
 
   #countTime(): void {
     const atMs = this.nowMs();
-    for (const member of this.#members) member.spentMs += member.load.underWay * (atMs - this.#countedUntilMs);
+    for (const member of this.#members)
+      member.weightedMs += (member.load.underWay * (atMs - this.#countedUntilMs)) / member.share();
     this.#countedUntilMs = atMs;
   }
 }

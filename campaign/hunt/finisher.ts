@@ -7,12 +7,13 @@
 //             |---------- run 2 ----------✗|   |------- run 5 -------|------ run 7 ------|
 //   repeats                          |-- find 1, confirmed --|---- find 2 ----|- find 2 -|
 //
-// The search and the repeats share the machine, and the repeats get at most about a quarter of it (../batch/shared-room.ts).
+// The search and the repeats share the machine, and the repeats get at most a quarter of it at first, and later half (../batch/shared-room.ts).
 // syzkaller likewise reproduces each crash beside its search.
 import { existsSync } from "node:fs";
 import { relative } from "node:path";
 import { setTimeout as elapse } from "node:timers/promises";
 import { messageOf } from "../../common/index.js";
+import { familiesOf } from "../../nemesis/index.js";
 import type { ClusterSettings } from "../../plan/index.js";
 import { fixedParallel, type Parallel } from "../batch/parallel.js";
 import { labelOf, type RunSummary } from "../batch/run-summary.js";
@@ -32,8 +33,11 @@ import { readFind, type Find } from "../repro/trials/find.js";
 import { describeRate } from "../repro/trials/rate-text.js";
 import { otherFailuresIn, withTurn } from "./other-failures.js";
 
-/** The repeats get this share of the machine's time. With half of it, hunts missed bugs in releases that have several. */
-const shareOfRepeats = 0.25;
+/**
+ * The share of the machine's time that the repeats get. With half of it from the start, hunts missed bugs in releases that have
+ * several. But once each family has had a trial, the search mostly meets the same failures again.
+ */
+const sharesOfRepeats = { whileFamiliesWait: 0.25, afterwards: 0.5 };
 /** A turn lasts this many times the boot and the end of a cluster, which makes 200 s for local processes. */
 const turnPerOverhead = 20;
 /** A turn that is shorter than this many of those times would end before its first run. */
@@ -75,8 +79,8 @@ export class Finisher implements WorkBesideRuns {
   ) {
     const { workers } = options;
     const shared = new SharedRoom(typeof workers === "number" ? fixedParallel(workers) : workers);
-    this.roomOfRuns = shared.join(1 - shareOfRepeats);
-    this.#roomOfRepeats = shared.join(shareOfRepeats);
+    this.roomOfRuns = shared.join(() => 1 - shareOfRepeats(record.tally));
+    this.#roomOfRepeats = shared.join(() => shareOfRepeats(record.tally));
   }
 
   /** Gives the open finds their turns until `search` has settled, and then for `extraMs` while any is left. */
@@ -149,6 +153,12 @@ export class Finisher implements WorkBesideRuns {
     observer.onRepeated?.(run, directory);
     return true;
   }
+}
+
+export function shareOfRepeats({ endedRuns, possiblePairs }: Tally): number {
+  const begun = new Set(endedRuns.flatMap(({ result }) => result.reached?.trials.flatMap(familiesOf) ?? []));
+  const hasWaitingFamily = [...possiblePairs.values()].some(({ family }) => !begun.has(family));
+  return hasWaitingFamily ? sharesOfRepeats.whileFamiliesWait : sharesOfRepeats.afterwards;
 }
 
 const noExperiments: Experiments = {

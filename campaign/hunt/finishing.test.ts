@@ -4,6 +4,7 @@ import { join } from "node:path";
 import { describe, expect, test } from "vitest";
 import type { Conditions } from "../../checker/index.js";
 import { kindOfCrash } from "../../common/index.js";
+import { countTransitions } from "../../nemesis/index.js";
 import { signatureOf, withCause } from "../../run/index.js";
 import type { RunSummary, SeenViolation } from "../batch/run-summary.js";
 import { findLines } from "../record/finds.js";
@@ -12,7 +13,7 @@ import type { OtherFailure, Repeats } from "../record/repeats.js";
 import { summarise } from "../record/summary.js";
 import { huntWork, newRecord, newResultsFolder, reopened, resultOf } from "../testing/records.js";
 import { failureKeyOf } from "./failure-key.js";
-import { openFindsIn } from "./finisher.js";
+import { openFindsIn, shareOfRepeats } from "./finisher.js";
 import { withTurn } from "./other-failures.js";
 import "../../system/extension.js";
 
@@ -113,6 +114,27 @@ describe("the finds of a hunt", () => {
     const record = huntWith(staleRead, ...losses, violationAfter(["pause"], "replica divergence"));
 
     expect(runsOfFinds(record)).toEqual([[1, 2, 3], [4]]);
+  });
+
+  test("a loss after a plain kill joins a find at a crash point only once it has not come again, and is listed as doubtful", () => {
+    const atPoint = ["crash-point", "kill", "fault at rename snapshot"];
+    const record = huntWith(violationAfter(atPoint), violationAfter(["kill"]));
+    record.repeated(0, confirmedWith(atPoint));
+    expect(runsOfFinds(record)).toEqual([[1], [2]]);
+
+    record.repeated(1, inVain);
+
+    expect(findsIn(record)).toMatchObject([{ runs: [1, 2], doubtful_runs: [2] }]);
+  });
+
+  test("luck explains no loss by a find that needs a failed call", () => {
+    const atError = ["crash-point", "kill", "fault at write log", "error at write log"];
+    const record = huntWith(violationAfter(atError), violationAfter(["kill"]));
+
+    record.repeated(0, confirmedWith(atError));
+    record.repeated(1, inVain);
+
+    expect(runsOfFinds(record)).toEqual([[1], [2]]);
   });
 
   test("a find whose cause was too narrow joins one that needs less", () => {
@@ -357,4 +379,19 @@ describe("the turns of repeats", () => {
 
     expect(openRunsOf(huntWith({ ...violationAfter(["kill"]), known }))).toEqual([]);
   });
+});
+
+test("the repeats get half of the machine only once each family has had a trial", () => {
+  const record = newRecord(newResultsFolder(), huntWork(null, { words: { on: "local" } }));
+  const families = ["churn", "restarts"];
+  record.canTry(families.map((family) => ({ workload: "set", family })));
+
+  const shares = families.map((family, run) => {
+    const trials = [{ trial: 1, family, begin_ns: 0, confirmed: true }];
+    record.drew(run, { workload: "set", nemesis: family, settings: null, seed: run });
+    record.ended(run, resultOf(0, { reached: { trials, workloads: [], transitions: countTransitions([]) } }), true);
+    return shareOfRepeats(record.tally);
+  });
+
+  expect(shares).toEqual([0.25, 0.5]);
 });

@@ -15,7 +15,7 @@ import { originOf } from "../record/origin.js";
 import type { Pair } from "../record/reach.js";
 import type { DrawnRun } from "../record/tally.js";
 
-/** What a run gets that goes on after violations. */
+/** The workload and the families of a run that goes on after its violations. */
 export interface ContinuingRun {
   readonly workload: string;
   readonly families: readonly string[];

@@ -341,7 +341,7 @@ test("a family that opens each run does so only until it has led to a failure", 
   expect(openedByIt(hunt({ ...given, end: failingAtOnce }))).toEqual([true, false, false, false]);
 });
 
-test("a family that opens each run opens no second one before its first trial has passed", () => {
+test("a family that opens each run opens no second one before a run with it has ended", () => {
   const choices = [{ nodes: 3, weight: 1, pairs: pairsOf(keyValue, families) }];
   const traits = [{ name: "f", weight: 1, opensEachRun: true } as const];
   const rotation = { choices, firstSeed: 1, shard: null, ended: [], underWay: [], families: traits };

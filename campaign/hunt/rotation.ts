@@ -184,7 +184,7 @@ function queuedTurn<C extends Choice>(rotation: Rotation<C>, seed: number): Turn
 
 /**
  * The families that come before all others. One that has led to a failure would end each run before the others had a trial.
- * So until its first trial has passed, a family opens only one run at a time.
+ * So until a run with it has ended, a family opens only one run at a time.
  */
 function openingAmong(names: readonly string[], rotation: Rotation<Choice>): readonly string[] {
   const withoutFailure = names.filter((name) => failuresOf(name, rotation) === 0);

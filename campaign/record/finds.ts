@@ -55,6 +55,8 @@ export interface Find extends RunGroup {
   readonly log_lines: readonly string[];
   /** How often the small plan has failed, or null if the find is not confirmed. */
   readonly measured: Repeats["measured"] | null;
+  /** Those of `runs` that lack the crash point of the cause, but whose kills may have hit it by luck. Absent if there are none. */
+  readonly doubtful_runs?: readonly number[];
   /** Set if no run of the search has had the failure, but only a repeat of another find. `runs` then has the repeated run. */
   readonly only_in_repeat?: true;
   /** The other failures that its repeats have met under its own faults. */
@@ -69,7 +71,7 @@ type Options = Readonly<Record<string, string>>;
 export function findsOf(rows: readonly SummaryRow[], options: Options): readonly Find[] {
   const failed = withFailedRepeats(rows.filter(({ valid }) => valid === false));
 
-  return groupFailures(failed).map(({ subject, runs: sameRuns }) => {
+  return groupFailures(failed).map(({ subject, runs: sameRuns, doubtfulRuns }) => {
     const directory = directoryOf(subject);
     const ofSearch = sameRuns.filter(({ repeatFolders }) => repeatFolders === undefined);
     const classes = [...new Set(sameRuns.flatMap((row) => decisiveFailureOf(row)?.class ?? []))];
@@ -85,6 +87,7 @@ export function findsOf(rows: readonly SummaryRow[], options: Options): readonly
       ...(decisiveFailureOf(subject)?.splitBrain && { split_brain: true }),
       other_classes: [...new Set(sameRuns.flatMap(classesOf))].filter((name) => !classes.includes(name)),
       runs: [...(ofSearch.length > 0 ? ofSearch : [subject]), ...runsAtSpeed].map(({ run }) => run),
+      ...(doubtfulRuns.length > 0 && { doubtful_runs: doubtfulRuns.map(({ run }) => run) }),
       ...(ofSearch.length === 0 && { only_in_repeat: true }),
       ...accountOf(subject),
       directory,
@@ -204,7 +207,12 @@ export function findLines(find: Find): readonly string[] {
   const beside = find.other_classes.join(", ");
   const where = find.only_in_repeat === true ? `a repeat of run ${runs[0]}` : describeRuns(runs);
   const heading = `found    ${titleOfFind(find, classes)} in ${where}`;
-  const also = confirmed ? undefined : describeLaterRuns(runs.slice(1));
+  const also = confirmed
+    ? describeFurtherRuns(
+        find.doubtful_runs ?? [],
+        "where a plain kill may have hit the same point; repeats of that were valid",
+      )
+    : describeFurtherRuns(runs.slice(1), "with the same symptom but perhaps another cause");
   const otherFailures = find.other_failures.flatMap((other) =>
     detailLines({ other: `a repeat had another failure: ${other.summary}`, "": other.report }),
   );
@@ -220,7 +228,7 @@ export function findLines(find: Find): readonly string[] {
 
 /** The site of a find. A confirmed one also has its numbered steps, and what its faults have hit and its nodes have logged each time. */
 export function experimentLines({ confirmed, steps, cause, site, log_lines: logLines }: Find): readonly string[] {
-  const ofSite = site === undefined ? [] : [`In each of its runs, it has happened at ${site}.`];
+  const ofSite = site === undefined ? [] : [`The bug lies ${site}.`];
   if (!confirmed) return ofSite;
 
   const hits = cause?.within.filter(isHit) ?? [];
@@ -245,11 +253,11 @@ export function suspectLines(group: SuspectGroup): readonly string[] {
 
 const maxNamedRuns = 5;
 
-/** The runs of an unconfirmed find share only their symptom, which may have several causes. So each deserves a look. */
-function describeLaterRuns(runs: readonly number[]): string | undefined {
+/** Names the runs of a find that are not known to have its cause, because each of them deserves a look. */
+function describeFurtherRuns(runs: readonly number[], doubt: string): string | undefined {
   if (runs.length === 0) return undefined;
   const numbers = [...runs.slice(0, maxNamedRuns), ...(runs.length > maxNamedRuns ? ["…"] : [])].join(", ");
-  return `in ${runs.length === 1 ? "run" : "runs"} ${numbers}, with the same symptom but perhaps another cause`;
+  return `in ${runs.length === 1 ? "run" : "runs"} ${numbers}, ${doubt}`;
 }
 
 const describeRuns = (runs: readonly number[]): string => `${plural(runs.length, "run")}, first in run ${runs[0]}`;

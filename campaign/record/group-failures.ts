@@ -13,11 +13,15 @@
 // A cause may be narrower than its bug, as when a rare failure has kept a fault that only makes it likelier. So a confirmed
 // find joins another that looks alike and needs only a part of its conditions, and brings its runs along. Two finds that need
 // the same crash point do not have to look alike.
+//
+// A plain kill may hit the crash point of a confirmed find by luck, and then seldom does so again. So a failure after a kill
+// joins such a find too, if it looks alike and its own repeats have all been valid. The find lists these runs as doubtful.
 import { groupBy } from "../../checker/index.js";
 import {
   commonConditions,
   hasShapeOf,
-  isAlike,
+  isSameConditionOrFile,
+  isBiteAtPoint,
   lackingConditions,
   matches,
   signatureOf,
@@ -34,6 +38,8 @@ export interface FailureGroup<Run> {
   readonly subject: Run;
   /** All its runs, in the given order. */
   readonly runs: readonly Run[];
+  /** Those of them that can have had the cause only by luck. */
+  readonly doubtfulRuns: readonly Run[];
 }
 
 /** A known bug and a documented weakness have an explanation already, whatever faults have provoked them. */
@@ -87,7 +93,7 @@ function hasWiderCause(wide: FailedRun, narrow: FailedRun): boolean {
 
   const { within = [], before = [] } = narrow.repeats?.cause ?? {};
   const conditions = { within, before: [...within, ...before] };
-  return lackingConditions(cause, conditions, looksAlike ? isAlike : undefined).length === 0;
+  return lackingConditions(cause, conditions, looksAlike ? isSameConditionOrFile : undefined).length === 0;
 }
 
 /** The groups in the order of their first runs. */
@@ -108,12 +114,40 @@ export function groupFailures<Run extends FailedRun>(failed: readonly Run[]): re
     return explaining && subjects.get(explaining);
   };
   const symptomOf = symptomsAmong(failed.filter((run) => subjectOf(run) === undefined));
-  const groups = groupBy(failed, (run) => subjectOf(run) ?? symptomOf(run));
+  const unexplained = groupBy(
+    failed.filter((run) => subjectOf(run) === undefined),
+    symptomOf,
+  );
 
+  const luckySubjects = new Map<Run, Run>();
+  for (const runs of unexplained.values()) {
+    const subject = [...subjects.values()].find((other) => haveHitByLuck(runs, other));
+    if (subject !== undefined) for (const run of runs) luckySubjects.set(run, subject);
+  }
+
+  const groups = groupBy(failed, (run) => subjectOf(run) ?? luckySubjects.get(run) ?? symptomOf(run));
   return [...groups].flatMap(([key, runs]) => {
     const subject = typeof key === "string" ? (furthestOf(runs) ?? runs[0]) : key;
-    return subject === undefined ? [] : { subject, runs };
+    return subject === undefined ? [] : { subject, runs, doubtfulRuns: runs.filter((run) => luckySubjects.has(run)) };
   });
+}
+
+/** Whether these runs with one symptom may all have hit the crash point of a confirmed find by luck, and repeats speak for that. */
+function haveHitByLuck(runs: readonly FailedRun[], { repeats: ofConfirmed }: FailedRun): boolean {
+  const { signature, cause } = ofConfirmed ?? {};
+  if (signature === undefined || cause === undefined || !isAtCrashPoint(cause)) return false;
+
+  // Luck can stop a node at a call, but it cannot make that call fail. So an error stays a part of the cause.
+  const within = cause.within.filter((name) => name !== "crash-point" && !isBiteAtPoint(name));
+  const mayBeLuck = (run: FailedRun): boolean =>
+    !hasExplanation(run) &&
+    reportsIn(run).some((report) => matches({ ...signature, conditions: { ...cause, within } }, report));
+
+  const repeats = runs.flatMap((run) => run.repeats ?? []);
+  const hasNotComeAgain =
+    repeats.some(({ clean_trials: cleanTrials }) => cleanTrials > 0) &&
+    !repeats.some(({ is_reproduced: isReproduced }) => isReproduced);
+  return hasNotComeAgain && runs.every(mayBeLuck);
 }
 
 /**

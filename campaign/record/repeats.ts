@@ -19,7 +19,7 @@ const violationSchema = v.custom<SeenViolation>((value) =>
 const experimentsSchema = v.object({
   /** How often the hunt has turned to this run. */
   turns: count,
-  /** A find is *confirmed* if shrinking has come to its end, and fresh runs of the small plan have given its rate. */
+  /** A find is *confirmed* if shrinking has left a small plan, and fresh runs of that have given its rate. */
   is_confirmed: v.boolean(),
   /** Whether any repeat has shown the failure. */
   is_reproduced: v.boolean(),

@@ -28,7 +28,7 @@ export interface ConfirmedStory extends Confirmation {
   readonly report: string | null;
 }
 
-type Result = Pick<ShrunkRun, "attempts" | "best" | "isMinimal" | "measurement">;
+type Result = Pick<ShrunkRun, "attempts" | "best" | "isSmall" | "measurement">;
 
 /** Reading a run takes about a second, so the log lines are compared in only this many repeats. */
 const maxComparedRepeats = 3;
@@ -59,11 +59,11 @@ function summaryOf(repeat: Decoded | undefined): string | undefined {
 }
 
 /**
- * Writes the report of a confirmed find. Returns null unless shrinking has come to its end, and fresh runs of the small plan
+ * Writes the report of a confirmed find. Returns null unless its plan is small, and fresh runs of it
  * have failed often enough for a rate.
  */
-export function confirm(find: Find, { attempts, best, isMinimal, measurement }: Result): ConfirmedStory | null {
-  if (!isMinimal || measurement.failures < minFailuresForRate) return null;
+export function confirm(find: Find, { attempts, best, isSmall, measurement }: Result): ConfirmedStory | null {
+  if (!isSmall || measurement.failures < minFailuresForRate) return null;
 
   const failed = attempts.filter(({ end, candidate }) => end === "failed" && isSameCandidate(candidate, best));
   // A story is about the worst violation of its run, which may be another bug. So the repeats without others come first.
@@ -84,7 +84,10 @@ export function confirm(find: Find, { attempts, best, isMinimal, measurement }: 
   if (report === null || violation === undefined || !matches(find.signature, violation))
     return { ...confirmation, summary: failed.at(-1)?.failure?.message ?? find.summary, report };
 
-  writeText(join(dirname(report), confirmationFileName), jsonLines([confirmation]));
-  rebuildReport(runDirectoryAt(dirname(report)));
+  // If the disk is full, the repeat keeps its first report, and the hunt's summary still has the steps.
+  orElse(null, () => {
+    writeText(join(dirname(report), confirmationFileName), jsonLines([confirmation]));
+    return rebuildReport(runDirectoryAt(dirname(report)));
+  });
   return { ...confirmation, summary: summaryOf(repeats[0]) ?? violation.message, report };
 }

@@ -15,6 +15,7 @@ import { shrinkFolderOf, shrinkJournalOf } from "./trials/journal.js";
 import { cleanTrialsNeeded, type Measurement } from "./trials/measurement.js";
 import { keysOf, keysOfFaults } from "./trials/parts.js";
 import {
+  fewFaults,
   inProcesses,
   measurementIn,
   measuringAttemptsIn,
@@ -55,8 +56,11 @@ export interface ShrunkRun {
   readonly end: Repeater["end"];
   /** Whether any run has shown the failure again. If not, `best` is the whole find. */
   readonly isReproduced: boolean;
-  /** Whether it has, and each part of `best` is so probably needed that the search tries no further removal. */
-  readonly isMinimal: boolean;
+  /**
+   * Whether it has, and `best` is small enough to stand for its bug. Either the search tries no further removal, or each of
+   * a few faults has been missed by a valid run. The proof that each is needed takes many more such runs.
+   */
+  readonly isSmall: boolean;
   readonly best: Candidate;
   /** How often the plan loops its suspected trial. */
   readonly passes: number;
@@ -75,7 +79,7 @@ export interface ShrunkRun {
   /** The fingerprints of the further violations that have come with the failures of the result. */
   readonly sideEffects: readonly string[];
   readonly attempts: readonly Attempt[];
-  /** Null unless the plan is as small as it gets, and its rate is known. */
+  /** Null unless the plan is small, and its rate is known. */
   readonly confirmed: ConfirmedStory | null;
   readonly folder: string;
   readonly planFile: string;
@@ -167,10 +171,11 @@ export function resultOf(search: Search): Omit<ShrunkRun, "confirmed" | "end" | 
   const symptoms = measurement.failures > 0 ? symptomsIn(measuring) : symptomsIn(attempts).slice(-1);
   const variations = search.adoptedVariations;
   const signature = provenSignatureOf(search);
-  const isMinimal = isReproduced && search.mostShrinking(Infinity) === null;
+  const isEachMissed = best.injected.length <= fewFaults && best.injected.every((fault) => wasMissed(fault, search));
+  const isSmall = isReproduced && (isEachMissed || search.mostShrinking(Infinity) === null);
   return {
     isReproduced,
-    isMinimal,
+    isSmall,
     best,
     passes,
     needs,
@@ -183,6 +188,17 @@ export function resultOf(search: Search): Omit<ShrunkRun, "confirmed" | "end" | 
     sideEffects: sideEffectsIn(search),
     attempts,
   };
+}
+
+/** Whether a run was valid that had all other faults of the result, but lacked this one or one of its details. */
+function wasMissed(fault: InjectedFault, { attempts, best }: Search): boolean {
+  const ofOthers = keysOfFaults(best.injected.filter((other) => other !== fault));
+
+  return attempts.some(({ end, candidate }) => {
+    const keys = keysOf(candidate);
+    const lacksFault = keysOfFaults([fault]).some((key) => !keys.has(key));
+    return end === "clean" && lacksFault && ofOthers.every((key) => keys.has(key));
+  });
 }
 
 /** Whether a candidate has everything of `best` but this one fault. It may have more. */

@@ -99,8 +99,8 @@ export interface CauseWindow {
   /** The kinds of the requests between services that faults have broken while they carried the violation's id. */
   readonly requests?: readonly string[];
   /**
-   * The place in the system at which the bug lies, whatever fault has provoked it, such as the statement at which an id was
-   * lost. Violations with the same site are one bug, and those with different sites are not.
+   * The place in the system at which the bug lies, whatever fault has provoked it, as in "at SELECT mail FROM orders" for a
+   * lost id. Violations with the same site are one bug, and those with different sites are not.
    */
   readonly site?: string;
   /** The functions at which threads were held nearest to the violation, with the nearest first. */

@@ -14,6 +14,7 @@ import { effectsAwaited, lossesLocated } from "./effects/events.js";
 import { effectsAt } from "./effects/submissions.js";
 import { sitesOfLosses } from "./way/sites.js";
 import type { History } from "../../history/index.js";
+import { messageOf } from "../../common/index.js";
 
 export function observeApplication(run: RunContext): Observer | null {
   const calls = collectServiceCalls(run);
@@ -34,7 +35,12 @@ export function observeApplication(run: RunContext): Observer | null {
     betweenTrials: progressCheck,
     async prolongFinalReads(reads) {
       await awaitLateWork(run, reads, effects);
-      if (requests !== null) await locateLosses(run, reads.history, requests);
+      if (requests === null) return;
+
+      // A loss stands whether or not Minos can tell where it happened.
+      await locateLosses(run, reads.history, requests).catch((error: unknown) =>
+        run.recording.note(`the lost ids could not be followed through the requests: ${messageOf(error)}`),
+      );
     },
     hasWaitedInVain,
     awaits: subjectsOfApplications,
@@ -70,7 +76,9 @@ async function locateLosses({ recording }: RunContext, history: History, collect
   const wait = effectsAwaited.in(history.others).find(({ detail }) => detail.outcome !== "arrived");
   if (wait === undefined) return;
 
-  const requests = (await collector.storedRequests()).filter(({ time }) => time <= wait.time);
+  const requests = (await collector.storedRequests())?.filter(({ time }) => time <= wait.time);
+  if (requests === undefined) return;
+
   const operations = history.where((index) => ["submit", "effects"].includes(history.function(index)));
   const sites = sitesOfLosses(effectsAt(operations, history.others, wait.time), requests, history.others);
   if (sites.length > 0) recording.record(lossesLocated.of({ sites }));

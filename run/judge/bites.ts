@@ -37,8 +37,9 @@ const temporaryEnding = /[._-](?:tmp|temp|new|part|partial)$/;
 export function fileOfBite(name: string): string | null {
   if (!isBiteAtPoint(name)) return null;
 
-  const [_call, file] = name.slice(pointPrefix.length).split(" ");
-  return file?.replace(temporaryEnding, "") ?? null;
+  // A point of the kind `log` has the words of a log line in place of a path.
+  const [call, ...path] = name.slice(pointPrefix.length).split(" ");
+  return call === "log" ? null : path.join(" ").replace(temporaryEnding, "");
 }
 
 export const isBiteAtRequest = (name: string): boolean => name.startsWith(requestPrefix);

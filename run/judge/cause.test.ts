@@ -57,6 +57,7 @@ test("a crash at another call on the same file fits a cause, but one at another 
 
   expect(fitsCause(["fault at rename snapshot"], ["fault at sync snapshot.tmp"])).toBe(true);
   expect(fitsCause(["fault at rename snapshot"], ["fault at sync log.#"])).toBe(false);
+  expect(fitsCause(["fault at log raft became leader"], ["fault at log raft restored snapshot"])).toBe(false);
   expect(fitsCause(["error at sync log.#"], ["error at write log.#"])).toBe(false);
 });
 

@@ -29,7 +29,7 @@ export function commonConditions(failures: readonly (Conditions | undefined)[]):
  * A bug may lie between two calls, such as the removal of a log and the renaming of a snapshot. A crash at any call in between
  * provokes it, and shrinking keeps only one of them. So two crash points are alike if they are at the same file.
  */
-export const isAlike = (first: string, second: string): boolean =>
+export const isSameConditionOrFile = (first: string, second: string): boolean =>
   first === second || (fileOfBite(first) !== null && fileOfBite(first) === fileOfBite(second));
 
 /** The conditions of a cause that a failure has not had. By default, only the very same condition counts. */

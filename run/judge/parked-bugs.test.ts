@@ -5,6 +5,7 @@ import { History } from "../../history/index.js";
 import type { BugOfRegression } from "../prepare/bug-of-regression.js";
 import { knownBugOfRegression } from "../prepare/known-bugs.js";
 import { withKnownBugs } from "./known-bugs.js";
+import { sideEffectNameOf } from "./signature.js";
 
 function violationAfter(faults: readonly string[], name: Violation["class"] = "lost write"): Violation {
   const window = { fromNs: 0, likelyNs: 0, toNs: 1, conditions: { within: faults, before: faults } };
@@ -63,12 +64,19 @@ test("a bug of one model's objects excuses no violation that has come without th
   expect(excused([violationAfter(["kill"])], { ...lossAtKill, model: "stream" })).toEqual([false]);
 });
 
-test("a bug with a site excuses its violation under any faults, and none at another site, even one that came with it", () => {
-  const lostAt = (site: string): Violation => {
-    const violation = violationAfter(["pause"], "lost effect");
-    return { ...violation, window: { fromNs: 0, likelyNs: 0, toNs: 1, site } };
-  };
-  const bug = { classes: ["lost effect"], site: "INSERT", side_effects: [lostAt("SELECT").fingerprint] };
+test("a bug with a site excuses it under any faults, and another site only beside it and if that has come with it before", () => {
+  const lost = (site?: string): Violation => ({
+    ...violationAfter(["pause"], "lost effect"),
+    window: { fromNs: 0, likelyNs: 0, toNs: 1, ...(site !== undefined && { site }) },
+  });
+  const ofBatch = lost("before POST");
+  const bug = { classes: ["lost effect"], site: "at a failed POST", side_effects: [sideEffectNameOf(ofBatch)] };
 
-  expect(excused([lostAt("INSERT"), lostAt("SELECT")], bug)).toEqual([true, false]);
+  expect(excused([lost("at a failed POST"), ofBatch, lost("at INSERT"), lost()], bug)).toEqual([
+    true,
+    true,
+    false,
+    false,
+  ]);
+  expect(excused([ofBatch], bug)).toEqual([false]);
 });

@@ -3,7 +3,7 @@
 // A parked bug is a known bug (known-bugs.ts) whose sign is its cause. Whatever is excused here makes no CI red, so each
 // doubt is decided against the excuse.
 import type { BugOfRegression } from "../prepare/bug-of-regression.js";
-import { hasShapeOf, matches, namesItsBug, type Signature, type Symptom } from "./signature.js";
+import { hasShapeOf, matches, namesItsBug, sideEffectNameOf, type Signature, type Symptom } from "./signature.js";
 
 /** Which violations are the bug of this regression. */
 export function signatureOfRegression(regression: BugOfRegression): Signature {
@@ -28,9 +28,7 @@ export function violationsOfBug<Seen extends Symptom & { readonly fingerprint: s
   const isOwn = (violation: Seen): boolean =>
     matches(signature, violation) && (!documented || violation.documented !== undefined);
   const isSideEffect = (violation: Seen): boolean =>
-    sideEffects.includes(violation.fingerprint) &&
-    violation.window?.site === undefined &&
-    !hasShapeOf(signature, violation);
+    sideEffects.includes(sideEffectNameOf(violation)) && !hasShapeOf(signature, violation);
 
   return violations.some(isOwn) ? violations.filter((violation) => isOwn(violation) || isSideEffect(violation)) : [];
 }

@@ -6,7 +6,7 @@
 // failed. Once experiments have shown the cause of the failure (`cause.ts`), that is a part of the signature too.
 import { isAsBad, type Conditions, type Violation } from "../../checker/index.js";
 import { kindOfCrash, UsageError } from "../../common/index.js";
-import { isAlike, lackingConditions, sizeOfCause } from "./cause.js";
+import { isSameConditionOrFile, lackingConditions, sizeOfCause } from "./cause.js";
 
 /** What a signature reads of a violation. A summary or a replay file may know only some of it. */
 export type Symptom = Pick<Violation, "class"> &
@@ -92,8 +92,9 @@ export function signatureOf(violations: readonly Symptom[], askedClasses?: reado
     // they count only if the recorded violation is allowed too.
     excludesDocumented: worst.documented === undefined,
     ...(askedClasses === undefined && worst.splitBrain !== undefined && { isSplitBrain: true }),
-    // Two flaws of an application may each lose an id, and the statements that they lie at tell them apart.
-    ...(askedClasses === undefined && (site === undefined ? requests.length > 0 && { requests } : { site })),
+    // Two flaws of an application may each lose an id. Their sites tell them apart, or else the broken requests do.
+    ...(askedClasses === undefined && site !== undefined && { site }),
+    ...(askedClasses === undefined && site === undefined && requests.length > 0 && { requests }),
     // Lost data shows in any object, but a wrong answer of a stream is another bug than one of a consumer.
     ...(askedClasses === undefined && object !== undefined && !mayBeLoss(worst) && { model: object.model }),
     ...(classesOfSeveralBugs.includes(worst.class) &&
@@ -114,7 +115,8 @@ export function matches(signature: Signature, violation: Symptom): boolean {
   const { requests, conditions } = signature;
   const { window } = violation;
   if (requests !== undefined && !requests.some((kind) => window?.requests?.includes(kind) === true)) return false;
-  if (conditions !== undefined && lackingConditions(conditions, window?.conditions, isAlike).length > 0) return false;
+  if (conditions !== undefined && lackingConditions(conditions, window?.conditions, isSameConditionOrFile).length > 0)
+    return false;
   return hasShapeOf(signature, violation);
 }
 
@@ -144,6 +146,10 @@ export function withCause({ requests: _requests, ...shape }: Signature, conditio
   if (namesItsBug(shape) || conditions === undefined) return shape;
   return { ...shape, conditions, ...(sizeOfCause(conditions) === 0 && { isLoss: false }) };
 }
+
+/** The name under which a bug lists a violation that has come with it. All lost ids have one fingerprint, so their sites count too. */
+export const sideEffectNameOf = ({ fingerprint, window }: Pick<Violation, "fingerprint" | "window">): string =>
+  window?.site === undefined ? fingerprint : `${fingerprint} ${window.site}`;
 
 /** All classes under which the failure may appear. */
 export const classesOfSignature = ({ classes, isLoss = false }: Signature): readonly string[] => [

@@ -21,7 +21,7 @@ export const bugFields = {
   site: v.exactOptional(text),
   /** What the faults had done before each failure (../judge/cause.ts). A violation without all of that is another bug. */
   cause: v.exactOptional(conditionsSchema),
-  /** The fingerprints of the further violations that came with the bug, such as an outage after its crash. */
+  /** The fingerprints and sites of the further violations that came with the bug, such as an outage after its crash. */
   side_effects: v.exactOptional(strings),
   /** The system's documentation allows the bug's violation. */
   documented: v.exactOptional(v.literal(true)),

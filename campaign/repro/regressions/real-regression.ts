@@ -12,7 +12,7 @@ import { readPlanFields, readPlanFile, sourceOf } from "../../../plan/index.js";
 import {
   canBeParked,
   hasShapeOf,
-  isAlike,
+  isSameConditionOrFile,
   lackingConditions,
   makeFolder,
   signatureOfRegression,
@@ -166,11 +166,11 @@ function describeOtherBug(violation: SeenViolation | undefined, signature: Signa
     return "this violation came without the split brain for which the regression was added";
   const otherSite = violation?.window?.site;
   if (site !== undefined && otherSite !== undefined && otherSite !== site)
-    return `the regression's own bug lies at ${site}, and this one at ${otherSite}`;
+    return `the regression's own bug lies ${site}, and this one ${otherSite}`;
   if (violation === undefined || conditions === undefined || !hasShapeOf(signature, violation))
     return "the regression was added for another kind of violation";
 
-  const lacking = lackingConditions(conditions, violation.window?.conditions, isAlike);
+  const lacking = lackingConditions(conditions, violation.window?.conditions, isSameConditionOrFile);
   if (lacking.length === 0) return "the system documents the regression's own bug, but not this one";
   return `it looks like the regression's own bug, but came without what that bug needs: ${lacking.join(", ")}`;
 }

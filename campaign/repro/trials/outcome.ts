@@ -8,7 +8,7 @@
 import { failuresOf, ownerOf, type Conditions } from "../../../checker/index.js";
 import type { JsonValue } from "../../../history/index.js";
 import { certainByMs, damagedByMs, matches, type Reached, type Signature } from "../../../run/index.js";
-import { exitCodes } from "../../../run/index.js";
+import { exitCodes, sideEffectNameOf } from "../../../run/index.js";
 import { kindOfRun, rulesOutGreen, type RunKind } from "../../batch/account.js";
 import { isStarved } from "../../batch/parallel.js";
 import type { RunSummary } from "../../batch/run-summary.js";
@@ -46,7 +46,7 @@ export interface Outcome {
   readonly symptom: Symptom | null;
   /** The message of the failure, and what the faults had done by then. Absent unless the run has `failed`. */
   readonly failure?: { readonly message: string; readonly conditions?: Conditions | undefined };
-  /** The fingerprints of the violations that are not the failure, the worst first. Absent if there are none. */
+  /** The names (`sideEffectNameOf`) of the violations that are not the failure, the worst first. Absent if there are none. */
   readonly otherViolations?: readonly string[];
   /** Set if the run is unknown because of the test itself, as when a fault has missed, and not because of the machine. */
   readonly isTestAtFault?: true;
@@ -95,7 +95,7 @@ export function outcomeOf(run: RunSummary, trials: readonly JsonValue[], signatu
     seenAfterTrials: isInFirstPass ? begun.length : null,
     symptom: failure === undefined ? null : symptomOf(failure),
     ...(failure !== undefined && { failure: { message: failure.message, conditions: failure.window?.conditions } }),
-    ...(others.length > 0 && { otherViolations: [...new Set(others.map(({ fingerprint }) => fingerprint))] }),
+    ...(others.length > 0 && { otherViolations: [...new Set(others.map(sideEffectNameOf))] }),
     ...(isTestAtFault(run) && { isTestAtFault: true }),
     ...(requests !== undefined && { requests: requests.map(({ link, kind }) => ({ link, kind })) }),
     tookMs: run.duration_ms,

@@ -70,7 +70,7 @@ const maxErrorsInRow = 3;
 const reserve = { failures: 6, minShare: 0.15, maxShare: 0.25 };
 /** If a failure is rare, shrinking leaves this share of the budget to tuning, once the plan has at most `fewFaults`. */
 const tuningShare = 0.1;
-const fewFaults = 4;
+export const fewFaults = 4;
 /** After this many failures, a search knows well enough whether its failure is frequent. */
 const failuresForFirstRate = 5;
 /** A failure seems frequent as long as each measuring run shows it within this many trials. */

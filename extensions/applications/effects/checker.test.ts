@@ -59,8 +59,8 @@ test("a duplicate has a site only if the remedy is the same under any fault", ()
     return violation?.window?.site;
   };
 
-  expect(siteOf([undefined, undefined])).toBe("POST /charges without an idempotency key");
-  expect(siteOf(["a", "b"])).toBe("POST /charges with a new idempotency key");
+  expect(siteOf([undefined, undefined])).toBe("at POST /charges without an idempotency key");
+  expect(siteOf(["a", "b"])).toBe("at POST /charges with a new idempotency key");
   expect(siteOf([undefined, undefined], { delivery: "at-most-once" })).toBeUndefined();
 });
 

@@ -169,7 +169,7 @@ export const effectsAwaited = defineEvent<EffectsAwaited>({
   }),
 });
 
-/** After a wait in vain, the run has followed the lost ids through the requests. The most frequent site comes first. */
+/** After a wait in vain, the run has followed the lost ids through the requests. */
 export const lossesLocated = defineEvent<{ readonly sites: readonly LossSite[] }>({
   what: "losses-located",
   detail: object<{ readonly sites: readonly LossSite[] }>({

@@ -84,7 +84,7 @@ function remedyOf(first: TimedCall, second: TimedCall): string {
 }
 
 /**
- * The site of a duplicate that no fault is to blame for, or null. Exactly once needs the same idempotency key for each try,
+ * The site of a duplicate, or null if the faults must tell its bug apart. Exactly once needs the same idempotency key for each try,
  * so a route without one is a single bug, whatever has made the application try again. An application that looks its ids
  * up may do without keys, and so may one that promises less.
  */
@@ -101,8 +101,8 @@ function siteOfDuplicate(
 
   const route = second.route ?? second.method;
   if (first.idempotency_key === undefined || second.idempotency_key === undefined)
-    return `${route} without an idempotency key`;
-  return first.idempotency_key === second.idempotency_key ? null : `${route} with a new idempotency key`;
+    return `at ${route} without an idempotency key`;
+  return first.idempotency_key === second.idempotency_key ? null : `at ${route} with a new idempotency key`;
 }
 
 function describeOvertaking({ count, timeNs }: Overtaking): string {
@@ -262,7 +262,7 @@ export class Explainer {
     const { name, wait, hints: hintsOnWait } = describeWait(awaited?.detail);
     const hints = route?.because === "attempted" ? [...hintsOnWait, hintOnOptionalRoute] : hintsOnWait;
     const where = route === undefined ? "" : ` on ${route.name}, but only on other routes`;
-    const ending = site === undefined ? "" : ` Compared with the healthy ids, its way ended at ${site}.`;
+    const ending = site === undefined ? "" : ` Compared with the healthy ids, its way ended ${site}.`;
 
     const evidenceOf = (at: At): string => {
       if (listing !== null) return `${this.#listed(listing, at)} lacked it.${this.#disturbance(submission)}`;

@@ -11,8 +11,8 @@ import { readTracedRequests } from "./traced-requests.js";
 const maxStoredRequests = 200_000;
 
 export interface RequestCollector extends Observer {
-  /** Reads back the requests that have ended so far. */
-  storedRequests(): Promise<readonly TracedRequest[]>;
+  /** Reads back the requests that have ended so far. Resolves to null if the file lacks some of them. */
+  storedRequests(): Promise<readonly TracedRequest[] | null>;
 }
 
 export function collectRequests({ cluster, recording, directory, sharedStates }: RunContext): RequestCollector | null {
@@ -52,6 +52,7 @@ export function collectRequests({ cluster, recording, directory, sharedStates }:
       };
     },
     async storedRequests() {
+      if (count > maxStoredRequests) return null;
       if (file !== undefined) await new Promise((resolve) => file?.write("", resolve));
       return readTracedRequests({ readLines: () => orElse([], () => readJsonLines(path)) });
     },

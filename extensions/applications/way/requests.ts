@@ -7,7 +7,7 @@
 //   UPDATE jobs SET taken … RETURNING …     names another id or finds no work, so the node has turned away
 //
 // Only the first three are certain. The others are inferred, and the diagram shows them as such.
-import { groupBy } from "../../../checker/index.js";
+import { getOrCreate, groupBy } from "../../../checker/index.js";
 import type { Effects } from "../effects/submissions.js";
 import { countWhile } from "../../../common/index.js";
 import type { Operation } from "../../../history/index.js";
@@ -67,7 +67,7 @@ function servesListings(ofKind: readonly TracedRequest[], { sequences }: Effects
 }
 
 export class RequestIndex {
-  readonly #naming: readonly TracedRequest[];
+  readonly #namingById = new Map<number, TracedRequest[]>();
   readonly #broken: readonly TracedRequest[];
   readonly #byTransaction: ReadonlyMap<number | undefined, readonly TracedRequest[]>;
   readonly #byConnection: ReadonlyMap<number, readonly TracedRequest[]>;
@@ -86,7 +86,10 @@ export class RequestIndex {
     const naming = sorted.filter(({ ids }) => ids.length > 0);
     const namingByKind = groupBy(naming, ({ kind }) => kind);
 
-    this.#naming = [...namingByKind.values()].filter((ofKind) => !servesListings(ofKind, effects)).flat();
+    for (const request of [...namingByKind.values()].filter((ofKind) => !servesListings(ofKind, effects)).flat()) {
+      for (const id of request.ids) getOrCreate(this.#namingById, id, () => []).push(request);
+    }
+
     this.#namingKinds = new Set(namingByKind.keys());
     this.#broken = sorted.filter(({ broken }) => broken !== undefined);
     this.#byTransaction = groupBy(sorted, ({ transaction }) => transaction);
@@ -96,7 +99,7 @@ export class RequestIndex {
 
   /** The requests that name an id, and the others of their transactions. */
   certainRequestsOf(id: number): ReadonlySet<TracedRequest> {
-    const naming = this.#naming.filter(({ ids }) => ids.includes(id));
+    const naming = this.#namingById.get(id) ?? [];
     // A transaction may handle a batch. Its requests for the other ids matter only if one of them was broken.
     const isShared = ({ ids, broken }: TracedRequest) => ids.length === 0 || ids.includes(id) || broken !== undefined;
     return new Set(naming.flatMap((request) => this.#transactionOf(request)).filter(isShared));

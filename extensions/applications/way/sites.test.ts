@@ -59,15 +59,21 @@ test("an order that is cancelled unread has one site, whether its request, its a
   const lostRequest = [...queued, sends(select, { broken: "request-lost", answer: undefined }), ...afterwards];
   const lostAnswer = [...queued, sends(select, { broken: "answer-lost" }), ...afterwards];
 
-  expect(sitesOf([lostRequest, lostAnswer, [...queued, ...afterwards]])).toEqual([select]);
+  expect(sitesOf([lostRequest, lostAnswer, [...queued, ...afterwards]])).toEqual([`at ${select}`]);
 });
 
 test("an id that is given up after a refusal is lost at that call, although its job comes again", () => {
-  expect(sitesOf([[...queued, read, refusedCall, cancel, dequeue, readNothing]])).toEqual(["a failed POST /charges"]);
+  expect(sitesOf([[...queued, read, refusedCall, cancel, dequeue, readNothing]])).toEqual([
+    "at a failed POST /charges",
+  ]);
+});
+
+test("a worker that dies just after a refusal has lost the id by its death", () => {
+  expect(sitesOf([[...queued, read, refusedCall, death]])).toEqual(["at BRPOP jobs"]);
 });
 
 test("a refusal that an id has survived is not its site", () => {
-  expect(sitesOf([[...queued, read, refusedCall, dequeue, read, death]])).toEqual(["BRPOP jobs"]);
+  expect(sitesOf([[...queued, read, refusedCall, dequeue, read, death]])).toEqual(["at BRPOP jobs"]);
 });
 
 test("a worker that dies loses its job at its last write, whatever it has read since", () => {
@@ -76,27 +82,51 @@ test("a worker that dies loses its job at its last write, whatever it has read s
       [...queued, death],
       [...queued, read, death],
     ]),
-  ).toEqual(["BRPOP jobs"]);
+  ).toEqual(["at BRPOP jobs"]);
 });
 
 test("a death after a write has the site of a lost answer to that write", () => {
   const lostAnswer = [...queued, sends("UPDATE orders SET taken", { broken: "answer-lost" })];
 
   expect(sitesOf([[...queued, claim, death], lostAnswer], [...queued, claim, call])).toEqual([
-    "UPDATE orders SET taken",
+    "at UPDATE orders SET taken",
   ]);
 });
 
 test("a death after the worker has given the id up does not move the site", () => {
-  expect(sitesOf([[...queued, cancel, death]])).toEqual([select]);
+  expect(sitesOf([[...queued, cancel, death]])).toEqual([`at ${select}`]);
 });
 
-test("an id that was never stored, and one that was never enqueued, have different sites, the more frequent one first", () => {
-  expect(sitesOf([[], [insert], [insert]])).toEqual(["LPUSH jobs", "INSERT INTO orders"]);
+test("an id that was never stored, and one that was never enqueued, have different sites, in the order of the ids", () => {
+  expect(sitesOf([[], [insert], [insert]])).toEqual(["at INSERT INTO orders", "at LPUSH jobs"]);
+});
+
+test("a queue that loses a job, a worker that dies with one, and a worker that drops one are three sites", () => {
+  const sites = sitesOf([
+    [insert, enqueue],
+    [...queued, death],
+    [...queued, read, cancel],
+  ]);
+
+  expect(sites).toEqual(["before BRPOP jobs", "at BRPOP jobs", "before POST /charges"]);
+});
+
+test("a job that is slow keeps its site if the worker dies in it, but one that the worker has long left does not", () => {
+  const lateDeath: Step = (atMs, id) => death(atMs + 5_000, id);
+  const otherCall: Step = (atMs) => call(atMs + 3_000, 1_100_000_000);
+
+  expect(sitesOf([[...queued, lateDeath]])).toEqual(["at BRPOP jobs"]);
+  expect(sitesOf([[...queued, otherCall, lateDeath]])).toEqual([`at ${select}`]);
+});
+
+test("a call that was refused and then succeeded is not the site of a loss on another route", () => {
+  const mail: Step = (atMs, id) => call(atMs, id, { route: "POST /mails" });
+
+  expect(sitesOf([[...queued, read, refusedCall, call]], [...healthyWay, mail])).toEqual(["before POST /mails"]);
 });
 
 test("an id that Minos has not recognised in the queue is not lost there if a worker has had it", () => {
-  expect(sitesOf([[insert, cancel, readNothing]])).toEqual([select]);
+  expect(sitesOf([[insert, cancel, readNothing]])).toEqual([`at ${select}`]);
 });
 
 test("no loss has a site if Minos sees the ids only in the calls", () => {
@@ -104,9 +134,9 @@ test("no loss has a site if Minos sees the ids only in the calls", () => {
 });
 
 test("a verdict shows a rare site beside a frequent one", () => {
-  const { submits, events, sites } = runWith([...Array.from({ length: 8 }, () => [insert]), []]);
-  const waitInVain = { time: 1e12, ...effectsAwaited.of({ outcome: "stopped", bound_ms: 30_000 }) };
-  const history = historyOf(submits, [...events, waitInVain, { time: 1e12, ...lossesLocated.of({ sites }) }]);
+  const { submits, events, sites } = runWith([...Array.from({ length: 400 }, () => [insert]), []]);
+  const waitInVain = { time: 1e13, ...effectsAwaited.of({ outcome: "stopped", bound_ms: 30_000 }) };
+  const history = historyOf(submits, [...events, waitInVain, { time: 1e13, ...lossesLocated.of({ sites }) }]);
   const recorded = {
     mode: "run",
     initial: null,
@@ -117,6 +147,6 @@ test("a verdict shows a rare site beside a frequent one", () => {
 
   const violations = effectsModel.checker.check(recorded).violations as readonly Violation[];
 
-  expect(violations.slice(0, 2).map(({ window }) => window?.site)).toEqual(["LPUSH jobs", "INSERT INTO orders"]);
+  expect(violations.slice(0, 2).map(({ window }) => window?.site)).toEqual(["at LPUSH jobs", "at INSERT INTO orders"]);
   expect(violations[0]?.message).toContain("Compared with the healthy ids, its way ended at LPUSH jobs.");
 });

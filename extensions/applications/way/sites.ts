@@ -5,9 +5,11 @@
 // little about which flaw has lost an id, and a comparison with the ids that had their effects says more:
 //
 //   usual way      INSERT   LPUSH   BRPOP   SELECT   POST /mails
-//   id 1           INSERT   LPUSH   BRPOP   –                       site: SELECT, the first step that it lacks
-//   id 2           INSERT   LPUSH   BRPOP   SELECT   refused        site: a failed POST /mails
-//   id 3           INSERT   LPUSH   BRPOP   SELECT   worker died    site: BRPOP, the last write of that worker
+//   id 1           INSERT   LPUSH   BRPOP                           at SELECT, the first step that it lacks
+//   id 2           INSERT   LPUSH   BRPOP   SELECT   refused        at a failed POST /mails
+//   id 3           INSERT   LPUSH   BRPOP   SELECT   worker died    at BRPOP, the last write of that worker
+//   id 4           INSERT   LPUSH                                   before BRPOP, because no worker has got it
+//   id 5           INSERT   LPUSH   BRPOP   SELECT                  before POST /mails, which the worker has not tried
 //
 // A read changes nothing, so it does not matter whether a worker dies before or after it. And a worker that dies after a
 // write leaves the same behind as one that has lost the answer to it, so both ids get the same site.
@@ -35,16 +37,12 @@ interface UsualStep extends Pick<Visit, "kind" | "server" | "outcome"> {
   readonly callers: ReadonlySet<string>;
 }
 
-type Exit = ReturnType<typeof nodeEvents>[number];
-
 /** The usual way is learned from at least `min` and at most `max` healthy ids. */
 const healthyIds = { min: 5, max: 60 };
 /** A step is usual if this share of those ids has made it. Minos does not recognise each id in each of its requests. */
 const minShareOfUsualStep = 0.7;
-/** Of more lost ids than this, only a sample is followed. */
-const maxLostIds = 300;
-/** A caller that exits within this time of its last step with an id was still working on that id. */
-const maxWorkNs = 2e9;
+/** A caller that exits within this time of its last step with an id was still working on that id, whatever else it has done. */
+const usualWorkNs = 2e9;
 /** Calls and requests are timed by different processes, so their order is uncertain within this time. */
 const maxSkewNs = 1e8;
 
@@ -71,14 +69,13 @@ function visitOfCall({ method, route, caller, timeNs, result }: TimedCall): Visi
 }
 
 /** The visits of an id, in their order. */
-function visitsOf({ id, submits }: Submission, effects: Effects, index: RequestIndex): readonly Visit[] {
+function visitsOf({ id, submits }: Submission, calls: readonly TimedCall[], index: RequestIndex): readonly Visit[] {
   const certain = index.certainRequestsOf(Number(id));
   const ofRequests = [...certain].map((request): Visit => {
     const { kind, caller, server } = request;
     return { kind, caller, server, timeNs: momentOf(request, submits[0].callNs), outcome: outcomeOf(request) };
   });
 
-  const calls = effects.calls.filter(({ ids, result }) => ids.includes(Number(id)) && result !== "lookup");
   return [...ofRequests, ...calls.map(visitOfCall)].toSorted((first, second) => first.timeNs - second.timeNs);
 }
 
@@ -120,8 +117,8 @@ function firstLackingStep(visits: readonly Visit[], usual: readonly UsualStep[])
 }
 
 /**
- * A visit of the last try in which an id has come furthest. A lost id may be delivered again and again, but such a later try
- * ends sooner, because the job finds nothing to do. So this is the visit of the step that was made for the last time first.
+ * A visit of the try in which an id was lost. The id may be delivered again afterwards, but such a later try ends sooner, because
+ * the job finds nothing to do. So this takes the latest visit of each step, and of those the earliest, which no later try has repeated.
  */
 function visitOfLastTry(visits: readonly Visit[], usual: readonly UsualStep[]): Visit | undefined {
   const made = usual.flatMap((step) => {
@@ -134,31 +131,57 @@ function visitOfLastTry(visits: readonly Visit[], usual: readonly UsualStep[]): 
   return ofLastCallers.toSorted((first, second) => first.timeNs - second.timeNs)[0];
 }
 
-/** Whether a caller has died in the middle of its usual work on an id. `visits` are all that it has made with that id. */
-function hasDiedAtWork(visits: readonly Visit[], usual: readonly UsualStep[], exitNs: TimeNs): boolean {
-  // The request that was under way at the exit has no answer.
-  const last = visits.findLast(
-    (visit) => visit.timeNs <= exitNs && (isUsual(visit, usual) || visit.outcome !== "unanswered"),
-  );
-  return last !== undefined && isUsual(last, usual) && exitNs - last.timeNs <= maxWorkNs;
+/** What the search for sites knows about a whole run. */
+interface Traffic {
+  readonly usual: readonly UsualStep[];
+  readonly exits: ReturnType<typeof nodeEvents>;
+  readonly calls: readonly TimedCall[];
 }
 
-function siteOf(visits: readonly Visit[], usual: readonly UsualStep[], exits: readonly Exit[]): string | null {
+/** Whether the caller of `lastTry` has died in the middle of its usual work on an id. `visits` are all that it has made with that id. */
+function hasDiedAtWork(lastTry: Visit, visits: readonly Visit[], { usual, exits, calls }: Traffic): boolean {
+  const exit = exits.find(({ node, time }) => node === lastTry.caller && time >= lastTry.timeNs);
+  if (exit === undefined) return false;
+
+  // The request that was under way at the exit has no answer.
+  const last = visits.findLast(
+    (visit) => visit.timeNs <= exit.time && (isUsual(visit, usual) || visit.outcome !== "unanswered"),
+  );
+  // A failed call only keeps the worker at its job for longer.
+  if (last === undefined || !(isUsual(last, usual) || isCall(last))) return false;
+
+  const doneByNs = last.timeNs + usualWorkNs;
+  const hasGoneOn = ({ caller, timeNs }: TimedCall): boolean =>
+    caller === last.caller && timeNs > doneByNs && timeNs < exit.time;
+  // Without any calls, only the time can tell a slow job from one that had long been dropped.
+  return exit.time <= doneByNs || (calls.length > 0 && !calls.some(hasGoneOn));
+}
+
+/** The call that has failed in the last try of an id, and has not succeeded since. */
+function failedCallOf(lastTry: Visit, visits: readonly Visit[]): Visit | undefined {
+  const lastByRoute = firstOfEach(visits.filter(isCall).toReversed(), ({ kind }) => kind);
+  return lastByRoute.find(({ outcome, timeNs }) => outcome === "failed" && timeNs >= lastTry.timeNs - maxSkewNs);
+}
+
+function siteOf(visits: readonly Visit[], traffic: Traffic): string | null {
+  const { usual } = traffic;
   const lacking = firstLackingStep(visits, usual);
   const lastTry = visitOfLastTry(visits, usual);
-  if (lacking === undefined || lastTry === undefined) return lacking?.kind ?? null;
-
-  const failedCall = visits.findLast((visit) => isCall(visit) && visit.outcome === "failed");
-  if (failedCall !== undefined && failedCall.timeNs >= lastTry.timeNs - maxSkewNs) return `a failed ${failedCall.kind}`;
+  if (lacking === undefined) return null;
+  if (lastTry === undefined) return `at ${lacking.kind}`;
 
   const ofCaller = visits.filter(({ caller }) => caller === lastTry.caller);
-  const exit = exits.find(({ node, time }) => node === lastTry.caller && time >= lastTry.timeNs);
-  const hasDied = exit !== undefined && hasDiedAtWork(ofCaller, usual, exit.time);
-  // Minos sees each call that arrives. If none has, something has stopped the caller as a death would have.
-  if (!hasDied && !isCall(lacking)) return lacking.kind;
+  if (hasDiedAtWork(lastTry, ofCaller, traffic)) {
+    const made = usual.filter((step) => ofCaller.some((visit) => isStep(visit, step)));
+    return `at ${(made.findLast(({ kind }) => !isRead(kind)) ?? lastTry).kind}`;
+  }
 
-  const made = usual.filter((step) => ofCaller.some((visit) => isStep(visit, step)));
-  return (made.findLast(({ kind }) => !isRead(kind)) ?? lastTry).kind;
+  const failedCall = failedCallOf(lastTry, visits);
+  if (failedCall !== undefined) return `at a failed ${failedCall.kind}`;
+
+  // A node that has the id may fail at a request without sending it, because the server is down.
+  const hasHadId = visits.some(({ caller }) => lacking.callers.has(caller));
+  return `${hasHadId && !isCall(lacking) ? "at" : "before"} ${lacking.kind}`;
 }
 
 /** At most `count` items, which are spread evenly over all. */
@@ -168,8 +191,9 @@ function sampleOf<Item>(items: readonly Item[], count: number): readonly Item[] 
 }
 
 /**
- * The sites of the accepted ids that lack an effect, with the most frequent first. Empty if Minos has not seen the ids in the
- * requests between the services, or too few healthy ones. `events` are those of the history.
+ * The sites of the accepted ids that lack an effect, in the order of their first ids. The first is most likely that of the
+ * flaw, because further ids may only have been in the same batch, or have waited behind it. Empty if Minos has not seen the ids
+ * in the requests between the services, or too few healthy ones. `events` are those of the history.
  */
 export function sitesOfLosses(
   effects: Effects,
@@ -181,14 +205,23 @@ export function sitesOfLosses(
   if (lost.size === 0 || healthy.length < healthyIds.min) return [];
 
   const index = new RequestIndex(requests, effects);
-  const usual = usualStepsOf(sampleOf(healthy, healthyIds.max).map((id) => visitsOf(id, effects, index)));
+  const attempts = effects.calls.filter(({ result }) => result !== "lookup");
+  const callsById = groupBy(
+    attempts.flatMap((call) => call.ids.map((id) => ({ id, call }))),
+    ({ id }) => String(id),
+  );
+  const wayOf = (submission: Submission): readonly Visit[] => {
+    const calls = callsById.get(submission.id)?.map(({ call }) => call) ?? [];
+    return visitsOf(submission, calls, index);
+  };
+
+  const usual = usualStepsOf(sampleOf(healthy, healthyIds.max).map(wayOf));
   if (usual.every(isCall)) return [];
 
-  const exits = nodeEvents(events, "exited");
-  const siteOfId = (submission: Submission): string | null =>
-    siteOf(visitsOf(submission, effects, index), usual, exits);
-  const bySite = [...groupBy(sampleOf([...lost], maxLostIds), siteOfId)];
-  return bySite
-    .toSorted(([, first], [, second]) => second.length - first.length)
-    .map(([site, alike]) => ({ ...(site !== null && { site }), ids: alike.slice(0, maxShown).map(({ id }) => id) }));
+  const traffic = { usual, exits: nodeEvents(events, "exited"), calls: effects.calls };
+  const bySite = groupBy([...lost], (submission) => siteOf(wayOf(submission), traffic));
+  return [...bySite].map(([site, alike]) => ({
+    ...(site !== null && { site }),
+    ids: alike.slice(0, maxShown).map(({ id }) => id),
+  }));
 }
