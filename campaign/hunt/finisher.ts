@@ -252,7 +252,7 @@ function experimentsOf(find: Find, shrunk: ShrunkRun, turns: number): Experiment
     clean_trials: attempts.reduce((sum, { end, trials }) => sum + (end === "clean" ? trials.length : 0), 0),
     measured,
     rate: describeRate(measured),
-    steps: [...describeSteps(best, find.limits.kinds)],
+    steps: confirmed?.steps ?? [...describeSteps(best, find.limits.kinds)],
     latest: confirmed && { message: confirmed.summary, report },
     ...(confirmed !== null && { signature, cause, side_effects: [...sideEffects], log_lines: confirmed.log_lines }),
   };

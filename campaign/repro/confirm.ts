@@ -9,13 +9,14 @@ import {
   brokenPromiseOf,
   confirmationFileName,
   decodeReport,
+  phraseOf,
   sentencesOf,
   type Confirmation,
 } from "../../reports/index.js";
 import { jsonLines, matches, runDirectoryAt, writeText } from "../../run/index.js";
 import { readReport, rebuildReport } from "../rebuild-report.js";
 import type { ShrunkRun } from "./shrink-run.js";
-import { describeSteps } from "./steps.js";
+import { describeSteps, type ToldFaults } from "./steps.js";
 import type { Find } from "./trials/find.js";
 import { minFailuresForRate } from "./trials/measurement.js";
 import { describeRate } from "./trials/rate-text.js";
@@ -49,6 +50,13 @@ function commonLogLines(recorded: Decoded, repeats: readonly Decoded[]): readonl
     .map(({ text }) => text);
 }
 
+function toldFaultsOf(repeat: Decoded | undefined, { limits }: Find): ToldFaults {
+  const inPlanOrder = repeat?.run.faults.toSorted((first, second) => first.record.fault - second.record.fault) ?? [];
+  return inPlanOrder
+    .filter(({ record }) => record.confirmedOnNs !== null)
+    .map((fault) => ({ kind: fault.record.kind, phrase: phraseOf([fault], { faultKinds: limits.kinds }) }));
+}
+
 function summaryOf(repeat: Decoded | undefined): string | undefined {
   const [violation] = repeat?.run.payload.verdict.violations ?? [];
   if (repeat?.story == null || violation === undefined) return undefined;
@@ -75,7 +83,7 @@ export function confirm(find: Find, { attempts, best, isSmall, measurement }: Re
   const repeats = compared.map((report) => decodedAt(dirname(report)));
 
   const confirmation: Confirmation = {
-    steps: [...describeSteps(best, find.limits.kinds)],
+    steps: [...describeSteps(best, find.limits.kinds, toldFaultsOf(repeats[0], find))],
     rate: describeRate(measurement),
     log_lines: [...commonLogLines(decodedAt(find.folder), repeats)],
   };

@@ -7,38 +7,32 @@ import type { Candidate } from "./trials/candidate.js";
 /** A time below this is hard to keep by hand, and the order of the steps says enough. */
 const minToldOffsetMs = 50;
 
-/** A fault of this length only stands for a node that starts again at once. */
-const maxUntoldLengthMs = 1;
+/** What Minos did in a repeat: the kind of each fault, and the phrase with which a story tells it. */
+export type ToldFaults = readonly { readonly kind: string; readonly phrase: string }[];
 
-/** A sentence may begin with the name of a node, which keeps its spelling. */
-function capitalised(text: string, targets: readonly string[]): string {
-  if (targets.some((node) => text.startsWith(`${node} `))) return text;
-  return text.charAt(0).toUpperCase() + text.slice(1);
-}
-
-/** The steps of a candidate: its faults, and then the writes of the program if a model of objects has seen the failure. */
-export function describeSteps({ injected, modelWrites }: Candidate, kinds: FaultKinds): readonly string[] {
-  const ofFaults = stepsOfFaults(injected, kinds);
+/**
+ * The steps of a candidate: its faults, and then the writes of the program if a model of objects has seen the failure. The
+ * faults are worded as `told` has them, or else by their titles.
+ */
+export function describeSteps(candidate: Candidate, kinds: FaultKinds, told: ToldFaults = []): readonly string[] {
+  const { injected, modelWrites } = candidate;
+  const ofFaults = injected.map((step) => describeStep(step, injected, kinds, told));
   if (modelWrites === undefined) return ofFaults;
 
   const opening = injected.length === 0 ? "Without any fault" : "All the while";
   return [...ofFaults, `${opening}, a client reads an object, and draws its writes from ${modelWrites.join(", ")}.`];
 }
 
-/**
- * One sentence for each fault, as in "Paused: n2, for 709 ms, from 200 ms into step 1." The nodes are those of the
- * recorded run.
- */
-function stepsOfFaults(injected: readonly InjectedFault[], kinds: FaultKinds): readonly string[] {
-  return injected.map((step) => {
-    const { fault, targets } = step;
-    const role = "target" in fault && fault.target.by === "leader" ? " (the leader)" : "";
-    const action = capitalised(describeFault(fault, targets, kinds).begins, targets) + role;
-    if (!isInForeground(step)) return `${action}, during the steps that follow.`;
+/** One sentence, as in "Minos paused n2 for 709 ms, aiming at the leader, from 200 ms into step 1." */
+function describeStep(step: InjectedFault, all: readonly InjectedFault[], kinds: FaultKinds, told: ToldFaults): string {
+  const { fault, targets } = step;
+  // A repeat injects the faults in the order of the plan, and a loop only adds more of them.
+  const position = all.filter((other) => other.fault.kind === fault.kind).indexOf(step);
+  const phrase = told.filter(({ kind }) => kind === fault.kind)[position]?.phrase;
 
-    const length = fault.for_ms > maxUntoldLengthMs ? `, for ${formatDuration(fault.for_ms)}` : "";
-    return `${action}${length}${describeStart(step, injected)}.`;
-  });
+  const action = `Minos ${phrase ?? `injected "${describeFault(fault, targets, kinds).title}"`}`;
+  const role = "target" in fault && fault.target.by === "leader" ? ", aiming at the leader" : "";
+  return `${action}${role}${isInForeground(step) ? describeStart(step, all) : ", during the other steps"}.`;
 }
 
 /** Says when a step begins, counted from the first step of its sequence. */

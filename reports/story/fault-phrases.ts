@@ -55,7 +55,7 @@ function partsOf(faults: readonly FaultSpan[], hasEnded: boolean): PhraseParts {
 }
 
 /** The phrase that follows "Minos", for one fault or for several of one kind that are told as one. */
-export function phraseOf(faults: readonly FaultSpan[], { faultKinds }: Scene): string {
+export function phraseOf(faults: readonly FaultSpan[], { faultKinds }: Pick<Scene, "faultKinds">): string {
   const [first] = faults;
   if (first === undefined) return "";
   const { kind, title, healRequestedNs, confirmedOffNs } = first.record;

@@ -76,3 +76,14 @@ test.each([
 ])("%s counts with and without a split brain", (_, signature) => {
   expect(withAndWithoutSplitBrain.map(isOf(signature))).toEqual([true, false, true]);
 });
+
+test("a diverged replica of an object repeats a wrong answer of the same model, and not one of another model", () => {
+  const ofModel = (name: Symptom["class"], model: string): Symptom => ({
+    class: name,
+    window: { fromNs: 0, likelyNs: 0, toNs: 1, object: { model, writes: [] } },
+  });
+  const signature = signatureOf([ofModel("wrong answer", "stream")]);
+
+  expect(matches(signature, ofModel("replica divergence", "stream"))).toBe(true);
+  expect(matches(signature, ofModel("replica divergence", "consumer"))).toBe(false);
+});

@@ -66,6 +66,8 @@ const classesOfSeveralBugs = ["assertion", "missed event"];
 const mayBeLoss = ({ class: name, evidence }: Symptom): boolean =>
   classesOfLoss.includes(name) && !(name === "stale read" && evidence === "decided-log");
 
+const isWrongState = (name: string): boolean => name === "wrong answer" || name === "replica divergence";
+
 /** The checkers each of whose classes is a promise of its own. A lost charge and a double one are two bugs. */
 const checkersOfSeparatePromises = ["effects", "rule", "progress"];
 
@@ -131,6 +133,8 @@ export function hasShapeOf(signature: Signature, violation: Symptom): boolean {
   if (excludesDocumented && violation.documented !== undefined) return false;
   if (crash !== undefined && crash !== kindOfCrash(violation.logLine ?? "")) return false;
   if (checker !== undefined) return violation.checker === checker;
+  // A wrong state of an object is a wrong answer if a client meets it first, and a divergence if the read of a replica does.
+  if (model !== undefined && classes.some(isWrongState)) return isWrongState(violation.class);
   return isSplitBrain || classes.includes(violation.class) || (isLoss && mayBeLoss(violation));
 }
 

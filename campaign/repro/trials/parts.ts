@@ -167,7 +167,9 @@ export function guesserFor(find: Find, candidate: Candidate): (random: Random) =
 
   const chances = chancesOfEachTrial(find, trialsOf(candidate));
   const chanceOfWorkload = (name: string): number => {
-    if (symptom.workload === null) return equalChance(workloads.length);
+    // A model of objects sends its own operations, so its failure seldom needs any workload.
+    if (symptom.workload === null && modelWrites.length === 0) return equalChance(workloads.length);
+
     const { witness, anyOther } = chancesOfWorkloads;
     return name === symptom.workload ? witness : anyOther / Math.max(1, workloads.length - 1);
   };

@@ -117,7 +117,10 @@ export function brokenPromiseOf({ payload: { plan, verdict, run } }: Run, violat
   const model = ofWorkload?.consistency ?? verdict.consistency ?? isolationOf(verdict)?.level ?? checkedModel;
   const modelPromise =
     model in modelMeanings ? `${model}. ${modelMeanings[model]}` : `the rules of the model "${model}".`;
-  const promise = promiseByClass.has(violation.class) ? `${promiseByClass.get(violation.class)}.` : modelPromise;
+  const object = violation.window?.object;
+  const ofObject = object && `each object behaves as its model "${object.model}" says`;
+  const ownPromise = ofObject ?? promiseByClass.get(violation.class);
+  const promise = ownPromise === undefined ? modelPromise : `${ownPromise}.`;
   return `The promise that was tested: ${promise}`;
 }
 
