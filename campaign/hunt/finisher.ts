@@ -35,9 +35,10 @@ import { otherFailuresIn, withTurn } from "./other-failures.js";
 
 /**
  * The share of the machine's time that the repeats get. With half of it from the start, hunts missed bugs in releases that have
- * several. But once each family has had a trial, the search mostly meets the same failures again.
+ * several. But once each family has had a trial, the search mostly meets the same failures again. And while every run ends in one
+ * and the same failure, it learns nothing.
  */
-const sharesOfRepeats = { whileFamiliesWait: 0.25, afterwards: 0.5 };
+const sharesOfRepeats = { whileFamiliesWait: 0.25, afterwards: 0.5, whileBlocked: 0.85 };
 /** A turn lasts this many times the boot and the end of a cluster, which makes 200 s for local processes. */
 const turnPerOverhead = 20;
 /** A turn that is shorter than this many of those times would end before its first run. */
@@ -156,6 +157,10 @@ export class Finisher implements WorkBesideRuns {
 }
 
 export function shareOfRepeats({ endedRuns, possiblePairs }: Tally): number {
+  const [first, ...others] = endedRuns.map(({ result }) => (result.valid === false ? result.find : undefined));
+  const isBlocked = first !== undefined && others.length > 0 && others.every((find) => find === first);
+  if (isBlocked) return sharesOfRepeats.whileBlocked;
+
   const begun = new Set(endedRuns.flatMap(({ result }) => result.reached?.trials.flatMap(familiesOf) ?? []));
   const hasWaitingFamily = [...possiblePairs.values()].some(({ family }) => !begun.has(family));
   return hasWaitingFamily ? sharesOfRepeats.whileFamiliesWait : sharesOfRepeats.afterwards;
@@ -188,7 +193,8 @@ export function failureGroupsIn(tally: Tally) {
 
 /**
  * The finds that deserve a turn, in their order. A symptom that no confirmed find has comes first, because it is most
- * likely a further bug. Otherwise those with fewer turns do.
+ * likely a further bug. Otherwise those with fewer turns do, and then those with less work left. In a slow system, equal turns
+ * would confirm nothing. So a find that has come again in its first turn gets its second one at once.
  */
 export function openFindsIn(tally: Tally): readonly OpenFind[] {
   const groups = failureGroupsIn(tally);
@@ -205,10 +211,11 @@ export function openFindsIn(tally: Tally): readonly OpenFind[] {
     if (chosen?.directory === undefined || !deservesTurn(subject.repeats, turns, runs.length)) return [];
 
     const { run, directory, repeatFolders = [], repeats } = chosen;
-    const rank = turns + Number(confirmedSymptoms.includes(subject.find));
-    return { run, directory, repeatFolders, repeats, rank };
+    const countedTurns = turns === 1 && repeats?.is_reproduced === true ? -1 : turns;
+    const rank = countedTurns + Number(confirmedSymptoms.includes(subject.find));
+    return { run, directory, repeatFolders, repeats, rank, cost: costOf(chosen) };
   });
-  return open.toSorted((first, second) => first.rank - second.rank);
+  return open.toSorted((first, second) => first.rank - second.rank || first.cost - second.cost);
 }
 
 /**

@@ -341,6 +341,21 @@ describe("the turns of repeats", () => {
     expect(openRunsOf(record)).toEqual([3, 2]);
   });
 
+  test("a find that has come again gets its second turn before another gets its first, but not its third", () => {
+    const record = huntWith(violationAfter([], "unavailable"), violationAfter(["kill"]));
+    const cameAgain = { ...inVain, is_reproduced: true, steps: ["Minos killed n1."] };
+
+    const orders = [1, 2].map((turns) => {
+      record.repeated(1, { ...cameAgain, turns });
+      return openRunsOf(record);
+    });
+
+    expect(orders).toEqual([
+      [2, 1],
+      [1, 2],
+    ]);
+  });
+
   test("a failure that did not come again gets a second turn only if the search has met it twice", () => {
     const once = huntWith(violationAfter(["kill"]));
     const twice = huntWith(violationAfter(["kill"]), violationAfter(["kill"]));
@@ -394,4 +409,18 @@ test("the repeats get half of the machine only once each family has had a trial"
   });
 
   expect(shares).toEqual([0.25, 0.5]);
+});
+
+test("the repeats get most of the machine while every run ends in the same failure", () => {
+  const sharesAfter = (classes: readonly string[]): number => {
+    const record = newRecord(newResultsFolder(), huntWork(null, { words: { on: "local" } }));
+    record.canTry([{ workload: "set", family: "churn" }]);
+    for (const [run, find] of classes.entries()) {
+      record.drew(run, { workload: "set", nemesis: "churn", settings: null, seed: run });
+      record.ended(run, resultOf(1, { find }), true);
+    }
+    return shareOfRepeats(record.tally);
+  };
+
+  expect([["loss"], ["loss", "loss"], ["loss", "loss", "crash"]].map(sharesAfter)).toEqual([0.25, 0.85, 0.25]);
 });

@@ -52,7 +52,7 @@ function jar(...bugs: readonly PlantedBug[]): SetUp {
 }
 
 /** The application of test/job-queues on this queue, with the flaws of these names. */
-function orders(queue: string, ...bugs: readonly PlantedBug[]): SetUp {
+export function orders(queue: string, ...bugs: readonly PlantedBug[]): SetUp {
   const flaws = joinedNamesOf(bugs);
 
   function prepare(folder: string): Target {
