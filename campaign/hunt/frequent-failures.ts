@@ -21,8 +21,14 @@ export interface ContinuingRun {
   readonly families: readonly string[];
 }
 
-/** A violation after which the system can go on. `find` is equal for those with the same symptom. */
-type TransientFailure = Pair & { readonly find: string };
+/** A violation after which the system can go on. */
+interface TransientFailure {
+  readonly workload: string;
+  /** Null if the violation has come before the first trial. */
+  readonly family: string | null;
+  /** Equal for the failures with one symptom. */
+  readonly find: string;
+}
 
 /**
  * A loss of data is not transient, because it explains whatever follows it, and a lost effect ends its run in any case. Neither is
@@ -36,7 +42,7 @@ function transientFailureOf({ result }: DrawnRun): TransientFailure | null {
   if (violations.length === 0 || mayBeLoss) return null;
 
   const { workload = null, family = null } = originOf(result) ?? {};
-  return workload === null || family === null ? null : { workload, family, find };
+  return workload === null ? null : { workload, family, find };
 }
 
 /** One failure for each key that several have. */
@@ -70,7 +76,7 @@ export function dueContinuingRuns(
   const ofWorkloads = repeatedBy(failures, ({ workload, find }) => `${workload} ${find}`);
 
   return [
-    ...ofFamilies.map(({ workload, family }) => ({ workload, families: [family] })),
+    ...ofFamilies.map(({ workload, family }) => ({ workload, families: family === null ? [] : [family] })),
     ...ofWorkloads.map(({ workload }) => ({ workload, families: familiesThatNeed(workload, pairs) })),
   ]
     .map(({ workload, families }) => ({

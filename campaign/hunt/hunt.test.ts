@@ -161,13 +161,12 @@ describe("a run", () => {
     const usual = choiceOf(3);
     const choice = { ...usual, pairs: [...usual.pairs, { workload: "set", family: "compactions" }] };
     const { make, begin } = sessionOf({ ...smallHunt, choices: [choice] });
+    const beforeFirstTrial = (cell: Cell): RunSummary => {
+      const result = failureIn("recovery", "early event")(cell);
+      return { ...result, violations: (result.violations ?? []).map(({ trial: _trial, ...violation }) => violation) };
+    };
 
-    const cells = [
-      make(failureIn("churn", "early event")),
-      make(failureIn("recovery", "early event")),
-      begin(),
-      begin(),
-    ];
+    const cells = [make(failureIn("churn", "early event")), make(beforeFirstTrial), begin(), begin()];
 
     expect(cells.map((cell) => cell?.on_violation)).toEqual([undefined, undefined, "continue", undefined]);
     expect(cells[2]).toMatchObject({ nemesis: "compactions", workload: "set" });
