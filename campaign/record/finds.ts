@@ -55,7 +55,7 @@ export interface Find extends RunGroup {
   readonly log_lines: readonly string[];
   /** How often the small plan has failed, or null if the find is not confirmed. */
   readonly measured: Repeats["measured"] | null;
-  /** Those of `runs` that lack the crash point of the cause, but whose kills may have hit it by luck. Absent if there are none. */
+  /** The numbers of the runs that lack the crash point of the cause, but whose kills may have hit it by luck. Absent if there are none. */
   readonly doubtful_runs?: readonly number[];
   /** Set if no run of the search has had the failure, but only a repeat of another find. `runs` then has the repeated run. */
   readonly only_in_repeat?: true;

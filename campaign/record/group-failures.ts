@@ -38,7 +38,7 @@ export interface FailureGroup<Run> {
   readonly subject: Run;
   /** All its runs, in the given order. */
   readonly runs: readonly Run[];
-  /** Those of them that can have had the cause only by luck. */
+  /** The runs of the group that lack the crash point of its cause, and whose plain kills may have hit that point by luck. */
   readonly doubtfulRuns: readonly Run[];
 }
 
@@ -113,14 +113,11 @@ export function groupFailures<Run extends FailedRun>(failed: readonly Run[]): re
     const explaining = subjects.has(run) ? run : confirmed.findLast((other) => fits(run, other));
     return explaining && subjects.get(explaining);
   };
-  const symptomOf = symptomsAmong(failed.filter((run) => subjectOf(run) === undefined));
-  const unexplained = groupBy(
-    failed.filter((run) => subjectOf(run) === undefined),
-    symptomOf,
-  );
+  const unexplained = failed.filter((run) => subjectOf(run) === undefined);
+  const symptomOf = symptomsAmong(unexplained);
 
   const luckySubjects = new Map<Run, Run>();
-  for (const runs of unexplained.values()) {
+  for (const runs of groupBy(unexplained, symptomOf).values()) {
     const subject = [...subjects.values()].find((other) => haveHitByLuck(runs, other));
     if (subject !== undefined) for (const run of runs) luckySubjects.set(run, subject);
   }

@@ -57,8 +57,9 @@ export interface ShrunkRun {
   /** Whether any run has shown the failure again. If not, `best` is the whole find. */
   readonly isReproduced: boolean;
   /**
-   * Whether it has, and `best` is small enough to stand for its bug. Either the search tries no further removal, or each of
-   * a few faults has been missed by a valid run. The proof that each is needed takes many more such runs.
+   * Whether the failure has come again, and `best` is small enough to stand for its bug. Either the search tries no further
+   * removal, or `best` has only a few faults, and for each of them a run was valid that lacked it or one of its details. The
+   * proof that each fault is needed takes many more such runs.
    */
   readonly isSmall: boolean;
   readonly best: Candidate;
