@@ -6,6 +6,7 @@ import { text } from "node:stream/consumers";
 import { Command } from "commander";
 import { packageInfo } from "../../common/index.js";
 import { table } from "../table.js";
+import { heldOutSetUps } from "./held-out.js";
 import { scoreOf, type ScoredFind } from "./score.js";
 import { setUps, type SetUp } from "./set-ups.js";
 
@@ -21,10 +22,11 @@ const program = new Command("npm run bench -- finds")
 const options = program.opts<{ list?: true; budget: string; results?: string }>();
 const resultsFolder = resolve(options.results ?? join(root, ".cache", `finds-${Date.now()}`));
 
-const named = (beginning: string): readonly SetUp[] => setUps.filter(({ name }) => name.startsWith(beginning));
+const allSetUps = [...setUps, ...heldOutSetUps];
+const named = (beginning: string): readonly SetUp[] => allSetUps.filter(({ name }) => name.startsWith(beginning));
 const unknown = program.args.find((beginning) => named(beginning).length === 0);
 if (unknown !== undefined) program.error(`no set-up begins with "${unknown}"; --list prints them all`);
-const chosen = program.args.length === 0 ? setUps : [...new Set(program.args.flatMap(named))];
+const chosen = program.args.length === 0 ? allSetUps : [...new Set(program.args.flatMap(named))];
 
 /** Resolves to the summary of the hunt, as JSON. */
 async function hunt(setUp: SetUp): Promise<string> {

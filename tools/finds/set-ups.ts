@@ -37,7 +37,7 @@ export interface SetUp {
 const joinedNamesOf = (bugs: readonly PlantedBug[]): string => bugs.map(({ name }) => name).join("+");
 
 /** Jar with the patches of these names, from test/jar/wrong. */
-function jar(...bugs: readonly PlantedBug[]): SetUp {
+export function jar(...bugs: readonly PlantedBug[]): SetUp {
   const variant = joinedNamesOf(bugs);
 
   return {
@@ -53,6 +53,11 @@ function jar(...bugs: readonly PlantedBug[]): SetUp {
 
 /** The application of test/job-queues on this queue, with the flaws of these names. */
 export function orders(queue: string, ...bugs: readonly PlantedBug[]): SetUp {
+  return ordersWithSettings(queue, [], bugs);
+}
+
+/** The same application with further settings, such as `PROMISE=exactly-once`. */
+export function ordersWithSettings(queue: string, settings: readonly string[], bugs: readonly PlantedBug[]): SetUp {
   const flaws = joinedNamesOf(bugs);
 
   function prepare(folder: string): Target {
@@ -65,7 +70,7 @@ export function orders(queue: string, ...bugs: readonly PlantedBug[]): SetUp {
     }
 
     const application = ["--compose", "compose.yaml,orders.yaml", "--client", "python3 client.py"];
-    const args = [...application, "--set", `QUEUE=${queue},FLAWS=${flaws}`];
+    const args = [...application, "--set", [`QUEUE=${queue}`, `FLAWS=${flaws}`, ...settings].join(",")];
     return { args, cwd, environment: { IMAGE_PREFIX: "minos.local/stand-in/" } };
   }
   return { name: `${queue}-${flaws}`, bugs, prepare };
@@ -95,9 +100,9 @@ function release(system: keyof typeof releases, ...bugs: readonly PlantedBug[]):
   return { name: `${system}-${joinedNamesOf(bugs)}`, bugs, ...ownBugs, prepare };
 }
 
-const planted = (name: string, sign: RegExp, guilty = sign): PlantedBug => ({ name, sign, guilty });
+export const planted = (name: string, sign: RegExp, guilty = sign): PlantedBug => ({ name, sign, guilty });
 /** The sign of a bug that is alone in its set-up. */
-const anyFind = /./;
+export const anyFind = /./;
 const failedWrite = /(?:EIO|ENOSPC|error) at write log|"write log[^"]*" of \w+ fail/;
 
 const givesUp = planted("gives-up", /which Minos refused/, /outside service/);

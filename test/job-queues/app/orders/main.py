@@ -18,16 +18,43 @@ queue = importlib.import_module(f"with_{os.environ['QUEUE']}")
 SCHEMA = """CREATE TABLE IF NOT EXISTS orders (
     id serial PRIMARY KEY, mail bigint NOT NULL, state text DEFAULT 'new', queued timestamptz DEFAULT now())"""
 OVERDUE = "UPDATE orders SET queued = now() WHERE state = 'new' AND queued < now() - interval '4 s' RETURNING id"
+INSERT_ONE = "INSERT INTO orders (mail) VALUES (%s) RETURNING id"
+INSERT_MANY = "INSERT INTO orders (mail) SELECT unnest(%s::bigint[]) RETURNING id"
+
+buffered_mails = []
 
 
 def accept(mail):
+    if "buffers-orders" in FLAWS:
+        buffered_mails.append(mail)
+        return
+
     try:
-        [(order,)] = query("INSERT INTO orders (mail) VALUES (%s) RETURNING id", mail)
+        [(order,)] = query(INSERT_ONE, mail)
     except psycopg.OperationalError:
         if "trusts-insert" in FLAWS:
             return
-        raise
+        if "repeats-insert" not in FLAWS:
+            raise
+        [(order,)] = query(INSERT_ONE, mail)
     queue.enqueue(order)
+
+
+def store_buffered_orders():
+    """A batch stays in the buffer until the database has it, so an error of the database loses nothing."""
+    while True:
+        time.sleep(0.5)
+        batch = buffered_mails.copy()
+        if not batch:
+            continue
+
+        try:
+            orders = query(INSERT_MANY, batch)
+            del buffered_mails[:len(batch)]
+            for (order,) in orders:
+                queue.enqueue(order)
+        except Exception as error:
+            print(f"could not store and enqueue the buffered orders: {error!r}")
 
 
 def enqueue_overdue_orders():
@@ -62,6 +89,8 @@ if sys.argv[1] == "api":
     query(SCHEMA)
     queue.connect()
     threading.Thread(target=enqueue_overdue_orders, daemon=True).start()
+    if "buffers-orders" in FLAWS:
+        threading.Thread(target=store_buffered_orders, daemon=True).start()
     Server(("", 8000), Handler).serve_forever()
 else:
     queue.work()

@@ -1,0 +1,40 @@
+// The set-ups that were written without any knowledge of how Minos groups failures. They show whether its rules also fit
+// bugs on which nobody has tuned them, so do not read this file while you work on those rules.
+import { anyFind, jar, orders, ordersWithSettings, planted, type SetUp } from "./set-ups.js";
+
+const buffersOrders = planted(
+  "buffers-orders",
+  /(?:killed|stopped|restarted|power of) [^\n.]*\bapi\b|no request or call/,
+  /(?:killed|stopped|restarted|power of) [^\n.]*\bapi\b/,
+);
+const locksWithoutExpiry = planted(
+  "locks-without-expiry",
+  /HSETNX|HDEL|(?:killed|stopped|restarted|power of) [^\n.]*\b(?:worker|caller|queue)|Minos [^\n.]*\bqueue\b/,
+  /HSETNX|HDEL|(?:killed|stopped|restarted|power of) [^\n.]*\b(?:worker|caller)/,
+);
+
+const repeatsInsert = planted("repeats-insert", /INSERT|Minos [^\n.]*\bdb\b/, /INSERT|\bdb\b/);
+const renewsKey = planted("renews-key", /(?:every second (?:answer of|call to)|one caller to) the outside service/);
+
+const ignoresSnapshotError = planted(
+  "ignores-snapshot-error",
+  /(?:EIO|ENOSPC|error) at write snapshot|"write snapshot[^"]*" of \w+ fail/,
+);
+const ignoresReadError = planted(
+  "ignores-read-error",
+  /(?:EIO|error) at (?:read|open) (?:log|snapshot)|"(?:read|open) (?:log[^"]*|snapshot)" of \w+ fail/,
+);
+
+const ignoresShortWrite = planted(
+  "ignores-short-write",
+  anyFind,
+  /short\S* at write log|"write log[^"]*" of \w+ fail with [^,]*short/,
+);
+
+/** These set-ups are named by numbers, so that the results of the benchmark do not give their bugs away. */
+export const heldOutSetUps: readonly SetUp[] = [
+  orders("huey", buffersOrders, locksWithoutExpiry),
+  ordersWithSettings("pgqueuer", ["PROMISE=exactly-once"], [repeatsInsert, renewsKey]),
+  jar(ignoresSnapshotError, ignoresReadError),
+  jar(ignoresShortWrite),
+].map((setUp, index) => ({ ...setUp, name: `held-out-${index + 1}` }));
