@@ -40,9 +40,10 @@ const decodedAt = (folder: string) => orElse(null, () => decodeReport(readReport
 type Decoded = ReturnType<typeof decodedAt>;
 
 /** The lines that are leads in the first run and in all its repeats. One repeat is too few, because many lines follow each fault. */
-function commonLogLines(recorded: Decoded, repeats: readonly Decoded[]): readonly string[] {
+function commonLogLines(find: Find, repeats: readonly Decoded[]): readonly string[] {
   if (repeats.length < 2) return [];
 
+  const recorded = decodedAt(find.folder);
   const isLeadOf = (kind: string, run: Decoded): boolean =>
     run?.story?.leads.some((lead) => lead.kind === kind) === true;
   return (repeats[0]?.story?.leads ?? [])
@@ -85,7 +86,7 @@ export function confirm(find: Find, { attempts, best, isSmall, measurement }: Re
   const confirmation: Confirmation = {
     steps: [...describeSteps(best, find.limits.kinds, toldFaultsOf(repeats[0], find))],
     rate: describeRate(measurement),
-    log_lines: [...commonLogLines(decodedAt(find.folder), repeats)],
+    log_lines: [...commonLogLines(find, repeats)],
   };
   const [report = null] = compared;
   const [violation] = repeats[0]?.run.payload.verdict.violations ?? [];

@@ -4,8 +4,7 @@
 // clusters show that the bug is gone (`../trials/measurement.ts`). The current build must pass these, and then some
 // varied faults (`../trials/varied-faults.ts`). If the regression has a known-bad build, which is a version of the system
 // that still has the bug, that build must also still fail. If its bug is parked, the current build must fail instead.
-import { createHash } from "node:crypto";
-import { dirname, join } from "node:path";
+import { join } from "node:path";
 import { formatDuration, plural } from "../../../common/index.js";
 import type { JsonValue } from "../../../history/index.js";
 import { readPlanFields, readPlanFile, sourceOf } from "../../../plan/index.js";
@@ -14,10 +13,8 @@ import {
   hasShapeOf,
   isSameConditionOrFile,
   lackingConditions,
-  makeFolder,
   signatureOfRegression,
   violationsOfBug,
-  writeJson,
   type BugOfRegression,
   type Plan,
   type Signature,
@@ -32,10 +29,11 @@ import {
   type TrialCounts,
 } from "../trials/measurement.js";
 import { kindOfEnd, outcomeOf, type Outcome as TrialsOfRun } from "../trials/outcome.js";
-import { effectsToRequire, tryVariedFaults, type VariedPlan } from "../trials/varied-faults.js";
+import { effectsToRequire, longerPlanOf, tryVariedFaults, type VariedPlan } from "../trials/varied-faults.js";
 import { reasonOf, type Outcome } from "./check.js";
-import { runOnCluster, runOnClusters, type CiContext, type ClusterResult } from "./cluster-runs.js";
+import { runOnClusters, type CiContext, type ClusterResult } from "./cluster-runs.js";
 import { knownBadBuildOf, type RepeatsRegression } from "./regressions.js";
+import { VariedRuns } from "./varied-runs.js";
 import { addUp, countKinds, kindOfRun } from "../../batch/account.js";
 import { roomForRepeats } from "../../batch/machine-room.js";
 
@@ -111,6 +109,12 @@ interface SeriesOptions {
   readonly endsSeries: (run: EndedRun) => boolean;
 }
 
+/** If the system cannot be loaded, the first run says why, and the other regressions still get their turn. */
+function roomFor(planFile: string, { resultsFolder }: CiContext) {
+  const { faults } = readPlanFile(planFile);
+  return roomForRepeats(faults ?? [], resultsFolder, readPlanFields(planFile)).catch(() => 1);
+}
+
 async function runSeries(regression: RepeatsToPerform, options: SeriesOptions, context: CiContext): Promise<Series> {
   const { name, folder, effects } = regression;
   const { knownBad, wanted, endsSeries } = options;
@@ -134,8 +138,7 @@ async function runSeries(regression: RepeatsToPerform, options: SeriesOptions, c
     context.onProgress?.(`${name}: ${progress}`);
   };
 
-  // If the system cannot be loaded, the first run says why, and the other regressions still get their turn.
-  const workers = await roomForRepeats(faults ?? [], context.resultsFolder, readPlanFields(planFile)).catch(() => 1);
+  const workers = await roomFor(planFile, context);
   while (!series.has(wanted) && !isOver() && !context.signal.aborted) {
     showProgress();
     for await (const run of runOnClusters(neededRuns(), context, workers)) {
@@ -272,6 +275,23 @@ function isClean(series: Series, wanted: TrialCounts, { signal }: CiContext): bo
 
 /** Repeats the plan until enough trials were clean, or a run has a violation. A run without a verdict is made again. */
 export async function performOnCurrentBuild(regression: RepeatsToPerform, context: CiContext): Promise<Outcome> {
+  const planFile = join(regression.folder, "plan.json");
+  const longer = longerPlanOf(readPlanFields(planFile), regression.longer_fault_ms);
+  const variedRuns = new VariedRuns(context);
+  if (longer !== null && (await roomFor(planFile, context)) !== 1) variedRuns.beginEarly(longer);
+
+  try {
+    return await performTrials(regression, variedRuns, context);
+  } finally {
+    await variedRuns.close();
+  }
+}
+
+async function performTrials(
+  regression: RepeatsToPerform,
+  variedRuns: VariedRuns,
+  context: CiContext,
+): Promise<Outcome> {
   const { clean: wanted, measured } = regression;
   const series = await runSeries(regression, { knownBad: null, wanted, endsSeries: rulesOutFix }, context);
   if (!isClean(series, wanted, context)) return outcomeOfUncleanSeries(regression, series, wanted, context);
@@ -283,7 +303,7 @@ export async function performOnCurrentBuild(regression: RepeatsToPerform, contex
   // A user may have lowered `clean` to save time, so the confidence follows from the trials that were made.
   const confidence = Math.min(fixedConfidence, confidenceAfter(counted, measured));
   const why = `fixed with ${Math.floor(confidence * 100)} % confidence: ${passed}${replaced}; ${withBug}`;
-  return performVariedFaults(regression, { why, runs }, context);
+  return performVariedFaults(regression, { why, runs }, variedRuns, context);
 }
 
 /** Says why a series on the current build has not got its clean trials. */
@@ -328,6 +348,7 @@ function withoutVerdict(last: EndedRun | undefined, why: string, runs: number): 
 async function performVariedFaults(
   regression: RepeatsToPerform,
   { why, runs }: { readonly why: string; readonly runs: readonly EndedRun[] },
+  variedRuns: VariedRuns,
   context: CiContext,
 ): Promise<Outcome> {
   const { name, folder, measured, effects } = regression;
@@ -337,7 +358,7 @@ async function performVariedFaults(
 
   const run = async (varied: VariedPlan): Promise<EndedRun | null> => {
     context.onProgress?.(`${name}: trying ${varied.name}`);
-    const ended = await runOnCluster({ planFile: storePlan(varied, context), knownBad: null }, context);
+    const ended = await variedRuns.run(varied);
     if (context.signal.aborted && kindOfRun(ended) === "unjudged") return null;
 
     runCount += 1;
@@ -364,15 +385,6 @@ async function performVariedFaults(
   if (outcome.kind === "crashed" || outcome.kind === "suspect")
     return { ...outcome, why: `${circumstance}: ${outcome.why}` };
   return withoutVerdict(last, `there was no verdict ${circumstance}: ${outcome.why}`, runCount);
-}
-
-/** Keeps a varied plan with the results, because the command that repeats its violation names the file. */
-function storePlan({ plan }: VariedPlan, { resultsFolder }: CiContext): string {
-  const hash = createHash("sha256").update(JSON.stringify(plan)).digest("hex").slice(0, 16);
-  const planFile = join(resultsFolder, "repeats", `plan-${hash}.json`);
-  makeFolder(dirname(planFile));
-  writeJson(planFile, plan);
-  return planFile;
 }
 
 /**

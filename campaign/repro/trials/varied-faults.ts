@@ -321,14 +321,11 @@ function stretched(trials: readonly Trial[], factor: number): readonly Trial[] {
   });
 }
 
-/** Makes the suspected trials once, with longer faults. They meet that much more work, so a single run is enough. */
-async function tryLongerFaults<Run extends Outcome>(
-  trials: LoopedTrials,
-  input: VariedFaultsInput<Run>,
-): Promise<VariedFaultsResult<Run>> {
-  const { plan, longerFaultMs = 0 } = input;
-  const suspected = suspectedOf(trials);
-  if (suspected.length === 0 || longerFaultMs <= longestMsOf(suspected)) return { end: "clean", remarks: [] };
+/** The plan that has the suspected trials once, with longer faults. Null if none would be longer than it is. */
+export function longerPlanOf(plan: PlanFields, longerFaultMs = 0): VariedPlan | null {
+  const trials = variableTrialsOf(plan);
+  const suspected = trials === null ? [] : suspectedOf(trials);
+  if (trials === null || suspected.length === 0 || longerFaultMs <= longestMsOf(suspected)) return null;
 
   const faults = stretched(suspected, longerFaultMs / longestMsOf(suspected));
   const addedMs = Math.ceil(totalMsOf(faults) - totalMsOf(suspected));
@@ -336,19 +333,28 @@ async function tryLongerFaults<Run extends Outcome>(
   const longerPlan = {
     ...plan,
     time_limit_ms: (options.time_limit_ms ?? 0) + addedMs,
-    // The clean trials have shown that the load is strong enough, and most operations of this run may rightly fail.
+    // The clean trials show that the load is strong enough, and most operations of this run may rightly fail.
     requirements: { ...requirements, ...noRequirements, max_runner_lag_ms: requirements.max_runner_lag_ms },
   };
 
-  const name = `faults of up to ${formatDuration(longerFaultMs)}`;
   const { earlier, loop } = trials;
   const longer =
     loop === null
       ? { earlier: [...earlier.slice(0, -1), ...faults], loop }
       : { earlier, loop: { ...loop, times: 1, faults } };
-  const varied = variedPlanOf(name, longerPlan, { ...longer, later: [] });
-  const kinds = stepsIn(faults).map(({ kind }): string => kind);
+  return variedPlanOf(`faults of up to ${formatDuration(longerFaultMs)}`, longerPlan, { ...longer, later: [] });
+}
+
+/** Longer faults meet that much more work, so a single run is enough. */
+async function tryLongerFaults<Run extends Outcome>(
+  trials: LoopedTrials,
+  input: VariedFaultsInput<Run>,
+): Promise<VariedFaultsResult<Run>> {
+  const varied = longerPlanOf(input.plan, input.longerFaultMs);
+  if (varied === null) return { end: "clean", remarks: [] };
+
+  const kinds = stepsIn(suspectedOf(trials)).map(({ kind }): string => kind);
   const effects = input.withBug.effects.filter((effect) => kinds.includes(effect));
   const result = await repeat(varied, { wanted: { trials: 1, clusters: 1 }, effects, mayMiss: false }, input);
-  return typeof result === "string" ? { end: "clean", remarks: [`also clean with ${name}`] } : result;
+  return typeof result === "string" ? { end: "clean", remarks: [`also clean with ${varied.name}`] } : result;
 }
