@@ -18,7 +18,7 @@ export {
   type ClusterSettings,
 } from "./names.js";
 export { parsePlanFile, planFileOf, readPlanFields, readPlanFile } from "./plan-file.js";
-export { parkedFoldersIn, withParkedBugs } from "./parked-bugs.js";
+export { listsAmong, parkedFoldersIn, withParkedBugs } from "./parked-bugs.js";
 export { isPatchFile, patchSchema, readPatch, type Patch } from "./patch-file.js";
 export { assertNotRetired } from "./retired.js";
 export {

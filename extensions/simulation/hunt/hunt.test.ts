@@ -8,8 +8,9 @@ import { confidenceLines } from "../../../campaign/record/summary-text.js";
 import { summarise, summaryOfFolders } from "../../../campaign/record/summary.js";
 import { Tally } from "../../../campaign/record/tally.js";
 import { huntWork, newRecord, newResultsFolder, resultOf } from "../../../campaign/testing/records.js";
+import { folderWith } from "../../../cli/testing/perform.js";
 import { defaultLoad } from "./hunt-plan.js";
-import { argsOfLoad } from "./hunt.js";
+import { argsOfLoad, huntOf } from "./hunt.js";
 import "../../../system/extension.js";
 
 /** A run's number, and its result. */
@@ -133,4 +134,11 @@ test("a killed hunt is not listed as valid", () => {
   record.ended(...ran(0), true);
   record.close();
   expect(readResults(store).batches).toMatchObject([{ valid: "unknown", has_ended: false }]);
+});
+
+test("a hunt in simulation refuses a folder of regressions as its known bugs, and says what to do instead", async () => {
+  const work = huntWork(1);
+  const load = { ...work.load, knownBugs: folderWith({}).cwd };
+
+  await expect(huntOf({ ...work, load })).rejects.toThrow("only a bug on real nodes can be parked");
 });

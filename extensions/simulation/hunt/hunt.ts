@@ -5,7 +5,7 @@
 // In this file, the `load` of a hunt means the user's options that hold for all of its runs, such as the system, the
 // workload and the rate (`loadSchema` in `campaign/record/header.ts`).
 import { SystemFailed, type System } from "../../../cluster/index.js";
-import { inRealTime, loadBuild, sourceOf, type Build } from "../../../plan/index.js";
+import { inRealTime, listsAmong, loadBuild, sourceOf, type Build } from "../../../plan/index.js";
 import { UsageError } from "../../../common/index.js";
 import { knownBugsOf, type Plan, type SystemWithParts } from "../../../run/index.js";
 import { assertHasVerdict, needsWatchdog, type TryRun } from "./guard.js";
@@ -41,6 +41,12 @@ export async function huntOf(work: Pick<HuntWork, "load" | "first_seed">): Promi
     drawPlan === undefined
       ? huntFromBase(await baseOf(load, system))
       : { system, build: load, planOf: (runSeed) => drawPlan(runSeed, load) };
+
+  if (load.knownBugs !== listsAmong(load.knownBugs))
+    throw new UsageError(
+      "--known-bugs names a folder of regressions, but only a bug on real nodes can be parked there",
+      "for a hunt in simulation, describe the bug in a list (docs/campaigns.md#known-bugs)",
+    );
 
   // The result is not needed. The call throws if the user's list of known bugs is invalid.
   knownBugsOf({ system, plan: hunt.planOf(seed) }, load.knownBugs);
