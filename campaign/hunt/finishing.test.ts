@@ -127,6 +127,30 @@ describe("the finds of a hunt", () => {
     expect(findsIn(record)).toMatchObject([{ runs: [1, 2], doubtful_runs: [2] }]);
   });
 
+  test.each([
+    ["joins a find at a crash point if it has come again only once in many trials", 0, 80, [[1, 2]]],
+    ["stays apart while too few trials have measured it", 0, 10, [[1], [2]]],
+    ["stays apart if it comes in every tenth trial", 2, 20, [[1], [2]]],
+  ])("a loss after a plain kill %s", (_, failures, trials, runs) => {
+    const atPoint = ["crash-point", "kill", "fault at rename snapshot"];
+    const record = huntWith(violationAfter(atPoint), violationAfter(["kill"]));
+    record.repeated(0, confirmedWith(atPoint));
+
+    record.repeated(1, { ...inVain, is_reproduced: true, measured: { failures, trials, clusters: trials } });
+
+    expect(runsOfFinds(record)).toEqual(runs);
+  });
+
+  test("a rare loss after a plain kill does not replace the find at its crash point, even if it is confirmed", () => {
+    const atPoint = ["crash-point", "kill", "fault at rename snapshot"];
+    const record = huntWith(violationAfter(atPoint), violationAfter(["kill"]));
+    record.repeated(0, confirmedWith(atPoint));
+
+    record.repeated(1, { ...confirmedWith(["kill"]), measured: { failures: 3, trials: 300, clusters: 300 } });
+
+    expect(findsIn(record)).toMatchObject([{ runs: [1, 2], doubtful_runs: [2], cause: { within: atPoint } }]);
+  });
+
   test("luck explains no loss by a find that needs a failed call", () => {
     const atError = ["crash-point", "kill", "fault at write log", "error at write log"];
     const record = huntWith(violationAfter(atError), violationAfter(["kill"]));

@@ -210,7 +210,7 @@ export function findLines(find: Find): readonly string[] {
   const also = confirmed
     ? describeFurtherRuns(
         find.doubtful_runs ?? [],
-        "where a plain kill may have hit the same point; repeats of that were valid",
+        "where a plain kill may have hit the same point; repeats of that kill have failed seldom or never",
       )
     : describeFurtherRuns(runs.slice(1), "with the same symptom but perhaps another cause");
   const otherFailures = find.other_failures.flatMap((other) =>

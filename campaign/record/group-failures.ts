@@ -15,7 +15,7 @@
 // the same crash point do not have to look alike.
 //
 // A plain kill may hit the crash point of a confirmed find by luck, and then seldom does so again. So a failure after a kill
-// joins such a find too, if it looks alike and its own repeats have all been valid. The find lists these runs as doubtful.
+// joins such a find too, if it looks alike and its own repeats have shown it seldom or never. The find lists these runs as doubtful.
 import { groupBy } from "../../checker/index.js";
 import {
   commonConditions,
@@ -96,10 +96,15 @@ function hasWiderCause(wide: FailedRun, narrow: FailedRun): boolean {
   return lackingConditions(cause, conditions, looksAlike ? isSameConditionOrFile : undefined).length === 0;
 }
 
+/** Enough repeats confirm even a lucky kill. As the wider cause, it would then take the place of the find at its crash point. */
+const isLuckyFormOf = (run: FailedRun, exact: FailedRun): boolean =>
+  !isAtCrashPoint(run.repeats?.cause) && hasWiderCause(run, exact) && haveHitByLuck([run], exact);
+
 /** The groups in the order of their first runs. */
 export function groupFailures<Run extends FailedRun>(failed: readonly Run[]): readonly FailureGroup<Run>[] {
-  const confirmed = failed
-    .filter((run) => run.repeats?.signature !== undefined && !hasExplanation(run))
+  const withCause = failed.filter((run) => run.repeats?.signature !== undefined && !hasExplanation(run));
+  const confirmed = withCause
+    .filter((run) => !withCause.some((other) => isLuckyFormOf(run, other)))
     .toSorted((first, second) => conditionCountOf(first) - conditionCountOf(second));
 
   /** For each confirmed run, the one with the widest cause that explains it, which may be that run itself. */
@@ -141,11 +146,16 @@ function haveHitByLuck(runs: readonly FailedRun[], { repeats: ofConfirmed }: Fai
     reportsIn(run).some((report) => matches({ ...signature, conditions: { ...cause, within } }, report));
 
   const repeats = runs.flatMap((run) => run.repeats ?? []);
-  const hasNotComeAgain =
-    repeats.some(({ clean_trials: cleanTrials }) => cleanTrials > 0) &&
-    !repeats.some(({ is_reproduced: isReproduced }) => isReproduced);
-  return hasNotComeAgain && runs.every(mayBeLuck);
+  const hasCleanRepeat = repeats.some(({ clean_trials: cleanTrials }) => cleanTrials > 0);
+  return hasCleanRepeat && repeats.every(isRare) && runs.every(mayBeLuck);
 }
+
+/** A failure that comes more often than once in this many trials is more than luck. */
+const minTrialsPerLuckyFailure = 20;
+
+/** The measurement leaves out the failure that has chosen its plan, so that one is added here. */
+const isRare = ({ is_reproduced: isReproduced, measured }: Repeats): boolean =>
+  !isReproduced || measured.trials >= minTrialsPerLuckyFailure * (measured.failures + 1);
 
 /**
  * Returns a function that gives the key of each run's group. `runs` are those that fit no confirmed find.
