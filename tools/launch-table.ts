@@ -32,6 +32,7 @@ export const launchables: Readonly<Record<string, Readonly<Record<string, Launch
       description: "how often drawn faults find the planted bugs, beside the last record",
     },
     finds: { file: "tools/finds/main.ts", description: "whether a hunt gives one find for each bug", needsBuild: true },
+    parked: { file: "tools/finds/parked.ts", description: "whether a parked bug hides a second one", needsBuild: true },
     fixes: { file: "tools/finds/fixes.ts", description: "the time from a violation to a proven fix", needsBuild: true },
     detect: { file: "tools/detect/main.ts", description: "the trials, costs and finds of a hunt", needsBuild: true },
     interceptor: { file: "bench/interceptor.ts", description: "what an armed interceptor costs etcd" },

@@ -1,13 +1,11 @@
 // `npm run bench -- fixes`: measures the time from the first violation of a hunt to a green `minos ci` on the fixed code.
-import { spawn, spawnSync } from "node:child_process";
-import { once } from "node:events";
 import { cpSync, mkdtempSync, readFileSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
-import { dirname, join, resolve } from "node:path";
-import { createInterface } from "node:readline";
+import { join, resolve } from "node:path";
 import { Command } from "commander";
 import { packageInfo } from "../../common/index.js";
 import { table } from "../table.js";
+import { Commands, confirmedRunIn, isRunWithViolation, reportedRunIn } from "./commands.js";
 import { orders, type Target } from "./set-ups.js";
 
 interface Subject {
@@ -59,52 +57,35 @@ interface Build {
   readonly confirmsFinds: boolean;
 }
 
-const minosOf = ({ root }: Build): string => join(root, "dist", "cli", "main.js");
-const optionsOf = ({ cwd, environment }: Target) => ({ cwd, env: { ...process.env, ...environment } });
-
 /** Hunts until the first find is as far as this build takes it. Resolves to its run, and the time of the first violation. */
-async function huntUntilFind(build: Build, target: Target) {
-  const hunt = spawn(process.execPath, [minosOf(build), "hunt", ...target.args], {
-    ...optionsOf(target),
-    stdio: ["ignore", "ignore", "pipe"],
-  });
-  const exited = once(hunt, "exit");
+async function huntUntilFind({ confirmsFinds }: Build, minos: Commands) {
   let foundMs: number | undefined;
   let run: string | undefined;
 
-  for await (const line of createInterface(hunt.stderr)) {
-    console.error(line);
-    if (line.startsWith("found")) foundMs ??= performance.now();
-
-    const report = /^ {2}report (.+)/.exec(line)?.[1];
-    const ready = build.confirmsFinds ? /^ {2}keep .* ci add (\S+)/.exec(line)?.[1] : report && dirname(report);
-    if (run !== undefined || ready === undefined) continue;
-    run = ready;
-    hunt.kill("SIGINT");
-  }
-
-  await exited;
+  await minos.hunt([], (line) => {
+    if (isRunWithViolation(line)) foundMs ??= performance.now();
+    run = confirmsFinds ? confirmedRunIn(line) : reportedRunIn(line);
+    return run !== undefined;
+  });
   return { run, foundMs };
 }
 
 /** The seconds of each step, and their sum. */
 async function measure(subject: Subject, build: Build): Promise<readonly string[]> {
   const target = subject.prepare(mkdtempSync(join(tmpdir(), "minos-fixes-")));
-  const { run, foundMs } = await huntUntilFind(build, target);
+  const minos = new Commands(build.root, target);
+  const { run, foundMs } = await huntUntilFind(build, minos);
   if (run === undefined || foundMs === undefined) return ["–", "–", "–", "no find was ready"];
 
-  const minos = (...args: string[]): number | null =>
-    spawnSync(process.execPath, [minosOf(build), ...args], { ...optionsOf(target), stdio: ["ignore", 2, 2] }).status;
-
-  if (!build.confirmsFinds) minos("shrink", run, "--allow-code");
+  if (!build.confirmsFinds) minos.run("shrink", run, "--allow-code");
   const shrunkMs = performance.now();
 
-  if (minos("ci", "add", run, "--allow-code", "--name", "bug") !== 0) return ["–", "–", "–", "ci add has failed"];
+  if (minos.run("ci", "add", run, "--allow-code", "--name", "bug") !== 0) return ["–", "–", "–", "ci add has failed"];
   const addedMs = performance.now();
 
   const planFile = join(target.cwd, "regressions", "bug", "plan.json");
   writeFileSync(planFile, JSON.stringify({ ...JSON.parse(readFileSync(planFile, "utf8")), ...subject.fix }));
-  const exitCode = minos("ci");
+  const exitCode = minos.run("ci");
   const endMs = performance.now();
 
   const spansMs = [shrunkMs - foundMs, addedMs - shrunkMs, endMs - addedMs, endMs - foundMs];

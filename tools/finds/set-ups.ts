@@ -76,9 +76,13 @@ export function ordersWithSettings(queue: string, settings: readonly string[], b
   return { name: `${queue}-${flaws}`, bugs, prepare };
 }
 
+/**
+ * bench/FINDS.md describes the bugs that these releases have by themselves. A start of NATS deletes messages that should never
+ * expire, which its model sends to the subject `lasting`, and it deletes a stream after a failed read of one block.
+ */
 const releases = {
   etcd: { options: [], ownBugs: /object lease-|lease ended early|consistent_index|crc mismatch/ },
-  nats: { options: ["--set", "sync_interval=always"] },
+  nats: { options: ["--set", "sync_interval=always"], ownBugs: /\.lasting"|"read \S+\.blk" of \w+ fail/ },
 } as const;
 
 /** A release of tools/detect. A bug's name lists the switches that it needs, with commas between them. */
