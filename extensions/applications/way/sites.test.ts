@@ -85,6 +85,10 @@ test("a worker that dies loses its job at its last write, whatever it has read s
   ).toEqual(["at BRPOP jobs"]);
 });
 
+test("a worker that dies before any write with the id has one site, whether it has read the id or not", () => {
+  expect(sitesOf([[insert], [insert, read, death]], [insert, read, call])).toEqual([`before ${select}`]);
+});
+
 test("a death after a write has the site of a lost answer to that write", () => {
   const lostAnswer = [...queued, sends("UPDATE orders SET taken", { broken: "answer-lost" })];
 

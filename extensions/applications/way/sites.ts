@@ -173,7 +173,9 @@ function siteOf(visits: readonly Visit[], traffic: Traffic): string | null {
   const ofCaller = visits.filter(({ caller }) => caller === lastTry.caller);
   if (hasDiedAtWork(lastTry, ofCaller, traffic)) {
     const made = usual.filter((step) => ofCaller.some((visit) => isStep(visit, step)));
-    return `at ${(made.findLast(({ kind }) => !isRead(kind)) ?? lastTry).kind}`;
+    const lastWrite = made.findLast(({ kind }) => !isRead(kind));
+    // A worker that has only read leaves the same behind as one that has died before its first request with the id.
+    return lastWrite === undefined ? `before ${made[0]?.kind ?? lastTry.kind}` : `at ${lastWrite.kind}`;
   }
 
   const failedCall = failedCallOf(lastTry, visits);
