@@ -77,11 +77,11 @@ export function ordersWithSettings(queue: string, settings: readonly string[], b
 }
 
 /**
- * bench/FINDS.md describes the bugs that these releases have by themselves. A start of NATS deletes messages that should never
- * expire, which its model sends to the subject `lasting`, and it deletes a stream after a failed read of one block.
+ * bench/FINDS.md describes the bugs that these releases have by themselves. For example, a start of NATS deletes messages that
+ * should never expire, which its model sends to the subject `lasting`, and it deletes a stream after a failed read of one block.
  */
 const releases = {
-  etcd: { options: [], ownBugs: /object lease-|lease ended early|consistent_index|crc mismatch/ },
+  etcd: { options: [], ownBugs: /object lease-|lease ended early|consistent_index|crc mismatch|folder of \S+snap\/db/ },
   nats: { options: ["--set", "sync_interval=always"], ownBugs: /\.lasting"|"read \S+\.blk" of \w+ fail/ },
 } as const;
 
