@@ -8,7 +8,14 @@ import { validateElectionOperation } from "./election/tenures.js";
 import { oneLeader } from "./election/election.js";
 import { effectsModel } from "./effects/checker.js";
 import { oncePerPeriod, problemOfScheduleOperation } from "./schedule/schedule.js";
-import { callAbandoned, effectsAwaited, effectsPromised, lossesLocated, serviceCalled } from "./effects/events.js";
+import {
+  callAbandoned,
+  effectsAwaited,
+  effectsPromised,
+  insertsRepeated,
+  lossesLocated,
+  serviceCalled,
+} from "./effects/events.js";
 import { callClosed } from "./schedule/events.js";
 import { candidatePaused } from "./election/events.js";
 import { firstIdCause, noHandoverCause, slowLeaderCause } from "./causes.js";
@@ -28,6 +35,7 @@ export const extension = {
     serviceCalled,
     effectsAwaited,
     lossesLocated,
+    insertsRepeated,
     callAbandoned,
     callClosed,
     requestKindSeen,

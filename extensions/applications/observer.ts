@@ -10,8 +10,9 @@ import { collectRequests, type RequestCollector } from "./requests/collector.js"
 import { collectRuleJudgement } from "./rule/rule-judgement.js";
 import { subjectsOfApplications } from "./progress/stalls.js";
 import { Candidates, electionOf } from "./election/candidates.js";
-import { effectsAwaited, lossesLocated } from "./effects/events.js";
-import { effectsAt } from "./effects/submissions.js";
+import { effectsAwaited, insertsRepeated, lossesLocated } from "./effects/events.js";
+import { effectsAt, effectsIn } from "./effects/submissions.js";
+import { idsWithTwoEffects, repeatedInsertsOf } from "./way/repeated-inserts.js";
 import { sitesOfLosses } from "./way/sites.js";
 import type { History } from "../../history/index.js";
 import { messageOf } from "../../common/index.js";
@@ -37,10 +38,13 @@ export function observeApplication(run: RunContext): Observer | null {
       await awaitLateWork(run, reads, effects);
       if (requests === null) return;
 
-      // A loss stands whether or not Minos can tell where it happened.
-      await locateLosses(run, reads.history, requests).catch((error: unknown) =>
-        run.recording.note(`the lost ids could not be followed through the requests: ${messageOf(error)}`),
-      );
+      // A violation stands whether or not Minos can tell where it happened.
+      try {
+        await locateLosses(run, reads.history, requests);
+        await locateDuplicates(run, reads.history, requests);
+      } catch (error) {
+        run.recording.note(`the ids could not be followed through the requests: ${messageOf(error)}`);
+      }
     },
     hasWaitedInVain,
     awaits: subjectsOfApplications,
@@ -82,4 +86,17 @@ async function locateLosses({ recording }: RunContext, history: History, collect
   const operations = history.where((index) => ["submit", "effects"].includes(history.function(index)));
   const sites = sitesOfLosses(effectsAt(operations, history.others, wait.time), requests, history.others);
   if (sites.length > 0) recording.record(lossesLocated.of({ sites }));
+}
+
+/** Records which of the ids with two effects were stored twice. */
+async function locateDuplicates(
+  { recording }: RunContext,
+  history: History,
+  collector: RequestCollector,
+): Promise<void> {
+  const ids = idsWithTwoEffects(effectsIn([], history.others));
+  if (ids.length === 0) return;
+
+  const inserts = repeatedInsertsOf(ids, (await collector.storedRequests()) ?? []);
+  if (inserts.length > 0) recording.record(insertsRepeated.of({ inserts }));
 }

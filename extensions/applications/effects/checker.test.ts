@@ -8,6 +8,7 @@ import { effectsModel } from "./checker.js";
 import {
   effectsAwaited,
   effectsPromised,
+  insertsRepeated,
   serviceCalled,
   type EffectsAwaited,
   type EffectsPromise,
@@ -62,6 +63,25 @@ test("a duplicate has a site only if the remedy is the same under any fault", ()
   expect(siteOf([undefined, undefined])).toBe("at POST /charges without an idempotency key");
   expect(siteOf(["a", "b"])).toBe("at POST /charges with a new idempotency key");
   expect(siteOf([undefined, undefined], { delivery: "at-most-once" })).toBeUndefined();
+});
+
+test.each([
+  ["the insert, if both were confirmed", true, { trouble: "lose-answer" }, "at a repeated INSERT INTO orders"],
+  ["the insert, if nothing has disturbed its first call", false, {}, "at a repeated INSERT INTO orders"],
+  [
+    "the call, if that was disturbed and an insert was not confirmed",
+    false,
+    { trouble: "lose-answer" },
+    "at POST with a new idempotency key",
+  ],
+] as const)("the site of a duplicate that was inserted twice is %s", (_, isCertain, firstCall, site) => {
+  const run = runWith([{ idempotency_key: "a", ...firstCall }, { idempotency_key: "b" }, { ids: [second] }]);
+  const insert = { id: String(first), kind: "INSERT INTO orders", from_ns: 1e8, to_ns: 2e8, is_certain: isCertain };
+  const events = [...(run.events ?? []), { time: 41 * secondNs, ...insertsRepeated.of({ inserts: [insert] }) }];
+
+  const [violation] = checker.check({ ...run, events }).violations as readonly Violation[];
+
+  expect(violation?.window?.site).toBe(site);
 });
 
 const brokenAt = (seconds: number, kind: string, id: number): HistoryEvent => ({

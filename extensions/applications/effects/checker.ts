@@ -64,25 +64,30 @@ import {
 import { lateEffectNsOf } from "./windows.js";
 import { effectsAwaited, lossesLocated, type EffectsAwaited } from "./events.js";
 
-/** Keeps the first few violations of each class, one for each id, because many listings may show the same one. */
+/**
+ * Keeps the first few violations of each class, one for each id, because many listings may show the same one. It also keeps the
+ * first with each `cause`, so that a frequent flaw hides no rare one.
+ */
 class Findings {
   readonly violations: Violation[] = [];
   /** The ids that would break a rule, if the calls that name them do not hold them by chance. */
   readonly doubtfulIds = new Set<string>();
   readonly #idsByClass = new Map<string, Set<string>>();
+  readonly #shownCauses = new Set<string>();
 
-  add(name: string, id: string, explain: () => Violation): void {
+  add(name: string, id: string, explain: () => Violation, cause = ""): void {
     const ids = getOrCreate(this.#idsByClass, name, () => new Set<string>());
     if (ids.has(id)) return;
 
     ids.add(id);
-    if (ids.size <= maxShown) this.violations.push(explain());
+    if (ids.size <= maxShown || !this.#shownCauses.has(`${name} ${cause}`)) this.violations.push(explain());
+    this.#shownCauses.add(`${name} ${cause}`);
   }
 
   /** Adds a violation that rests on these effects, unless one of them may be none. */
-  addIfCertain(name: string, id: string, evidence: readonly Occurrence[], explain: () => Violation): void {
+  addIfCertain(name: string, id: string, evidence: readonly Occurrence[], explain: () => Violation, cause = ""): void {
     if (evidence.some(({ mayBeChance }) => mayBeChance === true)) this.doubtfulIds.add(id);
-    else this.add(name, id, explain);
+    else this.add(name, id, explain, cause);
   }
 
   count(name: string): number {
@@ -110,10 +115,11 @@ function judgeSequence(sequence: EffectSequence, effects: Effects, explainer: Ex
 
     const first = firstById.get(id);
     if (first !== undefined) {
-      if (promise.delivery !== "at-least-once")
-        findings.addIfCertain("duplicate effect", id, [first, occurrence], () =>
-          explainer.duplicate(sequence, submission, first, occurrence),
-        );
+      if (promise.delivery === "at-least-once") continue;
+
+      const explain = (): Violation => explainer.duplicate(sequence, submission, first, occurrence);
+      const insert = explainer.guiltyInsertOf(submission, first, occurrence);
+      findings.addIfCertain("duplicate effect", id, [first, occurrence], explain, insert?.kind);
       continue;
     }
     firstById.set(id, occurrence);

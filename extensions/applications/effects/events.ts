@@ -178,6 +178,34 @@ export const lossesLocated = defineEvent<{ readonly sites: readonly LossSite[] }
   mark: () => "none",
 });
 
+/** Two inserts of one kind that have named an id, and that may both have added a row. */
+export type RepeatedInsert = {
+  readonly id: string;
+  readonly kind: string;
+  /** When the first was sent, and when the second had ended. */
+  readonly from_ns: number;
+  readonly to_ns: number;
+  /** Whether the server has confirmed both, outside of a transaction. */
+  readonly is_certain: boolean;
+};
+
+/** The run has followed the ids with two effects through the requests, and these were inserted twice. */
+export const insertsRepeated = defineEvent<{ readonly inserts: readonly RepeatedInsert[] }>({
+  what: "inserts-repeated",
+  detail: object<{ readonly inserts: readonly RepeatedInsert[] }>({
+    inserts: listOf(
+      object<RepeatedInsert>({
+        id: isString,
+        kind: isString,
+        from_ns: isNumber,
+        to_ns: isNumber,
+        is_certain: isBoolean,
+      }),
+    ),
+  }),
+  mark: () => "none",
+});
+
 /** A caller has closed its connection while the outside service held its call. */
 export const callAbandoned = defineEvent<Pick<ServiceCall, "caller" | "ids">>({
   what: "abandoned-call",

@@ -24,7 +24,7 @@ import {
   type TimedCall,
 } from "./submissions.js";
 import { atBrokenRequest } from "./broken-requests.js";
-import { isIdempotentMethod, type EffectsAwaited } from "./events.js";
+import { insertsRepeated, isIdempotentMethod, type EffectsAwaited, type RepeatedInsert } from "./events.js";
 
 export const modelName = "effects";
 
@@ -105,6 +105,9 @@ function siteOfDuplicate(
   return first.idempotency_key === second.idempotency_key ? null : `at ${route} with a new idempotency key`;
 }
 
+/** The site of a duplicate whose id was stored twice by requests of this kind. */
+export const siteOfInsert = (kind: string): string => `at a repeated ${kind}`;
+
 function describeOvertaking({ count, timeNs }: Overtaking): string {
   return count === 1
     ? `A later id on its key had its effect by ${seconds(timeNs)}.`
@@ -142,16 +145,35 @@ function describeWait(awaited: EffectsAwaited | undefined) {
 
 /** A retry that comes only after the first fault has escaped the check of the first ids (first-id.ts). */
 const hintOnAnswers = `If the first answer has caused an error, ${adviceOnAnswers}.`;
+const hintOnInsert =
+  "The application has sent the insert of this id twice. An insert without an answer may have been stored, so a second one needs a unique constraint.";
 const hintOnOptionalRoute = "If the promise does not cover that route, give it effect: false in the option routes.";
 
 export class Explainer {
+  readonly #insertsById: ReadonlyMap<string, RepeatedInsert>;
+
   constructor(
     private readonly effects: Effects,
     private readonly clock: Clock | undefined,
     private readonly events: readonly HistoryEvent[],
-  ) {}
+  ) {
+    const { inserts = [] } = insertsRepeated.in(events)[0]?.detail ?? {};
+    this.#insertsById = new Map(inserts.map((insert) => [insert.id, insert]));
+  }
+
+  /**
+   * The repeated insert that explains why two calls with an id have had different keys. If the first insert may not have been
+   * stored, a disturbed first call is the likelier cause.
+   */
+  guiltyInsertOf({ id, submits }: Submission, first: Occurrence, second: Occurrence): RepeatedInsert | undefined {
+    if (submits.length > 1 || first.call?.idempotency_key === second.call?.idempotency_key) return undefined;
+
+    const insert = this.#insertsById.get(id);
+    return insert?.is_certain === true || first.call?.trouble === undefined ? insert : undefined;
+  }
 
   duplicate({ listing }: EffectSequence, submission: Submission, first: Occurrence, second: Occurrence): Violation {
+    const insert = this.guiltyInsertOf(submission, first, second);
     const message = (at: At): string => {
       const evidence =
         first.call !== undefined && second.call !== undefined
@@ -160,8 +182,9 @@ export class Explainer {
       return `${describeSubmits(submission, at)} ${evidence}`;
     };
 
+    const ofCalls = first.call !== undefined && second.call !== undefined ? [remedyOf(first.call, second.call)] : [];
     const hints = [
-      ...(first.call !== undefined && second.call !== undefined ? [remedyOf(first.call, second.call)] : []),
+      ...(insert === undefined ? ofCalls : [hintOnInsert]),
       ...(first.call?.trouble === undefined && first.call?.digest !== second.call?.digest ? [adviceOnSteps] : []),
       ...(firstSeriesOf(this.effects).some(([call]) => call === first.call) ? [hintOnAnswers] : []),
       ...(submission.submits.length > 1
@@ -178,6 +201,12 @@ export class Explainer {
     );
     const ofRoute = this.#onRoute(second.call?.route);
     const seenNs = violation.timeNs ?? 0;
+    if (insert !== undefined) {
+      const { kind, from_ns: likelyNs, to_ns: toNs } = insert;
+      const ofInsert = { fromNs: submission.submits[0].callNs, likelyNs, toNs, site: siteOfInsert(kind) };
+      return { ...violation, window: atBrokenRequest(ofInsert, ofRoute, submission, toNs, this.events) };
+    }
+
     const site = siteOfDuplicate(this.effects, submission, first.call, second.call);
     const window = { ...windowOfDuplicate(ofRoute, submission, seenNs, this.events), ...(site !== null && { site }) };
     return { ...violation, window: atBrokenRequest(window, ofRoute, submission, seenNs, this.events) };

@@ -167,7 +167,10 @@ function followId(
   // The times of log lines are less exact, so they would break up the repeats if they came in before the fold.
   const drawnSteps = (way: Followed) =>
     inOrder([...withFoldedRepeats(way.steps), ...logSteps(entries, way.submission)]);
-  const ofFailed = withDecisiveStep(drawnSteps(failed), decisiveStepOf(stepsUntilViolation(failed.steps, scene)));
+  const ofFailed = withDecisiveStep(
+    drawnSteps(failed),
+    decisiveStepOf(stepsUntilViolation(failed.steps, scene), scene),
+  );
   const ofOther = other === null ? [] : drawnSteps(other);
   const parting = healthy === null ? null : partingOf(ofFailed, ofOther);
 

@@ -27,7 +27,10 @@ const sampleSize = 20;
 const housekeeping =
   /^(?:select \?$|(?:empty statement|preparation of|login|ping|hello|auth|client|deallocate|discard all)\b)/i;
 
-const endOf = ({ time, answer }: TracedRequest): number => answer?.time ?? time;
+/** Matches the summary of an answer that has found or changed nothing. */
+export const emptyAnswer = /^(?:0 rows|nothing)$/;
+
+export const endOf = ({ time, answer }: TracedRequest): number => answer?.time ?? time;
 
 /** A request that has waited belongs at the time of its answer. So does one that was sent before the id existed. */
 export function momentOf(request: TracedRequest, submittedNs: number): number {

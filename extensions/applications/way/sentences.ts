@@ -6,6 +6,7 @@
 //
 // Like every story, this states only what was recorded. Requests stand in backticks, which the pages show as code.
 import { acceptedCountOf } from "../effects/checker.js";
+import { siteOfInsert } from "../effects/explain.js";
 import type { Effects, Submission } from "../effects/submissions.js";
 import { describeFaults, listed, nameOf, type Scene } from "../../../reports/index.js";
 import { windowOf } from "../../../reports/viewer/src/facts.js";
@@ -56,6 +57,14 @@ function firstDisturbed(steps: readonly Step[]): Step | undefined {
   return disturbed.find(isCertain) ?? disturbed.find(isSent) ?? disturbed[0];
 }
 
+/** What has made an application send an insert again, if that is the site of the violation. */
+function decisiveOfRepeatedInsert(steps: readonly Step[], site: string | undefined): Step | undefined {
+  const [first, second] = steps.filter((step) => isCertain(step) && siteOfInsert(step.kind) === site);
+  if (first === undefined || second === undefined) return undefined;
+
+  return firstDisturbed(steps.slice(steps.indexOf(first), steps.indexOf(second) + 1));
+}
+
 /** An application repeats its work because of what went wrong between its first effect and its next try, or else before. */
 function decisiveOfDuplicate(steps: readonly Step[], first: number): Step | undefined {
   const doneKinds = new Set(steps.slice(0, first).map(({ kind }) => kind));
@@ -93,7 +102,10 @@ export const stepsUntilViolation = (steps: readonly Step[], scene: Scene): reado
   isMissingEffect(scene) ? steps.filter(({ timeNs }) => timeNs <= (scene.violation.timeNs ?? Infinity)) : steps;
 
 /** The step that the story turns on. An id may survive several faults, so that need not be the first disturbed one. */
-export function decisiveStepOf(allSteps: readonly Step[]): Step | undefined {
+export function decisiveStepOf(allSteps: readonly Step[], { violation }: Scene): Step | undefined {
+  const ofInsert = decisiveOfRepeatedInsert(allSteps, violation.window?.site);
+  if (ofInsert !== undefined) return ofInsert;
+
   const second = allSteps.find(isRepeatedEffect);
   const steps = second === undefined ? allSteps : allSteps.slice(0, allSteps.indexOf(second));
   const first = indexOfFirstEffect(steps, second);
@@ -353,7 +365,7 @@ export function tellWay(account: Account): ToldWay {
 
   const { scene, effects, submission } = account;
   const steps = stepsUntilViolation(account.steps, scene);
-  const decisive = decisiveStepOf(steps);
+  const decisive = decisiveStepOf(steps, scene);
   const middle =
     decisive === undefined
       ? describeUndisturbed({ ...account, steps })

@@ -19,7 +19,7 @@ import type { LossSite } from "../effects/events.js";
 import { missingEffects, type Effects, type Submission, type TimedCall } from "../effects/submissions.js";
 import type { TracedRequest } from "../requests/events.js";
 import { isWrite } from "../requests/protocols/sql.js";
-import { momentOf, RequestIndex } from "./requests.js";
+import { emptyAnswer, momentOf, RequestIndex } from "./requests.js";
 import { serviceLifeline } from "./way.js";
 
 /** A request or a call that has named an id. */
@@ -46,7 +46,6 @@ const usualWorkNs = 2e9;
 /** Calls and requests are timed by different processes, so their order is uncertain within this time. */
 const maxSkewNs = 1e8;
 
-const emptyAnswer = /^(?:0 rows|nothing)$/;
 const readOfStore = /^(?:select .*\bfrom [\w."`]+(?: |$)|[hm]?get|exists|find\b)/i;
 
 const isRead = (kind: string): boolean => readOfStore.test(kind) && !isWrite(kind);

@@ -1,0 +1,63 @@
+// Which ids a made-up application has stored twice.
+import { expect, test } from "vitest";
+import type { Violation } from "../../../checker/index.js";
+import { operation } from "../../../checker/testing/builders.js";
+import { effectsModel } from "../effects/checker.js";
+import { effectsPromised, insertsRepeated } from "../effects/events.js";
+import { effectsIn } from "../effects/submissions.js";
+import type { TracedRequest } from "../requests/events.js";
+import { call, request } from "../testing/sample-application.js";
+import { idsWithTwoEffects, repeatedInsertsOf } from "./repeated-inserts.js";
+
+const id = 1_100_000_001;
+const insert = (atMs: number, more: Partial<TracedRequest> = {}, kind = "INSERT INTO orders") =>
+  request(atMs, kind, { ids: [id], ...more });
+
+test("an id has two effects only if one route has carried it out twice", () => {
+  const calls = [call(1, id), call(2, id, { route: "POST /mails" }), call(3, id + 1), call(4, id + 1)];
+
+  expect(idsWithTwoEffects(effectsIn([], calls))).toEqual([id + 1]);
+});
+
+test.each<readonly [string, Partial<TracedRequest>, readonly boolean[]]>([
+  ["certainly stored twice if only the answer to its first insert was lost", { broken: "answer-lost" }, [true]],
+  ["perhaps stored twice if the server has never answered the first", { answer: undefined }, [false]],
+  ["perhaps stored twice if the first was in a transaction", { transaction: 1 }, [false]],
+  ["stored once if the first has never arrived", { broken: "request-lost", answer: undefined }, []],
+  ["stored once if the first has failed", { answer: { time: 0, summary: "error 40001" } }, []],
+])("an id is %s", (_, first, certainties) => {
+  const repeated = repeatedInsertsOf([id], [insert(1, first), insert(2)]);
+
+  expect(repeated.map(({ is_certain: isCertain }) => isCertain)).toEqual(certainties);
+});
+
+test("a second insert that the database has ignored does not count", () => {
+  expect(repeatedInsertsOf([id], [insert(1), insert(2, { answer: { time: 0, summary: "0 rows" } })])).toEqual([]);
+});
+
+test("an insert that belongs to each try of a job does not count", () => {
+  const attempts = [2, 3].map((atMs) => insert(atMs, {}, "INSERT INTO attempts"));
+
+  expect(repeatedInsertsOf([id], [insert(1), ...attempts])).toEqual([]);
+});
+
+test("a verdict shows an id that was stored twice, even after many duplicates of another flaw", () => {
+  const ids = Array.from({ length: 30 }, (_, index) => id + index);
+  const lastId = id + 29;
+  const operations = ids.map((each, index) => operation(0, "submit", each, null, index * 1e9, index * 1e9 + 1e6));
+  const inserts = repeatedInsertsOf([lastId], [insert(29_001, { ids: [lastId] }), insert(29_002, { ids: [lastId] })]);
+  const events = [
+    { time: 0, ...effectsPromised.of({ delivery: "exactly-once", ordered: false, source: "service" }) },
+    ...ids.flatMap((each, index) => [
+      call(index * 1_000 + 100, each, { idempotency_key: `${each}-a`, trouble: "lose-answer" }),
+      call(index * 1_000 + 200, each, { idempotency_key: `${each}-b` }),
+    ]),
+    { time: 4e10, ...insertsRepeated.of({ inserts }) },
+  ];
+
+  const { violations } = effectsModel.checker.check({ mode: "run", initial: null, faults: [], operations, events });
+
+  expect(new Set((violations as readonly Violation[]).map(({ window }) => window?.site))).toEqual(
+    new Set(["at POST /charges with a new idempotency key", "at a repeated INSERT INTO orders"]),
+  );
+});
