@@ -4,6 +4,7 @@
 // 5 s, the same fault is still confirmed, and tests nothing any more. The bug of the retry is still there. So a
 // regression requires of each trial what its faults did while they showed the bug (campaign/repro/trials/measurement.ts).
 // A fault that aims at a call or at a request may also hit another one than before, so its bite names what it has hit.
+import { isReadPoint } from "../../cluster/index.js";
 import { runnerEvents, type History, type TimeNs } from "../../history/index.js";
 import { isCallError } from "../../nemesis/index.js";
 import { reachedByExtensions } from "./extension.js";
@@ -40,6 +41,12 @@ export function fileOfBite(name: string): string | null {
   // A point of the kind `log` has the words of a log line in place of a path.
   const [call, ...path] = name.slice(pointPrefix.length).split(" ");
   return call === "log" ? null : path.join(" ").replace(temporaryEnding, "");
+}
+
+/** The file that a program could not open, read or list, such as "log.#" for `error at open log.#`. Null for any other name. */
+export function fileOfFailedRead(name: string): string | null {
+  const point = name.slice(errorPrefix.length);
+  return name.startsWith(errorPrefix) && isReadPoint(point) ? point.slice(point.indexOf(" ") + 1) : null;
 }
 
 export const isBiteAtRequest = (name: string): boolean => name.startsWith(requestPrefix);

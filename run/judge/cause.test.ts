@@ -1,7 +1,7 @@
 // What the repeats of a failure show about its cause, and which further violations fit it.
 import { expect, test } from "vitest";
 import type { CauseWindow } from "../../checker/index.js";
-import { commonConditions } from "./cause.js";
+import { commonConditions, isSameConditionOrFile } from "./cause.js";
 import { matches, signatureOf, withCause, type Symptom } from "./signature.js";
 
 const lossWith = (window: Partial<CauseWindow>): Symptom => ({
@@ -59,6 +59,15 @@ test("a crash at another call on the same file fits a cause, but one at another 
   expect(fitsCause(["fault at rename snapshot"], ["fault at sync log.#"])).toBe(false);
   expect(fitsCause(["fault at log raft became leader"], ["fault at log raft restored snapshot"])).toBe(false);
   expect(fitsCause(["error at sync log.#"], ["error at write log.#"])).toBe(false);
+});
+
+test("a failed open of a file is like a failed read of it, but not like that of another file, nor like a failed write", () => {
+  const isLikeFailedRead = (name: string): boolean => isSameConditionOrFile("error at read log.#", name);
+
+  expect(isLikeFailedRead("error at open log.#")).toBe(true);
+  expect(isLikeFailedRead("error at open snapshot")).toBe(false);
+  expect(isLikeFailedRead("error at write log.#")).toBe(false);
+  expect(isLikeFailedRead("fault at open log.#")).toBe(false);
 });
 
 test("a failure with a site is the same bug under any faults, and another bug at any other site", () => {
