@@ -26,7 +26,7 @@ import type { Parallel } from "../../batch/parallel.js";
 import type { CutOff } from "../../batch/process-deadline.js";
 import { suspicionOf, type RunSummary } from "../../batch/run-summary.js";
 import { planFileFor, type CandidatePlan, type Choice } from "./candidate.js";
-import { isExactEnough, measurementOf, minFailuresForRate, type Measurement } from "./measurement.js";
+import { isExactEnough, measurementOf, type Measurement } from "./measurement.js";
 import { outcomeOf } from "./outcome.js";
 import { isSameCandidate, type Attempt, type Search, type NextRun } from "./search.js";
 import { roomForRepeats } from "../../batch/machine-room.js";
@@ -75,8 +75,6 @@ export const fewFaults = 4;
 const failuresForFirstRate = 5;
 /** A failure seems frequent as long as each measuring run shows it within this many trials. */
 const maxTrialsOfQuickFailure = 2;
-/** Shrinking makes this many runs without any fault before it tunes and measures a plan. */
-const firstRunsWithoutFault = 2;
 
 export class Repeater {
   #firstStartMs = Infinity;
@@ -130,15 +128,10 @@ export class Repeater {
       const forShrinkingMs = forTuningMs - (isWorthTuning ? tuningShare * this.options.budgetMs : 0);
       const removal = search.mostShrinking(forShrinkingMs, underWay);
 
-      const canRemove = removal !== null && forShrinkingMs > 0;
-      const canWait = canRemove && isProofBeforeRate(search, removal, underWay);
-      if (canRemove && !canWait) return this.#earlyMeasuring(leftMs, underWay) ?? removal;
+      if (removal !== null && forShrinkingMs > 0) return this.#earlyMeasuring(leftMs, underWay) ?? removal;
       if (variation !== null && forTuningMs > 0) return variation;
-
-      const measuring = this.#nextMeasuring(leftMs, underWay);
-      if (measuring === null && canWait) return removal;
       this.#isCutShort = removal !== null || variation !== null;
-      return measuring;
+      return this.#nextMeasuring(leftMs, underWay);
     });
   }
 
@@ -251,17 +244,6 @@ export class Repeater {
     search.add(attempt);
     options.onAttempt?.(attempt, search.attempts.length);
   }
-}
-
-/**
- * Whether a removal would only add to the proof that the failure needs any fault, while its rate is still unknown. Such a proof
- * may take dozens of runs and seldom changes the plan, whereas a find cannot be confirmed without its rate.
- */
-function isProofBeforeRate(search: Search, removal: NextRun, underWay: readonly NextRun[]): boolean {
-  const hasNoFault = ({ candidate }: Choice): boolean => candidate.injected.length === 0;
-  const isProof = hasNoFault(removal) && search.best.injected.length > 0;
-  const wasTried = [...search.attempts, ...underWay].filter(hasNoFault).length >= firstRunsWithoutFault;
-  return isProof && wasTried && measurementIn(search).failures < minFailuresForRate;
 }
 
 /** The runs that have measured a candidate, which by default is the result of the search. */

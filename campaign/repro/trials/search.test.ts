@@ -86,21 +86,6 @@ test("a small find whose removals miss is measured first, so that a few more mis
   expect(indexesOf(search)).toEqual([22, 23]);
 });
 
-test("a rare failure has its rate measured before more than two runs go without its only fault", async () => {
-  const search = new Search({ ...simulatedFind, injected: simulatedFind.injected.slice(23) });
-
-  await repeaterOf({ run: runsWith({ needs: [23], rateIn: () => 0.1 }, 1) }, search).shrink();
-
-  const { attempts } = search;
-  const thirdFailure = attempts.filter(({ stage, end }) => stage === "measuring" && end === "failed")[2];
-  const withoutFault = attempts.filter(({ candidate }) => candidate.injected.length === 0);
-  expect(withoutFault.length).toBeGreaterThan(2);
-  expect(attempts.findIndex((attempt) => attempt === withoutFault[2])).toBeGreaterThan(
-    attempts.findIndex((attempt) => attempt === thirdFailure),
-  );
-  expect(thirdFailure).toBeDefined();
-});
-
 test("a failure in an earlier trial shows that the later ones are not needed", async () => {
   expect(indexesOf(await shrunk(always([7])))).toEqual([7]);
 });
