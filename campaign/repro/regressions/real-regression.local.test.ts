@@ -93,6 +93,59 @@ test("a violation ends the regression, and names its trial", async () => {
   });
 });
 
+/** The first run is valid, and the run with longer faults fails. All others wait for that one, and then have no verdict. */
+const scriptWithLongerFailure = `
+  const { existsSync, readFileSync, writeFileSync } = require("node:fs");
+  const plan = JSON.parse(readFileSync(process.argv[process.argv.indexOf("--plan") + 1]));
+  const has = (name) => existsSync(__dirname + "/" + name);
+  const end = (exitCode, result) => {
+    const reached = { trials: [{ trial: 1, begin_ns: 0, effects: ["kill"] }] };
+    console.log(JSON.stringify({ summary: "", violations: [], unknown: [], reached, ...result }));
+    process.exitCode = exitCode;
+  };
+
+  if (plan.faults !== undefined) {
+    process.on("SIGINT", () => undefined).on("SIGTERM", () => undefined);
+    end(1, { valid: false, violations: [{ class: "lost write", checker: "c", fingerprint: "f", message: "Lost." }] });
+    writeFileSync(__dirname + "/longer", "");
+  } else if (!has("first")) {
+    writeFileSync(__dirname + "/first", "");
+    end(0, { valid: true });
+  } else {
+    const timer = setInterval(() => {
+      if (!has("longer")) return;
+      clearInterval(timer);
+      end(2, { valid: "unknown", unknown: [{ code: "starved", message: "" }] });
+    }, 20);
+  }`;
+
+test("a violation under longer faults counts although the clean trials beside it have starved", async () => {
+  const trials = [
+    { family: "kills", load: "bursts", sequences: [{ steps: [{ kind: "kill", target: kill.target, for_ms: 3_000 }] }] },
+  ];
+  const plan = { nemesis: { trials: [{ composition: "loop", times: 1, faults: trials }] } };
+  const folder = folderWith({ "plan.json": JSON.stringify(plan), "minos.cjs": scriptWithLongerFailure }).cwd;
+  const context = {
+    executable: join(folder, "minos.cjs"),
+    resultsFolder: folder,
+    signal: new AbortController().signal,
+  };
+  const regression = {
+    name: "writes",
+    folder,
+    classes: ["lost write"],
+    measured: { failures: 5, trials: 5, clusters: 5 },
+    effects: ["kill"],
+    longer_fault_ms: 30_000,
+    clean: { trials: 2, clusters: 2 },
+  };
+
+  expect(await performRepeats(regression, context)).toMatchObject({
+    kind: "violated",
+    remarks: ["with faults of up to 30 s"],
+  });
+});
+
 const cause = { within: ["kill"], before: [] };
 
 test("a violation without the regression's cause fails it as another bug", async () => {

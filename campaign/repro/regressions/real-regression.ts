@@ -107,12 +107,8 @@ interface SeriesOptions {
   readonly wanted: TrialCounts;
   /** Whether a run ends the series before it has the wanted trials. */
   readonly endsSeries: (run: EndedRun) => boolean;
-}
-
-/** If the system cannot be loaded, the first run says why, and the other regressions still get their turn. */
-function roomFor(planFile: string, { resultsFolder }: CiContext) {
-  const { faults } = readPlanFile(planFile);
-  return roomForRepeats(faults ?? [], resultsFolder, readPlanFields(planFile)).catch(() => 1);
+  /** Called after each valid run, if the machine could carry one more cluster beside those of the series. */
+  readonly onRoom?: () => void;
 }
 
 async function runSeries(regression: RepeatsToPerform, options: SeriesOptions, context: CiContext): Promise<Series> {
@@ -138,7 +134,9 @@ async function runSeries(regression: RepeatsToPerform, options: SeriesOptions, c
     context.onProgress?.(`${name}: ${progress}`);
   };
 
-  const workers = await roomFor(planFile, context);
+  // If the system cannot be loaded, the first run says why, and the other regressions still get their turn.
+  const workers = await roomForRepeats(faults ?? [], context.resultsFolder, readPlanFields(planFile)).catch(() => 1);
+  const hasRoom = (): boolean => typeof workers !== "number" && workers.limit > underWay + 1;
   while (!series.has(wanted) && !isOver() && !context.signal.aborted) {
     showProgress();
     for await (const run of runOnClusters(neededRuns(), context, workers)) {
@@ -147,6 +145,7 @@ async function runSeries(regression: RepeatsToPerform, options: SeriesOptions, c
 
       series.runs.push(endedRunOf(run, faults ?? [], signatureOfRegression(regression)));
       if (isOver()) break;
+      if (run.valid === true && hasRoom()) options.onRoom?.();
       if (!series.has(wanted)) showProgress();
     }
   }
@@ -275,25 +274,48 @@ function isClean(series: Series, wanted: TrialCounts, { signal }: CiContext): bo
 
 /** Repeats the plan until enough trials were clean, or a run has a violation. A run without a verdict is made again. */
 export async function performOnCurrentBuild(regression: RepeatsToPerform, context: CiContext): Promise<Outcome> {
-  const planFile = join(regression.folder, "plan.json");
-  const longer = longerPlanOf(readPlanFields(planFile), regression.longer_fault_ms);
+  const longer = longerPlanOf(readPlanFields(join(regression.folder, "plan.json")), regression.longer_fault_ms);
   const variedRuns = new VariedRuns(context);
-  if (longer !== null && (await roomFor(planFile, context)) !== 1) variedRuns.beginEarly(longer);
+  const onRoom = (): void => {
+    if (longer !== null) variedRuns.beginEarly(longer);
+  };
 
   try {
-    return await performTrials(regression, variedRuns, context);
+    const options = { knownBad: null, wanted: regression.clean, endsSeries: rulesOutFix, onRoom };
+    const series = await runSeries(regression, options, context);
+    const outcome = await outcomeOfSeries(regression, series, variedRuns, context);
+    if (outcome.kind === "violated" || longer === null) return outcome;
+
+    // The run with longer faults may have found something although the clean trials are incomplete.
+    const [early] = await variedRuns.close();
+    const ended =
+      early && kindOfRun(early) !== "unjudged" && endedRunOf(early, longer.trials, signatureOfVaried(regression));
+    return ended && rulesOutFix(ended) ? withCircumstance(ended.outcome, `with ${longer.name}`) : outcome;
   } finally {
     await variedRuns.close();
   }
 }
 
-async function performTrials(
+/** A varied plan hits other calls and requests on purpose, so the recorded cause would not fit it. */
+const signatureOfVaried = (regression: RepeatsToPerform): Signature => ({
+  ...signatureOfRegression(regression),
+  conditions: undefined,
+});
+
+/** Adds to the outcome of a run which varied faults it has had. */
+function withCircumstance(outcome: Outcome, circumstance: string): Outcome {
+  if (outcome.kind === "violated") return { ...outcome, remarks: [circumstance, ...(outcome.remarks ?? [])] };
+  return { ...outcome, why: `${circumstance}: ${outcome.why}` };
+}
+
+/** Decides a regression by its series on the current build, and goes on with the varied faults if that was clean. */
+async function outcomeOfSeries(
   regression: RepeatsToPerform,
+  series: Series,
   variedRuns: VariedRuns,
   context: CiContext,
 ): Promise<Outcome> {
   const { clean: wanted, measured } = regression;
-  const series = await runSeries(regression, { knownBad: null, wanted, endsSeries: rulesOutFix }, context);
   if (!isClean(series, wanted, context)) return outcomeOfUncleanSeries(regression, series, wanted, context);
 
   const { counted, runs } = series;
@@ -352,8 +374,7 @@ async function performVariedFaults(
   context: CiContext,
 ): Promise<Outcome> {
   const { name, folder, measured, effects } = regression;
-  // A varied plan hits other calls and requests on purpose, so the recorded cause would not fit it.
-  const signature = { ...signatureOfRegression(regression), conditions: undefined };
+  const signature = signatureOfVaried(regression);
   let runCount = runs.length;
 
   const run = async (varied: VariedPlan): Promise<EndedRun | null> => {
@@ -379,11 +400,9 @@ async function performVariedFaults(
 
   const { outcome } = last;
   const circumstance = `with ${result.name}, after the recorded faults had passed`;
-  if (outcome.kind === "violated")
-    return { ...outcome, remarks: [circumstance, ...(outcome.remarks ?? [])], runs: runCount };
+  if (outcome.kind === "violated") return withCircumstance({ ...outcome, runs: runCount }, circumstance);
   if (outcome.kind === "passed") return { kind: "ineffective", why: `no fault took effect ${circumstance}` };
-  if (outcome.kind === "crashed" || outcome.kind === "suspect")
-    return { ...outcome, why: `${circumstance}: ${outcome.why}` };
+  if (outcome.kind === "crashed" || outcome.kind === "suspect") return withCircumstance(outcome, circumstance);
   return withoutVerdict(last, `there was no verdict ${circumstance}: ${outcome.why}`, runCount);
 }
 

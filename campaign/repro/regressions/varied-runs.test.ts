@@ -29,6 +29,7 @@ test("a run that has begun early is handed over once, and a second request makes
   const { runs, notes } = variedRuns();
 
   runs.beginEarly(planNamed("short"));
+  runs.beginEarly(planNamed("short"));
   await expect.poll(notes, { timeout: 10_000 }).toBe("began ended ");
 
   expect(await runs.run(planNamed("short"))).toHaveProperty("valid", true);
@@ -43,7 +44,7 @@ test("closing ends an early run that nobody has asked for", async () => {
   runs.beginEarly(planNamed("endless"));
   await expect.poll(notes, { timeout: 10_000 }).toBe("began ");
 
-  await runs.close();
+  expect(await runs.close()).toHaveLength(1);
 
   expect(notes()).toBe("began ended ");
 });

@@ -1,11 +1,11 @@
 // Makes the runs of a regression's varied faults (../trials/varied-faults.ts).
 //
 // Most of them depend on what the clean trials have shown, and so come afterwards. The run with longer faults does not, and it
-// mostly waits. So it begins first, if the runs of the regression may share the machine:
+// mostly waits. So it begins as soon as one cluster was clean, and has shown that the machine has room for another:
 //
-//   longer faults   |--------------------------------------|
-//   clean trials      |---------|  |---------|  |---------|
-//                        |---------|  |---------|  |---------|
+//   clean trials    |---------|  |---------|  |---------|
+//                      |---------|  |---------|  |---------|
+//   longer faults             |------------------------------|
 import { createHash } from "node:crypto";
 import { dirname, join } from "node:path";
 import { makeFolder, writeJson } from "../../../run/index.js";
@@ -19,8 +19,10 @@ export class VariedRuns {
 
   constructor(private readonly context: CiContext) {}
 
-  /** Begins a run now, which the next call of `run` for that plan then gets. */
+  /** Begins a run now, unless that has been done before. The next call of `run` for that plan then gets it. */
   beginEarly(varied: VariedPlan): void {
+    if (this.#early.has(varied.name)) return;
+
     const result = this.#start(varied);
     // Whoever asks for the run gets its error. Until then, that must not count as an unhandled rejection.
     result.catch(() => undefined);
@@ -33,10 +35,11 @@ export class VariedRuns {
     return early ?? this.#start(varied);
   }
 
-  /** Interrupts the runs that nobody has asked for, and waits until their clusters are gone. */
-  async close(): Promise<void> {
+  /** Interrupts the runs that nobody has asked for. Resolves to their results once their clusters are gone. */
+  async close(): Promise<readonly ClusterResult[]> {
     this.#closed.abort();
-    await Promise.allSettled(this.#early.values());
+    const results = await Promise.allSettled(this.#early.values());
+    return results.flatMap((result) => (result.status === "fulfilled" ? result.value : []));
   }
 
   #start(varied: VariedPlan): Promise<ClusterResult> {
