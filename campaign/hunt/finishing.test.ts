@@ -151,6 +151,16 @@ describe("the finds of a hunt", () => {
     expect(findsIn(record)).toMatchObject([{ runs: [1, 2], doubtful_runs: [2], cause: { within: atPoint } }]);
   });
 
+  test("a confirmed lucky kill takes no loss along that has had no kill", () => {
+    const atPoint = ["crash-point", "kill", "fault at rename snapshot"];
+    const record = huntWith(violationAfter(atPoint), violationAfter(["kill"]), violationAfter(["partition"]));
+    record.repeated(0, confirmedWith(atPoint));
+
+    record.repeated(1, { ...confirmedWith(["kill"]), measured: { failures: 3, trials: 300, clusters: 300 } });
+
+    expect(runsOfFinds(record)).toEqual([[1, 2], [3]]);
+  });
+
   test("luck explains no loss by a find that needs a failed call", () => {
     const atError = ["crash-point", "kill", "fault at write log", "error at write log"];
     const record = huntWith(violationAfter(atError), violationAfter(["kill"]));

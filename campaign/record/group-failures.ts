@@ -96,7 +96,10 @@ function hasWiderCause(wide: FailedRun, narrow: FailedRun): boolean {
   return lackingConditions(cause, conditions, looksAlike ? isSameConditionOrFile : undefined).length === 0;
 }
 
-/** Enough repeats confirm even a lucky kill. As the wider cause, it would then take the place of the find at its crash point. */
+/**
+ * Whether a confirmed run is only a plain kill that has hit the crash point of `exact` by luck. Enough repeats confirm even such a
+ * kill, and its wider cause would then replace the exact one.
+ */
 const isLuckyFormOf = (run: FailedRun, exact: FailedRun): boolean =>
   !isAtCrashPoint(run.repeats?.cause) && hasWiderCause(run, exact) && haveHitByLuck([run], exact);
 
@@ -118,12 +121,21 @@ export function groupFailures<Run extends FailedRun>(failed: readonly Run[]): re
     const explaining = subjects.has(run) ? run : confirmed.findLast((other) => fits(run, other));
     return explaining && subjects.get(explaining);
   };
-  const unexplained = failed.filter((run) => subjectOf(run) === undefined);
-  const symptomOf = symptomsAmong(unexplained);
 
   const luckySubjects = new Map<Run, Run>();
-  for (const runs of groupBy(unexplained, symptomOf).values()) {
-    const subject = [...subjects.values()].find((other) => haveHitByLuck(runs, other));
+  for (const run of withCause) {
+    const exact = confirmed.find((other) => isLuckyFormOf(run, other));
+    const subject = exact && subjects.get(exact);
+    if (subject !== undefined) luckySubjects.set(run, subject);
+  }
+
+  const unexplained = failed.filter((run) => subjectOf(run) === undefined && !luckySubjects.has(run));
+  const symptomOf = symptomsAmong(unexplained);
+  // The repeats of a confirmed lucky kill speak for the other runs with its symptom too.
+  const confirmedLuck = [...luckySubjects.keys()];
+  for (const [symptom, runs] of groupBy(unexplained, symptomOf)) {
+    const alike = [...runs, ...confirmedLuck.filter((run) => symptomOf(run) === symptom)];
+    const subject = [...subjects.values()].find((other) => haveHitByLuck(alike, other));
     if (subject !== undefined) for (const run of runs) luckySubjects.set(run, subject);
   }
 
@@ -153,7 +165,7 @@ function haveHitByLuck(runs: readonly FailedRun[], { repeats: ofConfirmed }: Fai
 /** A failure that comes more often than once in this many trials is more than luck. */
 const minTrialsPerLuckyFailure = 20;
 
-/** The measurement leaves out the failure that has chosen its plan, so that one is added here. */
+/** The failure by which a plan was chosen is not among the measured ones, so this counts one more. */
 const isRare = ({ is_reproduced: isReproduced, measured }: Repeats): boolean =>
   !isReproduced || measured.trials >= minTrialsPerLuckyFailure * (measured.failures + 1);
 
