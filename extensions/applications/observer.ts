@@ -94,7 +94,8 @@ async function locateDuplicates(
   history: History,
   collector: RequestCollector,
 ): Promise<void> {
-  const ids = idsWithTwoEffects(effectsIn([], history.others));
+  const submits = history.where((index) => history.function(index) === "submit");
+  const ids = idsWithTwoEffects(effectsIn(submits, history.others));
   if (ids.length === 0) return;
 
   const inserts = repeatedInsertsOf(ids, (await collector.storedRequests()) ?? []);

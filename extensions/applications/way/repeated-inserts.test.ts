@@ -13,10 +13,17 @@ const id = 1_100_000_001;
 const insert = (atMs: number, more: Partial<TracedRequest> = {}, kind = "INSERT INTO orders") =>
   request(atMs, kind, { ids: [id], ...more });
 
+/** The submit of an id, which is answered after `lengthMs`. */
+const submitOf = (submitted: number, lengthMs = 60_000) => operation(0, "submit", submitted, null, 0, lengthMs * 1e6);
+const repeatedAmong = (requests: readonly TracedRequest[], submit = submitOf(id)) =>
+  repeatedInsertsOf(effectsIn([submit], []).submissions.all, requests);
+
 test("an id has two effects only if one route has carried it out twice", () => {
   const calls = [call(1, id), call(2, id, { route: "POST /mails" }), call(3, id + 1), call(4, id + 1)];
 
-  expect(idsWithTwoEffects(effectsIn([], calls))).toEqual([id + 1]);
+  const effects = effectsIn([submitOf(id), submitOf(id + 1)], calls);
+
+  expect(idsWithTwoEffects(effects)).toMatchObject([{ id: String(id + 1) }]);
 });
 
 test.each<readonly [string, Partial<TracedRequest>, readonly boolean[]]>([
@@ -26,26 +33,44 @@ test.each<readonly [string, Partial<TracedRequest>, readonly boolean[]]>([
   ["stored once if the first has never arrived", { broken: "request-lost", answer: undefined }, []],
   ["stored once if the first has failed", { answer: { time: 0, summary: "error 40001" } }, []],
 ])("an id is %s", (_, first, certainties) => {
-  const repeated = repeatedInsertsOf([id], [insert(1, first), insert(2)]);
+  const repeated = repeatedAmong([insert(1, first), insert(2)]);
 
   expect(repeated.map(({ is_certain: isCertain }) => isCertain)).toEqual(certainties);
 });
 
 test("a second insert that the database has ignored does not count", () => {
-  expect(repeatedInsertsOf([id], [insert(1), insert(2, { answer: { time: 0, summary: "0 rows" } })])).toEqual([]);
+  expect(repeatedAmong([insert(1), insert(2, { answer: { time: 0, summary: "0 rows" } })])).toEqual([]);
 });
 
 test("an insert that belongs to each try of a job does not count", () => {
   const attempts = [2, 3].map((atMs) => insert(atMs, {}, "INSERT INTO attempts"));
 
-  expect(repeatedInsertsOf([id], [insert(1), ...attempts])).toEqual([]);
+  expect(repeatedAmong([insert(1), ...attempts])).toEqual([]);
+});
+
+test("the inserts of a worker do not count, whether Minos has seen the id in the queue or not", () => {
+  const enqueue = request(1, "LPUSH jobs", { caller: "api", ids: [id] });
+
+  expect(repeatedAmong([enqueue, insert(2), insert(3)])).toEqual([]);
+  expect(repeatedAmong([insert(2), insert(3)], submitOf(id, 1))).toEqual([]);
+});
+
+test("an upsert may be repeated", () => {
+  const upserts = [1, 2].map((atMs) =>
+    insert(atMs, {}, "INSERT INTO orders ON CONFLICT (mail) DO UPDATE SET state = ?"),
+  );
+
+  expect(repeatedAmong(upserts)).toEqual([]);
 });
 
 test("a verdict shows an id that was stored twice, even after many duplicates of another flaw", () => {
   const ids = Array.from({ length: 30 }, (_, index) => id + index);
   const lastId = id + 29;
   const operations = ids.map((each, index) => operation(0, "submit", each, null, index * 1e9, index * 1e9 + 1e6));
-  const inserts = repeatedInsertsOf([lastId], [insert(29_001, { ids: [lastId] }), insert(29_002, { ids: [lastId] })]);
+  const inserts = repeatedAmong(
+    [insert(29_001, { ids: [lastId] }), insert(29_002, { ids: [lastId] })],
+    submitOf(lastId),
+  );
   const events = [
     { time: 0, ...effectsPromised.of({ delivery: "exactly-once", ordered: false, source: "service" }) },
     ...ids.flatMap((each, index) => [

@@ -8,13 +8,13 @@
 // In the second case each row has a key of its own, and the calls are not at fault. Only the requests tell the two apart.
 import { groupBy } from "../../../checker/index.js";
 import type { RepeatedInsert } from "../effects/events.js";
-import type { Effects } from "../effects/submissions.js";
+import type { Effects, Submission } from "../effects/submissions.js";
 import type { TracedRequest } from "../requests/events.js";
-import { isInsert } from "../requests/protocols/sql.js";
-import { emptyAnswer, endOf } from "./requests.js";
+import { isPlainInsert } from "../requests/protocols/sql.js";
+import { emptyAnswer, endOf, momentOf } from "./requests.js";
 
-/** The ids that the outside service has carried out twice on one route. */
-export function idsWithTwoEffects({ calls }: Pick<Effects, "calls">): readonly number[] {
+/** The submitted ids that the outside service has carried out twice on one route. */
+export function idsWithTwoEffects({ calls, submissions }: Effects): readonly Submission[] {
   const effects = calls
     .filter(({ result }) => result === "carried-out")
     .flatMap(({ ids, route }) => ids.map((id) => ({ id, route })));
@@ -22,7 +22,7 @@ export function idsWithTwoEffects({ calls }: Pick<Effects, "calls">): readonly n
   const seconds = [...groupBy(effects, ({ id, route }) => `${id} ${route}`).values()].flatMap(
     (alike) => alike[1] ?? [],
   );
-  return [...new Set(seconds.map(({ id }) => id))];
+  return [...new Set(seconds.flatMap(({ id }) => submissions.find(String(id), null) ?? []))];
 }
 
 function mayHaveAddedRow({ answer, broken }: TracedRequest): boolean {
@@ -34,23 +34,30 @@ function mayHaveAddedRow({ answer, broken }: TracedRequest): boolean {
 const hasAddedRow = ({ answer, transaction }: TracedRequest): boolean =>
   answer !== undefined && transaction === undefined;
 
-/** Only the first kind of insert with an id counts. A later one belongs to the work on that id, which may rightly be tried again. */
+/**
+ * The ids that were inserted twice by the node that has got them first, beginning during their submit. Any other insert belongs to the
+ * work on an id, which may rightly be tried again.
+ */
 export function repeatedInsertsOf(
-  ids: readonly number[],
+  submissions: readonly Submission[],
   requests: readonly TracedRequest[],
 ): readonly RepeatedInsert[] {
-  const inserts = requests.filter((request) => isInsert(request.kind) && mayHaveAddedRow(request));
-  const named = inserts
-    .toSorted((first, second) => first.time - second.time)
-    .flatMap((request) => request.ids.map((id) => ({ id, request })));
+  const named = requests.flatMap((request) => request.ids.map((id) => ({ id: String(id), request })));
   const byId = groupBy(named, ({ id }) => id);
 
-  return ids.flatMap((id) => {
-    const ofId = byId.get(id)?.map(({ request }) => request) ?? [];
-    const [first, second] = ofId.filter(({ kind }) => kind === ofId[0]?.kind);
+  return submissions.flatMap(({ id, submits: [submit] }) => {
+    const momentNs = (request: TracedRequest): number => momentOf(request, submit.callNs);
+    const ofId = (byId.get(id) ?? [])
+      .map(({ request }) => request)
+      .toSorted((one, other) => momentNs(one) - momentNs(other));
+    const inserts = ofId.filter((request) => isPlainInsert(request.kind) && mayHaveAddedRow(request));
+    const [first, second] = inserts.filter(({ kind }) => kind === inserts[0]?.kind);
     if (first === undefined || second === undefined) return [];
 
+    const isOfSubmit = first.caller === ofId[0]?.caller && first.time <= (submit.returnNs ?? Infinity);
+    if (!isOfSubmit) return [];
+
     const isCertain = hasAddedRow(first) && hasAddedRow(second);
-    return { id: String(id), kind: first.kind, from_ns: first.time, to_ns: endOf(second), is_certain: isCertain };
+    return { id, kind: first.kind, from_ns: first.time, to_ns: endOf(second), is_certain: isCertain };
   });
 }

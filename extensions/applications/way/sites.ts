@@ -12,7 +12,8 @@
 //   id 5           INSERT   LPUSH   BRPOP   SELECT                  before POST /mails, which the worker has not tried
 //
 // A read changes nothing, so it does not matter whether a worker dies before or after it. And a worker that dies after a
-// write leaves the same behind as one that has lost the answer to it, so both ids get the same site.
+// write leaves the same behind as one that has lost the answer to it, so both ids get the same site. If Minos cannot
+// see the ids in the queue, a worker that dies after its first read is thus like one that has never got the id.
 import { firstOfEach, groupBy, maxShown } from "../../../checker/index.js";
 import { nodeEvents, type HistoryEvent, type TimeNs } from "../../../history/index.js";
 import type { LossSite } from "../effects/events.js";

@@ -74,8 +74,9 @@ const write = /\b(?:(?:insert|replace|merge)(?: ignore)? into|(?<!for |key |do )
 /** Whether a kind is a statement that writes, or the commit of one. */
 export const isWrite = (kind: string): boolean => write.test(kind);
 
-/** Whether a request adds a row, or a document of MongoDB. */
-export const isInsert = (kind: string): boolean => /^(?:with .*\b)?insert /i.test(kind);
+/** Whether a request adds a row, or a document of MongoDB, each time that it succeeds. An upsert does not. */
+export const isPlainInsert = (kind: string): boolean =>
+  /^(?:with .*\b)?insert /i.test(kind) && !/\b(?:on conflict|on duplicate key|insert ignore)\b/i.test(kind);
 
 /** The parts of a statement that may say what it is about. The first that a statement has says most. */
 const subjects = [write, /\bfrom [\w.]+(?=\()/i, /\bfrom [\w.]+/i, /(?<=^select )[\w.]+(?=\()/i];
