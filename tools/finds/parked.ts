@@ -12,8 +12,8 @@ import { jarModule, jarProgram } from "../../test/jar/jar.js";
 import { table } from "../table.js";
 import { Commands, confirmedRunIn, isRunWithViolation } from "./commands.js";
 
-const parkedBug = "ignores-write-error";
-const secondBug = "rename-without-sync";
+const parkedBug = "ignores-read-error";
+const secondBug = "ignores-snapshot-error";
 
 const program = new Command("npm run bench -- parked")
   .description("park a bug, and count the exit codes of `minos ci` and of hunts, with and without a second bug")
