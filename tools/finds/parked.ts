@@ -18,7 +18,7 @@ const secondBug = "ignores-snapshot-error";
 const program = new Command("npm run bench -- parked")
   .description("park a bug, and count the exit codes of `minos ci` and of hunts, with and without a second bug")
   .option("--rounds <count>", "how often each command runs", "10")
-  .option("--budget <time>", "the length of each hunt after the bug is parked", "1m")
+  .option("--budget <time>", "the length of each hunt after the bug is parked", "90s")
   .parse();
 const options = program.opts<{ rounds: string; budget: string }>();
 const rounds = Number(options.rounds);
