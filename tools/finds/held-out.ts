@@ -1,5 +1,5 @@
-// The set-ups that were written without any knowledge of how Minos groups failures. They show whether its rules also fit
-// bugs on which nobody has tuned them, so do not read this file while you work on those rules.
+// The set-ups that were written without any knowledge of how Minos groups failures. bench/HUNTS.md has their first results,
+// and says which of those rules were changed afterwards.
 import { anyFind, jar, orders, ordersWithSettings, planted, type SetUp } from "./set-ups.js";
 
 const buffersOrders = planted(
