@@ -72,6 +72,10 @@ test("a worker that dies just after a refusal has lost the id by its death", () 
   expect(sitesOf([[...queued, read, refusedCall, death]])).toEqual(["at BRPOP jobs"]);
 });
 
+test("an id that is given up after a refusal is lost at that call, although its worker dies in the next delivery", () => {
+  expect(sitesOf([[...queued, read, refusedCall, cancel, dequeue, death]])).toEqual(["at a failed POST /charges"]);
+});
+
 test("a refusal that an id has survived is not its site", () => {
   expect(sitesOf([[...queued, read, refusedCall, dequeue, read, death]])).toEqual(["at BRPOP jobs"]);
 });

@@ -150,6 +150,13 @@ function hasDiedAtWork(lastTry: Visit, visits: readonly Visit[], { usual, exits,
   // A failed call only keeps the worker at its job for longer.
   if (last === undefined || !(isUsual(last, usual) || isCall(last))) return false;
 
+  // A worker that has left the usual way, and is then back at an earlier step, has died in a later try than the one that lost the id.
+  const hasLeftWay = visits.some(
+    (visit) => visit.timeNs > lastTry.timeNs && visit.timeNs < last.timeNs && !isUsual(visit, usual) && !isCall(visit),
+  );
+  const placeOf = (visit: Visit): number => usual.findIndex((step) => isStep(visit, step));
+  if (hasLeftWay && !isCall(last) && placeOf(last) < placeOf(lastTry)) return false;
+
   const doneByNs = last.timeNs + usualWorkNs;
   const hasGoneOn = ({ caller, timeNs }: TimedCall): boolean =>
     caller === last.caller && timeNs > doneByNs && timeNs < exit.time;
