@@ -31,7 +31,7 @@ const ignoresShortWrite = planted(
   /short\S* at write log|"write log[^"]*" of \w+ fail with [^,]*short/,
 );
 
-/** These set-ups are named by numbers, so that the results of the benchmark do not give their bugs away. */
+/** Each held-out set-up is named by a number, so that the results of the benchmark do not give its bugs away. */
 export const heldOutSetUps: readonly SetUp[] = [
   orders("huey", buffersOrders, locksWithoutExpiry),
   ordersWithSettings("pgqueuer", ["PROMISE=exactly-once"], [repeatsInsert, renewsKey]),
