@@ -1,6 +1,6 @@
 // Makes the runs of a regression's varied faults (../trials/varied-faults.ts).
 //
-// Most of them depend on what the clean trials have shown, and so come afterwards. The run with longer faults does not, and it
+// Most varied runs depend on what the clean trials have shown, and so come afterwards. The run with longer faults does not, and it
 // mostly waits. So it begins as soon as one cluster was clean, and has shown that the machine has room for another:
 //
 //   clean trials    |---------|  |---------|  |---------|

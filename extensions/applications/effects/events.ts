@@ -182,14 +182,14 @@ export const lossesLocated = defineEvent<{ readonly sites: readonly LossSite[] }
 export type RepeatedInsert = {
   readonly id: string;
   readonly kind: string;
-  /** When the first was sent, and when the second had ended. */
+  /** When the first insert was sent, and when the second had ended. */
   readonly from_ns: number;
   readonly to_ns: number;
   /** Whether the server has confirmed both, outside of a transaction. */
   readonly is_certain: boolean;
 };
 
-/** The run has followed the ids with two effects through the requests, and these were inserted twice. */
+/** Lists the ids with two effects that the application has also inserted twice, as its requests show. */
 export const insertsRepeated = defineEvent<{ readonly inserts: readonly RepeatedInsert[] }>({
   what: "inserts-repeated",
   detail: object<{ readonly inserts: readonly RepeatedInsert[] }>({

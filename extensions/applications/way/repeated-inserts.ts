@@ -30,7 +30,7 @@ function mayHaveAddedRow({ answer, broken }: TracedRequest): boolean {
   return answer === undefined || !(answer.summary.startsWith("error") || emptyAnswer.test(answer.summary));
 }
 
-/** A transaction may still have been rolled back after the answer. */
+/** Whether an insert has certainly added its row. One in a transaction may still have been rolled back after its answer. */
 const hasAddedRow = ({ answer, transaction }: TracedRequest): boolean =>
   answer !== undefined && transaction === undefined;
 
