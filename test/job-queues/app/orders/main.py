@@ -17,7 +17,9 @@ queue = importlib.import_module(f"with_{os.environ['QUEUE']}")
 
 SCHEMA = """CREATE TABLE IF NOT EXISTS orders (
     id serial PRIMARY KEY, mail bigint NOT NULL, state text DEFAULT 'new', queued timestamptz DEFAULT now())"""
-OVERDUE = "UPDATE orders SET queued = now() WHERE state = 'new' AND queued < now() - interval '4 s' RETURNING id"
+# Without the limit, a backlog of a few hundred orders would fill the queue with repeats faster than the workers can drop them.
+OVERDUE = """UPDATE orders SET queued = now() WHERE id IN (
+    SELECT id FROM orders WHERE state = 'new' AND queued < now() - interval '4 s' ORDER BY queued LIMIT 10) RETURNING id"""
 INSERT_ONE = "INSERT INTO orders (mail) VALUES (%s) RETURNING id"
 INSERT_MANY = "INSERT INTO orders (mail) SELECT unnest(%s::bigint[]) RETURNING id"
 
