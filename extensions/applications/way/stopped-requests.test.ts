@@ -13,6 +13,9 @@ const timesMs = (fromMs: number, toMs: number, gapMs: number): readonly number[]
 const series = (kind: string, times: readonly number[], more: Partial<TracedRequest> = {}) =>
   times.map((atMs) => request(atMs, kind, { connection: 9, ...more }));
 
+const onOwnConnections = (kind: string) =>
+  timesMs(200, 4_000, 200).map((atMs) => request(atMs, kind, { connection: atMs }));
+
 function killAt(atMs: number): readonly FaultEvent[] {
   const spec = { kind: "kill-caller", requests: ["POST /lock"] };
   const fault = { type: "fault", fault: 0, kind: spec.kind, spec, targets: ["worker"], evidence: {} } as const;
@@ -41,6 +44,7 @@ test("a sweep that never came again is told with the kill before that, ahead of 
 
 test.each<[claim: string, happenings: readonly (TracedRequest | HistoryEvent)[], kind: string]>([
   ["a heartbeat that ends without any fault is named", series("PING", timesMs(0, 4_000, 200)), "PING"],
+  ["a sweep that opens a connection each time is named", onOwnConnections("POST /sweep"), "POST /sweep"],
   ["a timer is named although the load has ended with it", series("VACUUM", timesMs(0, 9_000, 1_000)), "VACUUM"],
   [
     "a regular call to the outside service is named",
@@ -62,6 +66,10 @@ test.each<[claim: string, happenings: readonly (TracedRequest | HistoryEvent)[]]
   [
     "the requests with which a worker begins each life are not regular",
     [...killAt(1_200), nodeEvent("started", "worker", 1_300e6), ...series("LISTEN", timesMs(100, 2_500, 400))],
+  ],
+  [
+    "the requests that set up each new connection are not regular",
+    [...onOwnConnections("SUBSCRIBE"), request(30_000, "GET job", { connection: 4_000 })],
   ],
   ["a slow timer may still come", series("ANALYZE", [0, 10_000, 20_000])],
 ])("%s", (_, happenings) => {

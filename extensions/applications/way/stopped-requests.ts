@@ -19,7 +19,7 @@ import { serviceCalled } from "../effects/events.js";
 import type { TracedRequest } from "../requests/events.js";
 
 /** A request to another service, or a call to the outside service. */
-type Sent = Pick<TracedRequest, "time" | "caller" | "kind" | "ids">;
+type Sent = Pick<TracedRequest, "time" | "caller" | "kind" | "ids"> & { readonly connection?: number };
 
 interface StoppedKind {
   readonly kind: string;
@@ -80,10 +80,27 @@ function isOfStartUp(series: readonly Sent[], { others }: History): boolean {
   return series.some(followsRestart) && series.every((sent) => sent.time <= warmUpNs || followsRestart(sent));
 }
 
+/**
+ * Whether a kind only sets up connections that then live on. While faults break one connection after another, such a kind comes
+ * regularly, and it rightly stops with them.
+ */
+function isOfNewConnections(
+  series: readonly Sent[],
+  byConnection: ReadonlyMap<Sent["connection"], readonly Sent[]>,
+): boolean {
+  const onConnectionOf = ({ connection }: Sent): readonly Sent[] => byConnection.get(connection) ?? [];
+  const isEarly = (sent: Sent): boolean => sent.time - (onConnectionOf(sent)[0]?.time ?? 0) <= warmUpNs;
+  const livesOn = (sent: Sent): boolean => (onConnectionOf(sent).at(-1)?.time ?? 0) - sent.time > warmUpNs;
+
+  const connections = new Set(series.map(({ connection }) => connection));
+  return connections.size >= regular.minCount && series.every(isEarly) && series.some(livesOn);
+}
+
 /** The regular kinds among these requests that had stopped well before `endNs`, up to which Minos has seen all of them. */
 function stoppedKindsOf(sent: readonly Sent[], endNs: TimeNs, history: History): readonly StoppedKind[] {
   const countLoadUntil = loadCounterOf(history);
   const inOrder = sent.toSorted((one, other) => one.time - other.time);
+  const byConnection = groupBy(inOrder, ({ connection }) => connection);
 
   return [...groupBy(inOrder, ({ kind }) => kind).values()].flatMap((series) => {
     const last = series.at(-1);
@@ -93,7 +110,8 @@ function stoppedKindsOf(sent: readonly Sent[], endNs: TimeNs, history: History):
     const usualGapNs = usualOf(gapsNs);
     const silenceNs = endNs - last.time;
     const pacedNs = gapsNs.reduce((sum, gapNs) => sum + Math.min(gapNs, 2 * usualGapNs), usualGapNs);
-    const isRegular = pacedNs >= regular.minShareOfTime * last.time && !isOfStartUp(series, history);
+    const isSetUp = isOfStartUp(series, history) || isOfNewConnections(series, byConnection);
+    const isRegular = pacedNs >= regular.minShareOfTime * last.time && !isSetUp;
     const hasStopped = silenceNs >= silentGaps * usualGapNs && gapsNs.every((gapNs) => gapNs < silenceNs);
     if (!isRegular || !hasStopped || !isSilenceOfItsOwn(series, countLoadUntil)) return [];
 
