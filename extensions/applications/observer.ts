@@ -12,7 +12,7 @@ import { subjectsOfApplications } from "./progress/stalls.js";
 import { Candidates, electionOf } from "./election/candidates.js";
 import { effectsAwaited, insertsRepeated, lossesLocated } from "./effects/events.js";
 import { effectsAt, effectsIn } from "./effects/submissions.js";
-import { idsWithTwoEffects, repeatedInsertsOf } from "./way/repeated-inserts.js";
+import { submissionsWithTwoEffects, repeatedInsertsOf } from "./way/repeated-inserts.js";
 import { sitesOfLosses } from "./way/sites.js";
 import type { History } from "../../history/index.js";
 import { messageOf } from "../../common/index.js";
@@ -40,8 +40,7 @@ export function observeApplication(run: RunContext): Observer | null {
 
       // A violation stands whether or not Minos can tell where it happened.
       try {
-        await locateLosses(run, reads.history, requests);
-        await locateDuplicates(run, reads.history, requests);
+        await locateDamage(run, reads.history, requests);
       } catch (error) {
         run.recording.note(`the ids could not be followed through the requests: ${messageOf(error)}`);
       }
@@ -75,29 +74,23 @@ async function awaitLateWork(run: RunContext, reads: FinalReads, effects: Runnin
   });
 }
 
-/** Records where the ids were lost, if a wait for them was in vain. The checker cannot tell, because the history lacks the requests. */
-async function locateLosses({ recording }: RunContext, history: History, collector: RequestCollector): Promise<void> {
-  const wait = effectsAwaited.in(history.others).find(({ detail }) => detail.outcome !== "arrived");
-  if (wait === undefined) return;
-
-  const requests = (await collector.storedRequests())?.filter(({ time }) => time <= wait.time);
-  if (requests === undefined) return;
-
+/**
+ * Records where the missing ids were lost, and which of the ids with two effects were stored twice. The checker cannot tell
+ * either, because the history lacks the requests.
+ */
+async function locateDamage({ recording }: RunContext, history: History, collector: RequestCollector): Promise<void> {
   const operations = history.where((index) => ["submit", "effects"].includes(history.function(index)));
-  const sites = sitesOfLosses(effectsAt(operations, history.others, wait.time), requests, history.others);
-  if (sites.length > 0) recording.record(lossesLocated.of({ sites }));
-}
+  const duplicated = submissionsWithTwoEffects(effectsIn(operations, history.others));
+  const vainWait = effectsAwaited.in(history.others).find(({ detail }) => detail.outcome !== "arrived");
+  if (vainWait === undefined && duplicated.length === 0) return;
 
-/** Records which of the ids with two effects were stored twice. */
-async function locateDuplicates(
-  { recording }: RunContext,
-  history: History,
-  collector: RequestCollector,
-): Promise<void> {
-  const submits = history.where((index) => history.function(index) === "submit");
-  const ids = idsWithTwoEffects(effectsIn(submits, history.others));
-  if (ids.length === 0) return;
+  const requests = (await collector.storedRequests()) ?? [];
+  if (vainWait !== undefined) {
+    const untilThen = requests.filter(({ time }) => time <= vainWait.time);
+    const sites = sitesOfLosses(effectsAt(operations, history.others, vainWait.time), untilThen, history.others);
+    if (sites.length > 0) recording.record(lossesLocated.of({ sites }));
+  }
 
-  const inserts = repeatedInsertsOf(ids, (await collector.storedRequests()) ?? []);
+  const inserts = repeatedInsertsOf(duplicated, requests);
   if (inserts.length > 0) recording.record(insertsRepeated.of({ inserts }));
 }

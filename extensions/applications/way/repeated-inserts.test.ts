@@ -2,12 +2,13 @@
 import { expect, test } from "vitest";
 import type { Violation } from "../../../checker/index.js";
 import { operation } from "../../../checker/testing/builders.js";
+import { decodeReport } from "../../../reports/index.js";
 import { effectsModel } from "../effects/checker.js";
 import { effectsPromised, insertsRepeated } from "../effects/events.js";
 import { effectsIn } from "../effects/submissions.js";
 import type { TracedRequest } from "../requests/events.js";
-import { call, request } from "../testing/sample-application.js";
-import { idsWithTwoEffects, repeatedInsertsOf } from "./repeated-inserts.js";
+import { call, failedId, request, sampleApplication } from "../testing/sample-application.js";
+import { submissionsWithTwoEffects, repeatedInsertsOf } from "./repeated-inserts.js";
 
 const id = 1_100_000_001;
 const insert = (atMs: number, more: Partial<TracedRequest> = {}, kind = "INSERT INTO orders") =>
@@ -23,7 +24,7 @@ test("an id has two effects only if one route has carried it out twice", () => {
 
   const effects = effectsIn([submitOf(id), submitOf(id + 1)], calls);
 
-  expect(idsWithTwoEffects(effects)).toMatchObject([{ id: String(id + 1) }]);
+  expect(submissionsWithTwoEffects(effects)).toMatchObject([{ id: String(id + 1) }]);
 });
 
 test.each<readonly [string, Partial<TracedRequest>, readonly boolean[]]>([
@@ -61,6 +62,28 @@ test("an upsert may be repeated", () => {
   );
 
   expect(repeatedAmong(upserts)).toEqual([]);
+});
+
+test("the story of an id that was stored twice begins at the insert whose answer was lost", () => {
+  const ofApi = { caller: "api", connection: 0, ids: [failedId] };
+  const inserts = [insert(2_002, { ...ofApi, broken: "answer-lost" }), insert(2_004, ofApi)];
+  const repeated = {
+    id: String(failedId),
+    kind: "INSERT INTO orders",
+    from_ns: 2_002e6,
+    to_ns: 2_005e6,
+    is_certain: true,
+  };
+  const calls = [
+    call(2_100, failedId, { idempotency_key: "order-1", trouble: "lose-answer" }),
+    call(2_200, failedId, { idempotency_key: "order-2" }),
+  ];
+
+  const run = sampleApplication([...inserts, ...calls, { time: 4e10, ...insertsRepeated.of({ inserts: [repeated] }) }]);
+  const { story } = decodeReport(run);
+
+  expect(story?.circumstances[1]).toMatch(/api sent `INSERT INTO orders`, whose answer Minos dropped/);
+  expect(story?.advice.join()).toContain("a second one needs a unique constraint");
 });
 
 test("a verdict shows an id that was stored twice, even after many duplicates of another flaw", () => {

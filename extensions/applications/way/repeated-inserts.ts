@@ -13,8 +13,8 @@ import type { TracedRequest } from "../requests/events.js";
 import { isPlainInsert } from "../requests/protocols/sql.js";
 import { emptyAnswer, endOf, momentOf } from "./requests.js";
 
-/** The submitted ids that the outside service has carried out twice on one route. */
-export function idsWithTwoEffects({ calls, submissions }: Effects): readonly Submission[] {
+/** The submissions whose ids the outside service has carried out twice on one route. */
+export function submissionsWithTwoEffects({ calls, submissions }: Effects): readonly Submission[] {
   const effects = calls
     .filter(({ result }) => result === "carried-out")
     .flatMap(({ ids, route }) => ids.map((id) => ({ id, route })));

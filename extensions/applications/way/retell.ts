@@ -5,7 +5,9 @@ import { effectsModel } from "../effects/checker.js";
 import { effectsIn } from "../effects/submissions.js";
 import { readTracedRequests } from "../requests/traced-requests.js";
 import { oncePerPeriod } from "../schedule/schedule.js";
+import { remarksOnBacklog } from "./busy-at-end.js";
 import { withWayOfId } from "./follow.js";
+import { isMissingEffect } from "./sentences.js";
 import { withStoppedRequests } from "./stopped-requests.js";
 
 /** Adds to a story what the page does not carry: the requests between services, and the calls to the outside service. */
@@ -20,8 +22,10 @@ export function withTraffic(story: Story, { run, logs, input }: StorySources): S
   const history = events instanceof PackedHistory ? events.history : History.of([...events]);
   const operations = filter(history, ({ function: name }) => name === "submit" || name === "effects");
   const scene = sceneOf(run, violation, faultKinds);
-  const told = isAboutEffects
-    ? withWayOfId(story, scene, logs, { effects: effectsIn(operations, history.others), requests })
-    : story;
-  return withStoppedRequests(told, scene, history, requests);
+  if (!isAboutEffects) return withStoppedRequests(story, scene, history, requests);
+
+  const effects = effectsIn(operations, history.others);
+  const told = withWayOfId(story, scene, logs, { effects, requests });
+  const ofBacklog = isMissingEffect(scene) ? remarksOnBacklog(effects, requests, history.others) : [];
+  return withStoppedRequests({ ...told, remarks: [...ofBacklog, ...told.remarks] }, scene, history, requests);
 }

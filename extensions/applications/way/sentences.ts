@@ -94,7 +94,7 @@ function indexOfFirstEffect(steps: readonly Step[], second: Step | undefined): n
   return first === undefined ? -1 : steps.indexOf(first);
 }
 
-const isMissingEffect = ({ violation }: Scene): boolean =>
+export const isMissingEffect = ({ violation }: Scene): boolean =>
   violation.class === "lost effect" || violation.class === "overdue effect";
 
 /** The steps that have led to a violation. Once Minos has given up on an effect, its further load may still free the job. */
