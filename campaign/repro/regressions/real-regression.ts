@@ -280,20 +280,21 @@ export async function performOnCurrentBuild(regression: RepeatsToPerform, contex
     if (longer !== null) variedRuns.beginEarly(longer);
   };
 
+  let outcome: Outcome;
+  let early: ClusterResult | null;
   try {
     const options = { knownBad: null, wanted: regression.clean, endsSeries: rulesOutFix, onRoom };
     const series = await runSeries(regression, options, context);
-    const outcome = await outcomeOfSeries(regression, series, variedRuns, context);
-    if (outcome.kind === "violated" || longer === null) return outcome;
-
-    // The run with longer faults may have found something although the clean trials are incomplete.
-    const [early] = await variedRuns.close();
-    const ended =
-      early && kindOfRun(early) !== "unjudged" && endedRunOf(early, longer.trials, signatureOfVaried(regression));
-    return ended && rulesOutFix(ended) ? withCircumstance(ended.outcome, `with ${longer.name}`) : outcome;
+    outcome = await outcomeOfSeries(regression, series, variedRuns, context);
   } finally {
-    await variedRuns.close();
+    early = await variedRuns.close();
   }
+  if (outcome.kind === "violated" || longer === null || early === null || kindOfRun(early) === "unjudged")
+    return outcome;
+
+  // The run with longer faults may have found something although the clean trials are incomplete.
+  const ended = endedRunOf(early, longer.trials, signatureOfVaried(regression));
+  return rulesOutFix(ended) ? withCircumstance(ended.outcome, `with ${longer.name}`) : outcome;
 }
 
 /** A varied plan hits other calls and requests on purpose, so the recorded cause would not fit it. */

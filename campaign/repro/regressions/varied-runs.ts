@@ -13,33 +13,34 @@ import type { VariedPlan } from "../trials/varied-faults.js";
 import { runOnCluster, type CiContext, type ClusterResult } from "./cluster-runs.js";
 
 export class VariedRuns {
-  /** The runs that have begun before anybody asked for them, by the names of their plans. */
-  readonly #early = new Map<string, Promise<ClusterResult>>();
+  /** The run that has begun before anybody asked for it. */
+  #early: { readonly name: string; readonly result: Promise<ClusterResult> } | null = null;
   readonly #closed = new AbortController();
 
   constructor(private readonly context: CiContext) {}
 
-  /** Begins a run now, unless that has been done before. The next call of `run` for that plan then gets it. */
+  /** Begins a run now, unless one has begun early already. The next call of `run` for that plan then gets it. */
   beginEarly(varied: VariedPlan): void {
-    if (this.#early.has(varied.name)) return;
+    if (this.#early !== null) return;
 
     const result = this.#start(varied);
     // Whoever asks for the run gets its error. Until then, that must not count as an unhandled rejection.
     result.catch(() => undefined);
-    this.#early.set(varied.name, result);
+    this.#early = { name: varied.name, result };
   }
 
   run(varied: VariedPlan): Promise<ClusterResult> {
-    const early = this.#early.get(varied.name);
-    this.#early.delete(varied.name);
-    return early ?? this.#start(varied);
+    if (this.#early?.name !== varied.name) return this.#start(varied);
+
+    const { result } = this.#early;
+    this.#early = null;
+    return result;
   }
 
-  /** Interrupts the runs that nobody has asked for. Resolves to their results once their clusters are gone. */
-  async close(): Promise<readonly ClusterResult[]> {
+  /** Interrupts the early run if nobody has asked for it. Resolves to its result once its cluster is gone, or else to null. */
+  async close(): Promise<ClusterResult | null> {
     this.#closed.abort();
-    const results = await Promise.allSettled(this.#early.values());
-    return results.flatMap((result) => (result.status === "fulfilled" ? result.value : []));
+    return (await this.#early?.result.catch(() => null)) ?? null;
   }
 
   #start(varied: VariedPlan): Promise<ClusterResult> {
