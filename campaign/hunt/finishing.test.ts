@@ -171,6 +171,17 @@ describe("the finds of a hunt", () => {
     expect(runsOfFinds(record)).toEqual([[1], [2]]);
   });
 
+  test("a loss joins a crash at a crash point only if that point was its only suspect", () => {
+    const atError = ["crash-point", "power-cut", "fault at sync log", "error at sync log"];
+    const crash = violationAfter(atError, "crash");
+    const others = [violationAfter([...atError, "partition"]), violationAfter(atError, "duplicate id")];
+    const record = huntWith(crash, violationAfter(atError), ...others);
+
+    record.repeated(0, { ...confirmedWith(atError), signature: signatureOf([crash]) });
+
+    expect(runsOfFinds(record)).toEqual([[1, 2], [3], [4]]);
+  });
+
   test("a find whose cause was too narrow joins one that needs less", () => {
     const atPoint = ["kill", "fault at sync wal"];
     const record = huntWith(violationAfter(atPoint), violationAfter(["kill"]), violationAfter(atPoint));

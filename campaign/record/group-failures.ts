@@ -8,7 +8,7 @@
 //   run 6   lost write after a partition   does not fit                     find 2, not confirmed yet
 //
 // One bug may have several symptoms. A run with the cause therefore fits too if it has a violation that the repeats of the find
-// have also shown.
+// have also shown. If the cause has a crash point, so does any crash or loss of data that has had no other suspect.
 //
 // A cause may be narrower than its bug, as when a rare failure has kept a fault that only makes it likelier. So a confirmed
 // find joins another that looks alike and needs only a part of its conditions, and brings its runs along. Two finds that need
@@ -16,7 +16,7 @@
 //
 // A plain kill may hit the crash point of a confirmed find by luck, and then seldom does so again. So a failure after a kill
 // joins such a find too, if it looks alike and its own repeats have shown it seldom or never. The find lists these runs as doubtful.
-import { groupBy } from "../../checker/index.js";
+import { groupBy, type Conditions } from "../../checker/index.js";
 import {
   commonConditions,
   hasShapeOf,
@@ -66,14 +66,26 @@ function fits(run: FailedRun, confirmed: FailedRun): boolean {
   return reports.some((report) => matches(signature, report) || isFurtherSymptom(report, repeats));
 }
 
-/** Whether a violation has the cause of a confirmed find, and has also come in the repeats of that find. */
-function isFurtherSymptom({ fingerprint, window }: SeenViolation, repeats: Repeats): boolean {
+/**
+ * Whether a violation is damage to a node's data, and only the conditions of a cause with a crash point were in its window. A
+ * file that is left in a bad state there may be refused by one start, and misread by the next.
+ */
+function isDamageAtSamePoint(violation: SeenViolation, cause: Conditions): boolean {
+  const isDamage = violation.class === "crash" || signatureOf([violation]).isLoss === true;
+  const suspects = violation.window?.conditions?.within ?? [];
+  return isDamage && isAtCrashPoint(cause) && suspects.every((name) => cause.within.includes(name));
+}
+
+/** Whether a violation has the cause of a confirmed find, and is a symptom that this cause is known or likely to have. */
+function isFurtherSymptom(violation: SeenViolation, repeats: Repeats): boolean {
+  const { fingerprint, window } = violation;
   const { cause, side_effects: sideEffects = [], other_failures: otherFailures } = repeats;
   // One fault may provoke two flaws, and their sites tell them apart.
   if (window?.site !== undefined) return false;
   // Without any condition, nothing ties two symptoms to each other.
   if (cause === undefined || sizeOfCause(cause) === 0) return false;
   if (lackingConditions(cause, window?.conditions).length > 0) return false;
+  if (isDamageAtSamePoint(violation, cause)) return true;
 
   const symptoms = otherFailures.filter((other) => !isFindOfItsOwn(other, repeats)).flatMap(reportsIn);
   return sideEffects.includes(fingerprint) || symptoms.some((symptom) => symptom.fingerprint === fingerprint);
