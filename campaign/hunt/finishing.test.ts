@@ -171,6 +171,52 @@ describe("the finds of a hunt", () => {
     expect(runsOfFinds(record)).toEqual([[1], [2]]);
   });
 
+  describe("a loss after a partition, in a run that has had a power cut before,", () => {
+    function huntWithLoss(trialsOfWindow: readonly number[]): BatchRecord {
+      const conditions = { within: ["partition"], before: ["power-cut", "partition"] };
+      const trials = trialsOfWindow.map((trial) => ({ trial, family: "listed" }));
+      const late = { ...violationAfter([]), window: { fromNs: 0, likelyNs: 0, toNs: 1, conditions, trials } };
+
+      const record = huntWith(violationAfter(["power-cut"]), late);
+      record.repeated(0, confirmedWith(["power-cut"]));
+      return record;
+    }
+
+    test("joins the find of power cuts as a doubtful run once its repeats were clean", () => {
+      const record = huntWithLoss([1, 2, 3]);
+      expect(runsOfFinds(record)).toEqual([[1], [2]]);
+
+      record.repeated(1, inVain);
+
+      expect(findsIn(record)).toMatchObject([{ runs: [1, 2], doubtful_runs: [2] }]);
+    });
+
+    test("stays apart if its data was lost within one trial", () => {
+      const record = huntWithLoss([]);
+
+      record.repeated(1, inVain);
+
+      expect(runsOfFinds(record)).toEqual([[1], [2]]);
+    });
+
+    test("stays apart if a short plan has shown it again", () => {
+      const record = huntWithLoss([1, 2, 3]);
+
+      record.repeated(1, { ...inVain, is_reproduced: true, steps: ["Minos cut n1 off."] });
+
+      expect(runsOfFinds(record)).toEqual([[1], [2]]);
+    });
+
+    test("joins the find of power cuts if its own repeats have needed one too", () => {
+      const record = huntWithLoss([1, 2, 3]);
+      const cause = { within: ["partition"], before: ["power-cut"] };
+
+      record.repeated(1, { ...confirmedWith(["partition"]), cause });
+
+      expect(findsIn(record)).toMatchObject([{ runs: [1, 2], cause: { within: ["power-cut"] } }]);
+    });
+  });
+
   test("a loss joins a crash at a crash point only if that point was its only suspect", () => {
     const atError = ["crash-point", "power-cut", "fault at sync log", "error at sync log"];
     const crash = violationAfter(atError, "crash");

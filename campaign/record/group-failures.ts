@@ -16,6 +16,9 @@
 //
 // A plain kill may hit the crash point of a confirmed find by luck, and then seldom does so again. So a failure after a kill
 // joins such a find too, if it looks alike and its own repeats have shown it seldom or never. The find lists these runs as doubtful.
+//
+// So it does with a loss that has shown late. If each power cut damages one replica, the others hide that until a harmless
+// partition leaves only damaged ones together. The trial of the partition then fits best, but repeats of it are clean.
 import { groupBy, type Conditions } from "../../checker/index.js";
 import {
   commonConditions,
@@ -38,7 +41,7 @@ export interface FailureGroup<Run> {
   readonly subject: Run;
   /** All its runs, in the given order. */
   readonly runs: readonly Run[];
-  /** The runs of the group that lack the crash point of its cause, and whose plain kills may have hit that point by luck. */
+  /** The runs of the group that may have had its cause only by luck, or in an earlier trial than the one that fits best. */
   readonly doubtfulRuns: readonly Run[];
 }
 
@@ -104,7 +107,9 @@ function hasWiderCause(wide: FailedRun, narrow: FailedRun): boolean {
   if (cause === undefined || !(looksAlike || sharesCrashPoint)) return false;
 
   const { within = [], before = [] } = narrow.repeats?.cause ?? {};
-  const conditions = { within, before: [...within, ...before] };
+  // Lost data may show long after the fault that has caused it.
+  const needed = [...within, ...before];
+  const conditions = { within: looksAlike && signature.isLoss === true ? needed : within, before: needed };
   return lackingConditions(cause, conditions, looksAlike ? isSameConditionOrFile : undefined).length === 0;
 }
 
@@ -134,27 +139,29 @@ export function groupFailures<Run extends FailedRun>(failed: readonly Run[]): re
     return explaining && subjects.get(explaining);
   };
 
-  const luckySubjects = new Map<Run, Run>();
+  const doubtfulSubjects = new Map<Run, Run>();
   for (const run of withCause) {
     const exact = confirmed.find((other) => isLuckyFormOf(run, other));
     const subject = exact && subjects.get(exact);
-    if (subject !== undefined) luckySubjects.set(run, subject);
+    if (subject !== undefined) doubtfulSubjects.set(run, subject);
   }
 
-  const unexplained = failed.filter((run) => subjectOf(run) === undefined && !luckySubjects.has(run));
+  const unexplained = failed.filter((run) => subjectOf(run) === undefined && !doubtfulSubjects.has(run));
   const symptomOf = symptomsAmong(unexplained);
   // The repeats of a confirmed lucky kill speak for the other runs with its symptom too.
-  const confirmedLuck = [...luckySubjects.keys()];
+  const confirmedLuck = [...doubtfulSubjects.keys()];
   for (const [symptom, runs] of groupBy(unexplained, symptomOf)) {
     const alike = [...runs, ...confirmedLuck.filter((run) => symptomOf(run) === symptom)];
-    const subject = [...subjects.values()].find((other) => haveHitByLuck(alike, other));
-    if (subject !== undefined) for (const run of runs) luckySubjects.set(run, subject);
+    const subject = [...subjects.values()].find((other) => haveHitByLuck(alike, other) || haveShownLate(runs, other));
+    if (subject !== undefined) for (const run of runs) doubtfulSubjects.set(run, subject);
   }
 
-  const groups = groupBy(failed, (run) => subjectOf(run) ?? luckySubjects.get(run) ?? symptomOf(run));
+  const groups = groupBy(failed, (run) => subjectOf(run) ?? doubtfulSubjects.get(run) ?? symptomOf(run));
   return [...groups].flatMap(([key, runs]) => {
     const subject = typeof key === "string" ? (furthestOf(runs) ?? runs[0]) : key;
-    return subject === undefined ? [] : { subject, runs, doubtfulRuns: runs.filter((run) => luckySubjects.has(run)) };
+    return subject === undefined
+      ? []
+      : { subject, runs, doubtfulRuns: runs.filter((run) => doubtfulSubjects.has(run)) };
   });
 }
 
@@ -172,6 +179,28 @@ function haveHitByLuck(runs: readonly FailedRun[], { repeats: ofConfirmed }: Fai
   const repeats = runs.flatMap((run) => run.repeats ?? []);
   const hasCleanRepeat = repeats.some(({ clean_trials: cleanTrials }) => cleanTrials > 0);
   return hasCleanRepeat && repeats.every(isRare) && runs.every(mayBeLuck);
+}
+
+/** A failure that has come again only in a plan of at least this many steps needs damage that builds up. */
+const minStepsOfLongPlan = 20;
+
+/** Whether these runs with one symptom may all have lost their data to a confirmed find in an earlier trial, and repeats speak for that. */
+function haveShownLate(runs: readonly FailedRun[], { repeats: ofConfirmed }: FailedRun): boolean {
+  const { signature } = ofConfirmed ?? {};
+  if (signature?.isLoss !== true || signature.conditions === undefined) return false;
+
+  const { within, before } = signature.conditions;
+  const withEarlierCause = { ...signature, conditions: { within: [], before: [...within, ...before] } };
+  const mayBeLate = (run: FailedRun): boolean =>
+    isPlainLoss(run) &&
+    reportsIn(run).some((report) => (report.window?.trials?.length ?? 0) > 1 && matches(withEarlierCause, report));
+
+  const repeats = runs.flatMap((run) => run.repeats ?? []);
+  const hasCleanRepeat = repeats.some(({ clean_trials: cleanTrials }) => cleanTrials > 0);
+  const hasShortPlan = repeats.some(
+    ({ is_reproduced: isReproduced, steps }) => isReproduced && steps.length < minStepsOfLongPlan,
+  );
+  return hasCleanRepeat && !hasShortPlan && runs.every(mayBeLate);
 }
 
 /** A failure that comes more often than once in this many trials is more than luck. */
