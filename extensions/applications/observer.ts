@@ -6,15 +6,11 @@ import { awaitLateTicks } from "./progress/late-ticks.js";
 import { boundOf, type FinalReads, type Observer, type RunContext, type RunningWorkload } from "../../run/index.js";
 import { partsOf } from "../../workloads/index.js";
 import { collectServiceCalls } from "./outside-service/service-calls.js";
-import { collectRequests, type RequestCollector } from "./requests/collector.js";
+import { collectRequests } from "./requests/collector.js";
 import { collectRuleJudgement } from "./rule/rule-judgement.js";
 import { subjectsOfApplications } from "./progress/stalls.js";
 import { Candidates, electionOf } from "./election/candidates.js";
-import { effectsAwaited, insertsRepeated, lossesLocated } from "./effects/events.js";
-import { effectsAt, effectsIn } from "./effects/submissions.js";
-import { submissionsWithTwoEffects, repeatedInsertsOf } from "./way/repeated-inserts.js";
-import { sitesOfLosses } from "./way/sites.js";
-import type { History } from "../../history/index.js";
+import { eventsOfDamage } from "./way/damage.js";
 import { messageOf } from "../../common/index.js";
 
 export function observeApplication(run: RunContext): Observer | null {
@@ -40,7 +36,7 @@ export function observeApplication(run: RunContext): Observer | null {
 
       // A violation stands whether or not Minos can tell where it happened.
       try {
-        await locateDamage(run, reads.history, requests);
+        for (const event of await eventsOfDamage(reads.history, requests)) run.recording.record(event);
       } catch (error) {
         run.recording.note(`the ids could not be followed through the requests: ${messageOf(error)}`);
       }
@@ -72,25 +68,4 @@ async function awaitLateWork(run: RunContext, reads: FinalReads, effects: Runnin
     },
     interrupted,
   });
-}
-
-/**
- * Records where the missing ids were lost, and which of the ids with two effects were stored twice. The checker cannot tell
- * either, because the history lacks the requests.
- */
-async function locateDamage({ recording }: RunContext, history: History, collector: RequestCollector): Promise<void> {
-  const operations = history.where((index) => ["submit", "effects"].includes(history.function(index)));
-  const duplicated = submissionsWithTwoEffects(effectsIn(operations, history.others));
-  const vainWait = effectsAwaited.in(history.others).find(({ detail }) => detail.outcome !== "arrived");
-  if (vainWait === undefined && duplicated.length === 0) return;
-
-  const requests = (await collector.storedRequests()) ?? [];
-  if (vainWait !== undefined) {
-    const untilThen = requests.filter(({ time }) => time <= vainWait.time);
-    const sites = sitesOfLosses(effectsAt(operations, history.others, vainWait.time), untilThen, history.others);
-    if (sites.length > 0) recording.record(lossesLocated.of({ sites }));
-  }
-
-  const inserts = repeatedInsertsOf(duplicated, requests);
-  if (inserts.length > 0) recording.record(insertsRepeated.of({ inserts }));
 }

@@ -9,6 +9,7 @@ import { effectsAwaited, effectsPromised, lossesLocated } from "../effects/event
 import { effectsIn } from "../effects/submissions.js";
 import type { TracedRequest } from "../requests/events.js";
 import { call, request } from "../testing/sample-application.js";
+import { eventsOfDamage } from "./damage.js";
 import { sitesOfLosses } from "./sites.js";
 
 type Happening = TracedRequest | HistoryEvent;
@@ -49,7 +50,7 @@ function runWith(lostWays: readonly (readonly Step[])[], healthy: readonly Step[
     ...happenings.filter((happening) => "type" in happening),
   ];
   const requests = happenings.filter((happening) => "server" in happening);
-  return { submits, events, sites: sitesOfLosses(effectsIn(submits, events), requests, events) };
+  return { submits, events, requests, sites: sitesOfLosses(effectsIn(submits, events), requests, events) };
 }
 
 const sitesOf = (...args: Parameters<typeof runWith>) => runWith(...args).sites.map(({ site }) => site);
@@ -157,4 +158,13 @@ test("a verdict shows a rare site beside a frequent one", () => {
 
   expect(violations.slice(0, 2).map(({ window }) => window?.site)).toEqual(["at LPUSH jobs", "at INSERT INTO orders"]);
   expect(violations[0]?.message).toContain("Compared with the healthy ids, its way ended at LPUSH jobs.");
+});
+
+test("a run that has waited in vain gets the event with the sites of its losses", async () => {
+  const { submits, events, requests } = runWith([[...queued, read, refusedCall]]);
+  const wait = { time: 2e11, ...effectsAwaited.of({ outcome: "stopped", bound_ms: 30_000 }) };
+
+  const made = await eventsOfDamage(historyOf(submits, [...events, wait]), { storedRequests: async () => requests });
+
+  expect(made).toEqual([lossesLocated.of({ sites: [{ site: "at a failed POST /charges", ids: ["1100000010"] }] })]);
 });

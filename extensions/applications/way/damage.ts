@@ -1,0 +1,29 @@
+// Makes the events that say where a run's missing ids were lost, and which of its ids with two effects were stored twice.
+// The checker cannot tell either, because the history lacks the requests.
+import type { History } from "../../../history/index.js";
+import { effectsAwaited, insertsRepeated, lossesLocated } from "../effects/events.js";
+import { effectsAt, effectsIn } from "../effects/submissions.js";
+import type { RequestCollector } from "../requests/collector.js";
+import { repeatedInsertsOf, submissionsWithTwoEffects } from "./repeated-inserts.js";
+import { sitesOfLosses } from "./sites.js";
+
+/** Reads the requests only if an effect is missing after a wait, or has come twice. */
+export async function eventsOfDamage(history: History, collector: Pick<RequestCollector, "storedRequests">) {
+  const operations = [...history.where((index) => ["submit", "effects"].includes(history.function(index)))];
+  const duplicated = submissionsWithTwoEffects(effectsIn(operations, history.others));
+  const vainWait = effectsAwaited.in(history.others).find(({ detail }) => detail.outcome !== "arrived");
+  if (vainWait === undefined && duplicated.length === 0) return [];
+
+  const requests = (await collector.storedRequests()) ?? [];
+  const sitesAt = (timeNs: number) => {
+    const untilThen = requests.filter(({ time }) => time <= timeNs);
+    return sitesOfLosses(effectsAt(operations, history.others, timeNs), untilThen, history.others);
+  };
+
+  const sites = vainWait === undefined ? [] : sitesAt(vainWait.time);
+  const inserts = repeatedInsertsOf(duplicated, requests);
+  return [
+    ...(sites.length === 0 ? [] : [lossesLocated.of({ sites })]),
+    ...(inserts.length === 0 ? [] : [insertsRepeated.of({ inserts })]),
+  ];
+}
