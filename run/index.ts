@@ -24,6 +24,7 @@ export * from "./prepare/options/options.js";
 export { optionGroups, optionTable } from "./prepare/options/table.js";
 export type { Requirements } from "../checker/index.js";
 export { boundOf, type Plan } from "./prepare/plan.js";
+export { thresholdsUnlike } from "./prepare/thresholds.js";
 export { consistencyOf } from "./prepare/consistency.js";
 export { hasOwnRule, highestSpeed } from "./prepare/speed.js";
 export { workloadSets, type RunningWorkload } from "./prepare/sharing.js";

@@ -46,7 +46,7 @@ export interface RealHunt {
   /** The first choice has the system's default size and its default workload, if those work together. */
   readonly choices: readonly HuntChoice[];
   /** The options that the user has given, and that the hunt therefore leaves as they are. */
-  readonly pinned: Readonly<Record<"workload" | "nemesis" | "speed", boolean>>;
+  readonly pinned: Readonly<Record<"workload" | "nemesis" | "speed" | "thresholds", boolean>>;
   /** The families of all choices. */
   readonly families: readonly Family[];
   /** The user's speed, or else the highest one that the system allows. */
@@ -113,6 +113,7 @@ export async function realHuntOf(options: OptionValues, cluster: ClusterSettings
       workload: options.workload !== undefined,
       nemesis: options.nemesis !== undefined,
       speed: options.speed !== undefined,
+      thresholds: options.thresholds !== undefined,
     },
     families: [...familiesByName.values()],
     speed,

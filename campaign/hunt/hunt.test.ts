@@ -172,6 +172,28 @@ describe("a run", () => {
     expect(cells[2]).toMatchObject({ nemesis: "compactions", workload: "set" });
   });
 
+  test("goes on once more with other thresholds, if the frequent failure has spoiled the first such run too", () => {
+    const usual = choiceOf(3);
+    const choice = { ...usual, pairs: [...usual.pairs, { workload: "set", family: "compactions" }] };
+    const system = {
+      ...ofStore.prepared.system,
+      thresholds: { eager: [0, ...Array<number>(999).fill(1)], fixed: [7] },
+    } as const;
+    const { make } = sessionOf({ ...smallHunt, prepared: { ...ofStore.prepared, system }, choices: [choice] });
+    const beforeFirstTrial = (cell: Cell): RunSummary => {
+      const result = failureIn("recovery", "early event")(cell);
+      return { ...result, violations: (result.violations ?? []).map(({ trial: _trial, ...violation }) => violation) };
+    };
+
+    const cells = Array.from({ length: 6 }, () => make(beforeFirstTrial));
+
+    const continuing = cells.filter((cell) => cell.on_violation === "continue");
+    expect(continuing.map(({ nemesis, thresholds }) => [nemesis, thresholds])).toEqual([
+      ["compactions", undefined],
+      ["compactions", "eager=0"],
+    ]);
+  });
+
   test("never goes on after a loss of data, which would explain all that follows", () => {
     const { make } = sessionOf();
     const lostWrite = failureIn("churn", "lost write");
@@ -202,7 +224,7 @@ describe("a run", () => {
   });
 
   test("leaves the options that the user has pinned to the user", () => {
-    const pinned = { workload: true, nemesis: true, speed: true };
+    const pinned = { workload: true, nemesis: true, speed: true, thresholds: true };
     const { make } = sessionOf({ ...smallHunt, pinned });
     make(validAfter(3, { speed: { factor: 4, by: "clock", isPromised: true, keptUp: false } }));
 

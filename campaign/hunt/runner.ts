@@ -8,7 +8,7 @@ import { basename, join } from "node:path";
 import { unknownReason } from "../../checker/index.js";
 import { trialsIn, familiesOf, isFaultAtPoint } from "../../nemesis/index.js";
 import { workloadsOf } from "../../plan/index.js";
-import { exitCodes, minBackToBackRatePerS } from "../../run/index.js";
+import { exitCodes, minBackToBackRatePerS, thresholdsUnlike } from "../../run/index.js";
 import { partsOf } from "../../workloads/index.js";
 import { isOnlySmall, labelOf, type RunSummary } from "../batch/run-summary.js";
 import { DiskLimit } from "../disk-limit.js";
@@ -283,15 +283,27 @@ function rotatedCell(
 function continuingCell(hunt: RealHunt, tally: Tally, { underWay, machine }: NextRun): Cell | null {
   if (hunt.pinned.nemesis) return null;
 
-  for (const { workload, families } of dueContinuingRuns(tally.endedRuns, underWay, pairsOf(hunt.choices))) {
+  for (const { workload, families, failedSeeds } of dueContinuingRuns(
+    tally.endedRuns,
+    underWay,
+    pairsOf(hunt.choices),
+  )) {
     const possibleIn = ({ pairs }: HuntChoice): readonly string[] =>
       families.filter((family) => pairs.some((pair) => pair.workload === workload && pair.family === family));
     const choice = hunt.choices.find((candidate) => possibleIn(candidate).length > 0);
     if (choice === undefined) continue;
 
+    const mayVary = failedSeeds !== undefined && !hunt.pinned.thresholds;
+    const thresholds = mayVary ? thresholdsUnlike(failedSeeds, hunt.prepared.system) : null;
+    if (failedSeeds !== undefined && thresholds === null) continue;
+
     const turn = { nodes: choice.nodes, workloads: [workload], families: possibleIn(choice) };
     const speed = needsNormalSpeed(hunt, tally) ? 1 : machine.speedFor(turn);
-    return { ...cellOfTurn(hunt, choice, turn, speed), on_violation: "continue" };
+    return {
+      ...cellOfTurn(hunt, choice, turn, speed),
+      on_violation: "continue",
+      ...(thresholds !== null && { thresholds }),
+    };
   }
   return null;
 }

@@ -48,6 +48,8 @@ export const cellSchema = v.object({
   follows_up: v.exactOptional(runNumber),
   /** Set in a run of a hunt that looks behind a frequent failure, and so must not end at it. */
   on_violation: v.exactOptional(v.literal("continue")),
+  /** Set in such a run if it avoids the thresholds that all runs with that failure have had. */
+  thresholds: v.exactOptional(text),
 });
 
 /** One run of a campaign: the options in which it differs from its plan. `minos run` gets them as flags. */
@@ -84,6 +86,7 @@ export function cellFlags(cell: Cell, existingArgs: readonly string[] = []): rea
     "seed",
     "on",
     "on_violation",
+    "thresholds",
     "canary",
   ] as const) {
     const { flag, type } = optionNamed(name);

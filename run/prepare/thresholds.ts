@@ -8,6 +8,27 @@ import { hasWatchers } from "../../workloads/index.js";
 import type { Plan } from "./plan.js";
 import type { CompleteTest } from "./test.js";
 
+/** Each name has its own random stream, so two versions of a system agree on the thresholds that they share. */
+const drawnValueOf = (name: string, values: readonly number[], seed: number): number =>
+  createRandom(seed, `threshold ${name}`).pick(values);
+
+/**
+ * Another value for each threshold that all these seeds draw alike, as `NAME=NUMBER,…`, or null if there is none. The number of
+ * groups and the thresholds for watchers are left out, because they do not depend on the seed alone.
+ */
+export function thresholdsUnlike(seeds: readonly number[], system: CompleteTest["system"]): string | null {
+  const { thresholds = {}, watchThresholds = {} } = system;
+
+  const pairs = Object.entries(thresholds).flatMap(([name, values]) => {
+    if (name === groupsThreshold || name in watchThresholds) return [];
+
+    const drawn = new Set(seeds.map((seed) => drawnValueOf(name, values, seed)));
+    const other = values.find((value) => !drawn.has(value));
+    return drawn.size === 1 && other !== undefined ? `${name}=${other}` : [];
+  });
+  return pairs.length === 0 ? null : pairs.join(",");
+}
+
 /**
  * The plan's `thresholds`, as `NAME=NUMBER,…`: the values that the test states, and drawn ones if its nemesis wants
  * them. Throws UsageError for a stated one that no node would get.
@@ -41,8 +62,7 @@ export function thresholdsOf(
     );
 
   const draw = (name: string, values: readonly number[]): number | null => {
-    // Each name has its own random stream, so two versions of a system agree on the thresholds that they share.
-    const pick = (): number => createRandom(seed, `threshold ${name}`).pick(values);
+    const pick = (): number => drawnValueOf(name, values, seed);
     if (name === groupsThreshold) return nemesis?.drawsGroups === true ? Math.min(pick(), maxGroups) : null;
     return nemesis?.drawsThresholds === true ? pick() : null;
   };
