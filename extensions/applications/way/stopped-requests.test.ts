@@ -71,6 +71,7 @@ test.each<[claim: string, happenings: readonly (TracedRequest | HistoryEvent)[]]
     "the requests that set up each new connection are not regular",
     [...onOwnConnections("SUBSCRIBE"), request(30_000, "GET job", { connection: 4_000 })],
   ],
+  ["the preparations of statements are not regular", series("preparation of a statement", timesMs(0, 4_000, 200))],
   ["a slow timer may still come", series("ANALYZE", [0, 10_000, 20_000])],
 ])("%s", (_, happenings) => {
   expect(storyWith(happenings)).not.toContain("never came again");

@@ -34,6 +34,8 @@ const regular = { minCount: 3, minShareOfTime: 1 / 3 };
 const silentGaps = 5;
 /** A service sends some requests only in its first seconds. Without a fault, a kind that ends this early is one of them. */
 const warmUpNs = 3e9;
+/** A driver prepares each statement once on each connection, and so stops by itself. */
+const preparation = /^preparation of/;
 const limits = { faults: 2, kindsOfFault: 3, kindLength: 60 };
 
 const gapsOf = (values: readonly number[]): readonly number[] =>
@@ -110,7 +112,8 @@ function stoppedKindsOf(sent: readonly Sent[], endNs: TimeNs, history: History):
     const usualGapNs = usualOf(gapsNs);
     const silenceNs = endNs - last.time;
     const pacedNs = gapsNs.reduce((sum, gapNs) => sum + Math.min(gapNs, 2 * usualGapNs), usualGapNs);
-    const isSetUp = isOfStartUp(series, history) || isOfNewConnections(series, byConnection);
+    const isSetUp =
+      preparation.test(last.kind) || isOfStartUp(series, history) || isOfNewConnections(series, byConnection);
     const isRegular = pacedNs >= regular.minShareOfTime * last.time && !isSetUp;
     const hasStopped = silenceNs >= silentGaps * usualGapNs && gapsNs.every((gapNs) => gapNs < silenceNs);
     if (!isRegular || !hasStopped || !isSilenceOfItsOwn(series, countLoadUntil)) return [];
