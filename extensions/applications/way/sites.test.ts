@@ -168,3 +168,11 @@ test("a run that has waited in vain gets the event with the sites of its losses"
 
   expect(made).toEqual([lossesLocated.of({ sites: [{ site: "at a failed POST /charges", ids: ["1100000010"] }] })]);
 });
+
+test("a worker that dies after it has enqueued a retry has not lost the id by its death", () => {
+  const enqueueRetry = sends("LPUSH jobs", { server: "queue" });
+
+  const sites = sitesOf([[...queued, cancel, enqueueRetry, death, dequeue, readNothing]]);
+
+  expect(sites).toEqual([`at ${select}`]);
+});

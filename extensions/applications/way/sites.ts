@@ -126,8 +126,11 @@ function visitOfLastTry(visits: readonly Visit[], usual: readonly UsualStep[]): 
     return visit === undefined ? [] : { step, visit };
   });
 
-  const lastCallers = made.at(-1)?.step.callers;
-  const ofLastCallers = made.filter(({ visit }) => lastCallers?.has(visit.caller) === true).map(({ visit }) => visit);
+  const isLastCaller = (caller: string): boolean => made.at(-1)?.step.callers.has(caller) === true;
+  // A worker that enqueues its job for a retry repeats a step of the web server, which is no part of the worker's usual work.
+  const ofLastCallers = made
+    .filter(({ step, visit }) => isLastCaller(visit.caller) && [...step.callers].some(isLastCaller))
+    .map(({ visit }) => visit);
   return ofLastCallers.toSorted((first, second) => first.timeNs - second.timeNs)[0];
 }
 
