@@ -98,6 +98,17 @@ describe("the finds of a hunt", () => {
     ]);
   });
 
+  test("a find names a further site that its run has had", () => {
+    const lostAt = (site: string): SeenViolation => ({
+      ...violationAfter([], "lost effect"),
+      window: { fromNs: 0, likelyNs: 0, toNs: 1, site },
+    });
+
+    const record = huntOfRuns({ violations: [lostAt("at INSERT"), lostAt("at SELECT")] });
+
+    expect(findsIn(record).flatMap(findLines)).toContain("  beside violations at SELECT");
+  });
+
   test("two symptoms of one loss become one find once its cause is known", () => {
     const record = huntWith(violationAfter(["kill", "pause"]), violationAfter(["kill"], "stale read"));
     expect(runsOfFinds(record)).toEqual([[1], [2]]);
@@ -172,10 +183,11 @@ describe("the finds of a hunt", () => {
   });
 
   describe("a loss after a partition, in a run that has had a power cut before,", () => {
-    function huntWithLoss(trialsOfWindow: readonly number[]): BatchRecord {
+    /** `conditionsOfTrials` are those of all trials in the window of the loss, if it has several. */
+    function huntWithLoss(conditionsOfTrials?: readonly string[]): BatchRecord {
       const conditions = { within: ["partition"], before: ["power-cut", "partition"] };
-      const trials = trialsOfWindow.map((trial) => ({ trial, family: "listed" }));
-      const late = { ...violationAfter([]), window: { fromNs: 0, likelyNs: 0, toNs: 1, conditions, trials } };
+      const window = { fromNs: 0, likelyNs: 0, toNs: 1, conditions, ...(conditionsOfTrials && { conditionsOfTrials }) };
+      const late = { ...violationAfter([]), window };
 
       const record = huntWith(violationAfter(["power-cut"]), late);
       record.repeated(0, confirmedWith(["power-cut"]));
@@ -183,7 +195,7 @@ describe("the finds of a hunt", () => {
     }
 
     test("joins the find of power cuts as a doubtful run once its repeats were clean", () => {
-      const record = huntWithLoss([1, 2, 3]);
+      const record = huntWithLoss(["power-cut", "partition"]);
       expect(runsOfFinds(record)).toEqual([[1], [2]]);
 
       record.repeated(1, inVain);
@@ -192,7 +204,15 @@ describe("the finds of a hunt", () => {
     });
 
     test("stays apart if its data was lost within one trial", () => {
-      const record = huntWithLoss([]);
+      const record = huntWithLoss();
+
+      record.repeated(1, inVain);
+
+      expect(runsOfFinds(record)).toEqual([[1], [2]]);
+    });
+
+    test("stays apart if its data was still there after the power cut", () => {
+      const record = huntWithLoss(["pause", "partition"]);
 
       record.repeated(1, inVain);
 
@@ -200,20 +220,20 @@ describe("the finds of a hunt", () => {
     });
 
     test("stays apart if a short plan has shown it again", () => {
-      const record = huntWithLoss([1, 2, 3]);
+      const record = huntWithLoss(["power-cut", "partition"]);
 
       record.repeated(1, { ...inVain, is_reproduced: true, steps: ["Minos cut n1 off."] });
 
       expect(runsOfFinds(record)).toEqual([[1], [2]]);
     });
 
-    test("joins the find of power cuts if its own repeats have needed one too", () => {
-      const record = huntWithLoss([1, 2, 3]);
+    test("joins the find of power cuts as a doubtful run if its own repeats have needed one too", () => {
+      const record = huntWithLoss(["power-cut", "partition"]);
       const cause = { within: ["partition"], before: ["power-cut"] };
 
       record.repeated(1, { ...confirmedWith(["partition"]), cause });
 
-      expect(findsIn(record)).toMatchObject([{ runs: [1, 2], cause: { within: ["power-cut"] } }]);
+      expect(findsIn(record)).toMatchObject([{ runs: [1, 2], doubtful_runs: [2], cause: { within: ["power-cut"] } }]);
     });
   });
 
@@ -226,6 +246,17 @@ describe("the finds of a hunt", () => {
     record.repeated(0, { ...confirmedWith(atError), signature: signatureOf([crash]) });
 
     expect(runsOfFinds(record)).toEqual([[1, 2], [3], [4]]);
+  });
+
+  test("a split brain does not join a crash at a crash point, even if its trial had only that point", () => {
+    const atError = ["crash-point", "power-cut", "fault at sync log", "error at sync log"];
+    const crash = violationAfter(atError, "crash");
+    const splitBrain = { ...violationAfter(atError), splitBrain: {} } as SeenViolation;
+    const record = huntWith(crash, splitBrain);
+
+    record.repeated(0, { ...confirmedWith(atError), signature: signatureOf([crash]) });
+
+    expect(runsOfFinds(record)).toEqual([[1], [2]]);
   });
 
   test("a find whose cause was too narrow joins one that needs less", () => {

@@ -51,6 +51,8 @@ export interface Find extends RunGroup {
   readonly cause: Conditions | null;
   /** The request or the call at which the bug lies, whatever fault provokes it. Absent unless its violation names one. */
   readonly site?: string;
+  /** The further sites of the violations in its runs. Each is either a consequence of this bug, or a second flaw. */
+  readonly other_sites?: readonly string[];
   /** The unusual log lines that each failure of a confirmed find has had. */
   readonly log_lines: readonly string[];
   /** How often the small plan has failed, or null if the find is not confirmed. */
@@ -81,6 +83,7 @@ export function findsOf(rows: readonly SummaryRow[], options: Options): readonly
     const confirmed = subject.repeats?.is_confirmed === true;
     const { steps = [], measured = null, signature, log_lines: logLines = [] } = subject.repeats ?? {};
     const site = decisiveFailureOf(subject)?.window?.site;
+    const otherSites = [...new Set(sameRuns.flatMap(sitesIn))].filter((other) => other !== site);
 
     return {
       classes,
@@ -96,6 +99,7 @@ export function findsOf(rows: readonly SummaryRow[], options: Options): readonly
       steps: confirmed ? steps : [],
       cause: signature?.conditions ?? null,
       ...(site !== undefined && { site }),
+      ...(otherSites.length > 0 && { other_sites: otherSites }),
       log_lines: logLines,
       measured: confirmed ? measured : null,
       other_failures: sameRuns.flatMap(otherFailuresOf),
@@ -126,6 +130,9 @@ function accountOf(row: SummaryRow): Pick<Find, "summary" | "note" | "origin" | 
   const summary = opening + (story.length > 0 ? story.join(" ") : (row.summary ?? ""));
   return { summary, note: noteOf(row), origin: originOf(row), report };
 }
+
+const sitesIn = ({ violations = [] }: SummaryRow): readonly string[] =>
+  violations.flatMap(({ window }) => window?.site ?? []);
 
 function otherFailuresOf(row: SummaryRow): Find["other_failures"] {
   const { repeats } = row;
@@ -204,7 +211,8 @@ export const titleOfFind = (find: Find, names: readonly string[]): string =>
 /** The terminal lines of a find. */
 export function findLines(find: Find): readonly string[] {
   const { classes, runs, summary, status, note, origin, report, again, shrink, keep, confirmed } = find;
-  const beside = find.other_classes.join(", ");
+  const atOtherSites = find.other_sites?.map((site) => `violations ${site}`) ?? [];
+  const beside = [...find.other_classes, ...atOtherSites].join(", ");
   const where = find.only_in_repeat === true ? `a repeat of run ${runs[0]}` : describeRuns(runs);
   const heading = `found    ${titleOfFind(find, classes)} in ${where}`;
   const also = confirmed

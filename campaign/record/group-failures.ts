@@ -70,11 +70,11 @@ function fits(run: FailedRun, confirmed: FailedRun): boolean {
 }
 
 /**
- * Whether a violation is damage to a node's data, and only the conditions of a cause with a crash point were in its window. A
+ * Whether a violation is damage to a node's data, and its trial had only the conditions of a cause with a crash point. A
  * file that is left in a bad state there may be refused by one start, and misread by the next.
  */
 function isDamageAtSamePoint(violation: SeenViolation, cause: Conditions): boolean {
-  const isDamage = violation.class === "crash" || signatureOf([violation]).isLoss === true;
+  const isDamage = violation.class === "crash" || isPlainLoss([violation]);
   const suspects = violation.window?.conditions?.within ?? [];
   return isDamage && isAtCrashPoint(cause) && suspects.every((name) => cause.within.includes(name));
 }
@@ -94,8 +94,11 @@ function isFurtherSymptom(violation: SeenViolation, repeats: Repeats): boolean {
   return sideEffects.includes(fingerprint) || symptoms.some((symptom) => symptom.fingerprint === fingerprint);
 }
 
-/** Compares the proven causes of two confirmed runs. The innocent faults of the runs themselves must not count here. */
-function hasWiderCause(wide: FailedRun, narrow: FailedRun): boolean {
+/**
+ * Compares the proven causes of two confirmed runs. The innocent faults of the runs themselves must not count here. With
+ * `mayShowLate`, a loss may have needed the wider cause in an earlier trial than the one in which it has shown.
+ */
+function hasWiderCause(wide: FailedRun, narrow: FailedRun, { mayShowLate = false } = {}): boolean {
   const { signature, cause } = wide.repeats ?? {};
   if (signature === undefined) return false;
 
@@ -107,9 +110,11 @@ function hasWiderCause(wide: FailedRun, narrow: FailedRun): boolean {
   if (cause === undefined || !(looksAlike || sharesCrashPoint)) return false;
 
   const { within = [], before = [] } = narrow.repeats?.cause ?? {};
-  // Lost data may show long after the fault that has caused it.
   const needed = [...within, ...before];
-  const conditions = { within: looksAlike && signature.isLoss === true ? needed : within, before: needed };
+  const conditions = {
+    within: mayShowLate && looksAlike && signature.isLoss === true ? needed : within,
+    before: needed,
+  };
   return lackingConditions(cause, conditions, looksAlike ? isSameConditionOrFile : undefined).length === 0;
 }
 
@@ -129,13 +134,20 @@ export function groupFailures<Run extends FailedRun>(failed: readonly Run[]): re
 
   /** For each confirmed run, the one with the widest cause that explains it, which may be that run itself. */
   const subjects = new Map<Run, Run>();
+  const shownLate = new Set<Run>();
   for (const run of confirmed) {
-    const wider = [...subjects.keys()].find((other) => hasWiderCause(other, run));
+    const earlier = [...subjects.keys()];
+    const certain = earlier.find((other) => hasWiderCause(other, run));
+    const wider = certain ?? earlier.find((other) => hasWiderCause(other, run, { mayShowLate: true }));
+
     subjects.set(run, (wider && subjects.get(wider)) ?? run);
+    if (wider !== certain) shownLate.add(run);
   }
 
+  const explainingOf = (run: Run): Run | undefined =>
+    subjects.has(run) ? run : confirmed.findLast((other) => fits(run, other));
   const subjectOf = (run: Run): Run | undefined => {
-    const explaining = subjects.has(run) ? run : confirmed.findLast((other) => fits(run, other));
+    const explaining = explainingOf(run);
     return explaining && subjects.get(explaining);
   };
 
@@ -156,12 +168,11 @@ export function groupFailures<Run extends FailedRun>(failed: readonly Run[]): re
     if (subject !== undefined) for (const run of runs) doubtfulSubjects.set(run, subject);
   }
 
+  const isDoubtful = (run: Run): boolean => doubtfulSubjects.has(run) || shownLate.has(explainingOf(run) ?? run);
   const groups = groupBy(failed, (run) => subjectOf(run) ?? doubtfulSubjects.get(run) ?? symptomOf(run));
   return [...groups].flatMap(([key, runs]) => {
     const subject = typeof key === "string" ? (furthestOf(runs) ?? runs[0]) : key;
-    return subject === undefined
-      ? []
-      : { subject, runs, doubtfulRuns: runs.filter((run) => doubtfulSubjects.has(run)) };
+    return subject === undefined ? [] : { subject, runs, doubtfulRuns: runs.filter(isDoubtful) };
   });
 }
 
@@ -189,11 +200,14 @@ function haveShownLate(runs: readonly FailedRun[], { repeats: ofConfirmed }: Fai
   const { signature } = ofConfirmed ?? {};
   if (signature?.isLoss !== true || signature.conditions === undefined) return false;
 
-  const { within, before } = signature.conditions;
-  const withEarlierCause = { ...signature, conditions: { within: [], before: [...within, ...before] } };
-  const mayBeLate = (run: FailedRun): boolean =>
-    isPlainLoss(run) &&
-    reportsIn(run).some((report) => (report.window?.trials?.length ?? 0) > 1 && matches(withEarlierCause, report));
+  // A fault from before the window cannot have lost the data, which was still there afterwards.
+  const hasCauseInWindow = ({ window, ...report }: SeenViolation): boolean => {
+    if (window?.conditions === undefined || window.conditionsOfTrials === undefined) return false;
+
+    const conditions = { ...window.conditions, within: window.conditionsOfTrials };
+    return matches(signature, { ...report, window: { ...window, conditions } });
+  };
+  const mayBeLate = (run: FailedRun): boolean => hasUnexplainedLoss(run) && reportsIn(run).some(hasCauseInWindow);
 
   const repeats = runs.flatMap((run) => run.repeats ?? []);
   const hasCleanRepeat = repeats.some(({ clean_trials: cleanTrials }) => cleanTrials > 0);
@@ -219,7 +233,7 @@ const isRare = ({ is_reproduced: isReproduced, measured }: Repeats): boolean =>
 function symptomsAmong(runs: readonly FailedRun[]): (run: FailedRun) => string {
   const keyOf = (run: FailedRun): string => run.find ?? classesOf(run).join();
   const losses = [...groupBy(runs, keyOf)]
-    .filter(([, alike]) => alike.every(isPlainLoss))
+    .filter(([, alike]) => alike.every(hasUnexplainedLoss))
     .toSorted(([, first], [, second]) => second.length - first.length);
 
   const joinedKeys = new Map<string, string>();
@@ -230,10 +244,13 @@ function symptomsAmong(runs: readonly FailedRun[]): (run: FailedRun) => string {
   return (run) => joinedKeys.get(keyOf(run)) ?? keyOf(run);
 }
 
-function isPlainLoss(run: FailedRun): boolean {
-  const { isLoss = false, isSplitBrain = false } = signatureOf(reportsIn(run));
-  return isLoss && !isSplitBrain && !hasExplanation(run);
+/** Whether these reports of a failure show lost data, and no split brain, which is a failure of its own. */
+function isPlainLoss(reports: readonly SeenViolation[]): boolean {
+  const { isLoss = false, isSplitBrain = false } = signatureOf(reports);
+  return isLoss && !isSplitBrain;
 }
+
+const hasUnexplainedLoss = (run: FailedRun): boolean => isPlainLoss(reportsIn(run)) && !hasExplanation(run);
 
 const conditionsOf = (run: FailedRun) => decisiveFailureOf(run)?.window?.conditions;
 

@@ -111,6 +111,8 @@ export interface CauseWindow {
   readonly trials?: readonly TrialMark[];
   /** What the faults had done by the end of the window. Only the verdict of a run has this. */
   readonly conditions?: Conditions;
+  /** What the faults of all `trials` have done. Present beside `conditions` if several trials fit the window. */
+  readonly conditionsOfTrials?: readonly string[];
 }
 
 export interface ModelledObject {

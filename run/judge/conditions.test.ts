@@ -51,3 +51,18 @@ test.each([
 test("a power cut counts as a kill too, so it fits a cause that shrinking has reduced to one", () => {
   expect(conditionsAfter(faultIn(2, "power-cut"))?.within).toEqual(["power-cut", "kill"]);
 });
+
+test("a window with several trials lists what all of those have done, and nothing from before it", () => {
+  const faults = [...faultIn(1, "partition"), ...faultIn(2, "kill"), ...faultIn(3, "pause")];
+  const trials = [2, 3].map((trial) => ({ trial, family: "listed" }));
+  const violation = {
+    ...systemViolation("lost write", "set", "element", 4 * secondNs, "It was lost."),
+    trial: trials[1],
+    window: { fromNs: 2 * secondNs, likelyNs: 3 * secondNs, toNs: 4 * secondNs, trials },
+  };
+  const verdict = { violations: [violation] } as unknown as Verdict;
+
+  const { violations } = withConditions(verdict, { others: [] } as unknown as History, faults);
+
+  expect(violations[0]?.window?.conditionsOfTrials).toEqual(["kill", "pause"]);
+});

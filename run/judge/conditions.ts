@@ -50,7 +50,11 @@ export function withConditions(verdict: Verdict, history: History, faults: reado
       within: [...new Set([...namesOf(fitting), ...requests])],
       before: [...new Set(namesOf(begun))],
     };
-    return { ...violation, window: { ...window, conditions } };
+
+    const { trials = [] } = window;
+    const ofTrials = begun.filter((fault) => trials.some(({ trial }) => trial === fault.trial));
+    const wider = trials.length > 1 && { conditionsOfTrials: [...new Set(namesOf(ofTrials))] };
+    return { ...violation, window: { ...window, conditions, ...wider } };
   });
   return { ...verdict, violations };
 }
