@@ -1,7 +1,7 @@
 // When the story of a lost id points to a backlog, in a made-up run whose wait ends after 40 s.
 import { expect, test } from "vitest";
 import { operation } from "../../../checker/testing/builders.js";
-import { decodeReport, notesOf } from "../../../reports/index.js";
+import { decodeReport, sentencesOf } from "../../../reports/index.js";
 import type { TracedRequest } from "../requests/events.js";
 import { call, laterId, request, sampleApplication } from "../testing/sample-application.js";
 
@@ -14,13 +14,13 @@ const earlierWork = doneIds.flatMap((id, index) => {
 const readsOf = (ids: readonly number[], fromMs: number) =>
   ids.map((id, index) => request(fromMs + index, "SELECT state FROM jobs", { ids: [id] }));
 
-function notesWith(requests: readonly TracedRequest[]): string {
+function storyWith(requests: readonly TracedRequest[]): string {
   const { story } = decodeReport(sampleApplication([...earlierWork, ...requests]));
-  return story === null ? "" : notesOf(story).join(" ");
+  return story === null ? "" : sentencesOf(story).join(" ");
 }
 
 test("workers that still look at finished jobs when the wait ends are told as a backlog", () => {
-  expect(notesWith(readsOf(doneIds, 39_000))).toContain("still worked on 30 ids that had already had an effect");
+  expect(storyWith(readsOf(doneIds, 39_000))).toContain("still worked on 30 ids that had already had an effect");
 });
 
 test.each<[claim: string, requests: readonly TracedRequest[]]>([
@@ -28,5 +28,5 @@ test.each<[claim: string, requests: readonly TracedRequest[]]>([
   ["one job that comes again and again is no backlog", readsOf(Array<number>(30).fill(laterId), 39_000)],
   ["a query that lists all jobs is no backlog", [request(39_000, "SELECT id FROM jobs", { ids: doneIds })]],
 ])("%s", (_, requests) => {
-  expect(notesWith(requests)).not.toContain("backlog");
+  expect(storyWith(requests)).not.toContain("backlog");
 });

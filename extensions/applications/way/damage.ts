@@ -10,7 +10,8 @@ import { sitesOfLosses } from "./sites.js";
 /** Reads the requests only if an effect is missing after a wait, or has come twice. */
 export async function eventsOfDamage(history: History, collector: Pick<RequestCollector, "storedRequests">) {
   const operations = [...history.where((index) => ["submit", "effects"].includes(history.function(index)))];
-  const duplicated = submissionsWithTwoEffects(effectsIn(operations, history.others));
+  const effects = effectsIn(operations, history.others);
+  const duplicated = submissionsWithTwoEffects(effects);
   const vainWait = effectsAwaited.in(history.others).find(({ detail }) => detail.outcome !== "arrived");
   if (vainWait === undefined && duplicated.length === 0) return [];
 
@@ -21,7 +22,7 @@ export async function eventsOfDamage(history: History, collector: Pick<RequestCo
   };
 
   const sites = vainWait === undefined ? [] : sitesAt(vainWait.time);
-  const inserts = repeatedInsertsOf(duplicated, requests);
+  const inserts = duplicated.length === 0 ? [] : repeatedInsertsOf(duplicated, effects.submissions.all, requests);
   return [
     ...(sites.length === 0 ? [] : [lossesLocated.of({ sites })]),
     ...(inserts.length === 0 ? [] : [insertsRepeated.of({ inserts })]),

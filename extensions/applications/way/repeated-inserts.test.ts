@@ -16,8 +16,12 @@ const insert = (atMs: number, more: Partial<TracedRequest> = {}, kind = "INSERT 
 
 /** The submit of an id, which is answered after `lengthMs`. */
 const submitOf = (submitted: number, lengthMs = 60_000) => operation(0, "submit", submitted, null, 0, lengthMs * 1e6);
-const repeatedAmong = (requests: readonly TracedRequest[], submit = submitOf(id)) =>
-  repeatedInsertsOf(effectsIn([submit], []).submissions.all, requests);
+
+/** The id of `submit` has had two effects, and the next id only one. */
+function repeatedAmong(requests: readonly TracedRequest[], submit = submitOf(id)) {
+  const { all } = effectsIn([submit, submitOf(Number(submit.input) + 1)], []).submissions;
+  return repeatedInsertsOf(all.slice(0, 1), all, requests);
+}
 
 test("an id has two effects only if one route has carried it out twice", () => {
   const calls = [call(1, id), call(2, id, { route: "POST /mails" }), call(3, id + 1), call(4, id + 1)];
@@ -46,7 +50,23 @@ test("a second insert that the database has ignored does not count", () => {
 test("an insert that belongs to each try of a job does not count", () => {
   const attempts = [2, 3].map((atMs) => insert(atMs, {}, "INSERT INTO attempts"));
 
-  expect(repeatedAmong([insert(1), ...attempts])).toEqual([]);
+  expect(repeatedAmong([insert(1, { caller: "api" }), ...attempts])).toEqual([]);
+});
+
+test("a worker that inserts its job again for a retry has not stored the id twice", () => {
+  expect(repeatedAmong([insert(1, { caller: "api" }), insert(5_000)])).toEqual([]);
+});
+
+test("an insert that healthy ids have twice too does not count", () => {
+  const ofHealthyId = [3, 4].map((atMs) => insert(atMs, { ids: [id + 1] }));
+
+  expect(repeatedAmong([insert(1), insert(2), ...ofHealthyId])).toEqual([]);
+});
+
+test("a repeated insert counts although another table has got the id first", () => {
+  const repeated = repeatedAmong([insert(1, {}, "INSERT INTO audit"), insert(2), insert(3)]);
+
+  expect(repeated).toMatchObject([{ kind: "INSERT INTO orders" }]);
 });
 
 test("the inserts of a worker do not count, whether Minos has seen the id in the queue or not", () => {

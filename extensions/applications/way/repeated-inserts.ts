@@ -34,30 +34,46 @@ function mayHaveAddedRow({ answer, broken }: TracedRequest): boolean {
 const hasAddedRow = ({ answer, transaction }: TracedRequest): boolean =>
   answer !== undefined && transaction === undefined;
 
+/** The first two requests of each kind of insert that the node which has got an id first has repeated, beginning during its submit. */
+function doubleInsertsOf({ submits: [submit] }: Submission, requests: readonly TracedRequest[]) {
+  const momentNs = (request: TracedRequest): number => momentOf(request, submit.callNs);
+  const inOrder = requests.toSorted((one, other) => momentNs(one) - momentNs(other));
+
+  // An insert of any other node belongs to the work on an id, which may rightly be tried again.
+  const ofFirstNode = inOrder.filter(({ caller }) => caller === inOrder[0]?.caller);
+  const inserts = ofFirstNode.filter((request) => isPlainInsert(request.kind) && mayHaveAddedRow(request));
+
+  return [...groupBy(inserts, ({ kind }) => kind).values()].flatMap(([first, second]) => {
+    if (first === undefined || second === undefined) return [];
+    return first.time <= (submit.returnNs ?? Infinity) ? { first, second } : [];
+  });
+}
+
 /**
- * The ids that were inserted twice by the node that has got them first, beginning during their submit. Any other insert belongs to the
- * work on an id, which may rightly be tried again.
+ * The `duplicated` ids that were inserted twice. A kind of insert does not count if most other accepted ids among `all` have it
+ * twice too, as in an application that stores two lines for each order.
  */
 export function repeatedInsertsOf(
-  submissions: readonly Submission[],
+  duplicated: readonly Submission[],
+  all: readonly Submission[],
   requests: readonly TracedRequest[],
 ): readonly RepeatedInsert[] {
   const named = requests.flatMap((request) => request.ids.map((id) => ({ id: String(id), request })));
   const byId = groupBy(named, ({ id }) => id);
+  const doublesOf = (submission: Submission) =>
+    doubleInsertsOf(submission, byId.get(submission.id)?.map(({ request }) => request) ?? []);
 
-  return submissions.flatMap(({ id, submits: [submit] }) => {
-    const momentNs = (request: TracedRequest): number => momentOf(request, submit.callNs);
-    const ofId = (byId.get(id) ?? [])
-      .map(({ request }) => request)
-      .toSorted((one, other) => momentNs(one) - momentNs(other));
-    const inserts = ofId.filter((request) => isPlainInsert(request.kind) && mayHaveAddedRow(request));
-    const [first, second] = inserts.filter(({ kind }) => kind === inserts[0]?.kind);
-    if (first === undefined || second === undefined) return [];
+  const duplicates = new Set(duplicated);
+  const healthy = all.filter((submission) => submission.accepted !== null && !duplicates.has(submission));
+  const ofHealthy = groupBy(healthy.flatMap(doublesOf), ({ first }) => first.kind);
+  const isUsual = (kind: string): boolean => (ofHealthy.get(kind)?.length ?? 0) > healthy.length / 2;
 
-    const isOfSubmit = first.caller === ofId[0]?.caller && first.time <= (submit.returnNs ?? Infinity);
-    if (!isOfSubmit) return [];
+  return duplicated.flatMap((submission) => {
+    const unusual = doublesOf(submission).find(({ first }) => !isUsual(first.kind));
+    if (unusual === undefined) return [];
 
+    const { first, second } = unusual;
     const isCertain = hasAddedRow(first) && hasAddedRow(second);
-    return { id, kind: first.kind, from_ns: first.time, to_ns: endOf(second), is_certain: isCertain };
+    return { id: submission.id, kind: first.kind, from_ns: first.time, to_ns: endOf(second), is_certain: isCertain };
   });
 }

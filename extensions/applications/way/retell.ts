@@ -26,6 +26,7 @@ export function withTraffic(story: Story, { run, logs, input }: StorySources): S
 
   const effects = effectsIn(operations, history.others);
   const told = withWayOfId(story, scene, logs, { effects, requests });
+  // A backlog puts the loss itself in doubt, so it belongs to the outcome, which a confirmed find tells too.
   const ofBacklog = isMissingEffect(scene) ? remarksOnBacklog(effects, requests, history.others) : [];
-  return withStoppedRequests({ ...told, remarks: [...ofBacklog, ...told.remarks] }, scene, history, requests);
+  return withStoppedRequests({ ...told, outcome: [...told.outcome, ...ofBacklog] }, scene, history, requests);
 }
