@@ -15,7 +15,7 @@ export function signatureOfRegression(regression: BugOfRegression): Signature {
 export const canBeParked = (bug: BugOfRegression): boolean =>
   bug.cause !== undefined || namesItsBug(signatureOfRegression(bug));
 
-/** The violations of a run that a parked bug explains: those that fit its cause, and what always comes with them. */
+/** The violations of a run that a parked bug explains: those that fit its cause, and what has come with them in its repeats. */
 export function violationsOfBug<Seen extends Symptom & { readonly fingerprint: string }>(
   bug: BugOfRegression,
   violations: readonly Seen[],

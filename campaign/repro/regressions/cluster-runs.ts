@@ -17,6 +17,8 @@ export interface CiContext {
   readonly executable: string;
   readonly resultsFolder: string;
   readonly signal: AbortSignal;
+  /** The folder of regressions whose parked bugs the runs recognise. Default: none. */
+  readonly parkedIn?: string;
   /** Receives a sentence that says how far a series of real runs has come. */
   readonly onProgress?: (text: string) => void;
 }
@@ -35,7 +37,7 @@ export interface ClusterRun {
 /** Makes these runs, several at a time if `workers` allows that, and yields each result when its run ends. */
 export async function* runOnClusters(
   runs: Iterable<ClusterRun>,
-  { executable, resultsFolder, signal }: CiContext,
+  { executable, resultsFolder, signal, parkedIn }: CiContext,
   workers: number | Parallel,
 ): AsyncGenerator<ClusterResult> {
   function* requests() {
@@ -43,6 +45,7 @@ export async function* runOnClusters(
       // A regression is part of the project, like a test, so the code that its plan names is trusted.
       const args = ["--plan", planFile, "--allow-code", ...flagsOfKnownBad(knownBad)];
       if (seed !== undefined) args.push("--seed", String(seed));
+      if (parkedIn !== undefined) args.push("--known-bugs", parkedIn);
       yield { planFile, again: `minos run ${args.map(quoted).join(" ")}`, args: [...args, "--results", resultsFolder] };
     }
   }

@@ -7,6 +7,8 @@ import type { StoredRepro } from "../repro.js";
 import { trialsOfList, type ListedFault } from "../../../nemesis/index.js";
 import { createRepeatsRegression } from "./add-repeats.js";
 import { performRepeats, type RepeatsToPerform } from "./real-regression.js";
+import type { RepeatsRegression } from "./regressions.js";
+import { repeatsKind } from "./repeats-kind.js";
 
 interface Behaviour {
   /** The trial in which each cluster fails, or null. */
@@ -19,6 +21,8 @@ interface Behaviour {
   readonly faults?: readonly string[];
   /** The code of the reason for which each run is unknown. */
   readonly unknown?: string;
+  /** Whether a parked bug explains each violation, if the run is told of that bug. */
+  readonly isParked?: boolean;
 }
 
 const script = `
@@ -33,6 +37,7 @@ const script = `
   const trials = Array.from({ length: Math.min(passes, failsIn) }, (_, index) => ({ trial: index + 1, begin_ns: index, effects }));
   const window = { fromNs: 0, likelyNs: 0, toNs: failsIn, conditions: { within: faults, before: faults } };
   const violation = { class: "assertion", checker: "assertions", fingerprint, message: "Two leaders.", timeNs: failsIn, window };
+  if (behaviour.isParked && process.argv.includes("--known-bugs")) violation.known = { link: "regressions/open", isAccepted: true };
   console.log(JSON.stringify({
     valid: unknown ? "unknown" : !fails,
     summary: "",
@@ -69,7 +74,7 @@ function perform(behaviour: Behaviour, fields: Partial<RepeatsToPerform> = {}) {
     effects: ["kill", "election"],
     clean: { trials: 6, clusters: 3 },
   };
-  return performRepeats({ ...regression, ...fields }, context);
+  return performRepeats({ ...regression, ...fields }, { ...context, parkedIn: "regressions" });
 }
 
 test("a regression passes only when both its trials and its clusters are complete", async () => {
@@ -158,6 +163,18 @@ test("a violation without the regression's cause fails it as another bug", async
   });
 });
 
+test("runs that meet only a parked bug count neither as a violation nor as clean", async () => {
+  expect(await perform({ failsIn: 1, faults: ["pause"], isParked: true }, { cause })).toEqual({
+    kind: "undecided",
+    why: "only 0 of 6 clean trials; 3 runs had no verdict: it has met the known bug regressions/open",
+    runs: 3,
+  });
+});
+
+test("a parked bug does not excuse a violation that fits the cause of a fixed one", async () => {
+  expect(await perform({ failsIn: 1, isParked: true }, { cause })).toMatchObject({ kind: "violated" });
+});
+
 test("a parked bug that still fails is only listed", async () => {
   expect(await perform({ failsIn: 2 }, { cause, parked: true })).toEqual({
     kind: "parked",
@@ -242,4 +259,17 @@ test("a regression with a known-bad build is refused while the current build has
   const { addAgain } = await add({ failsIn: 1, knownBadFailsIn: 1 }, { knownBad: "M14" });
 
   await expect(addAgain()).rejects.toThrow(/the system does not pass .*: Two leaders/);
+});
+
+test("a parked regression says what it excuses, with each further violation that it lets pass", async () => {
+  const { file } = await (await add({ failsIn: 1 })).addAgain();
+  const bug = { classes: ["lost effect"], site: "at INSERT", side_effects: ["lost effect at SELECT"] };
+  const { fingerprints: _fingerprints, cause: _cause, ...counts } = file as RepeatsRegression;
+
+  const lines = repeatsKind.requirementsOf?.({ ...counts, ...bug, parked: true });
+
+  expect(lines?.slice(1, 3)).toEqual([
+    "excuses  each lost effect at INSERT, under any faults",
+    "         and in the same run lost effect at SELECT, which may be a second bug",
+  ]);
 });

@@ -13,6 +13,8 @@ import {
   hasShapeOf,
   isSameConditionOrFile,
   lackingConditions,
+  matches,
+  noFailure,
   signatureOfRegression,
   violationsOfBug,
   type BugOfRegression,
@@ -29,7 +31,13 @@ import {
   type TrialCounts,
 } from "../trials/measurement.js";
 import { kindOfEnd, outcomeOf, type Outcome as TrialsOfRun } from "../trials/outcome.js";
-import { effectsToRequire, longerPlanOf, tryVariedFaults, type VariedPlan } from "../trials/varied-faults.js";
+import {
+  effectsToRequire,
+  longerPlanOf,
+  tryVariedFaults,
+  type VariedOutcome,
+  type VariedPlan,
+} from "../trials/varied-faults.js";
 import { reasonOf, type Outcome } from "./check.js";
 import { runOnClusters, type CiContext, type ClusterResult } from "./cluster-runs.js";
 import { knownBadBuildOf, type RepeatsRegression } from "./regressions.js";
@@ -44,7 +52,7 @@ const factorForKnownBad = 3;
 /** A check gives up if fewer than `minShare` of its trials count, once it has made `minTrials` in two clusters. */
 const idleTrials = { minShare: 1 / 3, minTrials: 6, minClusters: 2 };
 
-type EndedRun = TrialsOfRun & { readonly outcome: Outcome; readonly result: RunSummary };
+type EndedRun = VariedOutcome & { readonly outcome: Outcome; readonly result: RunSummary };
 
 /** What the runs of one build have shown. */
 class Series {
@@ -143,7 +151,7 @@ async function runSeries(regression: RepeatsToPerform, options: SeriesOptions, c
       underWay -= 1;
       if (context.signal.aborted && kindOfRun(run) === "unjudged") continue;
 
-      series.runs.push(endedRunOf(run, faults ?? [], signatureOfRegression(regression)));
+      series.runs.push(endedRunOf(run, faults ?? [], regression));
       if (isOver()) break;
       if (run.valid === true && hasRoom()) options.onRoom?.();
       if (!series.has(wanted)) showProgress();
@@ -152,14 +160,37 @@ async function runSeries(regression: RepeatsToPerform, options: SeriesOptions, c
   return series;
 }
 
-/** Reads how a run has ended. If it had only another violation than the regression's own, its outcome says so. */
-function endedRunOf(run: ClusterResult, trials: readonly JsonValue[], signature: Signature): EndedRun {
-  const ended = outcomeOf(run, trials, signature);
+/**
+ * Reads how a run has ended. If it had only another violation than the regression's own, its outcome says so. `signature` says
+ * which violations are its own.
+ */
+function endedRunOf(
+  run: ClusterResult,
+  trials: readonly JsonValue[],
+  regression: RepeatsToPerform,
+  signature = signatureOfRegression(regression),
+): EndedRun {
   const { outcome, violations = [] } = run;
+  const knownBug = otherKnownBugIn(run, regression);
+  if (knownBug !== undefined) {
+    // The known bug has ended the run early, so the run shows neither the regression's own bug nor its absence.
+    const undecided = { kind: "undecided", why: `it has met the known bug ${knownBug}` } as const;
+    return { ...outcomeOf(run, trials, noFailure), end: "unknown", knownBug, result: run, outcome: undecided };
+  }
+
+  const ended = outcomeOf(run, trials, signature);
   if (outcome.kind !== "violated" || ended.end !== "other") return { ...ended, result: run, outcome };
 
   const remarks = [describeOtherBug(violations[0], signature)];
   return { ...ended, result: run, outcome: { ...outcome, remarks, isOtherBug: true } };
+}
+
+/** The link of the known bug that has ended a run. No known bug excuses a violation that fits the regression's own cause. */
+function otherKnownBugIn(run: RunSummary, regression: RepeatsToPerform): string | undefined {
+  const { violations = [] } = run;
+  const signature = signatureOfRegression(regression);
+  const hasOwnBug = violations.some((violation) => matches(signature, violation));
+  return kindOfRun(run) === "known bug" && !hasOwnBug ? violations[0]?.known?.link : undefined;
 }
 
 function describeOtherBug(violation: SeenViolation | undefined, signature: Signature): string {
@@ -239,7 +270,7 @@ async function performParked(regression: RepeatsToPerform, context: CiContext): 
   if (last?.outcome.kind === "violated" && last.end === "failed") {
     const { violations = [] } = last.result;
     const excused = violationsOfBug(regression, violations);
-    const other = violations.find((violation) => !excused.includes(violation));
+    const other = violations.find((violation) => !excused.includes(violation) && violation.known?.isAccepted !== true);
     const death = doubtfulDeathIn(last.result);
 
     if (other !== undefined) {
@@ -293,7 +324,7 @@ export async function performOnCurrentBuild(regression: RepeatsToPerform, contex
     return outcome;
 
   // The run with longer faults may have found something although the clean trials are incomplete.
-  const ended = endedRunOf(early, longer.trials, signatureOfVaried(regression));
+  const ended = endedRunOf(early, longer.trials, regression, signatureOfVaried(regression));
   return rulesOutFix(ended) ? withCircumstance(ended.outcome, `with ${longer.name}`) : outcome;
 }
 
@@ -384,7 +415,7 @@ async function performVariedFaults(
     if (context.signal.aborted && kindOfRun(ended) === "unjudged") return null;
 
     runCount += 1;
-    return endedRunOf(ended, varied.trials, signature);
+    return endedRunOf(ended, varied.trials, regression, signature);
   };
   const result = await tryVariedFaults({
     plan: readPlanFields(join(folder, "plan.json")),

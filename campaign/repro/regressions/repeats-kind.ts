@@ -1,12 +1,13 @@
 // The kind of regression of runs on real nodes. `add-repeats.ts` measures such a regression, and `real-regression.ts`
 // performs it.
-import { join } from "node:path";
+import { dirname, join } from "node:path";
 import { formatDuration, plural } from "../../../common/index.js";
-import { sourceOf, withRelativePaths } from "../../../plan/index.js";
+import { parkedFoldersIn, sourceOf, withRelativePaths } from "../../../plan/index.js";
 import { describeRate } from "../trials/rate-text.js";
 import { assertBugOfBuild, type StoredRepro } from "../repro.js";
 import { fixedConfidence, isExactEnough } from "../trials/measurement.js";
 import { createRepeatsRegression } from "./add-repeats.js";
+import type { CiContext } from "./cluster-runs.js";
 import { describePinnedFields, performRepeats } from "./real-regression.js";
 import {
   readRegressionFile,
@@ -21,8 +22,12 @@ export const repeatsKind: RegressionKind<RepeatsRegression> = {
   name: "repeats",
   read: (location) => readRegressionFile(repeatsSchema, location),
   requirementsOf,
-  perform: performRepeats,
+  perform: (regression, context) => performRepeats(regression, withParkedBugsIn(dirname(regression.folder), context)),
 };
+
+/** The faults of one regression may provoke the bug that another has parked, which must not make it red. */
+const withParkedBugsIn = (root: string, context: CiContext): CiContext =>
+  parkedFoldersIn(root).length === 0 ? context : { ...context, parkedIn: root };
 
 function requirementsOf(regression: RepeatsRegression): readonly string[] {
   const { classes, measured, clean, effects, known_bad: knownBad, took_ms: tookMs } = regression;
@@ -39,12 +44,30 @@ function requirementsOf(regression: RepeatsRegression): readonly string[] {
     knownBad === undefined
       ? `fails    in ${describeRate(measured)}; ${meanwhile}`
       : `known bad ${knownBad}: ${classes.join(", ")}, in ${describeRate(measured)}`,
+    ...(regression.parked === true ? describeExcuse(regression) : []),
     `fixed    after ${needed}, ${confidence}; these runs take about ${formatDuration(tookMs)} together`,
     ...(isExactEnough(measured) ? [] : [roughRateAdvice]),
     ...(effects.length === 0 ? [] : [`a trial  counts only with ${effects.join(", ")}`]),
     ...(longerFaultMs === undefined
       ? []
       : [`longer   a fix must also survive faults of up to ${formatDuration(longerFaultMs)}`]),
+  ];
+}
+
+/** Says what a parked bug lets pass, because a wide cause or a side effect can hide a second bug. */
+function describeExcuse(regression: RepeatsRegression): readonly string[] {
+  const { classes, fingerprints = classes, crash, model, site, cause, side_effects: sideEffects = [] } = regression;
+  const conditions = [...(cause?.within ?? []), ...(cause?.before ?? [])];
+
+  const scope = [
+    model === undefined ? [] : `in an object of the model ${model}`,
+    crash === undefined ? [] : `with the log line "${crash}"`,
+    site ?? [],
+    conditions.length === 0 ? "under any faults" : `after ${conditions.join(", ")}`,
+  ].flat();
+  return [
+    `excuses  each ${fingerprints.join(" or ")} ${scope.join(", ")}`,
+    ...sideEffects.map((sideEffect) => `         and in the same run ${sideEffect}, which may be a second bug`),
   ];
 }
 

@@ -95,6 +95,22 @@ test("a fixed start passes after each of its other reads, and one try beyond the
   expect(skips).toEqual([2, 3, 0, 1]);
 });
 
+test("a call at which a known bug lies is named as untested, and the calls behind it are still tried", async () => {
+  const atKnownBug = { ...runOf("unknown", []), knownBug: "regressions/open" };
+  const start = (fault: Fault) => (fault["skip"] === 1 ? atKnownBug : startWithReads(3)(fault));
+
+  const { result } = await vary(planWith(failedRead), start);
+
+  expect(result).toEqual({
+    end: "clean",
+    remarks: [
+      'not tested with call 2 at "read log", because of the known bug regressions/open',
+      'also clean at 1 other call of "read log"',
+      'also clean with a lasting error at "read log"',
+    ],
+  });
+});
+
 test("a rare bug gets more trials at each call", async () => {
   const { skips } = await vary(planWith(failedRead), startWithReads(2), { trialsPerFailure: 2 });
 

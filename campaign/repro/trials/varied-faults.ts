@@ -40,7 +40,12 @@ export interface VariedPlan {
   readonly trials: readonly JsonValue[];
 }
 
-export interface VariedFaultsInput<Run extends Outcome> {
+export interface VariedOutcome extends Outcome {
+  /** The known bug that has ended the run, if any. The varied fault then shows nothing about any other bug. */
+  readonly knownBug?: string;
+}
+
+export interface VariedFaultsInput<Run extends VariedOutcome> {
   readonly plan: PlanFields;
   /** How often the plan has failed with the bug, and what its trials did then. */
   readonly withBug: Measurement;
@@ -71,15 +76,22 @@ const maxIdleRuns = 3;
 const lengthening = { factor: 10, minFactor: 2, minMs: longOutageMs, maxMs: 120_000, maxTotalMs: 300_000 };
 
 /** Makes the runs of all varied faults, and stops at the first that is not clean. */
-export async function tryVariedFaults<Run extends Outcome>(
+export async function tryVariedFaults<Run extends VariedOutcome>(
   input: VariedFaultsInput<Run>,
 ): Promise<VariedFaultsResult<Run>> {
   const trials = variableTrialsOf(input.plan);
   if (trials === null) return { end: "clean", remarks: [] };
 
   const remarks: string[] = [];
+  const run = async (varied: VariedPlan): Promise<Run | null> => {
+    const ended = await input.run(varied);
+    if (ended?.knownBug !== undefined)
+      remarks.push(`not tested with ${varied.name}, because of the known bug ${ended.knownBug}`);
+    return ended;
+  };
+
   for (const tryWay of [tryOtherCalls, tryLastingErrors, tryOtherRequests, tryLongerFaults]) {
-    const result = await tryWay(trials, input);
+    const result = await tryWay(trials, { ...input, run });
     if (result.end !== "clean") return result;
     remarks.push(...result.remarks);
   }
@@ -129,16 +141,17 @@ interface Goal {
   readonly mayMiss: boolean;
 }
 
-/** Repeats one varied plan until it has the wanted trials. */
-async function repeat<Run extends Outcome>(
+/** Repeats one varied plan until it has the wanted trials, or meets a known bug. */
+async function repeat<Run extends VariedOutcome>(
   varied: VariedPlan,
   { wanted, effects, mayMiss }: Goal,
   { run }: VariedFaultsInput<Run>,
-): Promise<"clean" | "missed" | Extract<VariedFaultsResult<Run>, { end: "stopped" }>> {
+): Promise<"clean" | "missed" | "known bug" | Extract<VariedFaultsResult<Run>, { end: "stopped" }>> {
   const runs: Run[] = [];
   for (;;) {
     const last = await run(varied);
     if (last === null || !["clean", "unknown"].includes(last.end)) return { end: "stopped", name: varied.name, last };
+    if (last.knownBug !== undefined) return "known bug";
 
     runs.push(last);
     const { trials, clusters } = countTrials(runs, effects);
@@ -159,7 +172,7 @@ function effectAtPoint(trials: LoopedTrials, step: Step, point: string): string 
 }
 
 /** Moves each fault at a crash point to the later calls at that point until there is none, and then to the earlier ones. */
-async function tryOtherCalls<Run extends Outcome>(
+async function tryOtherCalls<Run extends VariedOutcome>(
   trials: LoopedTrials,
   input: VariedFaultsInput<Run>,
 ): Promise<VariedFaultsResult<Run>> {
@@ -182,6 +195,7 @@ async function tryOtherCalls<Run extends Outcome>(
         const moved = withAllSteps(trials, (other) => (other === step ? { ...step, skip } : other));
         const result = await repeat(variedPlanOf(`call ${skip + 1} at "${point}"`, input.plan, moved), goal, input);
         if (result === "missed") break;
+        if (result === "known bug") continue;
         if (result !== "clean") return result;
         cleanCalls += 1;
         hasUntriedReads ||= distance === maxOtherReadsOfStart && skip > 0;
@@ -194,7 +208,7 @@ async function tryOtherCalls<Run extends Outcome>(
 }
 
 /** Lets each error at a crash point last. A single one is outlasted by a single retry, whatever comes after the last. */
-async function tryLastingErrors<Run extends Outcome>(
+async function tryLastingErrors<Run extends VariedOutcome>(
   trials: LoopedTrials,
   input: VariedFaultsInput<Run>,
 ): Promise<VariedFaultsResult<Run>> {
@@ -210,7 +224,7 @@ async function tryLastingErrors<Run extends Outcome>(
     const effects = point.includes("*") ? [] : [effectAtPoint(trials, step, point)];
     const result = await repeat(variedPlanOf(name, input.plan, lasting), { wanted, effects, mayMiss: false }, input);
     if (typeof result !== "string") return result;
-    remarks.push(`also clean with ${name}`);
+    if (result === "clean") remarks.push(`also clean with ${name}`);
   }
   return { end: "clean", remarks };
 }
@@ -245,7 +259,7 @@ export function effectsToRequire(effects: readonly string[], runs: readonly Outc
 
 const breaksRequests = (step: Step): boolean => step.kind === "kill-caller" || ("of" in step && step.of === "services");
 
-async function tryOtherRequests<Run extends Outcome>(
+async function tryOtherRequests<Run extends VariedOutcome>(
   trials: LoopedTrials,
   input: VariedFaultsInput<Run>,
 ): Promise<VariedFaultsResult<Run>> {
@@ -266,7 +280,7 @@ async function tryOtherRequests<Run extends Outcome>(
     const aimed = withAllSteps(trials, (step) => (breaksRequests(step) ? { ...step, requests: [request.kind] } : step));
     const goal = { wanted: trialsForVariedFault(withBug), effects: [biteAtRequest(request)], mayMiss: true };
     const result = await repeat(variedPlanOf(`a broken "${request.kind}"`, plan, aimed), goal, input);
-    if (result === "missed") continue;
+    if (result === "missed" || result === "known bug") continue;
     if (result !== "clean") return result;
     cleanKinds += 1;
   }
@@ -346,7 +360,7 @@ export function longerPlanOf(plan: PlanFields, longerFaultMs = 0): VariedPlan | 
 }
 
 /** Longer faults meet that much more work, so a single run is enough. */
-async function tryLongerFaults<Run extends Outcome>(
+async function tryLongerFaults<Run extends VariedOutcome>(
   trials: LoopedTrials,
   input: VariedFaultsInput<Run>,
 ): Promise<VariedFaultsResult<Run>> {
@@ -356,5 +370,6 @@ async function tryLongerFaults<Run extends Outcome>(
   const kinds = stepsIn(suspectedOf(trials)).map(({ kind }): string => kind);
   const effects = input.withBug.effects.filter((effect) => kinds.includes(effect));
   const result = await repeat(varied, { wanted: { trials: 1, clusters: 1 }, effects, mayMiss: false }, input);
-  return typeof result === "string" ? { end: "clean", remarks: [`also clean with ${varied.name}`] } : result;
+  if (typeof result !== "string") return result;
+  return { end: "clean", remarks: result === "clean" ? [`also clean with ${varied.name}`] : [] };
 }
