@@ -39,7 +39,7 @@ const shortened = (text: string): string => (text.length > maxLineLength ? `${te
 
 /** Matches the date and the time at the start of a line, also in brackets or after a process id. */
 const leadingTimestamp =
-  /^(?:\[\d+\] )?\[?\d{4}[-/]\d\d[-/]\d\d[T ]\d\d:\d\d:\d\d(?:[.,:]\d+)?(?:Z| ?[+-]\d\d[\d:]*| UTC)?\]? */;
+  /^(?:\[\d+\] )?\[?\d{4}[-/]\d\d[-/]\d\d[T ]\d\d:\d\d:\d\d(?:[.,:]\d+)?(?:Z| ?[+-]\d\d[\d:]*| UTC)?\]?:? */;
 
 export const withoutTimestamp = (text: string): string => text.replace(leadingTimestamp, "");
 
