@@ -103,6 +103,8 @@ export interface CauseWindow {
    * lost id. Violations with the same site are one bug, and those with different sites are not.
    */
   readonly site?: string;
+  /** The kind of the request between services that `site` names, if a break of that request may provoke the bug. */
+  readonly requestOfSite?: string;
   /** The functions at which threads were held nearest to the violation, with the nearest first. */
   readonly functions?: readonly string[];
   /** The object of the violation, if a model of objects has seen it. */

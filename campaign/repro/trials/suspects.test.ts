@@ -17,3 +17,12 @@ test.each([
 ])("%s", (_, fault, added) => {
   expect(aimedAtSuspects({ fault } as unknown as InjectedFault, window).fault).toEqual({ ...fault, ...added });
 });
+
+test("a fault of requests aims at the site of a loss too, although it has broken no request of the lost id", () => {
+  const fault = { kind: "closed-connections", of: "services", trial: 1 };
+  const atSite = { fromNs: 0, likelyNs: 0, toNs: 1, requestOfSite: "SELECT mail FROM orders" };
+
+  const aimed = aimedAtSuspects({ fault } as unknown as InjectedFault, atSite);
+
+  expect(aimed.fault).toEqual({ ...fault, requests: ["SELECT mail FROM orders"] });
+});

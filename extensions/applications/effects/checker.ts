@@ -262,8 +262,8 @@ const habitReason = (suspected: Violation, finding: string, route = ""): Unknown
 /** The losses that a verdict lists. Each site gets one before any gets a second, so that a frequent flaw hides no rare one. */
 function examplesOf(losses: readonly MissingEffect[], others: readonly HistoryEvent[]): readonly LocatedLoss[] {
   const { sites = [] } = lossesLocated.in(others)[0]?.detail ?? {};
-  const bySite = sites.map(({ site, ids }) =>
-    losses.filter(({ submission }) => ids.includes(submission.id)).map((loss) => ({ ...loss, site })),
+  const bySite = sites.map(({ ids, ...place }) =>
+    losses.filter(({ submission }) => ids.includes(submission.id)).map((loss) => ({ ...loss, ...place })),
   );
 
   const firsts = bySite.flatMap((alike) => alike.slice(0, 1));

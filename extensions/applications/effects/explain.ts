@@ -24,7 +24,13 @@ import {
   type TimedCall,
 } from "./submissions.js";
 import { atBrokenRequest } from "./broken-requests.js";
-import { insertsRepeated, isIdempotentMethod, type EffectsAwaited, type RepeatedInsert } from "./events.js";
+import {
+  insertsRepeated,
+  isIdempotentMethod,
+  type EffectsAwaited,
+  type LossSite,
+  type RepeatedInsert,
+} from "./events.js";
 
 export const modelName = "effects";
 
@@ -35,7 +41,7 @@ export interface FirstEffect {
 }
 
 /** A missing effect, with the request or the call at which its id was lost, if the run has found that out (../way/sites.ts). */
-export type LocatedLoss = MissingEffect & { readonly site?: string | undefined };
+export type LocatedLoss = MissingEffect & Omit<LossSite, "ids">;
 
 /** Formats the moment of an operation, as in `at 1.203 s`. */
 type At = Parameters<Parameters<typeof describeWith>[1]>[0];
@@ -203,7 +209,13 @@ export class Explainer {
     const seenNs = violation.timeNs ?? 0;
     if (insert !== undefined) {
       const { kind, from_ns: likelyNs, to_ns: toNs } = insert;
-      const ofInsert = { fromNs: submission.submits[0].callNs, likelyNs, toNs, site: siteOfInsert(kind) };
+      const ofInsert = {
+        fromNs: submission.submits[0].callNs,
+        likelyNs,
+        toNs,
+        site: siteOfInsert(kind),
+        requestOfSite: kind,
+      };
       return { ...violation, window: atBrokenRequest(ofInsert, ofRoute, submission, toNs, this.events) };
     }
 
@@ -280,7 +292,7 @@ export class Explainer {
    * effect that came after that wait.
    */
   lost(missing: LocatedLoss, awaited: DeclaredEvent<EffectsAwaited> | undefined, lateNs?: number): Violation {
-    const { submission, listing, route, site } = missing;
+    const { submission, listing, route, site, request } = missing;
     const overtaking = overtakingOf(this.effects, missing);
     // The history of another tool may count lines, which must not be told as seconds.
     const overtaken = overtaking === null || awaited === undefined ? "" : ` ${describeOvertaking(overtaking)}`;
@@ -306,7 +318,11 @@ export class Explainer {
     const timeNs = listing === null ? awaited?.time : undefined;
     const violation = this.#violation(name, submission.submits, listing, timeNs, message, hints);
     const seenNs = violation.timeNs ?? 0;
-    const window = { ...windowOfLoss(ofRoute, missing, seenNs), ...(site !== undefined && { site }) };
+    const window = {
+      ...windowOfLoss(ofRoute, missing, seenNs),
+      ...(site !== undefined && { site }),
+      ...(request !== undefined && { requestOfSite: request }),
+    };
     return { ...violation, window: atBrokenRequest(window, ofRoute, missing.submission, seenNs, this.events) };
   }
 

@@ -157,6 +157,7 @@ test("a verdict shows a rare site beside a frequent one", () => {
   const violations = effectsModel.checker.check(recorded).violations as readonly Violation[];
 
   expect(violations.slice(0, 2).map(({ window }) => window?.site)).toEqual(["at LPUSH jobs", "at INSERT INTO orders"]);
+  expect(violations[0]?.window?.requestOfSite).toBe("LPUSH jobs");
   expect(violations[0]?.message).toContain("Compared with the healthy ids, its way ended at LPUSH jobs.");
 });
 

@@ -173,27 +173,32 @@ function failedCallOf(lastTry: Visit, visits: readonly Visit[]): Visit | undefin
   return lastByRoute.find(({ outcome, timeNs }) => outcome === "failed" && timeNs >= lastTry.timeNs - maxSkewNs);
 }
 
-function siteOf(visits: readonly Visit[], traffic: Traffic): string | null {
+type Site = Omit<LossSite, "ids">;
+
+const siteAt = (step: UsualStep): Site => ({ site: `at ${step.kind}`, ...(!isCall(step) && { request: step.kind }) });
+
+/** Empty for an id that has made all the usual steps. */
+function siteOf(visits: readonly Visit[], traffic: Traffic): Site {
   const { usual } = traffic;
   const lacking = firstLackingStep(visits, usual);
   const lastTry = visitOfLastTry(visits, usual);
-  if (lacking === undefined) return null;
-  if (lastTry === undefined) return `at ${lacking.kind}`;
+  if (lacking === undefined) return {};
+  if (lastTry === undefined) return siteAt(lacking);
 
   const ofCaller = visits.filter(({ caller }) => caller === lastTry.caller);
   if (hasDiedAtWork(lastTry, ofCaller, traffic)) {
     const made = usual.filter((step) => ofCaller.some((visit) => isStep(visit, step)));
     const lastWrite = made.findLast(({ kind }) => !isRead(kind));
     // A worker that has only read leaves the same behind as one that has died before its first request with the id.
-    return lastWrite === undefined ? `before ${made[0]?.kind ?? lastTry.kind}` : `at ${lastWrite.kind}`;
+    return lastWrite === undefined ? { site: `before ${made[0]?.kind ?? lastTry.kind}` } : siteAt(lastWrite);
   }
 
   const failedCall = failedCallOf(lastTry, visits);
-  if (failedCall !== undefined) return `at a failed ${failedCall.kind}`;
+  if (failedCall !== undefined) return { site: `at a failed ${failedCall.kind}` };
 
   // A node that has the id may fail at a request without sending it, because the server is down.
   const hasHadId = visits.some(({ caller }) => lacking.callers.has(caller));
-  return `${hasHadId && !isCall(lacking) ? "at" : "before"} ${lacking.kind}`;
+  return hasHadId && !isCall(lacking) ? siteAt(lacking) : { site: `before ${lacking.kind}` };
 }
 
 /** At most `count` items, which are spread evenly over all. */
@@ -231,9 +236,9 @@ export function sitesOfLosses(
   if (usual.every(isCall)) return [];
 
   const traffic = { usual, exits: nodeEvents(events, "exited"), calls: effects.calls };
-  const bySite = groupBy([...lost], (submission) => siteOf(wayOf(submission), traffic));
-  return [...bySite].map(([site, alike]) => ({
-    ...(site !== null && { site }),
+  const located = [...lost].map((submission) => ({ id: submission.id, place: siteOf(wayOf(submission), traffic) }));
+  return [...groupBy(located, ({ place }) => place.site).values()].map((alike) => ({
+    ...alike[0]?.place,
     ids: alike.slice(0, maxShown).map(({ id }) => id),
   }));
 }
