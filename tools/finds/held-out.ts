@@ -4,13 +4,13 @@ import { anyFind, jar, orders, ordersWithSettings, planted, type SetUp } from ".
 
 const buffersOrders = planted(
   "buffers-orders",
-  /(?:killed|stopped|restarted|power of) [^\n.]*\bapi\b|no request or call/,
-  /(?:killed|stopped|restarted|power of) [^\n.]*\bapi\b/,
+  /(?:killed|took|stopped|restarted|power of) [^\n.]*\bapi\b|no request or call/,
+  /(?:killed|took|stopped|restarted|power of) [^\n.]*\bapi\b/,
 );
 const locksWithoutExpiry = planted(
   "locks-without-expiry",
-  /HSETNX|HDEL|(?:killed|stopped|restarted|power of) [^\n.]*\b(?:worker|caller|queue)|Minos [^\n.]*\bqueue\b/,
-  /HSETNX|HDEL|(?:killed|stopped|restarted|power of) [^\n.]*\b(?:worker|caller)/,
+  /HSETNX|HDEL|before SELECT/,
+  /HSETNX|HDEL|(?:killed|took|stopped|restarted|power of) [^\n.]*\b(?:worker|caller)/,
 );
 
 const repeatsInsert = planted("repeats-insert", /INSERT|Minos [^\n.]*\bdb\b/, /INSERT|\bdb\b/);
