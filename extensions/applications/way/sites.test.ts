@@ -77,6 +77,26 @@ test("an id that is given up after a refusal is lost at that call, although its 
   expect(sitesOf([[...queued, read, refusedCall, cancel, dequeue, death]])).toEqual(["at a failed POST /charges"]);
 });
 
+test("the death of a worker that was only notified of a given-up id does not move the site", () => {
+  const notifies = (caller: string) => sends("NOTIFY jobs", { caller, pushed: true, answer: undefined });
+  const announced = [insert, enqueue, notifies("worker"), notifies("worker-2")];
+  const byEitherWorker =
+    (step: Step): Step =>
+    (atMs, id) => ({ ...step(atMs, id), caller: id % 2 === 0 ? "worker" : "worker-2" });
+  const deathOfSecond: Step = (atMs, id) => ({ ...death(atMs, id), node: "worker-2" }) as HistoryEvent;
+  const healthy = [...announced, byEitherWorker(dequeue), byEitherWorker(read), call];
+
+  const sites = sitesOf([[...announced, dequeue, read, refusedCall, cancel, deathOfSecond]], healthy);
+
+  expect(sites).toEqual(["at a failed POST /charges"]);
+});
+
+test("a death after a failed call is no site of its own if that call alone has lost another id", () => {
+  const givenUp = [...queued, read, refusedCall, cancel];
+
+  expect(sitesOf([[...queued, read, refusedCall, death], givenUp])).toEqual(["at a failed POST /charges"]);
+});
+
 test("a refusal that an id has survived is not its site", () => {
   expect(sitesOf([[...queued, read, refusedCall, dequeue, read, death]])).toEqual(["at BRPOP jobs"]);
 });

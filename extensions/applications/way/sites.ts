@@ -15,7 +15,7 @@
 // write leaves the same behind as one that has lost the answer to it, so both ids get the same site. If Minos cannot
 // see the ids in the queue, a worker that dies after its first read is thus like one that has never got the id.
 import { firstOfEach, groupBy, maxShown } from "../../../checker/index.js";
-import { nodeEvents, type HistoryEvent, type TimeNs } from "../../../history/index.js";
+import { itemAt, nodeEvents, type HistoryEvent, type TimeNs } from "../../../history/index.js";
 import type { LossSite } from "../effects/events.js";
 import { missingEffects, type Effects, type Submission, type TimedCall } from "../effects/submissions.js";
 import type { TracedRequest } from "../requests/events.js";
@@ -29,6 +29,8 @@ interface Visit {
   readonly caller: string;
   readonly server: string;
   readonly timeNs: TimeNs;
+  /** Whether the server has sent it to the caller unasked. */
+  readonly isPushed?: boolean;
   /** What the caller has got. A message that needs no answer is `unanswered`, as is a request to a server that has died. */
   readonly outcome: "done" | "empty" | "unanswered" | "failed";
 }
@@ -72,11 +74,31 @@ function visitOfCall({ method, route, caller, timeNs, result }: TimedCall): Visi
 function visitsOf({ id, submits }: Submission, calls: readonly TimedCall[], index: RequestIndex): readonly Visit[] {
   const certain = index.certainRequestsOf(Number(id));
   const ofRequests = [...certain].map((request): Visit => {
-    const { kind, caller, server } = request;
-    return { kind, caller, server, timeNs: momentOf(request, submits[0].callNs), outcome: outcomeOf(request) };
+    const { kind, caller, server, pushed: isPushed = false } = request;
+    const timeNs = momentOf(request, submits[0].callNs);
+    return { kind, caller, server, timeNs, isPushed, outcome: outcomeOf(request) };
   });
 
   return [...ofRequests, ...calls.map(visitOfCall)].toSorted((first, second) => first.timeNs - second.timeNs);
+}
+
+/**
+ * The kinds of messages that a server pushes to several nodes for most of these ways, as PostgreSQL does with `NOTIFY`. Such a
+ * message only wakes its receivers, and does not say which of them has worked on the id.
+ */
+function broadcastKindsOf(ways: readonly (readonly Visit[])[]): ReadonlySet<string> {
+  const ofEachWay = ways.flatMap((way) => {
+    const pushedByKind = groupBy(
+      way.filter(({ isPushed }) => isPushed),
+      ({ kind }) => kind,
+    );
+    const hasSeveralReceivers = (alike: readonly Visit[]): boolean =>
+      new Set(alike.map(({ caller }) => caller)).size > 1;
+    return [...pushedByKind].flatMap(([kind, alike]) => (hasSeveralReceivers(alike) ? kind : []));
+  });
+
+  const frequent = [...groupBy(ofEachWay, (kind) => kind)].filter(([, alike]) => alike.length > ways.length / 2);
+  return new Set(frequent.map(([kind]) => kind));
 }
 
 /** What follows the last call cannot lose an id. If the client lists the effects, there is no call, and any step may be the effect. */
@@ -177,28 +199,39 @@ type Site = Omit<LossSite, "ids">;
 
 const siteAt = (step: UsualStep): Site => ({ site: `at ${step.kind}`, ...(!isCall(step) && { request: step.kind }) });
 
-/** Empty for an id that has made all the usual steps. */
-function siteOf(visits: readonly Visit[], traffic: Traffic): Site {
+/** The possible sites of an id, the likeliest first. None if it has made all the usual steps. */
+function possibleSitesOf(visits: readonly Visit[], traffic: Traffic): readonly Site[] {
   const { usual } = traffic;
   const lacking = firstLackingStep(visits, usual);
   const lastTry = visitOfLastTry(visits, usual);
-  if (lacking === undefined) return {};
-  if (lastTry === undefined) return siteAt(lacking);
+  if (lacking === undefined) return [];
+  if (lastTry === undefined) return [siteAt(lacking)];
+
+  const failedCall = failedCallOf(lastTry, visits);
+  const ofFailedCall = failedCall === undefined ? [] : [{ site: `at a failed ${failedCall.kind}` }];
 
   const ofCaller = visits.filter(({ caller }) => caller === lastTry.caller);
   if (hasDiedAtWork(lastTry, ofCaller, traffic)) {
     const made = usual.filter((step) => ofCaller.some((visit) => isStep(visit, step)));
     const lastWrite = made.findLast(({ kind }) => !isRead(kind));
     // A worker that has only read leaves the same behind as one that has died before its first request with the id.
-    return lastWrite === undefined ? { site: `before ${made[0]?.kind ?? lastTry.kind}` } : siteAt(lastWrite);
+    const ofDeath = lastWrite === undefined ? { site: `before ${made[0]?.kind ?? lastTry.kind}` } : siteAt(lastWrite);
+    return [ofDeath, ...ofFailedCall];
   }
-
-  const failedCall = failedCallOf(lastTry, visits);
-  if (failedCall !== undefined) return { site: `at a failed ${failedCall.kind}` };
+  if (ofFailedCall.length > 0) return ofFailedCall;
 
   // A node that has the id may fail at a request without sending it, because the server is down.
   const hasHadId = visits.some(({ caller }) => lacking.callers.has(caller));
-  return hasHadId && !isCall(lacking) ? siteAt(lacking) : { site: `before ${lacking.kind}` };
+  return [hasHadId && !isCall(lacking) ? siteAt(lacking) : { site: `before ${lacking.kind}` }];
+}
+
+/**
+ * Chooses a site for each id. A worker may die just after a failed call, and either may have lost the id. If other ids of the run
+ * were certainly lost at one of these sites, that flaw explains the id too, and nothing speaks for a second one.
+ */
+function likeliestSites(possibleOfEach: readonly (readonly Site[])[]): readonly Site[] {
+  const certain = new Set(possibleOfEach.flatMap((sites) => (sites.length === 1 ? sites.map(({ site }) => site) : [])));
+  return possibleOfEach.map((sites) => sites.find(({ site }) => certain.has(site)) ?? sites[0] ?? {});
 }
 
 /** At most `count` items, which are spread evenly over all. */
@@ -227,16 +260,22 @@ export function sitesOfLosses(
     attempts.flatMap((call) => call.ids.map((id) => ({ id, call }))),
     ({ id }) => String(id),
   );
-  const wayOf = (submission: Submission): readonly Visit[] => {
+  const allVisitsOf = (submission: Submission): readonly Visit[] => {
     const calls = callsById.get(submission.id)?.map(({ call }) => call) ?? [];
     return visitsOf(submission, calls, index);
   };
 
-  const usual = usualStepsOf(sampleOf(healthy, healthyIds.max).map(wayOf));
+  const sample = sampleOf(healthy, healthyIds.max);
+  const broadcastKinds = broadcastKindsOf(sample.map(allVisitsOf));
+  const wayOf = (submission: Submission): readonly Visit[] =>
+    allVisitsOf(submission).filter(({ kind, isPushed = false }) => !(isPushed && broadcastKinds.has(kind)));
+
+  const usual = usualStepsOf(sample.map(wayOf));
   if (usual.every(isCall)) return [];
 
   const traffic = { usual, exits: nodeEvents(events, "exited"), calls: effects.calls };
-  const located = [...lost].map((submission) => ({ id: submission.id, place: siteOf(wayOf(submission), traffic) }));
+  const places = likeliestSites([...lost].map((submission) => possibleSitesOf(wayOf(submission), traffic)));
+  const located = [...lost].map(({ id }, position) => ({ id, place: itemAt(places, position) }));
   return [...groupBy(located, ({ place }) => place.site).values()].map((alike) => ({
     ...alike[0]?.place,
     ids: alike.slice(0, maxShown).map(({ id }) => id),
