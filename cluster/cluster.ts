@@ -29,7 +29,7 @@ import type { ServiceConnections } from "./service-connections.js";
 export interface Cluster extends Partial<Parts> {
   /**
    * False for the services of an application, and for a single server in a compose file. A hunt then draws no held
-   * threads and no late messages.
+   * threads and no late messages, and the load ends sooner after a violation.
    */
   readonly hasReplicatedPeers?: boolean;
   readonly nodes: readonly NodeName[];

@@ -412,6 +412,9 @@ export class Execution {
       runtime,
       interrupted: AbortSignal.any([signal, recording.decided.signal]),
       faultsOver: freeze === null ? undefined : () => freeze.done(),
+      // Only among replicas may a deposed leader still lose the writes that it accepts, which would be a worse violation.
+      isLoadOfNoUse: () =>
+        this.cluster.hasReplicatedPeers === false && recording.endedByViolation && !this.#mayAcceptViolation(),
       healed: (report) => this.#onHealed(report),
       writtenOnce,
     }).finally(() => {

@@ -62,6 +62,8 @@ export interface PhasesOptions {
   readonly untilFaults?: (() => Promise<boolean>) | undefined;
   /** Called when the faults are over. Resolves when the final heal may begin. */
   readonly faultsOver?: (() => Promise<void>) | undefined;
+  /** Whether more load could add nothing to the verdict. It then goes on only until the system serves. Default: never. */
+  readonly isLoadOfNoUse?: () => boolean;
   /** Called after the final heal. Returns the nodes that refuse to serve because their files are damaged. */
   readonly healed: (report: HealReport) => ReadonlySet<NodeName>;
 }
@@ -284,6 +286,7 @@ async function untilSettled(
 ): Promise<void> {
   const { nowNs, recording, plan } = options;
   for (;;) {
+    if (options.isLoadOfNoUse?.() === true) settling.skipWait(nowNs());
     const fromNs = settling.countsFromNs;
     if (fromNs === null || recording.brokenOff !== null) return;
 

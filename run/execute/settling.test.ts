@@ -59,6 +59,18 @@ test("answers count from some time after a return on, and the next return begins
   expect(missing()).toEqual({ nodes: ["n1", "n2"], groups: [0] });
 });
 
+test("once the wait is skipped, the next answers count, and earlier ones still do not", () => {
+  const { heard, ask, fault, missing } = settling();
+  fault("confirmed-off", 3);
+  ask("n1", "put", [3.5, 3.6], "ok");
+
+  heard.skipWait(4 * second);
+  ask("n2", "put", [4.5, 4.6], "ok");
+  heard.skipWait(5 * second);
+
+  expect(missing()).toEqual({ nodes: ["n1"], groups: [] });
+});
+
 test("a group needs an accepted write, and a node needs an answer", () => {
   const { ask, fault, missing } = settling();
   fault("confirmed-off", 0);

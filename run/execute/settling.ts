@@ -44,11 +44,23 @@ export class Settling {
    */
   #isQuiet = false;
 
-  constructor(private readonly options: SettlingOptions) {}
+  #afterReturnMs: number;
+
+  constructor(private readonly options: SettlingOptions) {
+    this.#afterReturnMs = options.afterReturnMs;
+  }
 
   /** The time from which answers count; null while no fault has ended. */
   get countsFromNs(): TimeNs | null {
-    return this.#returnedNs === null ? null : this.#returnedNs + this.options.afterReturnMs * 1e6;
+    return this.#returnedNs === null ? null : this.#returnedNs + this.#afterReturnMs * 1e6;
+  }
+
+  /** Lets answers count from this time on, however lately a node has returned. */
+  skipWait(timeNs: TimeNs): void {
+    if ((this.countsFromNs ?? 0) <= timeNs) return;
+
+    this.#afterReturnMs = 0;
+    this.returned(timeNs);
   }
 
   /** Notes that a fault has ended, or that a node was started, at this time. All answers so far stop counting. */
@@ -80,8 +92,7 @@ export class Settling {
   #beginPhase(isQuiet: boolean, timeNs: TimeNs): void {
     this.#isQuiet = isQuiet;
     const hasWaited = (this.countsFromNs ?? Infinity) < timeNs;
-    if (isQuiet && hasWaited && this.options.onlyWrites === true)
-      this.returned(timeNs - this.options.afterReturnMs * 1e6);
+    if (isQuiet && hasWaited && this.options.onlyWrites === true) this.returned(timeNs - this.#afterReturnMs * 1e6);
   }
 
   /**
