@@ -140,7 +140,15 @@ export class Finisher implements WorkBesideRuns {
       observer.onRepeats?.(run);
       const limits = { budgetMs, signal: observer.signal, room: this.#roomOfRepeats, diskShare: diskSharePerFind };
       const cutOff = { interruptAtMs: endMs, killAtMs: endMs + cleanEndMs };
-      const shrunk = await shrinkRun(find, { ...limits, cutOff, executable, cluster, knownBugs });
+      // Tuning takes as many runs as it would take to confirm the next find, and only makes a regression quicker.
+      const shrunk = await shrinkRun(find, {
+        ...limits,
+        cutOff,
+        executable,
+        cluster,
+        knownBugs,
+        tunesOnlyIfRare: true,
+      });
       if (shrunk.attempts.length === 0) return false;
 
       const experiments = experimentsOf(find, shrunk, turns);

@@ -31,7 +31,10 @@ import {
 import { Search, type Attempt } from "./trials/search.js";
 
 export interface ShrinkRunOptions
-  extends Pick<RepeaterOptions, "budgetMs" | "signal">, Pick<ProcessRunOptions, "room" | "cutOff">, RepeatObserver {
+  extends
+    Pick<RepeaterOptions, "budgetMs" | "signal" | "tunesOnlyIfRare">,
+    Pick<ProcessRunOptions, "room" | "cutOff">,
+    RepeatObserver {
   /** The file of the `minos` program. */
   readonly executable: string | undefined;
   /** The user's options for the cluster, such as the path of Toxiproxy. */

@@ -3,7 +3,7 @@
 //
 //   replay    reproduce
 //   ci add    reproduce, measure
-//   shrink    shrink, tune, measure      and so does a hunt with each of its finds
+//   shrink    shrink, tune, measure      and so does a hunt with each of its finds, but it tunes only a rare one
 //
 // Several runs may be under way at once. When one of them changes the best candidate, the others are dropped, unless
 // they all have the new one. Otherwise all of them end and count. A failure ends its run early, so counting only the
@@ -62,6 +62,8 @@ export interface RepeaterOptions extends RepeatObserver {
   readonly budgetMs: number;
   readonly signal: AbortSignal;
   readonly run: RunPlans;
+  /** Whether to leave a failure as frequent as it is, unless it is too rare to be measured. Default: false. */
+  readonly tunesOnlyIfRare?: boolean;
 }
 
 /** After this many runs in a row that end with an error, such as a boot that fails, further ones would not help. */
@@ -123,7 +125,8 @@ export class Repeater {
       if (!search.isReproduced) return search.mostShrinking(leftMs, underWay) ?? search.mostFrequent(leftMs);
 
       const forTuningMs = leftMs - this.#msForMeasuring();
-      const variation = search.nextVariation(forTuningMs);
+      const skipsTuning = this.options.tunesOnlyIfRare === true && search.isEasyToMeasure;
+      const variation = skipsTuning ? null : search.nextVariation(forTuningMs);
       const isWorthTuning = variation !== null && search.best.injected.length <= fewFaults;
       const forShrinkingMs = forTuningMs - (isWorthTuning ? tuningShare * this.options.budgetMs : 0);
       const removal = search.mostShrinking(forShrinkingMs, underWay);

@@ -111,6 +111,20 @@ test("a variation that makes the failure frequent is kept, and its rate is measu
   }
 });
 
+test("a hunt measures a failure that most looped runs show, where a shrink would first try to tune it", async () => {
+  const stagesOf = async (tunesOnlyIfRare: boolean) => {
+    const search = new Search({ ...simulatedFind, injected: simulatedFind.injected.slice(23) });
+    await repeaterOf({ run: runsWith({ needs: [23], rateIn: () => 0.25 }, 1), tunesOnlyIfRare }, search).shrink();
+    return search.attempts.map(({ stage }) => stage);
+  };
+
+  const ofHunt = await stagesOf(true);
+
+  expect(await stagesOf(false)).toContain("tuning");
+  expect(ofHunt).toContain("measuring");
+  expect(ofHunt).not.toContain("tuning");
+});
+
 test("a failure that never comes again loses no fault, and the search keeps to its budget", async () => {
   const repeater = repeaterOf({ run: runsWith({ needs: inLastTrial, rateIn: () => 0 }, 1), budgetMs: 10 * minuteMs });
 

@@ -60,6 +60,8 @@ const wantedChanceOfFailure = 0.98;
 const freshClusterFrom = 0.85;
 /** A failure that comes in this share of the first trials is frequent enough. Its runs are mostly boot and end. */
 const frequentFrom = 0.5;
+/** A failure can be measured as it is if the loop of one run shows it with this chance. */
+const measurableFrom = 0.8;
 /** The best candidate must have failed this often before a variation can be compared with it. */
 const minFailuresOfBest = 2;
 
@@ -239,6 +241,11 @@ export class Search {
 
   get #isFrequent(): boolean {
     return this.#forecast.chanceOfFailure(1) >= frequentFrom;
+  }
+
+  /** Whether most runs of the result fail, so that a few of them give its rate. */
+  get isEasyToMeasure(): boolean {
+    return this.#forecast.chanceOfFailure(this.result.passes) >= measurableFrom;
   }
 
   /** The next run that may make the failure more frequent. Null if it is frequent, or no variation is left. */
