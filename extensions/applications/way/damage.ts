@@ -22,7 +22,7 @@ export async function eventsOfDamage(history: History, collector: Pick<RequestCo
   };
 
   const sites = vainWait === undefined ? [] : sitesAt(vainWait.time);
-  const inserts = duplicated.length === 0 ? [] : repeatedInsertsOf(duplicated, effects.submissions.all, requests);
+  const inserts = duplicated.length === 0 ? [] : repeatedInsertsOf(duplicated, effects, requests);
   return [
     ...(sites.length === 0 ? [] : [lossesLocated.of({ sites })]),
     ...(inserts.length === 0 ? [] : [insertsRepeated.of({ inserts })]),

@@ -2,6 +2,7 @@
 import { expect, test } from "vitest";
 import type { Violation } from "../../../checker/index.js";
 import { operation } from "../../../checker/testing/builders.js";
+import type { HistoryEvent } from "../../../history/index.js";
 import { decodeReport } from "../../../reports/index.js";
 import { effectsModel } from "../effects/checker.js";
 import { effectsPromised, insertsRepeated } from "../effects/events.js";
@@ -18,9 +19,9 @@ const insert = (atMs: number, more: Partial<TracedRequest> = {}, kind = "INSERT 
 const submitOf = (submitted: number, lengthMs = 60_000) => operation(0, "submit", submitted, null, 0, lengthMs * 1e6);
 
 /** The id of `submit` has had two effects, and the next id only one. */
-function repeatedAmong(requests: readonly TracedRequest[], submit = submitOf(id)) {
-  const { all } = effectsIn([submit, submitOf(Number(submit.input) + 1)], []).submissions;
-  return repeatedInsertsOf(all.slice(0, 1), all, requests);
+function repeatedAmong(requests: readonly TracedRequest[], submit = submitOf(id), calls: readonly HistoryEvent[] = []) {
+  const effects = effectsIn([submit, submitOf(Number(submit.input) + 1)], calls);
+  return repeatedInsertsOf(effects.submissions.all.slice(0, 1), effects, requests);
 }
 
 test("an id has two effects only if one route has carried it out twice", () => {
@@ -48,9 +49,9 @@ test("a second insert that the database has ignored does not count", () => {
 });
 
 test("an insert that belongs to each try of a job does not count", () => {
-  const attempts = [2, 3].map((atMs) => insert(atMs, {}, "INSERT INTO attempts"));
+  const attempts = [2, 4].map((atMs) => insert(atMs, {}, "INSERT INTO attempts"));
 
-  expect(repeatedAmong([insert(1, { caller: "api" }), ...attempts])).toEqual([]);
+  expect(repeatedAmong([insert(1), ...attempts], submitOf(id), [call(3, id), call(5, id)])).toEqual([]);
 });
 
 test("a worker that inserts its job again for a retry has not stored the id twice", () => {

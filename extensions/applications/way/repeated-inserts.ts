@@ -8,7 +8,7 @@
 // In the second case each row has a key of its own, and the calls are not at fault. Only the requests tell the two apart.
 import { groupBy } from "../../../checker/index.js";
 import type { RepeatedInsert } from "../effects/events.js";
-import type { Effects, Submission } from "../effects/submissions.js";
+import type { Effects, Submission, TimedCall } from "../effects/submissions.js";
 import type { TracedRequest } from "../requests/events.js";
 import { isPlainInsert } from "../requests/protocols/sql.js";
 import { emptyAnswer, endOf, momentOf } from "./requests.js";
@@ -34,8 +34,20 @@ function mayHaveAddedRow({ answer, broken }: TracedRequest): boolean {
 const hasAddedRow = ({ answer, transaction }: TracedRequest): boolean =>
   answer !== undefined && transaction === undefined;
 
+interface DoubleInsert {
+  readonly first: TracedRequest;
+  readonly second: TracedRequest;
+}
+
+/** Whether the node that has sent both inserts has made one of these calls in between. */
+const hasCallBetween = ({ first, second }: DoubleInsert, calls: readonly TimedCall[]): boolean =>
+  calls.some(({ caller, timeNs }) => caller === first.caller && first.time < timeNs && timeNs < second.time);
+
 /** The first two requests of each kind of insert that the node which has got an id first has repeated, beginning during its submit. */
-function doubleInsertsOf({ submits: [submit] }: Submission, requests: readonly TracedRequest[]) {
+function doubleInsertsOf(
+  { submits: [submit] }: Submission,
+  requests: readonly TracedRequest[],
+): readonly DoubleInsert[] {
   const momentNs = (request: TracedRequest): number => momentOf(request, submit.callNs);
   const inOrder = requests.toSorted((one, other) => momentNs(one) - momentNs(other));
 
@@ -50,12 +62,12 @@ function doubleInsertsOf({ submits: [submit] }: Submission, requests: readonly T
 }
 
 /**
- * The `duplicated` ids that were inserted twice. A kind of insert does not count if most other accepted ids among `all` have it
- * twice too, as in an application that stores two lines for each order.
+ * The `duplicated` ids that were inserted twice. A kind of insert does not count if most other accepted ids have it twice too, as in
+ * an application that stores two lines for each order. Neither does one with which a node notes each of its own calls.
  */
 export function repeatedInsertsOf(
   duplicated: readonly Submission[],
-  all: readonly Submission[],
+  { submissions, calls }: Effects,
   requests: readonly TracedRequest[],
 ): readonly RepeatedInsert[] {
   const named = requests.flatMap((request) => request.ids.map((id) => ({ id: String(id), request })));
@@ -64,12 +76,15 @@ export function repeatedInsertsOf(
     doubleInsertsOf(submission, byId.get(submission.id)?.map(({ request }) => request) ?? []);
 
   const duplicates = new Set(duplicated);
-  const healthy = all.filter((submission) => submission.accepted !== null && !duplicates.has(submission));
+  const healthy = submissions.all.filter((submission) => submission.accepted !== null && !duplicates.has(submission));
   const ofHealthy = groupBy(healthy.flatMap(doublesOf), ({ first }) => first.kind);
   const isUsual = (kind: string): boolean => (ofHealthy.get(kind)?.length ?? 0) > healthy.length / 2;
 
   return duplicated.flatMap((submission) => {
-    const unusual = doublesOf(submission).find(({ first }) => !isUsual(first.kind));
+    const ofId = calls.filter(({ ids }) => ids.includes(Number(submission.id)));
+    const unusual = doublesOf(submission).find(
+      (double) => !isUsual(double.first.kind) && !hasCallBetween(double, ofId),
+    );
     if (unusual === undefined) return [];
 
     const { first, second } = unusual;

@@ -91,10 +91,13 @@ test("the death of a worker that was only notified of a given-up id does not mov
   expect(sites).toEqual(["at a failed POST /charges"]);
 });
 
-test("a death after a failed call is no site of its own if that call alone has lost another id", () => {
+test("a death after a failed call does not name the bug if that call alone has lost another id", () => {
   const givenUp = [...queued, read, refusedCall, cancel];
 
-  expect(sitesOf([[...queued, read, refusedCall, death], givenUp])).toEqual(["at a failed POST /charges"]);
+  expect(sitesOf([[...queued, read, refusedCall, death], givenUp])).toEqual([
+    "at a failed POST /charges",
+    "at BRPOP jobs",
+  ]);
 });
 
 test("a refusal that an id has survived is not its site", () => {

@@ -15,7 +15,7 @@
 // write leaves the same behind as one that has lost the answer to it, so both ids get the same site. If Minos cannot
 // see the ids in the queue, a worker that dies after its first read is thus like one that has never got the id.
 import { firstOfEach, groupBy, maxShown } from "../../../checker/index.js";
-import { itemAt, nodeEvents, type HistoryEvent, type TimeNs } from "../../../history/index.js";
+import { nodeEvents, type HistoryEvent, type TimeNs } from "../../../history/index.js";
 import type { LossSite } from "../effects/events.js";
 import { missingEffects, type Effects, type Submission, type TimedCall } from "../effects/submissions.js";
 import type { TracedRequest } from "../requests/events.js";
@@ -225,13 +225,23 @@ function possibleSitesOf(visits: readonly Visit[], traffic: Traffic): readonly S
   return [hasHadId && !isCall(lacking) ? siteAt(lacking) : { site: `before ${lacking.kind}` }];
 }
 
+interface LocatedId {
+  readonly id: string;
+  readonly sites: readonly Site[];
+}
+
 /**
- * Chooses a site for each id. A worker may die just after a failed call, and either may have lost the id. If other ids of the run
- * were certainly lost at one of these sites, that flaw explains the id too, and nothing speaks for a second one.
+ * Groups the ids by their likeliest site. A worker may die just after a failed call, and either may have lost the id. If that call
+ * alone has lost other ids of the run, nothing speaks for a second flaw. So the site of such a death comes last, where it does not
+ * name the bug. It stays in the list, so that a parked bug cannot hide a flaw there.
  */
-function likeliestSites(possibleOfEach: readonly (readonly Site[])[]): readonly Site[] {
-  const certain = new Set(possibleOfEach.flatMap((sites) => (sites.length === 1 ? sites.map(({ site }) => site) : [])));
-  return possibleOfEach.map((sites) => sites.find(({ site }) => certain.has(site)) ?? sites[0] ?? {});
+function groupedBySite(located: readonly LocatedId[]): readonly (readonly LocatedId[])[] {
+  const certain = new Set(located.flatMap(({ sites }) => (sites.length === 1 ? sites.map(({ site }) => site) : [])));
+  const hasOtherExplanation = ({ sites }: LocatedId): boolean => sites.slice(1).some(({ site }) => certain.has(site));
+
+  const groups = [...groupBy(located, ({ sites }) => sites[0]?.site).values()];
+  const doubtful = groups.filter((alike) => alike.every(hasOtherExplanation));
+  return [...groups.filter((alike) => !doubtful.includes(alike)), ...doubtful];
 }
 
 /** At most `count` items, which are spread evenly over all. */
@@ -274,10 +284,12 @@ export function sitesOfLosses(
   if (usual.every(isCall)) return [];
 
   const traffic = { usual, exits: nodeEvents(events, "exited"), calls: effects.calls };
-  const places = likeliestSites([...lost].map((submission) => possibleSitesOf(wayOf(submission), traffic)));
-  const located = [...lost].map(({ id }, position) => ({ id, place: itemAt(places, position) }));
-  return [...groupBy(located, ({ place }) => place.site).values()].map((alike) => ({
-    ...alike[0]?.place,
+  const located = [...lost].map((submission) => ({
+    id: submission.id,
+    sites: possibleSitesOf(wayOf(submission), traffic),
+  }));
+  return groupedBySite(located).map((alike) => ({
+    ...alike[0]?.sites[0],
     ids: alike.slice(0, maxShown).map(({ id }) => id),
   }));
 }
