@@ -2,6 +2,7 @@
 //
 // A leader that returns from a pause may serve old values for seconds before it is deposed, and lose what it has
 // acknowledged. So the load goes on for a while after the last node has returned, and only later requests count.
+// Where no leader can be deposed, a violation ends that wait, because the verdict is decided.
 import { isRefusedCas, keysWritten } from "../../checker/index.js";
 import type { GroupLayout, NodeName } from "../../cluster/index.js";
 import { fieldOf } from "../../history/index.js";

@@ -1,4 +1,5 @@
 // Adds and performs regressions of the kind `repeats`. A script stands in for `minos run`, and makes up its trials.
+import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import { folderWith } from "../../../cli/testing/perform.js";
@@ -7,7 +8,7 @@ import type { StoredRepro } from "../repro.js";
 import { trialsOfList, type ListedFault } from "../../../nemesis/index.js";
 import { createRepeatsRegression } from "./add-repeats.js";
 import { performRepeats, type RepeatsToPerform } from "./real-regression.js";
-import type { RepeatsRegression } from "./regressions.js";
+import { formatFields, type RepeatsRegression } from "./regressions.js";
 import { repeatsKind } from "./repeats-kind.js";
 
 interface Behaviour {
@@ -63,18 +64,18 @@ function projectWith(behaviour: Behaviour) {
 
 const kill: ListedFault = { kind: "kill", target: { by: "leader", group: 0 }, at_ms: 2_000, for_ms: 3_000 };
 
+const leaders = {
+  name: "leaders",
+  classes: ["assertion"],
+  fingerprints: ["one leader"],
+  measured: { failures: 20, trials: 40, clusters: 20 },
+  effects: ["kill", "election"],
+  clean: { trials: 6, clusters: 3 },
+};
+
 function perform(behaviour: Behaviour, fields: Partial<RepeatsToPerform> = {}) {
   const { folder, context } = projectWith(behaviour);
-  const regression = {
-    name: "leaders",
-    folder,
-    classes: ["assertion"],
-    fingerprints: ["one leader"],
-    measured: { failures: 20, trials: 40, clusters: 20 },
-    effects: ["kill", "election"],
-    clean: { trials: 6, clusters: 3 },
-  };
-  return performRepeats({ ...regression, ...fields }, { ...context, parkedIn: "regressions" });
+  return performRepeats({ ...leaders, folder, ...fields }, { ...context, parkedIn: "regressions" });
 }
 
 test("a regression passes only when both its trials and its clusters are complete", async () => {
@@ -165,10 +166,21 @@ test("a violation without the regression's cause fails it as another bug", async
 
 test("runs that meet only a parked bug count neither as a violation nor as clean", async () => {
   expect(await perform({ failsIn: 1, faults: ["pause"], isParked: true }, { cause })).toEqual({
-    kind: "undecided",
+    kind: "ineffective",
     why: "only 0 of 6 clean trials; 3 runs had no verdict: it has met the known bug regressions/open",
-    runs: 3,
   });
+});
+
+test("a regression learns of the bugs that are parked in the folder beside it", async () => {
+  const { folder, context } = projectWith({ failsIn: 1, faults: ["pause"], isParked: true });
+  const root = folderWith({
+    "open/regression.json": JSON.stringify({ parked: true }),
+    "fixed/plan.json": readFileSync(join(folder, "plan.json"), "utf8"),
+  }).cwd;
+  const common = { ...formatFields, kind: "repeats", title: "Two nodes lead.", took_ms: 1 } as const;
+  const regression = { ...common, ...leaders, folder: join(root, "fixed"), cause };
+
+  expect(await repeatsKind.perform(regression, context)).toMatchObject({ kind: "ineffective" });
 });
 
 test("a parked bug does not excuse a violation that fits the cause of a fixed one", async () => {

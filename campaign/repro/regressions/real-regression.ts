@@ -394,7 +394,7 @@ function outcomeOfUncleanSeries(
 
 /** `--allow-unknown` tolerates bad luck and a busy machine, but never a test that has stopped working. */
 function withoutVerdict(last: EndedRun | undefined, why: string, runs: number): Outcome {
-  if (last?.isTestAtFault === true) return { kind: "ineffective", why };
+  if (last?.isTestAtFault === true || last?.knownBug !== undefined) return { kind: "ineffective", why };
   return { kind: last?.outcome.kind === "starved" ? "starved" : "undecided", why, runs };
 }
 

@@ -19,10 +19,10 @@ test.each([
 });
 
 test("a fault of requests aims at the site of a loss too, although it has broken no request of the lost id", () => {
-  const fault = { kind: "closed-connections", of: "services", trial: 1 };
+  const fault = { kind: "closed-connections", of: "services", trial: 1, requests: ["COMMIT"] };
   const atSite = { fromNs: 0, likelyNs: 0, toNs: 1, requestOfSite: "SELECT mail FROM orders" };
 
   const aimed = aimedAtSuspects({ fault } as unknown as InjectedFault, atSite);
 
-  expect(aimed.fault).toEqual({ ...fault, requests: ["SELECT mail FROM orders"] });
+  expect(aimed.fault).toEqual({ ...fault, requests: ["COMMIT", "SELECT mail FROM orders"] });
 });

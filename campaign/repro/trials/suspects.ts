@@ -7,14 +7,15 @@ import type { InjectedFault } from "../injected-faults.js";
 
 export function aimedAtSuspects(injected: InjectedFault, window: Violation["window"]): InjectedFault {
   const { fault } = injected;
-  const { trials, requests = [], requestOfSite, functions } = window ?? {};
+  const { trials, requests, requestOfSite, functions } = window ?? {};
   const fitsWindow = trials?.some(({ trial }) => trial === fault.trial) ?? true;
   if (!fitsWindow) return injected;
 
-  // An id is also lost at a request that was never sent, because an earlier break had closed its connection.
-  const suspected = [...new Set([...requests, requestOfSite ?? []].flat())];
-  if (suspected.length > 0 && "of" in fault && fault.of === "services")
-    return { ...injected, fault: { ...fault, requests: suspected.slice(-maxNamedRequests) } };
+  if ("of" in fault && fault.of === "services") {
+    // An id is also lost at a request that was never sent, because an earlier break had closed its connection.
+    const suspected = [...new Set([requests ?? fault.requests ?? [], requestOfSite ?? []].flat())];
+    if (suspected.length > 0) return { ...injected, fault: { ...fault, requests: suspected.slice(-maxNamedRequests) } };
+  }
 
   // A fault that names its functions keeps them, because it may hold no others.
   if (functions !== undefined && fault.kind === "hold-threads" && "hold_ms" in fault)

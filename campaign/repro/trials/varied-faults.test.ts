@@ -99,8 +99,9 @@ test("a call at which a known bug lies is named as untested, and the calls behin
   const atKnownBug = { ...runOf("unknown", []), knownBug: "regressions/open" };
   const start = (fault: Fault) => (fault["skip"] === 1 ? atKnownBug : startWithReads(3)(fault));
 
-  const { result } = await vary(planWith(failedRead), start);
+  const { result, skips } = await vary(planWith(failedRead), start);
 
+  expect(skips.slice(0, 4)).toEqual([1, 1, 1, 2]);
   expect(result).toEqual({
     end: "clean",
     remarks: [

@@ -57,6 +57,11 @@ export interface VariedFaultsInput<Run extends VariedOutcome> {
   readonly run: (varied: VariedPlan) => Promise<Run | null>;
 }
 
+interface Repeating<Run extends VariedOutcome> extends VariedFaultsInput<Run> {
+  /** Gets the remark that a varied plan is given up, because its runs keep meeting a known bug. */
+  readonly onKnownBug: (remark: string) => void;
+}
+
 export type VariedFaultsResult<Run> =
   /** `remarks` say what was tried, and are empty if there was nothing to vary. */
   | { readonly end: "clean"; readonly remarks: readonly string[] }
@@ -83,15 +88,9 @@ export async function tryVariedFaults<Run extends VariedOutcome>(
   if (trials === null) return { end: "clean", remarks: [] };
 
   const remarks: string[] = [];
-  const run = async (varied: VariedPlan): Promise<Run | null> => {
-    const ended = await input.run(varied);
-    if (ended?.knownBug !== undefined)
-      remarks.push(`not tested with ${varied.name}, because of the known bug ${ended.knownBug}`);
-    return ended;
-  };
-
+  const repeating = { ...input, onKnownBug: (remark: string) => void remarks.push(remark) };
   for (const tryWay of [tryOtherCalls, tryLastingErrors, tryOtherRequests, tryLongerFaults]) {
-    const result = await tryWay(trials, { ...input, run });
+    const result = await tryWay(trials, repeating);
     if (result.end !== "clean") return result;
     remarks.push(...result.remarks);
   }
@@ -141,19 +140,23 @@ interface Goal {
   readonly mayMiss: boolean;
 }
 
-/** Repeats one varied plan until it has the wanted trials, or meets a known bug. */
+/** Repeats one varied plan until it has the wanted trials, or keeps meeting a known bug. */
 async function repeat<Run extends VariedOutcome>(
   varied: VariedPlan,
   { wanted, effects, mayMiss }: Goal,
-  { run }: VariedFaultsInput<Run>,
+  { run, onKnownBug }: Repeating<Run>,
 ): Promise<"clean" | "missed" | "known bug" | Extract<VariedFaultsResult<Run>, { end: "stopped" }>> {
   const runs: Run[] = [];
   for (;;) {
     const last = await run(varied);
     if (last === null || !["clean", "unknown"].includes(last.end)) return { end: "stopped", name: varied.name, last };
-    if (last.knownBug !== undefined) return "known bug";
 
     runs.push(last);
+    if (runs.filter(({ knownBug }) => knownBug !== undefined).length >= maxIdleRuns) {
+      onKnownBug(`not tested with ${varied.name}, because of the known bug ${last.knownBug}`);
+      return "known bug";
+    }
+
     const { trials, clusters } = countTrials(runs, effects);
     if (trials >= wanted.trials && clusters >= wanted.clusters) return "clean";
 
@@ -174,7 +177,7 @@ function effectAtPoint(trials: LoopedTrials, step: Step, point: string): string 
 /** Moves each fault at a crash point to the later calls at that point until there is none, and then to the earlier ones. */
 async function tryOtherCalls<Run extends VariedOutcome>(
   trials: LoopedTrials,
-  input: VariedFaultsInput<Run>,
+  input: Repeating<Run>,
 ): Promise<VariedFaultsResult<Run>> {
   const wanted = trialsForVariedFault(input.withBug);
   const remarks: string[] = [];
@@ -210,7 +213,7 @@ async function tryOtherCalls<Run extends VariedOutcome>(
 /** Lets each error at a crash point last. A single one is outlasted by a single retry, whatever comes after the last. */
 async function tryLastingErrors<Run extends VariedOutcome>(
   trials: LoopedTrials,
-  input: VariedFaultsInput<Run>,
+  input: Repeating<Run>,
 ): Promise<VariedFaultsResult<Run>> {
   const wanted = trialsForVariedFault(input.withBug);
   const remarks: string[] = [];
@@ -261,7 +264,7 @@ const breaksRequests = (step: Step): boolean => step.kind === "kill-caller" || (
 
 async function tryOtherRequests<Run extends VariedOutcome>(
   trials: LoopedTrials,
-  input: VariedFaultsInput<Run>,
+  input: Repeating<Run>,
 ): Promise<VariedFaultsResult<Run>> {
   const { withBug, cleanRuns, plan } = input;
   const vanished = vanishedRequests(withBug.effects, cleanRuns);
@@ -362,7 +365,7 @@ export function longerPlanOf(plan: PlanFields, longerFaultMs = 0): VariedPlan | 
 /** Longer faults meet that much more work, so a single run is enough. */
 async function tryLongerFaults<Run extends VariedOutcome>(
   trials: LoopedTrials,
-  input: VariedFaultsInput<Run>,
+  input: Repeating<Run>,
 ): Promise<VariedFaultsResult<Run>> {
   const varied = longerPlanOf(input.plan, input.longerFaultMs);
   if (varied === null) return { end: "clean", remarks: [] };
