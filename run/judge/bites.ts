@@ -4,6 +4,7 @@
 // 5 s, the same fault is still confirmed, and tests nothing any more. The bug of the retry is still there. So a
 // regression requires of each trial what its faults did while they showed the bug (campaign/repro/trials/measurement.ts).
 // A fault that aims at a call or at a request may also hit another one than before, so its bite names what it has hit.
+import { posix } from "node:path";
 import { isReadPoint } from "../../cluster/index.js";
 import { runnerEvents, type History, type TimeNs } from "../../history/index.js";
 import { isCallError } from "../../nemesis/index.js";
@@ -41,6 +42,13 @@ export function fileOfBite(name: string): string | null {
   // A point of the kind `log` has the words of a log line in place of a path.
   const [call, ...path] = name.slice(pointPrefix.length).split(" ");
   return call === "log" ? null : path.join(" ").replace(temporaryEnding, "");
+}
+
+/** Whether `sync` names the bite at the sync of a folder, and `other` one at a file that is being renamed into that folder. */
+export function isSyncAfterRename(sync: string, other: string): boolean {
+  const file = fileOfBite(other);
+  const isBeingRenamed = other.startsWith(biteAtPoint("rename ")) || temporaryEnding.test(other);
+  return file !== null && isBeingRenamed && sync === biteAtPoint(`sync ${posix.dirname(file)}`);
 }
 
 /** The file that a program could not open, read or list, such as "log.#" for `error at open log.#`. Null for any other name. */

@@ -61,6 +61,15 @@ test("a crash at another call on the same file fits a cause, but one at another 
   expect(fitsCause(["error at sync log.#"], ["error at write log.#"])).toBe(false);
 });
 
+test("the sync of a folder is like a crash point at a file that is renamed there, and like no other", () => {
+  const isLikeSyncOfFolder = (name: string): boolean => isSameConditionOrFile(name, "fault at sync snap");
+
+  expect(isLikeSyncOfFolder("fault at rename snap/db")).toBe(true);
+  expect(isLikeSyncOfFolder("fault at write snap/db.tmp")).toBe(true);
+  expect(isLikeSyncOfFolder("fault at write snap/log")).toBe(false);
+  expect(isLikeSyncOfFolder("fault at rename wal/#.wal")).toBe(false);
+});
+
 test("a failed open of a file is like a failed read of it, but not like that of another file, nor like a failed write", () => {
   const isLikeFailedRead = (name: string): boolean => isSameConditionOrFile("error at read log.#", name);
 

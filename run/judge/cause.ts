@@ -12,7 +12,7 @@
 //
 // Igor (Jiang and others, CCS 2021) likewise groups crashes only after it has minimised them.
 import type { Conditions } from "../../checker/index.js";
-import { fileOfBite, fileOfFailedRead } from "./bites.js";
+import { fileOfBite, fileOfFailedRead, isSyncAfterRename } from "./bites.js";
 
 /** The conditions that all these failures have had. Undefined without a failure, or if one has not listed its own. */
 export function commonConditions(failures: readonly (Conditions | undefined)[]): Conditions | undefined {
@@ -27,13 +27,16 @@ export function commonConditions(failures: readonly (Conditions | undefined)[]):
 
 /**
  * A bug may lie between two calls, such as the removal of a log and the renaming of a snapshot. A crash at any call in between
- * provokes it, and shrinking keeps only one of them. So two crash points are alike if they are at the same file.
+ * provokes it, and shrinking keeps only one of them. So two crash points are alike if they are at the same file. The sync of a
+ * folder counts for a file that is renamed there, because only that sync makes the new name last.
  *
  * A program mostly opens and reads a file in one step, which has one handler for errors. So two failed reads of a file are alike too,
  * whichever call has failed. A failed write and a failed sync are not.
  */
 export const isSameConditionOrFile = (first: string, second: string): boolean =>
   first === second ||
+  isSyncAfterRename(first, second) ||
+  isSyncAfterRename(second, first) ||
   [fileOfBite, fileOfFailedRead].some((fileOf) => fileOf(first) !== null && fileOf(first) === fileOf(second));
 
 /** The conditions of a cause that a failure has not had. By default, only the very same condition counts. */
