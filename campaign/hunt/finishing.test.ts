@@ -237,7 +237,7 @@ describe("the finds of a hunt", () => {
     });
   });
 
-  test("a loss joins a crash at a crash point only if that point was its only suspect", () => {
+  test("a loss joins a crash at a crash point, and is doubtful if it has had a further suspect", () => {
     const atError = ["crash-point", "power-cut", "fault at sync log", "error at sync log"];
     const crash = violationAfter(atError, "crash");
     const others = [violationAfter([...atError, "partition"]), violationAfter(atError, "duplicate id")];
@@ -245,7 +245,17 @@ describe("the finds of a hunt", () => {
 
     record.repeated(0, { ...confirmedWith(atError), signature: signatureOf([crash]) });
 
-    expect(runsOfFinds(record)).toEqual([[1, 2], [3], [4]]);
+    expect(findsIn(record)).toMatchObject([{ runs: [1, 2, 3], doubtful_runs: [3] }, { runs: [4] }]);
+  });
+
+  test("a loss with a further suspect stays apart if another run has lost data without the crash point", () => {
+    const atError = ["crash-point", "power-cut", "fault at sync log", "error at sync log"];
+    const crash = violationAfter(atError, "crash");
+    const record = huntWith(crash, violationAfter([...atError, "partition"]), violationAfter(["partition"]));
+
+    record.repeated(0, { ...confirmedWith(atError), signature: signatureOf([crash]) });
+
+    expect(runsOfFinds(record)).toEqual([[1], [2, 3]]);
   });
 
   test("a split brain does not join a crash at a crash point, even if its trial had only that point", () => {

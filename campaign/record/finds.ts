@@ -57,7 +57,7 @@ export interface Find extends RunGroup {
   readonly log_lines: readonly string[];
   /** How often the small plan has failed, or null if the find is not confirmed. */
   readonly measured: Repeats["measured"] | null;
-  /** The numbers of the runs that may have had the cause only by luck, or in an earlier trial than the one that fits best. Absent if there are none. */
+  /** The numbers of the runs that may have had the cause only by luck, beside other faults, or in an earlier trial. Absent if there are none. */
   readonly doubtful_runs?: readonly number[];
   /** Set if no run of the search has had the failure, but only a repeat of another find. `runs` then has the repeated run. */
   readonly only_in_repeat?: true;
@@ -218,7 +218,7 @@ export function findLines(find: Find): readonly string[] {
   const also = confirmed
     ? describeFurtherRuns(
         find.doubtful_runs ?? [],
-        "perhaps with the same cause; short repeats of the faults that came last have failed seldom or never",
+        "perhaps with the same cause, although no experiment has shown that",
       )
     : describeFurtherRuns(runs.slice(1), "with the same symptom but perhaps another cause");
   const otherFailures = find.other_failures.flatMap((other) =>

@@ -8,7 +8,8 @@
 //   run 6   lost write after a partition   does not fit                     find 2, not confirmed yet
 //
 // One bug may have several symptoms. A run with the cause therefore fits too if it has a violation that the repeats of the find
-// have also shown. If the cause has a crash point, so does any crash or loss of data that has had no other suspect.
+// have also shown. If the cause has a crash point, so does any crash or loss of data that has had no other suspect. With
+// further suspects, it joins as a doubtful run, unless another run with its symptom has done without that point.
 //
 // A cause may be narrower than its bug, as when a rare failure has kept a fault that only makes it likelier. So a confirmed
 // find joins another that looks alike and needs only a part of its conditions, and brings its runs along. Two finds that need
@@ -41,7 +42,7 @@ export interface FailureGroup<Run> {
   readonly subject: Run;
   /** All its runs, in the given order. */
   readonly runs: readonly Run[];
-  /** The runs of the group that may have had its cause only by luck, or in an earlier trial than the one that fits best. */
+  /** The runs of the group that may have had its cause only by luck, beside other faults, or in an earlier trial than the one that fits best. */
   readonly doubtfulRuns: readonly Run[];
 }
 
@@ -70,14 +71,18 @@ function fits(run: FailedRun, confirmed: FailedRun): boolean {
 }
 
 /**
- * Whether a violation is damage to a node's data, and its trial had only the conditions of a cause with a crash point. A
- * file that is left in a bad state there may be refused by one start, and misread by the next.
+ * Whether a violation is damage to a node's data, and its trial has had a cause with a crash point. A file that is left in a
+ * bad state there may be refused by one start, and misread by the next.
  */
-function isDamageAtSamePoint(violation: SeenViolation, cause: Conditions): boolean {
+function isDamageAtSamePoint(violation: SeenViolation, cause: Conditions | undefined): boolean {
+  if (cause === undefined || !isAtCrashPoint(cause)) return false;
+
   const isDamage = violation.class === "crash" || isPlainLoss([violation]);
-  const suspects = violation.window?.conditions?.within ?? [];
-  return isDamage && isAtCrashPoint(cause) && suspects.every((name) => cause.within.includes(name));
+  return isDamage && lackingConditions(cause, violation.window?.conditions).length === 0;
 }
+
+const hasNoOtherSuspect = ({ window }: SeenViolation, cause: Conditions): boolean =>
+  window?.conditions?.within.every((name) => cause.within.includes(name)) === true;
 
 /** Whether a violation has the cause of a confirmed find, and is a symptom that this cause is known or likely to have. */
 function isFurtherSymptom(violation: SeenViolation, repeats: Repeats): boolean {
@@ -88,7 +93,7 @@ function isFurtherSymptom(violation: SeenViolation, repeats: Repeats): boolean {
   // Without any condition, nothing ties two symptoms to each other.
   if (cause === undefined || sizeOfCause(cause) === 0) return false;
   if (lackingConditions(cause, window?.conditions).length > 0) return false;
-  if (isDamageAtSamePoint(violation, cause)) return true;
+  if (isDamageAtSamePoint(violation, cause) && hasNoOtherSuspect(violation, cause)) return true;
 
   const symptoms = otherFailures.filter((other) => !isFindOfItsOwn(other, repeats)).flatMap(reportsIn);
   return sideEffects.includes(fingerprint) || symptoms.some((symptom) => symptom.fingerprint === fingerprint);
@@ -164,7 +169,9 @@ export function groupFailures<Run extends FailedRun>(failed: readonly Run[]): re
   const confirmedLuck = [...doubtfulSubjects.keys()];
   for (const [symptom, runs] of groupBy(unexplained, symptomOf)) {
     const alike = [...runs, ...confirmedLuck.filter((run) => symptomOf(run) === symptom)];
-    const subject = [...subjects.values()].find((other) => haveHitByLuck(alike, other) || haveShownLate(runs, other));
+    const subject = [...subjects.values()].find(
+      (other) => haveHitByLuck(alike, other) || haveShownLate(runs, other) || haveAllHadPointOf(runs, other),
+    );
     if (subject !== undefined) for (const run of runs) doubtfulSubjects.set(run, subject);
   }
 
@@ -191,6 +198,12 @@ function haveHitByLuck(runs: readonly FailedRun[], { repeats: ofConfirmed }: Fai
   const hasCleanRepeat = repeats.some(({ clean_trials: cleanTrials }) => cleanTrials > 0);
   return hasCleanRepeat && repeats.every(isRare) && runs.every(mayBeLuck);
 }
+
+/** Whether each of these runs with one symptom has had damage after the crash point of a confirmed find, among other faults. */
+const haveAllHadPointOf = (runs: readonly FailedRun[], { repeats }: FailedRun): boolean =>
+  runs.every(
+    (run) => !hasExplanation(run) && reportsIn(run).some((report) => isDamageAtSamePoint(report, repeats?.cause)),
+  );
 
 /** A failure that has come again only in a plan of at least this many steps needs damage that builds up. */
 const minStepsOfLongPlan = 20;
