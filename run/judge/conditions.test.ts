@@ -66,3 +66,13 @@ test("a window with several trials lists what all of those have done, and nothin
 
   expect(violations[0]?.window?.conditionsOfTrials).toEqual(["kill", "pause"]);
 });
+
+test.each([
+  ["counts if it has dropped a write", [{ file: "log", what: "dropped" }], ["terminate", "power-cut", "kill"]],
+  ["does not count if it has changed no file", [], ["terminate"]],
+])("a power cut that was not confirmed %s", (_, files, within) => {
+  const cut = { type: "fault", stage: "unconfirmed", kind: "power-cut", fault: 7, time: 2.2 * secondNs };
+  const event = { ...cut, spec: { trial: 2 }, evidence: { nodes: { n1: { files } } } };
+
+  expect(conditionsAfter(faultIn(2, "terminate"), [], [event])?.within).toEqual(within);
+});

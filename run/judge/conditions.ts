@@ -22,16 +22,31 @@ const namesOfKind = (kind: string): readonly string[] => (kind === "power-cut" ?
 const namesOfHit = ({ point, isError }: HitPoint): readonly string[] =>
   isError ? [biteAtPoint(point), errorAtPoint(point)] : [biteAtPoint(point)];
 
+type CountedFault = Pick<FaultSpan, "kind" | "fault" | "trial" | "requested">;
+
+/** A power cut is not confirmed if its node has ended just before, but it still takes what that node has not synced. */
+function unconfirmedWithDamageIn({ others }: History): readonly CountedFault[] {
+  return others.flatMap((event) => {
+    if (event.type !== "fault" || event.stage !== "unconfirmed") return [];
+
+    const { kind, fault, spec, time, evidence } = event;
+    const hasChangedFile = Object.values(evidence.nodes ?? {}).some(({ files = [] }) => files.length > 0);
+    const { trial } = spec;
+    return hasChangedFile ? { kind, fault, requested: time, ...(trial !== undefined && { trial }) } : [];
+  });
+}
+
 /** Adds the conditions to the window of each violation. `faults` are those of `effectiveFaults`. */
 export function withConditions(verdict: Verdict, history: History, faults: readonly FaultSpan[]): Verdict {
   if (verdict.violations.length === 0) return verdict;
 
   // A fault that damages a disk also stops its node, but a loss after it must not pass for one that a mere kill causes.
   const damaging = new Set(faults.filter(({ kind }) => damagesDisks(kind)).map(({ fault }) => fault));
-  const counted = faults.filter(({ kind, fault }) => damagesDisks(kind) || !damaging.has(fault));
+  const confirmed = faults.filter(({ kind, fault }) => damagesDisks(kind) || !damaging.has(fault));
+  const counted = [...confirmed, ...unconfirmedWithDamageIn(history)];
 
   const points = hitPointsIn(history);
-  const namesOf = (some: readonly FaultSpan[]): readonly string[] =>
+  const namesOf = (some: readonly CountedFault[]): readonly string[] =>
     some.flatMap(({ kind, fault }) => [
       ...namesOfKind(kind),
       ...points.filter((hit) => hit.fault === fault).flatMap(namesOfHit),
