@@ -12,6 +12,7 @@
 import { existsSync } from "node:fs";
 import { relative } from "node:path";
 import { setTimeout as elapse } from "node:timers/promises";
+import { groupBy } from "../../checker/index.js";
 import { messageOf } from "../../common/index.js";
 import { familiesOf } from "../../nemesis/index.js";
 import type { ClusterSettings } from "../../plan/index.js";
@@ -20,7 +21,7 @@ import { labelOf, type RunSummary } from "../batch/run-summary.js";
 import { SharedRoom } from "../batch/shared-room.js";
 import { longestTimerMs } from "../batch/threads.js";
 import { withFailedRepeats, type FailedRunOrRepeat } from "../record/failed-repeats.js";
-import { groupFailures } from "../record/group-failures.js";
+import { furthestOf, groupFailures } from "../record/group-failures.js";
 import { decisiveFailureOf } from "../record/origin.js";
 import type { BatchRecord } from "../record/record.js";
 import type { Experiments } from "../record/repeats.js";
@@ -202,7 +203,8 @@ export function failureGroupsIn(tally: Tally) {
 /**
  * The finds that deserve a turn, in their order. A symptom that no confirmed find has comes first, because it is most
  * likely a further bug. Otherwise those with fewer turns do, and then those with less work left. In a slow system, equal turns
- * would confirm nothing. So a find that has come again in its first turn gets its second one at once.
+ * would confirm nothing. So a find that has come again in its first turn gets its second one at once. The doubtful runs of the
+ * confirmed finds come last.
  */
 export function openFindsIn(tally: Tally): readonly OpenFind[] {
   const groups = failureGroupsIn(tally);
@@ -213,17 +215,33 @@ export function openFindsIn(tally: Tally): readonly OpenFind[] {
   // Each repeat has the size of its run, and a larger cluster takes more of the machine.
   const costOf = (run: NumberedRun): number => workLeftOf(run) * (tally.cellOf(run.run).nodes ?? 1);
 
-  const open = groups.flatMap(({ subject, runs }) => {
-    const turns = runs.reduce((sum, { repeats }) => sum + (repeats?.turns ?? 0), 0);
-    const [chosen] = runs.filter(canBeRepeated).toSorted((first, second) => costOf(first) - costOf(second));
-    if (chosen?.directory === undefined || !deservesTurn(subject.repeats, turns, runs.length)) return [];
+  const openAmong = (candidates: readonly RunsOfFind[]): readonly OpenFind[] => {
+    const open = candidates.flatMap(({ subject, runs, sightings }) => {
+      const turns = runs.reduce((sum, { repeats }) => sum + (repeats?.turns ?? 0), 0);
+      const [chosen] = runs.filter(canBeRepeated).toSorted((first, second) => costOf(first) - costOf(second));
+      if (chosen?.directory === undefined || !deservesTurn(subject?.repeats, turns, sightings)) return [];
 
-    const { run, directory, repeatFolders = [], repeats } = chosen;
-    const countedTurns = turns === 1 && repeats?.is_reproduced === true ? -1 : turns;
-    const rank = countedTurns + Number(confirmedSymptoms.includes(subject.find));
-    return { run, directory, repeatFolders, repeats, rank, cost: costOf(chosen) };
-  });
-  return open.toSorted((first, second) => first.rank - second.rank || first.cost - second.cost);
+      const { run, directory, repeatFolders = [], repeats } = chosen;
+      const countedTurns = turns === 1 && repeats?.is_reproduced === true ? -1 : turns;
+      const rank = countedTurns + Number(confirmedSymptoms.includes((subject ?? chosen).find));
+      return { run, directory, repeatFolders, repeats, rank, cost: costOf(chosen) };
+    });
+    return open.toSorted((first, second) => first.rank - second.rank || first.cost - second.cost);
+  };
+
+  const ofFinds = groups.map(({ subject, runs }) => ({ subject, runs, sightings: runs.length }));
+  // Doubtful runs have a likely explanation, so one turn without their failure is enough, however many they are.
+  const ofDoubts = groups
+    .flatMap(({ doubtfulRuns }) => [...groupBy(doubtfulRuns, ({ find }) => find).values()])
+    .map((runs) => ({ subject: furthestOf(runs), runs, sightings: 1 }));
+  return [...openAmong(ofFinds), ...openAmong(ofDoubts)];
+}
+
+/** Runs that share their turns. `subject` has come furthest, and `sightings` is how often the search counts as having met their failure. */
+interface RunsOfFind {
+  readonly subject: NumberedRun | undefined;
+  readonly runs: readonly NumberedRun[];
+  readonly sightings: number;
 }
 
 /**
@@ -269,6 +287,7 @@ function experimentsOf(find: Find, shrunk: ShrunkRun, turns: number): Experiment
     rate: describeRate(measured),
     steps: confirmed?.steps ?? [...describeSteps(best, find.limits.kinds)],
     latest: confirmed && { message: confirmed.summary, report },
-    ...(confirmed !== null && { signature, cause, side_effects: [...sideEffects], log_lines: confirmed.log_lines }),
+    ...(cause !== undefined && { cause }),
+    ...(confirmed !== null && { signature, side_effects: [...sideEffects], log_lines: confirmed.log_lines }),
   };
 }

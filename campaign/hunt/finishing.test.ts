@@ -194,13 +194,14 @@ describe("the finds of a hunt", () => {
       return record;
     }
 
-    test("joins the find of power cuts as a doubtful run once its repeats were clean", () => {
+    test("joins the find of power cuts as a doubtful run, and gets one turn to show that it is another bug", () => {
       const record = huntWithLoss(["power-cut", "partition"]);
-      expect(runsOfFinds(record)).toEqual([[1], [2]]);
+      expect(openFindsIn(record.tally)).toMatchObject([{ run: 1 }]);
 
       record.repeated(1, inVain);
 
       expect(findsIn(record)).toMatchObject([{ runs: [1, 2], doubtful_runs: [2] }]);
+      expect(openFindsIn(record.tally)).toEqual([]);
     });
 
     test("stays apart if its data was lost within one trial", () => {
@@ -219,10 +220,10 @@ describe("the finds of a hunt", () => {
       expect(runsOfFinds(record)).toEqual([[1], [2]]);
     });
 
-    test("stays apart if a short plan has shown it again", () => {
+    test("becomes a find of its own once it has come again without a power cut", () => {
       const record = huntWithLoss(["power-cut", "partition"]);
 
-      record.repeated(1, { ...inVain, is_reproduced: true, steps: ["Minos cut n1 off."] });
+      record.repeated(1, { ...inVain, is_reproduced: true, cause: conditionsOf(["partition"]) });
 
       expect(runsOfFinds(record)).toEqual([[1], [2]]);
     });
@@ -248,14 +249,14 @@ describe("the finds of a hunt", () => {
     expect(findsIn(record)).toMatchObject([{ runs: [1, 2, 3], doubtful_runs: [3] }, { runs: [4] }]);
   });
 
-  test("a loss with a further suspect stays apart if another run has lost data without the crash point", () => {
+  test("a loss without the crash point stays apart, although another with its symptom has had that point", () => {
     const atError = ["crash-point", "power-cut", "fault at sync log", "error at sync log"];
     const crash = violationAfter(atError, "crash");
     const record = huntWith(crash, violationAfter([...atError, "partition"]), violationAfter(["partition"]));
 
     record.repeated(0, { ...confirmedWith(atError), signature: signatureOf([crash]) });
 
-    expect(runsOfFinds(record)).toEqual([[1], [2, 3]]);
+    expect(runsOfFinds(record)).toEqual([[1, 2], [3]]);
   });
 
   test("a split brain does not join a crash at a crash point, even if its trial had only that point", () => {

@@ -210,9 +210,9 @@ function turnOfCell({ choices, prepared }: RealHunt, cell: Cell): Turn {
 
 /** The runs whose failure is a confirmed find, or a known bug that the user has accepted. */
 function explainedRunsIn(tally: Tally): readonly number[] {
-  return failureGroupsIn(tally).flatMap(({ subject, runs }) =>
+  return failureGroupsIn(tally).flatMap(({ subject, runs, doubtfulRuns }) =>
     runs
-      .filter(({ repeatFolders }) => repeatFolders === undefined)
+      .filter((run) => run.repeatFolders === undefined && !doubtfulRuns.includes(run))
       .filter((run) => subject.repeats?.is_confirmed === true || labelOf(run) === "known bug")
       .map(({ run }) => run),
   );

@@ -34,7 +34,9 @@ export interface FailedRunOrRepeat extends FailedRun {
 export const isAtCrashPoint = (cause: Conditions | undefined): boolean => cause?.within.some(isBiteAtPoint) === true;
 
 /** Whether another failure that has come in these repeats is a further find. */
-export function isFindOfItsOwn(other: OtherFailure, { cause }: Repeats): boolean {
+export function isFindOfItsOwn(other: OtherFailure, repeats: Repeats): boolean {
+  // The cause of a find that is not confirmed may still have innocent conditions.
+  const cause = repeats.is_confirmed ? repeats.cause : undefined;
   const failure = decisiveFailureOf(other);
   if (failure === undefined || failure.known !== undefined) return false;
   if (failure.window?.site !== undefined) return true;

@@ -8,8 +8,7 @@
 //   run 6   lost write after a partition   does not fit                     find 2, not confirmed yet
 //
 // One bug may have several symptoms. A run with the cause therefore fits too if it has a violation that the repeats of the find
-// have also shown. If the cause has a crash point, so does any crash or loss of data that has had no other suspect. With
-// further suspects, it joins as a doubtful run, unless another run with its symptom has done without that point.
+// have also shown. If the cause has a crash point, so does any crash or loss of data that has had no other suspect.
 //
 // A cause may be narrower than its bug, as when a rare failure has kept a fault that only makes it likelier. So a confirmed
 // find joins another that looks alike and needs only a part of its conditions, and brings its runs along. Two finds that need
@@ -18,8 +17,9 @@
 // A plain kill may hit the crash point of a confirmed find by luck, and then seldom does so again. So a failure after a kill
 // joins such a find too, if it looks alike and its own repeats have shown it seldom or never. The find lists these runs as doubtful.
 //
-// So it does with a loss that has shown late. If each power cut damages one replica, the others hide that until a harmless
-// partition leaves only damaged ones together. The trial of the partition then fits best, but repeats of it are clean.
+// Damage may also show late. If each power cut damages one replica, the others hide that until a harmless partition leaves only
+// damaged ones together. So damage that has had the cause of a confirmed find anywhere among its suspects is a doubtful run
+// of that find too. The hunt still repeats it, and it becomes a find of its own as soon as it has come again without that cause.
 import { groupBy, type Conditions } from "../../checker/index.js";
 import {
   commonConditions,
@@ -70,16 +70,8 @@ function fits(run: FailedRun, confirmed: FailedRun): boolean {
   return reports.some((report) => matches(signature, report) || isFurtherSymptom(report, repeats));
 }
 
-/**
- * Whether a violation is damage to a node's data, and its trial has had a cause with a crash point. A file that is left in a
- * bad state there may be refused by one start, and misread by the next.
- */
-function isDamageAtSamePoint(violation: SeenViolation, cause: Conditions | undefined): boolean {
-  if (cause === undefined || !isAtCrashPoint(cause)) return false;
-
-  const isDamage = violation.class === "crash" || isPlainLoss([violation]);
-  return isDamage && lackingConditions(cause, violation.window?.conditions).length === 0;
-}
+/** A file that is left in a bad state may be refused by one start, and misread by the next. */
+const isDamage = (violation: SeenViolation): boolean => violation.class === "crash" || isPlainLoss([violation]);
 
 const hasNoOtherSuspect = ({ window }: SeenViolation, cause: Conditions): boolean =>
   window?.conditions?.within.every((name) => cause.within.includes(name)) === true;
@@ -93,7 +85,7 @@ function isFurtherSymptom(violation: SeenViolation, repeats: Repeats): boolean {
   // Without any condition, nothing ties two symptoms to each other.
   if (cause === undefined || sizeOfCause(cause) === 0) return false;
   if (lackingConditions(cause, window?.conditions).length > 0) return false;
-  if (isDamageAtSamePoint(violation, cause) && hasNoOtherSuspect(violation, cause)) return true;
+  if (isAtCrashPoint(cause) && isDamage(violation) && hasNoOtherSuspect(violation, cause)) return true;
 
   const symptoms = otherFailures.filter((other) => !isFindOfItsOwn(other, repeats)).flatMap(reportsIn);
   return sideEffects.includes(fingerprint) || symptoms.some((symptom) => symptom.fingerprint === fingerprint);
@@ -169,10 +161,15 @@ export function groupFailures<Run extends FailedRun>(failed: readonly Run[]): re
   const confirmedLuck = [...doubtfulSubjects.keys()];
   for (const [symptom, runs] of groupBy(unexplained, symptomOf)) {
     const alike = [...runs, ...confirmedLuck.filter((run) => symptomOf(run) === symptom)];
-    const subject = [...subjects.values()].find(
-      (other) => haveHitByLuck(alike, other) || haveShownLate(runs, other) || haveAllHadPointOf(runs, other),
-    );
+    const subject = [...subjects.values()].find((other) => haveHitByLuck(alike, other));
     if (subject !== undefined) for (const run of runs) doubtfulSubjects.set(run, subject);
+  }
+
+  for (const run of unexplained.filter((candidate) => !doubtfulSubjects.has(candidate))) {
+    // The narrowest cause is the least likely to be among the suspects by chance.
+    const suspected = confirmed.findLast((other) => isAmongSuspects(other, run));
+    const subject = suspected && subjects.get(suspected);
+    if (subject !== undefined) doubtfulSubjects.set(run, subject);
   }
 
   const isDoubtful = (run: Run): boolean => doubtfulSubjects.has(run) || shownLate.has(explainingOf(run) ?? run);
@@ -199,35 +196,31 @@ function haveHitByLuck(runs: readonly FailedRun[], { repeats: ofConfirmed }: Fai
   return hasCleanRepeat && repeats.every(isRare) && runs.every(mayBeLuck);
 }
 
-/** Whether each of these runs with one symptom has had damage after the crash point of a confirmed find, among other faults. */
-const haveAllHadPointOf = (runs: readonly FailedRun[], { repeats }: FailedRun): boolean =>
-  runs.every(
-    (run) => !hasExplanation(run) && reportsIn(run).some((report) => isDamageAtSamePoint(report, repeats?.cause)),
-  );
-
-/** A failure that has come again only in a plan of at least this many steps needs damage that builds up. */
-const minStepsOfLongPlan = 20;
-
-/** Whether these runs with one symptom may all have lost their data to a confirmed find in an earlier trial, and repeats speak for that. */
-function haveShownLate(runs: readonly FailedRun[], { repeats: ofConfirmed }: FailedRun): boolean {
-  const { signature } = ofConfirmed ?? {};
-  if (signature?.isLoss !== true || signature.conditions === undefined) return false;
+/** All that may have caused a violation of a run: what its failed repeats have had, or else the faults of its window. */
+function suspectsOf({ repeats }: FailedRun, { window }: SeenViolation): Conditions {
+  if (repeats?.cause !== undefined) {
+    const all = [...repeats.cause.within, ...repeats.cause.before];
+    return { within: all, before: all };
+  }
 
   // A fault from before the window cannot have lost the data, which was still there afterwards.
-  const hasCauseInWindow = ({ window, ...report }: SeenViolation): boolean => {
-    if (window?.conditions === undefined || window.conditionsOfTrials === undefined) return false;
+  const { within = [], before = [] } = window?.conditions ?? {};
+  return { within: window?.conditionsOfTrials ?? within, before };
+}
 
-    const conditions = { ...window.conditions, within: window.conditionsOfTrials };
-    return matches(signature, { ...report, window: { ...window, conditions } });
-  };
-  const mayBeLate = (run: FailedRun): boolean => hasUnexplainedLoss(run) && reportsIn(run).some(hasCauseInWindow);
+/** Whether the cause of a confirmed run may have done the damage that another run has shown. */
+function isAmongSuspects(confirmed: FailedRun, run: FailedRun): boolean {
+  const { signature, cause } = confirmed.repeats ?? {};
+  if (signature === undefined || cause === undefined || sizeOfCause(cause) === 0 || hasExplanation(run)) return false;
 
-  const repeats = runs.flatMap((run) => run.repeats ?? []);
-  const hasCleanRepeat = repeats.some(({ clean_trials: cleanTrials }) => cleanTrials > 0);
-  const hasShortPlan = repeats.some(
-    ({ is_reproduced: isReproduced, steps }) => isReproduced && steps.length < minStepsOfLongPlan,
-  );
-  return hasCleanRepeat && !hasShortPlan && runs.every(mayBeLate);
+  const reports = reportsIn(run);
+  if (areDifferentCrashes(reports, reportsIn(confirmed))) return false;
+
+  return reports.some((report) => {
+    const isAlikeLoss = signature.isLoss === true && hasShapeOf(signature, report);
+    const mayBeSymptom = isDamage(report) && (isAlikeLoss || isAtCrashPoint(cause));
+    return mayBeSymptom && lackingConditions(cause, suspectsOf(run, report), isSameConditionOrFile).length === 0;
+  });
 }
 
 /** A failure that comes more often than once in this many trials is more than luck. */
@@ -275,7 +268,7 @@ function haveFaultsOf(first: readonly FailedRun[], second: readonly FailedRun[])
 }
 
 /** Of the runs that the hunt has repeated, a confirmed one, or else the one that has come again with the fewest faults. */
-function furthestOf<Run extends FailedRun>(runs: readonly Run[]): Run | undefined {
+export function furthestOf<Run extends FailedRun>(runs: readonly Run[]): Run | undefined {
   const faultsOf = ({ repeats }: Run): number => (repeats?.is_reproduced ? repeats.steps.length : Number.MAX_VALUE);
   const repeated = runs.filter(({ repeats }) => repeats !== undefined);
   const confirmed = repeated.find(({ repeats }) => repeats?.is_confirmed === true);

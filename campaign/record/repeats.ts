@@ -35,7 +35,7 @@ const experimentsSchema = v.object({
   latest: v.nullable(v.object({ message: text, report: v.nullable(text) })),
   /** Which violations are this bug. Present once the find is confirmed. */
   signature: v.optional(signatureSchema),
-  /** What the faults had done before each failure of the small plan. Present with `signature`, which has it too unless it names its bug. */
+  /** What the faults had done before each failure of the smallest plan. Present once the failure has come again. */
   cause: v.optional(v.custom<Conditions>((value) => v.is(conditionsSchema, value))),
   /** The fingerprints of the further violations that have come with the failures of the small plan. */
   side_effects: v.optional(v.array(text)),
