@@ -1,7 +1,8 @@
 // Clients continue after a node's return until the system has settled. So late bugs are found, and
 // a slow but correct system passes.
-import { expect, test } from "vitest";
+import { expect, onTestFinished, test } from "vitest";
 import type { ListedFault } from "../../nemesis/index.js";
+import { WorldCluster } from "../../extensions/simulation/cluster/index.js";
 import { huntPlan } from "../../extensions/simulation/hunt/hunt-plan.js";
 import { simulateAndJudge } from "../../extensions/simulation/run/simulate-and-judge.js";
 import { lateSystem, type Lateness } from "../../campaign/testing/late-systems.js";
@@ -46,6 +47,18 @@ test("a violation ends the load, and the gap before the final reads is not unava
   const later = played.events.slice(seen).filter((event) => event.type === "invoke" && event.phase !== "final-read");
   expect([seen > 0, later]).toEqual([true, []]);
   expect(phase("final-read") - phase("quiet")).toBeGreaterThan(9.5);
+});
+
+test("without replicated peers, a violation shortens the load after a return, and a clean run keeps all of it", async () => {
+  Object.assign(WorldCluster.prototype, { hasReplicatedPeers: false });
+  onTestFinished(() => void Reflect.deleteProperty(WorldCluster.prototype, "hasReplicatedPeers"));
+
+  const failed = await run({ stepsDownAfterMs: 5_000 }, pause, 10_000);
+  const clean = await run({ stepsDownAfterMs: null }, pause, 10_000);
+
+  expect([...failed.classes]).toContain("stale read");
+  expect(failed.phase("final-read") - failed.phase("quiet")).toBeLessThan(9.5);
+  expect(clean.phase("final-read")).toBeGreaterThan(3 + 10);
 });
 
 test("clients go on for the time that the system asks for after its last return", async () => {
