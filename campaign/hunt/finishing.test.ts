@@ -140,6 +140,7 @@ describe("the finds of a hunt", () => {
 
   test.each([
     ["joins a find at a crash point if it has come again only once in many trials", 0, 80, [[1, 2]]],
+    ["joins that find too if its measured rate is just below one in twenty", 2, 45, [[1, 2]]],
     ["stays apart while too few trials have measured it", 0, 10, [[1], [2]]],
     ["stays apart if it comes in every tenth trial", 2, 20, [[1], [2]]],
   ])("a loss after a plain kill %s", (_, failures, trials, runs) => {

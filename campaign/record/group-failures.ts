@@ -226,9 +226,12 @@ function isAmongSuspects(confirmed: FailedRun, run: FailedRun): boolean {
 /** A failure that comes more often than once in this many trials is more than luck. */
 const minTrialsPerLuckyFailure = 20;
 
-/** The failure by which a plan was chosen is not among the measured ones, so this counts one more. */
+/**
+ * The failure by which a plan was chosen is not among the measured ones, because it would make the rate too high. A measurement
+ * without any failure says nothing until it has had the trials for one.
+ */
 const isRare = ({ is_reproduced: isReproduced, measured }: Repeats): boolean =>
-  !isReproduced || measured.trials >= minTrialsPerLuckyFailure * (measured.failures + 1);
+  !isReproduced || measured.trials >= minTrialsPerLuckyFailure * Math.max(1, measured.failures);
 
 /**
  * Returns a function that gives the key of each run's group. `runs` are those that fit no confirmed find.
