@@ -14,6 +14,17 @@ test.each([
   expect(recordingTrace().trace.ids.read(frame).ids).toEqual([submittedId]);
 });
 
+test.each([
+  ["big-endian", "0449134802", "0449134902"],
+  ["little-endian", "0248134904", "0249134904"],
+])("a %s id names no second one, although its bytes also spell that backwards", (_, earlierHex, laterHex) => {
+  const { ids } = recordingTrace().trace;
+  for (const id of [0x49134802, 0x49134902, 0x49134904]) ids.add(id);
+
+  expect(ids.read(Buffer.from(earlierHex, "hex")).ids).toEqual([0x49134802]);
+  expect(ids.read(Buffer.from(laterHex, "hex")).ids).toEqual([0x49134902]);
+});
+
 test("a number that nobody has submitted is no id", () => {
   expect(recordingTrace().trace.ids.read(Buffer.from(`${submittedId + 1} ${submittedId}0`)).ids).toEqual([]);
 });

@@ -15,6 +15,7 @@ import { possibleKeysIn } from "./possible-keys.js";
 /** Only the start of a large frame is searched. */
 const maxSearchedBytes = 32_768;
 const maxUuids = 200_000;
+const idBytes = 4;
 
 const uuidPattern = /[\da-f]{8}-[\da-f]{4}-[\da-f]{4}-[\da-f]{4}-[\da-f]{12}/g;
 const base64Pattern = /[\w+/-]{14,}/g;
@@ -33,6 +34,8 @@ export class SubmittedIds {
   /** The id for which each UUID stands, or null if it stands for none, as the name of a worker does. */
   readonly #idsByUuid = new Map<string, number | null>();
   readonly #keys = new GivenKeys();
+  /** How often an id was found in each byte order, not counting those that overlapped another. */
+  readonly #countsByOrder: Record<ByteOrder, number> = { big: 0, little: 0 };
 
   add(id: number): void {
     this.#ids.add(id);
@@ -44,7 +47,7 @@ export class SubmittedIds {
     const text = bytes.toString("latin1");
     const decoded = (text.match(base64Pattern) ?? []).map((word) => Buffer.from(word, "base64").toString("latin1"));
     const decimals = ([text, ...decoded].join(" ").match(/(?<!\d)\d{10}(?!\d)/g) ?? []).map(Number);
-    const named = [...new Set([...decimals, ...binaryCandidatesIn(bytes)].filter((id) => this.#ids.has(id)))];
+    const named = [...new Set([...decimals.filter((id) => this.#ids.has(id)), ...this.#binaryIdsIn(bytes)])];
 
     const uuids = text.match(uuidPattern) ?? [];
     for (const uuid of uuids) this.#learn(uuid, named);
@@ -72,6 +75,27 @@ export class SubmittedIds {
     });
   }
 
+  /**
+   * Three bytes of an id and the byte beside them may be another id if they are read backwards. In `04 49 13 49 02`, which is the
+   * length and the value of a parameter, the first four bytes give the id 0x49134904. This would happen to 256 ids in a row. So of two
+   * ids that overlap, only the one in the run's usual byte order counts.
+   */
+  #binaryIdsIn(bytes: Buffer): readonly number[] {
+    const found = binaryCandidatesIn(bytes).filter(({ id }) => this.#ids.has(id));
+    const hasRival = ({ start, order }: BinaryCandidate, index: number): boolean =>
+      [found[index - 1], found[index + 1]].some(
+        (other) => other !== undefined && other.order !== order && Math.abs(other.start - start) < idBytes,
+      );
+
+    const counts = this.#countsByOrder;
+    for (const { order } of found.filter((candidate, index) => !hasRival(candidate, index))) counts[order] += 1;
+
+    const usualOrder = counts.little > counts.big ? "little" : "big";
+    return found
+      .filter((candidate, index) => candidate.order === usualOrder || !hasRival(candidate, index))
+      .map(({ id }) => id);
+  }
+
   #learn(uuid: string, named: readonly number[]): void {
     const [id] = named;
     if (id === undefined || this.#idsByUuid.size >= maxUuids) return;
@@ -84,12 +108,27 @@ export class SubmittedIds {
 
 const isText = (byte: number | undefined): boolean => byte !== undefined && byte >= 0x20 && byte < 0x7f;
 
-/** The integers of four bytes, in both byte orders, that could be ids. Four letters within a text are not taken. */
-function binaryCandidatesIn(bytes: Buffer): readonly number[] {
-  const candidates: number[] = [];
-  for (let start = 0; start + 4 <= bytes.length; start += 1) {
-    if (isText(bytes[start - 1]) && isText(bytes[start + 4])) continue;
-    candidates.push(bytes.readUInt32BE(start), bytes.readUInt32LE(start));
+type ByteOrder = "big" | "little";
+
+interface BinaryCandidate {
+  readonly id: number;
+  /** The position of its first byte in the frame. */
+  readonly start: number;
+  readonly order: ByteOrder;
+}
+
+const isInRangeOfIds = (number: number): boolean => number >= effectIds.min && number <= effectIds.max;
+
+/** The integers, in both byte orders, that could be ids, sorted by their positions. Four letters within a text are not taken. */
+function binaryCandidatesIn(bytes: Buffer): readonly BinaryCandidate[] {
+  const candidates: BinaryCandidate[] = [];
+  for (let start = 0; start + idBytes <= bytes.length; start += 1) {
+    if (isText(bytes[start - 1]) && isText(bytes[start + idBytes])) continue;
+
+    const big = bytes.readUInt32BE(start);
+    const little = bytes.readUInt32LE(start);
+    if (isInRangeOfIds(big)) candidates.push({ id: big, start, order: "big" });
+    if (isInRangeOfIds(little)) candidates.push({ id: little, start, order: "little" });
   }
-  return candidates.filter((number) => number >= effectIds.min && number <= effectIds.max);
+  return candidates;
 }
