@@ -16,7 +16,7 @@ export function recordingTrace(nowMs?: () => number) {
   const trace = new RequestTrace(new RequestKinds({}, nowMs));
   trace.ids.add(submittedId);
   trace.listener = {
-    nowNs: () => 1,
+    nowNs: () => (nowMs === undefined ? 1 : nowMs() * 1e6),
     onRequest: (request) => void requests.push(request),
     onNewKind: (kind) => void kinds.push(kind),
     onBreak: () => undefined,
