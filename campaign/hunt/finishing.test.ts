@@ -239,6 +239,21 @@ describe("the finds of a hunt", () => {
     });
   });
 
+  test("a failure that has shown a trial after its cause joins as a doubtful run only if it looks like the find", () => {
+    const lateViolation = (name: string): SeenViolation => {
+      const conditions = { within: ["pause"], before: ["kill", "pause"] };
+      const window = { fromNs: 0, likelyNs: 0, toNs: 1, conditions, conditionsOfTrials: ["kill", "pause"] };
+      return { ...violationAfter([], name), window };
+    };
+    const missedEvent = violationAfter(["kill"], "missed event");
+    const record = huntWith(missedEvent, lateViolation("missed event"), lateViolation("lost write"));
+
+    const signature = withCause(signatureOf([missedEvent]), { within: ["kill"], before: [] });
+    record.repeated(0, { ...confirmedWith(["kill"]), signature });
+
+    expect(findsIn(record)).toMatchObject([{ runs: [1, 2], doubtful_runs: [2] }, { runs: [3] }]);
+  });
+
   test("a loss joins a crash at a crash point, and is doubtful if it has had a further suspect", () => {
     const atError = ["crash-point", "power-cut", "fault at sync log", "error at sync log"];
     const crash = violationAfter(atError, "crash");

@@ -18,8 +18,9 @@
 // joins such a find too, if it looks alike and its own repeats have shown it seldom or never. The find lists these runs as doubtful.
 //
 // Damage may also show late. If each power cut damages one replica, the others hide that until a harmless partition leaves only
-// damaged ones together. So damage that has had the cause of a confirmed find anywhere among its suspects is a doubtful run
-// of that find too. The hunt still repeats it, and it becomes a find of its own as soon as it has come again without that cause.
+// damaged ones together. So a failure that looks like a confirmed find, and has had its cause anywhere among its suspects, is a
+// doubtful run of that find too. The hunt still repeats it, and it becomes a find of its own as soon as it has come again without
+// that cause.
 import { groupBy, type Conditions } from "../../checker/index.js";
 import {
   commonConditions,
@@ -217,8 +218,9 @@ function isAmongSuspects(confirmed: FailedRun, run: FailedRun): boolean {
   if (areDifferentCrashes(reports, reportsIn(confirmed))) return false;
 
   return reports.some((report) => {
-    const isAlikeLoss = signature.isLoss === true && hasShapeOf(signature, report);
-    const mayBeSymptom = isDamage(report) && (isAlikeLoss || isAtCrashPoint(cause));
+    // A split brain also loses data, but it is a failure of its own.
+    const looksAlike = hasShapeOf(signature, report) && report.splitBrain === undefined;
+    const mayBeSymptom = looksAlike || (isDamage(report) && isAtCrashPoint(cause));
     return mayBeSymptom && lackingConditions(cause, suspectsOf(run, report), isSameConditionOrFile).length === 0;
   });
 }
