@@ -73,11 +73,13 @@ function capturedAnswer(sequence: number, payload: string): Buffer {
 
 test("an answer is lost if Minos has reset its connection since the request, and not if it did so earlier or later", () => {
   let nowMs = 0;
-  const { trace, requests } = recordingTrace(() => (nowMs += 1_000));
+  const { trace, requests } = recordingTrace(() => nowMs);
   const reader = new SegmentReader(trace, new Map([["10.0.0.2", link]]));
   const see = (...segments: readonly Buffer[]): void => {
     reader.read(Buffer.concat(segments));
+    nowMs += 1_000;
     trace.packets.flush();
+    nowMs += 1_000;
   };
 
   trace.noteReset(link);
