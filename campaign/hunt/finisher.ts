@@ -202,7 +202,7 @@ export function failureGroupsIn(tally: Tally) {
 
 /**
  * The finds that deserve a turn, in their order. A symptom that no confirmed find has comes first, because it is most
- * likely a further bug. Otherwise those with fewer turns do, and then those with less work left. In a slow system, equal turns
+ * likely a further bug. Otherwise those with fewer turns do, and then those that are quickest to confirm. In a slow system, equal turns
  * would confirm nothing. So a find that has come again in its first turn gets its second one at once. The doubtful runs of the
  * confirmed finds come last.
  */
@@ -224,7 +224,8 @@ export function openFindsIn(tally: Tally): readonly OpenFind[] {
       const { run, directory, repeatFolders = [], repeats } = chosen;
       const countedTurns = turns === 1 && repeats?.is_reproduced === true ? -1 : turns;
       const rank = countedTurns + Number(confirmedSymptoms.includes((subject ?? chosen).find));
-      return { run, directory, repeatFolders, repeats, rank, cost: costOf(chosen) };
+      // Each step of shrinking waits for a failure, and one that the search has often met needs fewer repeats for that.
+      return { run, directory, repeatFolders, repeats, rank, cost: costOf(chosen) / sightings };
     });
     return open.toSorted((first, second) => first.rank - second.rank || first.cost - second.cost);
   };

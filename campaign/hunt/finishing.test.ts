@@ -527,6 +527,14 @@ describe("the turns of repeats", () => {
     expect(openRunsOf(record)).toEqual([1]);
   });
 
+  test("a find that the search has often met goes before a slightly smaller one that it has met once", () => {
+    const frequent = violationAfter(["partition", "latency", "pause"]);
+
+    const record = huntWith(violationAfter(["kill", "pause"], "crash"), frequent, frequent, frequent);
+
+    expect(openRunsOf(record)).toEqual([2, 1]);
+  });
+
   test("a run whose worst violation is a known bug is not repeated for a lesser one", () => {
     const record = huntWith(violationAfter(["kill"], "crash"));
     const { last } = record.tally.state(0);
