@@ -77,6 +77,8 @@ export class RequestIndex {
   readonly #byCaller: ReadonlyMap<string, readonly TracedRequest[]>;
   /** The kinds that have named some id. If a request of such a kind names none, it has looked for work in vain. */
   readonly #namingKinds: ReadonlySet<string>;
+  /** When each connection has carried its last request. Here the tests of a pool count too. */
+  readonly #lastUsesNs = new Map<number, number>();
 
   constructor(
     requests: readonly TracedRequest[],
@@ -93,6 +95,9 @@ export class RequestIndex {
       for (const id of request.ids) getOrCreate(this.#namingById, id, () => []).push(request);
     }
 
+    for (const { connection, time } of requests)
+      this.#lastUsesNs.set(connection, Math.max(time, this.#lastUsesNs.get(connection) ?? 0));
+
     this.#namingKinds = new Set(namingByKind.keys());
     this.#broken = sorted.filter(({ broken }) => broken !== undefined);
     this.#byTransaction = groupBy(sorted, ({ transaction }) => transaction);
@@ -106,6 +111,10 @@ export class RequestIndex {
     // A transaction may handle a batch. Its requests for the other ids matter only if one of them was broken.
     const isShared = ({ ids, broken }: TracedRequest) => ids.length === 0 || ids.includes(id) || broken !== undefined;
     return new Set(naming.flatMap((request) => this.#transactionOf(request)).filter(isShared));
+  }
+
+  isLastOfConnection({ connection, time }: TracedRequest): boolean {
+    return this.#lastUsesNs.get(connection) === time;
   }
 
   requestsOf(id: number, submits: readonly Operation[]): RequestsOfId {

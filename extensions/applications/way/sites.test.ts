@@ -63,6 +63,15 @@ test("an order that is cancelled unread has one site, whether its request, its a
   expect(sitesOf([lostRequest, lostAnswer, [...queued, ...afterwards]])).toEqual([`at ${select}`]);
 });
 
+test("an answer that seems to have arrived is the site if its connection has ended there, and no call has followed", () => {
+  const lastOfConnection = sends(select, { connection: 2 });
+  const ping: Step = (atMs) => request(atMs, "empty statement", { connection: 2 });
+
+  expect(sitesOf([[...queued, lastOfConnection, cancel]])).toEqual([`at ${select}`]);
+  expect(sitesOf([[...queued, lastOfConnection, ping, cancel]])).toEqual(["before POST /charges"]);
+  expect(sitesOf([[...queued, lastOfConnection, refusedCall, cancel]])).toEqual(["at a failed POST /charges"]);
+});
+
 test("an id that is given up after a refusal is lost at that call, although its job comes again", () => {
   expect(sitesOf([[...queued, read, refusedCall, cancel, dequeue, readNothing]])).toEqual([
     "at a failed POST /charges",

@@ -31,6 +31,8 @@ interface Visit {
   readonly timeNs: TimeNs;
   /** Whether the server has sent it to the caller unasked. */
   readonly isPushed?: boolean;
+  /** Whether its connection has carried nothing since. Minos sees an answer at the server, so the caller may then not have got it. */
+  readonly endsConnection?: boolean;
   /** What the caller has got. A message that needs no answer is `unanswered`, as is a request to a server that has died. */
   readonly outcome: "done" | "empty" | "unanswered" | "failed";
 }
@@ -76,7 +78,8 @@ function visitsOf({ id, submits }: Submission, calls: readonly TimedCall[], inde
   const ofRequests = [...certain].map((request): Visit => {
     const { kind, caller, server, pushed: isPushed = false } = request;
     const timeNs = momentOf(request, submits[0].callNs);
-    return { kind, caller, server, timeNs, isPushed, outcome: outcomeOf(request) };
+    const endsConnection = index.isLastOfConnection(request);
+    return { kind, caller, server, timeNs, isPushed, endsConnection, outcome: outcomeOf(request) };
   });
 
   return [...ofRequests, ...calls.map(visitOfCall)].toSorted((first, second) => first.timeNs - second.timeNs);
@@ -222,7 +225,14 @@ function possibleSitesOf(visits: readonly Visit[], traffic: Traffic): readonly S
 
   // A node that has the id may fail at a request without sending it, because the server is down.
   const hasHadId = visits.some(({ caller }) => lacking.callers.has(caller));
-  return [hasHadId && !isCall(lacking) ? siteAt(lacking) : { site: `before ${lacking.kind}` }];
+  if (!hasHadId) return [{ site: `before ${lacking.kind}` }];
+  if (!isCall(lacking)) return [siteAt(lacking)];
+
+  // Minos sees each try of a call. If there was none, the node may have lost the connection before it had read its last answer.
+  const previous = usual[usual.indexOf(lacking) - 1];
+  const isCutOff =
+    previous !== undefined && visits.findLast((visit) => isStep(visit, previous))?.endsConnection === true;
+  return [isCutOff ? siteAt(previous) : { site: `before ${lacking.kind}` }];
 }
 
 interface LocatedId {
