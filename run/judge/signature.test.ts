@@ -87,3 +87,10 @@ test("a diverged replica of an object repeats a wrong answer of the same model, 
   expect(matches(signature, ofModel("replica divergence", "stream"))).toBe(true);
   expect(matches(signature, ofModel("replica divergence", "consumer"))).toBe(false);
 });
+
+test("a wrong answer that the hunt had found before is no symptom of the stall in the same run", () => {
+  const violations: readonly Symptom[] = [seen("unavailable"), { ...seen("wrong answer"), wasFoundBefore: true }];
+
+  expect(signatureOf(violations).classes).toEqual(["unavailable"]);
+  expect(signatureOf(violations.slice(1)).classes).toEqual(["wrong answer"]);
+});

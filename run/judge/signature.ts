@@ -10,7 +10,10 @@ import { isSameConditionOrFile, lackingConditions, sizeOfCause } from "./cause.j
 
 /** What a signature reads of a violation. A summary or a replay file may know only some of it. */
 export type Symptom = Pick<Violation, "class"> &
-  Partial<Pick<Violation, "checker" | "fingerprint" | "documented" | "evidence" | "logLine" | "splitBrain" | "window">>;
+  Partial<
+    Pick<Violation, "checker" | "fingerprint" | "documented" | "evidence" | "logLine" | "splitBrain" | "window">
+  > &
+  Pick<Violation, "wasFoundBefore">;
 
 export interface Signature {
   /** A violation of any of these classes counts. */
@@ -86,9 +89,13 @@ export function signatureOf(violations: readonly Symptom[], askedClasses?: reado
   if (worst === undefined)
     throw new UsageError("--class: the run has no such violation", `its violations are: ${seenClasses.join(", ")}`);
 
+  // A hunt goes on after a wrong answer that it has found before. That one is frequent, so shrinking would drift to it.
+  const ofFailure = violations.filter(({ wasFoundBefore }) => wasFoundBefore === worst.wasFoundBefore);
+  const classesOfFailure = [...new Set(ofFailure.map((violation) => violation.class))];
+
   const { requests = [], object, site } = worst.window ?? {};
   return {
-    classes: askedClasses ?? seenClasses.filter((name) => isSameSymptom(name, worst)),
+    classes: askedClasses ?? classesOfFailure.filter((name) => isSameSymptom(name, worst)),
     isLoss: askedClasses === undefined && mayBeLoss(worst),
     // The system's documentation may allow some violations. Shrinking must not turn a real bug into one of these, so
     // they count only if the recorded violation is allowed too.
