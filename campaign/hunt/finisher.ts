@@ -238,10 +238,12 @@ export function openFindsIn(tally: Tally): readonly OpenFind[] {
   return [...openAmong(ofFinds), ...openAmong(ofDoubts)];
 }
 
-/** Runs that share their turns. `subject` has come furthest, and `sightings` is how often the search counts as having met their failure. */
+/** The failed runs that get their turns of repeats together, because they seem to have one bug. */
 interface RunsOfFind {
+  /** The run whose repeats have come furthest. Doubtful runs have none before their first turn. */
   readonly subject: NumberedRun | undefined;
   readonly runs: readonly NumberedRun[];
+  /** How often the search counts as having met the failure. A frequent one goes first, and gets a second try. */
   readonly sightings: number;
 }
 

@@ -71,7 +71,10 @@ function fits(run: FailedRun, confirmed: FailedRun): boolean {
   return reports.some((report) => matches(signature, report) || isFurtherSymptom(report, repeats));
 }
 
-/** A file that is left in a bad state may be refused by one start, and misread by the next. */
+/**
+ * Whether a violation may come from a damaged file. One start of a node may refuse such a file and crash, and the next may
+ * misread it and lose data.
+ */
 const isDamage = (violation: SeenViolation): boolean => violation.class === "crash" || isPlainLoss([violation]);
 
 const hasNoOtherSuspect = ({ window }: SeenViolation, cause: Conditions): boolean =>

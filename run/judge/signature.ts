@@ -11,9 +11,11 @@ import { isSameConditionOrFile, lackingConditions, sizeOfCause } from "./cause.j
 /** What a signature reads of a violation. A summary or a replay file may know only some of it. */
 export type Symptom = Pick<Violation, "class"> &
   Partial<
-    Pick<Violation, "checker" | "fingerprint" | "documented" | "evidence" | "logLine" | "splitBrain" | "window">
-  > &
-  Pick<Violation, "wasFoundBefore">;
+    Pick<
+      Violation,
+      "checker" | "fingerprint" | "documented" | "evidence" | "logLine" | "splitBrain" | "window" | "wasFoundBefore"
+    >
+  >;
 
 export interface Signature {
   /** A violation of any of these classes counts. */

@@ -77,7 +77,7 @@ export class RequestIndex {
   readonly #byCaller: ReadonlyMap<string, readonly TracedRequest[]>;
   /** The kinds that have named some id. If a request of such a kind names none, it has looked for work in vain. */
   readonly #namingKinds: ReadonlySet<string>;
-  /** When each connection has carried its last request. Here the tests of a pool count too. */
+  /** When each connection has carried its last request. A ping of a pool counts too, because it shows that the connection still worked. */
   readonly #lastUsesNs = new Map<number, number>();
 
   constructor(

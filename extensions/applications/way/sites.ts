@@ -31,7 +31,10 @@ interface Visit {
   readonly timeNs: TimeNs;
   /** Whether the server has sent it to the caller unasked. */
   readonly isPushed?: boolean;
-  /** Whether its connection has carried nothing since. Minos sees an answer at the server, so the caller may then not have got it. */
+  /**
+   * Whether this request is the last one on its connection. Minos sees an answer as it leaves the server, so a connection that
+   * has ended at that moment may not have delivered it.
+   */
   readonly endsConnection?: boolean;
   /** What the caller has got. A message that needs no answer is `unanswered`, as is a request to a server that has died. */
   readonly outcome: "done" | "empty" | "unanswered" | "failed";
