@@ -96,7 +96,6 @@ export class Diversions implements ServiceConnections {
       await filter.request("redirect", ...redirection);
       diversion.redirections.push(redirection);
       await filter.request("reset-dialled", host, ...ports);
-      this.trace.noteReset(link);
     }
   }
 

@@ -62,33 +62,3 @@ test("the packets of two captures are read in the order in which they were seen,
 test("the requests of a relay or of a client are left out", () => {
   expect(kindsIn(captured(0, "", 1), captured(1, get, 1))).toEqual([]);
 });
-
-/** The output of capture.c for the server's answer on the connection of `captured`. */
-function capturedAnswer(sequence: number, payload: string): Buffer {
-  const output = captured(sequence, payload);
-  output.writeUInt32LE(1, 12);
-  output.set([10, 0, 0, 2], 16 + 16);
-  return output;
-}
-
-test("an answer is lost if Minos has reset its connection since the request, and not if it did so earlier or later", () => {
-  let nowMs = 0;
-  const { trace, requests } = recordingTrace(() => nowMs);
-  const reader = new SegmentReader(trace, new Map([["10.0.0.2", link]]));
-  const see = (...segments: readonly Buffer[]): void => {
-    reader.read(Buffer.concat(segments));
-    nowMs += 1_000;
-    trace.packets.flush();
-    nowMs += 1_000;
-  };
-
-  trace.noteReset(link);
-  see(captured(0), captured(1, get), capturedAnswer(1, ":1\r\n"), captured(1 + get.length, del));
-  trace.noteReset(link);
-  see(capturedAnswer(5, ":1\r\n"));
-
-  expect(requests.map(({ kind, broken }) => [kind, broken])).toEqual([
-    ["GET jobs", undefined],
-    ["DEL jobs", "answer-lost"],
-  ]);
-});

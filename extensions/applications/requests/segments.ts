@@ -5,7 +5,7 @@
 import { join } from "node:path";
 import { packageInfo } from "../../../common/index.js";
 import type { DirectedLink } from "../../../cluster/index.js";
-import { Conversation, type Passage } from "./conversation.js";
+import { Conversation } from "./conversation.js";
 import { monotonicMs } from "./packet-order.js";
 import type { Side } from "./protocols/protocol.js";
 import type { RequestTrace } from "./trace.js";
@@ -74,16 +74,11 @@ export class SegmentReader {
     if (payload.length > 0) {
       const stream = this.#streams.get(key) ?? this.#begin(key, new Conversation(this.trace, link, true));
       const news = this.#newBytesOf(payload, segment.readUInt32BE(4), { stream, side, link });
-      if (news.length > 0) stream.conversation.read(side, news, ageMs, (passage) => this.#markIfLost(link, passage));
+      if (news.length > 0) stream.conversation.read(side, news, ageMs);
     }
 
     // A caller that has ended its side may still get an answer.
     if (has("reset") || (has("fin") && side === "server")) this.#end(key);
-  }
-
-  /** A server may answer before it learns of a reset. The capture sees that answer, but the caller never gets it. */
-  #markIfLost(link: DirectedLink, { request }: Passage): void {
-    if (this.trace.isAnsweredAfterReset(link, request)) request.broken = "answer-lost";
   }
 
   #newBytesOf(

@@ -6,7 +6,7 @@
 // Both give their bytes to a `Conversation`. The requests of the boot are decoded too, because later ones refer to the
 // statements that were prepared then. But nothing is recorded or learned until the run begins to listen.
 import type { SeenRequestKind, TimeNs } from "../../../history/index.js";
-import { linkName, type DirectedLink } from "../../../cluster/index.js";
+import type { DirectedLink } from "../../../cluster/index.js";
 import { SubmittedIds } from "./ids.js";
 import type { RequestKinds, Sighting } from "./kinds.js";
 import { PacketOrder } from "./packet-order.js";
@@ -26,8 +26,6 @@ export class RequestTrace {
   readonly packets = new PacketOrder();
   listener: RequestListener | null = null;
   #lastNumber = 0;
-  /** When Minos has last reset the direct connections of each link, by the link's name. */
-  readonly #resetsNs = new Map<string, TimeNs>();
 
   constructor(readonly kinds: RequestKinds) {}
 
@@ -48,17 +46,6 @@ export class RequestTrace {
     const { kind, moment, unreadable } = sighting;
     if (kinds.note(sighting))
       this.listener.onNewKind({ link: kinds.name, kind, moment, ...(unreadable && { unreadable }) });
-  }
-
-  /** Notes that the caller of this link has just lost its direct connections. */
-  noteReset(link: DirectedLink): void {
-    this.#resetsNs.set(linkName(link), this.nowNs());
-  }
-
-  /** Whether a request on a direct connection got its answer only after Minos had reset that connection. */
-  isAnsweredAfterReset(link: DirectedLink, { time, answer }: TracedRequest): boolean {
-    const resetNs = this.#resetsNs.get(linkName(link));
-    return resetNs !== undefined && answer !== undefined && time < resetNs && resetNs < answer.time;
   }
 
   record(request: TracedRequest): void {

@@ -16,7 +16,7 @@ export function recordingTrace(nowMs?: () => number) {
   const trace = new RequestTrace(new RequestKinds({}, nowMs));
   trace.ids.add(submittedId);
   trace.listener = {
-    nowNs: () => (nowMs === undefined ? 1 : nowMs() * 1e6),
+    nowNs: () => 1,
     onRequest: (request) => void requests.push(request),
     onNewKind: (kind) => void kinds.push(kind),
     onBreak: () => undefined,
