@@ -72,6 +72,13 @@ test("an answer that seems to have arrived is the site if its connection has end
   expect(sitesOf([[...queued, lastOfConnection, refusedCall, cancel]])).toEqual(["at a failed POST /charges"]);
 });
 
+test("the end of a connection does not move the site if the worker opens one for each job", () => {
+  const readOnce: Step = (atMs, id) => request(atMs, select, { ids: [id], connection: id });
+  const healthy = [...queued, readOnce, call];
+
+  expect(sitesOf([[...queued, readOnce, cancel]], healthy)).toEqual(["before POST /charges"]);
+});
+
 test("an id that is given up after a refusal is lost at that call, although its job comes again", () => {
   expect(sitesOf([[...queued, read, refusedCall, cancel, dequeue, readNothing]])).toEqual([
     "at a failed POST /charges",

@@ -43,6 +43,8 @@ interface Visit {
 /** A visit that nearly all healthy ids make on the way to their effects. */
 interface UsualStep extends Pick<Visit, "kind" | "server" | "outcome"> {
   readonly callers: ReadonlySet<string>;
+  /** Whether the connection normally stays open after this step. Only then is its end a sign of trouble. */
+  readonly keepsConnection: boolean;
 }
 
 /** The usual way is learned from at least `min` and at most `max` healthy ids. */
@@ -127,7 +129,9 @@ function usualStepsOf(ways: readonly (readonly Visit[])[]): readonly UsualStep[]
     if (first === undefined || alike.length < minShareOfUsualStep * ways.length) return [];
 
     const meanPosition = alike.reduce((sum, { position }) => sum + position, 0) / alike.length;
-    return { ...first, callers: new Set(alike.map(({ caller }) => caller)), meanPosition };
+    const withOpenConnection = alike.filter(({ endsConnection }) => endsConnection !== true);
+    const keepsConnection = withOpenConnection.length >= minShareOfUsualStep * alike.length;
+    return { ...first, callers: new Set(alike.map(({ caller }) => caller)), keepsConnection, meanPosition };
   });
   return steps.toSorted((first, second) => first.meanPosition - second.meanPosition);
 }
@@ -234,7 +238,7 @@ function possibleSitesOf(visits: readonly Visit[], traffic: Traffic): readonly S
   // Minos sees each try of a call. If there was none, the node may have lost the connection before it had read its last answer.
   const previous = usual[usual.indexOf(lacking) - 1];
   const isCutOff =
-    previous !== undefined && visits.findLast((visit) => isStep(visit, previous))?.endsConnection === true;
+    previous?.keepsConnection === true && visits.findLast((visit) => isStep(visit, previous))?.endsConnection === true;
   return [isCutOff ? siteAt(previous) : { site: `before ${lacking.kind}` }];
 }
 
