@@ -286,6 +286,15 @@ describe("the finds of a hunt", () => {
     expect(runsOfFinds(record)).toEqual([[1], [2]]);
   });
 
+  test("a split brain does not join a plain loss that needs the same faults", () => {
+    const splitBrain = { ...violationAfter(["partition"]), splitBrain: {} } as SeenViolation;
+    const record = huntWith(violationAfter(["partition"]), splitBrain, violationAfter(["partition"]));
+
+    record.repeated(0, confirmedWith(["partition"]));
+
+    expect(runsOfFinds(record)).toEqual([[1, 3], [2]]);
+  });
+
   test("a find whose cause was too narrow joins one that needs less", () => {
     const atPoint = ["kill", "fault at sync wal"];
     const record = huntWith(violationAfter(atPoint), violationAfter(["kill"]), violationAfter(atPoint));

@@ -221,9 +221,7 @@ function isAmongSuspects(confirmed: FailedRun, run: FailedRun): boolean {
   if (areDifferentCrashes(reports, reportsIn(confirmed))) return false;
 
   return reports.some((report) => {
-    // A split brain also loses data, but it is a failure of its own.
-    const looksAlike = hasShapeOf(signature, report) && report.splitBrain === undefined;
-    const mayBeSymptom = looksAlike || (isDamage(report) && isAtCrashPoint(cause));
+    const mayBeSymptom = hasShapeOf(signature, report) || (isDamage(report) && isAtCrashPoint(cause));
     return mayBeSymptom && lackingConditions(cause, suspectsOf(run, report), isSameConditionOrFile).length === 0;
   });
 }

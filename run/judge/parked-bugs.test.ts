@@ -43,6 +43,13 @@ test("the same symptom under other faults is not excused", () => {
   expect(excused([violationAfter(["pause"])])).toEqual([false]);
 });
 
+test("a plain loss does not excuse a split brain after the same faults", () => {
+  const splitBrain = { ...violationAfter(["kill"]), splitBrain: {} } as Violation;
+
+  expect(excused([splitBrain])).toEqual([false]);
+  expect(excused([splitBrain], { ...lossAtKill, split_brain: true })).toEqual([true]);
+});
+
 test("a further violation of the run is not excused", () => {
   expect(excused([violationAfter(["kill"]), violationAfter(["kill"], "crash")])).toEqual([true, false]);
 });

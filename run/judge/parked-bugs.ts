@@ -3,7 +3,15 @@
 // A parked bug is a known bug (known-bugs.ts) whose sign is its cause. Whatever is excused here makes no CI red, so each
 // doubt is decided against the excuse.
 import type { BugOfRegression } from "../prepare/bug-of-regression.js";
-import { hasShapeOf, matches, namesItsBug, sideEffectNameOf, type Signature, type Symptom } from "./signature.js";
+import {
+  apartFromSplitBrains,
+  hasShapeOf,
+  matches,
+  namesItsBug,
+  sideEffectNameOf,
+  type Signature,
+  type Symptom,
+} from "./signature.js";
 
 /** Which violations are the bug of this regression. */
 export function signatureOfRegression(regression: BugOfRegression): Signature {
@@ -26,7 +34,7 @@ export function violationsOfBug<Seen extends Symptom & { readonly fingerprint: s
   const { side_effects: sideEffects = [], documented = false } = bug;
   // A weakness that the system documents must not stand for a bug that it does not.
   const isOwn = (violation: Seen): boolean =>
-    matches(signature, violation) && (!documented || violation.documented !== undefined);
+    matches(apartFromSplitBrains(signature), violation) && (!documented || violation.documented !== undefined);
   const isSideEffect = (violation: Seen): boolean =>
     sideEffects.includes(sideEffectNameOf(violation)) && !hasShapeOf(signature, violation);
 

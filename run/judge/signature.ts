@@ -36,7 +36,10 @@ export interface Signature {
   readonly requests?: readonly string[];
   /** Narrows the failure to those that have had all these conditions. */
   readonly conditions?: Conditions | undefined;
-  /** The failure is a split brain. Any violation that comes with one counts, and a plain loss in a failover does not. */
+  /**
+   * If true, any violation that comes with a split brain counts, and a plain loss in a failover does not. If false, no violation
+   * with a split brain counts. Absent, it makes no difference.
+   */
   readonly isSplitBrain?: boolean | undefined;
   /** Widens the failure to all that this checker finds. */
   readonly checker?: string;
@@ -134,8 +137,8 @@ export function matches(signature: Signature, violation: Symptom): boolean {
 /** Whether a violation looks like the failure, whatever has led to it. */
 export function hasShapeOf(signature: Signature, violation: Symptom): boolean {
   const { classes, isLoss = false, excludesDocumented = false, fingerprints, crash, checker } = signature;
-  const { isSplitBrain = false, model, site } = signature;
-  if (isSplitBrain && violation.splitBrain === undefined) return false;
+  const { isSplitBrain, model, site } = signature;
+  if (isSplitBrain !== undefined && isSplitBrain !== (violation.splitBrain !== undefined)) return false;
   if (model !== undefined && model !== violation.window?.object?.model) return false;
   if (site !== undefined && site !== violation.window?.site) return false;
   if (fingerprints !== undefined) return fingerprints.some((fingerprint) => fingerprint === violation.fingerprint);
@@ -144,7 +147,7 @@ export function hasShapeOf(signature: Signature, violation: Symptom): boolean {
   if (checker !== undefined) return violation.checker === checker;
   // A wrong state of an object is a wrong answer if a client meets it first, and a divergence if the read of a replica does.
   if (model !== undefined && classes.some(isWrongState)) return isWrongState(violation.class);
-  return isSplitBrain || classes.includes(violation.class) || (isLoss && mayBeLoss(violation));
+  return isSplitBrain === true || classes.includes(violation.class) || (isLoss && mayBeLoss(violation));
 }
 
 /** A failed assertion, a crash with its log line, and a violation with a site name their bug, whatever faults have led to them. */
@@ -152,12 +155,21 @@ export const namesItsBug = ({ crash, site, fingerprints, classes }: Signature): 
   crash !== undefined || site !== undefined || (fingerprints !== undefined && classes.includes("assertion"));
 
 /**
+ * A short split brain goes unnoticed, so the repeats of a plain loss may show one. But a plain loss must not explain or excuse a
+ * split brain in another run, which may be a worse bug after the same faults.
+ */
+export const apartFromSplitBrains = (signature: Signature): Signature => ({
+  ...signature,
+  isSplitBrain: signature.isSplitBrain ?? false,
+});
+
+/**
  * Adds to a signature the conditions that its failure needs. Without any, nothing ties a loss under another class to this
  * bug, so only its own classes count then.
  */
 export function withCause({ requests: _requests, ...shape }: Signature, conditions: Conditions | undefined): Signature {
   if (namesItsBug(shape) || conditions === undefined) return shape;
-  return { ...shape, conditions, ...(sizeOfCause(conditions) === 0 && { isLoss: false }) };
+  return { ...apartFromSplitBrains(shape), conditions, ...(sizeOfCause(conditions) === 0 && { isLoss: false }) };
 }
 
 /** The name under which a bug lists a violation that has come with it. All lost ids have one fingerprint, so their sites count too. */

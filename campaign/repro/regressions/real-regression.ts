@@ -197,6 +197,8 @@ function describeOtherBug(violation: SeenViolation | undefined, signature: Signa
   const { conditions, site, isSplitBrain = false } = signature;
   if (isSplitBrain && violation?.splitBrain === undefined)
     return "this violation came without the split brain for which the regression was added";
+  if (!isSplitBrain && violation?.splitBrain !== undefined)
+    return "this violation came with a split brain, and the regression was added for one without";
   const otherSite = violation?.window?.site;
   if (site !== undefined && otherSite !== undefined && otherSite !== site)
     return `the regression's own bug lies ${site}, and this one ${otherSite}`;

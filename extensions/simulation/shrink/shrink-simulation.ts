@@ -62,7 +62,7 @@ async function shrinkWith(options: ShrinkOptions & { readonly tryRun: TryRun }):
   const signature: Signature = {
     ...signatureOf(original.verdict.violations),
     // A split brain is recognised by many writes, which this search is meant to remove. The trace shows the leaders.
-    isSplitBrain: false,
+    isSplitBrain: undefined,
     ...(isBlackBox ? { checker: worst.checker } : {}),
   };
 
