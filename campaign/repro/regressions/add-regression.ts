@@ -20,7 +20,7 @@ import { noBuildsToCompare, readRepro, type StoredRepro } from "../repro.js";
 import { withPlanFile, type RepeatObserver } from "../trials/repeater.js";
 import { createPerformanceRegression } from "./performance-regression.js";
 import type { MeasureName } from "./measures.js";
-import type { CiContext } from "./cluster-runs.js";
+import { withParkedBugsIn, type CiContext } from "./cluster-runs.js";
 import {
   noKnownBad,
   regressionFolder,
@@ -83,7 +83,8 @@ export async function addRegression(input: AddInput): Promise<AddedRegression> {
   const folder = regressionFolder(input.root, input.name ?? slugOf(`${subject}-seed-${plan.seed}`));
 
   const { budgetMs = defaultBudgetMs, measure } = input;
-  const draft = await draftOf({ ...repro, plan }, { ...input, folder, knownBad, budgetMs }, measure);
+  const draftInput = withParkedBugsIn(input.root, { ...input, folder, knownBad, budgetMs });
+  const draft = await draftOf({ ...repro, plan }, draftInput, measure);
 
   // A patch is copied into the regression's folder. A module is only referred to, because it may import other files.
   const patch = knownBad !== null && isPath(knownBad) && !isModule(knownBad) ? knownBad : undefined;

@@ -7,6 +7,7 @@ import { dirname } from "node:path";
 import { formatDuration, plural, UsageError } from "../../../common/index.js";
 import { allowingCode, flagsOfKnownBad, withKnownBad, withRelativePaths } from "../../../plan/index.js";
 import { canBeParked, classesOfSignature, quoted, type Plan } from "../../../run/index.js";
+import { kindOfRun } from "../../batch/account.js";
 import { hasFailure, readRepro, type StoredRepro } from "../repro.js";
 import { planFileFor } from "../trials/candidate.js";
 import { readFind, type Find } from "../trials/find.js";
@@ -89,13 +90,13 @@ export async function createRepeatsRegression(repro: StoredRepro, options: Repea
   return options.park === true ? { ...draft, file: parkedFile } : draft;
 }
 
-/** Runs a plan that was valid on the known-bad build, and returns the first run with a violation. */
+/** Runs a plan that was valid on the known-bad build, and returns the first run with a violation that is no known bug. */
 async function failureOnKnownBad(path: string, plan: Plan, options: RepeatsOptions): Promise<StoredRepro> {
   const { knownBad } = options;
   return withPlanFile(plan, async (planFile) => {
     for (let tries = 0; tries < triesOnKnownBad && !options.signal.aborted; tries += 1) {
-      const { valid, directory } = await runOnCluster({ planFile, seed: plan.seed + tries, knownBad }, options);
-      if (valid === false && typeof directory === "string") return readRepro(directory);
+      const run = await runOnCluster({ planFile, seed: plan.seed + tries, knownBad }, options);
+      if (kindOfRun(run) === "violation" && typeof run.directory === "string") return readRepro(run.directory);
     }
     throw new UsageError(
       `the known-bad build ${knownBad} showed no violation in ${triesOnKnownBad} runs like ${path}`,

@@ -1,7 +1,7 @@
 // Runs a regression's plan on a real cluster. Each run is a `minos run` in a process of its own.
 import { readFileSync } from "node:fs";
 import { plural } from "../../../common/index.js";
-import { flagsOfKnownBad, readPlanFields, withContext } from "../../../plan/index.js";
+import { flagsOfKnownBad, parkedFoldersIn, readPlanFields, withContext } from "../../../plan/index.js";
 import { exitCodes, quoted } from "../../../run/index.js";
 import { kindOfRun, rulesOutGreen } from "../../batch/account.js";
 import { batch } from "../../batch/batch.js";
@@ -22,6 +22,10 @@ export interface CiContext {
   /** Receives a sentence that says how far a series of real runs has come. */
   readonly onProgress?: (text: string) => void;
 }
+
+/** The faults of one regression may provoke a bug that is parked in the same folder, `root`, which must not make it red. */
+export const withParkedBugsIn = <Context extends CiContext>(root: string, context: Context): Context =>
+  parkedFoldersIn(root).length === 0 ? context : { ...context, parkedIn: root };
 
 /** What is known of a run that has ended. The outcome `passed` means that it was valid. */
 export type ClusterResult = RunSummary & { readonly outcome: Outcome };
@@ -62,9 +66,18 @@ export async function runOnCluster(run: ClusterRun, context: CiContext): Promise
   return { ...interrupted, outcome: { kind: "crashed", why: "interrupted", exitCode: exitCodes.unknown } };
 }
 
+/** A run that a known bug has ended says nothing about any other, so it is made up to this many times. */
+const maxTriesAtKnownBug = 3;
+
 /** Makes one run, and reads its operations. Returns its outcome instead if it was not valid. */
 export async function measureReal(run: ClusterRun, context: CiContext): Promise<MeasuredRun | Outcome> {
-  const ended = await runOnCluster(run, context);
+  let ended = await runOnCluster(run, context);
+  for (let tries = 1; kindOfRun(ended) === "known bug"; tries += 1) {
+    if (tries === maxTriesAtKnownBug)
+      return { kind: "ineffective", why: `a known bug has ended ${tries} runs in a row: ${ended.summary}` };
+    ended = await runOnCluster(run, context);
+  }
+
   const failure = outcomeOfCurrent([ended.outcome]);
   if (failure !== null) return failure;
 

@@ -7,7 +7,9 @@ import { prepareRun } from "../../../plan/index.js";
 import type { StoredRepro } from "../repro.js";
 import { trialsOfList, type ListedFault } from "../../../nemesis/index.js";
 import { createRepeatsRegression } from "./add-repeats.js";
+import { measureReal } from "./cluster-runs.js";
 import { performRepeats, type RepeatsToPerform } from "./real-regression.js";
+import { regressionCheck } from "./regression-run.js";
 import { formatFields, type RepeatsRegression } from "./regressions.js";
 import { repeatsKind } from "./repeats-kind.js";
 
@@ -180,7 +182,18 @@ test("a regression learns of the bugs that are parked in the folder beside it", 
   const common = { ...formatFields, kind: "repeats", title: "Two nodes lead.", took_ms: 1 } as const;
   const regression = { ...common, ...leaders, folder: join(root, "fixed"), cause };
 
-  expect(await repeatsKind.perform(regression, context)).toMatchObject({ kind: "ineffective" });
+  expect(await regressionCheck(regression, context).perform(60_000)).toMatchObject({ kind: "ineffective" });
+});
+
+test("a parked bug keeps a performance regression from measuring, and is not its violation", async () => {
+  const { folder, context } = projectWith({ failsIn: 1, isParked: true });
+  const run = { planFile: join(folder, "plan.json"), knownBad: null };
+
+  expect(await measureReal(run, context)).toMatchObject({ kind: "violated" });
+  expect(await measureReal(run, { ...context, parkedIn: "regressions" })).toMatchObject({
+    kind: "ineffective",
+    why: expect.stringMatching(/^a known bug has ended 3 runs in a row/),
+  });
 });
 
 test("a parked bug does not excuse a violation that fits the cause of a fixed one", async () => {

@@ -1,6 +1,6 @@
 // Lists the checks of `minos ci`. Each regression is one check, and the mode of its runs may add further ones.
-import { join } from "node:path";
-import type { CiContext } from "./cluster-runs.js";
+import { dirname, join } from "node:path";
+import { withParkedBugsIn, type CiContext } from "./cluster-runs.js";
 import type { Regression } from "./regressions.js";
 import type { Check, Part } from "./check.js";
 import { modes } from "../../modes.js";
@@ -15,7 +15,7 @@ export function regressionCheck(regression: Regression, context: CiContext): Che
     file: join(folder, "regression.json"),
     needMs,
     lacksKnownBad: !("known_bad" in regression),
-    perform: () => kindOf(regression).perform(regression, context),
+    perform: () => kindOf(regression).perform(regression, withParkedBugsIn(dirname(folder), context)),
   };
 }
 

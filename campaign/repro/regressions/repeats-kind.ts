@@ -1,13 +1,12 @@
 // The kind of regression of runs on real nodes. `add-repeats.ts` measures such a regression, and `real-regression.ts`
 // performs it.
-import { dirname, join } from "node:path";
+import { join } from "node:path";
 import { formatDuration, plural } from "../../../common/index.js";
-import { parkedFoldersIn, sourceOf, withRelativePaths } from "../../../plan/index.js";
+import { sourceOf, withRelativePaths } from "../../../plan/index.js";
 import { describeRate } from "../trials/rate-text.js";
 import { assertBugOfBuild, type StoredRepro } from "../repro.js";
 import { fixedConfidence, isExactEnough } from "../trials/measurement.js";
 import { createRepeatsRegression } from "./add-repeats.js";
-import type { CiContext } from "./cluster-runs.js";
 import { describePinnedFields, performRepeats } from "./real-regression.js";
 import {
   readRegressionFile,
@@ -22,12 +21,8 @@ export const repeatsKind: RegressionKind<RepeatsRegression> = {
   name: "repeats",
   read: (location) => readRegressionFile(repeatsSchema, location),
   requirementsOf,
-  perform: (regression, context) => performRepeats(regression, withParkedBugsIn(dirname(regression.folder), context)),
+  perform: performRepeats,
 };
-
-/** The faults of one regression may provoke the bug that another has parked, which must not make it red. */
-const withParkedBugsIn = (root: string, context: CiContext): CiContext =>
-  parkedFoldersIn(root).length === 0 ? context : { ...context, parkedIn: root };
 
 function requirementsOf(regression: RepeatsRegression): readonly string[] {
   const { classes, measured, clean, effects, known_bad: knownBad, took_ms: tookMs } = regression;
