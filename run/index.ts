@@ -97,6 +97,7 @@ export {
   narrowedToCrash,
   noFailure,
   signatureOf,
+  violationsOfFailure,
   withCause,
   type Signature,
   type Symptom,

@@ -122,6 +122,8 @@ export interface ModelledObject {
   readonly model: string;
   /** The names of all writes that were sent to the object, each once, with the latest first. */
   readonly writes: readonly string[];
+  /** Set if the wrong answer would have been right before this many of the object's latest acknowledged writes. */
+  readonly undoneWrites?: number;
 }
 
 /** Kinds of faults, and the calls and requests that they have hit. run/judge/conditions.ts explains them. */

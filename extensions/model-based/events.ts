@@ -27,6 +27,8 @@ export interface ObjectProblem extends Problem {
   readonly journal: readonly JournalEntry[];
   /** The names of all writes in the object's life, each once, with the latest first. An older history lacks them. */
   readonly writes?: readonly string[];
+  /** Set if a wrong answer would have been right before this many of the latest acknowledged writes. */
+  readonly undone_writes?: number;
 }
 
 const ofOperation = { function: isString, input: isPresent, node: isString, seen: isPresent };
@@ -42,6 +44,7 @@ export const objectProblem = defineEvent<ObjectProblem>({
     well_ns: isInteger,
     was_found_before: optional(isTrue),
     writes: optional(listOf(isString)),
+    undone_writes: optional(isInteger),
     journal: listOf(
       object<JournalEntry>({ ...ofOperation, time_ns: isInteger, outcome: oneOf([...outcomes, "unreliable"]) }),
     ),

@@ -55,6 +55,21 @@ describe("a wrong answer", () => {
     expect((await run.end())?.valid).toBe(false);
   });
 
+  test("says so if it comes from an earlier state of the object", async () => {
+    const lacksLastTwo: Flaw = (request, _node, list) =>
+      request.function === "list" ? { outcome: "ok", output: list.slice(0, -2) } : undefined;
+    const run = await afterGoodTrial(lacksLastTwo);
+
+    await run.trial();
+
+    expect(run.seenLive[0]).toMatchObject({
+      message: expect.stringMatching(
+        /\. That answer would have been right before the object's last 2 acknowledged writes\.$/,
+      ),
+      window: { object: { undoneWrites: 2 } },
+    });
+  });
+
   test("is shown in the report, above the operations that came before it", async () => {
     const run = await afterGoodTrial(readsLackFirst);
     await run.trial();

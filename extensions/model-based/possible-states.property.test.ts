@@ -2,8 +2,9 @@
 import fc from "fast-check";
 import { expect, test } from "vitest";
 import { cases } from "../../test/testing/cases.js";
+import type { ModelOperation, ObjectModel } from "./model.js";
 import { PossibleStates, TooManyStates } from "./possible-states.js";
-import { listModel } from "./testing/lists.js";
+import { listModel, type List } from "./testing/lists.js";
 
 const add = (item: number) => ({ function: "add", input: item });
 const list = { function: "list", input: null };
@@ -57,6 +58,28 @@ test("writes that take effect after they were settled explain an answer, but not
   expect(possible.accept(list, [2, 1, 3])).toBe(false);
   expect(possible.isExplainedByLateWrite(list, [2, 1, 3])).toBe(true);
   expect(possible.isExplainedByLateWrite(list, [1])).toBe(false);
+});
+
+function afterAdding(model: ObjectModel<List>, items: List): PossibleStates {
+  const possible = new PossibleStates(model);
+  for (const item of items) possible.accept(add(item), null);
+  return possible;
+}
+
+test("an answer from an earlier state tells how many writes are undone, and one that no state has given does not", () => {
+  const possible = afterAdding(listModel, [1, 2, 3, 4]);
+
+  expect(possible.writesUndoneBy(list, [1, 2, 3])).toBe(1);
+  expect(possible.writesUndoneBy(list, [])).toBe(4);
+  expect(possible.writesUndoneBy(list, [2, 3, 4])).toBeNull();
+});
+
+test("an answer that most earlier states would give is no sign of undone writes", () => {
+  const has: ModelOperation<List> = { kind: "read", step: (items, item: number) => ({ output: items.includes(item) }) };
+  const possible = afterAdding({ ...listModel, operations: { ...listModel.operations, has } }, [1, 2, 3, 4]);
+
+  expect(possible.writesUndoneBy({ function: "has", input: 4 }, false)).toBeNull();
+  expect(possible.writesUndoneBy({ function: "has", input: 1 }, false)).toBe(4);
 });
 
 test("too many unanswered writes end in an error, and not in an endless search", () => {

@@ -12,9 +12,10 @@
 // never will. No system promises that. So before an answer counts as wrong, `isExplainedByLateWrite` goes through the
 // object's past again, and keeps the writes of each audit pending in turn.
 import type { JsonValue } from "../../cluster/index.js";
+import { orElse } from "../../common/index.js";
 import { canonical, isSameJson } from "../../history/index.js";
 import type { ObjectModel, ObjectRequest } from "./model.js";
-import { calling, frozenJson, resultsOfStep } from "./step.js";
+import { calling, frozenJson, operationOf, resultsOfStep } from "./step.js";
 
 interface Possibility {
   readonly state: unknown;
@@ -103,14 +104,38 @@ export class PossibleStates {
     return audits.some(({ requests }) => requests.length > 0 && this.#replayedKeeping(requests).accept(request, seen));
   }
 
+  /**
+   * The fewest acknowledged writes, counted from the latest, without which a wrong answer would be right. Null if no earlier state
+   * gives that answer. It is null too if at least half of them do, because an answer such as "not found" points to no moment.
+   */
+  writesUndoneBy(request: ObjectRequest, seen: JsonValue): number | null {
+    const replayed = new PossibleStates(this.model, maxPossibilitiesOfReplay);
+    // The request was not drawn for the earlier states, so the model may throw there without having a mistake.
+    const isRight = (): boolean =>
+      orElse([], () => replayed.expected(request, seen)).some((answer) => isSameJson(answer, seen));
+
+    const wasRightBeforeWrite: boolean[] = [];
+    for (const happening of this.#past) {
+      const isWrite = happening.type === "answered" && operationOf(this.model, happening.request).kind === "write";
+      if (isWrite) wasRightBeforeWrite.push(isRight());
+      replayed.#repeat(happening, []);
+    }
+
+    const rightCount = wasRightBeforeWrite.filter(Boolean).length;
+    if (rightCount === 0 || rightCount >= wasRightBeforeWrite.length / 2) return null;
+    return wasRightBeforeWrite.length - wasRightBeforeWrite.lastIndexOf(true);
+  }
+
   #replayedKeeping(late: readonly ObjectRequest[]): PossibleStates {
     const replayed = new PossibleStates(this.model, maxPossibilitiesOfReplay);
-    for (const happening of this.#past) {
-      if (happening.type === "answered") replayed.accept(happening.request, happening.seen);
-      else if (happening.type === "unanswered") replayed.addPending(happening.request);
-      else replayed.settle(late);
-    }
+    for (const happening of this.#past) replayed.#repeat(happening, late);
     return replayed;
+  }
+
+  #repeat(happening: Happening, late: readonly ObjectRequest[]): void {
+    if (happening.type === "answered") this.accept(happening.request, happening.seen);
+    else if (happening.type === "unanswered") this.addPending(happening.request);
+    else this.settle(late);
   }
 
   #changePending(change: (left: readonly ObjectRequest[]) => readonly ObjectRequest[]): void {

@@ -165,6 +165,7 @@ export class TrackedObject {
     const hasAnswer = problem.kind !== "unanswered operation";
     if (hasAnswer && this.possible.isExplainedByLateWrite(problem, problem.seen)) return this.giveUp(lateWrite);
 
+    const undoneWrites = problem.kind === "wrong answer" ? this.possible.writesUndoneBy(problem, problem.seen) : null;
     this.whyOver = "it has contradicted its model";
     this.site.onProblem({
       ...problem,
@@ -174,6 +175,7 @@ export class TrackedObject {
       well_ns: this.#audited.timeNs,
       journal: this.journal.slice(-maxStored.operations),
       writes: this.#latestWrites(),
+      ...(undoneWrites !== null && { undone_writes: undoneWrites }),
     });
   }
 

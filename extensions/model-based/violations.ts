@@ -28,16 +28,23 @@ export function describeProblem(problem: ObjectProblem): string {
 
 export function sentenceOf(problem: ObjectProblem): string {
   const text = describeProblem(problem);
-  return `${text.charAt(0).toUpperCase()}${text.slice(1)}.`;
+  const sentence = `${text.charAt(0).toUpperCase()}${text.slice(1)}.`;
+  const { undone_writes: undoneWrites } = problem;
+  if (undoneWrites === undefined) return sentence;
+
+  const writes = undoneWrites === 1 ? "acknowledged write" : `${undoneWrites} acknowledged writes`;
+  return `${sentence} That answer would have been right before the object's last ${writes}.`;
 }
 
 export function violationOf(problem: ObjectProblem, timeNs: TimeNs): Violation {
-  const { kind, node, model, writes = [], well_ns: wellNs } = problem;
+  const { kind, node, model, writes = [], well_ns: wellNs, undone_writes: undoneWrites } = problem;
+  const object = { model, writes, ...(undoneWrites !== undefined && { undoneWrites }) };
+
   return {
     ...systemViolation(kind, checkerName, shapeOf(problem), timeNs, sentenceOf(problem)),
     ...(kind === "replica divergence" && { replica: node }),
     ...(problem.was_found_before === true && { wasFoundBefore: true }),
-    window: { fromNs: wellNs, likelyNs: wellNs, toNs: timeNs, object: { model, writes } },
+    window: { fromNs: wellNs, likelyNs: wellNs, toNs: timeNs, object },
   };
 }
 

@@ -1,11 +1,11 @@
 // Which violations a parked bug excuses, and above all which it does not. The verdicts are made up.
 import { expect, test } from "vitest";
-import { systemViolation, type Verdict, type Violation } from "../../checker/index.js";
+import { systemViolation, type ModelledObject, type Verdict, type Violation } from "../../checker/index.js";
 import { History } from "../../history/index.js";
 import type { BugOfRegression } from "../prepare/bug-of-regression.js";
 import { knownBugOfRegression } from "../prepare/known-bugs.js";
 import { withKnownBugs } from "./known-bugs.js";
-import { sideEffectNameOf } from "./signature.js";
+import { classesOfSignature, sideEffectNameOf, signatureOf } from "./signature.js";
 
 function violationAfter(faults: readonly string[], name: Violation["class"] = "lost write"): Violation {
   const window = { fromNs: 0, likelyNs: 0, toNs: 1, conditions: { within: faults, before: faults } };
@@ -69,6 +69,18 @@ test("a weakness that the system documents does not excuse a violation that it d
 
 test("a bug of one model's objects excuses no violation that has come without them", () => {
   expect(excused([violationAfter(["kill"])], { ...lossAtKill, model: "stream" })).toEqual([false]);
+});
+
+test("a parked loss of data excuses an object's answer from an earlier state, and no other wrong answer", () => {
+  const answer = violationAfter(["kill"], "wrong answer");
+  const withObject = (object: ModelledObject) => ({ ...answer, window: { ...answer.window, object } }) as Violation;
+  const answers = [
+    withObject({ model: "stream", writes: [], undoneWrites: 2 }),
+    withObject({ model: "stream", writes: [] }),
+  ];
+  const classes = [...classesOfSignature(signatureOf([violationAfter(["kill"])]))];
+
+  expect(excused(answers, { ...lossAtKill, classes })).toEqual([true, false]);
 });
 
 test("a bug with a site excuses it under any faults, and another site only beside it and if that has come with it before", () => {

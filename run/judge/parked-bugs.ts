@@ -5,6 +5,7 @@
 import type { BugOfRegression } from "../prepare/bug-of-regression.js";
 import {
   apartFromSplitBrains,
+  areClassesOfLoss,
   hasShapeOf,
   matches,
   namesItsBug,
@@ -16,7 +17,16 @@ import {
 /** Which violations are the bug of this regression. */
 export function signatureOfRegression(regression: BugOfRegression): Signature {
   const { classes, fingerprints, split_brain: isSplitBrain, crash, model, site, cause } = regression;
-  return { classes, fingerprints, isSplitBrain, crash, model, site, conditions: cause };
+  return {
+    classes,
+    isLoss: areClassesOfLoss(classes),
+    fingerprints,
+    isSplitBrain,
+    crash,
+    model,
+    site,
+    conditions: cause,
+  };
 }
 
 /** Whether a regression knows more of its bug than the class. A class alone would excuse many other bugs too. */

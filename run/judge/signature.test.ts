@@ -1,6 +1,14 @@
 // Tests which violations count as the stored failure.
 import { expect, test } from "vitest";
-import { certainByMs, damagedByMs, matches, signatureOf, type Signature, type Symptom } from "./signature.js";
+import {
+  certainByMs,
+  damagedByMs,
+  matches,
+  signatureOf,
+  violationsOfFailure,
+  type Signature,
+  type Symptom,
+} from "./signature.js";
 
 const seen = (name: string) => ({ class: name, checker: "", fingerprint: name, message: "" });
 const stored = [seen("lost write"), seen("unavailable")];
@@ -88,9 +96,30 @@ test("a diverged replica of an object repeats a wrong answer of the same model, 
   expect(matches(signature, ofModel("replica divergence", "consumer"))).toBe(false);
 });
 
+test("a wrong answer from an earlier state is the same failure as lost data anywhere, and any other wrong answer is not", () => {
+  const answerOf = (model: string, more: { undoneWrites?: number } = {}): Symptom => ({
+    class: "wrong answer",
+    window: { fromNs: 0, likelyNs: 0, toNs: 1, object: { model, writes: [], ...more } },
+  });
+  const rolledBack = answerOf("stream", { undoneWrites: 3 });
+  const others = [seen("lost write"), answerOf("consumer", { undoneWrites: 1 }), answerOf("consumer")];
+
+  expect(others.map(isOf(signatureOf([rolledBack])))).toEqual([true, true, false]);
+  expect(others.map(isOf(signatureOf([seen("lost write")])))).toEqual([true, true, false]);
+  expect(others.map(isOf(signatureOf([answerOf("stream")])))).toEqual([false, false, false]);
+});
+
 test("a wrong answer that the hunt had found before is no symptom of the stall in the same run", () => {
   const violations: readonly Symptom[] = [seen("unavailable"), { ...seen("wrong answer"), wasFoundBefore: true }];
 
   expect(signatureOf(violations).classes).toEqual(["unavailable"]);
   expect(signatureOf(violations.slice(1)).classes).toEqual(["wrong answer"]);
+});
+
+test("a wrong answer that the hunt had found before does not date a new one that looks alike", () => {
+  const fresh = seen("wrong answer");
+  const old: Symptom = { ...fresh, wasFoundBefore: true };
+
+  expect(violationsOfFailure(signatureOf([fresh, old]), [fresh, old])).toEqual([fresh]);
+  expect(violationsOfFailure(signatureOf([old]), [old])).toEqual([old]);
 });

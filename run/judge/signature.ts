@@ -28,7 +28,7 @@ export interface Signature {
   readonly fingerprints?: readonly string[] | undefined;
   /** Narrows a crash to those that the same kind of log line reports (`kindOfCrash`). */
   readonly crash?: string | undefined;
-  /** Narrows the failure to those of the objects of this model (docs/object-models.md). */
+  /** Narrows the failure to those of the objects of this model (docs/object-models.md). With `isLoss`, lost data counts anywhere. */
   readonly model?: string | undefined;
   /** Narrows the failure to those with this site (`CauseWindow`). */
   readonly site?: string | undefined;
@@ -69,10 +69,12 @@ const classesOfSeveralBugs = ["assertion", "missed event"];
 
 /**
  * Whether a violation may be lost data. A stale read is not if its evidence is the system's own log of decided
- * commands, which shows that the write still exists.
+ * commands, which shows that the write still exists. A wrong answer of an object is, if it comes from an earlier state.
  */
-const mayBeLoss = ({ class: name, evidence }: Symptom): boolean =>
-  classesOfLoss.includes(name) && !(name === "stale read" && evidence === "decided-log");
+function mayBeLoss({ class: name, evidence, window }: Symptom): boolean {
+  if (window?.object?.undoneWrites !== undefined) return true;
+  return classesOfLoss.includes(name) && !(name === "stale read" && evidence === "decided-log");
+}
 
 const isWrongState = (name: string): boolean => name === "wrong answer" || name === "replica divergence";
 
@@ -110,7 +112,9 @@ export function signatureOf(violations: readonly Symptom[], askedClasses?: reado
     ...(askedClasses === undefined && site !== undefined && { site }),
     ...(askedClasses === undefined && site === undefined && requests.length > 0 && { requests }),
     // Lost data shows in any object, but a wrong answer of a stream is another bug than one of a consumer.
-    ...(askedClasses === undefined && object !== undefined && !mayBeLoss(worst) && { model: object.model }),
+    ...(askedClasses === undefined &&
+      object !== undefined &&
+      worst.class === "wrong answer" && { model: object.model }),
     ...(classesOfSeveralBugs.includes(worst.class) &&
       worst.fingerprint !== undefined && { fingerprints: [worst.fingerprint] }),
   };
@@ -134,20 +138,33 @@ export function matches(signature: Signature, violation: Symptom): boolean {
   return hasShapeOf(signature, violation);
 }
 
+/**
+ * The violations of a recorded run that tell when its failure has happened. A wrong answer that its hunt had found before may look alike,
+ * and have come before the faults that the new failure needs.
+ */
+export function violationsOfFailure<Seen extends Symptom>(
+  signature: Signature,
+  violations: readonly Seen[],
+): readonly Seen[] {
+  const matching = violations.filter((violation) => matches(signature, violation));
+  return matching.filter(({ wasFoundBefore }) => wasFoundBefore === matching[0]?.wasFoundBefore);
+}
+
 /** Whether a violation looks like the failure, whatever has led to it. */
 export function hasShapeOf(signature: Signature, violation: Symptom): boolean {
   const { classes, isLoss = false, excludesDocumented = false, fingerprints, crash, checker } = signature;
   const { isSplitBrain, model, site } = signature;
   if (isSplitBrain !== undefined && isSplitBrain !== (violation.splitBrain !== undefined)) return false;
-  if (model !== undefined && model !== violation.window?.object?.model) return false;
   if (site !== undefined && site !== violation.window?.site) return false;
   if (fingerprints !== undefined) return fingerprints.some((fingerprint) => fingerprint === violation.fingerprint);
   if (excludesDocumented && violation.documented !== undefined) return false;
   if (crash !== undefined && crash !== kindOfCrash(violation.logLine ?? "")) return false;
   if (checker !== undefined) return violation.checker === checker;
+  if (isLoss && mayBeLoss(violation)) return true;
+  if (model !== undefined && model !== violation.window?.object?.model) return false;
   // A wrong state of an object is a wrong answer if a client meets it first, and a divergence if the read of a replica does.
   if (model !== undefined && classes.some(isWrongState)) return isWrongState(violation.class);
-  return isSplitBrain === true || classes.includes(violation.class) || (isLoss && mayBeLoss(violation));
+  return isSplitBrain === true || classes.includes(violation.class);
 }
 
 /** A failed assertion, a crash with its log line, and a violation with a site name their bug, whatever faults have led to them. */
@@ -175,6 +192,10 @@ export function withCause({ requests: _requests, ...shape }: Signature, conditio
 /** The name under which a bug lists a violation that has come with it. All lost ids have one fingerprint, so their sites count too. */
 export const sideEffectNameOf = ({ fingerprint, window }: Pick<Violation, "fingerprint" | "window">): string =>
   window?.site === undefined ? fingerprint : `${fingerprint} ${window.site}`;
+
+/** Whether these classes are those of a failure that may be lost data, as `classesOfSignature` lists them. */
+export const areClassesOfLoss = (classes: readonly string[]): boolean =>
+  classesOfLoss.every((name) => classes.includes(name));
 
 /** All classes under which the failure may appear. */
 export const classesOfSignature = ({ classes, isLoss = false }: Signature): readonly string[] => [

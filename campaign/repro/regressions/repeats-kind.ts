@@ -54,14 +54,16 @@ function describeExcuse(regression: RepeatsRegression): readonly string[] {
   const { classes, fingerprints = classes, crash, model, site, cause, side_effects: sideEffects = [] } = regression;
   const conditions = [...(cause?.within ?? []), ...(cause?.before ?? [])];
 
+  const symptoms = fingerprints.map((name) =>
+    name === "wrong answer" && model !== undefined ? `${name} of the model ${model}` : name,
+  );
   const scope = [
-    model === undefined ? [] : `in an object of the model ${model}`,
     crash === undefined ? [] : `with the log line "${crash}"`,
     site ?? [],
     conditions.length === 0 ? "under any faults" : `after ${conditions.join(", ")}`,
   ].flat();
   return [
-    `excuses  each ${fingerprints.join(" or ")} ${scope.join(", ")}`,
+    `excuses  each ${symptoms.join(" or ")} ${scope.join(", ")}`,
     ...sideEffects.map((sideEffect) => `         and in the same run ${sideEffect}, which may be a second bug`),
   ];
 }

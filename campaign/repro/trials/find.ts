@@ -18,12 +18,12 @@ import { isVirtualBackend, planFileOf, prepareRun, type ClusterSettings } from "
 import {
   certainByMs,
   DamagedFile,
-  matches,
   narrowedToCrash,
   readStoredText,
   runDirectoryAt,
   scheduleLimits,
   signatureOf,
+  violationsOfFailure,
   workloadOptionsOf,
   type Plan,
   type PreparedTest,
@@ -108,7 +108,7 @@ export async function readFind(repro: StoredRepro, { classes, cluster = {} }: Fi
   const prepared = await prepareRun({ flags: {}, file: planFileOf(plan, directory.planFile) }, cluster);
   const limits = await scheduleLimits(prepared);
   const signature = narrowedToCrash(signatureOf(violations, classes), violations);
-  const matching = violations.filter((violation) => matches(signature, violation));
+  const matching = violationsOfFailure(signature, violations);
 
   // Faults that began after the violation cannot have caused it.
   const seenMs = certainByMs(matching);
