@@ -36,7 +36,8 @@ export function observeApplication(run: RunContext): Observer | null {
 
       // A violation stands whether or not Minos can tell where it happened.
       try {
-        for (const event of await eventsOfDamage(reads.history, requests)) run.recording.record(event);
+        const damage = await eventsOfDamage(reads.history, requests, run.sharedStates);
+        for (const event of damage) run.recording.record(event);
       } catch (error) {
         run.recording.note(`the ids could not be followed through the requests: ${messageOf(error)}`);
       }

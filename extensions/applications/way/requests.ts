@@ -113,8 +113,12 @@ export class RequestIndex {
     return new Set(naming.flatMap((request) => this.#transactionOf(request)).filter(isShared));
   }
 
-  isLastOfConnection({ connection, time }: TracedRequest): boolean {
-    return this.#lastUsesNs.get(connection) === time;
+  /** Whether the caller has gone on with another connection after this request. One that only falls silent may still be open. */
+  endsConnection({ caller, server, connection, time }: TracedRequest): boolean {
+    if (this.#lastUsesNs.get(connection) !== time) return false;
+
+    const latest = this.#byCaller.get(caller)?.findLast((request) => request.server === server);
+    return latest !== undefined && latest.time > time;
   }
 
   requestsOf(id: number, submits: readonly Operation[]): RequestsOfId {

@@ -69,6 +69,7 @@ test("an answer that seems to have arrived is the site if its connection has end
 
   expect(sitesOf([[...queued, lastOfConnection, cancel]])).toEqual([`at ${select}`]);
   expect(sitesOf([[...queued, lastOfConnection, ping, cancel]])).toEqual(["before POST /charges"]);
+  expect(sitesOf([[...queued, lastOfConnection]])).toEqual(["before POST /charges"]);
   expect(sitesOf([[...queued, lastOfConnection, refusedCall, cancel]])).toEqual(["at a failed POST /charges"]);
 });
 
@@ -207,6 +208,43 @@ test("a run that has waited in vain gets the event with the sites of its losses"
   const made = await eventsOfDamage(historyOf(submits, [...events, wait]), { storedRequests: async () => requests });
 
   expect(made).toEqual([lossesLocated.of({ sites: [{ site: "at a failed POST /charges", ids: ["1100000010"] }] })]);
+});
+
+/** The first site of each of three runs of one hunt, which all lose their ids in these ways. */
+async function firstSitesOfHunt(lostWays: readonly (readonly Step[])[]) {
+  const { submits, events, requests } = runWith(lostWays);
+  const wait = { time: 2e11, ...effectsAwaited.of({ outcome: "stopped", bound_ms: 30_000 }) };
+  const counts = new Map<string, number>();
+  const sharedStates = {
+    read: () => counts,
+    add: (states: readonly string[]) => states.forEach((state) => counts.set(state, (counts.get(state) ?? 0) + 1)),
+  };
+
+  const firstSites = [];
+  for (let run = 0; run < 3; run += 1) {
+    const history = historyOf(submits, [...events, wait]);
+    const made = await eventsOfDamage(history, { storedRequests: async () => requests }, sharedStates);
+    firstSites.push(lossesLocated.in(made.map((event) => ({ time: 0, ...event })))[0]?.detail.sites[0]?.site);
+  }
+  return firstSites;
+}
+
+test("two flaws that always come together take turns at naming the runs of a hunt", async () => {
+  const sites = await firstSitesOfHunt([
+    [...queued, read, refusedCall],
+    [...queued, cancel],
+  ]);
+
+  expect(sites).toEqual(["at a failed POST /charges", `at ${select}`, "at a failed POST /charges"]);
+});
+
+test("the ids that may only have been in the batch of a lost one never name a run", async () => {
+  const sites = await firstSitesOfHunt([
+    [...queued, read, refusedCall],
+    [...queued, read],
+  ]);
+
+  expect(new Set(sites)).toEqual(new Set(["at a failed POST /charges"]));
 });
 
 test("a worker that dies after it has enqueued a retry has not lost the id by its death", () => {

@@ -83,7 +83,7 @@ function visitsOf({ id, submits }: Submission, calls: readonly TimedCall[], inde
   const ofRequests = [...certain].map((request): Visit => {
     const { kind, caller, server, pushed: isPushed = false } = request;
     const timeNs = momentOf(request, submits[0].callNs);
-    const endsConnection = index.isLastOfConnection(request);
+    const endsConnection = index.endsConnection(request);
     return { kind, caller, server, timeNs, isPushed, endsConnection, outcome: outcomeOf(request) };
   });
 
@@ -247,18 +247,34 @@ interface LocatedId {
   readonly sites: readonly Site[];
 }
 
+/** Says how many earlier runs of a hunt were reported with this site first. */
+type CountOfFinds = (site: string) => number;
+
+/**
+ * A hunt knows a run by its first site, so a frequent flaw would hide a rarer one in the same runs. The site that has been first least
+ * often therefore moves to the front. A site before a request does not, because its ids may only have been in the batch of another.
+ */
+function withRarestFirst(groups: readonly (readonly LocatedId[])[], countOfFinds: CountOfFinds) {
+  const siteOf = ([first]: readonly LocatedId[]): string => first?.sites[0]?.site ?? "";
+  const candidates = groups.filter((alike, index) => index === 0 || siteOf(alike).startsWith("at "));
+  const [rarest] = candidates.toSorted((first, second) => countOfFinds(siteOf(first)) - countOfFinds(siteOf(second)));
+
+  return rarest === undefined ? groups : [rarest, ...groups.filter((alike) => alike !== rarest)];
+}
+
 /**
  * Groups the ids by their likeliest site. A worker may die just after a failed call, and either may have lost the id. If that call
  * alone has lost other ids of the run, nothing speaks for a second flaw. So the site of such a death comes last, where it does not
  * name the bug. It stays in the list, so that a parked bug cannot hide a flaw there.
  */
-function groupedBySite(located: readonly LocatedId[]): readonly (readonly LocatedId[])[] {
+function groupedBySite(located: readonly LocatedId[], countOfFinds: CountOfFinds): readonly (readonly LocatedId[])[] {
   const certain = new Set(located.flatMap(({ sites }) => (sites.length === 1 ? sites.map(({ site }) => site) : [])));
   const hasOtherExplanation = ({ sites }: LocatedId): boolean => sites.slice(1).some(({ site }) => certain.has(site));
 
   const groups = [...groupBy(located, ({ sites }) => sites[0]?.site).values()];
   const doubtful = groups.filter((alike) => alike.every(hasOtherExplanation));
-  return [...groups.filter((alike) => !doubtful.includes(alike)), ...doubtful];
+  const others = groups.filter((alike) => !doubtful.includes(alike));
+  return [...withRarestFirst(others, countOfFinds), ...doubtful];
 }
 
 /** At most `count` items, which are spread evenly over all. */
@@ -270,12 +286,14 @@ function sampleOf<Item>(items: readonly Item[], count: number): readonly Item[] 
 /**
  * The sites of the accepted ids that lack an effect, in the order of their first ids. The first is most likely that of the
  * flaw, because further ids may only have been in the same batch, or have waited behind it. Empty if Minos has not seen the ids
- * in the requests between the services, or too few healthy ones. `events` are those of the history.
+ * in the requests between the services, or too few healthy ones. `events` are those of the history. In a hunt, `countOfFinds` may put
+ * another site first.
  */
 export function sitesOfLosses(
   effects: Effects,
   requests: readonly TracedRequest[],
   events: readonly HistoryEvent[],
+  countOfFinds: CountOfFinds = () => 0,
 ): readonly LossSite[] {
   const lost = new Set(missingEffects(effects, () => true).map(({ submission }) => submission));
   const healthy = effects.submissions.all.filter((submission) => submission.accepted !== null && !lost.has(submission));
@@ -305,7 +323,7 @@ export function sitesOfLosses(
     id: submission.id,
     sites: possibleSitesOf(wayOf(submission), traffic),
   }));
-  return groupedBySite(located).map((alike) => ({
+  return groupedBySite(located, countOfFinds).map((alike) => ({
     ...alike[0]?.sites[0],
     ids: alike.slice(0, maxShown).map(({ id }) => id),
   }));
