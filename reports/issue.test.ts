@@ -1,6 +1,6 @@
 // The Markdown for an issue, and the facts that it shares with the first screen, on small made-up runs.
 import { afterEach, expect, test } from "vitest";
-import type { Violation } from "../checker/index.js";
+import type { Checker, Violation } from "../checker/index.js";
 import { systemViolation } from "../checker/index.js";
 import { judged, second } from "../checker/testing/judged.js";
 import { smallGet as get, smallPut as put, smallRun, type SmallOperation } from "../checker/testing/small-run.js";
@@ -64,6 +64,19 @@ test("it names the promise, the last fault, the images, and the unacknowledged w
     '| 4 | 8.0000 s | 9.0000 s | process 3 on n1 | "k" | get | 1 (wrong) |',
   ])
     expect(text).toContain(line);
+});
+
+test("the promise of any other checker is told in the words of its question", () => {
+  const events = smallRun([put("k", 1, 0)], [], second);
+  const checker: Checker = {
+    name: "quota",
+    question: "whether no account exceeds its quota",
+    check: () => ({ valid: false, violations: [{ class: "over quota", message: "k is too large.", operations: [0] }] }),
+  };
+
+  const text = textOf([put("k", 1, 0)], [], undefined, { verdict: judged(events, { checker }) });
+
+  expect(text).toContain("Minos has tested whether no account exceeds its quota.");
 });
 
 test("for an unavailable system it says for how long nothing succeeded, and shows only a few requests", () => {

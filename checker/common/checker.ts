@@ -17,7 +17,7 @@ import { composeValidity, resultOf, type CheckerResult, type Result } from "./ve
 export interface Checker {
   /** The name under which the verdict lists the checker's result. */
   readonly name: string;
-  /** What the checker asks, for the documentation: "whether each total fits the additions so far". */
+  /** What the checker asks, for the documentation and for the story of a violation: "whether each total fits the additions so far". */
   readonly question?: string;
   /**
    * Judges a whole run. The method must be pure and synchronous.
@@ -146,7 +146,12 @@ export function resultsOf(
   try {
     // `checkPrefix` recognises its run by the identity of the list of operations, so only `check` gets a copy.
     const result = method === "check" ? checkWhole(checker, run) : checker.checkPrefix?.(run);
-    return isComposed(result) ? result.parts : [completeResult(checker.name, result, listsOf(run).operations)];
+    if (isComposed(result)) return result.parts;
+
+    const { name, question } = checker;
+    const complete = completeResult(name, result, listsOf(run).operations);
+    const isBroken = complete.valid === false && typeof question === "string" && question !== "";
+    return [isBroken ? { ...complete, question } : complete];
   } catch (error) {
     if (error instanceof CertificateMismatch) throw error;
     const isOutOfMemory = error instanceof OutOfMemory;

@@ -391,6 +391,8 @@ export interface Result {
 /** A complete result, as a verdict lists it. */
 export interface CheckerResult extends Omit<Result, "parts"> {
   readonly checker: string;
+  /** Only with a violation: what the checker has asked, as in "whether a key gave an id twice". */
+  readonly question?: string;
   /** In a run with several workloads, the one that was judged. Absent if the whole run was. */
   readonly workload?: string;
   readonly violations: readonly Violation[];

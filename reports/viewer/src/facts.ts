@@ -1,6 +1,6 @@
 // The sentences that answer a maintainer's first questions about a violation: what was tested, on which versions,
 // and which promise (guarantee) was broken. The report and an issue's Markdown (`reports/issue.ts`) both show them.
-import type { CauseWindow, Violation } from "../../../checker/index.js";
+import type { CauseWindow, CheckerResult, Violation } from "../../../checker/index.js";
 import { fieldOf } from "../../../history/field-of.js";
 import { keysOf, outcomeOk } from "../../encoding/columns.js";
 import { isRecorded, type Payload } from "../../payload.js";
@@ -96,6 +96,9 @@ export const modelMeanings: Readonly<Record<string, string>> = {
 export const promiseOf = (run: Run, violation: Violation): string =>
   [brokenPromiseOf(run, violation), ...stillHolding(run.payload.verdict)].join(" ");
 
+const hasReported = ({ violations }: CheckerResult, { fingerprint }: Violation): boolean =>
+  violations.some((violation) => violation.fingerprint === fingerprint);
+
 /** The promise that a violation breaks, and what it means. */
 export function brokenPromiseOf({ payload: { plan, verdict, run } }: Run, violation: Violation): string {
   const bound = isRecorded(plan) ? "in time" : `within ${plan.recovery_bound_ms / 1000} s`;
@@ -115,13 +118,16 @@ export function brokenPromiseOf({ payload: { plan, verdict, run } }: Run, violat
   const checkedModel = violation.checker === "linearizability" ? "linearizable" : run.model;
   const ofWorkload = verdict.workloads?.find(({ name }) => name === violation.workload);
   const model = ofWorkload?.consistency ?? verdict.consistency ?? isolationOf(verdict)?.level ?? checkedModel;
-  const modelPromise =
-    model in modelMeanings ? `${model}. ${modelMeanings[model]}` : `the rules of the model "${model}".`;
   const object = violation.window?.object;
   const ofObject = object && `each object behaves as its model "${object.model}" says`;
   const ownPromise = ofObject ?? promiseByClass.get(violation.class);
-  const promise = ownPromise === undefined ? modelPromise : `${ownPromise}.`;
-  return `The promise that was tested: ${promise}`;
+  if (ownPromise !== undefined) return `The promise that was tested: ${ownPromise}.`;
+  if (model in modelMeanings) return `The promise that was tested: ${model}. ${modelMeanings[model]}`;
+
+  const { question } = verdict.checkers.find((result) => hasReported(result, violation)) ?? {};
+  return question === undefined
+    ? `The promise that was tested: the rules of the model "${model}".`
+    : `Minos has tested ${question}.`;
 }
 
 /** The window of a violation's cause. A verdict that `judge` has not made has none, and gets the violation's moment. */
