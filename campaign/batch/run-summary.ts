@@ -94,7 +94,7 @@ export type SeenViolation = Pick<
   Violation,
   "class" | "checker" | "fingerprint" | "message" | "documented" | "known" | "logLine" | "splitBrain"
 > &
-  Partial<Pick<Violation, "timeNs" | "window" | "trial" | "workload" | "name">>;
+  Partial<Pick<Violation, "timeNs" | "window" | "trial" | "workload" | "name" | "wasFoundBefore">>;
 
 /** Copies the fields of a violation that a summary keeps. */
 export function withoutProof(violation: SeenViolation) {

@@ -40,7 +40,9 @@ interface TransientFailure {
  */
 function transientFailureOf({ run, cell, result }: DrawnRun): TransientFailure | null {
   const { violations = [], find = "" } = result;
-  const mayBeLoss = violations.some(
+  // A run goes on after a wrong answer that its hunt has found before, so that one has not ended it.
+  const decisive = violations.filter(({ wasFoundBefore }) => wasFoundBefore !== true);
+  const mayBeLoss = decisive.some(
     (violation) => violation.class === "lost effect" || signatureOf([violation]).isLoss === true,
   );
   if (violations.length === 0 || mayBeLoss) return null;

@@ -203,6 +203,27 @@ describe("a run", () => {
     expect(cells.filter((cell) => cell.on_violation !== undefined)).toEqual([]);
   });
 
+  test("still goes on if the loss was only an object's answer that the hunt had found before", () => {
+    const { make, begin } = sessionOf();
+    const window = { fromNs: 0, likelyNs: 0, toNs: 1, object: { model: "stream", writes: [], undoneWrites: 2 } };
+    const oldAnswer = {
+      class: "wrong answer",
+      checker: "c",
+      fingerprint: "f",
+      message: "",
+      window,
+      wasFoundBefore: true,
+    } as const;
+    const withOldAnswer = (cell: Cell): RunSummary => {
+      const result = failureIn("churn", "missed event")(cell);
+      return { ...result, violations: [...(result.violations ?? []), oldAnswer] };
+    };
+
+    const cells = [make(withOldAnswer), make(withOldAnswer), begin()];
+
+    expect(cells.map((cell) => cell?.on_violation)).toEqual([undefined, undefined, "continue"]);
+  });
+
   test("never has both the family and the workload that have just failed for the fourth time", () => {
     const { make } = sessionOf();
     for (let failures = 0; failures < 3; failures += 1) make(staleReadInChurn);

@@ -122,7 +122,7 @@ export interface ModelledObject {
   readonly model: string;
   /** The names of all writes that were sent to the object, each once, with the latest first. */
   readonly writes: readonly string[];
-  /** Set if the wrong answer would have been right before this many of the object's latest acknowledged writes. */
+  /** Set if the wrong answer would have been right before this many of the object's latest acknowledged writes, and a fault lies in between. */
   readonly undoneWrites?: number;
 }
 

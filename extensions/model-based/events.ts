@@ -27,7 +27,7 @@ export interface ObjectProblem extends Problem {
   readonly journal: readonly JournalEntry[];
   /** The names of all writes in the object's life, each once, with the latest first. An older history lacks them. */
   readonly writes?: readonly string[];
-  /** Set if a wrong answer would have been right before this many of the latest acknowledged writes. */
+  /** Set if a wrong answer would have been right before this many of the latest acknowledged writes, and a fault lies in between. */
   readonly undone_writes?: number;
 }
 

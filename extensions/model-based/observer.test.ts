@@ -20,6 +20,8 @@ const copyOfN2 =
     request.function === "copy" && node === "n2" ? { outcome: "ok", output: change([...list]) } : undefined;
 const readsLackFirst: Flaw = (request, _node, list) =>
   request.function === "add" ? undefined : { outcome: "ok", output: list.slice(1) };
+const readsLackLast: Flaw = (request, _node, list) =>
+  request.function === "list" ? { outcome: "ok", output: list.slice(0, -1) } : undefined;
 const ignoresWrites: Flaw = (request) =>
   request.function === "add" ? { outcome: "info", error: "timeout" } : undefined;
 
@@ -55,19 +57,29 @@ describe("a wrong answer", () => {
     expect((await run.end())?.valid).toBe(false);
   });
 
-  test("says so if it comes from an earlier state of the object", async () => {
-    const lacksLastTwo: Flaw = (request, _node, list) =>
-      request.function === "list" ? { outcome: "ok", output: list.slice(0, -2) } : undefined;
-    const run = await afterGoodTrial(lacksLastTwo);
+  test("says so if it comes from a state before a fault", async () => {
+    const run = beginRun();
+    await run.trial();
+    run.flaw = (request, _node, list) =>
+      request.function === "list" ? { outcome: "ok", output: list.slice(0, 2) } : undefined;
 
     await run.trial();
 
     expect(run.seenLive[0]).toMatchObject({
       message: expect.stringMatching(
-        /\. That answer would have been right before the object's last 2 acknowledged writes\.$/,
+        /\. That answer would have been right before the object's last \d+ acknowledged writes\.$/,
       ),
-      window: { object: { undoneWrites: 2 } },
+      window: { object: { undoneWrites: expect.any(Number) } },
     });
+  });
+
+  test("is not taken for lost data if it lacks only writes that came after the latest fault", async () => {
+    const run = await afterGoodTrial(readsLackLast);
+
+    await run.end();
+
+    expect(run.problems()[0]).toMatchObject({ kind: "wrong answer" });
+    expect(run.problems()[0]).not.toHaveProperty("undone_writes");
   });
 
   test("is shown in the report, above the operations that came before it", async () => {

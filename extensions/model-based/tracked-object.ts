@@ -38,6 +38,8 @@ export class TrackedObject {
   #disturbance: Disturbance;
   #audited: { readonly state: unknown; readonly timeNs: TimeNs };
   #stateBeforeLastWrite: unknown;
+  /** How many writes were acknowledged since a fault last began or ended, or a node exited. */
+  #writesSinceDisturbance = 0;
 
   constructor(
     readonly key: string,
@@ -78,6 +80,7 @@ export class TrackedObject {
     for (const kind of faults) this.#disturbance.faults.add(kind);
     for (const node of restarted) this.#disturbance.restarted.add(node);
     this.#isCalm = false;
+    this.#writesSinceDisturbance = 0;
   }
 
   /** Notes that the faults are over, and that the replicas have had their time. */
@@ -136,6 +139,7 @@ export class TrackedObject {
       return;
     }
 
+    if (isWrite) this.#writesSinceDisturbance += 1;
     if (!isWrite) tally.wouldNoticeLoss ||= this.#needsLastWrite(request, seen);
     else if (possible.states[0] !== before) this.#stateBeforeLastWrite = before;
   }
@@ -165,7 +169,7 @@ export class TrackedObject {
     const hasAnswer = problem.kind !== "unanswered operation";
     if (hasAnswer && this.possible.isExplainedByLateWrite(problem, problem.seen)) return this.giveUp(lateWrite);
 
-    const undoneWrites = problem.kind === "wrong answer" ? this.possible.writesUndoneBy(problem, problem.seen) : null;
+    const undoneWrites = this.#writesUndoneByFault(problem);
     this.whyOver = "it has contradicted its model";
     this.site.onProblem({
       ...problem,
@@ -177,6 +181,18 @@ export class TrackedObject {
       writes: this.#latestWrites(),
       ...(undoneWrites !== null && { undone_writes: undoneWrites }),
     });
+  }
+
+  /**
+   * How many acknowledged writes a fault seems to have undone, or null. A mistake in the system's logic often gives an answer that was
+   * right a few writes ago too, so at least one of those writes must be older than the latest disturbance.
+   */
+  #writesUndoneByFault(problem: Problem): number | null {
+    if (problem.kind !== "wrong answer") return null;
+
+    // The violation stands whether or not Minos can explain it.
+    const count = orElse(null, () => this.possible.writesUndoneBy(problem, problem.seen));
+    return count !== null && count > this.#writesSinceDisturbance ? count : null;
   }
 
   #latestWrites(): readonly string[] {
