@@ -39,3 +39,7 @@ export interface ServiceRelays {
 /** The runs of a hunt tell each other by states with this prefix which kinds of requests they have hit. */
 export const prefixOfHit = "hit request ";
 export const isHitOfRequest = (state: string): boolean => state.includes(prefixOfHit);
+
+/** By states with this prefix, the runs of a hunt tell each other which site of a lost id each has reported first. */
+export const prefixOfSite = "site of a loss: ";
+export const isSiteOfLoss = (state: string): boolean => state.includes(prefixOfSite);

@@ -25,7 +25,7 @@ import { openAndPerformBatch, runOptionsOf, sessionOf } from "./campaign.js";
 import type { HuntFlags } from "./hunt.js";
 import type { HuntOfMode } from "../extension.js";
 import { openHunt, type OpenHunt } from "./hunt-folder.js";
-import { isHitOfRequest } from "../../cluster/index.js";
+import { isHitOfRequest, isSiteOfLoss } from "../../cluster/index.js";
 
 /** The options of `minos run` that only a hunt on real nodes takes. */
 // prettier-ignore
@@ -91,8 +91,10 @@ async function perform(flags: HuntFlags, terminal: Terminal): Promise<ExitCode> 
   // The hunt's folder does not store the parked bugs, so a resumed hunt accepts those that were parked meanwhile.
   const { speed: _speed, ...ofEveryRun } = withParkedRegressions(work.words ?? {});
   const words = { ...ofEveryRun, crashPointFile: memoryFileOf(open) };
-  // An application has no version that would tell a change of its code. So each new hunt breaks all requests again.
-  if (record.tally.endedRuns.length === 0) forgetStates(words.crashPointFile, isHitOfRequest);
+  // An application has no version that would tell a change of its code. So each new hunt breaks all requests again,
+  // and counts the sites of its losses anew.
+  const isAboutApplication = (state: string): boolean => isHitOfRequest(state) || isSiteOfLoss(state);
+  if (record.tally.endedRuns.length === 0) forgetStates(words.crashPointFile, isAboutApplication);
 
   const parked = parkedBugsOf(hunt);
   const foreign = parkedFoldersIn(defaultRegressions).filter((folder) => !parked.some(({ link }) => link === folder));

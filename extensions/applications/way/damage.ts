@@ -1,5 +1,6 @@
 // Makes the events that say where a run's missing ids were lost, and which of its ids with two effects were stored twice.
 // The checker cannot tell either, because the history lacks the requests.
+import { prefixOfSite } from "../../../cluster/index.js";
 import type { History } from "../../../history/index.js";
 import type { SharedStates } from "../../../run/index.js";
 import { effectsAwaited, insertsRepeated, lossesLocated } from "../effects/events.js";
@@ -8,8 +9,7 @@ import type { RequestCollector } from "../requests/collector.js";
 import { repeatedInsertsOf, submissionsWithTwoEffects } from "./repeated-inserts.js";
 import { sitesOfLosses } from "./sites.js";
 
-/** The text by which a run tells the later runs of its hunt which site it was reported with. */
-const stateOfSite = (site: string): string => `lost ${site}`;
+const stateOfSite = (site: string): string => `${prefixOfSite}${site}`;
 
 /** Reads the requests only if an effect is missing after a wait, or has come twice. */
 export async function eventsOfDamage(

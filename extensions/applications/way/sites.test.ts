@@ -238,7 +238,18 @@ test("two flaws that always come together take turns at naming the runs of a hun
   expect(sites).toEqual(["at a failed POST /charges", `at ${select}`, "at a failed POST /charges"]);
 });
 
-test("the ids that may only have been in the batch of a lost one never name a run", async () => {
+test("an id that was taken in one request with a lost one never names a run", async () => {
+  const takesBoth: Step = (atMs, id) => request(atMs, "BRPOP jobs", { server: "queue", ids: [id, id + 1] });
+
+  const sites = await firstSitesOfHunt([
+    [insert, enqueue, takesBoth, read, refusedCall],
+    [insert, enqueue],
+  ]);
+
+  expect(new Set(sites)).toEqual(new Set(["at a failed POST /charges"]));
+});
+
+test("an id that may only have waited behind a lost one never names a run", async () => {
   const sites = await firstSitesOfHunt([
     [...queued, read, refusedCall],
     [...queued, read],

@@ -32,7 +32,7 @@ interface Visit {
   /** Whether the server has sent it to the caller unasked. */
   readonly isPushed?: boolean;
   /**
-   * Whether this request is the last one on its connection. Minos sees an answer as it leaves the server, so a connection that
+   * Whether the caller has gone on with another connection after this request. Minos sees an answer as it leaves the server, so a connection that
    * has ended at that moment may not have delivered it.
    */
   readonly endsConnection?: boolean;
@@ -245,19 +245,33 @@ function possibleSitesOf(visits: readonly Visit[], traffic: Traffic): readonly S
 interface LocatedId {
   readonly id: string;
   readonly sites: readonly Site[];
+  readonly requests: ReadonlySet<TracedRequest>;
 }
 
 /** Says how many earlier runs of a hunt were reported with this site first. */
 type CountOfFinds = (site: string) => number;
 
+const siteOfGroup = ([first]: readonly LocatedId[]): string => first?.sites[0]?.site ?? "";
+
 /**
- * A hunt knows a run by its first site, so a frequent flaw would hide a rarer one in the same runs. The site that has been first least
- * often therefore moves to the front. A site before a request does not, because its ids may only have been in the batch of another.
+ * Whether the ids of one site cannot all have been lost along with the others. An id may have been in the same batch as
+ * another, and then shares a request with it. One that was lost before a request may also have waited behind another.
+ */
+function isIndependent(alike: readonly LocatedId[], all: readonly LocatedId[]): boolean {
+  const ofOthers = new Set(all.filter((other) => !alike.includes(other)).flatMap(({ requests }) => [...requests]));
+  const isOfOwnBatch = ({ requests }: LocatedId): boolean => ![...requests].some((request) => ofOthers.has(request));
+  return siteOfGroup(alike).startsWith("at ") && alike.some(isOfOwnBatch);
+}
+
+/**
+ * A hunt knows a run by its first site, so a frequent flaw would hide a rarer one in the same runs. Of the independent sites,
+ * the one that has been first least often therefore moves to the front.
  */
 function withRarestFirst(groups: readonly (readonly LocatedId[])[], countOfFinds: CountOfFinds) {
-  const siteOf = ([first]: readonly LocatedId[]): string => first?.sites[0]?.site ?? "";
-  const candidates = groups.filter((alike, index) => index === 0 || siteOf(alike).startsWith("at "));
-  const [rarest] = candidates.toSorted((first, second) => countOfFinds(siteOf(first)) - countOfFinds(siteOf(second)));
+  const candidates = groups.filter((alike, index) => index === 0 || isIndependent(alike, groups.flat()));
+  const [rarest] = candidates.toSorted(
+    (first, second) => countOfFinds(siteOfGroup(first)) - countOfFinds(siteOfGroup(second)),
+  );
 
   return rarest === undefined ? groups : [rarest, ...groups.filter((alike) => alike !== rarest)];
 }
@@ -322,6 +336,7 @@ export function sitesOfLosses(
   const located = [...lost].map((submission) => ({
     id: submission.id,
     sites: possibleSitesOf(wayOf(submission), traffic),
+    requests: index.certainRequestsOf(Number(submission.id)),
   }));
   return groupedBySite(located, countOfFinds).map((alike) => ({
     ...alike[0]?.sites[0],
