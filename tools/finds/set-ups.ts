@@ -76,16 +76,24 @@ export function ordersWithSettings(queue: string, settings: readonly string[], b
   return { name: `${queue}-${flaws}`, bugs, prepare };
 }
 
+const anyOf = (...patterns: readonly RegExp[]): RegExp => new RegExp(patterns.map(({ source }) => source).join("|"));
+
 /**
  * bench/FINDS.md describes the bugs that these releases have by themselves. For example, a start of NATS deletes messages that
  * should never expire, which its model sends to the subject `lasting`, and it deletes a stream after a failed read of one block.
  * It does not sync a block that it has compacted either, so a power cut drops one write of megabytes at the start of that block.
+ * And a watcher on a server with a damaged file skips changes.
  */
 const releases = {
   etcd: { options: [], ownBugs: /object lease-|lease ended early|consistent_index|crc mismatch|folder of \S+snap\/db/ },
   nats: {
     options: ["--set", "sync_interval=always"],
-    ownBugs: /\.lasting"|"read \S+\.blk" of \w+ fail|not synced its write of \d{7,} bytes at byte 0 of \S+\.blk/,
+    ownBugs: anyOf(
+      /(?:message-get|replica-messages) \S+\.lasting"/,
+      /"read \S+\.blk" of \w+ fail/,
+      /not synced its write of \d{7,} bytes at byte 0 of \S+\.blk/,
+      /injected "damage-file.* A watcher on/,
+    ),
   },
 } as const;
 
