@@ -7,7 +7,7 @@ import { groupBy } from "../checker/index.js";
 import { formatDuration, plural } from "../common/index.js";
 import { describeFault, type Fault } from "../nemesis/index.js";
 import { allowingCode } from "../plan/index.js";
-import { classesOfSignature, quoted } from "../run/index.js";
+import { classesOfSignature, describeSymptoms, quoted } from "../run/index.js";
 import { folded, labelled } from "./labelled.js";
 import { fromHere } from "./perform-run.js";
 
@@ -22,10 +22,7 @@ export function openingLines(find: Find): readonly string[] {
   const faults = `${injected.length} began before the violation, in ${plural(trialsOf(find).length, "trial")}`;
   return [
     ...folded("recorded", summary),
-    ...folded(
-      "looks for",
-      signature.isSplitBrain === true ? "a split brain" : classesOfSignature(signature).join(", "),
-    ),
+    ...folded("looks for", describeSymptoms(signature).join(", ")),
     labelled("faults", faults),
   ];
 }

@@ -90,6 +90,7 @@ export {
   certainByMs,
   classesOfSignature,
   damagedByMs,
+  describeSymptoms,
   hasShapeOf,
   matches,
   namesItsBug,

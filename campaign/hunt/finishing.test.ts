@@ -289,8 +289,9 @@ describe("the finds of a hunt", () => {
   test("a split brain does not join a plain loss that needs the same faults", () => {
     const splitBrain = { ...violationAfter(["partition"]), splitBrain: {} } as SeenViolation;
     const record = huntWith(violationAfter(["partition"]), splitBrain, violationAfter(["partition"]));
+    const signature = { ...signatureNeeding(["partition"]), isSplitBrain: false };
 
-    record.repeated(0, confirmedWith(["partition"]));
+    record.repeated(0, { ...confirmedWith(["partition"]), signature });
 
     expect(runsOfFinds(record)).toEqual([[1, 3], [2]]);
   });

@@ -46,7 +46,7 @@ test("the same symptom under other faults is not excused", () => {
 test("a plain loss does not excuse a split brain after the same faults", () => {
   const splitBrain = { ...violationAfter(["kill"]), splitBrain: {} } as Violation;
 
-  expect(excused([splitBrain])).toEqual([false]);
+  expect(excused([splitBrain], { ...lossAtKill, split_brain: false })).toEqual([false]);
   expect(excused([splitBrain], { ...lossAtKill, split_brain: true })).toEqual([true]);
 });
 

@@ -4,7 +4,6 @@
 // doubt is decided against the excuse.
 import type { BugOfRegression } from "../prepare/bug-of-regression.js";
 import {
-  apartFromSplitBrains,
   areClassesOfLoss,
   hasShapeOf,
   matches,
@@ -44,7 +43,7 @@ export function violationsOfBug<Seen extends Symptom & { readonly fingerprint: s
   const { side_effects: sideEffects = [], documented = false } = bug;
   // A weakness that the system documents must not stand for a bug that it does not.
   const isOwn = (violation: Seen): boolean =>
-    matches(apartFromSplitBrains(signature), violation) && (!documented || violation.documented !== undefined);
+    matches(signature, violation) && (!documented || violation.documented !== undefined);
   const isSideEffect = (violation: Seen): boolean =>
     sideEffects.includes(sideEffectNameOf(violation)) && !hasShapeOf(signature, violation);
 

@@ -69,7 +69,7 @@ const classesOfSeveralBugs = ["assertion", "missed event"];
 
 /**
  * Whether a violation may be lost data. A stale read is not if its evidence is the system's own log of decided
- * commands, which shows that the write still exists. A wrong answer of an object is, if it comes from an earlier state.
+ * commands, which shows that the write still exists. A wrong answer of an object is, if it comes from a state before a fault.
  */
 function mayBeLoss({ class: name, evidence, window }: Symptom): boolean {
   if (window?.object?.undoneWrites !== undefined) return true;
@@ -172,21 +172,12 @@ export const namesItsBug = ({ crash, site, fingerprints, classes }: Signature): 
   crash !== undefined || site !== undefined || (fingerprints !== undefined && classes.includes("assertion"));
 
 /**
- * A short split brain goes unnoticed, so the repeats of a plain loss may show one. But a plain loss must not explain or excuse a
- * split brain in another run, which may be a worse bug after the same faults.
- */
-export const apartFromSplitBrains = (signature: Signature): Signature => ({
-  ...signature,
-  isSplitBrain: signature.isSplitBrain ?? false,
-});
-
-/**
  * Adds to a signature the conditions that its failure needs. Without any, nothing ties a loss under another class to this
  * bug, so only its own classes count then.
  */
 export function withCause({ requests: _requests, ...shape }: Signature, conditions: Conditions | undefined): Signature {
   if (namesItsBug(shape) || conditions === undefined) return shape;
-  return { ...apartFromSplitBrains(shape), conditions, ...(sizeOfCause(conditions) === 0 && { isLoss: false }) };
+  return { ...shape, conditions, ...(sizeOfCause(conditions) === 0 && { isLoss: false }) };
 }
 
 /** The name under which a bug lists a violation that has come with it. All lost ids have one fingerprint, so their sites count too. */
@@ -201,6 +192,18 @@ export const areClassesOfLoss = (classes: readonly string[]): boolean =>
 export const classesOfSignature = ({ classes, isLoss = false }: Signature): readonly string[] => [
   ...new Set([...classes, ...(isLoss ? classesOfLoss : [])]),
 ];
+
+/** Names the symptoms of a failure for the user, as in `["lost write", "stale read"]`. */
+export function describeSymptoms(signature: Signature): readonly string[] {
+  const { fingerprints, isSplitBrain, isLoss = false, model } = signature;
+  if (fingerprints !== undefined) return fingerprints;
+  if (isSplitBrain === true) return ["violation with a split brain"];
+
+  const names = classesOfSignature(signature).map((name) =>
+    name === "wrong answer" && model !== undefined ? `${name} of the model ${model}` : name,
+  );
+  return isLoss ? [...names, "answer of an object from before a fault"] : names;
+}
 
 type Timed = Partial<Pick<Violation, "timeNs" | "window">>;
 

@@ -11,8 +11,8 @@ export const bugFields = {
   classes: strings,
   /** The fingerprints of failed assertions. The known-bad build must fail one of these, and not just any assertion. */
   fingerprints: v.exactOptional(strings),
-  /** The known-bad build must show a split brain, and not just any loss. */
-  split_brain: v.exactOptional(v.literal(true)),
+  /** Whether the bug comes with a split brain. Absent if it has shown both with and without one. */
+  split_brain: v.exactOptional(v.boolean()),
   /** The kind of the log line with which the bug crashes a node (`kindOfCrash`). */
   crash: v.exactOptional(text),
   /** The model of the objects that show the bug. */

@@ -141,7 +141,7 @@ function draftOf(search: Search, path: string) {
     took_ms: Math.ceil(checkMs + longerRunMs),
     classes: [...classesOfSignature(signature)],
     ...(signature.fingerprints !== undefined && { fingerprints: [...signature.fingerprints] }),
-    ...(signature.isSplitBrain === true && { split_brain: true as const }),
+    ...(signature.isSplitBrain !== undefined && { split_brain: signature.isSplitBrain }),
     ...(crash !== undefined && { crash }),
     ...(model !== undefined && { model }),
     ...(site !== undefined && { site }),

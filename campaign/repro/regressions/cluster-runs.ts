@@ -23,7 +23,7 @@ export interface CiContext {
   readonly onProgress?: (text: string) => void;
 }
 
-/** The faults of one regression may provoke a bug that is parked in the same folder, `root`, which must not make it red. */
+/** Lets the runs recognise the bugs that are parked in `root`. The faults of another regression may provoke them, which must not make it red. */
 export const withParkedBugsIn = <Context extends CiContext>(root: string, context: Context): Context =>
   parkedFoldersIn(root).length === 0 ? context : { ...context, parkedIn: root };
 
@@ -66,7 +66,7 @@ export async function runOnCluster(run: ClusterRun, context: CiContext): Promise
   return { ...interrupted, outcome: { kind: "crashed", why: "interrupted", exitCode: exitCodes.unknown } };
 }
 
-/** A run that a known bug has ended says nothing about any other, so it is made up to this many times. */
+/** A run that a known bug has ended gives no figure. Minos tries such a run at most this many times. */
 const maxTriesAtKnownBug = 3;
 
 /** Makes one run, and reads its operations. Returns its outcome instead if it was not valid. */

@@ -19,6 +19,8 @@ interface Behaviour {
   /** The same for the known-bad build. */
   readonly knownBadFailsIn?: number | null;
   readonly effects?: readonly string[];
+  /** The class of each violation. */
+  readonly name?: string;
   readonly fingerprint?: string;
   /** The kinds of the faults before each violation. */
   readonly faults?: readonly string[];
@@ -39,7 +41,7 @@ const script = `
 
   const trials = Array.from({ length: Math.min(passes, failsIn) }, (_, index) => ({ trial: index + 1, begin_ns: index, effects }));
   const window = { fromNs: 0, likelyNs: 0, toNs: failsIn, conditions: { within: faults, before: faults } };
-  const violation = { class: "assertion", checker: "assertions", fingerprint, message: "Two leaders.", timeNs: failsIn, window };
+  const violation = { class: behaviour.name ?? "assertion", checker: "assertions", fingerprint, message: "Two leaders.", timeNs: failsIn, window };
   if (behaviour.isParked && process.argv.includes("--known-bugs")) violation.known = { link: "regressions/open", isAccepted: true };
   console.log(JSON.stringify({
     valid: unknown ? "unknown" : !fails,
@@ -253,7 +255,9 @@ async function add(behaviour: Behaviour, { knownBad = null as string | null, bud
   const { folder, context } = projectWith(behaviour);
   const file = { options: {}, faults: [kill], requirements: {}, workloadOptions: {} };
   const { plan } = await prepareRun({ flags: { on: "local", nodes: 3, seed: 1 }, file });
-  const violations = [{ class: "assertion", checker: "assertions", fingerprint: "one leader", timeNs: 6e9 }];
+  const violations = [
+    { class: behaviour.name ?? "assertion", checker: "assertions", fingerprint: "one leader", timeNs: 6e9 },
+  ];
   const repro = { path: folder, plan, valid: false, summary: "", violations } as unknown as StoredRepro;
 
   return { addAgain: () => createRepeatsRegression(repro, { ...context, knownBad, budgetMs }) };
@@ -271,6 +275,12 @@ test("a new regression has its measured rate, what its trials did, and a loop th
     clean: { trials: 6, clusters: 6 },
   });
   expect(run).toMatchObject({ nemesis: { trials: [{ composition: "loop", times: 1 }] } });
+});
+
+test("a new regression whose repeats had no split brain says so", async () => {
+  const { file } = await (await add({ failsIn: 1, name: "lost write" })).addAgain();
+
+  expect(file).toMatchObject({ cause: { within: ["kill"] }, split_brain: false });
 });
 
 test("when the time is over, no regression is added, and the same command goes on from its runs", async () => {

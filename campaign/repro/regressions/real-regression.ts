@@ -194,10 +194,10 @@ function otherKnownBugIn(run: RunSummary, regression: RepeatsToPerform): string 
 }
 
 function describeOtherBug(violation: SeenViolation | undefined, signature: Signature): string {
-  const { conditions, site, isSplitBrain = false } = signature;
-  if (isSplitBrain && violation?.splitBrain === undefined)
+  const { conditions, site, isSplitBrain } = signature;
+  if (isSplitBrain === true && violation?.splitBrain === undefined)
     return "this violation came without the split brain for which the regression was added";
-  if (!isSplitBrain && violation?.splitBrain !== undefined)
+  if (isSplitBrain === false && violation?.splitBrain !== undefined)
     return "this violation came with a split brain, and the regression was added for one without";
   const otherSite = violation?.window?.site;
   if (site !== undefined && otherSite !== undefined && otherSite !== site)

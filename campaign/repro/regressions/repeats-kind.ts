@@ -3,6 +3,7 @@
 import { join } from "node:path";
 import { formatDuration, plural } from "../../../common/index.js";
 import { sourceOf, withRelativePaths } from "../../../plan/index.js";
+import { describeSymptoms, signatureOfRegression } from "../../../run/index.js";
 import { describeRate } from "../trials/rate-text.js";
 import { assertBugOfBuild, type StoredRepro } from "../repro.js";
 import { fixedConfidence, isExactEnough } from "../trials/measurement.js";
@@ -51,12 +52,10 @@ function requirementsOf(regression: RepeatsRegression): readonly string[] {
 
 /** Says what a parked bug lets pass, because a wide cause or a side effect can hide a second bug. */
 function describeExcuse(regression: RepeatsRegression): readonly string[] {
-  const { classes, fingerprints = classes, crash, model, site, cause, side_effects: sideEffects = [] } = regression;
+  const { crash, site, cause, side_effects: sideEffects = [] } = regression;
   const conditions = [...(cause?.within ?? []), ...(cause?.before ?? [])];
 
-  const symptoms = fingerprints.map((name) =>
-    name === "wrong answer" && model !== undefined ? `${name} of the model ${model}` : name,
-  );
+  const symptoms = describeSymptoms(signatureOfRegression(regression));
   const scope = [
     crash === undefined ? [] : `with the log line "${crash}"`,
     site ?? [],

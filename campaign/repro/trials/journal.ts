@@ -44,7 +44,9 @@ const entrySchema = v.looseObject({
   trials: v.array(strings),
   seenAfterTrials: v.nullable(count),
   symptom: v.nullable(v.object({ class: v.string(), workload: v.nullable(v.string()) })),
-  failure: v.optional(v.object({ message: v.string(), conditions: v.optional(conditionsSchema) })),
+  failure: v.optional(
+    v.object({ message: v.string(), conditions: v.optional(conditionsSchema), isSplitBrain: v.optional(v.boolean()) }),
+  ),
   otherViolations: v.optional(strings),
   requests: v.optional(v.array(v.object({ link: v.string(), kind: v.string() }))),
   tookMs: v.number(),

@@ -11,7 +11,7 @@ import { certainByMs, damagedByMs, matches, type Reached, type Signature } from 
 import { exitCodes, sideEffectNameOf } from "../../../run/index.js";
 import { kindOfRun, rulesOutGreen, type RunKind } from "../../batch/account.js";
 import { isStarved } from "../../batch/parallel.js";
-import type { RunSummary } from "../../batch/run-summary.js";
+import type { RunSummary, SeenViolation } from "../../batch/run-summary.js";
 import { symptomOf, type Symptom } from "./find.js";
 import { hasLoop, loopedTrialsOf } from "./loop.js";
 
@@ -45,7 +45,11 @@ export interface Outcome {
   /** How the failure has shown. Null unless the run has `failed`. */
   readonly symptom: Symptom | null;
   /** The message of the failure, and what the faults had done by then. Absent unless the run has `failed`. */
-  readonly failure?: { readonly message: string; readonly conditions?: Conditions | undefined };
+  readonly failure?: {
+    readonly message: string;
+    readonly conditions?: Conditions | undefined;
+    readonly isSplitBrain?: boolean | undefined;
+  };
   /** The names (`sideEffectNameOf`) of the violations that are not the failure, the worst first. Absent if there are none. */
   readonly otherViolations?: readonly string[];
   /** Set if the run is unknown because of the test itself, as when a fault has missed, and not because of the machine. */
@@ -94,7 +98,7 @@ export function outcomeOf(run: RunSummary, trials: readonly JsonValue[], signatu
     trials: passes.map((effects) => [...effects, ...looks]),
     seenAfterTrials: isInFirstPass ? begun.length : null,
     symptom: failure === undefined ? null : symptomOf(failure),
-    ...(failure !== undefined && { failure: { message: failure.message, conditions: failure.window?.conditions } }),
+    ...(failure !== undefined && { failure: detailsOf(failure) }),
     ...(others.length > 0 && { otherViolations: [...new Set(others.map(sideEffectNameOf))] }),
     ...(isTestAtFault(run) && { isTestAtFault: true }),
     ...(requests !== undefined && { requests: requests.map(({ link, kind }) => ({ link, kind })) }),
@@ -103,6 +107,12 @@ export function outcomeOf(run: RunSummary, trials: readonly JsonValue[], signatu
     report: run.report ?? null,
   };
 }
+
+const detailsOf = ({ message, window, splitBrain }: SeenViolation) => ({
+  message,
+  conditions: window?.conditions,
+  ...(splitBrain !== undefined && { isSplitBrain: true }),
+});
 
 function isTestAtFault(run: RunSummary): boolean {
   const [reason] = run.unknown ?? [];

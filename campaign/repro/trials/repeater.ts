@@ -285,7 +285,16 @@ export const sideEffectsIn = (search: Search): readonly string[] => [
 export const provenCauseOf = (search: Search): Conditions | undefined =>
   commonConditions(failuresIn(search).map(({ failure }) => failure?.conditions));
 
-export const provenSignatureOf = (search: Search): Signature => withCause(search.find.signature, provenCauseOf(search));
+/**
+ * Which violations are the bug of a search. A short split brain goes unnoticed, so the repeats of a plain loss may show one. If none
+ * has, a split brain after the same faults is another bug, which this one must neither explain nor excuse.
+ */
+export function provenSignatureOf(search: Search): Signature {
+  const signature = withCause(search.find.signature, provenCauseOf(search));
+  const hasSplitBrain = failuresIn(search).some(({ failure }) => failure?.isSplitBrain === true);
+  const isPlain = signature.conditions !== undefined && signature.isSplitBrain === undefined && !hasSplitBrain;
+  return isPlain ? { ...signature, isSplitBrain: false } : signature;
+}
 
 export interface ProcessRunOptions {
   /** The file of the `minos` program. Default: the built one. */

@@ -112,6 +112,8 @@ export function brokenPromiseOf({ payload: { plan, verdict, run } }: Run, violat
     ["replica divergence", "all replicas agree on their data"],
     ["lost effect", "each accepted id has its effect in the end"],
     ["duplicate effect", "no id has its effect twice"],
+    ["overlapping jobs", "only one job of a key runs at a time"],
+    ["key with two bodies", "each retry with an idempotency key has the body of the first call"],
     ["reordered effect", "the ids of one key have their effects in the order of their submits"],
   ]);
 
