@@ -121,8 +121,11 @@ export function decisiveStepOf(allSteps: readonly Step[], { violation }: Scene):
   const ofUsedUpTry = decisiveOfUsedUpTry(steps);
   if (ofUsedUpTry !== undefined) return ofUsedUpTry;
 
+  // A loss has a site only if Minos can read ids in the requests. An id that none has named has then stayed where it was submitted.
+  const submit = violation.window?.site === undefined ? undefined : steps.findLast(({ type }) => type === "submit");
+  const last = steps.findLast((step) => isCertain(step) && isSubstantial(step)) ?? submit;
+
   // What has hit the node that had the id last comes first, and then the latest of the other faults.
-  const last = steps.findLast((step) => isCertain(step) && isSubstantial(step));
   const sinceLast = last === undefined ? [] : steps.slice(steps.indexOf(last));
   return firstDisturbed(atNodesOf(last, sinceLast)) ?? firstDisturbed(steps.toReversed());
 }

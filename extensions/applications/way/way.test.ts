@@ -5,6 +5,7 @@ import { call, failedId, healthyId, laterId, listing, request } from "../testing
 import { sampleApplication, take, work } from "../testing/sample-application.js";
 import { rowsOf, type Way } from "./way.js";
 import { waysOf } from "./figure.js";
+import { lossesLocated } from "../effects/events.js";
 import { requestBroken } from "../requests/events.js";
 
 const textsOf = (way: Way | null): readonly string[] => (way === null ? [] : rowsOf(way).map(({ text }) => text));
@@ -320,4 +321,20 @@ test("the story names the end of a worker that was to retry, although it had loo
   );
 
   expect(sentences[2]).toMatch(/^At 2\.300 s, worker .*, and after that the call never came again/);
+});
+
+test("an id that no request has named is blamed on the first end of the node that accepted it, and not on a later one", () => {
+  const detail = { code: null, signal: "SIGKILL", log_tail: [] };
+  const deathAt = (atMs: number) =>
+    ({ type: "node", time: atMs * 1e6, node: "api", what: "exited", expected: true, detail }) as const;
+  const located = {
+    time: 41e9,
+    ...lossesLocated.of({ sites: [{ site: "at INSERT INTO jobs", ids: [String(failedId)] }] }),
+  };
+  const ofHealthyId = [request(1001, "INSERT INTO jobs", { caller: "api", ids: [healthyId] })];
+
+  const input = sampleApplication([deathAt(2300), deathAt(8000), located]);
+  const { sentences } = told({ ...input, readLines: () => ofHealthyId });
+
+  expect(sentences[1]).toBe("At 2.300 s, api went down.");
 });
