@@ -221,6 +221,15 @@ test("a pair that only a single node has tried still gets its turn in a group", 
   expect(firstInGroups.flatMap(({ begunFamilies }) => begunFamilies).toSorted()).toEqual(families);
 });
 
+test("where a single node is the usual size, its runs go through the families although no group has tried them", () => {
+  const choices = [{ nodes: 1, weight: 20, pairs: pairsOf(keyValue, families) }, ...oneSet];
+
+  const runs = hunt({ runs: 3, choices, end: afterTwoTrials });
+
+  expect(runs.map(({ nodes }) => nodes)).toEqual([1, 1, 1]);
+  expect(runs.flatMap(({ begunFamilies }) => begunFamilies).toSorted()).toEqual(families);
+});
+
 test("after a run without one workload, new families come before those that only this workload has missed", () => {
   const withoutRegister = (turn: Turn): EndedTurn => after({ ...turn, workloads: ["set", "watch"] }, 2);
   const ended = hunt({ runs: 1, end: withoutRegister });

@@ -162,6 +162,12 @@ function queuedTurn<C extends Choice>(rotation: Rotation<C>, seed: number): Turn
       "the hunt cannot choose its next run, because no workload can be combined with any family of faults",
     );
   const choice = choiceFor(head, rotation, seed);
+  // The runs of a single node do not move the queue of the groups. Where most runs have one node, they would all get the
+  // same families, so they have a queue of their own.
+  const ofSingleNode = rotation.choices.filter(({ nodes }) => nodes === 1);
+  const hasOwnQueue = rotation.choices[0]?.nodes === 1 && ofSingleNode.length < rotation.choices.length;
+  if (choice.nodes === 1 && hasOwnQueue) return queuedTurn({ ...rotation, choices: ofSingleNode }, seed);
+
   const leftOut = choice.pairs.filter((pair) => !includesPair(queue, pair));
 
   // The run must have the pair at the head. A workload that is left out with that family cannot come along, and after
