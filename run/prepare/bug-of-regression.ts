@@ -11,7 +11,7 @@ export const bugFields = {
   classes: strings,
   /** The fingerprints of failed assertions. The known-bad build must fail one of these, and not just any assertion. */
   fingerprints: v.exactOptional(strings),
-  /** Whether the bug comes with a split brain. Absent if it has shown both with and without one. */
+  /** Whether the bug comes with a split brain. If this is absent, a split brain makes no difference. */
   split_brain: v.exactOptional(v.boolean()),
   /** The kind of the log line with which the bug crashes a node (`kindOfCrash`). */
   crash: v.exactOptional(text),
