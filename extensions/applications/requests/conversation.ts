@@ -8,6 +8,7 @@ import type { FrameContent } from "./ids.js";
 import type { Sighting } from "./kinds.js";
 import { protocolOf } from "./protocols/index.js";
 import { beginsTls, type Decoder, type Frame, type Message, type Side } from "./protocols/protocol.js";
+import { isPlainInsert } from "./protocols/sql.js";
 import { UnreadableDecoder } from "./protocols/unreadable.js";
 import type { RequestTrace } from "./trace.js";
 import type { TracedRequest } from "./events.js";
@@ -180,7 +181,12 @@ export class Conversation {
     if (request.ids.length === 0 && content.ids.length === 1)
       this.trace.ids.followKeys(request.kind, asked.content.frames, content.ids);
 
-    request.ids = this.#withIdsOfKeys(`answer to ${request.kind}`, content, union(request.ids, content.ids));
+    const subject = `answer to ${request.kind}`;
+    const isBatchInsert = request.ids.length > 1 && isPlainInsert(request.kind);
+    if (isBatchInsert && content.ids.length === 0)
+      this.trace.ids.learnKeysOfBatch(subject, content.frames, request.ids);
+
+    request.ids = this.#withIdsOfKeys(subject, content, union(request.ids, content.ids));
     request.answer = { time, summary: answer.summary };
 
     if (answer.isInTransaction === true)

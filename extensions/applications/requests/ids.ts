@@ -8,7 +8,7 @@
 //   HDEL unacked 5f0c…                                   names it too
 //
 // Other keys, such as the number of a row, take some jobs to learn (keys.ts).
-import { effectIds } from "../../../history/index.js";
+import { effectIds, itemAt } from "../../../history/index.js";
 import { GivenKeys } from "./keys.js";
 import { possibleKeysIn } from "./possible-keys.js";
 
@@ -73,6 +73,17 @@ export class SubmittedIds {
       if (id !== undefined && idsOfFrame.length === 1) this.#keys.learn(subject, keys, id);
       return found;
     });
+  }
+
+  /**
+   * Learns the keys that an insert of several rows has returned. Its answer lists the rows in the order of their `ids` in the
+   * request. If their numbers differ, as when an id has two rows, nothing tells which row belongs to which id.
+   */
+  learnKeysOfBatch(subject: string, frames: readonly FrameContent[], ids: readonly number[]): void {
+    const rows = frames.map(({ values }) => possibleKeysIn(values)).filter((keys) => keys.length > 0);
+    if (rows.length !== ids.length) return;
+
+    for (const [index, keys] of rows.entries()) this.#keys.learn(subject, keys, itemAt(ids, index));
   }
 
   /**

@@ -1,5 +1,6 @@
 // Plays an application whose jobs carry only the number of an order, and checks to which ids its requests are assigned.
 import { expect, test } from "vitest";
+import { itemAt } from "../../../history/index.js";
 import { Conversation } from "./conversation.js";
 import { link, recordingTrace, resp, submittedId } from "./testing/recording-trace.js";
 
@@ -26,11 +27,12 @@ class Application {
   readonly kinds = this.#recorded.trace.kinds.of(link);
 
   /** Sends a statement to PostgreSQL, and returns the ids that Minos has assigned to it. */
-  query(statement: string, parameters: readonly (Buffer | string)[], row: readonly string[] = []) {
+  query(statement: string, parameters: readonly (Buffer | string)[], ...rows: readonly (readonly string[])[]) {
     const parse = frame("P", `\0${statement}\0`, int16(0));
     const bind = frame("B", "\0\0", int16(0), ...valueList(parameters), int16(0));
     this.#database.read("caller", Buffer.concat([parse, bind, frame("S")]));
-    this.#database.read("server", Buffer.concat([frame("D", ...valueList(row)), frame("Z", "I")]));
+    const dataRows = rows.map((row) => frame("D", ...valueList(row)));
+    this.#database.read("server", Buffer.concat([...dataRows, frame("Z", "I")]));
     return this.#recorded.requests.at(-1)?.ids;
   }
 
@@ -41,14 +43,32 @@ class Application {
     return this.#recorded.requests.at(-1)?.ids;
   }
 
-  insertOrder() {
+  nextOrder() {
     const id = submittedId + this.#submitted;
     this.#submitted += 1;
     this.#recorded.trace.ids.add(id);
 
     this.lastOrder += 1;
-    this.query("INSERT INTO orders (mail) VALUES ($1) RETURNING id", [String(id)], [String(this.lastOrder)]);
     return { id, order: this.lastOrder };
+  }
+
+  insertOrder() {
+    const { id, order } = this.nextOrder();
+    this.query("INSERT INTO orders (mail) VALUES ($1) RETURNING id", [String(id)], [String(order)]);
+    return { id, order };
+  }
+
+  /** Sends ten batches of five orders with a statement that answers with their keys. Returns the ids of the last batch, and of its jobs. */
+  sendBatches(statement: string) {
+    const batches = Array.from({ length: 10 }, () => {
+      const batch = Array.from({ length: 5 }, () => this.nextOrder());
+      const rows = batch.map(({ order }) => [String(order)]);
+      this.query(statement, [`{${batch.map(({ id }) => id).join()}}`], ...rows);
+
+      const assigned = batch.map(({ order }) => this.command(["LPUSH", "jobs", `{"order": ${order}}`]));
+      return { ids: batch.map(({ id }) => id), assigned };
+    });
+    return itemAt(batches, batches.length - 1);
   }
 
   submit() {
@@ -121,6 +141,18 @@ test("a key is learned behind a backlog too, if a statement looks the id up by i
   });
 
   expect(assigned.at(-1)).toEqual([backlog[9]?.id]);
+});
+
+test("each row that a batch insert returns is the key of the id at the same place", () => {
+  const { ids, assigned } = new Application().sendBatches("INSERT INTO orders (mail) SELECT unnest($1) RETURNING id");
+
+  expect(assigned).toEqual(ids.map((id) => [id]));
+});
+
+test("the rows of another statement about several ids give no keys, because they may have any order", () => {
+  const { assigned } = new Application().sendBatches("SELECT id FROM orders WHERE mail = ANY($1)");
+
+  expect(assigned.flat()).toEqual([]);
 });
 
 test("a request whose key is not known is still worth a fault, and does not make Minos forget its field", () => {

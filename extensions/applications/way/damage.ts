@@ -24,10 +24,11 @@ export async function eventsOfDamage(
   if (vainWait === undefined && duplicated.length === 0) return [];
 
   const requests = (await collector.storedRequests()) ?? [];
-  const countOfFinds = (site: string): number => sharedStates?.read().get(stateOfSite(site)) ?? 0;
+  const runsByState = sharedStates?.read();
+  const countOfRuns = (site: string): number => runsByState?.get(stateOfSite(site)) ?? 0;
   const sitesAt = (timeNs: number) => {
     const untilThen = requests.filter(({ time }) => time <= timeNs);
-    return sitesOfLosses(effectsAt(operations, history.others, timeNs), untilThen, history.others, countOfFinds);
+    return sitesOfLosses(effectsAt(operations, history.others, timeNs), untilThen, history.others, countOfRuns);
   };
 
   const sites = vainWait === undefined ? [] : sitesAt(vainWait.time);

@@ -249,7 +249,7 @@ interface LocatedId {
 }
 
 /** Says how many earlier runs of a hunt were reported with this site first. */
-type CountOfFinds = (site: string) => number;
+type CountOfRuns = (site: string) => number;
 
 const siteOfGroup = ([first]: readonly LocatedId[]): string => first?.sites[0]?.site ?? "";
 
@@ -267,10 +267,10 @@ function isIndependent(alike: readonly LocatedId[], all: readonly LocatedId[]): 
  * A hunt knows a run by its first site, so a frequent flaw would hide a rarer one in the same runs. Of the independent sites,
  * the one that has been first least often therefore moves to the front.
  */
-function withRarestFirst(groups: readonly (readonly LocatedId[])[], countOfFinds: CountOfFinds) {
+function withRarestFirst(groups: readonly (readonly LocatedId[])[], countOfRuns: CountOfRuns) {
   const candidates = groups.filter((alike, index) => index === 0 || isIndependent(alike, groups.flat()));
   const [rarest] = candidates.toSorted(
-    (first, second) => countOfFinds(siteOfGroup(first)) - countOfFinds(siteOfGroup(second)),
+    (first, second) => countOfRuns(siteOfGroup(first)) - countOfRuns(siteOfGroup(second)),
   );
 
   return rarest === undefined ? groups : [rarest, ...groups.filter((alike) => alike !== rarest)];
@@ -281,14 +281,14 @@ function withRarestFirst(groups: readonly (readonly LocatedId[])[], countOfFinds
  * alone has lost other ids of the run, nothing speaks for a second flaw. So the site of such a death comes last, where it does not
  * name the bug. It stays in the list, so that a parked bug cannot hide a flaw there.
  */
-function groupedBySite(located: readonly LocatedId[], countOfFinds: CountOfFinds): readonly (readonly LocatedId[])[] {
+function groupedBySite(located: readonly LocatedId[], countOfRuns: CountOfRuns): readonly (readonly LocatedId[])[] {
   const certain = new Set(located.flatMap(({ sites }) => (sites.length === 1 ? sites.map(({ site }) => site) : [])));
   const hasOtherExplanation = ({ sites }: LocatedId): boolean => sites.slice(1).some(({ site }) => certain.has(site));
 
   const groups = [...groupBy(located, ({ sites }) => sites[0]?.site).values()];
   const doubtful = groups.filter((alike) => alike.every(hasOtherExplanation));
   const others = groups.filter((alike) => !doubtful.includes(alike));
-  return [...withRarestFirst(others, countOfFinds), ...doubtful];
+  return [...withRarestFirst(others, countOfRuns), ...doubtful];
 }
 
 /** At most `count` items, which are spread evenly over all. */
@@ -300,14 +300,14 @@ function sampleOf<Item>(items: readonly Item[], count: number): readonly Item[] 
 /**
  * The sites of the accepted ids that lack an effect, in the order of their first ids. The first is most likely that of the
  * flaw, because further ids may only have been in the same batch, or have waited behind it. Empty if Minos has not seen the ids
- * in the requests between the services, or too few healthy ones. `events` are those of the history. In a hunt, `countOfFinds` may put
+ * in the requests between the services, or too few healthy ones. `events` are those of the history. In a hunt, `countOfRuns` may put
  * another site first.
  */
 export function sitesOfLosses(
   effects: Effects,
   requests: readonly TracedRequest[],
   events: readonly HistoryEvent[],
-  countOfFinds: CountOfFinds = () => 0,
+  countOfRuns: CountOfRuns = () => 0,
 ): readonly LossSite[] {
   const lost = new Set(missingEffects(effects, () => true).map(({ submission }) => submission));
   const healthy = effects.submissions.all.filter((submission) => submission.accepted !== null && !lost.has(submission));
@@ -338,7 +338,7 @@ export function sitesOfLosses(
     sites: possibleSitesOf(wayOf(submission), traffic),
     requests: index.certainRequestsOf(Number(submission.id)),
   }));
-  return groupedBySite(located, countOfFinds).map((alike) => ({
+  return groupedBySite(located, countOfRuns).map((alike) => ({
     ...alike[0]?.sites[0],
     ids: alike.slice(0, maxShown).map(({ id }) => id),
   }));
