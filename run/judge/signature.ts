@@ -86,6 +86,13 @@ const isSameSymptom = (name: string, worst: Symptom): boolean =>
   checkersOfSeparatePromises.includes(worst.checker ?? "") ? name === worst.class : isAsBad(name, worst.class);
 
 /**
+ * The violations that are new to their hunt if `failure` is, and otherwise those that are not. A hunt goes on after a wrong
+ * answer that it has found before. That one is frequent, so shrinking would drift to it.
+ */
+const asNewAs = <Seen extends Symptom>(failure: Symptom | undefined, violations: readonly Seen[]): readonly Seen[] =>
+  violations.filter(({ wasFoundBefore }) => wasFoundBefore === failure?.wasFoundBefore);
+
+/**
  * The signature of the first, and so the worst, of a verdict's violations. `askedClasses` come from `--class`, and
  * replace this choice. Throws UsageError if no violation has one of them.
  */
@@ -96,9 +103,7 @@ export function signatureOf(violations: readonly Symptom[], askedClasses?: reado
   if (worst === undefined)
     throw new UsageError("--class: the run has no such violation", `its violations are: ${seenClasses.join(", ")}`);
 
-  // A hunt goes on after a wrong answer that it has found before. That one is frequent, so shrinking would drift to it.
-  const ofFailure = violations.filter(({ wasFoundBefore }) => wasFoundBefore === worst.wasFoundBefore);
-  const classesOfFailure = [...new Set(ofFailure.map((violation) => violation.class))];
+  const classesOfFailure = [...new Set(asNewAs(worst, violations).map((violation) => violation.class))];
 
   const { requests = [], object, site } = worst.window ?? {};
   return {
@@ -147,7 +152,7 @@ export function violationsOfFailure<Seen extends Symptom>(
   violations: readonly Seen[],
 ): readonly Seen[] {
   const matching = violations.filter((violation) => matches(signature, violation));
-  return matching.filter(({ wasFoundBefore }) => wasFoundBefore === matching[0]?.wasFoundBefore);
+  return asNewAs(matching[0], matching);
 }
 
 /** Whether a violation looks like the failure, whatever has led to it. */
