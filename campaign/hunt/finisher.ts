@@ -7,7 +7,7 @@
 //             |---------- run 2 ----------✗|   |------- run 5 -------|------ run 7 ------|
 //   repeats                          |-- find 1, confirmed --|---- find 2 ----|- find 2 -|
 //
-// The search and the repeats share the machine, and the repeats get at most a quarter of it at first, and later half (../batch/shared-room.ts).
+// The search and the repeats share the machine (../batch/shared-room.ts), and `shareOfRepeats` says how.
 // syzkaller likewise reproduces each crash beside its search.
 import { existsSync } from "node:fs";
 import { relative } from "node:path";
@@ -32,14 +32,16 @@ import { shrinkRun, type ShrunkRun } from "../repro/shrink-run.js";
 import { describeSteps } from "../repro/steps.js";
 import { readFind, type Find } from "../repro/trials/find.js";
 import { describeRate } from "../repro/trials/rate-text.js";
+import type { Attempt } from "../repro/trials/search.js";
 import { otherFailuresIn, withTurn } from "./other-failures.js";
 
 /**
  * The share of the machine's time that the repeats get. With half of it from the start, hunts missed bugs in releases that have
- * several. But once each family has had a trial, the search mostly meets the same failures again. And while every run ends in one
- * and the same failure, it learns nothing.
+ * several, because a rare failure takes any number of repeats. One that comes in most repeats is confirmed after about seven, so
+ * the search soon gets that time back. Once each family has had a trial, the search mostly meets the same failures again. And while
+ * every run ends in one and the same failure, it learns nothing.
  */
-const sharesOfRepeats = { whileFamiliesWait: 0.25, afterwards: 0.5, whileBlocked: 0.85 };
+const sharesOfRepeats = { whileFamiliesWait: 0.25, whileMostFail: 0.5, afterwards: 0.5, whileBlocked: 0.85 };
 /** A turn lasts this many times the boot and the end of a cluster, which makes 200 s for local processes. */
 const turnPerOverhead = 20;
 /** A turn that is shorter than this many of those times would end before its first run. */
@@ -74,6 +76,8 @@ interface OpenFind {
 export class Finisher implements WorkBesideRuns {
   readonly roomOfRuns: Parallel;
   readonly #roomOfRepeats: Parallel;
+  /** The repeats that have ended in the turn that is under way. Null between two turns. */
+  #repeatsOfTurn: Attempt[] | null = null;
 
   constructor(
     private readonly record: BatchRecord,
@@ -81,8 +85,9 @@ export class Finisher implements WorkBesideRuns {
   ) {
     const { workers } = options;
     const shared = new SharedRoom(typeof workers === "number" ? fixedParallel(workers) : workers);
-    this.roomOfRuns = shared.join(() => 1 - shareOfRepeats(record.tally));
-    this.#roomOfRepeats = shared.join(() => shareOfRepeats(record.tally));
+    const share = (): number => shareOfRepeats(record.tally, this.#repeatsOfTurn);
+    this.roomOfRuns = shared.join(() => 1 - share());
+    this.#roomOfRepeats = shared.join(share);
   }
 
   /** Gives the open finds their turns until `search` has settled, and then for `extraMs` while any is left. */
@@ -139,6 +144,7 @@ export class Finisher implements WorkBesideRuns {
       if (budgetMs < minTurnPerOverhead * find.overheadMs) return false;
 
       observer.onRepeats?.(run);
+      this.#repeatsOfTurn = [];
       const limits = { budgetMs, signal: observer.signal, room: this.#roomOfRepeats, diskShare: diskSharePerFind };
       const cutOff = { interruptAtMs: endMs, killAtMs: endMs + cleanEndMs };
       // Tuning takes as many runs as it would take to confirm the next find, and only makes a regression quicker.
@@ -149,6 +155,7 @@ export class Finisher implements WorkBesideRuns {
         cluster,
         knownBugs,
         tunesOnlyIfRare: true,
+        onAttempt: (attempt) => this.#repeatsOfTurn?.push(attempt),
       });
       if (shrunk.attempts.length === 0) return false;
 
@@ -159,16 +166,25 @@ export class Finisher implements WorkBesideRuns {
       // The violation stands whatever becomes of its repeats, so their error must not end the hunt.
       const experiments = { ...noExperiments, ...repeats, turns, error: messageOf(error) };
       this.record.repeated(run, withTurn(earlier, { repeatFolders, experiments, others: [] }));
+    } finally {
+      this.#repeatsOfTurn = null;
     }
     observer.onRepeated?.(run, directory);
     return true;
   }
 }
 
-export function shareOfRepeats({ endedRuns, possiblePairs }: Tally): number {
+/** `repeatsOfTurn` are those that have ended in the turn that is under way, if there is one. */
+export function shareOfRepeats(
+  { endedRuns, possiblePairs }: Tally,
+  repeatsOfTurn: readonly Pick<Attempt, "end">[] | null = null,
+): number {
   const [first, ...others] = endedRuns.map(({ result }) => (result.valid === false ? result.find : undefined));
   const isBlocked = first !== undefined && others.length > 0 && others.every((find) => find === first);
   if (isBlocked) return sharesOfRepeats.whileBlocked;
+
+  const failed = repeatsOfTurn?.filter(({ end }) => end === "failed") ?? [];
+  if (repeatsOfTurn !== null && failed.length >= repeatsOfTurn.length / 2) return sharesOfRepeats.whileMostFail;
 
   const begun = new Set(endedRuns.flatMap(({ result }) => result.reached?.trials.flatMap(familiesOf) ?? []));
   const hasWaitingFamily = [...possiblePairs.values()].some(({ family }) => !begun.has(family));

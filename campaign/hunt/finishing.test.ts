@@ -591,3 +591,17 @@ test("the repeats get most of the machine while every run ends in the same failu
 
   expect([["loss"], ["loss", "loss"], ["loss", "loss", "crash"]].map(sharesAfter)).toEqual([0.25, 0.85, 0.25]);
 });
+
+test("the repeats of a find get half of the machine until most of them have missed its failure", () => {
+  const record = newRecord(newResultsFolder(), huntWork(null, { words: { on: "local" } }));
+  record.canTry([{ workload: "set", family: "churn" }]);
+  const shareAfter = (...ends: readonly ("failed" | "clean")[]): number =>
+    shareOfRepeats(
+      record.tally,
+      ends.map((end) => ({ end })),
+    );
+
+  expect(shareAfter()).toBe(0.5);
+  expect(shareAfter("failed", "clean")).toBe(0.5);
+  expect(shareAfter("failed", "clean", "clean")).toBe(0.25);
+});
