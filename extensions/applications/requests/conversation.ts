@@ -8,7 +8,7 @@ import type { FrameContent } from "./ids.js";
 import type { Sighting } from "./kinds.js";
 import { protocolOf } from "./protocols/index.js";
 import { beginsTls, type Decoder, type Frame, type Message, type Side } from "./protocols/protocol.js";
-import { isPlainInsert } from "./protocols/sql.js";
+import { insertsInOrder } from "./protocols/sql.js";
 import { UnreadableDecoder } from "./protocols/unreadable.js";
 import type { RequestTrace } from "./trace.js";
 import type { TracedRequest } from "./events.js";
@@ -182,7 +182,7 @@ export class Conversation {
       this.trace.ids.followKeys(request.kind, asked.content.frames, content.ids);
 
     const subject = `answer to ${request.kind}`;
-    const isBatchInsert = request.ids.length > 1 && isPlainInsert(request.kind);
+    const isBatchInsert = request.ids.length > 1 && insertsInOrder(request.kind);
     if (isBatchInsert && content.ids.length === 0)
       this.trace.ids.learnKeysOfBatch(subject, content.frames, request.ids);
 

@@ -143,14 +143,22 @@ test("a key is learned behind a backlog too, if a statement looks the id up by i
   expect(assigned.at(-1)).toEqual([backlog[9]?.id]);
 });
 
-test("each row that a batch insert returns is the key of the id at the same place", () => {
-  const { ids, assigned } = new Application().sendBatches("INSERT INTO orders (mail) SELECT unnest($1) RETURNING id");
+test.each([
+  "INSERT INTO orders (mail) SELECT unnest($1) RETURNING id",
+  "INSERT INTO orders (mail) SELECT * FROM unnest($1) ON CONFLICT DO NOTHING RETURNING id",
+  "INSERT INTO orders (mail) VALUES ($1), ($2), ($3), ($4), ($5) RETURNING id",
+])("each row of the answer is the key of the id at the same place in %s", (statement) => {
+  const { ids, assigned } = new Application().sendBatches(statement);
 
   expect(assigned).toEqual(ids.map((id) => [id]));
 });
 
-test("the rows of another statement about several ids give no keys, because they may have any order", () => {
-  const { assigned } = new Application().sendBatches("SELECT id FROM orders WHERE mail = ANY($1)");
+test.each([
+  "SELECT id FROM orders WHERE mail = ANY($1)",
+  "INSERT INTO jobs (order_id) SELECT id FROM orders WHERE mail = ANY($1) RETURNING id",
+  "INSERT INTO orders (mail) SELECT unnest($1) ORDER BY 1 DESC RETURNING id",
+])("rows that may have another order than their ids give no keys, as in %s", (statement) => {
+  const { assigned } = new Application().sendBatches(statement);
 
   expect(assigned.flat()).toEqual([]);
 });

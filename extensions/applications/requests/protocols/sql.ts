@@ -78,6 +78,12 @@ export const isWrite = (kind: string): boolean => write.test(kind);
 export const isPlainInsert = (kind: string): boolean =>
   /^(?:with .*\b)?insert /i.test(kind) && !/\b(?:on conflict|on duplicate key|insert ignore)\b/i.test(kind);
 
+const insertOfValues = /^insert into [^\s(]+ ?(?:\([^)]*\) ?)?(?:values|select (?:\* from )?unnest)\b/i;
+
+/** Whether a statement inserts rows in the order of its values. Rows that it selects from a table may have any order. */
+export const insertsInOrder = (kind: string): boolean =>
+  insertOfValues.test(kind) && !/\b(?:order by|join|from (?!unnest))/i.test(kind);
+
 /** The parts of a statement that may say what it is about. The first that a statement has says most. */
 const subjects = [write, /\bfrom [\w.]+(?=\()/i, /\bfrom [\w.]+/i, /(?<=^select )[\w.]+(?=\()/i];
 
