@@ -113,6 +113,11 @@ export class RequestIndex {
     return new Set(naming.flatMap((request) => this.#transactionOf(request)).filter(isShared));
   }
 
+  /** Whether Minos has read an id in any request of this node. */
+  hasSeenIdsFrom(node: string): boolean {
+    return this.#byCaller.get(node)?.some(({ ids }) => ids.length > 0) === true;
+  }
+
   /** Whether the caller has gone on with another connection after this request. One that only falls silent may still be open. */
   endsConnection({ caller, server, connection, time }: TracedRequest): boolean {
     if (this.#lastUsesNs.get(connection) !== time) return false;

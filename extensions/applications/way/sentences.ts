@@ -121,8 +121,8 @@ export function decisiveStepOf(allSteps: readonly Step[], { violation }: Scene):
   const ofUsedUpTry = decisiveOfUsedUpTry(steps);
   if (ofUsedUpTry !== undefined) return ofUsedUpTry;
 
-  // A loss has a site only if Minos can read ids in the requests. An id that none has named has then stayed where it was submitted.
-  const submit = violation.window?.site === undefined ? undefined : steps.findLast(({ type }) => type === "submit");
+  // If the node that has accepted an id names other ids in its requests, and this one in none, the id has stayed there.
+  const submit = steps.findLast(({ isFollowed }) => isFollowed === true);
   const last = steps.findLast((step) => isCertain(step) && isSubstantial(step)) ?? submit;
 
   // What has hit the node that had the id last comes first, and then the latest of the other faults.

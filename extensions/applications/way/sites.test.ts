@@ -238,6 +238,17 @@ test("two flaws that always come together take turns at naming the runs of a hun
   expect(sites).toEqual(["at a failed POST /charges", `at ${select}`, "at a failed POST /charges"]);
 });
 
+test("two flaws take turns although a monitor has listed the ids of both", async () => {
+  const listsBoth: Step = (atMs, id) => request(atMs, "SELECT mail FROM orders", { caller: "api", ids: [id, id + 1] });
+
+  const sites = await firstSitesOfHunt([
+    [...queued, read, refusedCall, listsBoth],
+    [...queued, cancel],
+  ]);
+
+  expect(sites).toEqual(["at a failed POST /charges", `at ${select}`, "at a failed POST /charges"]);
+});
+
 test("an id that was taken in one request with a lost one never names a run", async () => {
   const takesBoth: Step = (atMs, id) => request(atMs, "BRPOP jobs", { server: "queue", ids: [id, id + 1] });
 

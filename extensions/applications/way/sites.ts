@@ -245,7 +245,8 @@ function possibleSitesOf(visits: readonly Visit[], traffic: Traffic): readonly S
 interface LocatedId {
   readonly id: string;
   readonly sites: readonly Site[];
-  readonly requests: ReadonlySet<TracedRequest>;
+  /** The requests with the id that the node of its last try has made. */
+  readonly requests: readonly TracedRequest[];
 }
 
 /** Says how many earlier runs of a hunt were reported with this site first. */
@@ -254,12 +255,12 @@ type CountOfRuns = (site: string) => number;
 const siteOfGroup = ([first]: readonly LocatedId[]): string => first?.sites[0]?.site ?? "";
 
 /**
- * Whether the ids of one site cannot all have been lost along with the others. An id may have been in the same batch as
- * another, and then shares a request with it. One that was lost before a request may also have waited behind another.
+ * Whether the ids of one site cannot all have been lost along with the others. A worker may have taken an id in the same batch as
+ * another, and both then share a request of that worker. One that was lost before a request may also have waited behind another.
  */
 function isIndependent(alike: readonly LocatedId[], all: readonly LocatedId[]): boolean {
-  const ofOthers = new Set(all.filter((other) => !alike.includes(other)).flatMap(({ requests }) => [...requests]));
-  const isOfOwnBatch = ({ requests }: LocatedId): boolean => ![...requests].some((request) => ofOthers.has(request));
+  const ofOthers = new Set(all.filter((other) => !alike.includes(other)).flatMap(({ requests }) => requests));
+  const isOfOwnBatch = ({ requests }: LocatedId): boolean => !requests.some((request) => ofOthers.has(request));
   return siteOfGroup(alike).startsWith("at ") && alike.some(isOfOwnBatch);
 }
 
@@ -333,11 +334,13 @@ export function sitesOfLosses(
   if (usual.every(isCall)) return [];
 
   const traffic = { usual, exits: nodeEvents(events, "exited"), calls: effects.calls };
-  const located = [...lost].map((submission) => ({
-    id: submission.id,
-    sites: possibleSitesOf(wayOf(submission), traffic),
-    requests: index.certainRequestsOf(Number(submission.id)),
-  }));
+  const located = [...lost].map((submission): LocatedId => {
+    const way = wayOf(submission);
+    const lastCaller = visitOfLastTry(way, usual)?.caller;
+    const ofId = [...index.certainRequestsOf(Number(submission.id))];
+    const ofLastCaller = ofId.filter(({ caller }) => caller === lastCaller);
+    return { id: submission.id, sites: possibleSitesOf(way, traffic), requests: ofLastCaller };
+  });
   return groupedBySite(located, countOfRuns).map((alike) => ({
     ...alike[0]?.sites[0],
     ids: alike.slice(0, maxShown).map(({ id }) => id),

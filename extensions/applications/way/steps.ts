@@ -76,11 +76,21 @@ const submitAnswers = { ok: "accepted", fail: "refused", info: "no definite answ
 /** The history of another tool may name no nodes. */
 const endsOf = ({ node }: Operation) => ({ from: clientLifeline, to: node ?? "the application" });
 
-function submitStep(submit: Operation): Step {
-  const { outcome, error, callNs } = submit;
+function submitStep(submit: Operation, index: RequestIndex): Step {
+  const { outcome, error, callNs, node } = submit;
   const answer = `${submitAnswers[outcome]}${error === null ? "" : ` (${shortened(redacted(error))})`}`;
   const hasFailed = outcome !== "ok";
-  return { type: "submit", timeNs: callNs, ...endsOf(submit), text: "submit", kind: "submit", answer, hasFailed };
+  const isFollowed = node !== null && index.hasSeenIdsFrom(node);
+  return {
+    type: "submit",
+    timeNs: callNs,
+    ...endsOf(submit),
+    text: "submit",
+    kind: "submit",
+    answer,
+    hasFailed,
+    isFollowed,
+  };
 }
 
 export function requestStep(request: TracedRequest, submittedNs: number, isInferred: boolean): Step {
@@ -173,7 +183,7 @@ export function arrowsOf(submission: Submission, effects: Effects, index: Reques
   const requests = [...certain, ...inferred].sort((first, second) => first.time - second.time);
 
   return inOrder([
-    ...submits.map(submitStep),
+    ...submits.map((submit) => submitStep(submit, index)),
     ...requests.map((request) => requestStep(request, submits[0].callNs, inferred.has(request))),
     ...callSteps(effects, submission),
     ...listingSteps(effects, submission, proof),

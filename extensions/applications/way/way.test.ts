@@ -1,11 +1,10 @@
 // The ways of ids in small made-up runs: which steps belong to them, where they part, and what their stories say.
-import { expect, test } from "vitest";
+import { describe, expect, test } from "vitest";
 import { decodeReport, issueParagraphs, notesOf, sentencesOf, type ReportInput } from "../../../reports/index.js";
 import { call, failedId, healthyId, laterId, listing, request } from "../testing/sample-application.js";
 import { sampleApplication, take, work } from "../testing/sample-application.js";
 import { rowsOf, type Way } from "./way.js";
 import { waysOf } from "./figure.js";
-import { lossesLocated } from "../effects/events.js";
 import { requestBroken } from "../requests/events.js";
 
 const textsOf = (way: Way | null): readonly string[] => (way === null ? [] : rowsOf(way).map(({ text }) => text));
@@ -323,18 +322,23 @@ test("the story names the end of a worker that was to retry, although it had loo
   expect(sentences[2]).toMatch(/^At 2\.300 s, worker .*, and after that the call never came again/);
 });
 
-test("an id that no request has named is blamed on the first end of the node that accepted it, and not on a later one", () => {
+describe("an id that no request has named", () => {
   const detail = { code: null, signal: "SIGKILL", log_tail: [] };
   const deathAt = (atMs: number) =>
     ({ type: "node", time: atMs * 1e6, node: "api", what: "exited", expected: true, detail }) as const;
-  const located = {
-    time: 41e9,
-    ...lossesLocated.of({ sites: [{ site: "at INSERT INTO jobs", ids: [String(failedId)] }] }),
-  };
-  const ofHealthyId = [request(1001, "INSERT INTO jobs", { caller: "api", ids: [healthyId] })];
 
-  const input = sampleApplication([deathAt(2300), deathAt(8000), located]);
-  const { sentences } = told({ ...input, readLines: () => ofHealthyId });
+  /** The sentence about the decisive step, if only this node has named a healthy id. */
+  function blameIfNamedBy(caller: string): string | undefined {
+    const ofHealthyId = [request(1001, "INSERT INTO jobs", { caller, ids: [healthyId] })];
+    const input = sampleApplication([deathAt(2300), deathAt(8000)]);
+    return told({ ...input, readLines: () => ofHealthyId }).sentences[1];
+  }
 
-  expect(sentences[1]).toBe("At 2.300 s, api went down.");
+  test("is blamed on the first end of the node that accepted it, and not on a later one", () => {
+    expect(blameIfNamedBy("api")).toBe("At 2.300 s, api went down.");
+  });
+
+  test("may have left that node if Minos cannot read ids in its requests", () => {
+    expect(blameIfNamedBy("worker")).toBe("At 8.000 s, api went down.");
+  });
 });
