@@ -163,7 +163,7 @@ function queuedTurn<C extends Choice>(rotation: Rotation<C>, seed: number): Turn
     );
   const choice = choiceFor(head, rotation, seed);
   // The runs of a single node do not move the queue of the groups. Where most runs have one node, they would all get the
-  // same families, so they have a queue of their own.
+  // same families, so they have a queue of their own, which the runs of both sizes move.
   const ofSingleNode = rotation.choices.filter(({ nodes }) => nodes === 1);
   const hasOwnQueue = rotation.choices[0]?.nodes === 1 && ofSingleNode.length < rotation.choices.length;
   if (choice.nodes === 1 && hasOwnQueue) return queuedTurn({ ...rotation, choices: ofSingleNode }, seed);
