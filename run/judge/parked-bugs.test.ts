@@ -50,6 +50,13 @@ test("a plain loss does not excuse a split brain after the same faults", () => {
   expect(excused([splitBrain], { ...lossAtKill, split_brain: true })).toEqual([true]);
 });
 
+test("a split brain does not pass as the side effect of a plain loss", () => {
+  const splitBrain = { ...violationAfter(["kill"], "stale read"), splitBrain: {} } as Violation;
+  const bug = { ...lossAtKill, split_brain: false, side_effects: [splitBrain.fingerprint] };
+
+  expect(excused([violationAfter(["kill"]), splitBrain], bug)).toEqual([true, false]);
+});
+
 test("a further violation of the run is not excused", () => {
   expect(excused([violationAfter(["kill"]), violationAfter(["kill"], "crash")])).toEqual([true, false]);
 });

@@ -44,8 +44,11 @@ export function violationsOfBug<Seen extends Symptom & { readonly fingerprint: s
   // A weakness that the system documents must not stand for a bug that it does not.
   const isOwn = (violation: Seen): boolean =>
     matches(signature, violation) && (!documented || violation.documented !== undefined);
+  const isNewSplitBrain = ({ splitBrain }: Seen): boolean => splitBrain !== undefined && bug.split_brain === false;
   const isSideEffect = (violation: Seen): boolean =>
-    sideEffects.includes(sideEffectNameOf(violation)) && !hasShapeOf(signature, violation);
+    sideEffects.includes(sideEffectNameOf(violation)) &&
+    !hasShapeOf(signature, violation) &&
+    !isNewSplitBrain(violation);
 
   return violations.some(isOwn) ? violations.filter((violation) => isOwn(violation) || isSideEffect(violation)) : [];
 }

@@ -4,6 +4,7 @@ import { join } from "node:path";
 import { expect, test } from "vitest";
 import { folderWith } from "../../../cli/testing/perform.js";
 import { prepareRun } from "../../../plan/index.js";
+import { classesOfSignature } from "../../../run/index.js";
 import type { StoredRepro } from "../repro.js";
 import { trialsOfList, type ListedFault } from "../../../nemesis/index.js";
 import { createRepeatsRegression } from "./add-repeats.js";
@@ -307,4 +308,25 @@ test("a parked regression says what it excuses, with each further violation that
     "excuses  each lost effect at INSERT, under any faults",
     "         and in the same run lost effect at SELECT, which may be a second bug",
   ]);
+});
+
+test.each([
+  [
+    "says that it excuses a split brain too if its repeats have had one",
+    undefined,
+    /after kill, even with a split brain$/,
+  ],
+  ["does not say so if they have had none", false, /after kill$/],
+])("a parked loss of data %s", async (_, isSplitBrain, ending) => {
+  const { file } = await (await add({ failsIn: 1 })).addAgain();
+  const { fingerprints: _fingerprints, split_brain: _isSplitBrain, ...counts } = file as RepeatsRegression;
+  const bug = {
+    classes: [...classesOfSignature({ classes: [], isLoss: true })],
+    cause: { within: ["kill"], before: [] },
+    ...(isSplitBrain !== undefined && { split_brain: isSplitBrain }),
+  };
+
+  const lines = repeatsKind.requirementsOf?.({ ...counts, ...bug, parked: true });
+
+  expect(lines?.[1]).toMatch(ending);
 });

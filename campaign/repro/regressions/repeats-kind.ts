@@ -55,11 +55,13 @@ function describeExcuse(regression: RepeatsRegression): readonly string[] {
   const { crash, site, cause, side_effects: sideEffects = [] } = regression;
   const conditions = [...(cause?.within ?? []), ...(cause?.before ?? [])];
 
-  const symptoms = describeSymptoms(signatureOfRegression(regression));
+  const signature = signatureOfRegression(regression);
+  const symptoms = describeSymptoms(signature);
   const scope = [
     crash === undefined ? [] : `with the log line "${crash}"`,
     site ?? [],
     conditions.length === 0 ? "under any faults" : `after ${conditions.join(", ")}`,
+    signature.isLoss === true && signature.isSplitBrain === undefined ? "even with a split brain" : [],
   ].flat();
   return [
     `excuses  each ${symptoms.join(" or ")} ${scope.join(", ")}`,

@@ -87,3 +87,11 @@ test("each trial has the looks of the run, and those of the checks that followed
 test("a plan without a loop is one trial", () => {
   expect(outcomeOf(runWith(), [{ trial: 1 }], signature).trials).toEqual([["kill", "pause"]]);
 });
+
+test("a failure has had a split brain even if only its second violation shows one", () => {
+  const withSplitBrain = violationAt(36, { splitBrain: {} as never });
+
+  const { failure } = outcomeOf(runWith(violationAt(35), withSplitBrain), faults, signature);
+
+  expect(failure?.isSplitBrain).toBe(true);
+});

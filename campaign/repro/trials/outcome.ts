@@ -98,7 +98,7 @@ export function outcomeOf(run: RunSummary, trials: readonly JsonValue[], signatu
     trials: passes.map((effects) => [...effects, ...looks]),
     seenAfterTrials: isInFirstPass ? begun.length : null,
     symptom: failure === undefined ? null : symptomOf(failure),
-    ...(failure !== undefined && { failure: detailsOf(failure) }),
+    ...(failure !== undefined && { failure: detailsOf(failure, matching) }),
     ...(others.length > 0 && { otherViolations: [...new Set(others.map(sideEffectNameOf))] }),
     ...(isTestAtFault(run) && { isTestAtFault: true }),
     ...(requests !== undefined && { requests: requests.map(({ link, kind }) => ({ link, kind })) }),
@@ -108,10 +108,11 @@ export function outcomeOf(run: RunSummary, trials: readonly JsonValue[], signatu
   };
 }
 
-const detailsOf = ({ message, window, splitBrain }: SeenViolation) => ({
+/** `matching` are all violations of the run that are the failure. A split brain may show in only some of them. */
+const detailsOf = ({ message, window }: SeenViolation, matching: readonly SeenViolation[]) => ({
   message,
   conditions: window?.conditions,
-  ...(splitBrain !== undefined && { isSplitBrain: true }),
+  ...(matching.some(({ splitBrain }) => splitBrain !== undefined) && { isSplitBrain: true }),
 });
 
 function isTestAtFault(run: RunSummary): boolean {
