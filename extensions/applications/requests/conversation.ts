@@ -17,8 +17,8 @@ import type { TracedRequest } from "./events.js";
 const maxFrameBytes = 8 * 1024 * 1024;
 const maxUnanswered = 1_000;
 const maxIdsOfRequest = 200;
-/** Keys are looked for only in the first frames of a message, such as the first rows of a long answer. */
-const maxFramesWithKeys = 50;
+/** Keys are looked for only in the first frames of a message, which leaves room for a row for each id of its request. */
+const maxFramesWithKeys = maxIdsOfRequest + 10;
 
 /** A request whose record is not complete yet. */
 export type OpenRequest = { -readonly [Field in keyof TracedRequest]: TracedRequest[Field] };

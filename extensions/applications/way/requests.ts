@@ -27,8 +27,8 @@ const sampleSize = 20;
 const housekeeping =
   /^(?:select \?$|(?:empty statement|preparation of|login|ping|hello|auth|client|deallocate|discard all)\b)/i;
 
-/** Matches the summary of an answer that has found or changed nothing. */
-export const emptyAnswer = /^(?:0 rows|nothing)$/;
+/** Matches the summary of an answer that has found or changed nothing. Redis says the latter with the number 0. */
+export const emptyAnswer = /^(?:0 rows|0|nothing)$/;
 
 export const endOf = ({ time, answer }: TracedRequest): number => answer?.time ?? time;
 

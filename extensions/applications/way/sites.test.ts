@@ -1,5 +1,5 @@
 // Where ids are lost in a made-up application. A worker takes a job from a queue, reads its order, and calls the outside service.
-import { expect, test } from "vitest";
+import { describe, expect, test } from "vitest";
 import type { Violation } from "../../../checker/index.js";
 import { operation } from "../../../checker/testing/builders.js";
 import { historyOf } from "../../../checker/testing/events-of.js";
@@ -267,6 +267,22 @@ test("an id that may only have waited behind a lost one never names a run", asyn
   ]);
 
   expect(new Set(sites)).toEqual(new Set(["at a failed POST /charges"]));
+});
+
+describe("a lock that nobody releases", () => {
+  const lock = sends("SETNX lock", { server: "queue", ...withAnswer("1") });
+  const lockInVain = sends("SETNX lock", { server: "queue", ...withAnswer("0") });
+  const lockUnanswered = sends("SETNX lock", { server: "queue", broken: "answer-lost" });
+  const deathOfApi: Step = (atMs, id) => ({ ...death(atMs, id), node: "api" });
+
+  test.each([
+    ["its worker has died with it", [insert, lock, read, death, lockInVain]],
+    ["the answer that granted it was lost", [insert, lockUnanswered, lockInVain]],
+    ["Minos has not seen the id in the request that took it", [insert, read, death, lockInVain]],
+    ["the web server has died after the id had reached a worker", [insert, lockUnanswered, deathOfApi, lockInVain]],
+  ])("is the site if %s", (_, way) => {
+    expect(sitesOf([way], [insert, lock, read, call])).toEqual(["at SETNX lock"]);
+  });
 });
 
 test("a worker that dies after it has enqueued a retry has not lost the id by its death", () => {

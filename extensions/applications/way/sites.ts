@@ -205,6 +205,12 @@ function failedCallOf(lastTry: Visit, visits: readonly Visit[]): Visit | undefin
   return lastByRoute.find(({ outcome, timeNs }) => outcome === "failed" && timeNs >= lastTry.timeNs - maxSkewNs);
 }
 
+/** The usual steps that a node has made with an id. Minos may have missed the id in those before the last one that it has seen. */
+function stepsMadeBy(caller: string, visits: readonly Visit[], usual: readonly UsualStep[]): readonly UsualStep[] {
+  const isSeen = (step: UsualStep): boolean => visits.some((visit) => isStep(visit, step));
+  return usual.slice(0, usual.findLastIndex(isSeen) + 1).filter((step) => isSeen(step) || step.callers.has(caller));
+}
+
 type Site = Omit<LossSite, "ids">;
 
 const siteAt = (step: UsualStep): Site => ({ site: `at ${step.kind}`, ...(!isCall(step) && { request: step.kind }) });
@@ -221,8 +227,10 @@ function possibleSitesOf(visits: readonly Visit[], traffic: Traffic): readonly S
   const ofFailedCall = failedCall === undefined ? [] : [{ site: `at a failed ${failedCall.kind}` }];
 
   const ofCaller = visits.filter(({ caller }) => caller === lastTry.caller);
-  if (hasDiedAtWork(lastTry, ofCaller, traffic)) {
-    const made = usual.filter((step) => ofCaller.some((visit) => isStep(visit, step)));
+  // Once another service has tried the next step, the id no longer depends on the node that has handed it over.
+  const isHandedOver = !lacking.callers.has(lastTry.caller) && visits.some(({ kind }) => kind === lacking.kind);
+  if (!isHandedOver && hasDiedAtWork(lastTry, ofCaller, traffic)) {
+    const made = stepsMadeBy(lastTry.caller, ofCaller, usual);
     const lastWrite = made.findLast(({ kind }) => !isRead(kind));
     // A worker that has only read leaves the same behind as one that has died before its first request with the id.
     const ofDeath = lastWrite === undefined ? { site: `before ${made[0]?.kind ?? lastTry.kind}` } : siteAt(lastWrite);
