@@ -4,7 +4,7 @@ import { anyFind, jar, orders, ordersWithSettings, planted, type SetUp } from ".
 
 const buffersOrders = planted(
   "buffers-orders",
-  /(?:killed|took|stopped|restarted|power of) [^\n.]*\bapi\b|no request or call/,
+  /(?:killed|took|stopped|restarted|power of) [^\n.]*\bapi\b|api went down|no request or call/,
   /(?:killed|took|stopped|restarted|power of) [^\n.]*\bapi\b/,
 );
 const locksWithoutExpiry = planted(

@@ -82,7 +82,7 @@ const anyOf = (...patterns: readonly RegExp[]): RegExp => new RegExp(patterns.ma
  * bench/FINDS.md describes the bugs that these releases have by themselves. For example, a start of NATS deletes messages that
  * should never expire, which its model sends to the subject `lasting`, and it deletes a stream after a failed read of one block.
  * It does not sync a block that it has compacted either, so a power cut drops one write of megabytes at the start of that block.
- * And a watcher on a server with a damaged file skips changes.
+ * A watcher on a server with a damaged file skips changes, and a removed entry may be back after a kill.
  */
 const releases = {
   etcd: { options: [], ownBugs: /object lease-|lease ended early|consistent_index|crc mismatch|folder of \S+snap\/db/ },
@@ -93,6 +93,7 @@ const releases = {
       /"read \S+\.blk" of \w+ fail/,
       /not synced its write of \d{7,} bytes at byte 0 of \S+\.blk/,
       /injected "damage-file.* A watcher on/,
+      /killed it\..* a listing showed it to be gone/,
     ),
   },
 } as const;
