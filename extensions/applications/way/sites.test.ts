@@ -273,16 +273,34 @@ describe("a lock that nobody releases", () => {
   const lock = sends("SETNX lock", { server: "queue", ...withAnswer("1") });
   const lockInVain = sends("SETNX lock", { server: "queue", ...withAnswer("0") });
   const lockUnanswered = sends("SETNX lock", { server: "queue", broken: "answer-lost" });
+  const lostRead = sends(select, { broken: "request-lost", answer: undefined });
+  const lostRelease = sends("DEL lock", { server: "queue", broken: "request-lost", answer: undefined });
   const deathOfApi: Step = (atMs, id) => ({ ...death(atMs, id), node: "api" });
 
   test.each([
     ["its worker has died with it", [insert, lock, read, death, lockInVain]],
     ["the answer that granted it was lost", [insert, lockUnanswered, lockInVain]],
     ["Minos has not seen the id in the request that took it", [insert, read, death, lockInVain]],
+    ["its release was lost after a failed read", [insert, lock, lostRead, lostRelease, lockInVain]],
+    ["its release was lost after a failed call", [insert, lock, read, refusedCall, lostRelease, lockInVain]],
     ["the web server has died after the id had reached a worker", [insert, lockUnanswered, deathOfApi, lockInVain]],
   ])("is the site if %s", (_, way) => {
     expect(sitesOf([way], [insert, lock, read, call])).toEqual(["at SETNX lock"]);
   });
+
+  test("is not the site if its worker has cancelled the order", () => {
+    const way = [insert, lock, lostRead, cancel, lockInVain];
+
+    expect(sitesOf([way], [insert, lock, read, call])).toEqual([`at ${select}`]);
+  });
+});
+
+test("an acknowledgement that comes too late is not taken for a refused lock", () => {
+  const acknowledge = sends("HDEL unacked", { server: "queue" });
+  const acknowledgeLate = sends("HDEL unacked", { server: "queue", ...withAnswer("0") });
+  const way = [...queued, acknowledgeLate, dequeue, acknowledge, readNothing];
+
+  expect(sitesOf([way], [...queued, acknowledge, read, call])).toEqual([`at ${select}`]);
 });
 
 test("a worker that dies after it has enqueued a retry has not lost the id by its death", () => {

@@ -211,6 +211,26 @@ function stepsMadeBy(caller: string, visits: readonly Visit[], usual: readonly U
   return usual.slice(0, usual.findLastIndex(isSeen) + 1).filter((step) => isSeen(step) || step.callers.has(caller));
 }
 
+/**
+ * The lock or the claim that has turned the later tries of an id away, because the node of its last try has not given it back.
+ * Undefined if that node has written anything else, which may have ended the id's work, as a cancellation does.
+ */
+function unreleasedStepOf(
+  lastTry: Visit,
+  visits: readonly Visit[],
+  usual: readonly UsualStep[],
+): UsualStep | undefined {
+  const unusual = visits.filter((visit) => visit.timeNs > lastTry.timeNs && !isCall(visit) && !isUsual(visit, usual));
+  const isOtherWrite = ({ caller, outcome, kind }: Visit): boolean =>
+    caller === lastTry.caller && outcome === "done" && !isRead(kind);
+  if (unusual.some(isOtherWrite)) return undefined;
+
+  // A queue also answers an acknowledgement with nothing if it has delivered the job again. Only a refusal that ends the way counts.
+  const last = unusual.findLast((visit) => usual.some(({ kind }) => kind === visit.kind));
+  if (last?.outcome !== "empty" || isRead(last.kind)) return undefined;
+  return usual.find(({ kind }) => kind === last.kind);
+}
+
 type Site = Omit<LossSite, "ids">;
 
 const siteAt = (step: UsualStep): Site => ({ site: `at ${step.kind}`, ...(!isCall(step) && { request: step.kind }) });
@@ -236,6 +256,9 @@ function possibleSitesOf(visits: readonly Visit[], traffic: Traffic): readonly S
     const ofDeath = lastWrite === undefined ? { site: `before ${made[0]?.kind ?? lastTry.kind}` } : siteAt(lastWrite);
     return [ofDeath, ...ofFailedCall];
   }
+
+  const unreleased = unreleasedStepOf(lastTry, visits, usual);
+  if (unreleased !== undefined) return [siteAt(unreleased), ...ofFailedCall];
   if (ofFailedCall.length > 0) return ofFailedCall;
 
   // A node that has the id may fail at a request without sending it, because the server is down.
