@@ -37,8 +37,8 @@ import { otherFailuresIn, withTurn } from "./other-failures.js";
 
 /**
  * The share of the machine's time that the repeats get. With half of it from the start, hunts missed bugs in releases that have
- * several, because a rare failure takes any number of repeats. One that comes in most repeats is confirmed after about seven, so a larger
- * share brings these forward, and adds none. Once each family has had a trial, the search mostly meets the same failures again. And while
+ * several, because a rare failure takes any number of repeats. One that comes in most repeats needs only about seven, so it
+ * can have a larger share. Once each family has had a trial, the search mostly meets the same failures again. And while
  * every run ends in one and the same failure, it learns nothing.
  */
 const sharesOfRepeats = { whileFamiliesWait: 0.25, whileMostFail: 0.5, afterwards: 0.5, whileBlocked: 0.85 };
