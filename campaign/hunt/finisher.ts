@@ -183,6 +183,7 @@ export function shareOfRepeats(
   const isBlocked = first !== undefined && others.length > 0 && others.every((find) => find === first);
   if (isBlocked) return sharesOfRepeats.whileBlocked;
 
+  // A turn without any result also gets the larger share, because several of its repeats may begin before the first one ends.
   const failed = repeatsOfTurn?.filter(({ end }) => end === "failed") ?? [];
   if (repeatsOfTurn !== null && failed.length >= repeatsOfTurn.length / 2) return sharesOfRepeats.whileMostFail;
 

@@ -17,7 +17,10 @@ import type { TracedRequest } from "./events.js";
 const maxFrameBytes = 8 * 1024 * 1024;
 const maxUnanswered = 1_000;
 const maxIdsOfRequest = 200;
-/** Keys are looked for only in the first frames of a message, which leaves room for a row for each id of its request. */
+/**
+ * Keys are looked for only in the first frames of a message. The answer to a batch insert has one row for each id, and a few
+ * frames before them that describe the rows.
+ */
 const maxFramesWithKeys = maxIdsOfRequest + 10;
 
 /** A request whose record is not complete yet. */

@@ -205,7 +205,10 @@ function failedCallOf(lastTry: Visit, visits: readonly Visit[]): Visit | undefin
   return lastByRoute.find(({ outcome, timeNs }) => outcome === "failed" && timeNs >= lastTry.timeNs - maxSkewNs);
 }
 
-/** The usual steps that a node has made with an id. Minos may have missed the id in those before the last one that it has seen. */
+/**
+ * The usual steps that a node has made with an id. Minos does not recognise each id in each request. So if it has seen the node
+ * at some step, the node's earlier usual steps count as made too.
+ */
 function stepsMadeBy(caller: string, visits: readonly Visit[], usual: readonly UsualStep[]): readonly UsualStep[] {
   const isSeen = (step: UsualStep): boolean => visits.some((visit) => isStep(visit, step));
   return usual.slice(0, usual.findLastIndex(isSeen) + 1).filter((step) => isSeen(step) || step.callers.has(caller));
