@@ -16,12 +16,10 @@ import type { TracedRequest } from "./events.js";
 /** A longer frame probably means that the decoder has lost its place. */
 const maxFrameBytes = 8 * 1024 * 1024;
 const maxUnanswered = 1_000;
-const maxIdsOfRequest = 200;
-/**
- * Keys are looked for only in the first frames of a message. The answer to a batch insert has one row for each id, and a few
- * frames before them that describe the rows.
- */
-const maxFramesWithKeys = maxIdsOfRequest + 10;
+/** A batch that has piled up during an outage names many ids at once. A long answer mostly lists them for the client, which says little. */
+const maxIds: Readonly<Record<Side, number>> = { caller: 2_000, server: 200 };
+/** Keys are looked for only in the first frames of a message. An answer may have one more for each id of its request, as that to a batch insert has. */
+const maxFramesWithKeys = 50;
 
 /** A request whose record is not complete yet. */
 export type OpenRequest = { -readonly [Field in keyof TracedRequest]: TracedRequest[Field] };
@@ -48,8 +46,8 @@ interface Content {
 
 const noContent = (): Content => ({ ids: [], frames: [] });
 
-const union = (first: readonly number[], second: readonly number[]): readonly number[] =>
-  second.length === 0 ? first : [...new Set([...first, ...second])].slice(0, maxIdsOfRequest);
+const union = (first: readonly number[], second: readonly number[], max = maxIds.caller): readonly number[] =>
+  second.length === 0 ? first : [...new Set([...first, ...second])].slice(0, max);
 
 export class Conversation {
   /** The number of the connection. A connection that is opened later has a greater one. */
@@ -103,8 +101,10 @@ export class Conversation {
       const { content } = unread;
       if (this.#unreadable !== "encrypted") {
         const read = this.trace.ids.read(unread.bytes.subarray(0, frame.length), frame.values);
-        content.ids = union(content.ids, read.ids);
-        if (content.frames.length < maxFramesWithKeys) content.frames.push(read);
+        content.ids = union(content.ids, read.ids, maxIds[side]);
+
+        const askedIdCount = side === "server" ? (this.#unanswered[0]?.request.ids.length ?? 0) : 0;
+        if (content.frames.length < maxFramesWithKeys + askedIdCount) content.frames.push(read);
       }
       unread.bytes = unread.bytes.subarray(frame.length);
       if (frame.message === undefined) continue;
@@ -204,7 +204,7 @@ export class Conversation {
 
   #withIdsOfKeys(subject: string, { frames }: Content, named: readonly number[]): readonly number[] {
     const found = this.trace.ids.followKeys(subject, frames, named);
-    for (const id of found) if (this.#idsOfKeys.size < maxIdsOfRequest) this.#idsOfKeys.add(id);
+    for (const id of found) if (this.#idsOfKeys.size < maxIds.server) this.#idsOfKeys.add(id);
     return union(named, found);
   }
 

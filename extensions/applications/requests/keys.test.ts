@@ -58,10 +58,10 @@ class Application {
     return { id, order };
   }
 
-  /** Sends ten batches of five orders with a statement that answers with their keys. Returns the ids of the last batch, and of its jobs. */
-  sendBatches(statement: string) {
+  /** Sends ten batches of orders with a statement that answers with their keys. Returns the ids of the last batch, and of its jobs. */
+  sendBatches(statement: string, size = 5) {
     const batches = Array.from({ length: 10 }, () => {
-      const batch = Array.from({ length: 5 }, () => this.nextOrder());
+      const batch = Array.from({ length: size }, () => this.nextOrder());
       const rows = batch.map(({ order }) => [String(order)]);
       this.query(statement, [`{${batch.map(({ id }) => id).join()}}`], ...rows);
 
@@ -149,6 +149,16 @@ test.each([
   "INSERT INTO orders (mail) VALUES ($1), ($2), ($3), ($4), ($5) RETURNING id",
 ])("each row of the answer is the key of the id at the same place in %s", (statement) => {
   const { ids, assigned } = new Application().sendBatches(statement);
+
+  expect(assigned).toEqual(ids.map((id) => [id]));
+});
+
+test("the keys of a batch of hundreds of orders are learned too", () => {
+  const statement = "INSERT INTO orders (mail) SELECT unnest($1) RETURNING id";
+  const application = new Application();
+  application.sendBatches(statement);
+
+  const { ids, assigned } = application.sendBatches(statement, 300);
 
   expect(assigned).toEqual(ids.map((id) => [id]));
 });

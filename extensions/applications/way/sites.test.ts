@@ -288,6 +288,13 @@ describe("a lock that nobody releases", () => {
     expect(sitesOf([way], [insert, lock, read, call])).toEqual(["at SETNX lock"]);
   });
 
+  test("is the site although Minos has recognised only every second id in the requests that took it", () => {
+    const lockByKey: Step = (atMs, id) => ({ ...lock(atMs, id), ids: id % 2 === 0 ? [id] : [] });
+    const way = [insert, lock, lostRead, lostRelease, lockInVain];
+
+    expect(sitesOf([way], [insert, lockByKey, read, call])).toEqual(["at SETNX lock"]);
+  });
+
   test("is not the site if its worker has cancelled the order", () => {
     const way = [insert, lock, lostRead, cancel, lockInVain];
 
@@ -309,4 +316,13 @@ test("a worker that dies after it has enqueued a retry has not lost the id by it
   const sites = sitesOf([[...queued, cancel, enqueueRetry, death, dequeue, readNothing]]);
 
   expect(sites).toEqual([`at ${select}`]);
+});
+
+test.each([
+  ["only every second id makes", (id: number) => (id % 2 === 0 ? "SET hint" : `SET hint-${id}`), () => true],
+  ["seldom names an id", () => "SET hint", (id: number) => id % 5 === 0],
+])("a request that %s is no step of the usual way", (_, kindOf, namesId) => {
+  const hint: Step = (atMs, id) => request(atMs, kindOf(id), { ids: namesId(id) ? [id] : [] });
+
+  expect(sitesOf([[...queued, cancel]], [...queued, hint, read, call])).toEqual([`at ${select}`]);
 });

@@ -49,8 +49,10 @@ interface UsualStep extends Pick<Visit, "kind" | "server" | "outcome"> {
 
 /** The usual way is learned from at least `min` and at most `max` healthy ids. */
 const healthyIds = { min: 5, max: 60 };
-/** A step is usual if this share of those ids has made it. Minos does not recognise each id in each of its requests. */
+/** A step is usual if this share of those ids has made it. */
 const minShareOfUsualStep = 0.7;
+/** A kind of request in which Minos recognises fewer ids than this may mostly serve other purposes, such as other jobs of the same queue. */
+const minRecognisedShare = 0.4;
 /** A caller that exits within this time of its last step with an id was still working on that id, whatever else it has done. */
 const usualWorkNs = 2e9;
 /** Calls and requests are timed by different processes, so their order is uncertain within this time. */
@@ -115,18 +117,39 @@ function untilLastCall(visits: readonly Visit[]): readonly Visit[] {
   return lastIndex === -1 ? visits : visits.slice(0, lastIndex + 1);
 }
 
-/** The steps that nearly all of these ways have, in their usual order. */
-function usualStepsOf(ways: readonly (readonly Visit[])[]): readonly UsualStep[] {
-  const keyOf = ({ kind, outcome }: Visit): string => `${outcome} ${kind}`;
+const keyOf = ({ kind, outcome }: Pick<Visit, "kind" | "outcome">): string => `${outcome} ${kind}`;
+
+/**
+ * For each step that has named an id, the share of its requests in which Minos has recognised one. A request that carries only a key
+ * goes unrecognised until Minos has learned what that key stands for (../requests/keys.ts), which can take long behind a backlog.
+ */
+function recognisedSharesOf(requests: readonly TracedRequest[]): ReadonlyMap<string, number> {
+  const byStep = groupBy(requests, (request) => keyOf({ kind: request.kind, outcome: outcomeOf(request) }));
+  const shares = new Map<string, number>();
+
+  for (const [key, alike] of byStep) {
+    const share = alike.filter(({ ids }) => ids.length > 0).length / alike.length;
+    if (share >= minRecognisedShare) shares.set(key, share);
+  }
+  return shares;
+}
+
+/**
+ * The steps that nearly all of these ways have, in their usual order. If Minos has recognised the ids in only half of a step's
+ * `requests`, it expects to see that step in only half as many ways.
+ */
+function usualStepsOf(ways: readonly (readonly Visit[])[], requests: readonly TracedRequest[]): readonly UsualStep[] {
+  const recognisedShares = recognisedSharesOf(requests);
   const firstVisits = ways.flatMap((way) =>
     [...groupBy(untilLastCall(way), keyOf).values()].flatMap(([visit], position) =>
       visit === undefined ? [] : { ...visit, position },
     ),
   );
 
-  const steps = [...groupBy(firstVisits, keyOf).values()].flatMap((alike) => {
+  const steps = [...groupBy(firstVisits, keyOf)].flatMap(([key, alike]) => {
     const [first] = alike;
-    if (first === undefined || alike.length < minShareOfUsualStep * ways.length) return [];
+    const expectedCount = ways.length * (recognisedShares.get(key) ?? 1);
+    if (first === undefined || alike.length < minShareOfUsualStep * expectedCount) return [];
 
     const meanPosition = alike.reduce((sum, { position }) => sum + position, 0) / alike.length;
     const withOpenConnection = alike.filter(({ endsConnection }) => endsConnection !== true);
@@ -364,7 +387,7 @@ export function sitesOfLosses(
   const wayOf = (submission: Submission): readonly Visit[] =>
     allVisitsOf(submission).filter(({ kind, isPushed = false }) => !(isPushed && broadcastKinds.has(kind)));
 
-  const usual = usualStepsOf(sample.map(wayOf));
+  const usual = usualStepsOf(sample.map(wayOf), requests);
   if (usual.every(isCall)) return [];
 
   const traffic = { usual, exits: nodeEvents(events, "exited"), calls: effects.calls };
