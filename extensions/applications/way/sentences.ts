@@ -122,7 +122,7 @@ export function decisiveStepOf(allSteps: readonly Step[], { violation }: Scene):
   if (ofUsedUpTry !== undefined) return ofUsedUpTry;
 
   // If the node that has accepted an id names other ids in its requests, and this one in none, the id has stayed there.
-  const submit = steps.findLast(({ isFollowed }) => isFollowed === true);
+  const submit = steps.findLast(({ isAtTracedNode }) => isAtTracedNode === true);
   const last = steps.findLast((step) => isCertain(step) && isSubstantial(step)) ?? submit;
 
   // What has hit the node that had the id last comes first, and then the latest of the other faults.

@@ -80,7 +80,7 @@ function submitStep(submit: Operation, index: RequestIndex): Step {
   const { outcome, error, callNs, node } = submit;
   const answer = `${submitAnswers[outcome]}${error === null ? "" : ` (${shortened(redacted(error))})`}`;
   const hasFailed = outcome !== "ok";
-  const isFollowed = node !== null && index.hasSeenIdsFrom(node);
+  const isAtTracedNode = node !== null && index.hasSeenIdsFrom(node);
   return {
     type: "submit",
     timeNs: callNs,
@@ -89,7 +89,7 @@ function submitStep(submit: Operation, index: RequestIndex): Step {
     kind: "submit",
     answer,
     hasFailed,
-    isFollowed,
+    isAtTracedNode,
   };
 }
 

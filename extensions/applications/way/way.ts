@@ -47,7 +47,7 @@ export interface Step {
   /** Set if neither the request nor its transaction names the id, so that only its time and place tie it to the id. */
   readonly isInferred?: boolean | undefined;
   /** Set on a submit if Minos can read ids in the requests of the node that has got it. */
-  readonly isFollowed?: boolean | undefined;
+  readonly isAtTracedNode?: boolean | undefined;
   /** Set on the disturbed step that the story turns on. */
   readonly isDecisive?: boolean | undefined;
   /** Set if the diagram has no room for the step until the reader asks for all of them. */
