@@ -204,7 +204,7 @@ export class Conversation {
 
   #withIdsOfKeys(subject: string, { frames }: Content, named: readonly number[]): readonly number[] {
     const found = this.trace.ids.followKeys(subject, frames, named);
-    for (const id of found) if (this.#idsOfKeys.size < maxIds.server) this.#idsOfKeys.add(id);
+    for (const id of found) if (this.#idsOfKeys.size < maxIds.caller) this.#idsOfKeys.add(id);
     return union(named, found);
   }
 

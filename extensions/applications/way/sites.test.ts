@@ -295,10 +295,35 @@ describe("a lock that nobody releases", () => {
     expect(sitesOf([way], [insert, lockByKey, read, call])).toEqual(["at SETNX lock"]);
   });
 
-  test("is not the site if its worker has cancelled the order", () => {
-    const way = [insert, lock, lostRead, cancel, lockInVain];
+  test("is the site although its worker has acknowledged the delivery that it turned away", () => {
+    const way = [...queued, lock, read, refusedCall, dequeue, lockInVain, sends("XACK jobs")];
+
+    expect(sitesOf([way], [...queued, lock, read, call])).toEqual(["at SETNX lock"]);
+  });
+
+  test.each([
+    ["has cancelled the order", cancel],
+    ["has cancelled the order, and lost the answer", sends("UPDATE orders SET cancelled", { broken: "answer-lost" })],
+    ["has sent the same statement again, as for a cancellation", lock],
+  ])("is not the site if its worker %s", (_, write) => {
+    const way = [insert, lock, lostRead, write, lockInVain];
 
     expect(sitesOf([way], [insert, lock, read, call])).toEqual([`at ${select}`]);
+  });
+
+  test("is not the site if it has only turned a second worker away while the first went on", () => {
+    const ofSecondWorker: Step = (atMs, id) => ({ ...lockInVain(atMs, id), caller: "worker-2" });
+    const way = [insert, lock, ofSecondWorker, read, refusedCall];
+
+    expect(sitesOf([way], [insert, lock, read, call])).toEqual(["at a failed POST /charges"]);
+  });
+
+  test("may be a row whose second insert fails", () => {
+    const insertKey = sends("INSERT INTO claims");
+    const insertInVain = sends("INSERT INTO claims", withAnswer("error 23505"));
+    const way = [insert, insertKey, read, refusedCall, insertInVain];
+
+    expect(sitesOf([way], [insert, insertKey, read, call])).toEqual(["at INSERT INTO claims"]);
   });
 });
 
@@ -325,4 +350,13 @@ test.each([
   const hint: Step = (atMs, id) => request(atMs, kindOf(id), { ids: namesId(id) ? [id] : [] });
 
   expect(sitesOf([[...queued, cancel]], [...queued, hint, read, call])).toEqual([`at ${select}`]);
+});
+
+test("a step in which Minos often misses the id is not the site of an id that has come further", () => {
+  const progress: Step = (atMs, id) => request(atMs, "SET progress", { ids: id % 2 === 1 ? [id] : [] });
+  const lostRead = sends(select, { broken: "request-lost", answer: undefined });
+
+  const sites = sitesOf([[...queued, progress, lostRead, cancel]], [...queued, progress, read, call]);
+
+  expect(sites).toEqual([`at ${select}`]);
 });

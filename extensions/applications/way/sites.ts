@@ -15,6 +15,7 @@
 // write leaves the same behind as one that has lost the answer to it, so both ids get the same site. If Minos cannot
 // see the ids in the queue, a worker that dies after its first read is thus like one that has never got the id.
 import { firstOfEach, groupBy, maxShown } from "../../../checker/index.js";
+import { createRandom } from "../../../common/index.js";
 import { nodeEvents, type HistoryEvent, type TimeNs } from "../../../history/index.js";
 import type { LossSite } from "../effects/events.js";
 import { missingEffects, type Effects, type Submission, type TimedCall } from "../effects/submissions.js";
@@ -36,6 +37,8 @@ interface Visit {
    * has ended at that moment may not have delivered it.
    */
   readonly endsConnection?: boolean;
+  /** Whether the server has found or changed something for a request, even if its answer was then lost. */
+  readonly isCarriedOut?: boolean;
   /** What the caller has got. A message that needs no answer is `unanswered`, as is a request to a server that has died. */
   readonly outcome: "done" | "empty" | "unanswered" | "failed";
 }
@@ -45,6 +48,8 @@ interface UsualStep extends Pick<Visit, "kind" | "server" | "outcome"> {
   readonly callers: ReadonlySet<string>;
   /** Whether the connection normally stays open after this step. Only then is its end a sign of trouble. */
   readonly keepsConnection: boolean;
+  /** Whether Minos recognises so few ids in this step that an id may well have made it unseen. */
+  readonly isOftenUnseen: boolean;
 }
 
 /** The usual way is learned from at least `min` and at most `max` healthy ids. */
@@ -67,11 +72,19 @@ const isStep = (visit: Visit, { kind, outcome }: UsualStep): boolean =>
 const isUsual = (visit: Visit, usual: readonly UsualStep[]): boolean => usual.some((step) => isStep(visit, step));
 const isCall = ({ server }: Pick<Visit, "server">): boolean => server === serviceLifeline;
 
-function outcomeOf({ answer, broken }: TracedRequest): Visit["outcome"] {
-  const hasGotAnswer = broken === undefined || broken === "closed-after-answer" || broken === "caller-killed";
-  if (!hasGotAnswer || answer?.summary.startsWith("error") === true) return "failed";
+/** The errors with which PostgreSQL and MySQL refuse a second row with the same key. Such an insert has changed nothing, as a lock in vain has. */
+const duplicateKey = /^error (?:23505|1062)\b/;
+
+function outcomeAtServer({ answer }: TracedRequest): Visit["outcome"] {
   if (answer === undefined) return "unanswered";
-  return emptyAnswer.test(answer.summary) ? "empty" : "done";
+  if (emptyAnswer.test(answer.summary) || duplicateKey.test(answer.summary)) return "empty";
+  return answer.summary.startsWith("error") ? "failed" : "done";
+}
+
+function outcomeOf(request: TracedRequest): Visit["outcome"] {
+  const { broken } = request;
+  const hasGotAnswer = broken === undefined || broken === "closed-after-answer" || broken === "caller-killed";
+  return hasGotAnswer ? outcomeAtServer(request) : "failed";
 }
 
 function visitOfCall({ method, route, caller, timeNs, result }: TimedCall): Visit {
@@ -86,7 +99,8 @@ function visitsOf({ id, submits }: Submission, calls: readonly TimedCall[], inde
     const { kind, caller, server, pushed: isPushed = false } = request;
     const timeNs = momentOf(request, submits[0].callNs);
     const endsConnection = index.endsConnection(request);
-    return { kind, caller, server, timeNs, isPushed, endsConnection, outcome: outcomeOf(request) };
+    const isCarriedOut = outcomeAtServer(request) === "done";
+    return { kind, caller, server, timeNs, isPushed, endsConnection, isCarriedOut, outcome: outcomeOf(request) };
   });
 
   return [...ofRequests, ...calls.map(visitOfCall)].toSorted((first, second) => first.timeNs - second.timeNs);
@@ -120,7 +134,7 @@ function untilLastCall(visits: readonly Visit[]): readonly Visit[] {
 const keyOf = ({ kind, outcome }: Pick<Visit, "kind" | "outcome">): string => `${outcome} ${kind}`;
 
 /**
- * For each step that has named an id, the share of its requests in which Minos has recognised one. A request that carries only a key
+ * For each step, the share of its requests in which Minos has recognised an id, unless it is below `minRecognisedShare`. A request with only a key
  * goes unrecognised until Minos has learned what that key stands for (../requests/keys.ts), which can take long behind a backlog.
  */
 function recognisedSharesOf(requests: readonly TracedRequest[]): ReadonlyMap<string, number> {
@@ -154,21 +168,27 @@ function usualStepsOf(ways: readonly (readonly Visit[])[], requests: readonly Tr
     const meanPosition = alike.reduce((sum, { position }) => sum + position, 0) / alike.length;
     const withOpenConnection = alike.filter(({ endsConnection }) => endsConnection !== true);
     const keepsConnection = withOpenConnection.length >= minShareOfUsualStep * alike.length;
-    return { ...first, callers: new Set(alike.map(({ caller }) => caller)), keepsConnection, meanPosition };
+    const isOftenUnseen = alike.length < minShareOfUsualStep * ways.length;
+    const callers = new Set(alike.map(({ caller }) => caller));
+    return { ...first, callers, keepsConnection, isOftenUnseen, meanPosition };
   });
   return steps.toSorted((first, second) => first.meanPosition - second.meanPosition);
 }
 
 /**
  * The first usual step that an id lacks. Minos may not have recognised the id in some requests, such as those to its queue. But
- * if a node is first seen with the id at some step, the id has passed all steps before that one.
+ * if a node is first seen with the id at some step, the id has passed all steps before that one. And a step that is often unseen
+ * counts as made if the id was seen at any later one.
  */
 function firstLackingStep(visits: readonly Visit[], usual: readonly UsualStep[]): UsualStep | undefined {
   const placeOf = (visit: Visit): number => usual.findIndex(({ kind }) => kind === visit.kind);
   const usualVisits = visits.filter((visit) => placeOf(visit) !== -1);
   const passedCount = Math.max(0, ...firstOfEach(usualVisits, ({ caller }) => caller).map(placeOf));
+  const furthestPlace = Math.max(0, ...usualVisits.map(placeOf));
 
-  return usual.slice(passedCount).find((step) => !visits.some((visit) => isStep(visit, step)));
+  const isMade = (step: UsualStep, place: number): boolean =>
+    place < passedCount || (step.isOftenUnseen && place < furthestPlace) || visits.some((visit) => isStep(visit, step));
+  return usual.find((step, place) => !isMade(step, place));
 }
 
 /**
@@ -237,6 +257,21 @@ function stepsMadeBy(caller: string, visits: readonly Visit[], usual: readonly U
   return usual.slice(0, usual.findLastIndex(isSeen) + 1).filter((step) => isSeen(step) || step.callers.has(caller));
 }
 
+/** The refusal of a usual write, such as a lock or a claim, after which no try of the id has got past that write. */
+function finalRefusalOf(visits: readonly Visit[], usual: readonly UsualStep[]): Visit | undefined {
+  const placeOf = (visit: Visit): number => usual.findIndex(({ kind }) => kind === visit.kind);
+  const isRefusal = (visit: Visit): boolean =>
+    visit.outcome === "empty" && !isRead(visit.kind) && placeOf(visit) !== -1 && !isUsual(visit, usual);
+
+  const last = visits.findLast(isRefusal);
+  if (last === undefined) return undefined;
+
+  const isPastWrite = (visit: Visit): boolean =>
+    isCall(visit) || placeOf(visit) === placeOf(last) + 1 || (visit.kind === last.kind && visit.isCarriedOut === true);
+  const ending = visits.slice(visits.findLastIndex(isPastWrite) + 1);
+  return ending.find((visit) => isRefusal(visit) && visit.kind === last.kind);
+}
+
 /**
  * The lock or the claim that has turned the later tries of an id away, because the node of its last try has not given it back.
  * Undefined if that node has written anything else, which may have ended the id's work, as a cancellation does.
@@ -246,15 +281,21 @@ function unreleasedStepOf(
   visits: readonly Visit[],
   usual: readonly UsualStep[],
 ): UsualStep | undefined {
-  const unusual = visits.filter((visit) => visit.timeNs > lastTry.timeNs && !isCall(visit) && !isUsual(visit, usual));
-  const isOtherWrite = ({ caller, outcome, kind }: Visit): boolean =>
-    caller === lastTry.caller && outcome === "done" && !isRead(kind);
-  if (unusual.some(isOtherWrite)) return undefined;
+  const refusal = finalRefusalOf(visits, usual);
+  if (refusal === undefined) return undefined;
 
-  // A queue also answers an acknowledgement with nothing if it has delivered the job again. Only a refusal that ends the way counts.
-  const last = unusual.findLast((visit) => usual.some(({ kind }) => kind === visit.kind));
-  if (last?.outcome !== "empty" || isRead(last.kind)) return undefined;
-  return usual.find(({ kind }) => kind === last.kind);
+  const writes = visits.filter(
+    ({ caller, kind, timeNs, isCarriedOut = false }) =>
+      caller === lastTry.caller && timeNs < refusal.timeNs && isCarriedOut && !isRead(kind),
+  );
+  const hasOtherWrite = writes.some(
+    ({ kind, timeNs }) => timeNs > lastTry.timeNs && !usual.some((step) => step.kind === kind),
+  );
+  // One statement that sets the state of an order may first claim it, and then cancel it.
+  const claimIndex = writes.findLastIndex(({ kind }) => kind === refusal.kind);
+  const hasRepeatedClaim = writes[claimIndex - 1]?.kind === refusal.kind;
+
+  return hasOtherWrite || hasRepeatedClaim ? undefined : usual.find(({ kind }) => kind === refusal.kind);
 }
 
 type Site = Omit<LossSite, "ids">;
@@ -349,11 +390,9 @@ function groupedBySite(located: readonly LocatedId[], countOfRuns: CountOfRuns):
   return [...withRarestFirst(others, countOfRuns), ...doubtful];
 }
 
-/** At most `count` items, which are spread evenly over all. */
-function sampleOf<Item>(items: readonly Item[], count: number): readonly Item[] {
-  const stride = Math.ceil(items.length / count);
-  return items.filter((_, index) => index % stride === 0);
-}
+/** At most `count` of the items, and always the same ones. Every second or fourth id could leave out a worker, if they take their jobs in turns. */
+const sampleOf = <Item>(items: readonly Item[], count: number): readonly Item[] =>
+  createRandom(0, "healthy ids").shuffle(items).slice(0, count);
 
 /**
  * The sites of the accepted ids that lack an effect, in the order of their first ids. The first is most likely that of the
