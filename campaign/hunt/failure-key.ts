@@ -22,10 +22,13 @@ export function failureKeyOf(run: Pick<RunSummary, "valid" | "violations" | "unk
   if (decisive?.splitBrain !== undefined) return `split brain ${documentedMessage ?? ""}`;
   if (worst === undefined) return documentedMessage ?? [...knownBugsIn(violations)].join();
 
-  const { fingerprints = [worst.name ?? worst.class], model = [], site = [] } = signatureOf([worst]);
+  const { fingerprints = [worst.name ?? worst.class], model, site = [] } = signatureOf([worst]);
+  // One wrong state shows as a wrong answer in one run, and as a diverged replica in the next.
+  if (model !== undefined) return `wrong state of ${model}`;
+
   // All crashes have the same class. So the key also has the kinds of the log lines that reported the crash.
   const kinds = new Set(kindsOfLinesIn(reportsOf(worst, violations)));
-  return `${fingerprints.concat(model, site).join()} ${[...kinds].toSorted().join()}`;
+  return `${fingerprints.concat(site).join()} ${[...kinds].toSorted().join()}`;
 }
 
 /** The key of a failure, with the broken requests that carried its id. Without a site, those tell two flaws apart. */

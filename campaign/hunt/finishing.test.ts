@@ -329,15 +329,20 @@ describe("the finds of a hunt", () => {
     expect(runsOfFinds(record)).toEqual(runs);
   });
 
-  test("wrong answers are one find only if their objects have the same model", () => {
-    const wrongAnswerOf = (model: string): SeenViolation => ({
-      ...violationAfter([], "wrong answer"),
+  test("wrong answers and diverged replicas are one find only if their objects have the same model", () => {
+    const ofModel = (name: "wrong answer" | "replica divergence", model: string): SeenViolation => ({
+      ...violationAfter([], name),
       window: { fromNs: 0, likelyNs: 0, toNs: 1, object: { model, writes: [] } },
     });
 
-    const record = huntWith(wrongAnswerOf("stream"), wrongAnswerOf("consumer"), wrongAnswerOf("stream"));
+    const record = huntWith(
+      ofModel("wrong answer", "stream"),
+      ofModel("wrong answer", "consumer"),
+      ofModel("wrong answer", "stream"),
+      ofModel("replica divergence", "stream"),
+    );
 
-    expect(runsOfFinds(record)).toEqual([[1, 3], [2]]);
+    expect(runsOfFinds(record)).toEqual([[1, 3, 4], [2]]);
   });
 
   test("two confirmed causes stay apart, also if the run of one happened to have the faults of the other", () => {

@@ -85,15 +85,18 @@ test.each([
   expect(withAndWithoutSplitBrain.map(isOf(signature))).toEqual([true, false, true]);
 });
 
-test("a diverged replica of an object repeats a wrong answer of the same model, and not one of another model", () => {
+test("a diverged replica and a wrong answer repeat each other only if their objects have the same model", () => {
   const ofModel = (name: Symptom["class"], model: string): Symptom => ({
     class: name,
     window: { fromNs: 0, likelyNs: 0, toNs: 1, object: { model, writes: [] } },
   });
-  const signature = signatureOf([ofModel("wrong answer", "stream")]);
+  const ofAnswer = signatureOf([ofModel("wrong answer", "stream")]);
+  const ofReplica = signatureOf([ofModel("replica divergence", "stream")]);
 
-  expect(matches(signature, ofModel("replica divergence", "stream"))).toBe(true);
-  expect(matches(signature, ofModel("replica divergence", "consumer"))).toBe(false);
+  expect(matches(ofAnswer, ofModel("replica divergence", "stream"))).toBe(true);
+  expect(matches(ofAnswer, ofModel("replica divergence", "consumer"))).toBe(false);
+  expect(matches(ofReplica, ofModel("wrong answer", "stream"))).toBe(true);
+  expect(matches(ofReplica, ofModel("wrong answer", "consumer"))).toBe(false);
 });
 
 test("a wrong answer from an earlier state is the same failure as lost data anywhere, and any other wrong answer is not", () => {

@@ -76,6 +76,7 @@ function mayBeLoss({ class: name, evidence, window }: Symptom): boolean {
   return classesOfLoss.includes(name) && !(name === "stale read" && evidence === "decided-log");
 }
 
+/** A wrong state of an object is a wrong answer if a client meets it first, and a divergence if the read of a replica does. */
 const isWrongState = (name: string): boolean => name === "wrong answer" || name === "replica divergence";
 
 /** The checkers each of whose classes is a promise of its own. A lost charge and a double one are two bugs. */
@@ -116,10 +117,8 @@ export function signatureOf(violations: readonly Symptom[], askedClasses?: reado
     // Two flaws of an application may each lose an id. Their sites tell them apart, or else the broken requests do.
     ...(askedClasses === undefined && site !== undefined && { site }),
     ...(askedClasses === undefined && site === undefined && requests.length > 0 && { requests }),
-    // Lost data shows in any object, but a wrong answer of a stream is another bug than one of a consumer.
-    ...(askedClasses === undefined &&
-      object !== undefined &&
-      worst.class === "wrong answer" && { model: object.model }),
+    // Lost data shows in any object, but a wrong state of a stream is another bug than one of a consumer.
+    ...(askedClasses === undefined && object !== undefined && isWrongState(worst.class) && { model: object.model }),
     ...(classesOfSeveralBugs.includes(worst.class) &&
       worst.fingerprint !== undefined && { fingerprints: [worst.fingerprint] }),
   };
@@ -167,7 +166,6 @@ export function hasShapeOf(signature: Signature, violation: Symptom): boolean {
   if (checker !== undefined) return violation.checker === checker;
   if (isLoss && mayBeLoss(violation)) return true;
   if (model !== undefined && model !== violation.window?.object?.model) return false;
-  // A wrong state of an object is a wrong answer if a client meets it first, and a divergence if the read of a replica does.
   if (model !== undefined && classes.some(isWrongState)) return isWrongState(violation.class);
   return isSplitBrain === true || classes.includes(violation.class);
 }
