@@ -24,10 +24,11 @@ import { RealInterceptors } from "./interceptor/real-interceptors.js";
 import type { LinkProxies, Recreated, RealNode } from "./real-node.js";
 import { programsOf } from "./node-programs.js";
 import { NodeWatch } from "./node-watch.js";
+import { oneAtATime } from "./os/index.js";
 import type { DiskUser, LoopDisk } from "./loop-disk.js";
 import type { Address, NodeName } from "../names.js";
 import { adminActionsOf, type AdminActions } from "../admin-actions.js";
-import type { Clocks, Disks, Links, Power, Processes } from "../parts.js";
+import type { Clocks, CutResult, Disks, Links, Power, PowerCut, Processes } from "../parts.js";
 import { assertValidOptions } from "./unsupported.js";
 import { SystemMembers } from "../clients/system-members.js";
 import { completeLaunch } from "../complete-system.js";
@@ -88,6 +89,7 @@ export abstract class RealCluster<Node extends RealNode, Proxies extends LinkPro
   readonly #contexts = new Map<NodeName, NodeContext>();
   readonly #watches = new Map<NodeName, NodeWatch>();
   readonly #exitFeed = new ExitFeed();
+  readonly #startsAndCuts = new Map<NodeName, ReturnType<typeof oneAtATime>>();
 
   /**
    * `unsupported` says for each capability that this cluster lacks why it does. `site` overrides the defaults of what
@@ -254,11 +256,7 @@ export abstract class RealCluster<Node extends RealNode, Proxies extends LinkPro
   abstract readonly processes: Processes;
   /** The operations on processes that all real clusters share. A subclass builds its `processes` from them. */
   protected readonly realProcesses: Processes = {
-    start: async (node) => {
-      this.#assertRunning();
-      await this.#watches.get(node)?.cancelRestart();
-      await this.member(node).start();
-    },
+    start: (node) => this.#inTurn(node, () => this.#start(node)),
     kill: (node) => this.#kill(node),
     terminate: async (node) => this.member(node).end(this.clusterOptions.system.stopSignal),
     pause: async (node) => this.interceptors.pausing(node, () => this.member(node).pause()),
@@ -327,22 +325,7 @@ export abstract class RealCluster<Node extends RealNode, Proxies extends LinkPro
   };
 
   readonly power: Power = {
-    cut: async (node, cut) => {
-      this.assertCapable("power-cut");
-      const user: DiskUser = {
-        end: async () => {
-          await this.noteSockets?.(node);
-          await this.#kill(node);
-        },
-        observe: () => this.member(node).observe(),
-        afterExit: async () => this.removeSockets?.(node),
-      };
-      const result = await requireBooted(this.loopDisks.get(node), "disks that can lose power").cutPower(user, cut);
-
-      this.machines.get(node)?.reboot();
-      this.interceptors.of(node)?.reboot();
-      return result;
-    },
+    cut: (node, cut) => this.#inTurn(node, () => this.#cutPower(node, cut)),
     cuts: async (node) => this.loopDisks.get(node)?.cuts() ?? [],
     traceWrites: async (node) => this.loopDisks.get(node)?.traceWrites() ?? [],
     notReset: async () => (await Promise.all([...this.machines.values()].map((machine) => machine.notReset()))).flat(),
@@ -439,6 +422,39 @@ export abstract class RealCluster<Node extends RealNode, Proxies extends LinkPro
     throw new ClusterError(
       this.nodes.includes(node) ? "the cluster has not been booted" : `the cluster has no node ${node}`,
     );
+  }
+
+  /**
+   * Lets the starts and the power cuts of a node take turns. One fault may restart a node while another cuts its power. The new
+   * process would then get errors from a disk that is being cut, and its crash would count against the system.
+   */
+  #inTurn<Result>(node: NodeName, task: () => Promise<Result>): Promise<Result> {
+    const queue = this.#startsAndCuts.get(node) ?? oneAtATime();
+    this.#startsAndCuts.set(node, queue);
+    return queue(task);
+  }
+
+  async #start(node: NodeName): Promise<void> {
+    this.#assertRunning();
+    await this.#watches.get(node)?.cancelRestart();
+    await this.member(node).start();
+  }
+
+  async #cutPower(node: NodeName, cut: PowerCut): Promise<CutResult> {
+    this.assertCapable("power-cut");
+    const user: DiskUser = {
+      end: async () => {
+        await this.noteSockets?.(node);
+        await this.#kill(node);
+      },
+      observe: () => this.member(node).observe(),
+      afterExit: async () => this.removeSockets?.(node),
+    };
+    const result = await requireBooted(this.loopDisks.get(node), "disks that can lose power").cutPower(user, cut);
+
+    this.machines.get(node)?.reboot();
+    this.interceptors.of(node)?.reboot();
+    return result;
   }
 
   /**

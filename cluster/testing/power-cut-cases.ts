@@ -52,6 +52,16 @@ export async function showPowerCuts(create: CreateCluster, tiny: System): Promis
   expect(await hung).toBe("lost");
   expect(await startAndGet()).toBeGreaterThanOrEqual(acknowledged);
 
+  // Two faults may overlap, so that one starts the node while the other cuts its power. No process may meet a disk that is being cut.
+  const stateOfNode = async () => (await cluster.processes.observe(n1)).state;
+  await cut();
+  await Promise.all([cluster.processes.start(n1), cut()]);
+  expect(await stateOfNode(), "a cut ends the process of a start that was under way").toBe("exited");
+
+  await startAndGet();
+  await Promise.all([cut(n1, { hangMs: 200 }), cluster.processes.start(n1)]);
+  expect(await stateOfNode(), "a start waits for a cut that is under way").toBe("running");
+
   await put(0);
   expect(await cut(n1, { flush: true })).toBe("kept");
   await partOf(cluster, "disks").wipe(n1);
