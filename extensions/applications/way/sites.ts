@@ -70,6 +70,9 @@ const isStep = (visit: Visit, { kind, outcome }: UsualStep): boolean =>
   visit.kind === kind && visit.outcome === outcome;
 
 const isUsual = (visit: Visit, usual: readonly UsualStep[]): boolean => usual.some((step) => isStep(visit, step));
+/** The place of a visit's kind among the usual steps, whatever its outcome. It is -1 if no usual step is of that kind. */
+const placeOfKind = (visit: Visit, usual: readonly UsualStep[]): number =>
+  usual.findIndex(({ kind }) => kind === visit.kind);
 const isCall = ({ server }: Pick<Visit, "server">): boolean => server === serviceLifeline;
 
 /** The errors with which PostgreSQL and MySQL refuse a second row with the same key. Such an insert has changed nothing, as a lock in vain has. */
@@ -181,10 +184,11 @@ function usualStepsOf(ways: readonly (readonly Visit[])[], requests: readonly Tr
  * counts as made if the id was seen at any later one.
  */
 function firstLackingStep(visits: readonly Visit[], usual: readonly UsualStep[]): UsualStep | undefined {
-  const placeOf = (visit: Visit): number => usual.findIndex(({ kind }) => kind === visit.kind);
-  const usualVisits = visits.filter((visit) => placeOf(visit) !== -1);
-  const passedCount = Math.max(0, ...firstOfEach(usualVisits, ({ caller }) => caller).map(placeOf));
-  const furthestPlace = Math.max(0, ...usualVisits.map(placeOf));
+  const usualVisits = visits.filter((visit) => placeOfKind(visit, usual) !== -1);
+  const furthestPlaceOf = (some: readonly Visit[]): number =>
+    Math.max(0, ...some.map((visit) => placeOfKind(visit, usual)));
+  const passedCount = furthestPlaceOf(firstOfEach(usualVisits, ({ caller }) => caller));
+  const furthestPlace = furthestPlaceOf(usualVisits);
 
   const isMade = (step: UsualStep, place: number): boolean =>
     place < passedCount || (step.isOftenUnseen && place < furthestPlace) || visits.some((visit) => isStep(visit, step));
@@ -259,15 +263,16 @@ function stepsMadeBy(caller: string, visits: readonly Visit[], usual: readonly U
 
 /** The refusal of a usual write, such as a lock or a claim, after which no try of the id has got past that write. */
 function finalRefusalOf(visits: readonly Visit[], usual: readonly UsualStep[]): Visit | undefined {
-  const placeOf = (visit: Visit): number => usual.findIndex(({ kind }) => kind === visit.kind);
   const isRefusal = (visit: Visit): boolean =>
-    visit.outcome === "empty" && !isRead(visit.kind) && placeOf(visit) !== -1 && !isUsual(visit, usual);
+    visit.outcome === "empty" && !isRead(visit.kind) && placeOfKind(visit, usual) !== -1 && !isUsual(visit, usual);
 
   const last = visits.findLast(isRefusal);
   if (last === undefined) return undefined;
 
   const isPastWrite = (visit: Visit): boolean =>
-    isCall(visit) || placeOf(visit) === placeOf(last) + 1 || (visit.kind === last.kind && visit.isCarriedOut === true);
+    isCall(visit) ||
+    placeOfKind(visit, usual) === placeOfKind(last, usual) + 1 ||
+    (visit.kind === last.kind && visit.isCarriedOut === true);
   const ending = visits.slice(visits.findLastIndex(isPastWrite) + 1);
   return ending.find((visit) => isRefusal(visit) && visit.kind === last.kind);
 }
