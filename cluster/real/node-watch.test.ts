@@ -22,6 +22,7 @@ async function watchPanic({ hasEnded }: { readonly hasEnded: boolean }) {
     exitFeed: {} as never,
     faultTimes: {} as never,
     member: () => member as never,
+    restart: async () => {},
     bytesOfNodes: () => 0,
     emit: (event) => events.push(event),
   });

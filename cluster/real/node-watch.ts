@@ -50,6 +50,8 @@ export interface NodeWatchOptions {
   readonly faultTimes: FaultTimes;
   /** Returns the node itself, which does not exist yet when the watch is created. */
   readonly member: () => RealNode;
+  /** Starts the node again after it has exited by design. */
+  readonly restart: () => Promise<void>;
   /** Returns the memory that all nodes of the cluster use together. */
   readonly bytesOfNodes: () => number;
   readonly emit: (event: ClusterEvent) => void;
@@ -163,14 +165,14 @@ export class NodeWatch {
     if (why !== undefined) this.options.emit({ type: "exits-unseen", node: this.options.node, why });
   }
 
-  /** Call this before a fault starts the node, so that the two starts do not collide. */
-  async cancelRestart(): Promise<void> {
+  /** Call this before a fault starts the node, so that it is not started twice. A restart that has begun goes on. */
+  cancelRestart(): void {
     clearTimeout(this.#timer);
-    await this.#restarting;
   }
 
   async close(): Promise<void> {
-    await this.cancelRestart();
+    this.cancelRestart();
+    await this.#restarting;
     this.#stopFollowingExits();
     this.#stopPolling();
   }
@@ -200,10 +202,10 @@ export class NodeWatch {
   }
 
   #restart(): void {
-    const { node, member, emit } = this.options;
+    const { node, restart, emit } = this.options;
     const reportFailure = (error: unknown) =>
       emit({ type: "notice", detail: `${node} was not started again: ${String(error)}` });
-    this.#restarting = member().start().catch(reportFailure);
+    this.#restarting = restart().catch(reportFailure);
   }
 
   #poll(): void {

@@ -6,6 +6,7 @@
 // listeners get it, so that an exit that a fault has caused is not taken for a crash.
 import { mkdirSync } from "node:fs";
 import { join, resolve } from "node:path";
+import { getOrCreate } from "../../checker/index.js";
 import { installedExtensions, messageOf, allOrFirstError, withLimit, UsageError } from "../../common/index.js";
 import { thresholdsIn, type Thresholds } from "../thresholds.js";
 import { clockRateOf } from "../../history/index.js";
@@ -292,9 +293,9 @@ export abstract class RealCluster<Node extends RealNode, Proxies extends LinkPro
     // Restore the nodes even if the proxies are gone, and throw the first error afterwards.
     const restored = [...this.realNodes.values()].map(async (member) => {
       await this.interceptors.of(member.node)?.restore();
-      await this.#watches.get(member.node)?.cancelRestart();
+      this.#watches.get(member.node)?.cancelRestart();
       // A node that has done a one-time task and exited, such as a migration in a compose file, is not started again.
-      if (!this.exits.isFinishedJob(member.node)) await member.restore();
+      if (!this.exits.isFinishedJob(member.node)) await this.#inTurn(member.node, () => member.restore());
     });
     const [healed] = await allOrFirstError([this.mesh().healEverything(), ...restored]);
     this.#reportRecreated(healed);
@@ -373,12 +374,13 @@ export abstract class RealCluster<Node extends RealNode, Proxies extends LinkPro
     const { crashPatterns, assertionPatterns } = this.clusterOptions.system;
     const emit = (event: ClusterEvent): void => this.emit(event);
     const member = () => this.member(node);
+    const restart = () => this.#inTurn(node, () => member().start());
     const exitFeed = this.#exitFeed;
     const { faultTimes } = this.exits;
     const bytesOfNodes = () => [...this.#watches.values()].reduce((sum, other) => sum + other.residentBytes(), 0);
     const options = { node, directory, crashPatterns, assertionPatterns, exitFeed, faultTimes, emit, member };
 
-    const watch = this.#watches.get(node) ?? new NodeWatch({ ...options, bytesOfNodes });
+    const watch = this.#watches.get(node) ?? new NodeWatch({ ...options, restart, bytesOfNodes });
     this.#watches.set(node, watch);
     return watch;
   }
@@ -429,14 +431,13 @@ export abstract class RealCluster<Node extends RealNode, Proxies extends LinkPro
    * process would then get errors from a disk that is being cut, and its crash would count against the system.
    */
   #inTurn<Result>(node: NodeName, task: () => Promise<Result>): Promise<Result> {
-    const queue = this.#startsAndCuts.get(node) ?? oneAtATime();
-    this.#startsAndCuts.set(node, queue);
+    const queue = getOrCreate(this.#startsAndCuts, node, oneAtATime);
     return queue(task);
   }
 
   async #start(node: NodeName): Promise<void> {
     this.#assertRunning();
-    await this.#watches.get(node)?.cancelRestart();
+    this.#watches.get(node)?.cancelRestart();
     await this.member(node).start();
   }
 

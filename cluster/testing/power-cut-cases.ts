@@ -62,6 +62,9 @@ export async function showPowerCuts(create: CreateCluster, tiny: System): Promis
   await Promise.all([cut(n1, { hangMs: 200 }), cluster.processes.start(n1)]);
   expect(await stateOfNode(), "a start waits for a cut that is under way").toBe("running");
 
+  await Promise.all([cut(n1, { hangMs: 200 }), cluster.healEverything()]);
+  expect(await stateOfNode(), "the healing waits for a cut that is under way").toBe("running");
+
   await put(0);
   expect(await cut(n1, { flush: true })).toBe("kept");
   await partOf(cluster, "disks").wipe(n1);

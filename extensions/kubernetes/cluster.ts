@@ -222,7 +222,7 @@ export class KubernetesCluster extends RealCluster<PodNode, FilteredLinks> {
   protected override publish(event: ClusterEvent): void {
     super.publish(event);
     // The kubelet restarts a node that has ended by design, so Minos need not.
-    if (event.type === "exited") void this.watchOf(event.node).cancelRestart();
+    if (event.type === "exited") this.watchOf(event.node).cancelRestart();
   }
 
   clientAddress(name: NodeName): Address {
