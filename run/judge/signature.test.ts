@@ -3,9 +3,11 @@ import { expect, test } from "vitest";
 import {
   certainByMs,
   damagedByMs,
+  describeSymptoms,
   matches,
   signatureOf,
   violationsOfFailure,
+  withCause,
   type Signature,
   type Symptom,
 } from "./signature.js";
@@ -85,11 +87,12 @@ test.each([
   expect(withAndWithoutSplitBrain.map(isOf(signature))).toEqual([true, false, true]);
 });
 
+const ofModel = (name: Symptom["class"], model: string): Symptom => ({
+  class: name,
+  window: { fromNs: 0, likelyNs: 0, toNs: 1, object: { model, writes: [] } },
+});
+
 test("a diverged replica and a wrong answer repeat each other only if their objects have the same model", () => {
-  const ofModel = (name: Symptom["class"], model: string): Symptom => ({
-    class: name,
-    window: { fromNs: 0, likelyNs: 0, toNs: 1, object: { model, writes: [] } },
-  });
   const ofAnswer = signatureOf([ofModel("wrong answer", "stream")]);
   const ofReplica = signatureOf([ofModel("replica divergence", "stream")]);
 
@@ -97,6 +100,24 @@ test("a diverged replica and a wrong answer repeat each other only if their obje
   expect(matches(ofAnswer, ofModel("replica divergence", "consumer"))).toBe(false);
   expect(matches(ofReplica, ofModel("wrong answer", "stream"))).toBe(true);
   expect(matches(ofReplica, ofModel("wrong answer", "consumer"))).toBe(false);
+});
+
+test("a frequent wrong answer that the hunt has run past does not repeat a diverged replica of that run", () => {
+  const frequent = { ...ofModel("wrong answer", "stream"), wasFoundBefore: true } as const;
+
+  const signature = signatureOf([ofModel("replica divergence", "stream"), frequent]);
+
+  expect(matches(signature, ofModel("replica divergence", "stream"))).toBe(true);
+  expect(matches(signature, ofModel("wrong answer", "stream"))).toBe(false);
+});
+
+test("a lost write that came with a diverged replica still repeats it once its cause is known", () => {
+  const shape = signatureOf([ofModel("replica divergence", "stream"), { class: "lost write" }]);
+
+  const signature = withCause(shape, { within: [], before: [] });
+
+  expect(matches(signature, { class: "lost write" })).toBe(true);
+  expect(describeSymptoms(signature)).toEqual(["wrong answer or replica divergence of the model stream", "lost write"]);
 });
 
 test("a wrong answer from an earlier state is the same failure as lost data anywhere, and any other wrong answer is not", () => {

@@ -28,7 +28,7 @@ export interface Signature {
   readonly fingerprints?: readonly string[] | undefined;
   /** Narrows a crash to those that the same kind of log line reports (`kindOfCrash`). */
   readonly crash?: string | undefined;
-  /** Narrows the failure to those of the objects of this model (docs/object-models.md). With `isLoss`, lost data counts anywhere. */
+  /** A wrong answer or a diverged replica counts if its object has this model (docs/object-models.md). With `isLoss`, lost data counts anywhere. */
   readonly model?: string | undefined;
   /** Narrows the failure to those with this site (`CauseWindow`). */
   readonly site?: string | undefined;
@@ -94,6 +94,20 @@ const asNewAs = <Seen extends Symptom>(failure: Symptom | undefined, violations:
   violations.filter(({ wasFoundBefore }) => wasFoundBefore === failure?.wasFoundBefore);
 
 /**
+ * The model whose wrong states all count as `failure`. A diverged replica has none if its run also had a wrong answer of that
+ * model that the hunt had found before, because that frequent bug would then pass for it in each repeat.
+ */
+function modelOf(failure: Symptom, violations: readonly Symptom[]): string | undefined {
+  const model = failure.window?.object?.model;
+  if (failure.class === "wrong answer") return model;
+  if (failure.class !== "replica divergence") return undefined;
+
+  const isFrequentAnswer = (violation: Symptom): boolean =>
+    violation.wasFoundBefore === true && violation.window?.object?.model === model;
+  return violations.some(isFrequentAnswer) ? undefined : model;
+}
+
+/**
  * The signature of the first, and so the worst, of a verdict's violations. `askedClasses` come from `--class`, and
  * replace this choice. Throws UsageError if no violation has one of them.
  */
@@ -106,7 +120,8 @@ export function signatureOf(violations: readonly Symptom[], askedClasses?: reado
 
   const classesOfFailure = [...new Set(asNewAs(worst, violations).map((violation) => violation.class))];
 
-  const { requests = [], object, site } = worst.window ?? {};
+  const { requests = [], site } = worst.window ?? {};
+  const model = modelOf(worst, violations);
   return {
     classes: askedClasses ?? classesOfFailure.filter((name) => isSameSymptom(name, worst)),
     isLoss: askedClasses === undefined && mayBeLoss(worst),
@@ -118,7 +133,7 @@ export function signatureOf(violations: readonly Symptom[], askedClasses?: reado
     ...(askedClasses === undefined && site !== undefined && { site }),
     ...(askedClasses === undefined && site === undefined && requests.length > 0 && { requests }),
     // Lost data shows in any object, but a wrong state of a stream is another bug than one of a consumer.
-    ...(askedClasses === undefined && object !== undefined && isWrongState(worst.class) && { model: object.model }),
+    ...(askedClasses === undefined && model !== undefined && { model }),
     ...(classesOfSeveralBugs.includes(worst.class) &&
       worst.fingerprint !== undefined && { fingerprints: [worst.fingerprint] }),
   };
@@ -165,8 +180,9 @@ export function hasShapeOf(signature: Signature, violation: Symptom): boolean {
   if (crash !== undefined && crash !== kindOfCrash(violation.logLine ?? "")) return false;
   if (checker !== undefined) return violation.checker === checker;
   if (isLoss && mayBeLoss(violation)) return true;
-  if (model !== undefined && model !== violation.window?.object?.model) return false;
-  if (model !== undefined && classes.some(isWrongState)) return isWrongState(violation.class);
+  if (model !== undefined && isWrongState(violation.class)) return model === violation.window?.object?.model;
+  // Diverged replicas can also explain the other violations of their run, which a wrong answer of one object cannot.
+  if (model !== undefined && !classes.includes("replica divergence")) return false;
   return isSplitBrain === true || classes.includes(violation.class);
 }
 
@@ -202,9 +218,11 @@ export function describeSymptoms(signature: Signature): readonly string[] {
   if (fingerprints !== undefined) return fingerprints;
   if (isSplitBrain === true) return ["violation with a split brain"];
 
-  const names = classesOfSignature(signature).map((name) =>
-    name === "wrong answer" && model !== undefined ? `${name} of the model ${model}` : name,
-  );
+  const classes = classesOfSignature(signature);
+  const names =
+    model === undefined
+      ? classes
+      : [`wrong answer or replica divergence of the model ${model}`, ...classes.filter((name) => !isWrongState(name))];
   return isLoss ? [...names, "answer of an object from before a fault"] : names;
 }
 
