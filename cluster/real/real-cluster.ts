@@ -90,7 +90,7 @@ export abstract class RealCluster<Node extends RealNode, Proxies extends LinkPro
   readonly #contexts = new Map<NodeName, NodeContext>();
   readonly #watches = new Map<NodeName, NodeWatch>();
   readonly #exitFeed = new ExitFeed();
-  readonly #startsAndCuts = new Map<NodeName, ReturnType<typeof oneAtATime>>();
+  readonly #turns = new Map<NodeName, ReturnType<typeof oneAtATime>>();
 
   /**
    * `unsupported` says for each capability that this cluster lacks why it does. `site` overrides the defaults of what
@@ -257,7 +257,7 @@ export abstract class RealCluster<Node extends RealNode, Proxies extends LinkPro
   abstract readonly processes: Processes;
   /** The operations on processes that all real clusters share. A subclass builds its `processes` from them. */
   protected readonly realProcesses: Processes = {
-    start: (node) => this.#inTurn(node, () => this.#start(node)),
+    start: (node) => this.startInTurn(node, () => this.member(node).start()),
     kill: (node) => this.#kill(node),
     terminate: async (node) => this.member(node).end(this.clusterOptions.system.stopSignal),
     pause: async (node) => this.interceptors.pausing(node, () => this.member(node).pause()),
@@ -303,7 +303,7 @@ export abstract class RealCluster<Node extends RealNode, Proxies extends LinkPro
 
   readonly disks: Disks = {
     wipe: async (node, isReplaced = false) => {
-      await (await this.#stoppedNode(node)).wipe();
+      await this.#withStoppedNode(node, (member) => member.wipe());
       // If the system does not let a wiped node rejoin, the node may exit when it notices the wipe. That does not hold
       // for a node that is being replaced by a new member (`isReplaced`).
       if (!isReplaced && !this.clusterOptions.system.wipedNodeMayRejoin) this.markDamaged(node, "wiped");
@@ -312,16 +312,18 @@ export abstract class RealCluster<Node extends RealNode, Proxies extends LinkPro
     read: async (node, isWanted) => {
       // Files that Minos writes anew before each start are left out, because damage to them would have no effect.
       const files = this.#configurations.get(node) ?? [];
-      return (await this.#stoppedNode(node)).readDisk((path) => isWanted(path) && !isRewritten(path, files));
+      const isKept = (path: string): boolean => isWanted(path) && !isRewritten(path, files);
+      return this.#withStoppedNode(node, (member) => member.readDisk(isKept));
     },
     // Only the simulation has unreadable sectors, so this always throws the reason.
     breakSector: async () => this.assertCapable("latent-error"),
     overwrite: async (node, damage) => {
       this.assertCapable("damage-file");
-      const member = await this.#stoppedNode(node);
-      // Mark the node first, because a failed write may leave damage too.
-      this.markDamaged(node, "corrupt");
-      await member.writeDamage(damage);
+      await this.#withStoppedNode(node, (member) => {
+        // Mark the node first, because a failed write may leave damage too.
+        this.markDamaged(node, "corrupt");
+        return member.writeDamage(damage);
+      });
     },
   };
 
@@ -427,18 +429,21 @@ export abstract class RealCluster<Node extends RealNode, Proxies extends LinkPro
   }
 
   /**
-   * Lets the starts and the power cuts of a node take turns. One fault may restart a node while another cuts its power. The new
-   * process would then get errors from a disk that is being cut, and its crash would count against the system.
+   * Lets the starts of a node and the faults of its disk take turns. One fault may restart a node while another cuts its power or
+   * wipes it. The new process would then get errors from its disk, and its crash would count against the system.
    */
   #inTurn<Result>(node: NodeName, task: () => Promise<Result>): Promise<Result> {
-    const queue = getOrCreate(this.#startsAndCuts, node, oneAtATime);
+    const queue = getOrCreate(this.#turns, node, oneAtATime);
     return queue(task);
   }
 
-  async #start(node: NodeName): Promise<void> {
-    this.#assertRunning();
-    this.#watches.get(node)?.cancelRestart();
-    await this.member(node).start();
+  /** Lets `start` start a node for a fault, once no other fault is at work on its disk. */
+  protected startInTurn(node: NodeName, start: () => Promise<void>): Promise<void> {
+    return this.#inTurn(node, async () => {
+      this.#assertRunning();
+      this.#watches.get(node)?.cancelRestart();
+      await start();
+    });
   }
 
   async #cutPower(node: NodeName, cut: PowerCut): Promise<CutResult> {
@@ -472,14 +477,17 @@ export abstract class RealCluster<Node extends RealNode, Proxies extends LinkPro
     }
   }
 
-  /** Returns a node whose files Minos is about to use. Throws if it runs, because only the node may touch them then. */
-  async #stoppedNode(node: NodeName): Promise<Node> {
-    const member = this.member(node);
-    const { state } = await member.observe();
-    if (state === "running" || state === "paused")
-      throw new ClusterError(`${node} must be stopped before Minos can use its files`);
-    this.loopDisks.get(node)?.touch();
-    return member;
+  /** Lets `use` work on the files of a node. Throws if the node runs, because only the node may touch them then. */
+  #withStoppedNode<Result>(node: NodeName, use: (member: Node) => Promise<Result>): Promise<Result> {
+    return this.#inTurn(node, async () => {
+      const member = this.member(node);
+      const { state } = await member.observe();
+      if (state === "running" || state === "paused")
+        throw new ClusterError(`${node} must be stopped before Minos can use its files`);
+
+      this.loopDisks.get(node)?.touch();
+      return use(member);
+    });
   }
 
   async #waitUntilReady(signal: AbortSignal): Promise<void> {

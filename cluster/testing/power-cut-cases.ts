@@ -69,6 +69,14 @@ export async function showPowerCuts(create: CreateCluster, tiny: System): Promis
   expect(await cut(n1, { flush: true })).toBe("kept");
   await partOf(cluster, "disks").wipe(n1);
   expect(await startAndGet(), "a wipe works").toBeNull();
+
+  await cut();
+  const started = cluster.processes.start(n1);
+  await expect(partOf(cluster, "disks").wipe(n1), "a wipe spares a node that is starting").rejects.toThrow(
+    "must be stopped",
+  );
+  await started;
+
   await put(77);
   await cut();
 

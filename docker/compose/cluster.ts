@@ -248,6 +248,7 @@ export class ComposeCluster extends RealCluster<ServiceNode, FilteredLinks> {
       filled,
       withWrappers,
       member: (node) => this.member(node),
+      startInTurn: (node, start) => this.startInTurn(node, start),
     });
 
     const directory = resolve(this.options.directory);

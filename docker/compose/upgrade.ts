@@ -41,6 +41,8 @@ interface UpgradeContext extends Pick<StartOptions, "docker" | "project"> {
   /** Puts Minos' programs in front of the nodes' commands (interceptors.ts, boots.ts). */
   readonly withWrappers: (model: Model) => Promise<Model>;
   readonly member: (node: NodeName) => ServiceNode;
+  /** Calls `start` once no other fault is at work on the node's disk. */
+  readonly startInTurn: (node: NodeName, start: () => Promise<void>) => Promise<void>;
 }
 
 /** Upgrades the nodes of a compose file, and finds out which version each of them runs. */
@@ -94,13 +96,13 @@ export class ServiceVersions extends RealVersions {
   }
 
   protected override async start(node: NodeName, image: string): Promise<void> {
-    const { docker, project, member } = requireBooted(this.#context, "images");
+    const { docker, project, member, startInTurn } = requireBooted(this.#context, "images");
     const { model } = requireBooted(
       [...this.#steps.values()].find((step) => step.image === image),
       image,
     );
 
-    await member(node).startIn(async () => {
+    const createContainer = async () => {
       const args = ["up", "--no-start", "--no-build", "--no-deps", "--force-recreate", node];
       const { isOk, errors } = await project.call(args, model);
       if (!isOk) throw new ClusterError(`Docker Compose could not replace ${node}: ${errors.at(-1)}`);
@@ -108,7 +110,8 @@ export class ServiceVersions extends RealVersions {
         docker.getContainer(requireBooted(model.services[node]?.container_name, `a name for ${node}`)),
         node,
       );
-    });
+    };
+    await startInTurn(node, () => member(node).startIn(createContainer));
   }
 
   /**
