@@ -6,7 +6,6 @@
 // listeners get it, so that an exit that a fault has caused is not taken for a crash.
 import { mkdirSync } from "node:fs";
 import { join, resolve } from "node:path";
-import { getOrCreate } from "../../checker/index.js";
 import { installedExtensions, messageOf, allOrFirstError, withLimit, UsageError } from "../../common/index.js";
 import { thresholdsIn, type Thresholds } from "../thresholds.js";
 import { clockRateOf } from "../../history/index.js";
@@ -433,7 +432,8 @@ export abstract class RealCluster<Node extends RealNode, Proxies extends LinkPro
    * wipes it. The new process would then get errors from its disk, and its crash would count against the system.
    */
   #inTurn<Result>(node: NodeName, task: () => Promise<Result>): Promise<Result> {
-    const queue = getOrCreate(this.#turns, node, oneAtATime);
+    const queue = this.#turns.get(node) ?? oneAtATime();
+    this.#turns.set(node, queue);
     return queue(task);
   }
 
