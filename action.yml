@@ -27,7 +27,7 @@ inputs:
     default: ""
   results:
     description: The results folder, where runs and reports go. Upload it without the nodes' own files, as examples/workflows/pull-request.yml does.
-    default: store
+    default: results
   minos:
     description: The command.
     default: npx --no-install minos
@@ -71,14 +71,14 @@ runs:
           exit 254
         }
 
-        results=${MINOS_ACTION_RESULTS:-store}
+        results=${MINOS_ACTION_RESULTS:-results}
         regressions=${MINOS_ACTION_REGRESSIONS:-}
         budget=${MINOS_ACTION_BUDGET:-}
         # A line break would begin another output or a command of GitHub's.
         if [[ $results$regressions$budget == *[[:cntrl:]]* ]]; then
           refuse "write each of the inputs results, regressions and budget on one line, without a line break at its end"
         fi
-        reports=$results/results
+        reports=$results/reports
         mkdir -p -- "$reports"
         rm -f -- "$reports"/{ci,hunt,run,campaign}.{junit.xml,sarif}
         IFS=$' \t\r\n'

@@ -31,7 +31,7 @@ const { values: flags } = parseArgs({
     timeout: { type: "string", default: "30" },
     hopeless: { type: "string", default: "2" },
     largest: { type: "string", default: "10000000" },
-    runs: { type: "string", default: "store" },
+    runs: { type: "string", default: "results" },
     only: { type: "string", default: "recorded,stored,generated,large" },
     write: { type: "boolean", default: false },
   },

@@ -17,7 +17,7 @@ const { values: flags } = parseArgs({
 });
 
 const application = ["--compose", "compose.yaml", "--client", "python3 client.py", "--set", "BUG=lose"];
-const find = ["store/hunts/latest/latest", "--allow-code"];
+const find = ["results/hunts/latest/latest", "--allow-code"];
 const commandLimitMs = 20 * 60_000;
 
 /** Runs a command, and shows what it prints. Throws an Error if its exit code is none of the expected ones. */

@@ -127,7 +127,7 @@ function isDirectory(path: string): boolean {
   return statSync(path, { throwIfNoEntry: false })?.isDirectory() ?? false;
 }
 
-/** Resolves links such as store/latest. The path of a missing file is kept, so that `checkFile` reports the file. */
+/** Resolves links such as results/latest. The path of a missing file is kept, so that `checkFile` reports the file. */
 function realPathOf(path: string): string {
   try {
     return realpathSync(path);

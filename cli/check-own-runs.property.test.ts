@@ -153,7 +153,7 @@ const args = ["--on", "simulation", "--seed", "3", "--json"];
 async function expectSameOfCommand(files: Readonly<Record<string, string>>, ...more: readonly string[]): Promise<void> {
   const { minos, cwd } = folderWith(files);
   const { code } = await minos("run", ...args, ...more);
-  const latest = join(cwd, "store", "latest");
+  const latest = join(cwd, "results", "latest");
   const verdict = JSON.parse(readFileSync(join(latest, "verdict.json"), "utf8")) as Verdict;
   await expectSameVerdict(verdict, join(latest, "history.jsonl"));
   writeFileSync(join(latest, "verdict.json"), "");

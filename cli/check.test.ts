@@ -91,18 +91,18 @@ test("one command detects and judges files of every format", async () => {
 
 test("a folder means each run below it once, and a run means its own history", async () => {
   const { cwd, minos } = folderWith({
-    "store/one/history.jsonl": jsonl(7),
-    "store/one/history.edn": edn(8),
-    "store/one/nodes/n1/node.log": "not a history",
-    "store/two/history.edn": edn(7),
+    "results/one/history.jsonl": jsonl(7),
+    "results/one/history.edn": edn(8),
+    "results/one/nodes/n1/node.log": "not a history",
+    "results/two/history.edn": edn(7),
     "empty/notes.md": "nothing here",
   });
-  symlinkSync("one", join(cwd, "store/latest"));
-  const ended = await minos("check", "store", "--json");
+  symlinkSync("one", join(cwd, "results/latest"));
+  const ended = await minos("check", "results", "--json");
   const results = documentOf(ended)["results"] as readonly Result[];
   expect(results.map(({ file, valid }) => [file, valid])).toEqual([
-    ["store/latest/history.jsonl", true],
-    ["store/two/history.edn", true],
+    ["results/latest/history.jsonl", true],
+    ["results/two/history.edn", true],
   ]);
   expect(ended.code).toBe(0);
   expect(await minos("check", "empty")).toMatchObject({

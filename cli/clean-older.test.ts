@@ -13,7 +13,7 @@ const stamp = (hoursAgo: number): string =>
 /** A results folder with runs of the given ages in hours. Runs of odd age have no verdict. */
 function runsIn(cwd: string, ages: readonly number[]): readonly string[] {
   return ages.map((hours) => {
-    const path = join(cwd, "store", "register", stamp(hours));
+    const path = join(cwd, "results", "register", stamp(hours));
     mkdirSync(path, { recursive: true });
     writeFileSync(join(path, hours % 2 === 0 ? "verdict.json" : "history.jsonl"), "12345");
     return path;
@@ -23,19 +23,19 @@ function runsIn(cwd: string, ages: readonly number[]): readonly string[] {
 test("old finished runs are removed; newer runs and runs without a verdict stay", async () => {
   const { cwd, minos } = folderWith({});
   const [old = "", unfinished = "", young = ""] = runsIn(cwd, [50, 49, 2]);
-  symlinkSync(old, join(cwd, "store", "latest"));
+  symlinkSync(old, join(cwd, "results", "latest"));
 
   const dry = await minos("clean", "--older", "2d", "--dry-run", "--json");
   expect(dry.code).toBe(0);
   expect(documentOf(dry)).toMatchObject({ removed: [], would_remove: [{ path: old, bytes: 5 }], kept: [unfinished] });
-  expect(readdirSync(join(cwd, "store", "register"))).toHaveLength(3);
+  expect(readdirSync(join(cwd, "results", "register"))).toHaveLength(3);
 
   const ended = await minos("clean", "--older", "2d");
   expect(ended.code).toBe(0);
   expect(ended.out).toBe(`removed  ${old}  0.0 MB\n1 run or campaign, 0.0 MB\n`);
   expect(ended.err).toContain(`${unfinished}: it may still be running`);
   expect([old, unfinished, young].map((path) => existsSync(path))).toEqual([false, true, true]);
-  expect(lstatSync(join(cwd, "store", "latest"), { throwIfNoEntry: false })).toBeUndefined();
+  expect(lstatSync(join(cwd, "results", "latest"), { throwIfNoEntry: false })).toBeUndefined();
 });
 
 test("an age without a unit and an unsupported dry run are refused", async () => {

@@ -29,11 +29,11 @@ beforeAll(() => {
 /** A results folder with two copies of a valid run. */
 function twoRuns() {
   const { cwd, minos } = folderWith({});
-  const resultsFolder = join(cwd, "store");
+  const resultsFolder = join(cwd, "results");
   for (const id of [good, bad])
     cpSync(realpathSync(join(original, "latest")), join(resultsFolder, id), { recursive: true });
   const page = async (): Promise<string> => {
-    const { code, err } = await minos("report", "store");
+    const { code, err } = await minos("report", "results");
     expect(code, err).toBe(0);
     return readFileSync(join(resultsFolder, "runs.html"), "utf8");
   };

@@ -21,6 +21,6 @@ test("all runs of all hunts in one system get the same memory of crash points, a
     runs.map((line) => (JSON.parse(line) as string[]).find((_, at, args) => args[at - 1] === option));
   expect(given("--workload")).toEqual(["set", "set"]);
   const [first = "", second] = given("--crash-point-file");
-  expect(relative(cwd, first)).toMatch(/^store\/memory\/store-[\w-]+\.json$/);
+  expect(relative(cwd, first)).toMatch(/^results\/memory\/store-[\w-]+\.json$/);
   expect(second).toBe(first);
 });

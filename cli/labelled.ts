@@ -1,6 +1,6 @@
 // Formats output in two columns, a short label and its text:
 //
-//   report       store/latest/report.html
+//   report       results/latest/report.html
 //   stats        1200 operations (1180 ok, 12 failed, 8 info); faults: kill ×3,
 //                partition
 import { stripVTControlCharacters } from "node:util";

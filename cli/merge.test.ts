@@ -8,14 +8,14 @@ import { summaryFields } from "../test/testing/summary-fields.js";
 import { folderWith } from "./testing/perform.js";
 import "../extensions/simulation/extension.js";
 
-const folder = "store/campaigns/campaign/night";
+const folder = "results/campaigns/campaign/night";
 const refused = (why: string) => ({ code: 254, out: "", err: expect.stringContaining(why) as string });
 
 /** A job of one valid run, whose shard is closed. */
 function finishedJob() {
   const { cwd, minos } = folderWith({ "broken.yaml": "matrix: { sedes: 1 }" });
   const shard = { index: 1, of: 1 };
-  const worker = (build = "a") => newRecord(join(cwd, "store"), campaignWork(1, { build }), shard, "night");
+  const worker = (build = "a") => newRecord(join(cwd, "results"), campaignWork(1, { build }), shard, "night");
   const record = worker();
   record.ended(0, resultOf(0), true);
   record.folder.close(shard);
@@ -59,7 +59,7 @@ test("a new campaign that cannot be read does not get the old verdict", async ()
 
 test.each([
   ["campaign c.yaml --system nothing", folder, "unknown system"],
-  ["hunt --seed 1 --runs 2 --system nothing", "store/hunts/night", "unknown system"],
+  ["hunt --seed 1 --runs 2 --system nothing", "results/hunts/night", "unknown system"],
 ])("after the usage error of minos %s, the merge ends with its message", async (args, path, why) => {
   const { minos } = folderWith({ "c.yaml": "matrix: { seed: 1..2 }" });
   expect((await minos(...args.split(" "), "--job", "night", "--shard", "2/2")).code).toBe(254);

@@ -61,7 +61,7 @@ export function assertResultsFolder(path: string): void {
 }
 
 export const resultsOption = (): Option =>
-  new Option("--results <folder>", "The folder in which Minos keeps its runs.").default("store", "store");
+  new Option("--results <folder>", "The folder in which Minos keeps its runs.").default("results", "results");
 
 export const jobOption = (): Option =>
   new Option(

@@ -26,7 +26,7 @@ const plan = {
   checker: { time_ms: 1000, memory_mb: 1000 },
 };
 
-const folderOfDay = (day: number, parent = "set"): string => `store/${parent}/2026010${day}T000000.000Z`;
+const folderOfDay = (day: number, parent = "set"): string => `results/${parent}/2026010${day}T000000.000Z`;
 
 /** The files of a stored run. The run has a violation if it has a fingerprint. */
 function runIn(folder: string, fingerprint: string | null, changes: object = {}): Readonly<Record<string, string>> {
@@ -49,9 +49,9 @@ function runIn(folder: string, fingerprint: string | null, changes: object = {})
 
 async function reportOf(files: Readonly<Record<string, string>>, ...args: readonly string[]) {
   const { cwd, minos } = folderWith(files);
-  symlinkSync(join(cwd, folderOfDay(1)), join(cwd, "store/latest"));
+  symlinkSync(join(cwd, folderOfDay(1)), join(cwd, "results/latest"));
 
-  const ended = await minos("report", "store", "--json", ...args);
+  const ended = await minos("report", "results", "--json", ...args);
   expect(ended.code, ended.err).toBe(0);
 
   const document = documentOf(ended);
@@ -111,7 +111,7 @@ test("a damaged run, a half-written run and a damaged campaign are listed, and a
     ...runIn(folderOfDay(2), null),
     [`${folderOfDay(2)}/verdict.json`]: "{",
     [`${folderOfDay(3)}/plan.json`]: JSON.stringify(plan),
-    "store/campaigns/night/job/batch.json": "",
+    "results/campaigns/night/job/batch.json": "",
   });
 
   expect(document).toMatchObject({
@@ -123,10 +123,10 @@ test("a damaged run, a half-written run and a damaged campaign are listed, and a
 });
 
 test.each([
-  ["a folder without runs gets no page", [], "store is not a run, and holds no runs"],
+  ["a folder without runs gets no page", [], "results is not a run, and holds no runs"],
   ["a folder has no picture", ["--svg", "a.svg"], "--svg needs a single run"],
 ])("%s", async (_, args, reason) => {
-  const { code, err } = await folderWith({ "store/notes.txt": "" }).minos("report", "store", ...args);
+  const { code, err } = await folderWith({ "results/notes.txt": "" }).minos("report", "results", ...args);
 
   expect([code, err]).toEqual([254, expect.stringContaining(reason)]);
 });

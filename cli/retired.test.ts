@@ -7,15 +7,15 @@ const powerCuts =
 const gitBisect = "minos bisect was removed: use git bisect run around minos replay (docs/debug.md#find-the-commit)";
 
 test.each([
-  ["bisect store/latest --good v1.2", gitBisect],
+  ["bisect results/latest --good v1.2", gitBisect],
   ["help bisect", gitBisect],
   [
     "serve --port 0",
-    "minos serve was removed: minos report store writes one page that lists all runs (docs/campaigns.md#browse-your-runs)",
+    "minos serve was removed: minos report results writes one page that lists all runs (docs/campaigns.md#browse-your-runs)",
   ],
   [
     "triage",
-    "minos triage was removed: minos report store writes one page that groups all finds (docs/campaigns.md#browse-your-runs)",
+    "minos triage was removed: minos report results writes one page that groups all finds (docs/campaigns.md#browse-your-runs)",
   ],
   ["run --system etcd --synced-copies", powerCuts],
   ["campaign --synced-copies=on", powerCuts],

@@ -33,7 +33,7 @@ const topics = ["missing fsyncs", "paused leaders", "clock skew", "damaged disks
 const notTested = [...topics.map(entry), { id: "full-disks", message: "" }];
 
 function said(verdict: Partial<Verdict>, more: Partial<EndOfRun> = {}): readonly string[] {
-  const paths = { directory: "store/latest", report: "store/latest/report.html", again: "minos run --seed 3" };
+  const paths = { directory: "results/latest", report: "results/latest/report.html", again: "minos run --seed 3" };
   const end = {
     verdict: { ...valid, notTested, ...verdict },
     story: [],
@@ -67,7 +67,7 @@ test("a valid run prints its verdict, load, three pieces of advice, report and r
     "             paused leaders: --nemesis paused",
     "             clock skew: --nemesis clock",
     "             The report has the whole list.",
-    "report       store/latest/report.html",
+    "report       results/latest/report.html",
     "rerun        minos run --seed 3",
   ]);
 });
@@ -109,16 +109,16 @@ test("a violation tells its story, where to look, and what to run", () => {
     '✗ VIOLATION  stale read (key "k3")',
     "             Minos paused n1 for 3.00 s. n1 returned an old value of k3. The run",
     "             has one more violation: stale read.",
-    "inspect      minos logs store/latest --around violation",
-    "report       store/latest/report.html",
+    "inspect      minos logs results/latest --around violation",
+    "report       results/latest/report.html",
     "rerun        minos run --seed 3",
   ]);
-  expect(said(broken, { isSimulated: true })).toContain("inspect      minos trace store/latest");
+  expect(said(broken, { isSimulated: true })).toContain("inspect      minos trace results/latest");
 });
 
 test("only a real run with a violation and faults points to minos shrink", () => {
   const broken = { valid: false, violations: [{ class: "crash", key: null } as Violation] } as const;
-  const shrink = "minos shrink store/latest";
+  const shrink = "minos shrink results/latest";
   expect(said(broken, { shrink })).toContain(`shrink       ${shrink}`);
   const others = [
     said({}, { shrink }),

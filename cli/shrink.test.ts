@@ -21,8 +21,8 @@ const shrunk = {
   duration_ms: 600_000,
   end: "budget",
   report: null,
-  again: "minos run --plan store/latest/shrink/plan.json",
-  keep: "minos ci add store/latest",
+  again: "minos run --plan results/latest/shrink/plan.json",
+  keep: "minos ci add results/latest",
 } as unknown as ShrinkDocument;
 
 test("the result gives the rate and the evidence for each fault, and sets unknown runs apart", () => {
@@ -38,8 +38,8 @@ test("the result gives the rate and the evidence for each fault, and sets unknow
                  undecided: no trial was made without it
     stats        21 runs, together 10 min; the time is over, and the same command
                  goes on from here
-    rerun        minos run --plan store/latest/shrink/plan.json
-    keep it      minos ci add store/latest"
+    rerun        minos run --plan results/latest/shrink/plan.json
+    keep it      minos ci add results/latest"
   `);
 });
 

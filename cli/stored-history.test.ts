@@ -59,6 +59,6 @@ test("a history that is too long for a string is checked and reported again", as
   Object.assign(maxBytesOf, { text: 1_000 });
   const args = "run --on simulation --nodes 3 --nemesis none --time-limit 1s --rate 30 --keys 1 --seed 1 --explain";
   const { minos } = folderWith({});
-  for (const command of [args, "check store/latest --explain", "report store/latest"])
+  for (const command of [args, "check results/latest --explain", "report results/latest"])
     expect(await minos(...command.split(" "))).toMatchObject({ code: 0 });
 });

@@ -32,7 +32,7 @@ describe("wrong arguments", () => {
     expect(ended.err).toContain(message);
     expect(ended.code).toBe(254);
     expect(ended.out).toBe("");
-    expect(existsSync(join(cwd, "store"))).toBe(false);
+    expect(existsSync(join(cwd, "results"))).toBe(false);
   });
 
   test("with --json the error is the document", async () => {

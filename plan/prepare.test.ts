@@ -11,7 +11,7 @@ import "../system/extension.js";
 import "../extensions/maelstrom/extension.js";
 
 const settings = { toxiproxy: null, baseImage: null };
-const planFile = join(process.cwd(), "store", "x", "plan.json");
+const planFile = join(process.cwd(), "results", "x", "plan.json");
 const lineFor = async (flags: object, file: string | null): Promise<string> => {
   const request = {
     flags: { on: "simulation", seed: 7, ...flags },
@@ -71,7 +71,7 @@ test.each([
   ["a schedule of one's own", `nemesis: {faults: [${fault}]}`],
   ["requirements", "requirements: {completed_operations: 5}"],
 ])("flags cannot express %s, so the command names the stored plan", async (_, file) => {
-  expect(await lineFor({}, file)).toBe(`minos run --plan ${join("store", "x", "plan.json")}`);
+  expect(await lineFor({}, file)).toBe(`minos run --plan ${join("results", "x", "plan.json")}`);
 });
 
 test.each([

@@ -32,7 +32,7 @@ async function endedBy(ends: string) {
   const children = [...stdout.matchAll(new RegExp(`^ *${pid} +(\\d+)`, "gm"))].map(([, child = ""]) => child);
   expect(children.length).toBeGreaterThanOrEqual(3);
   await until("the nodes have ended", () => !children.some(isRunning));
-  return { status, folder: join(cwd, "store/latest") };
+  return { status, folder: join(cwd, "results/latest") };
 }
 
 test("Ctrl-C stops the nodes, stores an unknown verdict, and then ends the script", async () => {

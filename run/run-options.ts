@@ -5,7 +5,7 @@ import type { RunObserver } from "./progress.js";
 
 /** The second argument of `run`. */
 export interface RunOptions {
-  /** The folder below which the run gets its own. Default: `store`. */
+  /** The folder below which the run gets its own. Default: `results`. */
   readonly results?: string;
   /**
    * Aborting it ends the run early. Minos then heals the faults, stops the nodes, and judges the history so far.

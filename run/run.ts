@@ -97,7 +97,7 @@ export async function runWith(
   }
 
   const completeOptions: Required<RunOptions> = {
-    results: options.results ?? "store",
+    results: options.results ?? "results",
     signal: options.signal,
     observer: withMaskedNotes(options.observer ?? silentObserver),
     freezeForMs: options.freezeForMs ?? null,

@@ -19,9 +19,9 @@ test("its step runs regressions, a hunt and a real run, and says that all hold",
   expect(output).toContain("exit-code=0\n");
   expect(summary).toMatch(/PASSED[^]*### minos hunt[^]*VALID[^]*### minos run[^]*report/);
   for (const file of ["ci", "hunt", "run"].flatMap((part) => [`${part}.junit.xml`, `${part}.sarif`]))
-    expect(existsSync(join(cwd, "store", "results", file))).toBe(true);
+    expect(existsSync(join(cwd, "results", "reports", file))).toBe(true);
 
-  const junit = readFileSync(join(cwd, "store/results/ci.junit.xml"), "utf8");
+  const junit = readFileSync(join(cwd, "results/reports/ci.junit.xml"), "utf8");
   const countOf = (part: string): number => junit.split(`classname="minos.${part}`).length - 1;
   expect(junit).toContain('failures="0" errors="0" skipped="0"');
   expect(["regressions", "canary", "fixed"].map(countOf), junit).toEqual([1, 7, 1]);

@@ -63,7 +63,7 @@ test("inputs are never executed, and a system's output cannot start a workflow c
   const { code, out } = runAction(inputs, cwd);
   expect(code).toBe(1);
   expect(existsSync(join(cwd, "pwned"))).toBe(false);
-  expect(out).toContain("--seed $(touch pwned) ; touch pwned --client $(touch pwned) --results store");
+  expect(out).toContain("--seed $(touch pwned) ; touch pwned --client $(touch pwned) --results results");
   expect(out).toMatch(/::stop-commands::(minos-\d+)\n[^]*::error::from a system\n::\1::/);
   expect(out).toMatch(/^::error title=minos run::exit code 1.*%0A::error::from a system$/m);
 });
@@ -112,7 +112,7 @@ test.each(["\n", "\r\n"])("arguments after the line break %j reach the command",
   const cwd = temporaryFolder();
   const args = `--system a${end}--nodes 3${end}`;
   const { out } = runAction({ hunt: args, run: args, minos: `sh${end}${endingAs({}, cwd)}` }, cwd);
-  expect(out.match(/^(?:hunt|run) .* --system a --nodes 3 --results store$/gm)).toHaveLength(2);
+  expect(out.match(/^(?:hunt|run) .* --system a --nodes 3 --results results$/gm)).toHaveLength(2);
 });
 
 test.each(["results", "regressions", "budget"])(

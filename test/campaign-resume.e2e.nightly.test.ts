@@ -78,7 +78,7 @@ test.each([
 ])("a killed %s resumes after its last whole line", async (kind, args, runs) => {
   isolateCleaning();
   const cwd = temporaryFolder();
-  const records = join(cwd, "store", `${kind}s`, "latest", "records");
+  const records = join(cwd, "results", `${kind}s`, "latest", "records");
   const record = (): string => join(records, readdirSync(records)[0] ?? "");
   const { child, ended } = startMinos([kind, "--time-limit", "2s", ...args.split(" ")], { cwd });
   await expect
@@ -166,7 +166,7 @@ await describeWithDocker("docker", () => {
     await engine.open();
     const environment = { DOCKER_HOST: engine.address };
     const begun = startMinos(["campaign", "c.yaml", "--parallel", "1", "--json"], { cwd, environment });
-    const runs = join(cwd, "store/campaigns/latest/run-0001");
+    const runs = join(cwd, "results/campaigns/latest/run-0001");
     const operations = (): number => {
       const [run = ""] = existsSync(runs) ? readdirSync(runs) : [];
       const history = join(runs, run, "history.jsonl");

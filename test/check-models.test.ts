@@ -83,6 +83,6 @@ test("the name of a workload judges its stored run by the workload's own checker
   const { cwd } = folderWith({});
   const args = "run --on simulation --workload unique-ids --time-limit 1s --rate 50 --nemesis none --seed 1";
   expect((await perform(args.split(" "), cwd)).err).not.toContain("error");
-  const { out } = await perform(["check", "store/latest", "--model", "unique-ids", "--json"], cwd);
+  const { out } = await perform(["check", "results/latest", "--model", "unique-ids", "--json"], cwd);
   expect(out).toContain("ids were handed out");
 });

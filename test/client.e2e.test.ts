@@ -35,7 +35,7 @@ test("a system that already runs is judged on keys of the run's own, also when i
   const keys = [first, second].map(({ err }) => `${/begin with (\S+),/.exec(err)?.[1]}k0`);
   expect(readdirSync(data).toSorted()).toEqual(["k0", ...keys].toSorted());
   expect(readFileSync(join(data, "k0"), "utf8")).toBe('"mine"');
-  expect(readFileSync(join(cwd, "store/latest/client/log.txt"), "utf8")).toMatch(/^\[\d] process \d+ is open$/m);
+  expect(readFileSync(join(cwd, "results/latest/client/log.txt"), "utf8")).toMatch(/^\[\d] process \d+ is open$/m);
   expect(processesWith(data)).toEqual([]);
 });
 

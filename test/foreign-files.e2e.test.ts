@@ -45,7 +45,7 @@ test.each(withCode.slice(0, cases(withCode.length)))(
     const cwd = temporaryFolder();
     const first = await minos(["run", flag, resolve(path), ...`${more} --on simulation --seed 1`.split(" ")], { cwd });
     expect(first.code, first.out + first.err).toBe(1);
-    const { out } = await minos(["report", "store", "--json"], { cwd });
+    const { out } = await minos(["report", "results", "--json"], { cwd });
     const again = await minos(/"rerun": ?"minos (run --plan [^"]+)"/.exec(out)?.[1]?.split(" ") ?? [], { cwd });
     expect(again.code, out + again.err).toBe(1);
   },
@@ -73,7 +73,7 @@ if (isNightly)
       valid: false,
       identical: true,
     });
-    expect(await run("ci add store/latest")).toMatchObject(refused);
+    expect(await run("ci add results/latest")).toMatchObject(refused);
     expect(await run(`ci add ${file} --name mine --allow-code`)).toMatchObject({ code: 0 });
     expect(existsSync(join(cwd, "regressions/mine/mine.json"))).toBe(true);
     expect(await run("ci --only mine --budget 5m")).toMatchObject({ code: 0 });

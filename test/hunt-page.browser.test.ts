@@ -36,7 +36,7 @@ describeInBrowser("the page of a hunt in a browser", ({ openAddress }) => {
     const endRun = (seed: number): void => writeFileSync(join(cwd, `end-${seed}`), "");
 
     const hunt = minos(..."hunt --on local --nodes 3 --workload set --runs 2 --parallel 1 --seed 1".split(" "));
-    const folder = join(cwd, "store", "hunts", "latest");
+    const folder = join(cwd, "results", "hunts", "latest");
     await expect.poll(() => readdirSync(folder)).toContain("summary.html");
     const page = await openAddress(pathToFileURL(join(folder, "summary.html")).href);
     expect(await page.locator("h1").innerText()).toBe("Under way");

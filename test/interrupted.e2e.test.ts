@@ -54,7 +54,7 @@ test("clean removes the drafts of dead processes from the results folder, and no
   const dead = 2 ** 22 + 1;
   const kept = [draftOf("a/plan.json"), draftOf("a/nodes/n1/data/node.json", dead), `notes.${dead}.tmp`];
   const all = [...kept, draftOf("a/summary.html", dead), draftOf(".latest", dead)];
-  const pathOf = (name: string): string => join(cwd, "store", name);
+  const pathOf = (name: string): string => join(cwd, "results", name);
   for (const path of all.map(pathOf)) {
     mkdirSync(dirname(path), { recursive: true });
     writeFileSync(path, "");

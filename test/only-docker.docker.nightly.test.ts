@@ -66,7 +66,7 @@ const containerOfMinos = () => containers("--filter=label=minos.launched-by");
 const filesOfOthers = () => outputOf("find", folder(), "!", "-uid", String(ordinaryUser));
 
 function confirmedKindsOfLatestRun(): readonly string[] {
-  const lines = readFileSync(folder("store/latest/history.jsonl"), "utf8").trim().split("\n");
+  const lines = readFileSync(folder("results/latest/history.jsonl"), "utf8").trim().split("\n");
   const events = lines.map((line) => JSON.parse(line) as HistoryEvent);
   return events.flatMap((event) => (event.type === "fault" && event.stage === "confirmed-on" ? [event.kind] : []));
 }

@@ -165,8 +165,8 @@ if (isNightly)
     const { code, text } = inExample("vitest", ["run"]);
     expect(code, text).toBe(0);
     expect(text).toMatch(/Tests {2}8 passed \(8\)/);
-    expect(readdirSync(inProject("examples/vitest", "store", "vitest"))).toEqual([]);
-    expect(readdirSync(inProject("examples/vitest", "store", "register"))).toHaveLength(2);
+    expect(readdirSync(inProject("examples/vitest", "results", "vitest"))).toEqual([]);
+    expect(readdirSync(inProject("examples/vitest", "results", "register"))).toHaveLength(2);
   });
 
 if (isNightly)

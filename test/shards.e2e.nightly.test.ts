@@ -24,9 +24,9 @@ test("four workers find exactly what one finds with the same seeds, although one
   await killed.errMatches(/VIOLATION seed \d+/);
   killed.child.kill("SIGKILL");
   await killed.ended;
-  const early = await minos(["merge", "store/hunts/night", "--json"], { cwd });
+  const early = await minos(["merge", "results/hunts/night", "--json"], { cwd });
   expect([early.code, documentOf(early)["missing_shards"]]).toEqual([1, expect.arrayContaining([(unlucky % 4) + 1])]);
-  const last = minos(["merge", "store/hunts/night", "--wait", "10m", "--json"], { cwd });
+  const last = minos(["merge", "results/hunts/night", "--wait", "10m", "--json"], { cwd });
   const workers = await Promise.all([1, 2, 3, 4].map((index) => worker(index).ended));
   expect(workers.map(({ code }) => code)).toEqual([0, 0, 0, 0]);
   expect(workers[unlucky - 1]?.err).toMatch(/\d+ ended before/);
@@ -38,7 +38,7 @@ test("a hunt that ran out of time resumes with the seeds that it lacks", async (
   const cwd = temporaryFolder();
   const first = await minos("hunt --seed 1 --runs 3 --time-limit 2s --budget 1ms --json".split(" "), { cwd });
   expect([first.code, documentOf(first)["not_run"]]).toEqual([2, 3]);
-  expect((await minos(["merge", "store/hunts/latest"], { cwd })).err).toContain("is a whole hunt");
+  expect((await minos(["merge", "results/hunts/latest"], { cwd })).err).toContain("is a whole hunt");
   const second = await minos("hunt --resume latest --budget 1h --parallel 1 --json".split(" "), { cwd });
   expect(documentOf(second)).toMatchObject({ hunt: { first_seed: 1 }, runs: 3, not_run: 0 });
 });
@@ -79,7 +79,7 @@ test("a starved run of a job is repeated once, by the last step", async () => {
     const worker = await on(machine, `campaign c.json --job night --shard ${at + 1}/2`);
     expect(worker.code, worker.err).toBe(0);
   }
-  const last = await on("last", "merge store/campaigns/campaign/night --wait 1m --repeat-starved --json");
+  const last = await on("last", "merge results/campaigns/campaign/night --wait 1m --repeat-starved --json");
   const [row] = documentOf(last)["results"] as { report: string; starved_before: { report: string } }[];
   expect(row, last.err).toMatchObject({
     attempts: 2,
@@ -100,10 +100,10 @@ test("after a job's deadline its workers start nothing, and the page names their
   const cwd = temporaryFolder();
   const args = "campaign --on simulation --seed 1..2 --budget 0ms --job night --shard 2/2".split(" ");
   expect((await minos(args, { cwd })).code).toBe(0);
-  const last = await minos(["merge", "store/campaigns/register/night", "--wait", "1ms"], { cwd });
+  const last = await minos(["merge", "results/campaigns/register/night", "--wait", "1ms"], { cwd });
   expect([last.code, last.out]).toEqual([2, expect.stringContaining("Missing shards: 1..2.")]);
   expect(last.err).toMatch(/the job began .+ ago/);
-  const byHand = await minos("campaign --resume store/campaigns/register/night --budget 0ms".split(" "), { cwd });
+  const byHand = await minos("campaign --resume results/campaigns/register/night --budget 0ms".split(" "), { cwd });
   expect([byHand.code, byHand.out]).toEqual([2, expect.stringContaining("Missing shards: 1..2.")]);
 });
 
@@ -111,7 +111,7 @@ test("a violation counts although the results folder does not take the files of 
   const cwd = temporaryFolder();
   const plan = { on: "simulation", nodes: 3, nemesis: "none", time_limit_ms: "2s", canary: "dropped-put" };
   writeFileSync(join(cwd, "c.json"), JSON.stringify({ matrix: [{ plan, seed: "2" }] }));
-  const folder = join(cwd, "store/campaigns/campaign/night");
+  const folder = join(cwd, "results/campaigns/campaign/night");
   mkdirSync(folder, { recursive: true });
   writeFileSync(join(folder, "run-0001"), "in the way");
   const worker = await minos("campaign c.json --job night --shard 1/1".split(" "), { cwd });
@@ -130,6 +130,6 @@ test("--canary adds the canary to a campaign file", async () => {
   writeFileSync(join(cwd, "c.json"), JSON.stringify({ matrix: { seed: "1..2" } }));
   const args = "campaign c.json --on simulation --canary --budget 0ms --job night --shard 2/2 --json".split(" ");
   await minos(args, { cwd });
-  const merged = await minos(["merge", "store/campaigns/campaign/night", "--json"], { cwd });
+  const merged = await minos(["merge", "results/campaigns/campaign/night", "--json"], { cwd });
   expect(documentOf(merged)).toMatchObject({ canary: { caught: 0, of: 7 } });
 });

@@ -18,8 +18,8 @@ test("a stale leader needs only its partition, and the new plan repeats that", {
     time_limit_ms: 8000,
     faults,
   });
-  expect((await minos(["run", ...plan], here)).out).toMatch(/^shrink +.* shrink store/m);
-  const shrunk = documentOf(await minos(["shrink", "store/latest", "--budget", "9m", "--json"], here));
+  expect((await minos(["run", ...plan], here)).out).toMatch(/^shrink +.* shrink results/m);
+  const shrunk = documentOf(await minos(["shrink", "results/latest", "--budget", "9m", "--json"], here));
   expect(shrunk).toMatchObject({
     reproduced: true,
     faults: [{ index: 1 }],

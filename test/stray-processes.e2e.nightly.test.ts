@@ -84,5 +84,5 @@ test.for([
   const { code, out } = await started.ended;
   expect([code, out.replaceAll(/\s+/g, " ")]).toEqual([2, expect.stringContaining(cause)]);
   expect(nodes()).toEqual([]);
-  expect(readFileSync(join(cwd, "store/latest/owner.json"), "utf8")).toContain('"n1"');
+  expect(readFileSync(join(cwd, "results/latest/owner.json"), "utf8")).toContain('"n1"');
 });

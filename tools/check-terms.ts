@@ -19,8 +19,8 @@ export interface Definition {
 
 const glossaryPath = "docs/glossary.md";
 
-/** Matches the folders without sources of Minos: hidden ones, packages, the build, and the results in `store`. */
-const foreignFolders = /(^|\/)(\.[^/]+|node_modules|dist)$|^store$/;
+/** Matches the folders without sources of Minos: hidden ones, packages, the build, and the results folder. */
+const foreignFolders = /(^|\/)(\.[^/]+|node_modules|dist)$|^results$/;
 
 /** Matches words between asterisks. A product such as `a*b*c` and bold text do not match. */
 const markedTerm = /(?<=[\s("])\*([a-z][a-z'-]*(?:\s+[a-z'-]+)*)\*(?![\w*/])/gi;

@@ -138,7 +138,7 @@ const allPages = [...pages, "ARCHITECTURE.md", "CHANGELOG.md", "CONTRIBUTING.md"
 const exists = (path: string, anchor?: string): boolean =>
   existsSync(path) && (anchor === undefined || anchorsOf(path).has(anchor));
 
-const made = new Set(["node_modules", "dist", "store", "coverage", ".cache", ".git"]);
+const made = new Set(["node_modules", "dist", "results", "coverage", ".cache", ".git"]);
 const source = readdirSync(".").filter((name) => !made.has(name));
 const isGenerated = (name: string): boolean => ["node_modules", "dist", ".cache", ".temp"].includes(name);
 const filesBelow = (path: string): readonly string[] =>

@@ -1,6 +1,6 @@
 // Tabulates for bench/MUTANTS.md how often each mutant's bug is reproduced on real clusters.
 //   minos campaign --mutant M01,M02 --seed 1..20 --on local
-//   npx tsx tools/real-rates.ts store/campaigns/register/*/summary.json [--write] [--note TEXT]
+//   npx tsx tools/real-rates.ts results/campaigns/register/*/summary.json [--write] [--note TEXT]
 // A summary names the bug of a run only if it is in the matrix, so list a single bug in a campaign file.
 // If several summaries have a bug, the last one counts. `--write` updates the stored rates of these
 // bugs and keeps the others.

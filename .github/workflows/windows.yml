@@ -22,7 +22,7 @@ jobs:
       - run: npx --no-install minos maelstrom -w echo --program examples\maelstrom\node.js
       - run: echo @node "%%~dp0examples\maelstrom\node.js"> "my node.cmd"
       - run: npx --no-install minos maelstrom -w echo --program "my node.cmd" --nemesis kill,partition
-      # These need store\latest to lead to the second run.
+      # These need results\latest to lead to the second run.
       - run: npx --no-install minos logs | findstr /c:"kill"
       - run: npx --no-install minos trace --node n0 --to 1s
       - run: npx --no-install minos report

@@ -36,7 +36,7 @@ export interface Results {
 
 /** What to do about a run that is unknown for a reason in the system. */
 export const adviceForSuspects =
-  "the system may have a bug, although no run proves one. Read the reason above, and open the report in the folder `store` of this job's artifacts. Do not only run the job again. See `docs/verdict.md#whose-problem-it-is`.";
+  "the system may have a bug, although no run proves one. Read the reason above, and open the report in the folder `results` of this job's artifacts. Do not only run the job again. See `docs/verdict.md#whose-problem-it-is`.";
 
 /** Replaces line breaks and control characters by spaces, so that a quoted answer cannot inject a command of GitHub. */
 export const oneLine = (text: string): string => text.replaceAll(/[\p{Cc}\p{Zl}\p{Zp}]+/gu, " ").trim();

@@ -50,7 +50,7 @@ const injected = plannedFaults({ nemesis }).map((planned) => {
 });
 
 export const simulatedFind: Find = {
-  folder: "store/latest",
+  folder: "results/latest",
   plan: {
     ...prepared.plan,
     workload: { name: "register,set", options: {} },

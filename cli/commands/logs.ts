@@ -38,7 +38,7 @@ export function registerLogs(command: Command, session: Session): void {
     .description(
       'Print the logs of all nodes of a stored run, merged in order of time and with the faults between the lines.\n\nTimes are seconds since the clients began to send requests, and are negative before that. A line shows its own timestamp if that is plausible. Otherwise it is marked with "~" and shows when Minos saw it, which is up to 100 ms late for local nodes and a few ms late for containers.\n\nWith `--around violation`, Minos folds repeated lines as the report does, keeps only the first three frames of each stack trace, and then lists the most unusual lines. For an outage, it begins at the fault before it. To see every line, give the time in seconds instead, or add --grep, --errors or --json.',
     )
-    .argument("[run]", "The folder of the run.", "store/latest")
+    .argument("[run]", "The folder of the run.", "results/latest")
     .option(
       "--around <moment>",
       "Show only the lines near this moment. Give seconds into the run (12.5), the number of an operation (op:840), or the word `violation`.",

@@ -38,12 +38,12 @@ interface ReportOptions extends JudgeOptions, Partial<Record<keyof typeof output
 export function registerReport(command: Command, session: Session): void {
   command
     .description(
-      "Build the report of a stored run or of a history file, as an HTML page or as a picture. For a folder of results, such as `store`, Minos writes one page that lists its runs and groups their finds.\n\nMinos judges a history file as `minos check` does, and takes the same options for it. The page can show only what the file holds, so it may lack nodes, faults and times.",
+      "Build the report of a stored run or of a history file, as an HTML page or as a picture. For the results folder, Minos writes one page that lists its runs and groups their finds.\n\nMinos judges a history file as `minos check` does, and takes the same options for it. The page can show only what the file holds, so it may lack nodes, faults and times.",
     )
     .argument(
       "[history]",
       "The folder of a run, a folder of results, or any history file that `minos check` reads.",
-      "store/latest",
+      "results/latest",
     )
     .option(
       "--issue",
@@ -74,7 +74,7 @@ async function performReport(path: string, options: ReportOptions, session: Sess
     if (misplaced !== undefined)
       throw new UsageError(
         `--${misplaced} needs a single run, and ${path} is not one`,
-        "name a run, such as store/latest",
+        "name a run, such as results/latest",
       );
     reportResults(path, options.html, terminal);
     return;
@@ -139,7 +139,7 @@ function runAt(path: string) {
   if (path === "-") return null;
   const stats = statSync(path, { throwIfNoEntry: false });
   if (stats === undefined)
-    throw new UsageError(`${path} does not exist`, "give the folder of a run, such as store/latest, or a history file");
+    throw new UsageError(`${path} does not exist`, "give the folder of a run, such as results/latest, or a history file");
   if (path.endsWith("replay.json"))
     throw new UsageError(
       `${path} is a replay file, and a report needs a stored run`,

@@ -3,7 +3,7 @@
 //
 // The node's user may not enter a folder such as /root, but its program or its data may lie below one. So an empty file
 // system, a "cover", is mounted over each such folder, and only what the node needs is mounted back at the same path.
-// For example, /root is covered, and /root/project/store is shown again. No permission on the machine changes.
+// For example, /root is covered, and /root/project/results is shown again. No permission on the machine changes.
 import { existsSync, lstatSync, readlinkSync, realpathSync, statSync } from "node:fs";
 import { basename, dirname, isAbsolute, join, relative } from "node:path";
 import { findProgram, headOf, withoutImage, type Launch } from "../index.js";

@@ -29,8 +29,8 @@ test("the search finds the secrets in nested and hidden files, and takes none fr
     "config/prod/mail.yaml": "password: madeup-otter",
     "vault.ini": "passphrase = made up words ; of the vault",
     ".env.local": "DOOR=sunflower",
-    "store/run/history.jsonl": "",
-    "store/run/plan.json": '{ "build": "5d41a0c3e7" }',
+    "results/run/history.jsonl": "",
+    "results/run/plan.json": '{ "build": "5d41a0c3e7" }',
   });
 
   withholdProjectSecrets([], [folder]);

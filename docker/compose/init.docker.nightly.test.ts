@@ -32,7 +32,7 @@ await describeWithCompose("the roles of a compose file", () => {
     expect(readFileSync(file, "utf8")).toContain('- "console" # named like a dashboard');
     writeFileSync(file, "x-minos: {}");
     expect((await minos(["init"], { cwd })).code).toBe(0);
-    expect([readFileSync(file, "utf8"), existsSync(join(cwd, "store"))]).toEqual(["x-minos: {}", false]);
+    expect([readFileSync(file, "utf8"), existsSync(join(cwd, "results"))]).toEqual(["x-minos: {}", false]);
   });
 
   test("a boot shows which service ends, and which ones talk, keep data and answer the client", async () => {

@@ -26,7 +26,7 @@ async function run(serviceOf: (node: string) => Service, system: readonly string
   const load = ["--rate", "60", "--time-limit", "5s"];
   const { code, out, err } = await minos(["run", "--compose", "compose.json", ...system, ...load, ...plan], { cwd });
 
-  const read = (path: string): string => readFileSync(join(cwd, "store/latest", path), "utf8");
+  const read = (path: string): string => readFileSync(join(cwd, "results/latest", path), "utf8");
   const evidenceOf = (kind: string) =>
     read("history.jsonl")
       .trim()

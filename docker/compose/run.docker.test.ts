@@ -81,10 +81,10 @@ await describeWithCompose("minos run --compose", () => {
     const hunt = "hunt --compose compose.json --runs 1 --nemesis crash-points,admin-actions --time-limit 20s";
     const ended = await minos([...hunt.split(" "), ...onHost], { cwd });
     expect([0, 2], ended.out + ended.err).toContain(ended.code);
-    const memory = execFileSync("sh", ["-c", "cat store/memory/*"], { cwd, encoding: "utf8" });
+    const memory = execFileSync("sh", ["-c", "cat results/memory/*"], { cwd, encoding: "utf8" });
     expect(memory).toMatch(/"tier names: write notes"/);
     expect(memory).toMatch(/"fault: write notes"/);
-    const log = readFileSync(join(cwd, "store/hunts/latest/latest/nodes/names/log.txt"), "utf8");
+    const log = readFileSync(join(cwd, "results/hunts/latest/latest/nodes/names/log.txt"), "utf8");
     expect(log).toContain("threshold reached");
   });
 

@@ -23,7 +23,7 @@ RUN cd /opt/minos \
     && npm install --ignore-scripts --cache /tmp/npm && mv /tmp/package.json .; fi \
     && rm -rf /tmp/npm \
     && mkdir -p /node_modules \
-    && mkdir -m 777 /work /store \
+    && mkdir -m 777 /work /results \
     && chmod a+x dist/cli/main.js dist/docker/beside/entry.js \
     && ln -s /opt/minos/dist/cli/main.js /usr/local/bin/minos \
     && ln -s /opt/minos/dist/docker/beside/entry.js /usr/local/bin/minos-beside \

@@ -23,15 +23,15 @@ jobs:
       - if: always()
         uses: actions/upload-artifact@v4
         with:
-          name: minos-store
+          name: minos-results
           # The nodes' own files cannot be masked, so they are left out.
           path: |
-            store
-            !store/**/nodes/*/*
-            store/**/nodes/*/log.txt
-            store/**/nodes/*/log-times.jsonl
-            store/**/nodes/*/status.jsonl
-            store/**/nodes/*/decisions.jsonl
-            !store/**/nodes/*/data
-            !store/**/frozen/*/data
-            !store/**/latest
+            results
+            !results/**/nodes/*/*
+            results/**/nodes/*/log.txt
+            results/**/nodes/*/log-times.jsonl
+            results/**/nodes/*/status.jsonl
+            results/**/nodes/*/decisions.jsonl
+            !results/**/nodes/*/data
+            !results/**/frozen/*/data
+            !results/**/latest

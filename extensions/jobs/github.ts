@@ -10,7 +10,7 @@ export const githubLimits = { shards: 256, jobMs: 6 * 3_600_000 } as const;
  * The id of the job, and its results folder. The id is that of the workflow's run, which "Re-run failed jobs" keeps.
  * So the shards of both attempts count as one job.
  */
-const location = { id: "$GITHUB_RUN_ID", resultsFolder: "store" };
+const location = { id: "$GITHUB_RUN_ID", resultsFolder: "results" };
 
 const setUpSteps = `      - uses: actions/checkout@v4
       - uses: actions/setup-node@v4
@@ -70,11 +70,11 @@ ${uploadStep("minos-shard-${{ matrix.shard }}")}
     steps:
 ${setUpSteps}
       - uses: actions/download-artifact@v4
-        with: { pattern: minos-shard-*, merge-multiple: true, path: store }
+        with: { pattern: minos-shard-*, merge-multiple: true, path: results }
       # Its exit code is the verdict. A missing shard is never "valid".
       - env:
           MINOS_MACHINE: \${{ runner.name }}
         run: npx --no-install minos ${mergeArgs(job, location, false)}
-${uploadStep("minos-store")}
+${uploadStep("minos-results")}
 `;
 }

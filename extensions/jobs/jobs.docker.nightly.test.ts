@@ -29,12 +29,12 @@ function project(campaign: string) {
       "run",
       "--rm",
       "-v",
-      `${store}:/store`,
+      `${store}:/results`,
       "--entrypoint",
       "sh",
       image,
       "-c",
-      "rm -rf /store/*",
+      "rm -rf /results/*",
     );
     rmSync(cwd, { recursive: true });
   });

@@ -19,11 +19,11 @@ test("the last index of Kubernetes merges, and no worker ends with the code of a
   const pod = (index: number, code: number) =>
     run(container.args.join(), { JOB_COMPLETION_INDEX: `${index}`, JOB_ID: "u", CODES: `${code}` });
   expect(pod(0, 0).calls.join(" ").replaceAll(",", " ")).toBe(
-    "campaign /campaign/campaign.yaml --job u --shard 1/200 --results /store --budget 8h --parallel 1",
+    "campaign /campaign/campaign.yaml --job u --shard 1/200 --results /results --budget 8h --parallel 1",
   );
   expect(pod(199, 0).calls[0]).toContain("200/200");
   expect(pod(200, 0).calls).toEqual([
-    ["merge", "/store/campaigns/night/u", "--keep-open", "--wait", "510m", "--repeat-starved"],
+    ["merge", "/results/campaigns/night/u", "--keep-open", "--wait", "510m", "--repeat-starved"],
   ]);
   const codes = [0, 1, 2, 254, 255];
   expect(codes.map((code) => pod(200, code).status)).toEqual(codes);
@@ -56,8 +56,8 @@ test("a worker of Swarm that cannot even read its arguments ends the merge", asy
   const { cwd, minos, jobs, run } = project();
   const { calls } = run((await jobs("swarm", "night.yaml")).out, {});
   const worker = calls.find((call) => call[0] === "service" && call[1] === "create")?.at(-1) ?? "";
-  const start = (CODES: string) => run(worker.replaceAll("/store", `${cwd}/store`), { SLOT: "1", JOB_ID: "j", CODES });
-  const merge = async () => (await minos("merge", "store/campaigns/night/j")).err;
+  const start = (CODES: string) => run(worker.replaceAll("/results", `${cwd}/results`), { SLOT: "1", JOB_ID: "j", CODES });
+  const merge = async () => (await minos("merge", "results/campaigns/night/j")).err;
   expect([start("2").status, await merge()]).toEqual([2, expect.not.stringContaining("refused")]);
   expect([start("254").status, await merge()]).toEqual([
     254,

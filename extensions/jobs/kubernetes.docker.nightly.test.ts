@@ -33,7 +33,7 @@ async function prepareNamespace(): Promise<void> {
   await chmod(volume, 0o777);
   const spec = {
     storageClassName: "standard",
-    claimRef: { namespace, name: "minos-store" },
+    claimRef: { namespace, name: "minos-results" },
     capacity: { storage: "50Gi" },
     accessModes: ["ReadWriteMany"],
     hostPath: { path: volume },

@@ -5,9 +5,9 @@ import { exitCodes } from "../../run/index.js";
 import { imageUser, mergeMs, mergeArgs, mounted, retries, titleOf, workerArgs, type Job } from "./job.js";
 
 /** The name of the PersistentVolumeClaim for the results folder, unless the user names another with `--volume`. */
-const defaultClaim = "minos-store";
+const defaultClaim = "minos-results";
 /** The id of the job and its results folder, as the shell in a pod sees them. */
-const location = { id: "$JOB_ID", resultsFolder: "/store" };
+const location = { id: "$JOB_ID", resultsFolder: "/results" };
 /**
  * The exit code with which a pod asks to be started again (EX_TEMPFAIL). Workers and the merge share one failure
  * policy, under which the exit codes of Minos, such as that for a crash, end a pod for good. That is right for the

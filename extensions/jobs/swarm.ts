@@ -12,7 +12,7 @@ import { folderAt, imageUser, mergeArgs, mounted, shellArg, titleOf, workerArgs,
 /** The path of the shared results folder on each host, unless the user names another with `--volume`. */
 const defaultVolume = "/mnt/minos";
 /** The id of the job and its results folder, as the shell in a worker's container sees them. */
-const location = { id: "$JOB_ID", resultsFolder: "/store" };
+const location = { id: "$JOB_ID", resultsFolder: "/results" };
 
 export function swarmScript(job: Job): string {
   const { usage, crash } = exitCodes;
@@ -35,7 +35,7 @@ export function swarmScript(job: Job): string {
 # Run it on a manager of the swarm. Its exit code is the verdict.
 image=${shellArg(job.image)}
 # Every node must see the same files here, as with NFS. User ${imageUser} writes them.
-results=${shellArg(`type=${mountType},source=${resultsFolder},target=/store`)}
+results=${shellArg(`type=${mountType},source=${resultsFolder},target=/results`)}
 job=${job.name}-$(date -u +%Y%m%d-%H%M%S)-$$
 
 worker() {
@@ -55,7 +55,7 @@ exit $code
 WORKER
 }
 
-docker run --rm --mount "$results" --entrypoint sh "$image" -c 'test -w /store' ||
+docker run --rm --mount "$results" --entrypoint sh "$image" -c 'test -w /results' ||
   { echo "a container of $image cannot write to $results" >&2; exit ${usage}; }
 watch=
 trap '[ -z "$watch" ] || kill "$watch"; docker service rm "$job" >/dev/null${config.remove}' EXIT
@@ -85,6 +85,6 @@ done &
 watch=$!
 
 docker run --rm --cpus ${job.cpus} --memory ${job.memoryGb}G --cap-drop ALL --env "MINOS_MACHINE=$(uname -n)" --mount "$results" \\
-  "$image" ${mergeArgs(job, { id: "$job", resultsFolder: "/store" }, true)}
+  "$image" ${mergeArgs(job, { id: "$job", resultsFolder: "/results" }, true)}
 `;
 }

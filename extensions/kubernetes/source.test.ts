@@ -154,7 +154,7 @@ test("an archive holds the manifests without the values of their Secrets", async
   const { etcd, cwd } = project();
   const { plan } = await prepareRun({ flags: etcd, file: null });
 
-  const { entries, holds } = await archiveOf({ subject: plan, resultFile: join(cwd, "store", "verdict.json") });
+  const { entries, holds } = await archiveOf({ subject: plan, resultFile: join(cwd, "results", "verdict.json") });
 
   const text = entries.map(({ content }) => String(content)).join("\n");
   const packed = String(entries.find(({ path }) => path.endsWith("etcd.yaml"))?.content);
@@ -170,7 +170,7 @@ test("an archive keeps the reference to a Secret that the client needs", async (
   const { database, cwd } = project();
   const { plan } = await prepareRun({ flags: database, file: null });
 
-  const { entries } = await archiveOf({ subject: plan, resultFile: join(cwd, "store", "verdict.json") });
+  const { entries } = await archiveOf({ subject: plan, resultFile: join(cwd, "results", "verdict.json") });
 
   expect(String(entries.find(({ path }) => path.endsWith("database.yaml"))?.content)).toBe(files["database.yaml"]);
 });

@@ -144,7 +144,7 @@ export function declareCommand(command: Command, run: RunOnce): void {
         [0, largestSeed],
       ),
     )
-    .option("--results <folder>", "The folder in which Minos keeps its runs.", "store")
+    .option("--results <folder>", "The folder in which Minos keeps its runs.", "results")
     .action((args: readonly string[]) => performTests(withoutDashedOptions(args, [command]), command, run));
 
   const test = addTestCommand(command);

@@ -46,7 +46,7 @@ test("a node that ignores all removals since its restart is found, also by `mino
   const project = projectWith("forgets_removals");
 
   const { code } = await project.minos(runOfPlan);
-  const checked = await project.minos(["check", "store/latest"]);
+  const checked = await project.minos(["check", "results/latest"]);
 
   expect(project.verdict().violations[0]?.fingerprint).toBe("wrong answer/object models/bucket.bucket-list");
   expect([code, checked.code]).toEqual([1, 1]);

@@ -41,10 +41,10 @@ const replayFile = resolve("system/store/regressions/m14/replay.json");
 test("shrink refuses a run without a violation, and code that the user did not allow", async () => {
   const { cwd, minos } = folderWith({});
   await minos(..."run --on simulation --nodes 3 --nemesis none --time-limit 1s --rate 20 --seed 1".split(" "));
-  expect((await minos("shrink", "store/latest")).err).toContain("holds no violation");
-  const file = join(cwd, "store/latest/plan.json");
+  expect((await minos("shrink", "results/latest")).err).toContain("holds no violation");
+  const file = join(cwd, "results/latest/plan.json");
   writeFileSync(file, JSON.stringify({ ...(JSON.parse(readFileSync(file, "utf8")) as object), client: "./foreign" }));
-  expect((await minos("shrink", "store/latest")).err).toContain("would run code with your rights: ./foreign");
+  expect((await minos("shrink", "results/latest")).err).toContain("would run code with your rights: ./foreign");
 });
 
 test("replay refuses an option that its kind of run would ignore", async () => {
@@ -61,7 +61,7 @@ test("a simulated hunt refuses --nodes, and so does the merge of its job", async
   const { minos } = folderWith({});
 
   const worker = await minos(..."hunt --seed 1 --runs 2 --nodes 3 --job night --shard 2/2".split(" "));
-  const merged = await inVirtualTime(minos("merge", "store/hunts/night", "--wait", "1s"));
+  const merged = await inVirtualTime(minos("merge", "results/hunts/night", "--wait", "1s"));
 
   expect(worker.code).toBe(254);
   expect(merged).toEqual({

@@ -13,7 +13,7 @@ export const extension = {
       name: "trace",
       task: "Understand a failure",
       summary: "print the messages between simulated or Maelstrom nodes",
-      examples: ["minos trace", "minos trace store/latest --node n1 --from 350ms --to 2s"],
+      examples: ["minos trace", "minos trace results/latest --node n1 --from 350ms --to 2s"],
       commonOptions: ["from", "to", "node", "key"],
       guide: "simulation.md#traces",
       load: async () => (await import("./trace/command.js")).registerTrace,

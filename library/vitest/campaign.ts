@@ -21,7 +21,7 @@ import { attachmentLines, type RunAttachment } from "./attach.js";
 
 /** The fields of a campaign file (`docs/campaigns.md`) that vitest does not control itself. */
 export interface CampaignTests extends Pick<CampaignFile, "plan" | "matrix" | "exclude"> {
-  /** Where the runs are kept. Default: `store`, where the tests are run. */
+  /** Where the runs are kept. Default: `results`, where the tests are run. */
   readonly results?: string;
   /** The time-out of one run. Default: its time limit plus two minutes. */
   readonly timeoutMs?: number;
@@ -46,7 +46,7 @@ const defaultLimitMs = 60_000;
  * });
  * ```
  */
-export function campaign(title: string, { results = "store", timeoutMs, ...file }: CampaignTests): void {
+export function campaign(title: string, { results = "results", timeoutMs, ...file }: CampaignTests): void {
   const { cells, plans } = campaignOf(file);
   describe(title, () => {
     for (const cell of cells) {

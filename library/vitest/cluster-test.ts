@@ -8,7 +8,7 @@ import { bootFixture, type ClusterFixture } from "./cluster-fixture.js";
 export interface ClusterTestOptions {
   /** Plan fields (`docs/plans.md`): system, nodes, replication, on (`local` or `docker`). */
   readonly plan?: PlanFields;
-  /** Where failing tests leave history, logs and report. Default: `./store`. */
+  /** Where failing tests leave history, logs and report. Default: `./results`. */
   readonly results?: string;
 }
 
@@ -41,7 +41,7 @@ export function clusterTest(options: ClusterTestOptions = {}): TestAPI<{ cluster
   return test.extend<{ cluster: ClusterFixture }>({
     cluster: async ({ task, signal }, use) => {
       const seed = seedOf(process.env[seedVariable]);
-      const booted = await bootFixture({ plan: options.plan ?? {}, results: options.results ?? "store", seed, signal });
+      const booted = await bootFixture({ plan: options.plan ?? {}, results: options.results ?? "results", seed, signal });
       await use(booted.fixture);
 
       const problems = await booted.end();

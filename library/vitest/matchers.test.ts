@@ -115,7 +115,7 @@ test("a run counts only when its verdict is true and its exit code says so", () 
 });
 
 test("the repeat command is escaped for the shell and for vitest's patterns", () => {
-  expect(quoted("store/a b's")).toBe(`'store/a b'\\''s'`);
+  expect(quoted("results/a b's")).toBe(`'results/a b'\\''s'`);
   expect(quotedPattern("a (b) $c")).toBe(String.raw`'a \(b\) \$c'`);
 });
 

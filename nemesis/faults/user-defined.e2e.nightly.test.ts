@@ -53,7 +53,7 @@ test("the fault of a module's system has a name for --nemesis, and its stored pl
   const load = "--on simulation --nodes 3 --seed 1 --time-limit 10s --rate 10 --keys 1".split(" ");
   const first = await minos(["run", "--system", "./system.mjs", "--nemesis", "kill,nap", ...load], { cwd });
   expect(first.code, first.err).toBe(0);
-  const folder = join(cwd, "store/latest");
+  const folder = join(cwd, "results/latest");
   expect(
     faultsIn(folder)
       .map(({ title }) => title)

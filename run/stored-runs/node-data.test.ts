@@ -4,7 +4,7 @@ import { expect, test } from "vitest";
 import { isUploaded } from "../../test/verdicts/artifact.js";
 import { artifactPatterns } from "./node-data.js";
 
-const run = "store/hunts/1/run-0001/2";
+const run = "results/hunts/1/run-0001/2";
 
 test.each(["report.html", "nodes/n1/log.txt", "nodes/data/status.jsonl", "services/db/log.txt"])(
   "%s is uploaded",

@@ -19,10 +19,10 @@ export function nodeDataOf(runFolder: string): readonly string[] {
 
 /** What a workflow uploads, as patterns for `actions/upload-artifact`. The last pattern that matches a file decides. */
 export const artifactPatterns: readonly string[] = [
-  "store",
-  "!store/**/nodes/*/*",
-  ...recordsOfNode.map((name) => `store/**/nodes/*/${name}`),
-  "!store/**/nodes/*/data",
-  "!store/**/frozen/*/data",
-  "!store/**/latest",
+  "results",
+  "!results/**/nodes/*/*",
+  ...recordsOfNode.map((name) => `results/**/nodes/*/${name}`),
+  "!results/**/nodes/*/data",
+  "!results/**/frozen/*/data",
+  "!results/**/latest",
 ];

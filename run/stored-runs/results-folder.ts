@@ -1,5 +1,5 @@
 // The layout of the results folder, and helpers that read and write the files in it.
-// Each run has a directory `store/<name>/<UTC timestamp>`, and the link `store/latest` leads to the newest.
+// Each run has a directory `results/<name>/<UTC timestamp>`, and the link `results/latest` leads to the newest.
 import {
   accessSync,
   constants,
@@ -63,7 +63,7 @@ export function runWithHistoryAt(path: string): RunDirectory {
     throw new UsageError(`${path} does not exist`, "give the folder of a stored run, or make one with: minos run");
   throw new UsageError(
     `${path} is not a run: it has no history.jsonl`,
-    "give the folder of a single run, such as store/latest",
+    "give the folder of a single run, such as results/latest",
   );
 }
 

@@ -43,7 +43,7 @@ async function judged(cwd: string, plan: object, args: readonly string[], sdk = 
   const options = { cwd, environment: { JARS: join(programs, sdk) } };
   const ended = await minos(["run", "--json", "--plan", "plan.json", ...args], options);
   expect([0, 1], ended.out).toContain(ended.code);
-  const checked = await minos(["check", "--json", "store/latest"], options);
+  const checked = await minos(["check", "--json", "results/latest"], options);
   const verdict = JSON.parse(ended.out) as Verdict;
   const { results } = JSON.parse(checked.out) as { results: Verdict[] };
   expect([checked.code, results[0]?.violations], ended.err).toEqual([ended.code, verdict.violations]);
@@ -85,7 +85,7 @@ test("a confined node is valid if it fails an assertion only after an injected e
   const verdict = await judged(cwd, { time_limit_ms: 6_000, faults }, ["--system", "./confined.mjs"], newGo);
   expect(verdict.summary).toMatch(/^Valid: .* Assertions: 2 reached, 0 failed\./);
   expect(verdict.warnings).toContainEqual(expect.stringMatching(/^n1 had a reason to fail "the disk has failed"/));
-  const history = readFileSync(join(cwd, "store/latest/history.jsonl"), "utf8");
+  const history = readFileSync(join(cwd, "results/latest/history.jsonl"), "utf8");
   expect(history).toContain('"id":"the node starts","state":"reached"');
   expect(verdict).toHaveProperty(
     "not_tested",

@@ -17,7 +17,7 @@ async function run(ignores: "older" | "last", untimed: readonly object[], fields
   const cwd = temporaryFolder();
 
   const { code, out, err } = await minos(["run", ...system, "--on", "local", "--time-limit", "1s", ...plan], { cwd });
-  return { code, said: `${out}${err}`.replaceAll(/\s+/g, " "), verdictFile: join(cwd, "store/latest/verdict.json") };
+  return { code, said: `${out}${err}`.replaceAll(/\s+/g, " "), verdictFile: join(cwd, "results/latest/verdict.json") };
 }
 
 test("a node that trusts an old connection adds twice, and the story tells of the late bytes", async () => {

@@ -15,7 +15,7 @@ test("without a key, a lost answer causes a duplicate, and the stored history sh
 
   expect(code).toBe(1);
   expect(JSON.stringify(document)).toMatch(/duplicate effect.*exactly once needs an idempotency key/);
-  const checked = await minos(["check", "store/latest/history.jsonl"], { cwd });
+  const checked = await minos(["check", "results/latest/history.jsonl"], { cwd });
   expect(checked).toMatchObject({ code: 1, out: expect.stringContaining("duplicate effect") as string });
 });
 

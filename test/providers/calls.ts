@@ -10,7 +10,7 @@ export function faultOfService(how: ServiceTrouble, forMs: number) {
 }
 
 export function callsOfLatestRun(folder: string): readonly ServiceCall[] {
-  const lines = readFileSync(join(folder, "store/latest/history.jsonl"), "utf8").trim().split("\n");
+  const lines = readFileSync(join(folder, "results/latest/history.jsonl"), "utf8").trim().split("\n");
   const events = lines.map((line) => JSON.parse(line) as HistoryEvent);
   return serviceCalled.in(events).map(({ detail }) => detail);
 }

@@ -81,7 +81,7 @@ await describeWithCompose("the bug report of a compose project", () => {
     const caller = { cwd, environment: { ...callerEnvironment, XDG_CACHE_HOME: temporaryFolder() } };
     const run = await minos(["run", ...runOptions, ...shortRun], caller);
     expect(run.code, run.out + run.err).toBe(1);
-    expect.soft(secretsIn(pageIn(join(cwd, "store/latest")))).toEqual([]);
+    expect.soft(secretsIn(pageIn(join(cwd, "results/latest")))).toEqual([]);
 
     const { text, page, log, files, holds, left_out: leftOut } = await bugReport(caller);
 

@@ -53,13 +53,13 @@ export function turnsRed(bugs: readonly (readonly [id: string, violationClass: s
       expect(first).toMatch(new RegExp(`^VIOLATION {2}${violationClass} \\(.+\\) in ${name}: .*\\.$`));
       expect(message).toMatch(/\w+ .*\./);
       expect(fault).toMatch(/^fault {4}.+; the schedule: \d+ operations? on \d nodes?/);
-      expect(replay).toBe(`replay   minos replay store/ci/${name}.replay.json`);
+      expect(replay).toBe(`replay   minos replay results/ci/${name}.replay.json`);
       expect(existsSync(join(cwd, report?.replace("report   ", "") ?? ""))).toBe(true);
       const annotation = `^::error file=system/store/regressions/${name}/regression.json,title=${name}%3A ${violationClass}::.*%0Aminos replay store`;
       expect(ended.err).toMatch(new RegExp(annotation, "m"));
       expect(readFileSync(join(cwd, "j.xml"), "utf8")).toMatch(/failures="1" errors="0" skipped="0"/);
       expect(readFileSync(join(cwd, "summary.md"), "utf8")).toMatch(/VIOLATION[^]*What to do/);
-      const again = await minos(["replay", `store/ci/${name}.replay.json`], { cwd, program });
+      const again = await minos(["replay", `results/ci/${name}.replay.json`], { cwd, program });
       expect([again.code, again.out]).toEqual([1, expect.stringContaining("identical, byte for byte")]);
     },
   );

@@ -23,7 +23,7 @@ function textOf(path: string): string {
 
 /** Each secret in the uploaded files of a project, as "path: secret". All made-up secrets begin with "madeup". */
 export function uploadedSecretsOf(folder: string, secret = /madeup[\w-]*/g): readonly string[] {
-  const entries = readdirSync(join(folder, "store"), { recursive: true, withFileTypes: true });
+  const entries = readdirSync(join(folder, "results"), { recursive: true, withFileTypes: true });
   const files = entries.filter((entry) => entry.isFile());
   const paths = files.map(({ parentPath, name }) => relative(folder, join(parentPath, name))).filter(isUploaded);
   return paths.flatMap((path) =>

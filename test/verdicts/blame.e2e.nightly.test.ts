@@ -9,9 +9,9 @@ test("a loss that only the final reads show counts for the first kill of a loop"
   const project = projectOf("local");
   await project.minos(onLocalNode("run", "tickets", "--plan kill.yaml"), { VARIANT: "only-final" });
 
-  await project.minos(["shrink", "store/latest", "--allow-code", "--budget", "4m"], { VARIANT: "only-final" });
+  await project.minos(["shrink", "results/latest", "--allow-code", "--budget", "4m"], { VARIANT: "only-final" });
 
-  const failed = attemptsOfShrink(join(project.folder, "store/latest")).filter(({ end }) => end === "failed");
+  const failed = attemptsOfShrink(join(project.folder, "results/latest")).filter(({ end }) => end === "failed");
   expect(failed.some(({ passes }) => passes > 1)).toBe(true);
   expect(new Set(failed.map(({ trials }) => trials.length))).toEqual(new Set([1]));
 });
@@ -20,7 +20,7 @@ test("a rule that names only the sale is blamed on the kill after it, which a re
   const project = projectOf("local");
 
   const run = await project.minos(onLocalNode("run", "tickets", "--plan kill.yaml"), { VARIANT: "only-sale" });
-  const replay = await project.minos(["replay", "store/latest", "--allow-code", "--json"], { VARIANT: "only-sale" });
+  const replay = await project.minos(["replay", "results/latest", "--allow-code", "--json"], { VARIANT: "only-sale" });
 
   expect(run.out).toContain("SIGKILL");
   expect(documentOf(replay), replay.err).toMatchObject({ reproduced: true });

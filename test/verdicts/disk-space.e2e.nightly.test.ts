@@ -10,9 +10,9 @@ test("of the failed repeats of a shrink, only one keeps the node's data, and its
   const project = projectOf("local");
   expect((await project.minos(onLocalNode("run", "large_files", "--plan kill.yaml"))).code).toBe(1);
 
-  await project.minos(["shrink", "store/latest", "--allow-code", "--budget", "4m"]);
+  await project.minos(["shrink", "results/latest", "--allow-code", "--budget", "4m"]);
 
-  const folder = join(project.folder, "store/latest/shrink");
+  const folder = join(project.folder, "results/latest/shrink");
   const files = readdirSync(folder, { recursive: true, encoding: "utf8" }).filter((path) => !path.includes("latest"));
   expect(files.filter((path) => path.endsWith("verdict.json")).length).toBeGreaterThan(1);
   expect(files.filter((path) => /segment$|packed.tar.gz$/.test(path))).toHaveLength(1);
@@ -29,5 +29,5 @@ test("a hunt gives up the logs of its valid runs to stay within its limit, and s
   });
 
   expect(documentOf(hunt), hunt.err).toMatchObject({ counts: { valid: 2 } });
-  expect(bytesOnDisk(join(project.folder, "store"))).toBeLessThan(10e6);
+  expect(bytesOnDisk(join(project.folder, "results"))).toBeLessThan(10e6);
 });

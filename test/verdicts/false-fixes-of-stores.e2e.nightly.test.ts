@@ -8,7 +8,7 @@ async function regressionOfStore(name: string, plan: string) {
   const run = await project.minos(onLocalStore("run", name, `--plan ${plan}`));
   expect(run.code, run.out + run.err).toBe(1);
 
-  const added = await project.minos(["ci", "add", "store/latest", "--allow-code", "--budget", "90s"]);
+  const added = await project.minos(["ci", "add", "results/latest", "--allow-code", "--budget", "90s"]);
   expect(added.code, added.out + added.err).toBe(0);
 
   return async (variant: string) => {

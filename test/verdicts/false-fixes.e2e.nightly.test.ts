@@ -9,7 +9,7 @@ async function regressionOfDoubleCharge(plan: string) {
   const run = await project.minos(onLocalNode("run", "double_charge", `--plan ${plan}`));
   expect(run.code, run.out + run.err).toBe(1);
 
-  const added = await project.minos(["ci", "add", "store/latest", "--allow-code"]);
+  const added = await project.minos(["ci", "add", "results/latest", "--allow-code"]);
   expect(added.code, added.out + added.err).toBe(0);
 
   return (variant: string) => project.minos(["ci", "--only", "duplicate-effect-seed-1"], { VARIANT: variant });

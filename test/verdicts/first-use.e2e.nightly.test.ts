@@ -34,7 +34,7 @@ test(
     expect(code, out).toBe(0);
     expect(out).toMatch(/^risky +`snapshotLines.received` matched 3 lines/m);
     expect(err).not.toContain("had no leader");
-    const faults = faultSpans(readJsonLines(join(folder, "store/latest/faults.jsonl")) as readonly HistoryEvent[]);
+    const faults = faultSpans(readJsonLines(join(folder, "results/latest/faults.jsonl")) as readonly HistoryEvent[]);
     expect(faults.at(-1)).toMatchObject({ kind: "member-remove", trouble: null, confirmedOff: expect.any(Number) });
   },
 );
@@ -46,7 +46,7 @@ test("a hunt cuts off a run whose change of members never ends, and does not pas
 
   const { code, out } = await minos(["hunt", "--system", "./first-use.mjs", ...options.split(" ")]);
 
-  const summary = JSON.parse(readFileSync(join(folder, "store/hunts/latest/summary.json"), "utf8")) as Summary;
+  const summary = JSON.parse(readFileSync(join(folder, "results/hunts/latest/summary.json"), "utf8")) as Summary;
   expect(code, out).toBe(2);
   expect(summary.results, out).toMatchObject([{ cut_off: expect.any(String) }]);
   expect(out.trimEnd().split("\n").at(-1)).toMatch(/^result +unknown after only 0 trials/);

@@ -17,7 +17,7 @@ test("an overdue effect has a story, and can be shrunk and kept as a regression"
     ["shrink", "--budget", "5m"],
     ["ci", "add"],
   ]) {
-    const ended = await project.minos([...command, "store/latest", "--allow-code"], broken);
+    const ended = await project.minos([...command, "results/latest", "--allow-code"], broken);
     expect(ended.code, ended.out + ended.err).toBe(0);
   }
 

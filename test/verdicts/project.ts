@@ -33,7 +33,7 @@ export function projectOf(name: string): Project {
     folder,
     start,
     minos: (args, environment) => start(args, environment).ended,
-    verdict: () => JSON.parse(readFileSync(join(folder, "store/latest/verdict.json"), "utf8")) as Verdict,
+    verdict: () => JSON.parse(readFileSync(join(folder, "results/latest/verdict.json"), "utf8")) as Verdict,
   };
 }
 

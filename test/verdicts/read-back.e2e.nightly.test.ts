@@ -6,7 +6,7 @@ import { onLocalStore, projectOf } from "./project.js";
 async function judge(program: string, plan: string) {
   const project = projectOf("stores");
   const { code } = await project.minos(onLocalStore("run", program, `--plan ${plan}`));
-  const checked = await project.minos(["check", "store/latest"]);
+  const checked = await project.minos(["check", "results/latest"]);
 
   expect(checked.code, checked.out).toBe(code);
   return { code, finding: project.verdict().violations[0]?.class };

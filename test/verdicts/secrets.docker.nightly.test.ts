@@ -15,7 +15,7 @@ const shopIn = (folder: string) => [
   "--client",
   `cd ${folder} && python3 -B shop.py`,
 ];
-const read = ({ folder }: Project, path: string): string => readFileSync(join(folder, "store", path), "utf8");
+const read = ({ folder }: Project, path: string): string => readFileSync(join(folder, "results", path), "utf8");
 
 await describeWithCompose("the results of a compose project", () => {
   beforeAll(() => void execFileSync("bash", ["examples/compose/build-images.sh"]));
@@ -59,7 +59,7 @@ await describeWithCompose("the results of a compose project", () => {
     const project = projectOf("leaks");
     const args = ["hunt", "--compose", "compose.yaml", "--client", "python3 client.py", "--runs", "1"];
 
-    const { out, err } = await project.minos([...args, "--junit", "store/junit.xml"]);
+    const { out, err } = await project.minos([...args, "--junit", "results/junit.xml"]);
 
     // "bWFkZXVw" is "madeup" in Base64.
     expect(uploadedSecretsOf(project.folder, /(?:madeup|bWFkZXVw)[\w-]*/g)).toEqual([]);

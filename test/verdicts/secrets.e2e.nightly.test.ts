@@ -42,7 +42,7 @@ test.skipIf(findProgram("go") === null)(
 
     expect(code, out + err).toBe(1);
     expect(project.verdict().violations[0]?.class).toBe("crash");
-    expect(readFileSync(join(project.folder, "store/latest/nodes/n1/log.txt"), "utf8")).not.toContain("panic");
+    expect(readFileSync(join(project.folder, "results/latest/nodes/n1/log.txt"), "utf8")).not.toContain("panic");
     expect(uploadedSecretsOf(project.folder)).toEqual([]);
     expect(out + err).not.toContain("madeup");
   },
@@ -54,7 +54,7 @@ test.skipIf(findProgram("javac") === null)(
     const project = projectOf("leaks");
     execFileSync("javac", ["Client.java"], { cwd: project.folder });
 
-    const { out, err } = await project.minos(["run", "--client", "java Client", ...calm, "--junit", "store/junit.xml"]);
+    const { out, err } = await project.minos(["run", "--client", "java Client", ...calm, "--junit", "results/junit.xml"]);
 
     expect(out, err).toContain("no login with");
     expect(uploadedSecretsOf(project.folder)).toEqual([]);

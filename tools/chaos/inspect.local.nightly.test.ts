@@ -9,8 +9,8 @@ test("a process, a temporary file, a record and a draft are leftovers of their o
   const folder = temporaryFolder();
   const other = temporaryFolder();
   mkdirSync(join(other, "tmp/minos-0/runs"), { recursive: true });
-  const files = ["tmp/build", "tmp/minos-0/runs/a.json", "store/a/owner.json", "store/a/verdict.json.7.tmp"];
-  for (const file of [...files, "store/a/plan.json"]) {
+  const files = ["tmp/build", "tmp/minos-0/runs/a.json", "results/a/owner.json", "results/a/verdict.json.7.tmp"];
+  for (const file of [...files, "results/a/plan.json"]) {
     mkdirSync(dirname(join(folder, file)), { recursive: true });
     writeFileSync(join(folder, file), "");
   }
@@ -24,7 +24,7 @@ test("a process, a temporary file, a record and a draft are leftovers of their o
 
 test("a list that lacks a run, and a history that cannot be judged, are problems", async () => {
   const cwd = temporaryFolder();
-  const resultsFolder = join(cwd, "store");
+  const resultsFolder = join(cwd, "results");
   await minos("run --on simulation --nodes 3 --keys 1 --rate 30 --time-limit 2s --nemesis none --seed 1".split(" "), {
     cwd,
   });

@@ -18,7 +18,7 @@ export function leftovers(folder: string): readonly string[] {
   const shared = /^tmp\/minos-\d+(\/(runs|ports|tmp))?$/;
   const files = [
     ...below("tmp").filter((path) => !shared.test(path)),
-    ...below("store").filter((path) => !isNodeData(path) && (isDraft(path) || basename(path) === "owner.json")),
+    ...below("results").filter((path) => !isNodeData(path) && (isDraft(path) || basename(path) === "owner.json")),
   ];
   return [
     ...processesIn(folder).map((pid) => `still runs: ${commandOf(pid).slice(0, 200)}`),

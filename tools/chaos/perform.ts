@@ -58,7 +58,7 @@ export async function perform(drawn: Case, stage: Stage): Promise<Outcome> {
 async function attempt(drawn: Case, stage: Stage): Promise<Outcome> {
   const { folder, engine } = stage;
   const { interruption, hasBug } = drawn;
-  const resultsFolder = join(folder, "store");
+  const resultsFolder = join(folder, "results");
   prepareFolder(folder, drawn);
   if (interruption === "damaged file")
     cpSync(stage.example, resultsFolder, { recursive: true, verbatimSymlinks: true });
@@ -124,7 +124,7 @@ async function inject(
     return send(target === "group" ? -pid : pid, interruption) ? { what: `${interruption} to the ${target}` } : null;
   }
   if (interruption === "damaged file") {
-    const all = pathsIn(join(folder, "store")).filter(
+    const all = pathsIn(join(folder, "results")).filter(
       (path) => hasContent(path) && !isNodeData(path) && !isDraft(path),
     );
     const fresh = all.filter((path) => !old.has(path));

@@ -28,7 +28,7 @@ const nothing = { injected: null, histories: 0, end: null, output: "" };
 /** Prints each result to standard error as it comes. */
 export async function performAll(cases: readonly Case[], options: SeriesOptions): Promise<readonly Result[]> {
   const { root, parallel, isIsolated } = options;
-  const example = join(root, "example", "store");
+  const example = join(root, "example", "results");
   await undisturbed("campaign", ["campaign", "--on", "simulation", "--seed", "1..2"], join(root, "example"));
   const results: Result[] = [];
   const performOne = async (drawn: Case, engine: Engine | null, obstacle: string | null): Promise<void> => {

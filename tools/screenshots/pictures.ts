@@ -34,7 +34,7 @@ async function draw(project: Project, file: string, height: number, selector?: s
 
 function messages(project: Project, args: string): Promise<Buffer> {
   project.minos(args, 1);
-  return draw(project, "store/latest/report.html", 2400, "#messages .space-time");
+  return draw(project, "results/latest/report.html", 2400, "#messages .space-time");
 }
 
 function anomaly(project: Project, name: string): Promise<Buffer> {
@@ -51,14 +51,14 @@ matrix:
 `;
   writeFileSync(project.path("nightly.yaml"), plan);
   project.minos("campaign nightly.yaml --parallel 1", 1);
-  return draw(project, "store/campaigns/latest/summary.html", 900);
+  return draw(project, "results/campaigns/latest/summary.html", 900);
 }
 
 /** How each picture is drawn, by its name in docs/images. */
 export const pictures: Readonly<Record<string, (project: Project) => Promise<Buffer>>> = {
   "report-violation": (project) => {
     project.minos("run --on simulation --mutant M14 --workload read-write --seed 1", 1);
-    return draw(project, "store/latest/report.html", 1000);
+    return draw(project, "results/latest/report.html", 1000);
   },
   "report-messages": (project) => messages(project, "run --on simulation --mutant M14 --seed 3"),
   "report-program": (project) =>

@@ -37,7 +37,7 @@ export async function etcdSample(project: Project): Promise<Files> {
   if (row === undefined || !readFileSync("README.md", "utf8").includes(`minos hunt ${row.options}`))
     throw new Error("README lacks the yardstick's hunt for etcd-20418");
 
-  await performHunt(row, project.path("store"), new AbortController().signal);
+  await performHunt(row, project.path("results"), new AbortController().signal);
   const printed = project.textOf("store.log");
 
   // The summary describes only the first run of each find.
@@ -68,7 +68,7 @@ export async function paymentsSample(project: Project): Promise<Files> {
   const printed = lines.flatMap(({ text, untilMs }) => (untilMs === null ? text : [])).join("\n");
   if (exitCode !== 1) throw new Error(`the hunt in the payment service has found nothing:\n${printed}`);
 
-  const huntFolder = realpathSync(join(folder, "store/hunts/latest"));
+  const huntFolder = realpathSync(join(folder, "results/hunts/latest"));
   let page = project.withoutLocalPaths(project.textOf(join(huntFolder, "summary.html")), folder);
   const files: Record<string, string> = {
     "docs/images/hunt.svg": animatedSvg(`npx --no-install minos ${args}`, lines),
@@ -88,6 +88,6 @@ export async function paymentsSample(project: Project): Promise<Files> {
 /** Asks PostgreSQL for more than its level "repeatable read" promises. */
 export function writeSkewSample(project: Project): Files {
   project.minos("run --system postgresql --set isolation=repeatable-read --consistency serializable", 1);
-  const runFolder = realpathSync(project.path("store/latest"));
+  const runFolder = realpathSync(project.path("results/latest"));
   return { "docs/samples/write-skew.html": sampleOf(project, runFolder, "G2-item") };
 }

@@ -3,7 +3,7 @@ import { readdirSync } from "node:fs";
 import { expect, test } from "vitest";
 import { realKinds } from "./kinds.js";
 
-const made = new Set(["node_modules", "dist", "store"]);
+const made = new Set(["node_modules", "dist", "results"]);
 const files = readdirSync(".", { withFileTypes: true })
   .filter((entry) => entry.isDirectory() && !entry.name.startsWith(".") && !made.has(entry.name))
   .flatMap(({ name }) => readdirSync(name, { recursive: true, encoding: "utf8" }).map((path) => `${name}/${path}`))

@@ -20,7 +20,7 @@ const filesOf = (kind: Project): string[] => [`**/*.${kind}.test.ts`, `**/*.${ki
 
 /** The patterns that select a project's files. Each test file belongs to exactly one project at night. */
 export function patternsOf(kind: Project, isNightly: boolean): { include: string[]; exclude: string[] } {
-  const ignored = ["**/node_modules/**", "dist/**", "store/**", ".cache/**"];
+  const ignored = ["**/node_modules/**", "dist/**", "results/**", ".cache/**"];
   if (!isNightly) ignored.push("**/*.nightly.test.ts");
   return kind === "unit"
     ? { include: ["**/*.test.ts"], exclude: [...ignored, ...realKinds.flatMap(filesOf), ...filesOf("rates")] }

@@ -137,7 +137,7 @@ async function testRelease(release: string): Promise<Tally> {
   const bin = `${folder}/node_modules/.bin`;
   const install = `npm install --prefix ${folder} --no-audit --no-fund node@${release} && ${bin}/node --version`;
   const environment = { PATH: `${resolve(bin)}${delimiter}${process.env["PATH"]}`, MINOS_NIGHTLY: "0" };
-  const run = `node dist/cli/main.js run --plan tools/tests/release-run.yaml --results ${folder}/store`;
+  const run = `node dist/cli/main.js run --plan tools/tests/release-run.yaml --results ${folder}/results`;
   const tallies = [await check("install", install)];
   if (tallies[0]?.passed === 1)
     tallies.push(

@@ -54,7 +54,7 @@ function writePages(): void {
 }
 
 async function performRun(row: Row): Promise<Outcome | null> {
-  const args = [...optionsOf(row).split(" "), "--results", `store/yardstick/${row.name}`];
+  const args = [...optionsOf(row).split(" "), "--results", `results/yardstick/${row.name}`];
   for await (const [, run] of batch([{ args }], { workers: 1, signal: stop.signal })) {
     if (stop.signal.aborted) break;
     const directory = run.valid !== undefined && typeof run.directory === "string" ? run.directory : undefined;
@@ -67,7 +67,7 @@ async function performRun(row: Row): Promise<Outcome | null> {
 
 /** Measures a row once, and returns whether another try is of no use: it has found its bug, or it cannot run. */
 async function measure(row: Row | HuntRow, again?: string): Promise<boolean> {
-  const folder = `store/yardstick/${row.name}/${new Date().toISOString().replaceAll(/\W/g, "")}-${process.pid}`;
+  const folder = `results/yardstick/${row.name}/${new Date().toISOString().replaceAll(/\W/g, "")}-${process.pid}`;
   console.error(`${row.name}: minos ${commandOf(row)}${"hunts" in row ? `; its output is in ${folder}.log` : ""}`);
   const [outcome, circumstances] = await inCompany<Outcome | Awaited<ReturnType<typeof performHunt>>>(() =>
     "hunts" in row ? performHunt(row, folder, stop.signal) : performRun(row),

@@ -27,7 +27,7 @@ function enter(files: Parameters<typeof folderWith>[0], below = "."): string {
 }
 
 async function archived(plan: Partial<Plan> | string[], ...included: readonly string[]) {
-  const resultFile = join(process.cwd(), "store", "run", "report.html");
+  const resultFile = join(process.cwd(), "results", "run", "report.html");
   const { entries, ...rest } = await archiveOf({ subject: plan as Plan, resultFile, included });
   return { ...rest, files: Object.fromEntries(entries.map(({ path, content }) => [path, String(content)])) };
 }
@@ -90,8 +90,8 @@ test("the only requirement of a client is no password", async () => {
 });
 
 test("a file that has changed since the run is named", async () => {
-  enter({ "client.py": "", "store/run/plan.json": "" });
-  utimesSync("store/run/plan.json", 0, 1);
+  enter({ "client.py": "", "results/run/plan.json": "" });
+  utimesSync("results/run/plan.json", 0, 1);
   expect((await archived({ client: "python3 client.py" })).holds).toContain("client.py; changed after the run");
 });
 
@@ -110,7 +110,7 @@ function selected(paths: readonly string[], request: Partial<InputRequest> = {})
     secretFiles: [],
     projectFolders: [process.cwd()],
     included: [],
-    resultFile: resolve("app/store/run/report.html"),
+    resultFile: resolve("app/results/run/report.html"),
     ...request,
   });
   const files = [...inputs].filter(([, { kind }]) => kind !== "folder");
@@ -127,7 +127,7 @@ test("data, binary keys, hidden files and results stay out", () => {
     "data/pages": binary,
     "app/key": binary,
     "app/.netrc": "",
-    "app/store/run/plan.json": "",
+    "app/results/run/plan.json": "",
   });
 
   expect(selected(["data", "app"], { writable: [resolve("data")] })).toEqual({

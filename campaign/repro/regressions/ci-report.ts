@@ -262,7 +262,7 @@ export function resultsOfCi(results: readonly CiResult[], allowed = 0): Results 
 function adviceOf(results: readonly CiResult[]): string {
   const kinds = new Set(results.map(({ outcome }) => outcome.kind));
   if (kinds.has("violated"))
-    return "take the folder `store` from this job's artifacts (or run the line `replay` or `rerun` on this commit), open the report, and fix the system. Do not only run the job again: a violation stays a violation.";
+    return "take the folder `results` from this job's artifacts (or run the line `replay` or `rerun` on this commit), open the report, and fix the system. Do not only run the job again: a violation stays a violation.";
   if (kinds.has("suspect")) return adviceForSuspects;
   if (kinds.has("ineffective")) return "a regression no longer detects its bug. See `docs/ci.md#what-minos-ci-runs`.";
   if (kinds.has("fixed")) return 'a parked bug no longer fails. Remove "parked" from its `regression.json`.';

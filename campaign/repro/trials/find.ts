@@ -102,7 +102,7 @@ export async function readFind(repro: StoredRepro, { classes, cluster = {} }: Fi
       `to repeat the regression, run: ${commandOfRegression(path)}`,
     );
 
-  // Resolve links first: the path may be `store/latest`, which moves with every new run.
+  // Resolve links first: the path may be `results/latest`, which moves with every new run.
   const directory = runDirectoryAt(realpathSync(path));
 
   const prepared = await prepareRun({ flags: {}, file: planFileOf(plan, directory.planFile) }, cluster);

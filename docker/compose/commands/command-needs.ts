@@ -46,7 +46,7 @@ const ofMerge: StoredChoices = (job = "", flags) =>
  * A bug report starts nothing, and its picture may need this machine's browser. So it moves only for what the image alone
  * has: Docker Compose, or the secrets behind the masked options of a run that was made there.
  */
-const ofReport: StoredChoices = async (run = "store/latest", flags) => {
+const ofReport: StoredChoices = async (run = "results/latest", flags) => {
   if (!("issue" in flags)) return [];
 
   const { plan } = readRepro(run);

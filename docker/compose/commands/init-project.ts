@@ -126,7 +126,7 @@ export function clientSetup(flags: ProjectFlags, path: string, systemFiles: Syst
 
   const written = new Map<string, string>();
   if (language && !existsSync(join(directory, ".gitignore"))) {
-    const ignored = ["node_modules/", "/store/", ...language.generated];
+    const ignored = ["node_modules/", "/results/", ...language.generated];
     written.set(".gitignore", `${ignored.join("\n")}\n`);
   }
 
@@ -184,7 +184,7 @@ ${["- run: npm ci", ...setUp].map((line) => `      ${line}`).join("\n")}
       - if: always()
         uses: actions/upload-artifact@v4
         with:
-          name: minos-store
+          name: minos-results
           # The nodes' own files cannot be masked, so they are left out.
           path: |
 ${artifactPatterns.map((pattern) => `            ${pattern}`).join("\n")}

@@ -7,7 +7,7 @@ import {
   performPerformance,
 } from "../../../campaign/repro/regressions/performance-regression.js";
 
-const context = { executable: "", resultsFolder: "store", signal: new AbortController().signal };
+const context = { executable: "", resultsFolder: "results", signal: new AbortController().signal };
 
 test.each([
   [10.4, "inside"],

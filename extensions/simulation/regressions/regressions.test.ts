@@ -15,7 +15,7 @@ import { scheduleKind, tryPlan, type ScheduleRegression } from "./schedule-regre
 import { readRegressions } from "../../../campaign/index.js";
 import { violatedBy } from "./violated.js";
 
-const context = { executable: "", resultsFolder: "store", signal: new AbortController().signal };
+const context = { executable: "", resultsFolder: "results", signal: new AbortController().signal };
 
 function folder(): string {
   const path = mkdtempSync(join(tmpdir(), "minos-regressions-"));
@@ -38,8 +38,8 @@ async function violated(regression: ScheduleRegression): Promise<CiResult> {
     check: regressionCheck(regression, context),
     outcome: violatedBy(violation, judged),
     tookMs: 1,
-    replayFile: "store/ci/m13.replay.json",
-    reportFile: "store/hunt/1/report.html",
+    replayFile: "results/ci/m13.replay.json",
+    reportFile: "results/hunt/1/report.html",
   };
 }
 
@@ -89,14 +89,14 @@ test("every format shows a violation's class, sentence, faults and replay line, 
   expect(lines[0]).toMatch(/^VIOLATION {2}replica divergence \(.+\) in m13/);
   expect(lines[2]).toMatch(/^fault {4}.+; the schedule: \d+ operations? on \d nodes, \d+ faults?$/);
   expect(lines.slice(3, 5)).toEqual([
-    "replay   minos replay store/ci/m13.replay.json",
-    "report   store/hunt/1/report.html",
+    "replay   minos replay results/ci/m13.replay.json",
+    "report   results/hunt/1/report.html",
   ]);
   expect(junitOf("ci", resultsOfCi(results))).toMatch(/failures="1" errors="1" skipped="0"/);
   expect(junitOf("ci", resultsOfCi(results))).toContain("a &lt;reason&gt;");
   const [first] = annotationsOf(resultsOfCi(results), same);
   expect(first).toMatch(
-    /^::error file=.*m13\/regression.json,title=m13%3A replica divergence::.*%0Aminos replay store/,
+    /^::error file=.*m13\/regression.json,title=m13%3A replica divergence::.*%0Aminos replay results/,
   );
   expect(sarifOf("ci", resultsOfCi(results), "0.1.0", same)).toMatchObject({
     version: "2.1.0",

@@ -13,7 +13,7 @@ export function registerTrace(command: Command, session: Session): void {
     .description(
       "Print the trace of a run: its messages, writes, changes of state and faults. Only simulated runs and runs of Maelstrom programs have a trace. For other runs, use `minos logs`.",
     )
-    .argument("[run]", "The folder of the run.", "store/latest")
+    .argument("[run]", "The folder of the run.", "results/latest")
     .option("--json", "Print one JSON object per line.")
     .action((path: string, options: TraceOptions) => printTrace(runWithHistoryAt(path), options, session.terminal));
   addTraceOptions(command);

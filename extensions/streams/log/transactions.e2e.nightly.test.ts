@@ -45,7 +45,7 @@ async function runAgainst(port: number, ...flags: readonly string[]) {
 /** Expects this exit code from `minos check` for the latest run's folder and for its history. Returns both outputs. */
 async function expectChecks(cwd: string, exitCode: number): Promise<readonly string[]> {
   const outputs: string[] = [];
-  for (const path of ["store/latest", "store/latest/history.jsonl"]) {
+  for (const path of ["results/latest", "results/latest/history.jsonl"]) {
     const { code, out, err } = await minos(["check", path], { cwd });
     expect(code, `${path}: ${out}${err}`).toBe(exitCode);
     outputs.push(out);
@@ -58,7 +58,7 @@ test("a correct log is valid, also for minos check, and in a second run at read-
   const { cwd, code, text } = await runAgainst(port);
   expect(code, text).toBe(0);
   expect(text).toMatch(/transactions\s+processed\s+\d+\s+records/);
-  expect(existsSync(join(cwd, "store/latest/report.html"))).toBe(true);
+  expect(existsSync(join(cwd, "results/latest/report.html"))).toBe(true);
   await expectChecks(cwd, 0);
 
   // The server still has the logs of the first run, so this run is valid only if each log gets the run's prefix.
@@ -71,7 +71,7 @@ test("a log without fencing processes a record twice, also for minos check", asy
   const { cwd, code, text } = await runAgainst(await serve("no fencing"));
   expect(code, text).toBe(1);
   expect(text).toContain("processed twice");
-  expect(existsSync(join(cwd, "store/latest/report.html"))).toBe(true);
+  expect(existsSync(join(cwd, "results/latest/report.html"))).toBe(true);
 
   for (const out of await expectChecks(cwd, 1)) expect(out).toContain("processed twice");
 });

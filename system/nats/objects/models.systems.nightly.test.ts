@@ -26,7 +26,7 @@ async function verdictOf(fields: object): Promise<Verdict> {
   const plan = lenientPlan({ seed: 1, keys: 1, rate_per_s: 20, operation_timeout_ms: "5s", ...fields });
 
   await minos(["run", "--system", "nats", "--system-version", version, "--on", "local", ...plan], { cwd, environment });
-  return JSON.parse(readFileSync(join(cwd, "store/latest/verdict.json"), "utf8")) as Verdict;
+  return JSON.parse(readFileSync(join(cwd, "results/latest/verdict.json"), "utf8")) as Verdict;
 }
 
 test("three servers without a fault agree with the models, and the verdict names the bugs that these avoid", async () => {

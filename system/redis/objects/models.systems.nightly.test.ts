@@ -19,7 +19,7 @@ async function resultOfModels(fields: object) {
   const plan = lenientPlan({ seed: 1, keys: 1, rate_per_s: 20, operation_timeout_ms: "5s", ...fields });
 
   await minos(["run", "--system", "redis", "--on", "local", ...plan], { cwd });
-  const { checkers } = JSON.parse(readFileSync(join(cwd, "store/latest/verdict.json"), "utf8")) as Verdict;
+  const { checkers } = JSON.parse(readFileSync(join(cwd, "results/latest/verdict.json"), "utf8")) as Verdict;
   return checkers.find(({ checker }) => checker === "object models");
 }
 

@@ -18,7 +18,7 @@ async function resultOfModel(version: string, fields: object) {
   const system = ["--system", "zookeeper", "--system-version", version];
 
   await minos(["run", ...system, "--on", "local", ...plan], { cwd });
-  const { checkers } = JSON.parse(readFileSync(join(cwd, "store/latest/verdict.json"), "utf8")) as Verdict;
+  const { checkers } = JSON.parse(readFileSync(join(cwd, "results/latest/verdict.json"), "utf8")) as Verdict;
   return checkers.find(({ checker }) => checker === "object models");
 }
 
