@@ -17,7 +17,7 @@ inputs:
     description: Makes a campaign of these seeds instead of one run, e.g. "1..5".
     default: ""
   hunt:
-    description: Arguments for `minos hunt`, e.g. "--budget 5m". Unless they name a system, the hunt takes the inputs compose and client.
+    description: Arguments for `minos hunt`, e.g. "--budget 5m". Unless they name a system, the hunt takes the inputs compose and client, or else your minos.yaml.
     default: ""
   regressions:
     description: The folder of regressions; empty for none. The default folder need not exist.
@@ -110,10 +110,10 @@ runs:
         if [ "$regressions" = regressions ] && [ ! -e regressions ]; then regressions=; fi
 
         if [ -z "$regressions" ] && [ ${#hunt_args[@]} -eq 0 ] && [ ${#run_args[@]} -eq 0 ]; then
-          refuse 'nothing names a system to test. Under "with", write "compose: docker-compose.yml" and "client: python client.py", or "plan: plan.yaml" (docs/ci.md)'
+          refuse 'nothing names a system to test. Under "with", write "hunt: --budget 5m" if you have a minos.yaml, or "compose: docker-compose.yml" and "client: python client.py", or "plan: plan.yaml" (docs/ci.md)'
         fi
-        if hunt_lacks_system; then
-          refuse 'the input hunt names no system to test. Give the inputs compose and client, or add --system or --program to it, or remove the input (docs/ci.md)'
+        if hunt_lacks_system && [ ! -e minos.yaml ]; then
+          refuse 'the input hunt names no system to test. Commit the minos.yaml that minos init writes, or give the inputs compose and client, or add --system or --program to it, or remove the input (docs/ci.md)'
         fi
         worst=0
 

@@ -28,6 +28,7 @@ export * from "./record/session.js";
 export { describeMissingShards, parseShard } from "./record/shards.js";
 export { runsAsked, summarise, summaryOfFolders, type Summary, type SummaryRow } from "./record/summary.js";
 export { findLines } from "./record/finds.js";
+export { findOfLatestHunt } from "./record/latest-find.js";
 export { summaryPage } from "./record/summary-page.js";
 export { conclusionLines, confidenceLines, figuresLine, describeSummary } from "./record/summary-text.js";
 export { waitForJob } from "./record/wait-for-job.js";

@@ -3,6 +3,7 @@
 import "../extensions/install.js";
 import type { Commands, Register } from "./cli.js";
 import { commandsOfExtensions, partsOfCommands } from "./extension.js";
+import { addProjectDefaults, commandsWithProjectDefaults } from "./project-defaults.js";
 
 export { performInProcess } from "./process.js";
 
@@ -30,10 +31,11 @@ export async function loadCommands(only?: string): Promise<Commands> {
   return new Map(await Promise.all(wanted.map(async ([name, load]) => [name, await withParts(name, load)] as const)));
 }
 
-/** Loads a command together with what the extensions add to it. */
+/** Loads a command together with the defaults of the project, and with what the extensions add to it. */
 async function withParts(name: string, load: () => Promise<Register>): Promise<Register> {
   const additions = partsOfCommands().flatMap((parts) => parts.load?.(name) ?? []);
-  const registers = await Promise.all([load(), ...additions]);
+  const ofProject = commandsWithProjectDefaults.includes(name) ? [addProjectDefaults] : [];
+  const registers = await Promise.all([load(), ...ofProject, ...additions]);
 
   return (command, session) => {
     for (const register of registers) register(command, session);

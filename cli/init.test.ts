@@ -9,8 +9,8 @@ import { folderWith } from "./testing/perform.js";
 test("a new folder gets the whole scaffold, and the steps that run it", async () => {
   const { cwd, minos } = folderWith({});
   const written = documentOf(await minos("init", "my system", "--json"));
-  expect(written["next"]).toEqual(["cd 'my system'", "npm install", "npx --no-install minos run --plan plan.yaml"]);
-  const names = ["client.mts", "package.json", "plan.yaml", "server", "system.mts", "tsconfig.json", "workload.mts"];
+  expect(written["next"]).toEqual(["cd 'my system'", "npm install", "npx --no-install minos run"]);
+  const names = ["client.mts", "minos.yaml", "package.json", "server", "system.mts", "tsconfig.json", "workload.mts"];
   expect(new Set(readdirSync(join(cwd, "my system")))).toEqual(new Set(names));
 });
 
@@ -19,7 +19,7 @@ test("in a project of the user's own, package.json stays and Minos is added to i
   const written = documentOf(await minos("init", "--json"));
   expect(written["next"]).toEqual([
     `npm install --save-dev ${resolve(".")}`,
-    "npx --no-install minos run --plan plan.yaml",
+    "npx --no-install minos run",
   ]);
   expect(readFileSync(join(cwd, "package.json"), "utf8")).toBe("{}");
 });

@@ -13,7 +13,7 @@ import { envFileLine, packageInfo, writeAtomically, UsageError } from "../common
 import { processFolder } from "../cluster/index.js";
 import { hideInFile, keepReadable, privatePartsOf } from "../history/index.js";
 import {
-  allowingCode,
+  withContext,
   checkCommand,
   codeOf,
   isModule,
@@ -49,6 +49,12 @@ function configurationOf({ files, variables }: Archive["named"]) {
     paragraphs.push(`<details><summary>${path.replaceAll("<", "&lt;")}</summary>\n\n${indented(text)}\n\n</details>`);
   }
   return { paragraphs: paragraphs.length === 0 ? [] : ["## Configuration", ...paragraphs], tooLong };
+}
+
+/** The command that repeats the archived run. Its reader has neither this project's minos.yaml nor its context. */
+function commandForReader(subcommand: string, plan: Plan): string {
+  const consent = codeOf(plan).length > 0 ? " --allow-code" : "";
+  return withContext(`minos ${subcommand} ${archivedPlan}${consent}`, plan, "NAME");
 }
 
 /** Sentences about what the reader must have to repeat the run. Each begins with a space. */
@@ -154,9 +160,7 @@ export async function writeIssue(
   if (isFromLibrary) leftOut.push("the test that called Minos, because Minos does not know its file");
 
   const subcommand = needsReplay ? "replay --any-build" : "run --plan";
-  const command = isHistory
-    ? checkCommand(subject, asked)
-    : allowingCode(`minos ${subcommand} ${archivedPlan}`, subject, "NAME");
+  const command = isHistory ? checkCommand(subject, asked) : commandForReader(subcommand, subject);
   const publicInput = isHistory ? input : { ...input, subject: { ...input.subject, title: publicTitleOf(subject) } };
   const configuration = configurationOf(packed.named);
   const paragraphs = [

@@ -5,6 +5,7 @@ import { Option } from "commander";
 import { parseJobId } from "../campaign/index.js";
 import { UsageError, parseDuration } from "../common/index.js";
 import type { JsonValue } from "../history/index.js";
+import { defaultResultsFolder } from "../run/index.js";
 
 /** An option for a whole number in a range. Underscores may group its digits. */
 export function numberOption(
@@ -61,7 +62,7 @@ export function assertResultsFolder(path: string): void {
 }
 
 export const resultsOption = (): Option =>
-  new Option("--results <folder>", "The folder in which Minos keeps its runs.").default("results", "results");
+  new Option("--results <folder>", "The folder in which Minos keeps its runs.").default(defaultResultsFolder, defaultResultsFolder);
 
 export const jobOption = (): Option =>
   new Option(
@@ -77,7 +78,7 @@ export const largestSeed = 2 ** 32 - 1;
 export const allowCodeOption = (): Option =>
   new Option(
     "--allow-code",
-    "Allow a replay file or a stored plan.json to run the module, command or patch that it names. That code runs with your rights, so use this option only for files that you trust. See docs/security.md.",
+    "Allow a replay file or a stored plan.json to run the module, command or patch that it names. That code runs with your rights, so use this option only for files that you trust. The code of your own minos.yaml does not need it. See docs/security.md.",
   );
 
 /** For commands that may reach a cluster of Kubernetes. That extension reads the value, and no plan holds it. */

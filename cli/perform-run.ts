@@ -24,7 +24,7 @@ import {
   type RunOptions,
 } from "../run/index.js";
 import {
-  allowingCode,
+  commandOnFile,
   leftoverNotes,
   controlLine,
   rerunLine,
@@ -136,7 +136,7 @@ export async function runAndPrint(
     directory: fromHere(directory.path),
     report: fromHere(directory.reportFile),
     again: prepared.rerun ?? rerunLine(prepared.plan, prepared.provenance, directory.planFile),
-    shrink: allowingCode(`minos shrink ${quoted(fromHere(directory.path))}`, prepared.plan),
+    shrink: commandOnFile("minos shrink", fromHere(directory.path), prepared.plan),
     control: verdict.valid === false ? await controlLine(prepared.plan, prepared.provenance) : undefined,
     isSimulated: prepared.on.isVirtual === true,
     source: sourceOf(prepared.plan),

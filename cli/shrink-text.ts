@@ -6,7 +6,7 @@ import { describeRate, lowerBoundsOf, trialsOf, type Find, type ShrunkRun, type 
 import { groupBy } from "../checker/index.js";
 import { formatDuration, plural } from "../common/index.js";
 import { describeFault, type Fault } from "../nemesis/index.js";
-import { allowingCode } from "../plan/index.js";
+import { commandOnFile } from "../plan/index.js";
 import { classesOfSignature, describeSymptoms, quoted } from "../run/index.js";
 import { folded, labelled } from "./labelled.js";
 import { fromHere } from "./perform-run.js";
@@ -34,7 +34,7 @@ export function shrinkDocument(find: Find, shrunk: ShrunkRun) {
   const lastTrial = trialsOf(best).at(-1);
   const countOf = (end: string): number => measuring.filter((attempt) => attempt.end === end).length;
   const commandFor = (command: string, path: string): string =>
-    allowingCode(`minos ${command} ${quoted(fromHere(path))}`, plan);
+    commandOnFile(`minos ${command}`, fromHere(path), plan);
 
   return {
     run: folder,

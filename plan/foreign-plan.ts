@@ -1,13 +1,17 @@
 // Guards against plans from other people. A stored plan, or a replay file that holds the plan of a failed run, looks
 // like data. But it may name a module, a command or an image, and repeating it would run that code with the user's
 // rights. So Minos validates such a file as strictly as a handwritten plan file, and runs code that it names only with
-// `--allow-code` (docs/security.md).
+// `--allow-code`, or if the user's own minos.yaml names the same code (docs/security.md).
+import { realpathSync } from "node:fs";
+import { resolve } from "node:path";
 import * as v from "valibot";
+import { unmasked } from "../cluster/index.js";
 import { parseSchedule } from "../nemesis/index.js";
 import { bugOf } from "./bug-setting.js";
-import { UsageError, orUsageError } from "../common/index.js";
+import { UsageError, isWithin, orElse, orUsageError } from "../common/index.js";
 import {
   assertNotOutdated,
+  defaultResultsFolder,
   listOption,
   parseOperations,
   planSchema,
@@ -21,8 +25,9 @@ import {
 } from "../run/index.js";
 import { backendsOf } from "./names.js";
 import { planFileOf } from "./plan-file.js";
+import { readProjectFile } from "./project-file.js";
 import { sourceOf } from "./sources/index.js";
-import { isPath } from "./sources/paths.js";
+import { isPath, pathFrom } from "./sources/paths.js";
 
 /** A plan, or the fields of a plan file: anything whose options may name code. */
 type NamesCode = SystemChoice & Partial<Readonly<Record<OptionName, unknown>>>;
@@ -44,18 +49,53 @@ export function codeOf(plan: NamesCode): readonly string[] {
   return [...commands, ...Object.values(paths), ...valuesOfOptions("always"), ...patches];
 }
 
+/** Whether a plan spells a command or a path of the project file. Minos stores some paths as absolute ones. */
+function isSpellingOf(own: string, stored: string): boolean {
+  const absolute = resolve(own);
+  return [own, absolute, pathFrom(process.cwd(), absolute)].includes(stored);
+}
+
+/** The options that can make the same compose file start another image or another service. */
+const optionsOfVariant = ["settings", "profile", "system_version"] as const;
+
+/**
+ * Whether the plan from the file at `path` runs just the code that the project file names, with no further consent. Only
+ * a run in the project's own results folder may be another variant of it, as after `minos hunt --set CACHE=on`.
+ * Throws if a file cannot be read.
+ */
+function isOfProject(plan: NamesCode, path: string): boolean {
+  const project = readProjectFile();
+  if (project === null) return false;
+
+  const partsOf = (code: readonly string[]) => code.flatMap((text) => unmasked(text, path).split(","));
+  const own = partsOf(codeOf(project));
+  const stored = partsOf(codeOf(plan));
+  const hasSameCode = own.length === stored.length && own.every((part, at) => isSpellingOf(part, stored[at] ?? ""));
+
+  const consents = project.allow?.split(",") ?? [];
+  const hasOwnConsents = (plan.allow?.split(",") ?? []).every((consent) => consents.includes(consent));
+  if (!hasSameCode || !hasOwnConsents) return false;
+
+  const isSameVariant = optionsOfVariant.every((name) => (plan[name] ?? undefined) === project[name]);
+  return isSameVariant || isWithin(realpathSync(path), realpathSync(defaultResultsFolder));
+}
+
+const needsConsent = (plan: NamesCode, path: string): boolean =>
+  codeOf(plan).length > 0 && !orElse(false, () => isOfProject(plan, path));
+
 /**
  * Throws UsageError if the plan from the file at `path` names a module, a patch, a command, an image, a compose file
- * or manifests. The error also names what the plan's author has allowed, because that consent is not yet the reader's.
+ * or manifests, other than those of the project. The error also names what the plan's author has allowed, because that
+ * consent is not yet the reader's.
  */
 export function assertNoCode(plan: NamesCode, path: string): void {
-  const code = codeOf(plan);
+  if (!needsConsent(plan, path)) return;
+
   const consent = plan.allow === undefined ? "" : `, with --allow ${plan.allow}`;
-  if (code.length > 0)
-    throw new UsageError(
-      `${path} would run code with your rights: ${code.join(", ")}${consent}`,
-      "if you trust the file, add --allow-code (docs/security.md)",
-    );
+  throw new UsageError(
+    `${path} would run code with your rights: ${codeOf(plan).join(", ")}${consent}`,
+    "if you trust the file, add --allow-code (docs/security.md)",
+  );
 }
 
 /** Adds `--context` to a command that repeats the plan, if it needs one. No plan holds its context. */
@@ -64,9 +104,14 @@ export function withContext(command: string, plan: SystemChoice, context?: strin
   return source.needsContext ? `${command} --context ${quoted(context ?? source.context ?? "NAME")}` : command;
 }
 
-/** Adds `--allow-code` and `--context` to a command that repeats the plan, as far as it needs them. */
-export const allowingCode = (command: string, plan: NamesCode, context?: string): string =>
-  codeOf(plan).length === 0 ? command : withContext(`${command} --allow-code`, plan, context);
+/**
+ * A command such as `minos shrink` for the file or the folder at `path`, which holds this plan. It has `--allow-code` and
+ * `--context` as far as it needs them here.
+ */
+export function commandOnFile(command: string, path: string, plan: NamesCode): string {
+  const consent = needsConsent(plan, path) ? " --allow-code" : "";
+  return withContext(`${command} ${quoted(path)}${consent}`, plan);
+}
 
 /** Parses the content of a file. Throws UsageError naming the file and the field. */
 export function parseContent<T>(schema: v.GenericSchema<unknown, T>, value: unknown, path: string): T {

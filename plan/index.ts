@@ -3,7 +3,7 @@
 // `sources/` loads a system from wherever it comes, and `recorded/` chooses the checker for a history that was read
 // from a file.
 export { checkerOfModel, checkerOfWorkload, modelChoices, modelFunctions, modelOfChoice } from "./checkers.js";
-export { allowingCode, checkedPlan, codeOf, parseContent, assertNoCode, withContext } from "./foreign-plan.js";
+export { commandOnFile, checkedPlan, codeOf, parseContent, assertNoCode, withContext } from "./foreign-plan.js";
 export { bugOf, withBug } from "./bug-setting.js";
 export { exportsOf } from "./load-module.js";
 export {
@@ -20,6 +20,7 @@ export {
 export { parsePlanFile, planFileOf, readPlanFields, readPlanFile } from "./plan-file.js";
 export { listsAmong, parkedFoldersIn, withParkedBugs } from "./parked-bugs.js";
 export { isPatchFile, patchSchema, readPatch, type Patch } from "./patch-file.js";
+export { namesSystem, projectFile, readProjectFile } from "./project-file.js";
 export { assertNotRetired } from "./retired.js";
 export {
   flagsOfKnownBad,

@@ -11,7 +11,7 @@ import {
   type PreparedTest,
   type Provenance,
 } from "../run/index.js";
-import { allowingCode, withContext } from "./foreign-plan.js";
+import { commandOnFile, withContext } from "./foreign-plan.js";
 import { readPlanFields } from "./plan-file.js";
 import { givenOptions, type PlanRequest } from "./request.js";
 import { sourceOf } from "./sources/index.js";
@@ -72,7 +72,7 @@ const alwaysNamedOptions = ["on", "seed", "system_version"];
  * `planFile`, the path of the stored plan.
  */
 export function rerunLine(plan: Plan, provenance: Provenance | null, planFile: string): string {
-  if (!canRepeatWithFlags(provenance)) return allowingCode(`minos run --plan ${quoted(shortPath(planFile))}`, plan);
+  if (!canRepeatWithFlags(provenance)) return commandOnFile("minos run --plan", shortPath(planFile), plan);
 
   const words = optionsToRepeat(plan, provenance).map(({ option: { name, flag, type }, value }) => {
     const text = type.format(value);
@@ -134,12 +134,11 @@ const canRepeatWithFlags = (provenance: Provenance | null): provenance is Proven
 /** The command that repeats the stored run in this folder. */
 export function rerunOfStored(folder: string): string {
   const planFile = `${folder}/plan.json`;
-  const command = `minos run --plan ${quoted(planFile)}`;
   try {
-    return allowingCode(command, readPlanFields(planFile));
+    return commandOnFile("minos run --plan", planFile, readPlanFields(planFile));
   } catch {
     // The plan cannot be read. The user learns why by running the command.
-    return command;
+    return `minos run --plan ${quoted(planFile)}`;
   }
 }
 

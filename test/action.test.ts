@@ -96,6 +96,16 @@ test.each(["--compose compose.yml --client ./client", "--program=node.js"])("a h
   expect(runAction({ hunt, minos: endingAs({}, cwd) }, cwd).code).toBe(0);
 });
 
+test("a hunt that names no system leaves the choice to the project's minos.yaml", () => {
+  const cwd = temporaryFolder();
+  writeFileSync(join(cwd, "minos.yaml"), "system: etcd");
+
+  const { code, out } = runAction({ hunt: "--budget 5m", minos: endingAs({}, cwd) }, cwd);
+
+  expect(code).toBe(0);
+  expect(out).toMatch(/^hunt .* --budget 5m --results results$/m);
+});
+
 test("a hunt that names no system takes the inputs compose and client, and replaces the run", () => {
   const cwd = temporaryFolder();
   const { out } = runAction(

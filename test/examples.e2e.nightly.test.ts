@@ -58,7 +58,7 @@ const commands: readonly (readonly [folder: string, command: string, code: numbe
   ],
   [
     "scaffold",
-    "npx --no-install minos init mine && cd mine && npx --no-install minos run --plan plan.yaml --seed 1 --time-limit 10s",
+    "npx --no-install minos init mine && cd mine && npx --no-install minos run --seed 1 --time-limit 10s",
     0,
     /✓ valid/,
   ],

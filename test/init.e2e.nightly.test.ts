@@ -1,7 +1,7 @@
 // Tests that the `minos init` scaffold runs with the printed command, and type-checks.
 // cli/init.test.ts covers the files that it writes.
 import { execFileSync } from "node:child_process";
-import { appendFileSync, writeFileSync } from "node:fs";
+import { writeFileSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { expect, test } from "vitest";
 import { describeWithDocker } from "../docker/testing/require-docker.js";
@@ -12,8 +12,9 @@ import { npmEnvironment } from "./testing/environment.js";
 const run =
   "run --plan plan.yaml --nemesis none --keys 1 --rate 20 --time-limit 5s --operation-timeout 5s --seed 1 --json";
 
+/** This plan names no system, so it adds to the scaffold's minos.yaml. */
 function makeLenient(folder: string): void {
-  appendFileSync(join(folder, "plan.yaml"), `requirements: ${JSON.stringify(lenientRequirements)}\n`);
+  writeFileSync(join(folder, "plan.yaml"), `requirements: ${JSON.stringify(lenientRequirements)}\n`);
 }
 
 test("the scaffold in an empty folder is valid when run by the printed steps, and type-checks", async () => {
@@ -22,7 +23,7 @@ test("the scaffold in an empty folder is valid when run by the printed steps, an
   const folder = join(cwd, "my system");
   makeLenient(folder);
   // Word for word, with options that make the run short.
-  const line = `${(written["next"] as readonly string[]).join(" && ")} ${run.replace("run --plan plan.yaml ", "")}`;
+  const line = `${(written["next"] as readonly string[]).join(" && ")} ${run.replace("run ", "")}`;
   const printed = execFileSync("sh", ["-c", line], {
     cwd,
     env: npmEnvironment,

@@ -5,7 +5,7 @@
 import { join } from "node:path";
 import { adviceOf, causeOf, getOrCreate, type Cause, type Conditions } from "../../checker/index.js";
 import { plural } from "../../common/index.js";
-import { allowingCode } from "../../plan/index.js";
+import { commandOnFile } from "../../plan/index.js";
 import { isHit, quoted, runDirectoryAt } from "../../run/index.js";
 import { classesOf, labelOf, suspicionOf } from "../batch/run-summary.js";
 import { isFindOfItsOwn, withFailedRepeats } from "./failed-repeats.js";
@@ -152,9 +152,9 @@ function otherFailuresOf(row: SummaryRow): Find["other_failures"] {
 const pathIn = (directory: string | undefined, path: string | null): string | undefined =>
   directory === undefined || path === null ? undefined : join(directory, path);
 
-/** `allowingCode` reads the settings under their name in a plan. On the command line they are `--set`. */
+/** `commandOnFile` reads the settings under their name in a plan. On the command line they are `--set`. */
 const commandFor = (command: string, directory: string, options: Options): string =>
-  allowingCode(`minos ${command} ${quoted(directory)}`, { ...options, settings: options["set"] });
+  commandOnFile(`minos ${command}`, directory, { ...options, settings: options["set"] });
 
 export const noteOf = ({ notes = [] }: SummaryRow): string | undefined =>
   notes.length === 0 ? undefined : notes.join(" ");

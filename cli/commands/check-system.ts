@@ -57,11 +57,11 @@ export function registerCheckSystem(command: Command, session: Session): void {
 async function performCheckSystem(file: string | undefined, options: RunFlags, terminal: Terminal): Promise<ExitCode> {
   // By default, all nodes form one replication group.
   const request = requestFrom({ replication: options["nodes"], ...options });
-  const tested = file ?? sourceOf(request.flags).file;
+  const tested = file ?? sourceOf(request.flags).file ?? request.flags.system;
   if (tested === undefined)
     throw new UsageError(
       "minos check-system needs a system to check",
-      "add --compose FILE and --client COMMAND, or give the path of a system module",
+      "run minos init first, add --compose FILE and --client COMMAND, or give the path of a system module",
     );
 
   // A name such as `system.mjs` is a file in this folder, and not a system of the catalogue.

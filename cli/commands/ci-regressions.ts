@@ -10,6 +10,7 @@ import {
   addRegression,
   chosenRegressions,
   commandOfRegression,
+  findOfLatestHunt,
   kindOf,
   measureNames,
   readRegressions,
@@ -42,7 +43,10 @@ export function registerRegressionCommands(ci: Command, session: Session): void 
     .description(
       "Keep a failed run as a regression, so that `minos ci` notices if its bug comes back. Minos repeats a run on real nodes to measure how often it fails. That takes up to 10 minutes, unless you give another --budget.\n\nMinos must see the failure once more to know that the regression can detect it. For a run on real nodes, add the run before you fix its bug, or at least shrink it before the fix. The replay file of a Maelstrom program can be added at any time. In every other case, name a build that still has the bug with --known-bad.",
     )
-    .argument("<run>", "The failed run: the folder of a stored run, or a replay file that `minos hunt` wrote.")
+    .argument(
+      "[run]",
+      "The failed run: the folder of a stored run, or a replay file that `minos hunt` wrote. (default: the find of the latest hunt)",
+    )
     .option("--name <name>", "The name of the regression's folder. (default: made from the bug and the seed)")
     .option("--title <text>", "A line that says what went wrong. (default: taken from the run)")
     .option(
@@ -62,8 +66,10 @@ export function registerRegressionCommands(ci: Command, session: Session): void 
       ).conflicts(["knownBad", "measure"]),
     )
     .addOption(allowCodeOption())
-    .action(async (path: string, flags: AddFlags) => {
-      session.exitCode = await performAdd(path, { ...flags, ...ci.opts<SharedFlags>() }, session.terminal);
+    .action(async (path: string | undefined, flags: AddFlags) => {
+      const shared = ci.opts<SharedFlags>();
+      const run = path ?? findOfLatestHunt(shared.results);
+      session.exitCode = await performAdd(run, { ...flags, ...shared }, session.terminal);
     });
 
   ci.command("renew")

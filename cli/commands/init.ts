@@ -5,10 +5,12 @@
 import { existsSync, readdirSync, readFileSync, statSync, writeFileSync } from "node:fs";
 import { basename, dirname, join, relative, resolve } from "node:path";
 import type { Command } from "commander";
-import { isInstalledInImage, packageInfo, UsageError } from "../../common/index.js";
+import { isInstalledInImage, isWithin, packageInfo, UsageError } from "../../common/index.js";
+import { projectFile } from "../../plan/index.js";
 import { isInstalledFor, makeFolder, quoted, throughNpx } from "../../run/index.js";
 import type { Session } from "../cli.js";
 import type { Terminal } from "../terminal.js";
+import { planProjectFile, type ProjectFields } from "./init-project-file.js";
 
 /** What `minos init` writes, and what it tells the user to do next. */
 export interface Setup {
@@ -16,6 +18,8 @@ export interface Setup {
   readonly templates: readonly string[];
   /** The generated files, by their paths. */
   readonly written: ReadonlyMap<string, string>;
+  /** The fields for minos.yaml, unless a template brings that file. */
+  readonly defaults?: ProjectFields;
   /** The commands for the user to run next. */
   readonly steps: readonly string[];
   /** Present if the user's own files start the system. */
@@ -32,7 +36,7 @@ export interface Setup {
 export function registerInit(command: Command, session: Session): void {
   command
     .description(
-      "Write the files for a first test of your own system.\n\nWith a compose file, Minos writes down which services get faults and which get clients. To learn that, it starts the services once if their images are on this machine. It can also write a client for you to complete, and a GitHub workflow. With --kubernetes, it writes the roles and the client for manifests, and starts nothing. Without either, it writes a system module in JavaScript and a toy server, which you replace with your system step by step.",
+      "Write the files for a first test of your own system. Among them is minos.yaml, from which the other commands learn what to test.\n\nWith a compose file, Minos writes down which services get faults and which get clients. To learn that, it starts the services once if their images are on this machine. It can also write a client for you to complete, and a GitHub workflow. With --kubernetes, it writes the roles and the client for manifests, and starts nothing. Without either, it writes a system module in JavaScript and a toy server, which you replace with your system step by step.",
     )
     .argument("[directory]", "The folder to write the files to. Minos never overwrites a file.", ".")
     .action((path: string) => performInit(path, session.terminal, moduleSetup));
@@ -58,6 +62,7 @@ export async function performInit(
     throw new UsageError(message, "move these files away, or name another folder, as in: minos init my-test");
   }
 
+  const writeProjectFile = setup.defaults && planProjectFile(path, setup.defaults);
   const roles = (await project?.findRoles(files.size > 0)) ?? null;
   for (const line of roles ?? []) terminal.out(line);
 
@@ -68,10 +73,11 @@ export async function performInit(
     writeFileSync(target, content, { flag: "wx" });
     terminal.out(`wrote    ${join(path, file)}`);
   }
+  for (const line of writeProjectFile?.() ?? []) terminal.out(line);
 
   const relativeDirectory = relative(process.cwd(), directory);
   const steps = relativeDirectory === "" ? setup.steps : [`cd ${quoted(relativeDirectory)}`, ...setup.steps];
-  const docs = isInstalledInImage() ? "docs" : join(packageInfo().root, "docs");
+  const docs = docsFolder();
   if (project === undefined) {
     terminal.out(`\ntry it   ${steps.join(" && ")}`);
     terminal.out(`then     replace server/ by your system, step by step: ${join(docs, "system-module.md")}`);
@@ -83,7 +89,18 @@ export async function performInit(
     }
     terminal.out(`guide    ${join(docs, project.guide)}`);
   }
-  terminal.document({ directory, files: [...files.keys()], roles, next: steps });
+  terminal.out(`agents   ${join(docs, "agents.md")}`);
+
+  const names = [...files.keys(), ...(setup.defaults ? [projectFile] : [])];
+  terminal.document({ directory, files: names, roles, next: steps });
+}
+
+/** The folder of the docs that came with this Minos. Its path is relative if Minos is installed in the project. */
+function docsFolder(): string {
+  if (isInstalledInImage()) return "docs";
+
+  const docs = join(packageInfo().root, "docs");
+  return isWithin(docs, process.cwd()) ? relative("", docs) : docs;
 }
 
 /** Plans the setup of a module. An existing npm project keeps its package.json and tsconfig.json. */
@@ -95,7 +112,7 @@ export function moduleSetup(directory: string): Setup {
   return {
     templates: ["scaffold"],
     written: new Map(isInstalled || isProject ? [] : projectFiles(directory)),
-    steps: [...(isInstalled ? [] : [install]), `${throughNpx} run --plan plan.yaml`],
+    steps: [...(isInstalled ? [] : [install]), `${throughNpx} run`],
   };
 }
 

@@ -13,7 +13,7 @@ import {
   type StoredRepro,
 } from "../../campaign/index.js";
 import { formatDuration, plural } from "../../common/index.js";
-import { allowingCode, assertNoCode } from "../../plan/index.js";
+import { commandOnFile, assertNoCode } from "../../plan/index.js";
 import { exitCodeOf, exitCodes, quoted, type ExitCode, type Plan } from "../../run/index.js";
 import { interruptible } from "../interrupt.js";
 import { folded, labelled } from "../labelled.js";
@@ -116,7 +116,7 @@ function answerLines(replayed: Replayed, { folder, plan, symptom }: Pick<Find, "
   }
 
   const clean = `${plural(counted.trials, "clean trial")} in ${plural(counted.clusters, "cluster")}`;
-  const shrink = allowingCode(`minos shrink ${quoted(folder)}`, plan);
+  const shrink = commandOnFile("minos shrink", folder, plan);
   if (confidence === null) {
     const text = `The failure did not come in ${clean}. That proves little, because nobody has measured how often it comes.`;
     return [...folded("UNKNOWN", text), labelled("advice", `where the system has the bug, run ${shrink}`)];

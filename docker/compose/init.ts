@@ -18,6 +18,7 @@ import { extensionOf } from "./file/extension.js";
 import { mocksAmong } from "./file/guess.js";
 import type { ObservedServices } from "./file/service-facts.js";
 import { mapValues, without } from "./file/model.js";
+import { describeProviders, providerVariablesOf } from "./file/providers.js";
 import { readProject, type Project, type ProgressOptions } from "./file/project.js";
 import type { Roles } from "./file/roles.js";
 import { learnSecretsOf } from "./file/inputs.js";
@@ -48,7 +49,9 @@ export async function writeRoles(
   const path = minosFileOf(project.file);
   const { nodes, serve, exclude, outside } = extensionOf(project.model, project.file);
   const hasStatedRoles = (nodes ?? serve ?? exclude) !== undefined;
-  const leftToUser = recoveryBound === undefined ? [] : [`add      recovery_bound: ${recoveryBound} to your x-minos`];
+  const providers = outside === undefined ? describeProviders(providerVariablesOf(project.model)) : [];
+  const toAdd = recoveryBound === undefined ? [] : [`add      recovery_bound: ${recoveryBound} to your x-minos`];
+  const leftToUser = [...toAdd, ...providers];
   if (existsSync(path))
     return [
       ...describeRoles(project.roles),
@@ -71,7 +74,11 @@ export async function writeRoles(
   writeFileSync(path, rolesFileText(roles, observations, recoveryBound, mocks), { flag: "wx" });
 
   const mockLines = mocks.map((name) => `outside  Minos will record and disturb the calls to ${name}`);
-  return [...describeRoles(roles), ...mockLines, `wrote    ${path}`];
+  const lacksBound = testsEffects === true && recoveryBound === undefined;
+  const boundLines = lacksBound
+    ? [`set      recovery_bound in ${path} to the time that an effect may`, "         take after a fault. Without it, Minos calls no effect lost."]
+    : [];
+  return [...describeRoles(roles), ...mockLines, ...providers, ...boundLines, `wrote    ${path}`];
 }
 
 /**

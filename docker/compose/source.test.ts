@@ -1,7 +1,7 @@
 // Tests what the source of a compose file answers without reading that file, and which options it refuses.
 import { expect, test } from "vitest";
 import { campaignOf, cellTitle } from "../../campaign/index.js";
-import { allowingCode, sourceOf } from "../../plan/index.js";
+import { commandOnFile, sourceOf } from "../../plan/index.js";
 import { folderWith } from "../../cli/testing/perform.js";
 import { exitCodes } from "../../run/index.js";
 
@@ -13,7 +13,7 @@ test("the source names the file, the client and the module as code", () => {
   const { commands, paths } = sourceOf(choice);
 
   expect([...commands, ...Object.values(paths)]).toEqual(["./c", "c.yaml", "./mine.mjs"]);
-  expect(allowingCode("minos run", choice)).toBe("minos run --allow-code");
+  expect(commandOnFile("minos replay", "a", choice)).toBe("minos replay a --allow-code");
 });
 
 test("the source makes the paths of the file and of the module relative", () => {

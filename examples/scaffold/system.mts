@@ -1,4 +1,4 @@
-// Describes your system to Minos. Run it: npx --no-install minos run --plan plan.yaml
+// Describes your system to Minos. Run it: npx --no-install minos run
 import { fileURLToPath } from "node:url";
 import type { Address, ShortStatus, System } from "minos-suite";
 import { ToyClient } from "./client.mjs";

@@ -1,5 +1,5 @@
 // Your own workload, if no built-in one fits.
-// Run it: npx --no-install minos run --plan plan.yaml --workload hand-over
+// Run it: npx --no-install minos run --workload hand-over
 import type { WorkloadDefinition } from "minos-suite";
 
 /**

@@ -179,11 +179,12 @@ test("init writes roles that a run accepts, and keeps them the next time", async
   const { cwd, minos } = project("");
 
   const first = await minos("init", "--kubernetes", "deploy", "--language", "python");
-  const dryRun = await minos("run", "--kubernetes", "deploy,minos.yaml", "--dry-run");
+  const dryRun = await minos("run", "--dry-run");
   const second = await minos("init", "--kubernetes", "deploy");
 
-  expect(first.out).toContain("run --kubernetes deploy,minos.yaml --client 'python3 minos_client.py' --context NAME");
-  expect(readFileSync(join(cwd, "minos.yaml"), "utf8")).toContain('nodes: ["etcd"]');
+  expect(first.out).toContain("minos hunt --context NAME");
+  expect(readFileSync(join(cwd, "minos.yaml"), "utf8")).toContain("kubernetes: deploy,kubernetes.minos.yaml");
+  expect(readFileSync(join(cwd, "kubernetes.minos.yaml"), "utf8")).toContain('nodes: ["etcd"]');
   expect(dryRun.code).toBe(0);
-  expect(second.out).toContain("kept     minos.yaml");
+  expect(second.out).toContain("kept     kubernetes.minos.yaml");
 });

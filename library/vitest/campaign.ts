@@ -13,7 +13,7 @@ import {
   type PlanFields,
   type RunSummary,
 } from "../../campaign/index.js";
-import { allowingCode, readPlanFields } from "../../plan/index.js";
+import { commandOnFile, readPlanFields } from "../../plan/index.js";
 import { asTyped, exitCodes, quoted } from "../../run/index.js";
 import { parseDuration } from "../../common/index.js";
 import { scratchFolder } from "../../cluster/index.js";
@@ -85,7 +85,7 @@ function attachmentOf({ seed, report }: RunSummary): RunAttachment | null {
   if (seed === undefined || report === undefined) return null;
   // The run's stored plan has all its options and the faults that it drew, so it alone repeats the run.
   const planFile = relative(process.cwd(), join(dirname(report), "plan.json"));
-  const again = allowingCode(`minos run --plan ${quoted(planFile)}`, readPlanFields(planFile));
+  const again = commandOnFile("minos run --plan", planFile, readPlanFields(planFile));
   return { seed, report, again: asTyped(again) };
 }
 

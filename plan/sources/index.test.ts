@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { allowingCode } from "../foreign-plan.js";
+import { commandOnFile } from "../foreign-plan.js";
 import { buildOf } from "../systems.js";
 import { sourceOf } from "./index.js";
 import "../../extensions/maelstrom/extension.js";
@@ -13,7 +13,7 @@ test.each([
 ])("the source of %j names the code %j", (choice, code) => {
   const { commands, paths } = sourceOf(choice);
   expect([...commands, ...Object.values(paths)]).toEqual(code);
-  expect(allowingCode("minos run", choice)).toBe(code.length === 0 ? "minos run" : "minos run --allow-code");
+  expect(commandOnFile("minos replay", "a", choice)).toBe(`minos replay a${code.length === 0 ? "" : " --allow-code"}`);
 });
 
 test("a source makes its own paths relative, and leaves names alone", () => {

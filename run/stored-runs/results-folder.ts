@@ -20,6 +20,9 @@ import { draftOf, messageOf, writeAtomically, UsageError, orUsageError } from ".
 import { maskedValue, maxBytesOf, readBounded } from "../../history/index.js";
 import { DamagedFile, orDamage, readStoredText, parsedJson } from "./damage.js";
 
+/** The results folder of a command without `--results`. */
+export const defaultResultsFolder = "results";
+
 /** The absolute paths of one run's directory and of the files in it. The files need not exist. */
 export interface RunDirectory {
   readonly path: string;

@@ -5,7 +5,7 @@
 // runs are kept in a journal, so the same command goes on after an interruption, or with more time.
 import { dirname } from "node:path";
 import { formatDuration, plural, UsageError } from "../../../common/index.js";
-import { allowingCode, flagsOfKnownBad, withKnownBad, withRelativePaths } from "../../../plan/index.js";
+import { commandOnFile, flagsOfKnownBad, withKnownBad, withRelativePaths } from "../../../plan/index.js";
 import { canBeParked, classesOfSignature, quoted, type Plan } from "../../../run/index.js";
 import { kindOfRun } from "../../batch/account.js";
 import { hasFailure, readRepro, type StoredRepro } from "../repro.js";
@@ -159,7 +159,7 @@ function draftOf(search: Search, path: string) {
 const kindsOf = ({ best }: Search): string =>
   [...new Set(best.injected.map(({ fault }) => fault.kind))].join(", ") || "none";
 
-const shrinkCommandOf = ({ plan }: Find, path: string): string => allowingCode(`minos shrink ${quoted(path)}`, plan);
+const shrinkCommandOf = ({ plan }: Find, path: string): string => commandOnFile("minos shrink", path, plan);
 
 function neverFailedError(search: Search, path: string): UsageError {
   const { attempts, isReproduced } = search;

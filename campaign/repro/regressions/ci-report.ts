@@ -4,7 +4,7 @@
 import { dirname } from "node:path";
 import { combineExitCodes, exitCodes, quoted, type ExitCode } from "../../../run/index.js";
 import { plural } from "../../../common/index.js";
-import { allowingCode } from "../../../plan/index.js";
+import { commandOnFile } from "../../../plan/index.js";
 import { adviceForSuspects, oneLine, type Case, type Results } from "../../results/results.js";
 import { commandOfRegression } from "./regressions.js";
 import { unknownShareOf, parts, reasonOf, seconds, type Outcome, type Part, type CheckResult } from "./check.js";
@@ -65,7 +65,7 @@ export function whyOf(outcome: Outcome): string {
 /** The command that shows a violation again, or null if there is none. */
 export function rerunCommandOf({ check, outcome, replayFile }: CiResult): string | null {
   if (outcome.kind !== "violated") return null;
-  if (replayFile !== null) return allowingCode(`minos replay ${quoted(replayFile)}`, outcome.plan ?? {});
+  if (replayFile !== null) return commandOnFile("minos replay", replayFile, outcome.plan ?? {});
   return outcome.again ?? (check.file === null ? null : commandOfRegression(dirname(check.file)));
 }
 

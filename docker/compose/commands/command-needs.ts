@@ -2,7 +2,7 @@
 import { existsSync } from "node:fs";
 import { dirname, join, resolve } from "node:path";
 import type { Command } from "commander";
-import { folderToResume, readCampaign, readRepro } from "../../../campaign/index.js";
+import { findOfLatestHunt, folderToResume, readCampaign, readRepro } from "../../../campaign/index.js";
 import { namesIn } from "../../../cluster/index.js";
 import { orElse } from "../../../common/index.js";
 import type { ComposeTest, SharedPath } from "../beside/index.js";
@@ -67,7 +67,7 @@ const storedChoices: Readonly<Record<string, StoredChoices>> = {
   replay: ofStoredRun,
   shrink: ofStoredRun,
   ci: ofRegressions,
-  add: ofStoredRun,
+  add: (path, { results = "" }) => ofStoredRun(path ?? findOfLatestHunt(results)),
   merge: ofMerge,
   report: ofReport,
   doctor: ofDoctor,

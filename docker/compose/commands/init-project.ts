@@ -2,6 +2,7 @@
 // --test or --language, it writes a client for the user to fill in, and for a compose file a workflow for GitHub Actions.
 import { existsSync, statSync } from "node:fs";
 import { join, relative, resolve } from "node:path";
+import type { Setup } from "../../../cli/index.js";
 import { isInstalledInImage, packageInfo, UsageError } from "../../../common/index.js";
 import { artifactPatterns, isInstalledFor, quoted, throughNpx } from "../../../run/index.js";
 import { subjects, type ClientChoice, type LanguageName, type Subject } from "./init-questions.js";
@@ -68,7 +69,7 @@ export function composeSetup(compose: string, flags: ProjectFlags, path: string)
     runsInImageOnMac: true,
   });
   const workflow = language
-    ? [[join(".github", "workflows", "minos.yml"), workflowOf(relativeFiles, language)] as const]
+    ? [[join(".github", "workflows", "minos.yml"), workflowOf(language)] as const]
     : [];
 
   return {
@@ -92,8 +93,8 @@ export const pathsFrom = (folder: string, paths: readonly string[]): string =>
 
 /** What the next steps must know about the files that start the system. */
 interface SystemFiles {
-  /** The options that name the files, which each step gets. */
-  readonly options: Readonly<Record<string, string | undefined>>;
+  /** The fields of minos.yaml that name the files. */
+  readonly options: NonNullable<Setup["defaults"]>;
   /** The value of `--context` for the steps that start nodes. */
   readonly context?: string;
   /** The subject to suggest to a user who has no client yet. */
@@ -111,14 +112,16 @@ export function clientSetup(flags: ProjectFlags, path: string, systemFiles: Syst
   const language: Language | undefined = languageName && languages[languageName];
   const client = language?.client ?? flags.client;
 
-  const nextOptions = { ...options, allow: flags.allow, client, context: client && context };
-  const args: string[] = [];
-  for (const [flag, value] of Object.entries(nextOptions)) if (value) args.push(`--${flag} ${quoted(value)}`);
+  // No file holds a context, and `init` does not read the project file that it writes.
+  const inContext = context === undefined ? "" : ` --context ${quoted(context)}`;
+  const filesForInit = Object.entries({ ...options, allow: flags.allow }).flatMap(([flag, value]) =>
+    value === undefined ? [] : [`--${flag} ${quoted(value)}`],
+  );
   const subcommands = client
-    ? ["check-system", "run"]
-    : ["run --dry-run", `init --test ${likelyTest} --language python`];
+    ? [`check-system${inContext}`, `hunt${inContext}`]
+    : ["run --dry-run", ["init", `--test ${likelyTest} --language python`, ...filesForInit].join(" ")];
   const minos = language && !isInstalledInImage() ? throughNpx : "minos";
-  const commands = subcommands.map((subcommand) => [minos, subcommand, ...args].join(" "));
+  const commands = subcommands.map((subcommand) => `${minos} ${subcommand}`);
 
   // Go is the only language with a build.
   const needsLinuxBuild = process.platform === "darwin" && runsInImageOnMac;
@@ -137,6 +140,7 @@ export function clientSetup(flags: ProjectFlags, path: string, systemFiles: Syst
     guide: subjects[test].guide,
     /** The generated files, by their paths. */
     written,
+    defaults: { ...options, allow: flags.allow, client },
     source: language?.source,
     /** The commands for the user to run next. */
     steps: language ? [...installSteps(directory), ...build, ...commands] : commands,
@@ -158,10 +162,7 @@ function installSteps(directory: string): readonly string[] {
 }
 
 /** The text of a workflow for GitHub Actions that tests the compose file. */
-const workflowOf = (
-  file: string,
-  { setUp, client }: Language,
-): string => `# Repeats the regressions, and hunts for new bugs in the system of the compose file.
+const workflowOf = ({ setUp }: Language): string => `# Repeats the regressions, and hunts for new bugs in the system of minos.yaml.
 name: minos
 on: pull_request
 permissions:
@@ -178,8 +179,6 @@ jobs:
 ${["- run: npm ci", ...setUp].map((line) => `      ${line}`).join("\n")}
       - uses: ./node_modules/minos-suite
         with:
-          compose: ${JSON.stringify(file)}
-          client: ${client}
           hunt: --budget 5m
       - if: always()
         uses: actions/upload-artifact@v4

@@ -1,5 +1,5 @@
 // For a compose file, `minos init` writes a client and a workflow, names the next steps, and overwrites nothing.
-import { readdirSync, readFileSync } from "node:fs";
+import { appendFileSync, readdirSync, readFileSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { parse } from "yaml";
@@ -12,18 +12,19 @@ import { composeSetup } from "./init-project.js";
 const composeFile = "{ services: { db: { image: minos.local/absent } }, x-minos: { nodes: [db] } }";
 
 test.each([
-  ["python", ["minos_client.py", "minos.py"], "'python3 minos_client.py'"],
+  ["python", ["minos_client.py", "minos.py"], "python3 minos_client.py"],
   ["go", ["minos-client/main.go", "minos-client/go.mod", "minos-client/protocol.go"], "minos-client/client"],
-  ["javascript", ["minos-client.mjs", "minos.mjs"], "'node minos-client.mjs'"],
+  ["javascript", ["minos-client.mjs", "minos.mjs"], "node minos-client.mjs"],
 ])(
-  "for a compose file and %s, the workflow and the printed steps name the same test",
+  "for a compose file and %s, minos.yaml names the test, and the workflow and the printed steps need no options",
   async (language, own, client) => {
     const { cwd, minos } = folderWith({ "my: stack.yml": composeFile });
     const written = documentOf(await minos("init", "--compose", "my: stack.yml", "--language", language, "--json"));
-    expect(written["files"]).toEqual([...own, ".github/workflows/minos.yml", ".gitignore"]);
-    expect(written["next"]).toContain(`npx --no-install minos run --compose 'my: stack.yml' --client ${client}`);
+    expect(written["files"]).toEqual([...own, ".github/workflows/minos.yml", ".gitignore", "minos.yaml"]);
+    expect(written["next"]).toContain("npx --no-install minos hunt");
     const read = (file: string): unknown => parse(readFileSync(file, "utf8"));
-    const given = { compose: "my: stack.yml", client: client.replaceAll("'", ""), hunt: "--budget 5m" };
+    expect(read(join(cwd, "minos.yaml"))).toEqual({ compose: "my: stack.yml", client });
+    const given = { hunt: "--budget 5m" };
     expect(read(join(cwd, ".github/workflows/minos.yml"))).toMatchObject({
       jobs: {
         minos: { steps: expect.arrayContaining([{ uses: "./node_modules/minos-suite", with: given }]) as unknown },
@@ -32,6 +33,34 @@ test.each([
     expect(read("action.yml")).toMatchObject({ inputs: { compose: {}, client: {}, hunt: {} } });
   },
 );
+
+test("a second init adds the client to minos.yaml, and keeps what the user has written there", async () => {
+  const { cwd, minos } = folderWith({ "compose.yml": composeFile });
+  await minos("init");
+  appendFileSync(join(cwd, "minos.yaml"), "consistency: regular # as our docs say\n");
+
+  await minos("init", "--test", "store");
+
+  expect(readFileSync(join(cwd, "minos.yaml"), "utf8")).toContain(
+    "compose: compose.yml\nconsistency: regular # as our docs say\nclient: python3 minos_client.py\n",
+  );
+});
+
+test("init keeps another client in minos.yaml, and says so", async () => {
+  const own = "compose: compose.yml\nclient: ./mine\n";
+  const { cwd, minos } = folderWith({ "compose.yml": composeFile, "minos.yaml": own });
+
+  const { out } = await minos("init", "--test", "store");
+
+  expect(readFileSync(join(cwd, "minos.yaml"), "utf8")).toBe(own);
+  expect(out).toContain("kept     the field client of minos.yaml");
+});
+
+test("init points to the page for coding agents", async () => {
+  const { out } = await folderWith({ "compose.yml": composeFile }).minos("init", "--test", "store");
+
+  expect(out).toContain(`agents   ${resolve("docs/agents.md")}`);
+});
 
 test("a project keeps its own .gitignore, and still gets its client", async () => {
   const { cwd, minos } = folderWith({ "compose.yml": composeFile, ".gitignore": "mine" });

@@ -7,7 +7,7 @@ import { initProject } from "../../../docker/compose/commands/init.js";
 import { clientSetup, pathsFrom, withAnswers, type ProjectFlags } from "../../../docker/compose/index.js";
 import { namedContext, planPodRoles } from "../index.js";
 
-const rolesFile = "minos.yaml";
+const rolesFile = "kubernetes.minos.yaml";
 
 export const addToInit: Register = (command, { terminal }) => {
   command

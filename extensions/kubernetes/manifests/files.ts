@@ -1,7 +1,8 @@
 // Finds the files of the manifests. Minos renders nothing itself, so it says how to render a chart or a kustomization.
 import { existsSync, readdirSync, statSync } from "node:fs";
-import { basename, dirname, join, normalize } from "node:path";
+import { basename, dirname, join, normalize, resolve } from "node:path";
 import { orUsageError, UsageError } from "../../../common/index.js";
+import { projectFile } from "../../../plan/index.js";
 
 export const helmHint = (folder: string): string =>
   `render it first: helm template NAME ${folder} --include-crds > manifests.yaml`;
@@ -23,7 +24,9 @@ function filesAt(path: string): readonly string[] {
   if (!statSync(path).isDirectory()) return [normalize(path)];
 
   const names = orUsageError(path, () => readdirSync(path));
-  const manifests = names.filter((name) => /\.(?:ya?ml|json)$|^Kustomization$/.test(name) && !otherFiles.test(name));
+  const manifests = names
+    .filter((name) => /\.(?:ya?ml|json)$|^Kustomization$/.test(name) && !otherFiles.test(name))
+    .filter((name) => resolve(path, name) !== resolve(projectFile));
   if (manifests.length === 0)
     throw new UsageError(`${path} has no .yaml, .yml or .json file`, "name each folder that holds manifests");
   return manifests.toSorted().map((name) => join(path, name));

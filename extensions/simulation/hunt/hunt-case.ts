@@ -12,7 +12,7 @@ import { shrinkSimulation, type ShrinkOptions } from "../shrink/shrink-simulatio
 import type { HuntWork } from "../../../campaign/index.js";
 import { notRepeatable } from "./hunt.js";
 import { plural } from "../../../common/index.js";
-import { allowingCode, knownBadOf, sourceOf, storedTest } from "../../../plan/index.js";
+import { commandOnFile, knownBadOf, sourceOf, storedTest } from "../../../plan/index.js";
 import { simulateAndJudge, type JudgedSimulation } from "../run/simulate-and-judge.js";
 import { makeResultsFolder, quoted, run, silentObserver, writeJson } from "../../../run/index.js";
 import type { SimulatedRun } from "../run/simulate.js";
@@ -74,7 +74,7 @@ export async function shrinkAndKeep(found: Found, terminal: Terminal) {
   for (const line of ["", ...caseLines(smallest.run), smallest.verdict.summary, ""]) terminal.out(line);
   terminal.out(`report   ${fromHere(report)}`);
   terminal.out(`rerun    ${rerunOfReplay(path, plan)}`);
-  terminal.out(`keep it  ${allowingCode(`minos ci add ${quoted(path)}`, plan)}`);
+  terminal.out(`keep it  ${commandOnFile("minos ci add", path, plan)}`);
   return { ...result, report, variations };
 }
 

@@ -9,7 +9,7 @@ import type { fields } from "../../../nemesis/index.js";
 import {
   patchSchema,
   readPatch,
-  allowingCode,
+  commandOnFile,
   checkedPlan,
   isVirtualBackend,
   parseContent,
@@ -165,7 +165,7 @@ export const withSource = (file: ReplayFile, options: SourceOptions): ReplayFile
 });
 
 /** The command that replays the file at `path`. */
-export const rerunOfReplay = (path: string, plan: Plan): string => allowingCode(`minos replay ${quoted(path)}`, plan);
+export const rerunOfReplay = (path: string, plan: Plan): string => commandOnFile("minos replay", path, plan);
 
 /** Simulates the plan of a replay file, and stores the run with its report. */
 export function runReplay(

@@ -1,5 +1,5 @@
-# The workload and the faults. docs/plans.md lists all fields; flags of `minos run` override them.
-name: toy
+# What the commands of Minos test when you start them in this folder.
+# An option on the command line overrides its field. docs/plans.md lists the fields.
 system: ./system.mts # relative to the current folder
 nodes: 3
 replication: 3

@@ -1,0 +1,91 @@
+// The fields of minos.yaml are the defaults of a command's options. A command must never test another system unnoticed.
+import { mkdirSync } from "node:fs";
+import { join } from "node:path";
+import { Command } from "commander";
+import { expect, onTestFinished, test, vi } from "vitest";
+import { batchVariable, exitCodes } from "../run/index.js";
+import { loadCommands } from "./all-commands.js";
+import { createTerminal } from "./terminal.js";
+import { folderWith, perform } from "./testing/perform.js";
+
+const commands = await loadCommands();
+const project = { "minos.yaml": "compose: c.yml\nclient: ./client\nsettings: A=1\nrate_per_s: 20\n" };
+
+/** The options with which the action of a command would begin, in a folder with these files. */
+async function optionsOf(files: Readonly<Record<string, string>>, name: string, ...args: readonly string[]) {
+  const before = process.cwd();
+  process.chdir(folderWith(files).cwd);
+  onTestFinished(() => process.chdir(before));
+
+  const command = new Command(name);
+  const terminal = { ...createTerminal(true), err: () => undefined };
+  commands.get(name)?.(command, { terminal, exitCode: exitCodes.valid });
+  await command.action(() => undefined).parseAsync(args, { from: "user" });
+  return command.opts();
+}
+
+test.each(["run", "hunt", "campaign", "check-system"])("minos %s takes its system from minos.yaml", async (name) => {
+  expect(await optionsOf(project, name)).toMatchObject({ compose: "c.yml", client: "./client", set: "A=1" });
+});
+
+test("a field is parsed as its option would be", async () => {
+  expect(await optionsOf(project, "hunt")).toMatchObject({ rate: 20 });
+});
+
+test("check-system gets the module of minos.yaml, although it has no --system", async () => {
+  expect(await optionsOf({ "minos.yaml": "system: ./a.mjs" }, "check-system")).toMatchObject({ system: "./a.mjs" });
+});
+
+test("an option overrides its field, but --set adds to the settings", async () => {
+  const options = await optionsOf(project, "run", "--compose", "other.yml", "--set", "B=2");
+
+  expect(options).toMatchObject({ compose: "other.yml", client: "./client", set: "A=1,B=2" });
+});
+
+test("a plan without a system adds to minos.yaml, and its own fields win", async () => {
+  const options = await optionsOf({ ...project, "plan.yaml": "rate_per_s: 5" }, "run", "--plan", "plan.yaml");
+
+  expect(options["compose"]).toBe("c.yml");
+  expect(options["rate"]).toBeUndefined();
+});
+
+test.each([
+  ["run", "--system", "etcd"],
+  ["run", "--mutant", "M14"],
+  ["run", "--plan", "plan.yaml"],
+  ["hunt", "--resume", "latest"],
+  ["check-system", "etcd"],
+])("minos %s %s tests something else, and gets nothing from minos.yaml", async (name, ...args) => {
+  const options = await optionsOf({ ...project, "plan.yaml": "system: etcd" }, name, ...args);
+
+  expect([options["compose"], options["client"], options["set"]]).toEqual([undefined, undefined, undefined]);
+});
+
+test("a run of a hunt has only the options that the hunt gives it", async () => {
+  vi.stubEnv(batchVariable, "1");
+  onTestFinished(() => void vi.unstubAllEnvs());
+
+  expect((await optionsOf(project, "run"))["compose"]).toBeUndefined();
+});
+
+test.each([
+  ["a misspelt field", "system: etcd\nclinet: x", "minos.yaml: clinet"],
+  ["no system", "nodes: 3", "minos.yaml names no system"],
+  ["a field without an option", "system: etcd\nfaults: []", "only fields that are also options"],
+  ["the roles of pods", "x-minos: {}", "rename it to kubernetes.minos.yaml"],
+])("a minos.yaml with %s is refused", async (_, content, message) => {
+  const { code, err } = await folderWith({ "minos.yaml": content }).minos("hunt");
+
+  expect(code).toBe(exitCodes.usage);
+  expect(err).toContain(message);
+});
+
+test("in a folder below the project, a bare command does not test the included store", async () => {
+  const { cwd } = folderWith(project);
+  mkdirSync(join(cwd, "app"));
+
+  const { code, err } = await perform(["hunt"], join(cwd, "app"));
+
+  expect(code).toBe(exitCodes.usage);
+  expect(err).toContain("one above it has");
+});

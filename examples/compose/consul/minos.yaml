@@ -1,0 +1,3 @@
+# What the commands of Minos test when you start them in this folder.
+compose: compose.yaml
+client: ./client
