@@ -24,7 +24,7 @@ test("without that promise, a stale read needs normal speed, and the advice name
   const verdict = judged(speeding(staleReads, { isPromised: false }));
 
   expect([verdict.valid, causeOf(verdict)]).toEqual(["unknown", "needs-normal-speed"]);
-  expect(verdict.unknown[0]?.advice).toContain("docs/speed.md#the-promise");
+  expect(verdict.unknown[0]?.advice).toContain("docs/faults.md#promise-a-highest-speed");
 });
 
 test.for(["clock", "settings"] as const)("an outage at a higher speed by %s is no violation and no suspect", (by) => {

@@ -44,7 +44,7 @@ export function downgradeAtSpeed(result: CheckerResult, events: readonly History
   if (speed === undefined || result.violations.length === 0) return result;
   if (speed.isPromised && result.isBoundByTime !== true) return result;
 
-  const advice = `${rowOfCause(cause).advice}; a promise of speed covers only a system with its own client and a built-in checker (docs/speed.md#the-promise)`;
+  const advice = `${rowOfCause(cause).advice}; a promise of speed covers only a system with its own client and a built-in checker (docs/faults.md#promise-a-highest-speed)`;
   const reasons = result.violations.map((violation) => ({
     ...needsNormalSpeed(speed, violation, { dependsOnTime: result.isBoundByTime === true }),
     ...(result.isBoundByTime === true ? {} : { advice }),

@@ -3,7 +3,7 @@ import { expect, test } from "vitest";
 import { folderWith, perform } from "./testing/perform.js";
 
 const powerCuts =
-  "--synced-copies was removed: use --nemesis power-cut, which also checks the trace of flushes (docs/durability.md)";
+  "--synced-copies was removed: use --nemesis power-cut, which also checks the trace of flushes (docs/faults.md#power-cuts)";
 const gitBisect = "minos bisect was removed: use git bisect run around minos replay (docs/debug.md#find-the-commit)";
 
 test.each([
@@ -11,11 +11,11 @@ test.each([
   ["help bisect", gitBisect],
   [
     "serve --port 0",
-    "minos serve was removed: minos report results writes one page that lists all runs (docs/campaigns.md#browse-your-runs)",
+    "minos serve was removed: minos report results writes one page that lists all runs (docs/hunt.md#browse-your-runs)",
   ],
   [
     "triage",
-    "minos triage was removed: minos report results writes one page that groups all finds (docs/campaigns.md#browse-your-runs)",
+    "minos triage was removed: minos report results writes one page that groups all finds (docs/hunt.md#browse-your-runs)",
   ],
   ["run --system etcd --synced-copies", powerCuts],
   ["campaign --synced-copies=on", powerCuts],

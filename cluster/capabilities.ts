@@ -173,7 +173,7 @@ export function unsupportedBySystem(system: System): UnsupportedReasons {
     "repeat-requests": unlessDeclared(repeatsRequests, "its clients can send a request again, byte for byte"),
     "large-values": unlessDeclared(
       system.maxValueBytes !== undefined,
-      "it can store large values (docs/faults.md#large-values)",
+      "it can store large values (docs/faults.md#changes-of-the-load)",
     ),
     "put-keys": system.functions.includes("put") ? null : `the client of ${name} has no function put`,
     "lose-majority":

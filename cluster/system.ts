@@ -292,7 +292,7 @@ export interface CrashDetection {
   readonly mayExit?: boolean | readonly string[];
 }
 
-/** Enables faults of disks (docs/durability.md). */
+/** Enables faults of disks (docs/faults.md#power-cuts). */
 export interface Durability {
   /**
    * The system promises, with the chosen settings, that a power cut loses no acknowledged write. The nemesis `deep`
@@ -358,7 +358,7 @@ export interface SnapshotLines {
   readonly received?: RegExp;
 }
 
-/** Makes code run that a short test would otherwise never reach, such as snapshots and compaction (docs/deep.md). */
+/** Makes code run that a short test would otherwise never reach, such as snapshots and compaction (docs/faults.md#crash-points). */
 export interface RareCode {
   /** What an administrator may ask of a running node, by name. The fault `operation` performs these actions. */
   readonly adminActions?: Readonly<Record<string, AdminAction>>;
@@ -390,7 +390,7 @@ export interface AssertionPattern {
   readonly lastsMs?: number;
 }
 
-/** Says how a run may let the system live faster, so that it has more elections in the same time (docs/speed.md). */
+/** Says how a run may let the system live faster, so that it has more elections in the same time (docs/faults.md#speed). */
 export interface Speed {
   /**
    * The highest speed of a run. A number above 1 is a promise: the system is safe however slow its machine is, and
@@ -420,7 +420,7 @@ export interface Guarantees {
   readonly assertionPatterns?: Readonly<Record<string, AssertionPattern>>;
   /**
    * Returns a summary of a node's own copy of the data, or null if it holds none. A run on real nodes compares the
-   * summaries of all replicas at its end, and between its trials (docs/checks-between-trials.md).
+   * summaries of all replicas at its end, and between its trials (docs/verdict.md#checks-between-trials).
    */
   digest?(site: DigestSite): Promise<Digest | null>;
   /**

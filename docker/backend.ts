@@ -13,7 +13,7 @@ export interface DockerOptions {
 
 /**
  * Runs each node in a container, on a network that it shares only with the proxy. It needs a local
- * Docker engine, but no registry (docs/backends.md).
+ * Docker engine, but no registry (docs/compose.md#backends).
  *
  * @example
  * ```ts

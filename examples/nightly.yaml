@@ -1,5 +1,5 @@
 # yaml-language-server: $schema=../docs/schemas/campaign.schema.json
-# Four workloads under six presets, plus the canary; see docs/campaigns.md.
+# Four workloads under six presets, plus the canary; see docs/hunt.md#campaigns.
 # Add `--on docker` to run in containers.
 name: nightly
 plan:

@@ -1,4 +1,4 @@
-# Finds a follower that answers before its write is on disk. docs/durability.md#power-cuts explains the steps.
+# Finds a follower that answers before its write is on disk. docs/faults.md#power-cuts explains the steps.
 #   minos run --plan examples/power-cut.yaml --mutant M21    a violation
 #   minos run --plan examples/power-cut.yaml                 valid
 name: power-cut

@@ -1,5 +1,5 @@
 // What a history records about the waits in which Minos judges whether a system makes progress
-// (docs/checks-between-trials.md#progress).
+// (docs/verdict.md#checks-between-trials).
 import type { TimeNs } from "./operation.js";
 
 /** How long Minos was willing to wait. */

@@ -97,7 +97,7 @@ export type TrialMark = {
   readonly family: string;
 };
 
-/** What a client's own rule has said about the history of a run (docs/own-rule.md). */
+/** What a client's own rule has said about the history of a run (docs/applications.md#a-rule-of-your-own). */
 export type RuleJudgement = {
   /** The number of cases that the rule has checked. */
   readonly checked: number;

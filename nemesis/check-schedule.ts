@@ -1,5 +1,5 @@
 // The rules that every schedule must keep, whether a preset drew it or a user wrote it
-// (docs/faults.md#rules-for-schedules). A fault that cannot be injected, or a schedule under which no correct system
+// (docs/faults.md#write-your-own-list-of-faults). A fault that cannot be injected, or a schedule under which no correct system
 // could serve, would waste a run or accuse the system wrongly. So Minos refuses such a plan before anything starts, and
 // names all its problems at once.
 import type { AdminActions, Capabilities, DirectedLink, GroupLayout, NodeName, System } from "../cluster/index.js";

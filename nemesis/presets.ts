@@ -310,7 +310,7 @@ export const presets: readonly Preset[] = [
   {
     name: "all",
     description:
-      "The faults of `standard`, `gentle`, `crashes`, `links`, `elections` and `brutal`, together with [power cuts](durability.md#power-cuts). It suits long runs.",
+      "The faults of `standard`, `gentle`, `crashes`, `links`, `elections` and `brutal`, together with [power cuts](faults.md#power-cuts). It suits long runs.",
     families: all,
     assertFits: (limits) => assertInjectable(["power-cut"], limits),
     requirementsBeyond: waiveLeaderChanges("a seed may draw no fault that deposes a leader"),
@@ -318,7 +318,7 @@ export const presets: readonly Preset[] = [
   {
     name: "connections",
     description:
-      "Breaks only the connections of the clients and, in a compose file, those between the services. Use it to test a [client library](client-libraries.md), or to see how a system treats requests that arrive twice or late.",
+      "Breaks only the connections of the clients and, in a compose file, those between the services. Use it to test a [client library](clients.md#test-a-client-library), or to see how a system treats requests that arrive twice or late.",
     families: [
       connectionFaults.map((kind) => ({
         ...backToBack("broken-connections", allConnectionsBrokenBy(kind)),
@@ -353,7 +353,7 @@ export const presets: readonly Preset[] = [
   {
     name: "upgrade",
     description:
-      "Replaces the nodes one by one with each version of `--upgrade-to`. Kills, pauses and partitions happen while the versions are mixed. See [upgrades](upgrades.md).",
+      "Replaces the nodes one by one with each version of `--upgrade-to`. Kills, pauses and partitions happen while the versions are mixed. See [upgrades](systems.md#test-a-rolling-upgrade).",
     families: (limits, random) => [[backToBack("upgrade", rollingUpgrade(limits, random), { requires: "all" })]],
     assertFits: assertCanUpgrade,
     // With small thresholds the system takes snapshots often, so that snapshots pass between the versions too.
@@ -362,7 +362,7 @@ export const presets: readonly Preset[] = [
   {
     name: "deep",
     description:
-      "Crashes nodes at exact moments, such as just before they change a file, in the middle of a compaction, or while they recover. See [faults at exact moments](deep.md).",
+      "Crashes nodes at exact moments, such as just before they change a file, in the middle of a compaction, or while they recover. See [faults at exact moments](faults.md#crash-points).",
     families: deep,
     assertFits: crashes.assertCanCrashAtPoints,
     timeLimitMs: 180_000,
@@ -371,14 +371,14 @@ export const presets: readonly Preset[] = [
   {
     name: "explore",
     description:
-      "The faults of a hunt, in a single run. It goes through all [families of faults](hunt.md#families-of-faults) that the test can take.",
+      "The faults of a hunt, in a single run. It goes through all [families of faults](faults.md#families-of-faults) that the test can take.",
     families: explore,
     ...huntDefaults,
   },
   {
     name: "damage",
     description:
-      "Corrupts or removes files on a minority of the nodes. It then restarts the other nodes, so that a damaged node can become the leader. See [damaged files](durability.md#damaged-files).",
+      "Corrupts or removes files on a minority of the nodes. It then restarts the other nodes, so that a damaged node can become the leader. See [damaged files](faults.md#damaged-files).",
     families: [[backToBack("damage", repeatedDamage)]],
     assertFits: assertCanDamage,
     timeLimitMs: 120_000,

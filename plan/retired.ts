@@ -5,9 +5,9 @@ import { UsageError } from "../common/index.js";
 /** What to do instead, by the name as the user writes it. */
 const substitutes: ReadonlyMap<string, string> = new Map([
   ["minos bisect", "use git bisect run around minos replay (docs/debug.md#find-the-commit)"],
-  ["minos serve", "minos report results writes one page that lists all runs (docs/campaigns.md#browse-your-runs)"],
-  ["minos triage", "minos report results writes one page that groups all finds (docs/campaigns.md#browse-your-runs)"],
-  ["--synced-copies", "use --nemesis power-cut, which also checks the trace of flushes (docs/durability.md)"],
+  ["minos serve", "minos report results writes one page that lists all runs (docs/hunt.md#browse-your-runs)"],
+  ["minos triage", "minos report results writes one page that groups all finds (docs/hunt.md#browse-your-runs)"],
+  ["--synced-copies", "use --nemesis power-cut, which also checks the trace of flushes (docs/faults.md#power-cuts)"],
 ]);
 
 /** Throws UsageError if `name` is a retired command, such as `minos serve`, or a retired flag. */

@@ -1,6 +1,7 @@
 // The sidebar and the links of the site, without building it. test/site.browser.nightly.test.ts tests the built site.
-import { readdirSync, readFileSync } from "node:fs";
+import { readFileSync } from "node:fs";
 import { expect, test } from "vitest";
+import { pagesIn } from "./moved.js";
 import { sidebarOf, targetOf, type Target } from "./pages.js";
 
 test("each heading of the index becomes a group, with the pages that its lists and tables link first", () => {
@@ -21,7 +22,7 @@ A sentence may name [any page](faults.md).
 });
 
 test("the sidebar has every page of docs/", () => {
-  const pages = readdirSync("docs").filter((name) => name.endsWith(".md") && name !== "README.md");
+  const pages = pagesIn("docs").filter((name) => name !== "README.md");
 
   const items = sidebarOf(readFileSync("docs/README.md", "utf8")).flatMap((group) => group.items);
 
@@ -30,10 +31,10 @@ test("the sidebar has every page of docs/", () => {
 
 test.each<[claim: string, page: string, href: string, target: Target]>([
   ["another page stays", "docs/ci.md", "hunt.md#trials", { kind: "page", href: "hunt.md#trials" }],
-  ["README leads home", "docs/ci.md", "../README.md#try-it", { kind: "page", href: "../index.md#try-it" }],
+  ["README leads home", "docs/ci.md", "../README.md#install", { kind: "page", href: "../index.md#try-it" }],
   ["the index leads to its folder's page", "docs/ci.md", "README.md", { kind: "page", href: "index.md" }],
   ["another site stays", "README.md", "https://etcd.io/", { kind: "page", href: "https://etcd.io/" }],
-  ["a report is a sample", "docs/samples.md", "samples/payments.html", { kind: "sample" }],
+  ["a report is a sample", "docs/start.md#sample-reports", "samples/payments.html", { kind: "sample" }],
   ["a schema leaves the site", "docs/ci.md", "schemas", { kind: "repository", path: "docs/schemas" }],
   [
     "another README leaves the site",

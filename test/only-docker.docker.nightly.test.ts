@@ -116,7 +116,8 @@ describe.runIf(canRun)("with only Docker (needs root and dockerd)", () => {
 
   test("the first tutorial works from its first line to its last", { timeout: 1_500_000 }, async () => {
     const tutorial = readFileSync("docs/start.md", "utf8");
-    const [doctor, hunt, shrink, add, red, green, ...further] = tutorial.match(/npx --no-install minos [^`\n]*/g) ?? [];
+    const steps = tutorial.slice(0, tutorial.indexOf("## Next steps")).match(/(?<=^|`)minos [^`\n]*/gm) ?? [];
+    const [doctor, hunt, add, red, green, ...further] = steps.map((step) => `npx --no-install ${step}`);
     const [, wrongLine = "", rightLine = ""] = /^```diff\n-(.*)\n\+(.*)$/m.exec(tutorial) ?? [];
     expect(further).toEqual([]);
     expect(type(`${/^cd .*/m.exec(tutorial)?.[0]} && pwd`, inProject()).out.trim()).toBe(folder());
@@ -125,7 +126,6 @@ describe.runIf(canRun)("with only Docker (needs root and dockerd)", () => {
     const { out } = expectExit(hunt, 1);
     expect(out).toContain("duplicate effect");
     expectExit(`test -r ${/[^\s:]+\.html/.exec(out)?.[0]}`, 0);
-    expectExit(shrink, 0);
     expectExit(add, 0);
     expectExit(red, 1);
 
@@ -195,7 +195,7 @@ describe.runIf(canRun)("with only Docker (needs root and dockerd)", () => {
     expectExit(`echo '${override}' >client.json`, 0);
     const run = `npx --no-install minos run --client "python3 -c 'import gunicorn, client'" --plan lenient.json --nemesis none --time-limit 3s`;
 
-    expect(expectExit(`${run} --compose compose.yaml`, 254).err).toContain("docs/image.md#your-client");
+    expect(expectExit(`${run} --compose compose.yaml`, 254).err).toContain("docs/compose.md#your-client");
     expectExit(`${run} --compose compose.yaml,client.json`, 0);
   });
 
@@ -211,7 +211,7 @@ describe.runIf(canRun)("with only Docker (needs root and dockerd)", () => {
 
   test("the line for a team without Node.js runs a test, whose files are the user's", async () => {
     await engine.docker("tag", imageNameOf(process.cwd()), "minos");
-    const line = /^docker run [^]*? minos /m.exec(readFileSync("docs/image.md", "utf8"))?.[0] ?? "";
+    const line = /^docker run [^]*? minos /m.exec(readFileSync("docs/compose.md", "utf8"))?.[0] ?? "";
     // On this machine, /var/run/docker.sock belongs to another engine.
     const command = line.replace(/\$\(stat.*?\)/, String(dockerGroup)).replace("--rm", "--rm -e IMAGE_PREFIX");
 

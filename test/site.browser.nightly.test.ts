@@ -5,6 +5,7 @@ import { join } from "node:path";
 import type { Page, Route } from "playwright-core";
 import { beforeAll, expect, test } from "vitest";
 import { describeInBrowser, spanOf, viewOf } from "../reports/testing/browser-suite.js";
+import { pagesIn } from "../site/moved.js";
 import { npmEnvironment } from "./testing/environment.js";
 
 const base = "/minos/";
@@ -85,9 +86,7 @@ describeInBrowser("the site", (suite) => {
         return contents.get(withoutAnchor(link))?.ids.includes(anchor) !== true;
       };
       const links = [...new Set([...contents.values()].flatMap((found) => found.links))];
-      const files = readdirSync("docs", { recursive: true, encoding: "utf8" }).filter((name) =>
-        /\.(?:md|html)$/.test(name),
-      );
+      const files = [...pagesIn("docs"), ...readdirSync("docs/samples").map((name) => `samples/${name}`)];
       const pages = files.map((name) => `${home}docs/${name.replace("README.md", "").replace(/\.md$/, ".html")}`);
 
       expect([...addresses].toSorted()).toEqual([home, ...pages].toSorted());
@@ -101,7 +100,7 @@ describeInBrowser("the site", (suite) => {
 
   test.each([
     ["exactly once", "applications"],
-    ["fsync", "durability"],
+    ["fsync", "faults"],
   ])('the first result of a search for "%s" leads to docs/%s.md', async (words, name) => {
     const page = await open(home);
 
@@ -113,9 +112,17 @@ describeInBrowser("the site", (suite) => {
     expect(withoutAnchor(page.url())).toBe(`${home}docs/${name}.html`);
   });
 
-  /** Follows a link of docs/samples.md with a click, which the site's router must leave to the browser. */
+  test("the address of a page that has moved leads to its new place", async () => {
+    const page = await open(`${home}docs/campaigns.html`);
+
+    await page.waitForURL(/\/docs\/hunt\.html#/);
+
+    expect(await page.locator(new URL(page.url()).hash).count()).toBe(1);
+  });
+
+  /** Follows a link of docs/start.md with a click, which the site's router must leave to the browser. */
   async function openSample(name: string): Promise<Page> {
-    const page = await open(`${home}docs/samples.html`);
+    const page = await open(`${home}docs/start.html`);
     await page.locator(`main a[href$="samples/${name}.html"]`).first().click();
     return page;
   }

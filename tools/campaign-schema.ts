@@ -119,7 +119,7 @@ function campaignSchema(): Schema {
     $schema: "https://json-schema.org/draft/2020-12/schema",
     $id: "campaign.schema.json",
     title: "Campaign",
-    description: "A campaign file, YAML or JSON: docs/campaigns.md. Made by tools/generated-docs.ts.",
+    description: "A campaign file, YAML or JSON: docs/hunt.md#campaigns. Made by tools/generated-docs.ts.",
     ...fields(
       {
         name: { type: "string", pattern: "^[a-z0-9][a-z0-9-]*$", description: "Names the campaign's folder." },
@@ -128,7 +128,7 @@ function campaignSchema(): Schema {
         exclude: { ...list(excluded), description: "Skips runs that match all given fields." },
         canary: {
           type: "boolean",
-          description: "Add runs with falsified answers, which the checker must detect: docs/test-strength.md.",
+          description: "Add runs with falsified answers, which the checker must detect: docs/verdict.md#test-strength.",
         },
         parallel: {
           type: "integer",

@@ -13,8 +13,8 @@ const registered = await loadCommands();
 
 /** The page that explains a command; the others need none. */
 const guides: Readonly<Record<string, string>> = {
-  "minos run": "store.md",
-  "minos campaign": "campaigns.md",
+  "minos run": "verdict.md",
+  "minos campaign": "hunt.md#campaigns",
   "minos hunt": "hunt.md",
   "minos replay": "simulation.md#repeat-a-failing-run",
   "minos shrink": "debug.md#shrink-a-run",
@@ -22,8 +22,8 @@ const guides: Readonly<Record<string, string>> = {
   "minos report": "debug.md#the-report",
   "minos logs": "debug.md#the-logs",
   "minos init": "own-system.md",
-  "minos check-system": "own-system.md#4-check-the-setup-and-run",
-  "minos merge": "campaigns.md#use-many-machines",
+  "minos check-system": "own-system.md#3-check-the-setup-and-hunt",
+  "minos merge": "hunt.md#use-many-machines",
   "minos ci": "ci.md",
 };
 
@@ -138,10 +138,10 @@ Look up what a command does and which options it takes. In a terminal, \`--help\
 and \`--help-all\` shows the same text as this page.
 
 \`\`\`sh
-npx --no-install minos run --help
+minos run --help
 \`\`\`
 
-The examples on this page write \`minos\` for \`npx --no-install minos\`. The [glossary](glossary.md) explains
+The [glossary](glossary.md) explains
 terms such as *history*, *workload* and *seed*.
 
 ${table(["command", "what it does", "guide"], overview)}

@@ -1,6 +1,7 @@
 // Fills the lists and tables of docs/faults.md and docs/fault-kinds.md from the definitions of faults. People write the
 // text around them.
 import { readFileSync } from "node:fs";
+import { stringify } from "yaml";
 import { compositions } from "../nemesis/compositions.js";
 import { defaultExecutorLimits } from "../nemesis/executors/contract.js";
 import { subjects, type FaultDefinition } from "../nemesis/faults/definition.js";
@@ -58,10 +59,13 @@ function shapesTable(): string {
   return table(["shape", "which links are cut", "fewest nodes"], rows);
 }
 
+/** Writes a value as an entry of a list in a plan file. One line of JSON would be too wide for the site. */
+const asListEntry = (value: unknown): string => stringify([value], { aliasDuplicateObjects: false });
+
 function compositionSections(): string {
   const sections = compositions.map(
     ({ composition, description, example }) =>
-      `**${code(composition)}**: ${description}\n\n\`\`\`json\n${JSON.stringify(example)}\n\`\`\``,
+      `**${code(composition)}**: ${description}\n\n\`\`\`yaml\n${asListEntry(example)}\`\`\``,
   );
   return sections.join("\n\n");
 }

@@ -4,6 +4,7 @@ import "../extensions/install.js";
 import { readFileSync, writeFileSync } from "node:fs";
 import { resolve } from "node:path";
 import { requirementNames, requirementTable, measureIds } from "../checker/index.js";
+import { forwardingPage, movedPages } from "../site/moved.js";
 import { runOptions } from "../run/index.js";
 import { mutants } from "../system/store/mutants/index.js";
 import { catalogue } from "../system/index.js";
@@ -54,7 +55,7 @@ function strengthDocument(): string {
 
   const listOf = (ofPresets: boolean): string =>
     items.flatMap(({ isOfPresets, text }) => (isOfPresets === ofPresets ? [text] : [])).join("\n");
-  return filled("docs/test-strength.md", { requirements: listOf(false), "requirements of presets": listOf(true) });
+  return filled("docs/verdict.md", { requirements: listOf(false), "requirements of presets": listOf(true) });
 }
 
 /** The rest of this schema is written by hand. */
@@ -91,32 +92,16 @@ An unknown run counts as one without a violation. The interval is that of Wilson
 ${table(realRatesHead, realRateCells(rates))}`;
 }
 
-function mutantsDocument(): string {
-  const headings = {
-    must: "Bugs that a hunt must find",
-    should: "Bugs that a hunt may miss",
-    control: "Changes that only look like bugs, and that no check may report",
-  };
-  const sections = Object.entries(headings).map(([wantedKind, heading]) => {
-    const ofKind = [...mutants.values()].filter(({ kind }) => kind === wantedKind);
-    const entries = ofKind.map(({ id, kind, title, description }) => {
-      const onRealMachines = kind === "control" ? "" : ` *On real machines: ${expectedOf(id).realCluster.shows}.*`;
-      return `- **\`${id}\`: ${title}.** ${description}${onRealMachines}`;
-    });
-    return `## ${heading}\n\n${entries.join("\n")}`;
-  });
-  return filled("docs/mutants.md", { mutants: sections.join("\n\n") });
-}
-
 function mutantsReadme(): string {
   const rows = [...mutants.values()].map(({ id, kind, title, description, schedule }) => [
     `\`${id}\``,
+    kind,
     `**${title}.** ${description}`,
     schedule,
     kind === "control" ? "no bug" : `${expectedOf(id).realCluster.shows}: ${expectedOf(id).realCluster.why}`,
   ]);
   return filled("system/store/mutants/README.md", {
-    schedules: table(["id", "bug", "schedule", "real machines"], rows),
+    schedules: table(["id", "kind", "bug", "schedule", "real machines"], rows),
   });
 }
 
@@ -125,10 +110,9 @@ export const generatedDocs: Readonly<Record<string, () => string>> = {
   "docs/plans.md": plansDocument,
   "docs/causes.md": causesDocument,
   "test/conformance/README.md": conformanceDocument,
-  "docs/test-strength.md": strengthDocument,
+  "docs/verdict.md": strengthDocument,
   "docs/schemas/verdict.schema.json": verdictSchemaText,
   "docs/api.md": apiDocument,
-  "docs/mutants.md": mutantsDocument,
   "docs/faults.md": faultsDocument,
   "docs/fault-kinds.md": faultKindsDocument,
   "docs/schemas/campaign.schema.json": campaignSchemaText,
@@ -146,6 +130,7 @@ export const generatedDocs: Readonly<Record<string, () => string>> = {
   "CONTRIBUTING.md": () =>
     filled("CONTRIBUTING.md", { example: `\`\`\`js\n${readFileSync("examples/library/own-check.mjs", "utf8")}\`\`\`` }),
   "system/faults.json": faultsJson,
+  ...Object.fromEntries(Object.entries(movedPages).map(([name, place]) => [`docs/${name}`, () => forwardingPage(place)])),
   ...Object.fromEntries((await catalogue()).map((entry) => [`system/${entry.name}/README.md`, () => readmeOf(entry)])),
 };
 

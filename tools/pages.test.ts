@@ -11,11 +11,12 @@ import { programOf } from "../cli/cli.js";
 import { splitAxes } from "../cli/matrix-options.js";
 import { optionsFrom } from "../cli/run-options.js";
 import { createTerminal } from "../cli/terminal.js";
+import { movedPages, pagesIn } from "../site/moved.js";
 import { anchorOf } from "../site/pages.js";
 import { temporaryFolder } from "../test/testing/minos.js";
 import "../extensions/list.js";
 
-const pages = ["README.md", ...readdirSync("docs").flatMap((name) => (name.endsWith(".md") ? [`docs/${name}`] : []))];
+const pages = ["README.md", ...pagesIn("docs").map((name) => `docs/${name}`)];
 const textOf = (page: string): string => readFileSync(page, "utf8");
 const silent = createTerminal(true);
 
@@ -135,8 +136,11 @@ const folderPages = [
 ].map((folder) => `${folder}/README.md`);
 const allPages = [...pages, "ARCHITECTURE.md", "CHANGELOG.md", "CONTRIBUTING.md", ...folderPages];
 
+/** Only links from outside may lead to a page that forwards. */
+const hasMoved = (path: string): boolean => dirname(path) === "docs" && basename(path) in movedPages;
+
 const exists = (path: string, anchor?: string): boolean =>
-  existsSync(path) && (anchor === undefined || anchorsOf(path).has(anchor));
+  existsSync(path) && !hasMoved(path) && (anchor === undefined || anchorsOf(path).has(anchor));
 
 const made = new Set(["node_modules", "dist", "results", "coverage", ".cache", ".git"]);
 const source = readdirSync(".").filter((name) => !made.has(name));
@@ -159,6 +163,10 @@ test("every page and heading that a message, a comment or an example names exist
     );
   expect(references.length).toBeGreaterThan(100);
   expect(references.filter(({ page, anchor }) => !exists(page, anchor))).toEqual([]);
+});
+
+test("the page for agents has at most 8 KB", () => {
+  expect(Buffer.byteLength(textOf("docs/agents.md"))).toBeLessThanOrEqual(8_000);
 });
 
 test("the index leads to every page", () => {

@@ -92,7 +92,7 @@ export function fittingWorkload(
 /** A client whose functions fit no workload usually belongs to an application, and not to a store. */
 export const adviceOnApplications =
   "if your application accepts work and does it later, give the client the function submit, for the workload effects (docs/applications.md); " +
-  "for any other promise, keep your functions and add draw and judge, for the workload rule (docs/own-rule.md)";
+  "for any other promise, keep your functions and add draw and judge, for the workload rule (docs/applications.md#a-rule-of-your-own)";
 
 export const noWorkloadFits = ({ functions }: Pick<System, "functions">): UsageError =>
   new UsageError(

@@ -107,7 +107,7 @@ export interface Workload {
   readonly asksRule?: true;
   /** Set if the run must wait for the effects of the ids that the load submits (docs/applications.md). */
   readonly awaitsEffects?: true;
-  /** Set if the run must wait for the ticks of a schedule (docs/jobs.md). */
+  /** Set if the run must wait for the ticks of a schedule (docs/applications.md#exclusive-and-scheduled-jobs). */
   readonly awaitsTicks?: true;
   /** The workload creates keys while it runs, so they are known only at the end. */
   readonly createsKeys?: boolean;

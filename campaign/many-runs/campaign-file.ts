@@ -72,7 +72,7 @@ const campaignFile = object({
       "expected a list of combinations",
     ),
   ),
-  /** Whether to add canaries: runs with falsified answers, which the checkers must notice (docs/test-strength.md). */
+  /** Whether to add canaries: runs with falsified answers, which the checkers must notice (docs/verdict.md#test-strength). */
   canary: v.optional(v.boolean("expected true or false")),
   /** How many runs are made at a time. */
   parallel: v.optional(fields.whole(1)),
@@ -106,7 +106,7 @@ export interface Campaign {
 
 /**
  * Returns its argument, so that an editor can check the campaign's type. Make the result the default export of a
- * module, and run that with `minos campaign`; docs/campaigns.md describes the fields.
+ * module, and run that with `minos campaign`; docs/hunt.md#campaigns describes the fields.
  *
  * @example
  * ```ts
@@ -165,7 +165,7 @@ export function campaignOf(value: unknown, locate: Locate = () => "campaign"): C
   if ((value as Partial<CampaignFile> | null)?.matrix === undefined)
     throw new UsageError(
       `${locate("")}: the campaign lacks the field "matrix", which lists its runs`,
-      "docs/campaigns.md shows a campaign file",
+      "docs/hunt.md#campaigns shows a campaign file",
     );
   const parsed = v.safeParse(campaignFile, value);
   if (!parsed.success) {

@@ -1,4 +1,4 @@
-// Follows the finds that a hunt has made at more than normal speed, and that count only at normal speed (docs/speed.md).
+// Follows the finds that a hunt has made at more than normal speed, and that count only at normal speed (docs/faults.md#speed).
 //
 // To a system at speed 4, the machine seems four times as slow, so an outage there may be the machine's fault. The run
 // is then unknown, and the hunt follows it up with runs at speed 1 with only that family and that workload.

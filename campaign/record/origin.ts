@@ -22,7 +22,7 @@ export function decisiveFailureOf(run: Pick<EndedRun, "violations" | "unknown">)
   return failures.find(({ known, documented }) => (known ?? documented) === undefined) ?? failures[0];
 }
 
-/** The reason that stands for a find which counts only at normal speed (docs/speed.md), if the run has one. */
+/** The reason that stands for a find which counts only at normal speed (docs/faults.md#speed), if the run has one. */
 export const findAtSpeedOf = ({ unknown = [] }: Pick<EndedRun, "unknown">): UnknownReason | undefined =>
   unknown.find(({ withheld }) => withheld?.dependsOnTime === false) ??
   unknown.find((reason) => reason.withheld !== undefined && isDeath(reason)) ??

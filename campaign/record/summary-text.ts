@@ -213,7 +213,7 @@ function findingLines(summary: Summary, groups: readonly string[]): readonly str
       violation > accepted
         ? `besides  ${doubt} without a violation`
         : `unknown  ${doubt}, so this ${summary.kind} does not pass`,
-      "  Fix it, or accept it with `causes` in a list of known bugs (docs/campaigns.md#known-bugs).",
+      "  Fix it, or accept it with `causes` in a list of known bugs (docs/hunt.md#known-bugs).",
     );
   }
 

@@ -73,7 +73,7 @@ test("a hunt groups its suspects by cause, says how to repeat them, and gives no
     "  why",
     "  again  minos hunt --seed 12 --runs 1 --set bug=M31",
     "unknown  the system may have a bug in 3 runs, so this hunt does not pass",
-    "  Fix it, or accept it with `causes` in a list of known bugs (docs/campaigns.md#known-bugs).",
+    "  Fix it, or accept it with `causes` in a list of known bugs (docs/hunt.md#known-bugs).",
   ]);
   expect(summary.violation_rate_below).toBeNull();
 });

@@ -112,7 +112,7 @@ const standardCauses = {
       "A real reboot resets the boot id, the boot time, shared memory, sockets and network settings. Minos could not " +
       "reset one of these for a node, and the old state may explain what looks like a bug.",
     advice:
-      "let Minos reset that state (docs/reboots.md); if the message names a socket, let the node set SO_REUSEADDR; " +
+      "let Minos reset that state (docs/faults.md#what-a-restart-resets); if the message names a socket, let the node set SO_REUSEADDR; " +
       "if a violation needs no power cut, `--nemesis kill` shows it too",
   },
   "cut-short": {
@@ -273,7 +273,7 @@ const standardCauses = {
       "these relays.",
     advice:
       "let the client dial only the addresses that it is given, and turn off its library's discovery of other nodes " +
-      "(docs/client-libraries.md#the-faults); if that is not possible, use other faults",
+      "(docs/clients.md#faults-of-connections); if that is not possible, use other faults",
   },
   "links-unused": {
     owner: "setup",
@@ -298,7 +298,7 @@ const standardCauses = {
     meaning: "After its upgrade, a node did not report the new version.",
     advice:
       "let the `launch` of `upgradeTo` start the new program, and `runningVersion` return the same version " +
-      "(docs/upgrades.md); minos logs shows whether the node came back",
+      "(docs/systems.md#test-a-rolling-upgrade); minos logs shows whether the node came back",
   },
   "fault-not-ended": {
     owner: "system",
@@ -341,7 +341,7 @@ const standardCauses = {
       "link or disk that did no work.",
     advice:
       "aim the faults at nodes that do the work, between a write and a read; let each node keep its data in its " +
-      "volume or data directory; list sidecars and jobs in `x-minos.exclude` (docs/not-tested.md)",
+      "volume or data directory; list sidecars and jobs in `x-minos.exclude` (docs/verdict.md#what-a-run-has-tested)",
   },
   "node-serves-little": {
     owner: "setup",

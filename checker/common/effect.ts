@@ -4,7 +4,7 @@ import type { Operation, ReadonlyList } from "../../history/index.js";
 
 /**
  * What shows that a function works. The callbacks get an operation, and all operations of the run in order of `index`.
- * `clockRate` says how many times as fast as the clock of the history that of the nodes ran (docs/speed.md). Default: 1.
+ * `clockRate` says how many times as fast as the clock of the history that of the nodes ran (docs/faults.md#speed). Default: 1.
  */
 export interface Effect {
   /** The effect in the past tense, such as "deleted an entry". It completes the message "no delete-entry …". */

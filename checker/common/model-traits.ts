@@ -22,7 +22,7 @@ export type ModelOption = "consistency" | "convergence" | "failedCas" | "writeAn
 /**
  * The bugs that a workload cannot find: for each id, such as `stale-reads`, a sentence that says why. Every run lists
  * them as not tested. A workload that misses `lost-writes` cannot test recovery, fsyncs or disks either, whatever its
- * faults. docs/not-tested.md lists the other ids that Minos knows, and you may add your own.
+ * faults. You may also add ids of your own.
  */
 export type MissedBugs = Readonly<Record<string, string>>;
 

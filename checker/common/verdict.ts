@@ -216,7 +216,7 @@ export interface Violation {
   readonly documented?: { readonly message: string; readonly source: string };
   /**
    * The entry in the user's list of known bugs that matches this violation. A campaign or a hunt (both are series of
-   * runs) passes in spite of the violation only if that entry is accepted (docs/campaigns.md#known-bugs).
+   * runs) passes in spite of the violation only if that entry is accepted (docs/hunt.md#known-bugs).
    */
   readonly known?: { readonly title: string; readonly link: string; readonly isAccepted: boolean };
   /** For a replica that stays behind: its node. The clients need not notice that, so no operation names it. */
@@ -508,7 +508,7 @@ export interface WorkloadVerdict {
 /** The format version of `verdict.json`. */
 export const verdictVersion = 3;
 
-/** The speed of a run that was faster than normal (docs/speed.md). */
+/** The speed of a run that was faster than normal (docs/faults.md#speed). */
 export interface JudgedSpeed extends RunSpeed {
   /**
    * False if the machine was too slow for this speed: nodes or Minos starved, the load overwhelmed them, or leaders fell
@@ -534,7 +534,7 @@ export interface Verdict {
   readonly checkers: readonly CheckerResult[];
   /** Only for a run with several workloads. */
   readonly workloads?: readonly WorkloadVerdict[];
-  /** The measures of test strength (docs/test-strength.md). */
+  /** The measures of test strength (docs/verdict.md#test-strength). */
   readonly strength: readonly Measure[];
   /** What this way of judging cannot see, one sentence each, such as the faults behind a recorded history. */
   readonly limitations: readonly string[];

@@ -3,7 +3,7 @@
 //
 // One row declares each requirement: how it is measured, its default for a planned test, and the cause that a miss
 // suggests. A plan lists the values under `requirements`. Plans, their schemas, verdicts, the report and
-// docs/test-strength.md all follow from these rows.
+// docs/verdict.md#test-strength all follow from these rows.
 import type { Cause } from "../common/causes.js";
 import { roundedRatio } from "../common/values.js";
 import * as measure from "./measurements.js";
@@ -422,7 +422,7 @@ export const requirementTable = fromExtensions(
 /** What `requirements` of a test or a plan file may name. */
 export const requirementNames = () => Object.keys(requirementTable()) as readonly RequirementName[];
 
-/** The minimums and limits of a plan. A run that misses one is unknown (docs/test-strength.md). */
+/** The minimums and limits of a plan. A run that misses one is unknown (docs/verdict.md#test-strength). */
 export type Requirements = Readonly<
   Record<keyof typeof requiredRequirements, number> & Partial<Record<RequirementName, number>>
 >;

@@ -39,7 +39,7 @@ describe("the guide to the checker", () => {
 
   test("holds the code that this test is about", () => {
     expect(named.length).toBe([...guide.matchAll(/^```ts$/gm)].length);
-    expect(named.length).toBeGreaterThanOrEqual(6);
+    expect(named.length).toBeGreaterThanOrEqual(5);
     expect(named.filter(({ code }) => code.includes("minos-suite"))).toEqual([]);
   });
 

@@ -412,7 +412,7 @@ function* faultFindings({ faults, advice }: Observed): Generator<Finding> {
   if (bypassed)
     yield unused(
       `no connection of the client could be broken: ${bypassed.why}`,
-      "see docs/client-libraries.md#the-faults",
+      "see docs/clients.md#faults-of-connections",
     );
 
   // A fault that Minos never began, for example because the run was over by then, says nothing about the description.

@@ -88,7 +88,7 @@ export function registerCampaign(command: Command, session: Session): void {
     )
     .argument(
       "[file]",
-      "A campaign file that lists the runs. It is YAML, JSON, or a module that calls defineCampaign. See docs/campaigns.md.",
+      "A campaign file that lists the runs. It is YAML, JSON, or a module that calls defineCampaign. See docs/hunt.md#campaigns.",
     )
     .option("--plan <file>", "A plan file with the options that all runs share.")
     .addOption(allowCodeOption())
@@ -154,7 +154,7 @@ async function performCampaign(
   if (options.job !== undefined && (options.shard === undefined || folder !== undefined))
     throw new UsageError(
       "--job needs --shard, and cannot be combined with --resume",
-      "to resume a shard of a job, run the same command again (docs/campaigns.md#use-many-machines)",
+      "to resume a shard of a job, run the same command again (docs/hunt.md#use-many-machines)",
     );
   if (folder !== undefined) return openAndPerformBatch(() => resumeCampaign(options, folder, terminal), terminal);
 

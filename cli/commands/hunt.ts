@@ -131,7 +131,7 @@ export function registerHunt(command: Command, session: Session): void {
     )
     .option(
       "--mutant <id>",
-      "Test a copy of the included store that has a deliberate bug, such as M14. See docs/mutants.md.",
+      "Test a copy of the included store that has a deliberate bug, such as M14. See docs/simulation.md#mutants.",
     )
     .addOption(
       durationOption(
@@ -204,6 +204,6 @@ function assertShardFits(flags: HuntFlags): void {
   if (job !== null && flags.shard === undefined)
     throw new UsageError(
       "--job works only together with --shard",
-      "add --shard I/N, such as --shard 1/4 (docs/campaigns.md#use-many-machines)",
+      "add --shard I/N, such as --shard 1/4 (docs/hunt.md#use-many-machines)",
     );
 }

@@ -1,4 +1,4 @@
-// The contract for a rule that the user has written into a client command (docs/own-rule.md). Such a client draws the
+// The contract for a rule that the user has written into a client command (docs/applications.md#a-rule-of-your-own). Such a client draws the
 // operations and judges their history, so the user needs no JavaScript. extensions/applications/rule/ makes a workload of it, and
 // command/rule-process.ts speaks the protocol.
 import type { Operation, Phase, RuleJudgement } from "../../history/index.js";

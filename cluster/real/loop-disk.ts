@@ -1,4 +1,4 @@
-// A node's disk that can lose power. docs/durability.md describes it for users.
+// A node's disk that can lose power. docs/faults.md#power-cuts describes it for users.
 //
 // The disk is ext4 on a loop device. A separate program, the disk holder (cluster/scripts/disk-holder.pl), mounts it
 // and does all work on it. This class sends requests to the holder, and puts the steps of a power cut in the right
@@ -233,7 +233,7 @@ export class LoopDisk {
   /** Ends the run, because a node on a broken disk says nothing about the system. Returns the error to throw. */
   #failure(detail: string): ClusterError {
     this.options.emit({ type: "error", detail, endsRun: true });
-    return new ClusterError(detail, "docs/durability.md#power-cuts says what power cuts need");
+    return new ClusterError(detail, "docs/faults.md#power-cuts says what power cuts need");
   }
 
   /** The next line from each holder. If a holder has ended or is too slow, the result has the reason in words. */

@@ -1,7 +1,7 @@
 // Keeps track of network state that a node should have lost, and that Minos could not reset.
 //
 // A restarted container has a new network namespace, and a machine that has lost its power has no sockets. Minos
-// resets that state (docs/reboots.md#what-a-restart-resets), but a kernel may refuse. A correct program can then
+// resets that state (docs/faults.md#what-a-restart-resets), but a kernel may refuse. A correct program can then
 // trip over a "leftover", for example if it does not set SO_REUSEADDR:
 //
 //   power cut ── a socket at port 7001 stays in TIME_WAIT ── start ── bind: Address already in use ── exit

@@ -46,7 +46,7 @@ export function unsupportedOnRealNodes(
     "simulated-disk": `only a simulated disk has this fault${adviceOnFailedSyncs}`,
     upgrade: reasonUnless(
       system.runningVersion !== undefined,
-      `${name} does not say which version a node runs (docs/upgrades.md)`,
+      `${name} does not say which version a node runs (docs/systems.md#test-a-rolling-upgrade)`,
     ),
     ...system.unsupportedFaults,
   };

@@ -1,4 +1,4 @@
-// What a rolling upgrade needs of a system and of a cluster (docs/upgrades.md). An upgrade has one step for each later
+// What a rolling upgrade needs of a system and of a cluster (docs/systems.md#test-a-rolling-upgrade). An upgrade has one step for each later
 // version. In a step, faults stop one node after the other and start it in the new version, on its old disk. When all
 // nodes run that version and the system has completed the step, the next one may begin.
 import type { Checker } from "../../checker/index.js";
@@ -69,7 +69,7 @@ export async function upgradeStepsOf(system: System, wanted: string | undefined)
       steps.push(step);
     } catch (error) {
       const hint = error instanceof UsageError ? error.hint : null;
-      throw new UsageError(`--upgrade-to ${target}: ${messageOf(error)}`, hint ?? "see docs/upgrades.md");
+      throw new UsageError(`--upgrade-to ${target}: ${messageOf(error)}`, hint ?? "see docs/systems.md#test-a-rolling-upgrade");
     }
   }
   return steps;

@@ -59,7 +59,7 @@ export async function buildComposedTest(name: string, options: ComposeOptions): 
     const clientSettings = settingsOfClient.length === 0 ? "no settings" : `only ${either(settingsOfClient)}`;
     throw new UsageError(
       `--set ${unknownSetting}: ${file} has no such variable, and the client declares ${clientSettings}`,
-      `write \${${unknownSetting}} in the file, or add "${unknownSetting}" to the client's \`settings\` (docs/own-system.md#6-make-it-fail-once)`,
+      `write \${${unknownSetting}} in the file, or add "${unknownSetting}" to the client's \`settings\` (docs/own-system.md#make-it-fail-once)`,
     );
   }
 

@@ -1,4 +1,4 @@
-# Minos with its store, the mutants, the built-in proxy, and all that a compose test needs (docs/image.md).
+# Minos with its store, the mutants, the built-in proxy, and all that a compose test needs (docs/compose.md#run-wherever-docker-runs).
 # In a clone after `npm ci`, or in the folder of the installed package:
 #   docker build -f docker/minos/Dockerfile -t minos .
 # `npm run image` builds the same without a registry, from this machine's programs.

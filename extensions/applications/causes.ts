@@ -11,7 +11,7 @@ export const firstIdCause = defineCause("first-id", {
     "application kept repeating calls that had succeeded.",
   advice:
     "minos logs --errors may show why the application does not finish its work; if one id only takes longer, raise " +
-    "--recovery-bound (docs/outside-service.md)",
+    "--recovery-bound (docs/applications.md#the-outside-service)",
 });
 
 export const slowLeaderCause = defineCause("slow-leader", {

@@ -169,7 +169,7 @@ function assertImageSuffices({ engine, work, args, image }: JobRequest, kinds: r
   if (inDocker !== undefined)
     throw new UsageError(
       `${inDocker} needs Docker, but the workers on ${engine} have no Docker engine`,
-      "use minos jobs github, or minos campaign --shard on machines with Docker (docs/campaigns.md#use-many-machines)",
+      "use minos jobs github, or minos campaign --shard on machines with Docker (docs/hunt.md#use-many-machines)",
     );
   if (kinds.some((kind) => needsOf(kind).docker))
     throw new UsageError(

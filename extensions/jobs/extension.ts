@@ -13,7 +13,7 @@ export const extension = {
         "minos jobs github hunt --workers 4 -- --seed 1 --runs 10000",
       ],
       commonOptions: ["workers", "budget", "image", "volume"],
-      guide: "campaigns.md#use-many-machines",
+      guide: "hunt.md#use-many-machines",
       load: async () => (await import("./command.js")).registerJobs,
     },
   ],

@@ -42,7 +42,7 @@ async function prepareNamespace(): Promise<void> {
   await sh(`echo '${JSON.stringify(manifest)}' | kubectl create -f -`);
 }
 
-/** Builds an image for a real system, as docs/campaigns.md describes it. */
+/** Builds an image for a real system, as docs/hunt.md#campaigns describes it. */
 async function buildImage(): Promise<void> {
   const base = `minos.local/kubernetes:${process.pid}`;
   const context = await mkdtemp(join(tmpdir(), "minos-image-"));

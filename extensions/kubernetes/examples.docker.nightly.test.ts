@@ -1,4 +1,4 @@
-// The systems of docs/kubernetes-tutorial.md get the verdicts that the page promises.
+// The systems of docs/kubernetes.md#test-a-system-on-kubernetes get the verdicts that the page promises.
 import { execFile } from "node:child_process";
 import { join } from "node:path";
 import { promisify } from "node:util";

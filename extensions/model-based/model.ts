@@ -109,7 +109,7 @@ export interface Problem extends ObjectRequest {
 export interface ModelledRun {
   readonly nodes: readonly NodeName[];
   readonly thresholds: Thresholds;
-  /** The factor by which the system lives faster than normal (docs/speed.md). */
+  /** The factor by which the system lives faster than normal (docs/faults.md#speed). */
   readonly speed: number;
 }
 

@@ -19,7 +19,7 @@ import { parseDuration } from "../../common/index.js";
 import { scratchFolder } from "../../cluster/index.js";
 import { attachmentLines, type RunAttachment } from "./attach.js";
 
-/** The fields of a campaign file (`docs/campaigns.md`) that vitest does not control itself. */
+/** The fields of a campaign file (`docs/hunt.md#campaigns`) that vitest does not control itself. */
 export interface CampaignTests extends Pick<CampaignFile, "plan" | "matrix" | "exclude"> {
   /** Where the runs are kept. Default: `results`, where the tests are run. */
   readonly results?: string;

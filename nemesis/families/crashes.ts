@@ -1,11 +1,11 @@
-// The families that aim crashes at exact moments (docs/deep.md).
+// The families that aim crashes at exact moments (docs/faults.md#crash-points).
 //
 // A kill at a random time seldom lands between two writes that belong together. So these faults aim at crash points, at
 // the system's admin actions (such as a compaction), and at its recovery. A crash point is a place where a node
 // changes a file or writes a log line. Minos holds the call there, and then kills the node.
 //
 // The field `how` of such a fault says what happens to the call before the kill: it hangs, is held, is released just
-// before, or fails with an error. `any` takes the least tried of these (docs/deep.md#crash-points).
+// before, or fails with an error. `any` takes the least tried of these (docs/faults.md#crash-points).
 import { needsLeader } from "../../cluster/index.js";
 import { hasWatchers } from "../../workloads/index.js";
 import type { ScheduleLimits } from "../check-schedule.js";

@@ -1,4 +1,4 @@
-// The families in which one call to a node's disk fails (docs/durability.md#errors-of-the-disk).
+// The families in which one call to a node's disk fails (docs/faults.md#errors-of-the-disk).
 //
 // The node may end at the error. If it goes on, it acknowledges several writes and is then restarted on a healthy disk,
 // because its memory hides what its files lack. Its peers hide that too, so the group is then made to rely on that node,

@@ -1,4 +1,4 @@
-// The family that makes a system show what is on its disks (docs/checks-between-trials.md).
+// The family that makes a system show what is on its disks (docs/verdict.md#checks-between-trials).
 //
 // A node answers from its memory, which may be right although its disk is not. And if one node restarts with a wrong
 // disk, the others repair it or outvote it. So a write that a disk has lost stays hidden until all nodes have

@@ -1,4 +1,4 @@
-// The family of the preset `upgrade`: a rolling upgrade (docs/upgrades.md), with one fault in each trial.
+// The family of the preset `upgrade`: a rolling upgrade (docs/systems.md#test-a-rolling-upgrade), with one fault in each trial.
 //
 // The nodes get the new version one by one, in a random order. Bugs of an upgrade show while the versions are mixed,
 // when a node must follow a leader of the other version, or catch up from one. So after each node but the last, kills,

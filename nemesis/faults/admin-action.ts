@@ -19,7 +19,7 @@ import { alternatives } from "./phrase.js";
 export const adminAction = defineKind("operation", {
   fields: { name },
   description:
-    "Asks the target once for an admin action of the system, such as `compact` or `move-leader` ([all admin actions](deep.md#admin-actions)).",
+    "Asks the target once for an admin action of the system, such as `compact` or `move-leader` ([all admin actions](faults.md#admin-actions)).",
   confirmedOn:
     "the admin action has returned its evidence. After a transfer of leadership, the new leader must also name itself",
   confirmedOff: "Minos has seen it begin, because there is nothing to undo",
@@ -28,7 +28,7 @@ export const adminAction = defineKind("operation", {
   countsAs: (fault) => ["operation", `operation ${fault.name}`],
   nodesAskedForAction: (targets) => targets.length,
   needs: ["admin-actions"],
-  needsOfSystem: "[admin actions](deep.md#admin-actions), listed in `adminActions`",
+  needsOfSystem: "[admin actions](faults.md#admin-actions), listed in `adminActions`",
   onlyByName: true,
   problems: (fault, limits) => problemsOfAdminAction(fault.name, fault.target, limits),
   phrase: (faults, { nodes }) =>

@@ -30,7 +30,7 @@ const maxRetries = 200;
 export const candidateField = {
   candidate: optional(
     oneOf(candidateRoles),
-    "In an [election](elections.md#faults), the one candidate that the fault hits. Default: the leader.",
+    "In an [election](applications.md#faults-of-candidates), the one candidate that the fault hits. Default: the leader.",
   ),
 };
 

@@ -94,7 +94,7 @@ const defineConnectionFault = <const K extends ConnectionFault>(
     fields: {
       of: optional(
         oneOf(["clients", "services"]),
-        "Whose connections to the target break: those of Minos' clients, which is the default, or [those of the other services](requests.md).",
+        "Whose connections to the target break: those of Minos' clients, which is the default, or [those of the other services](applications.md#requests-between-services).",
       ),
       ...requestsField,
       ...candidateField,
@@ -137,7 +137,7 @@ const defineConnectionFault = <const K extends ConnectionFault>(
 export const faultsOfConnections = [
   defineConnectionFault("lost-answers", {
     description:
-      "Lets a request reach the server, but drops the answer and closes the connection. A client that retries gets through, so the server may see the request twice. See [faults of the client's connection](client-libraries.md#the-faults).",
+      "Lets a request reach the server, but drops the answer and closes the connection. A client that retries gets through, so the server may see the request twice. See [faults of the client's connection](clients.md#faults-of-connections).",
     confirmedOn: "a target has answered a request, and the client's connection has ended without that answer",
     ofClients: ({ nodes, lasting }) => `dropped some answers of ${nodes} to its clients ${lasting}`,
     ofCandidate: (candidate) => `dropped answers to ${candidate}`,

@@ -93,7 +93,7 @@ export const crashPoint = defineKind("crash-point", {
   fields,
   ...endsWithRestart,
   description:
-    "Crashes the target at the moment when it changes a file or writes a log line. Minos holds that system call or makes it fail, and then kills the node or cuts its power. It can also [fail a read](durability.md#failed-reads). When the fault ends, the node starts again. See [crash points](deep.md#crash-points).",
+    "Crashes the target at the moment when it changes a file or writes a log line. Minos holds that system call or makes it fail, and then kills the node or cuts its power. It can also [fail a read](faults.md#failed-reads). When the fault ends, the node starts again. See [crash points](faults.md#crash-points).",
   confirmedOn:
     "the old process has exited. If the fault names one point, Minos must also have caught that call before it had an effect",
   title: (spec) => `crash-point: ${describeMoment(spec)}`,

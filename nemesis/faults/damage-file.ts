@@ -1,4 +1,4 @@
-// The fault `damage-file` damages a file of a stopped node, and starts the node on it (docs/durability.md).
+// The fault `damage-file` damages a file of a stopped node, and starts the node on it (docs/faults.md#power-cuts).
 //
 //   stop the target -> damage one file -> read it back -> the fault lasts -> start the target
 //
@@ -60,7 +60,7 @@ export const damageFile = defineKind("damage-file", {
   ...endsWithRestart,
   tests: ["damaged-disks"],
   description:
-    "Stops the target, damages or removes one of its files, and starts it again. The node may refuse to serve from then on. See [damaged files](durability.md#damaged-files).",
+    "Stops the target, damages or removes one of its files, and starts it again. The node may refuse to serve from then on. See [damaged files](faults.md#damaged-files).",
   confirmedOn: "the process has exited, and the changed bytes were read back from the file",
   confirmedOff: "a new process is ready, has exited, or has used up its time to start",
   title: (spec) => `damage-file: ${describeDamage(spec)}`,

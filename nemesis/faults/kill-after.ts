@@ -36,7 +36,7 @@ export const killAfter = defineKind("kill-after", {
   countsAs: ({ operation }) => ["kill-after", "kill", `operation ${operation}`],
   nodesAskedForAction: () => 1,
   needs: ["admin-actions", "kill"],
-  needsOfSystem: "[admin actions](deep.md#admin-actions), listed in `adminActions`",
+  needsOfSystem: "[admin actions](faults.md#admin-actions), listed in `adminActions`",
   onlyByName: true,
   problems: ({ operation }, limits) => problemsOfAdminAction(operation, { by: "leader", group: 0 }, limits),
   phrase: (faults, { nodes }) =>

@@ -91,7 +91,7 @@ const slowClients = defineKind("slow-clients", {
     "Makes every other client of the target read its answers slowly, and wait longer for them. Such a client " +
     "reads only `bytes_per_s` from each connection. Watchers stay open during the fault. A slow client's " +
     "transaction reads one key twice, which shows whether its snapshot has survived the wait. " +
-    "See [slow clients](faults.md#slow-clients).",
+    "See [slow clients](faults.md#changes-of-the-load).",
   confirmedOn: "a slow client has received an answer",
   confirmedOff: "the clients have read at full speed for a while, and no slow operation is open",
   begins: ({ bytes_per_s }) => `Half of the clients read only ${bytes_per_s} bytes a second`,
@@ -135,7 +135,7 @@ const excludesSmallDisks = { "disk-full": "its disks are so small that large val
 const largeValues = defineKind("large-values", {
   fields: { bytes: whole(minLargeValueBytes, maxLargeValueBytes) },
   description:
-    "Makes the clients write large texts in place of small numbers. The texts have many sizes, up to `bytes`. The history has only a short label for each. See [large values](faults.md#large-values).",
+    "Makes the clients write large texts in place of small numbers. The texts have many sizes, up to `bytes`. The history has only a short label for each. See [large values](faults.md#changes-of-the-load).",
   confirmedOn: "the workload has chosen a large value",
   confirmedOff: "the workload chooses only small values again",
   begins: ({ bytes }) => `Values have up to ${bytes} bytes`,
@@ -175,7 +175,7 @@ function problemsOfBulkWrites({ workload }: ScheduleLimits): readonly string[] {
 const bulkLoad = defineKind("bulk-load", {
   fields: { writes: whole(1, 100_000), keys: whole(1, 100_000), bytes: whole(minLargeValueBytes, maxLargeValueBytes) },
   description:
-    "Writes much data through the target, as fast as the system takes it. Up to `writes` puts of `bytes` each go in turn to `keys` keys, which no workload uses. A sample of them gets keys of its own, which Minos reads back. See [bulk loads](faults.md#bulk-loads).",
+    "Writes much data through the target, as fast as the system takes it. Up to `writes` puts of `bytes` each go in turn to `keys` keys, which no workload uses. A sample of them gets keys of its own, which Minos reads back. See [bulk loads](faults.md#changes-of-the-load).",
   confirmedOn: "the system has acknowledged such a put",
   confirmedOff: "no such put is open",
   begins: ({ writes, bytes }) => `Further clients write up to ${writes} values of ${bytes} bytes`,

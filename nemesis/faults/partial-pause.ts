@@ -55,7 +55,7 @@ export const partialPauseFaults = [
       latency_ms: optional(whole(1), "Each call goes on after this time. Default: all wait for the end of the fault."),
     },
     description:
-      "Holds the target's system calls at a [crash point](deep.md#crash-points), as a stalled disk would, and then lets them succeed. Without a `point`, it holds all syncs. Each call waits for `latency_ms`, or else until the fault ends. A simulation takes no other `point`, and no `latency_ms`.",
+      "Holds the target's system calls at a [crash point](faults.md#crash-points), as a stalled disk would, and then lets them succeed. Without a `point`, it holds all syncs. Each call waits for `latency_ms`, or else until the fault ends. A simulation takes no other `point`, and no `latency_ms`.",
     confirmedOn: "Minos is holding such a call, or the simulated disk has stopped completing syncs",
     confirmedOff: "Minos has let the held calls go on",
     title: (spec) => `slow-call: ${spec.point ?? allSyncs}`,

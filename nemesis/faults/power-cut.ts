@@ -20,7 +20,7 @@ import { killAll, startUpToDateLast, peersOf, type Peers, phraseWithPeers } from
 /** The field `unsynced`, which a crash point with a power cut has too. */
 export const unsynced = optional(
   oneOf(unsyncedFates),
-  "What the power cut does to [data that is not synced](durability.md#what-a-cut-leaves). Default: `drop`.",
+  "What the power cut does to [data that is not synced](faults.md#what-a-cut-leaves). Default: `drop`.",
 );
 
 /** The name of the detail by which a power cut differs from a kill. A crash point may have it too. */
@@ -46,7 +46,7 @@ export const powerCut = defineKind("power-cut", {
   },
   ...endsWithRestart,
   description:
-    "Kills the target, and drops all that it has not synced to its disk. When the fault ends, the node starts again. See [power cuts](durability.md#power-cuts).",
+    "Kills the target, and drops all that it has not synced to its disk. When the fault ends, the node starts again. See [power cuts](faults.md#power-cuts).",
   confirmedOn:
     "the old process has exited, and a file that was written and not synced has lost its content. With `flush`, that file must have kept its content",
   title: ({ flush }) => (flush === true ? "power-cut (control)" : "power-cut"),
@@ -92,7 +92,7 @@ export const unsyncedNames = defineKind("unsynced-names", {
   },
   ...endsWithRestart,
   description:
-    "Cuts the target's power, and also undoes recent changes in each folder that the node has not synced. A new file vanishes, and a renamed file gets its old name back. POSIX allows that, although ext4 mostly hides it. See [unsynced names](durability.md#unsynced-names).",
+    "Cuts the target's power, and also undoes recent changes in each folder that the node has not synced. A new file vanishes, and a renamed file gets its old name back. POSIX allows that, although ext4 mostly hides it. See [unsynced names](faults.md#unsynced-names).",
   confirmedOn: "the old process has exited, and a file that was written and not synced has lost its content",
   begins: (_, targets) => `Power cut that undoes unsynced names: ${listTargets(targets)}`,
   countsAs: () => ["unsynced-names", "power-cut"],

@@ -23,7 +23,7 @@ export const maxNamedRequests = 20;
 export const requestsField = {
   requests: optional(
     listOf(name, maxNamedRequests),
-    "The [kinds of requests](requests.md) between services that are hit before all others, such as `[COMMIT]`. The beginning of a kind is enough.",
+    "The [kinds of requests](applications.md#requests-between-services) between services that are hit before all others, such as `[COMMIT]`. The beginning of a kind is enough.",
   ),
 };
 

@@ -17,7 +17,7 @@ import { confirmRecovered, confirmStopped } from "./processes.js";
 export const upgradeNode = defineKind("upgrade-node", {
   fields: { to: name },
   description:
-    "Stops the target in an orderly way, and starts another version of the system on the same disk. The field `to` names one of the versions in `--upgrade-to`. See [rolling upgrades](upgrades.md).",
+    "Stops the target in an orderly way, and starts another version of the system on the same disk. The field `to` names one of the versions in `--upgrade-to`. See [rolling upgrades](systems.md#test-a-rolling-upgrade).",
   confirmedOn: "the old process has exited",
   confirmedOff:
     "a new process is ready and reports that version. After the last node, the system must also have completed the upgrade",

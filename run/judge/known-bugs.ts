@@ -4,7 +4,7 @@
 // The class of a violation, such as "lost write", does not identify a bug. So an entry in a list of known bugs also
 // names a sign: a line that the bug writes to a node's log, or an assertion that it fails. The bug explains a violation
 // of its classes that follows such a sign closely. An entry without a sign only labels violations as "possibly" this
-// bug. ../prepare/known-bugs.ts reads the lists, and docs/campaigns.md#known-bugs has the rules for users.
+// bug. ../prepare/known-bugs.ts reads the lists, and docs/hunt.md#known-bugs has the rules for users.
 //
 // A parked regression is a known bug too, and its sign is the cause that its repeats have shown (parked-bugs.ts).
 //

@@ -1,4 +1,4 @@
-// Says what a run has reached, in the terms in which a hunt adds its runs up (docs/hunt.md#what-a-hunt-has-reached).
+// Says what a run has reached, in the terms in which a hunt adds its runs up (docs/hunt.md#if-a-hunt-finds-nothing).
 //
 // A hunt claims that a workload has met a family of faults. That claim needs two facts from the same run: a fault of the
 // family's trial was seen to take effect, and the workload's checker came to a verdict with enough strength.

@@ -1,4 +1,4 @@
-// Reads the lists of known bugs that apply to a test. docs/campaigns.md#known-bugs describes their entries.
+// Reads the lists of known bugs that apply to a test. docs/hunt.md#known-bugs describes their entries.
 import { existsSync } from "node:fs";
 import { basename, dirname, join, resolve } from "node:path";
 import * as v from "valibot";
@@ -87,7 +87,7 @@ export function knownBugOfRegression(title: string, folder: string, parked: BugO
 function readBugs(path: string, isAccepted: boolean): KnownBug[] {
   // YAML's "failsafe" schema reads every value as a text, so the version 3.10 does not become the number 3.1.
   const entries = parseYaml(readText(path, `the list of known bugs ${path}`), path, "failsafe") ?? [];
-  const refusal = (why: string) => new UsageError(`${path}: ${why}`, "see docs/campaigns.md#known-bugs");
+  const refusal = (why: string) => new UsageError(`${path}: ${why}`, "see docs/hunt.md#known-bugs");
   if (!Array.isArray(entries)) throw refusal("expected a list of bugs");
 
   return entries.map((entry, index) => {

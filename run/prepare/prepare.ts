@@ -316,7 +316,7 @@ function assertHasFaults(test: CompleteTest, nemesis: Nemesis, drawn: Schedule, 
   if (test.upgradeTo !== undefined && !hasUpgrade(faultsOf(drawn)))
     throw new UsageError(
       `--upgrade-to: the faults (${nemesis.name}) upgrade no node`,
-      "leave --nemesis out, or list faults of the kind upgrade-node (docs/upgrades.md)",
+      "leave --nemesis out, or list faults of the kind upgrade-node (docs/systems.md#test-a-rolling-upgrade)",
     );
   if (faultsOf(drawn).length === 0 && nemesis.name !== "none") {
     const asks = test.nemesis === undefined ? "by default a run has faults" : "the plan asks for faults";

@@ -56,6 +56,6 @@ export async function assertSpeedFits(test: SizedTest, speed = 1): Promise<void>
   if (speed > factor)
     throw new UsageError(
       `--speed ${speed}: the highest speed is ${factor}, because ${why}`,
-      "lower --speed, or see docs/speed.md for what allows a higher one",
+      "lower --speed, or see docs/faults.md#speed for what allows a higher one",
     );
 }

@@ -26,7 +26,7 @@ export interface Test {
   /** Draws the faults. Default: the workload's own schedule, the system's preset, or `standard`. */
   readonly nemesis?: Nemesis | undefined;
   /**
-   * The versions, or images, that replace the nodes in turn, as `A,B` (docs/upgrades.md). The default nemesis is then
+   * The versions, or images, that replace the nodes in turn, as `A,B` (docs/systems.md#test-a-rolling-upgrade). The default nemesis is then
    * `upgrade`.
    */
   readonly upgradeTo?: string | undefined;
@@ -45,13 +45,13 @@ export interface Test {
   readonly load?: Load;
   /** Values for the system's `thresholds`, as `NAME=NUMBER,…`. They replace those that the seed draws. */
   readonly thresholds?: string | undefined;
-  /** The system's time-outs are divided by this number, and so are the lengths of drawn faults (docs/speed.md). Default: 1. */
+  /** The system's time-outs are divided by this number, and so are the lengths of drawn faults (docs/faults.md#speed). Default: 1. */
   readonly speed?: number | undefined;
   /** What the system promises (docs/models.md#consistency-models). Default: "linearizable" or "strict-serializable". */
   readonly consistency?: Consistency | undefined;
   /** With "off", the replicas need not agree after recovery. Default: "on". */
   readonly convergence?: "on" | "off" | undefined;
-  /** Replaces minimums and limits of test strength. A run that misses one is unknown (docs/test-strength.md). */
+  /** Replaces minimums and limits of test strength. A run that misses one is unknown (docs/verdict.md#test-strength). */
   readonly requirements?: Partial<Requirements> | undefined;
   /**
    * What the run does when it sees a violation. `end` (the default) ends it, `continue` goes on, and `freeze` pauses all
@@ -60,7 +60,7 @@ export interface Test {
   readonly onViolation?: "end" | "continue" | "freeze";
   /** The checker's limits, beyond which the verdict is unknown. Default: `timeMs` 60,000 and `memoryMb` 2,048. */
   readonly budget?: { readonly timeMs?: number | undefined; readonly memoryMb?: number | undefined };
-  /** The path of a list of known bugs, or `shipped`. They stay violations (docs/campaigns.md#known-bugs). */
+  /** The path of a list of known bugs, or `shipped`. They stay violations (docs/hunt.md#known-bugs). */
   readonly knownBugs?: string | undefined;
   /** Options such as `system` and `settings`, which are copied unchanged into the plan so that the run can be repeated. */
   readonly labels?: CopiedOptions;

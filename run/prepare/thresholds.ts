@@ -1,7 +1,7 @@
 // Chooses the thresholds of a run. A threshold is a limit of the system, such as the number of entries between two
 // snapshots. With its usual value, a short run never reaches the limit, and so never runs the code that handles it. So
 // `System.thresholds` lists small values for it, and some presets of faults draw one of them from the seed
-// (docs/deep.md#small-thresholds).
+// (docs/faults.md#small-thresholds).
 import { createRandom, plural, unknownName, UsageError } from "../../common/index.js";
 import { groupsThreshold, thresholdsIn, nameInMessages } from "../../cluster/index.js";
 import { hasWatchers } from "../../workloads/index.js";
@@ -49,7 +49,7 @@ export function thresholdsOf(
     throw names.length === 0
       ? new UsageError(
           `--thresholds: ${nameInMessages(system)} has no thresholds that Minos can set on ${on.name}`,
-          "leave the option out, or declare them (docs/deep.md#small-thresholds)",
+          "leave the option out, or declare them (docs/faults.md#small-thresholds)",
         )
       : unknownName(`threshold of ${nameInMessages(system)}`, unknown, names, "--thresholds: ");
 

@@ -2,10 +2,11 @@
 //
 //   SITE_BASE        the path at which it is served, such as /minos/. Default: /
 //   SITE_REPOSITORY  the address of the repository on GitHub. Without it, a link to an example or a source is plain text.
-import { cpSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { cpSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { defineConfig, type MarkdownRenderer } from "vitepress";
+import { movedPages, pagesIn } from "../moved.js";
 import { anchorOf, sidebarOf, sitePathOf, targetOf } from "../pages.js";
 
 const root = fileURLToPath(new URL("../..", import.meta.url));
@@ -15,12 +16,22 @@ const base = process.env["SITE_BASE"] || "/";
 const repository = process.env["SITE_REPOSITORY"];
 if (!repository) console.warn("SITE_REPOSITORY is not set, so links to examples and sources become plain text.");
 
+/** A page that forwards to a place, which is a link from docs/. */
+function redirectTo(place: string): string {
+  const target = targetOf("docs/README.md", place);
+  // Without the address of the repository, a file outside of the site is out of reach, so the index stands in for it.
+  const outside = repository && target.kind === "repository" ? `${repository}/blob/HEAD/${target.path}` : "./";
+  const href = target.kind === "page" ? target.href.replace(".md", ".html") : outside;
+
+  return `<!doctype html><meta http-equiv="refresh" content="0; url=${href}"><a href="${href}">This page has moved.</a>\n`;
+}
+
 /** VitePress compiles a page as a module that imports Vue, so the pages must lie below the packages of the site. */
 function copyPages(): void {
   rmSync(pagesFolder, { recursive: true, force: true });
   mkdirSync(join(pagesFolder, "docs"), { recursive: true });
 
-  const docs = readdirSync(join(root, "docs")).filter((name) => name.endsWith(".md"));
+  const docs = pagesIn(join(root, "docs"));
   for (const page of ["README.md", ...docs.map((name) => `docs/${name}`)]) {
     // The search would lose the title of a heading that begins with an anchor, so the anchor moves before the heading.
     const text = readFileSync(join(root, page), "utf8").replaceAll(/^(#+ )(<a id="[^"]+"><\/a>)/gm, "$2\n\n$1");
@@ -29,6 +40,8 @@ function copyPages(): void {
 
   cpSync(join(root, "docs/images"), join(pagesFolder, "docs/images"), { recursive: true });
   cpSync(join(root, "docs/samples"), join(pagesFolder, "public/docs/samples"), { recursive: true });
+  for (const [name, place] of Object.entries(movedPages))
+    writeFileSync(join(pagesFolder, "public/docs", name.replace(/\.md$/, ".html")), redirectTo(place));
 }
 
 function rewriteLinks(markdown: MarkdownRenderer): void {
@@ -78,7 +91,7 @@ export default defineConfig({
   themeConfig: {
     nav: [
       { text: "Documentation", link: "/docs/" },
-      { text: "Sample reports", link: "/docs/samples" },
+      { text: "Sample reports", link: "/docs/start#sample-reports" },
     ],
     sidebar: [...sidebarOf(readFileSync(join(root, "docs/README.md"), "utf8"))],
     socialLinks: repository ? [{ icon: "github", link: repository }] : [],

@@ -1,4 +1,4 @@
-# The symptoms of published bugs (docs/campaigns.md#known-bugs). The last version of a range is the last that we checked.
+# The symptoms of published bugs (docs/hunt.md#known-bugs). The last version of a range is the last that we checked.
 
 # A broker logs nothing when it takes a late request for a new one, so this entry can only say "possibly".
 - title: "KAFKA-17754: a late request of one transaction takes effect in the next"

@@ -1,4 +1,4 @@
-# The symptoms of published bugs (docs/campaigns.md#known-bugs). The versions are those of the reports.
+# The symptoms of published bugs (docs/hunt.md#known-bugs). The versions are those of the reports.
 
 - title: "NATS 6188: after a restart, servers delete a stream as orphaned"
   link: https://github.com/nats-io/nats-server/issues/6188

@@ -71,7 +71,7 @@ export async function storeSystem(
     toleratesDamage: true,
     damagePromise: {
       message: "A node with a damaged file loses nothing, or refuses to start.",
-      source: "docs/store.md#on-the-disk",
+      source: "docs/systems.md#the-included-store",
     },
     electsLeaders: true,
     claimsDurability: true,

@@ -15,7 +15,7 @@ import { upgradesOf } from "./versions.js";
 
 export interface StoreOptions {
   /**
-   * `NAME=VALUE,NAME=VALUE`, as in docs/store.md. `bug=M14` selects a mutant of docs/mutants.md, and
+   * `NAME=VALUE,NAME=VALUE`, as in docs/systems.md#the-included-store. `bug=M14` selects a mutant of mutants/README.md, and
    * `bug=FILE.json` applies a patch to the store's sources.
    */
   readonly settings?: string | undefined;
@@ -109,7 +109,7 @@ function nodeSettingsOf(userSettings = ""): string {
     parseSettings(settings);
   } catch (error) {
     const defaults = settingsHelp.map((setting) => `${setting.name}=${setting.usual}`).join(",");
-    throw new UsageError(`--set: ${messageOf(error)}`, `a node's defaults are ${defaults} (docs/store.md)`);
+    throw new UsageError(`--set: ${messageOf(error)}`, `a node's defaults are ${defaults} (docs/systems.md#the-included-store)`);
   }
   return settings;
 }

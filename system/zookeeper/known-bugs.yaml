@@ -1,4 +1,4 @@
-# The symptoms of published bugs (docs/campaigns.md#known-bugs). The last version of a range is the last that we checked.
+# The symptoms of published bugs (docs/hunt.md#known-bugs). The last version of a range is the last that we checked.
 
 # 3.9.4 added this check of the log. Any other cause of a gap would give the same line.
 - title: "ZOOKEEPER-4882: a server does not start, because its log has a gap"

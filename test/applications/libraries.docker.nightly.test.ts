@@ -1,5 +1,5 @@
 // Each application of this folder has a real library inside its service. The faults of the connections between services
-// find the library's mistake, and find nothing with the remedy. docs/client-libraries.md has the results of whole hunts.
+// find the library's mistake, and find nothing with the remedy. bench/CLIENT-LIBRARIES.md has the results of whole hunts.
 import { execFile } from "node:child_process";
 import { cpSync } from "node:fs";
 import { join } from "node:path";

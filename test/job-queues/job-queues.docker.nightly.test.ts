@@ -1,4 +1,4 @@
-// Checks what docs/client-libraries.md says about five job queues: which promises they keep under faults, that three
+// Checks what bench/CLIENT-LIBRARIES.md says about five job queues: which promises they keep under faults, that three
 // lose a job when an answer of their server is lost, and that one forgets the last job of a killed worker.
 import { execFile } from "node:child_process";
 import { cpSync, mkdtempSync, rmSync } from "node:fs";

@@ -1,24 +1,25 @@
 // Finds the `minos` commands of README and docs/, and decides which test runs each of them. Slow commands run at night.
 // A command must end with exit code 0, unless its comment names another: `# exit code 1: a stale read`.
-import { readdirSync, readFileSync } from "node:fs";
+import { readFileSync } from "node:fs";
+import { pagesIn } from "../../site/moved.js";
 import { isNightly } from "../testing/cases.js";
 
 /** Commands that cannot run as written. tools/pages.test.ts checks their options. */
 export const notRun: readonly (readonly [command: RegExp, why: string])[] = [
   [/ shrink /, "takes many real runs: shrink test"],
-  [/ replay "\$@"/, "is a line of the script for git bisect: find-the-commit test"],
-  [/ --compose docker-compose\.yml/, "needs the reader's compose file and client: tests of init and of the examples"],
+  [/ init --(test|compose) /, "needs the reader's compose file: tests of init"],
+  [
+    /^minos (check-system|hunt|hunt --budget \w+|ci|ci add)$/,
+    "needs the reader's minos.yaml: cli/project-defaults.test.ts, and the first tutorial in the only-docker test",
+  ],
+  [/ --set BUG=| --compose compose\.yaml/, "needs Docker and images: compose-examples and only-docker tests"],
+  [/^minos doctor$/, "depends on the machine: doctor test"],
   [/ --kubernetes deploy/, "needs the reader's manifests and cluster: extensions/kubernetes/source.test.ts"],
   [/ --context kind-test/, "needs a cluster: extensions/kubernetes/examples.docker.nightly.test.ts"],
-  [
-    / --compose compose\.yaml| results\/hunts\/latest\//,
-    "needs Docker and images: compose-examples and only-docker tests",
-  ],
   [/ --client "python3 client\.py" --nemesis none/, "needs the reader's system and client: client test"],
   [/ merge /, "needs the shards of a campaign: shards and campaign-resume tests"],
   [/ ci add results\/latest/, "needs a run of the reader's own bug: tests of regressions"],
   [/ ci --regressions system\/store\/regressions$/, "is a step of .ci/run"],
-  [/ replay .* --on local/, "has no certain result, as its page says: simulation test"],
   [/ systems \w+ --install\b/, "downloads a server: install test"],
   [/ --system-version 3\.5\.16$/, "needs an old etcd: `npm run screenshots` runs it, and checks its symptom"],
 ];
@@ -27,7 +28,7 @@ export const notRun: readonly (readonly [command: RegExp, why: string])[] = [
 const slow =
   / (run(?! --help)|maelstrom|campaign(?!.*--dry-run)|hunt|replay|trace|check-system|ci(?! --only))\b|--png|^node /;
 
-const pages = ["README.md", ...readdirSync("docs").flatMap((name) => (name.endsWith(".md") ? [`docs/${name}`] : []))];
+const pages = ["README.md", ...pagesIn("docs").map((name) => `docs/${name}`)];
 
 export interface Promised {
   readonly page: string;
@@ -36,10 +37,10 @@ export interface Promised {
 }
 
 function promisesOf(page: string): readonly Promised[] {
-  // README also has commands in a table.
-  return [...readFileSync(page, "utf8").matchAll(/^```sh\n([^]*?)^```$|\| `(.*)` \|$/gm)]
-    .flatMap(([, block, cell = ""]) => block?.split("\n") ?? (page === "README.md" ? cell : []))
-    .filter((line) => /^(cd \S+ && )?npx --no-install minos |^node examples\/maelstrom\//.test(line))
+  return [...readFileSync(page, "utf8").matchAll(/^```sh\n([^]*?)^```$/gm)]
+    .flatMap(([, block = ""]) => block.split("\n"))
+    .map((line) => line.replace(/^npm ci && npx --no-install /, ""))
+    .filter((line) => /^(cd \S+ && )?minos |^node examples\/maelstrom\//.test(line))
     .map((line) => ({
       page,
       command: line.replace(/ +#.*/, ""),

@@ -40,7 +40,7 @@ test("git bisect names the commit of a bug, and skips a broken build and an unkn
     await run(`git add echo.mjs && git commit --allow-empty --message "${subject}"`);
   }
   await run(`git tag v1.2 HEAD~${commits.length - 1}`);
-  await run("npx --no-install minos hunt --program echo.mjs --workload echo --seed 1 --parallel 1", 1);
+  await run("minos hunt --program echo.mjs --workload echo --seed 1 --parallel 1", 1);
   await run("mv results/hunt/*.replay.json results/hunt/seed-1.replay.json");
 
   const [start, search = "", reset] = commands.trim().split("\n");

@@ -8,9 +8,10 @@ import { isolateCleaning, temporaryFolder } from "../testing/minos.js";
 import { commandsOf } from "./commands.js";
 import { shortened } from "./shortened.js";
 
-/** Only the lookup by npx is left out; package.e2e.test.ts covers it. */
+/** Defines `minos` much as README does. Only the lookup by npx is left out; package.e2e.test.ts covers it. */
 export function shell(command: string, cwd: string): Promise<{ readonly code: unknown; readonly text: string }> {
-  const script = command.replaceAll("npx --no-install minos", '"$0" "$1"');
+  // In a function, $0 is still the program of the shell's command line, but $1 is the function's own argument.
+  const script = `main=$1; minos() { "$0" "$main" "$@"; }; ${command}`;
   const args = ["-c", script, process.execPath, resolve("dist/cli/main.js")];
   return new Promise((done) => {
     execFile("sh", args, { cwd, maxBuffer: 1 << 28 }, (error, out, err) =>
@@ -38,7 +39,7 @@ async function fillTemplate(template: string): Promise<void> {
 
   // `minos logs` needs real nodes. This bug needs no fault, and its first violation ends the run.
   const run = await shell(
-    "npx --no-install minos run --mutant M15 --nodes 3 --keys 1 --nemesis none --time-limit 3m --seed 1",
+    "minos run --mutant M15 --nodes 3 --keys 1 --nemesis none --time-limit 3m --seed 1",
     template,
   );
   expect(run.code, run.text).toBe(1);
@@ -70,7 +71,7 @@ export function testPages(pages: readonly string[]): void {
       cpSync(template, cwd, { recursive: true, verbatimSymlinks: true });
 
       const commands = commandsOf(page);
-      if (commands.some(({ command }) => command.includes(" minos clean"))) isolateCleaning();
+      if (commands.some(({ command }) => command.startsWith("minos clean"))) isolateCleaning();
 
       for (const promised of commands) {
         const { code, text } = await shell(shortened(promised), cwd);

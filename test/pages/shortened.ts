@@ -5,7 +5,7 @@ import type { Promised } from "./commands.js";
 type Options = Readonly<Record<string, string>>;
 
 /** The first run that a reader makes keeps its defaults, apart from the limits of lag. It shows that they fit together. */
-const firstRun = "npx --no-install minos run";
+const firstRun = "minos run";
 
 function optionsOfHunt({ command, code }: Promised): Options {
   if (command.includes(" --system etcd")) {
@@ -41,10 +41,10 @@ function optionsOf(promised: Promised): Options {
   const { command, code } = promised;
   if (command === firstRun) return { plan: lenientPlan({ requirements: anyLag })[1] ?? "" };
   if (/ --(help|resume|dry-run)\b/.test(command)) return {};
-  if (command.includes(" minos hunt ")) return optionsOfHunt(promised);
+  if (/\bminos hunt /.test(command)) return optionsOfHunt(promised);
 
   // A run that must find a bug ends at its first violation, and may need its whole load to get there.
-  return code === 0 && / minos (run|campaign) /.test(command) ? optionsOfValidRun(promised) : {};
+  return code === 0 && /\bminos (run|campaign) /.test(command) ? optionsOfValidRun(promised) : {};
 }
 
 export function shortened(promised: Promised): string {

@@ -1,4 +1,4 @@
-// Measures what a node finds of its earlier life, and compares that with the table in docs/reboots.md.
+// Measures what a node finds of its earlier life, and compares that with the table in README.md.
 //
 // probe.py leaves state behind, and lists after its next start what is still there. The test restarts it by a kill and
 // by a power cut on each backend, and under plain `docker kill` and `docker start`, which is the reference for
@@ -30,9 +30,9 @@ const n1 = nodeName("n1");
 const port = 7001;
 const probeInContainer = [python, "-B", "/app/probe.py", "/data", `:${port}`];
 
-/** Reads one column of the table in the docs. The first cell of a row lists its kinds of state. */
+/** Reads one column of the table in README.md. The first cell of a row lists its kinds of state. */
 function documented(column: string): Findings {
-  const page = readFileSync("docs/reboots.md", "utf8");
+  const page = readFileSync("test/small-stores/README.md", "utf8");
   const [table = ""] = page.slice(page.indexOf("| state, as the probe names it |")).split("\n\n");
   const [titles = [], , ...rows] = table.split("\n").map((line) => line.split("|").map((cell) => cell.trim()));
 

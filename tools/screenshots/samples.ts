@@ -1,4 +1,4 @@
-// Makes the real runs whose reports docs/samples.md links. They want an idle machine.
+// Makes the real runs whose reports docs/start.md#sample-reports links. They want an idle machine.
 //
 // A report shows the seed and the faults of its run, and we publish nothing that makes a program crash or hang. So a run
 // in which that has happened is refused, even if it shows the bug.

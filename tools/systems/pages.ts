@@ -50,7 +50,7 @@ function runsTable(results: readonly Result[]): string {
     const cells = findingCells(own.flatMap(({ run }) => run ?? []));
     return [...subjectCells(subject), ...cells, commandOf({ ...subject, flags })];
   });
-  return table(["system", "settings", "claim", "found", "in runs", "after", "`npx --no-install minos run`"], rows);
+  return table(["system", "settings", "claim", "found", "in runs", "after", "`minos run`"], rows);
 }
 
 function powerTable(results: readonly Result[]): string {

@@ -1,9 +1,8 @@
-// The text of bench/YARDSTICK.md, and README's rows of it.
+// The text of bench/YARDSTICK.md, and README's sentence about it.
 import { groupBy } from "../../checker/index.js";
-import { plural } from "../../common/index.js";
 import { filled } from "../filled.js";
 import { table } from "../table.js";
-import { huntedBugs, huntScore, huntSections, markOf } from "./hunt-page.js";
+import { huntScore, huntSections, markOf } from "./hunt-page.js";
 import { readHunts } from "./hunts.js";
 import { buildsOf, isFind, readResults, type Result } from "./results.js";
 import { controlOf, optionsOf, rows, type Row } from "./rows.js";
@@ -31,30 +30,10 @@ function describeRun(row: Row, run: Result): string {
   return run.valid === false && !run.isTheBug ? `another bug (${run.found.join(", ")})` : "missed";
 }
 
-/** The bugs that README shows. */
-const headlines: Readonly<Record<string, string>> = {
-  "etcd-20418": "a read misses an acknowledged write",
-  "etcd-17529": "a slow watcher misses events",
-  "nats-4319-hunt": "competing updates lose a write",
-  "zookeeper-4643-hunt": "committed writes are lost if a follower is killed while it catches up",
-  "patroni-2689-hunt": "a replaced primary takes the lead back",
-};
-
-/** README shows only hunts, because a user who looks for an unknown bug cannot choose the faults that it needs. */
+/** README counts only hunts, because a user who looks for an unknown bug cannot choose the faults that it needs. */
 export function readmeWithFinds(results = readHunts()): string {
-  const shown = huntedBugs(results).filter(({ name }) => name in headlines);
-  const cells = shown.map(({ name, options, bug, hunts, finds }) => {
-    const times = finds.map((hunt) => `${hunt.foundAfterS} s${markOf(hunt)}`);
-    const count = `found in ${finds.length} of ${plural(hunts.length, "hunt")}`;
-    const result = finds.length === 0 ? count : `${count}, after ${times.join(", ")}`;
-    const release = options.replaceAll(/--\S+ /g, "");
-    return [release, `[${headlines[name]}](${bug?.report})`, result];
-  });
-
-  const opening = `[The yardstick](docs/yardstick.md) tries unmodified releases of real systems. ${huntScore(results)} Here are some of the results:`;
-  const rowsOfBugs = table(["system", "bug", "result"], cells);
-  const footnote = rowsOfBugs.includes("†") ? "\n\n† This run shared the machine with another measurement." : "";
-  return filled("README.md", { yardstick: `${opening}\n\n${rowsOfBugs}${footnote}` });
+  const opening = "[The yardstick](bench/YARDSTICK.md) also tries unmodified old releases of real systems.";
+  return filled("README.md", { yardstick: `${opening}\n${huntScore(results)}` });
 }
 
 export function yardstickPage(results = readResults(), hunts = readHunts()): string {
@@ -104,7 +83,7 @@ export function yardstickPage(results = readResults(), hunts = readHunts()): str
   const where = [...new Set([...results, ...hunts].map(({ machine }) => machine))].join("; ");
   return `# The yardstick
 
-See which published bugs [\`minos hunt\`](../docs/hunt.md) and [\`deep\`](../docs/deep.md) find in unmodified systems, and measure that again in a clone:
+See which published bugs [\`minos hunt\`](../docs/hunt.md) and [\`deep\`](../docs/faults.md#crash-points) find in unmodified systems, and measure that again in a clone:
 
 \`\`\`sh
 npm run yardstick -- --list

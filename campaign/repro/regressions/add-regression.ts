@@ -107,7 +107,7 @@ async function draftOf(repro: StoredRepro, input: DraftInput, measure?: MeasureN
   if (input.park === true && !isOpenBugOnRealNodes)
     throw new UsageError(
       "--park needs a violation on real nodes that the current build still has",
-      "to accept a suspect or a bug in simulation, describe it in a list for --known-bugs (docs/campaigns.md#known-bugs)",
+      "to accept a suspect or a bug in simulation, describe it in a list for --known-bugs (docs/hunt.md#known-bugs)",
     );
 
   // The user's fix overwrites a system that is edited in place, so no build with the bug remains.

@@ -109,7 +109,7 @@ const settlesEffects = (name: string, functions: readonly string[]): boolean =>
   name === settledFunction && functions.includes("submit") && !functions.includes("judge");
 
 const hintInImage =
-  "the image of Minos has only Node.js and Python without libraries; a client that needs more gets a service of its own (docs/image.md#your-client)";
+  "the image of Minos has only Node.js and Python without libraries; a client that needs more gets a service of its own (docs/compose.md#your-client)";
 
 /** The time limit for the answer of the first process. It is long, because the command may first compile the client. */
 const firstStartMs = 180_000;

@@ -1,4 +1,4 @@
-// The machine of one node, as far as a power cut changes it. docs/reboots.md describes this for users.
+// The machine of one node, as far as a power cut changes it. docs/faults.md#what-a-restart-resets describes this for users.
 //
 // A killed process loses no page, so a correct program may trust its unsynced files as long as the machine has not
 // booted again. It can tell that by the boot id, by the boot time, or by a mark in shared memory:

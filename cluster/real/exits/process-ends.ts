@@ -10,7 +10,7 @@
 //   unseen                           doubtful                      nothing
 //
 // An error code alone proves little, because `grep` answers with one, and so does a backend of PostgreSQL whose client has
-// gone. docs/crashes.md has the finer cases. `judgeEnd` (cluster/crashes.ts) then looks for an excuse, as for any end.
+// gone. `judgeEnd` (cluster/crashes.ts) then looks for an excuse, as for any end.
 import { fatalSignalOf } from "../../crashes.js";
 import { wrapperName } from "../node-programs.js";
 import { codeOfRustPanic, type LoggedPanic } from "../panics.js";

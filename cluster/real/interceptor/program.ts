@@ -74,6 +74,6 @@ export function blameInterceptor(error: ClusterError): ClusterError {
   const complaint = error instanceof SystemFailed ? complaintIn(error.logTail) : null;
   if (complaint === null) return error;
   const hint =
-    "the interceptor is the program through which Minos watches a node's system calls; docs/deep.md#crash-points says what it needs";
+    "the interceptor is the program through which Minos watches a node's system calls; docs/faults.md#crash-points says what it needs";
   return new ClusterError(`the interceptor did not start: ${complaint}`, hint, error.logTail);
 }

@@ -69,6 +69,6 @@ export async function imageOfMinos(signal: AbortSignal, onProgress: (line: strin
 
   throw new ClusterError(
     "`docker build` has not built the image of Minos",
-    "the build downloads images and packages; without a network, name an image of Minos in MINOS_IMAGE (docs/image.md#where-the-image-comes-from)",
+    "the build downloads images and packages; without a network, name an image of Minos in MINOS_IMAGE (docs/compose.md#where-the-image-comes-from)",
   );
 }

@@ -44,8 +44,8 @@ test("a project keeps its own .gitignore, and still gets its client", async () =
 
 test.each([
   ["effects", "applications.md", "submit"],
-  ["election", "elections.md", "leads"],
-  ["rule", "own-rule.md", "judge"],
+  ["election", "applications.md#elections-and-locks", "leads"],
+  ["rule", "applications.md#a-rule-of-your-own", "judge"],
 ])("--test %s writes the matching client, and names its guide", async (subject, guide, clientFunction) => {
   const { cwd, minos } = folderWith({ "compose.yml": composeFile });
 

@@ -24,7 +24,7 @@ export interface Outside {
   readonly played: readonly PlayedHost[];
 }
 
-const hint = "see docs/outside-service.md";
+const hint = "see docs/applications.md#the-outside-service";
 const defaultPorts = { http: 80, smtp: 25 };
 const isUrl = (entry: string): boolean => entry.includes(":");
 

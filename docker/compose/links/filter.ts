@@ -18,7 +18,7 @@ export async function filterImage(images: Images): Promise<string> {
   if (!isFilterable)
     throw new ClusterError(
       "--compose needs Linux on x64 or arm64",
-      "the command `minos` can run in its image (docs/image.md)",
+      "the command `minos` can run in its image (docs/compose.md#run-wherever-docker-runs)",
     );
   const missing = filterPrograms.filter((name) => findProgram(name) === null);
   if (missing.length > 0)

@@ -1,4 +1,4 @@
-# Three members of etcd as a StatefulSet. docs/kubernetes-tutorial.md tests them.
+# Three members of etcd as a StatefulSet. docs/kubernetes.md#test-a-system-on-kubernetes tests them.
 apiVersion: v1
 kind: Service
 metadata:

@@ -11,7 +11,7 @@ import { isRefusal, serviceCalled } from "./events.js";
 /** A reason why the effects could not be seen well enough. */
 export const unseenReason = (message: string, advice: string): UnknownReason => ({
   ...unknownReason("no-observation", message),
-  advice: `${advice} (docs/outside-service.md)`,
+  advice: `${advice} (docs/applications.md#the-outside-service)`,
 });
 
 /** Whether a call has failed for a reason that was no fault of the plan. */

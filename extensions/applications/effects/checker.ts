@@ -256,7 +256,7 @@ function missingAfter(awaited: Awaited, run: Recorded, effects: Effects) {
 const habitReason = (suspected: Violation, finding: string, route = ""): UnknownReason => ({
   ...overdueReason(suspected, `${finding} on ${route}, which each of the first ids took`),
   advice:
-    "list the routes that each id must take, with effect: true in the workload's option routes (docs/outside-service.md#routes)",
+    "list the routes that each id must take, with effect: true in the workload's option routes (docs/applications.md#routes)",
 });
 
 /** The losses that a verdict lists. Each site gets one before any gets a second, so that a frequent flaw hides no rare one. */

@@ -46,7 +46,7 @@ export function restNsOf(series: readonly TimedCall[], minQuietNs: number): Time
 
 const reason = (message: string, advice: string): UnknownReason => ({
   ...unknownReason(firstIdCause.name, message),
-  advice: `${advice} (docs/outside-service.md)`,
+  advice: `${advice} (docs/applications.md#the-outside-service)`,
 });
 
 export const adviceOnAnswers =

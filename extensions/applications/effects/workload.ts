@@ -38,7 +38,7 @@ const keysOption: OptionDeclaration = {
   name: "idempotency_keys",
   default: true,
   meaning:
-    "whether the outside service carries out only one call for each [idempotency key](outside-service.md#idempotency-keys), or further names of such keys",
+    "whether the outside service carries out only one call for each [idempotency key](applications.md#idempotency-keys), or further names of such keys",
   problem: (value) =>
     typeof value === "boolean" || isKeyName(value) || (Array.isArray(value) && value.every(isKeyName))
       ? null
@@ -47,7 +47,7 @@ const keysOption: OptionDeclaration = {
 const routesOption: OptionDeclaration = {
   name: "routes",
   default: {},
-  meaning: "the answers of the outside service, and which of its [routes](outside-service.md#routes) have effects",
+  meaning: "the answers of the outside service, and which of its [routes](applications.md#routes) have effects",
   problem: problemOfRoutes,
 };
 
@@ -61,7 +61,7 @@ const table = [
     "how often each accepted id has its effect: `exactly-once`, `at-least-once` or `at-most-once`",
   ),
   flag("ordered", false, "whether the effects of one key come in the order of their submits"),
-  flag("exclusive", false, "whether only [one job of a key](jobs.md#one-job-of-a-key-at-a-time) runs at a time"),
+  flag("exclusive", false, "whether only [one job of a key](applications.md#one-job-of-a-key-at-a-time) runs at a time"),
   flag("resubmit", false, "whether Minos may submit an id again after an indeterminate answer"),
   ...providerOptions,
   ...shapeOptions,

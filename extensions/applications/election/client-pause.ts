@@ -40,7 +40,7 @@ function pauseCandidate(nodes: readonly NodeName[], candidate: CandidateRole | u
 export const clientPause = defineKind("client-pause", {
   fields: candidateField,
   description:
-    "Pauses the process of one candidate in an [election](elections.md#faults) with SIGSTOP. Minos chooses among the candidates that are connected to the target.",
+    "Pauses the process of one candidate in an [election](applications.md#faults-of-candidates) with SIGSTOP. Minos chooses among the candidates that are connected to the target.",
   confirmedOn: "the candidate has got the signal",
   confirmedOff: "the request that Minos sent to the candidate during the pause has ended",
   layer: "clients",

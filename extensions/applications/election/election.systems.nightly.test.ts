@@ -1,4 +1,4 @@
-// The election of docs/elections.md against a real etcd.
+// The election of docs/applications.md#elections-and-locks against a real etcd.
 import { resolve } from "node:path";
 import { expect, test } from "vitest";
 import { entryNamed } from "../../../system/source.js";

@@ -196,7 +196,7 @@ function reasonsOf({ tenures, handovers, excused, doubtful }: Findings, history:
 
   if (tenures === 0) {
     const advice =
-      "make the client join the election when Minos first calls its function `leads`, and not already in `open` (docs/elections.md)";
+      "make the client join the election when Minos first calls its function `leads`, and not already in `open` (docs/applications.md#elections-and-locks)";
     return [{ ...unknownReason(noHandoverCause.name, "no candidate ever answered that it leads"), advice }];
   }
 

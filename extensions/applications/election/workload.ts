@@ -58,7 +58,7 @@ export const election: Workload = generatedWorkload(
     description:
       "Each client is a candidate, whose library takes part in a leader election or renews a lock. Minos keeps " +
       "asking each candidate whether it believes that it leads. Two leaders at once are a violation, unless the " +
-      "old leader was paused, lacked a processor, or had a wrong clock. [Test an election](elections.md) shows " +
+      "old leader was paused, lacked a processor, or had a wrong clock. [Test an election](applications.md#elections-and-locks) shows " +
       "how to write such a client.",
     checker: oneLeader,
     ...declared,

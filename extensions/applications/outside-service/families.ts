@@ -1,4 +1,4 @@
-// The families that disturb the outside service, which Minos plays for an application (docs/outside-service.md).
+// The families that disturb the outside service, which Minos plays for an application (docs/applications.md#the-outside-service).
 import { longOutageMs } from "../../../history/index.js";
 import { partsOf } from "../../../workloads/index.js";
 import { inTurn, logUniform, single, type Sequence, type Step, type TrialContext } from "../../../nemesis/index.js";

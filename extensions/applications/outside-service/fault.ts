@@ -60,7 +60,7 @@ const troublePhrases: Readonly<Record<ServiceTrouble, string>> = {
 export const outsideServiceFault = defineKind("outside-service", {
   fields: { how: oneOf(serviceTroubles) },
   description:
-    "Disturbs the calls to [the outside service](outside-service.md#faults). With `how: lose-answer`, every other " +
+    "Disturbs the calls to [the outside service](applications.md#faults-of-the-outside-service). With `how: lose-answer`, every other " +
     "call is carried out and gets no answer, and with `fail-after` it then gets 500. With `refuse`, each call gets " +
     "503, and with `throttle` 429. With `hold`, the calls of one caller get no answer until the fault ends.",
   confirmedOn: "the service has disturbed a call",

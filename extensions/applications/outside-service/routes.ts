@@ -29,7 +29,7 @@ const patternSchema = v.pipe(
 );
 const rulesSchema = v.record(patternSchema, ruleSchema, "expected an object with one entry for each route");
 
-/** What the user has stated about a route. docs/outside-service.md explains the fields. */
+/** What the user has stated about a route. docs/applications.md#the-outside-service explains the fields. */
 export type RouteRule = v.InferOutput<typeof ruleSchema>;
 /** The rules by their patterns. A pattern is a method, a path, and words that the call must contain. */
 export type RouteRules = Readonly<Record<string, RouteRule>>;
@@ -40,7 +40,7 @@ export function problemOfRoutes(value: unknown): string | null {
   if (issue === undefined) return null;
 
   const place = v.getDotPath(issue);
-  return `is wrong${place === null ? "" : ` at ${place}`}: ${issue.message} (docs/outside-service.md)`;
+  return `is wrong${place === null ? "" : ` at ${place}`}: ${issue.message} (docs/applications.md#the-outside-service)`;
 }
 
 export interface Route {

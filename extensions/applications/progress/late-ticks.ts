@@ -1,4 +1,4 @@
-// Waits until a schedule goes on after the faults, and has made up for the periods that it owes (docs/jobs.md). A run
+// Waits until a schedule goes on after the faults, and has made up for the periods that it owes (docs/applications.md#exclusive-and-scheduled-jobs). A run
 // does so after each trial, because the next kill could free a scheduler that is stuck, and at its end.
 //
 // Each new tick that is needed, and each period that is made up for, starts the bound anew. At the end of a run, the wait

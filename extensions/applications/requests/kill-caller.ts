@@ -33,7 +33,7 @@ export const killCaller = defineKind("kill-caller", {
   },
   ...endsWithRestart,
   description:
-    "Kills the target just after another service, such as its database, has answered one of its requests. No further request of the target gets through. When the fault ends, the node starts again. See [requests between services](requests.md).",
+    "Kills the target just after another service, such as its database, has answered one of its requests. No further request of the target gets through. When the fault ends, the node starts again. See [requests between services](applications.md#requests-between-services).",
   confirmedOn: "a request of each target was answered, and the old process has exited",
   title: () => "kill after an answer",
   begins: (_, targets) => `Killed just after the answer to a request: ${listTargets(targets)}`,

@@ -1,4 +1,4 @@
-// The workload `rule`, which exists for a client command that has a rule of its own (docs/own-rule.md).
+// The workload `rule`, which exists for a client command that has a rule of its own (docs/applications.md#a-rule-of-your-own).
 //
 //   the load          Minos decides when an operation is due, and the client's `draw` what it is (drawn-load.ts).
 //   after the faults  Each node is asked `settled` until it answers true. Then the final reads follow.

@@ -1,4 +1,4 @@
-// What a history records for the two promises of job systems (docs/jobs.md): how long a call to the outside service was
+// What a history records for the two promises of job systems (docs/applications.md#exclusive-and-scheduled-jobs): how long a call to the outside service was
 // open, and for which time a piece of scheduled work was due.
 import {
   defineEvent,

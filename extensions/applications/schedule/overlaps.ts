@@ -164,7 +164,7 @@ function explain({ earlier, later }: Overlap): Violation {
 
 const untested = (why: string, advice: string): UnknownReason => ({
   ...unknownReason("no-observation", `the promise exclusive was not tested, because ${why}`),
-  advice: `${advice} (docs/jobs.md)`,
+  advice: `${advice} (docs/applications.md#exclusive-and-scheduled-jobs)`,
 });
 
 function whyUntested(calls: readonly OpenCall[], workerCount: number, contendedCount: number): UnknownReason[] {
@@ -213,7 +213,7 @@ export function judgeOverlaps(submissions: Submissions, events: readonly History
     );
 
   const excusedCount = overlaps.length - unexcused.length;
-  const warning = `jobs of one key overlapped ${plural(excusedCount, "time")} after faults that can take a lock from a living worker; only a fencing token prevents harm from that (docs/jobs.md)`;
+  const warning = `jobs of one key overlapped ${plural(excusedCount, "time")} after faults that can take a lock from a living worker; only a fencing token prevents harm from that (docs/applications.md#exclusive-and-scheduled-jobs)`;
   const earliest = certain.toSorted((one, other) => one.later.fromNs - other.later.fromNs).slice(0, maxShown);
   return { violations: earliest.map(explain), unknown, warnings: excusedCount === 0 ? [] : [warning] };
 }

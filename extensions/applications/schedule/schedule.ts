@@ -112,7 +112,7 @@ export const ticksOfRecovery = 2;
 
 const unseen = (message: string, advice: string): UnknownReason => ({
   ...unknownReason("no-observation", message),
-  advice: `${advice} (docs/jobs.md)`,
+  advice: `${advice} (docs/applications.md#exclusive-and-scheduled-jobs)`,
 });
 
 /** Judges the rules that need a wait. */
@@ -139,7 +139,7 @@ function judgeWaits(run: Recorded): { readonly violations?: readonly Violation[]
   if (obstacles.length === 0) return { violations: debts };
 
   const reasons = obstacles.map(({ because }) => because).join(", and ");
-  const advice = `to make this a violation, ${obstacles.map(({ remedy }) => remedy).join(", and ")} (docs/jobs.md)`;
+  const advice = `to make this a violation, ${obstacles.map(({ remedy }) => remedy).join(", and ")} (docs/applications.md#exclusive-and-scheduled-jobs)`;
   return { unknown: { ...overdueReason(first, `scheduled work is overdue, but ${reasons}`), advice } };
 }
 

@@ -66,7 +66,7 @@ export const schedule = generatedWorkload(
     name: "schedule",
     listing: { place: 200 },
     description:
-      "An application starts some work by itself in each period. [That work](jobs.md#once-in-each-period) must not be " +
+      "An application starts some work by itself in each period. [That work](applications.md#once-in-each-period) must not be " +
       "done twice, and must go on after each fault.",
     checker: oncePerPeriod,
     ...declared,

@@ -1,6 +1,6 @@
 // Minos finds some violations that Maelstrom lets pass. A user whose program passes Maelstrom would suspect a bug in
 // Minos, so such a violation ends with a sentence on what Maelstrom does differently. This file decides when that
-// sentence applies. docs/maelstrom.md lists the same differences.
+// sentence applies. ../README.md lists the same differences.
 //
 // Source: Maelstrom at commit cb7f072, with Jepsen 0.3.7 and Elle.
 import { fieldOf, some, findLast, type Operation } from "../../../history/index.js";

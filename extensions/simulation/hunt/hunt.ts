@@ -45,7 +45,7 @@ export async function huntOf(work: Pick<HuntWork, "load" | "first_seed">): Promi
   if (load.knownBugs !== listsAmong(load.knownBugs))
     throw new UsageError(
       "--known-bugs names a folder of regressions, but only a bug on real nodes can be parked there",
-      "for a hunt in simulation, describe the bug in a list (docs/campaigns.md#known-bugs)",
+      "for a hunt in simulation, describe the bug in a list (docs/hunt.md#known-bugs)",
     );
 
   // The result is not needed. The call throws if the user's list of known bugs is invalid.

@@ -1,4 +1,4 @@
-// The example of docs/store.md: a leader's clock runs slow while the leader is cut off.
+// The example of system/store/README.md: a leader's clock runs slow while the leader is cut off.
 import { expect, test } from "vitest";
 import { readPlanFile } from "../../../plan/plan-file.js";
 import { prepareRun } from "../../../plan/prepare.js";

@@ -91,7 +91,7 @@ test("paced faults go on beside a node that has refused, and `undo` brings it ba
   expect([valid, refusedIn(hunted)]).toEqual([true, []]);
   const { rows = [] } = checkers.find(({ checker }) => checker === "damaged-files")?.table ?? {};
   expect(rows.map((row) => row.at(-1))).toEqual(["refused", "refused"]);
-  expect(warnings.join()).toContain("loses nothing, or refuses to start. (docs/store.md");
+  expect(warnings.join()).toContain("loses nothing, or refuses to start. (docs/systems.md#the-included-store");
 });
 
 test("damage beyond a minority of a group is skipped", async () => {

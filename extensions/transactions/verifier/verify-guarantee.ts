@@ -1,5 +1,5 @@
-// Checks that an excerpt (excerpt.ts) breaks a session guarantee. It applies the definitions of docs/models.md to all
-// pairs of the excerpt's steps, and shares no code with the engine.
+// Checks that an excerpt (excerpt.ts) breaks a session guarantee. It applies the definitions of
+// extensions/weaker-models/README.md to all pairs of the excerpt's steps, and shares no code with the engine.
 import { outcomeCodes } from "../history/transaction-history.js";
 import type { Definition } from "./definitions.js";
 import { precedes, shownOrders, type Excerpt, type Read, type KeyAccess, type Write } from "./excerpt.js";

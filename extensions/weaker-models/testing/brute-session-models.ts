@@ -1,5 +1,5 @@
 // The oracle for the four session guarantees and for causal consistency of gets and puts. It follows the definitions of
-// docs/models.md, and tries every order of each key's writes. It builds no graph, shares no code with the engine or the
+// ../README.md, and tries every order of each key's writes. It builds no graph, shares no code with the engine or the
 // verifier, and is only for a handful of operations.
 import type { GuaranteeName } from "../../../checker/common/isolation.js";
 

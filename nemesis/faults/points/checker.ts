@@ -89,7 +89,7 @@ function warningsOfMisses(selections: Coverage["selections"]): readonly string[]
 function adviceWithoutInjection(hadFaults: boolean, hasSeenFiles: boolean): string {
   if (!hadFaults) return "the load ended before the first fault: raise --time-limit";
   if (hasSeenFiles) return "name a point that the report lists, or leave `point` out";
-  return "let the nodes keep their files in their data directory; an interceptor cannot see mmap or io_uring (docs/deep.md#crash-points)";
+  return "let the nodes keep their files in their data directory; an interceptor cannot see mmap or io_uring (docs/faults.md#crash-points)";
 }
 
 /** The evidence of a fault that is skipped because it would wait for a crash point in vain. */

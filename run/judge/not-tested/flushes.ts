@@ -96,6 +96,6 @@ export function warnOfMissingFlushes(facts: RunFacts, keepsDataOnDisk: (node: st
     `writes were acknowledged without a flush of their data on ${nodes.join(", ")}, so missing fsyncs are not tested. ` +
       "O_DIRECT and sync_file_range leave data in the disk's cache, which a real power cut can lose and Minos' cut keeps. " +
       "Call fsync or fdatasync on the written file before each answer, or open it with O_DSYNC " +
-      "(docs/durability.md#writes-without-a-flush)",
+      "(docs/faults.md#writes-without-a-flush)",
   ];
 }

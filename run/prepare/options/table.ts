@@ -120,7 +120,7 @@ export const optionTable = {
   upgrade_to: {
     type: text("versions", versionsPattern, "a version or an image, or several with commas between them"),
     group: "System", inPlan: "sometimes", namesCode: "if-path",
-    help: "Upgrade the nodes one by one to this version while the clients work. For a compose file, name an image. Several versions are installed in turn. This option changes the default of --nemesis to upgrade. See docs/upgrades.md.",
+    help: "Upgrade the nodes one by one to this version while the clients work. For a compose file, name an image. Several versions are installed in turn. This option changes the default of --nemesis to upgrade. See docs/systems.md#test-a-rolling-upgrade.",
   },
   settings: {
     type: text("name=value", /^(?:(?:[\w-]+=[\w.+:/@-]+|bug=[^\0,=]{1,4096}\.json)(?:,(?!$)|$)){1,64}$/, "NAME=VALUE, or several with commas between them; a value has only letters, digits and _.+:/@-, so pass any other in the environment",
@@ -132,11 +132,11 @@ export const optionTable = {
   },
   thresholds: {
     type: text("name=n", thresholdsPattern, "NAME=NUMBER, or several with commas between them"), group: "System", inPlan: "sometimes",
-    help: "Lower a limit of the system, such as its snapshot interval, so that rarely used code runs more often. With --nemesis deep, Minos draws the other limits from the seed. See docs/deep.md.",
+    help: "Lower a limit of the system, such as its snapshot interval, so that rarely used code runs more often. With --nemesis deep, Minos draws the other limits from the seed. See docs/faults.md#crash-points.",
   },
   speed: {
     type: whole(1, 10), default: 1, group: "System", inPlan: "sometimes",
-    help: "Make the system run this many times as fast, with shorter time-outs or a faster clock. A failure that depends on time then gets the verdict unknown, because the speed may have caused it. See docs/speed.md.",
+    help: "Make the system run this many times as fast, with shorter time-outs or a faster clock. A failure that depends on time then gets the verdict unknown, because the speed may have caused it. See docs/faults.md#speed.",
   },
   workload: {
     type: text("names", /^(?:[a-z][a-z0-9,-]{0,511}|[^\n]{1,500}\.m?[jt]s(?:,[a-z][a-z0-9-]*)*)$/, "the names of workloads or the paths of their modules, separated by commas"), default: "register", group: "Workload and faults", inPlan: "elsewhere",
@@ -202,13 +202,13 @@ export const optionTable = {
     help: "The number that decides the operations and faults. (default: a random seed, which Minos prints)",
   },
   mutant: {
-    type: text("id", /^(?:M\d\d(?:\+M\d\d)?|C\d|[^\0]{1,4096}\.json)$/, "as in docs/mutants.md, e.g. M14, M30+M31 or C1, or a file with a patch"),
+    type: text("id", /^(?:M\d\d(?:\+M\d\d)?|C\d|[^\0]{1,4096}\.json)$/, "an id such as M14, M30+M31 or C1, or a file with a patch"),
     group: "Self-test", inPlan: "elsewhere", namesCode: "if-path",
-    help: "Test a copy of the included store that has a deliberate bug. Give an id from docs/mutants.md, such as M14, or the path of a patch. This is short for --set bug=ID.",
+    help: "Test a copy of the included store that has a deliberate bug. Give an id such as M14, or the path of a patch. This is short for --set bug=ID. See docs/simulation.md#mutants.",
   },
   canary: {
     type: choiceFrom((): readonly string[] => installedSelfTest()?.names ?? []), group: "Self-test",
-    help: "Falsify some answers in this way, to prove that the test can fail. The checker must then report a violation. See docs/test-strength.md.",
+    help: "Falsify some answers in this way, to prove that the test can fail. The checker must then report a violation. See docs/verdict.md#test-strength.",
   },
   on_violation: {
     type: choice(["end", "continue", "freeze"]), default: "end", group: "Checks and results", inPlan: "sometimes",
@@ -216,7 +216,7 @@ export const optionTable = {
   },
   known_bugs: {
     type: text("file", pathPattern, "the path of a file or of a folder, or shipped"), group: "Checks and results", inPlan: "elsewhere",
-    help: "A file that lists known bugs, or a folder of regressions with parked bugs. These bugs then do not fail a campaign or a hunt. Write `shipped` for the list that comes with Minos, and separate several with commas. See docs/campaigns.md#known-bugs.",
+    help: "A file that lists known bugs, or a folder of regressions with parked bugs. These bugs then do not fail a campaign or a hunt. Write `shipped` for the list that comes with Minos, and separate several with commas. See docs/hunt.md#known-bugs.",
   },
   checker_time_ms: {
     type: duration(100, hourMs), default: 60_000, group: "Checks and results", inPlan: "elsewhere", field: "checker.time_ms",

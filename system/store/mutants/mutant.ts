@@ -1,5 +1,5 @@
 // Mutants test Minos' own power to find bugs. Each is defined by data only: a patch to the text of the store's sources,
-// and a description of the bug. `../patch.ts` builds the patched store, and docs/mutants.md lists all mutants.
+// and a description of the bug. `../patch.ts` builds the patched store, and README.md lists all mutants.
 import type { Patch } from "../../../plan/index.js";
 
 /**

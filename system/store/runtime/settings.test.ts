@@ -9,8 +9,8 @@ test("a later value wins, and the others keep their defaults", () => {
   });
 });
 
-test("docs/store.md lists every setting with its default", () => {
-  const page = readFileSync("docs/store.md", "utf8");
+test("docs/systems.md lists every setting with its default", () => {
+  const page = readFileSync("docs/systems.md", "utf8");
   for (const { name, usual, meaning } of settingsHelp)
     expect(page).toContain(`| \`${name}\` | \`${usual}\` | ${meaning} |`);
 });

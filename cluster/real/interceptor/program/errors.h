@@ -1,5 +1,5 @@
 // Prepares two kinds of injected errors: a write that stores only its first part, and a sync that fails and loses data.
-// docs/durability.md says why Linux allows each outcome, and orders.h carries them out.
+// docs/faults.md#power-cuts says why Linux allows each outcome, and orders.h carries them out.
 //
 // Both need to know the file and the bytes of the held call. Both are also safe only while no other thread is changing
 // a file, so this file tracks the calls that the interceptor has let pass and that may not have returned yet.

@@ -1,4 +1,4 @@
-// A candidate of an election, for Minos (docs/elections.md). Fill in the two TODOs.
+// A candidate of an election, for Minos (docs/applications.md#elections-and-locks). Fill in the two TODOs.
 import { fillIn, serve } from "./minos.mjs";
 
 // TODO: State the lease of your library. Faults last up to three times as long.

@@ -1,4 +1,4 @@
-// A client with a rule of its own, for Minos (docs/own-rule.md). As an example, the rule is that no seat is sold twice.
+// A client with a rule of its own, for Minos (docs/applications.md#a-rule-of-your-own). As an example, the rule is that no seat is sold twice.
 import { fillIn, serve } from "./minos.mjs";
 
 async function connect(_server) {

@@ -1,6 +1,7 @@
 // Decides the models that speak of what a session sees: the four session guarantees of Terry and others ("Session
 // Guarantees for Weakly Consistent Replicated Data", 1994), and causal consistency of gets and puts. The guarantees have
-// one definition for gets and puts, for transactions of registers, and for lists. docs/models.md states them.
+// one definition for gets and puts, for transactions of registers, and for lists.
+// extensions/weaker-models/README.md states them.
 //
 // Each model names writes that a read must see, and writes that must be newer than others:
 //

@@ -1,4 +1,4 @@
-// A candidate of an election, for Minos (docs/elections.md). Fill in the two TODOs.
+// A candidate of an election, for Minos (docs/applications.md#elections-and-locks). Fill in the two TODOs.
 package main
 
 import (
