@@ -1,4 +1,4 @@
-# Each pull request: the regressions, and three runs of your system under faults.
+# Each pull request: the regressions, and three runs under faults of the system in your minos.yaml.
 name: minos
 on: pull_request
 permissions:
@@ -16,8 +16,6 @@ jobs:
       - run: npm ci
       - uses: ./node_modules/minos-suite
         with:
-          compose: docker-compose.yml
-          client: python3 client.py
           run: --time-limit 30s
           seeds: 1..3
       - if: always()

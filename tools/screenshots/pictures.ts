@@ -5,7 +5,7 @@ import { findChromium, launchChromium, openReport } from "../../reports/testing/
 import type { Project } from "./project.js";
 
 /** Draws one element of a page, or else its first screen. */
-async function draw(project: Project, file: string, height: number, selector?: string): Promise<Buffer> {
+export async function draw(project: Project, file: string, height: number, selector?: string): Promise<Buffer> {
   const chromium = findChromium();
   if (chromium === null) throw new Error("no Chromium on PATH and none named by MINOS_CHROMIUM");
   const browser = await launchChromium(chromium);

@@ -6,7 +6,7 @@ import { join, resolve } from "node:path";
 import { cacheFolder } from "../../cluster/real/private-folder.js";
 
 // The commands inherit these variables. The second one stands in the reports in the place of the host's name.
-process.env["MINOS_COMMAND"] = "npx --no-install minos";
+process.env["MINOS_COMMAND"] = "minos";
 process.env["MINOS_MACHINE"] = "example";
 
 export const minosScript = resolve("dist/cli/main.js");
@@ -26,17 +26,18 @@ export class Project {
     return readFileSync(this.path(file), "utf8");
   }
 
-  /** Runs a script with Node.js. Throws if it ends with another exit code. */
-  node(script: string, args: string, exitCode = 0): void {
+  /** Runs a script with Node.js, and returns its standard output. Throws if it ends with another exit code. */
+  node(script: string, args: string, exitCode = 0): string {
     const { status, stdout, stderr } = spawnSync(process.execPath, [resolve(script), ...args.split(" ")], {
       cwd: this.folder,
       encoding: "utf8",
     });
     if (status !== exitCode) throw new Error(`"${args}" ended with ${status}, not ${exitCode}:\n${stdout}${stderr}`);
+    return stdout;
   }
 
-  minos(args: string, exitCode?: number): void {
-    this.node(minosScript, args, exitCode);
+  minos(args: string, exitCode?: number): string {
+    return this.node(minosScript, args, exitCode);
   }
 
   /**

@@ -9,6 +9,7 @@ import { filled } from "../filled.js";
 import { huntRows } from "../yardstick/hunt-rows.js";
 import { performHunt } from "../yardstick/hunts.js";
 import { evidenceOf } from "../yardstick/results.js";
+import { draw } from "./pictures.js";
 import { minosScript, type Files, type Project } from "./project.js";
 import { animatedSvg, linesOf, record } from "./recording.js";
 import { changedReport, inflatedReport } from "./report-text.js";
@@ -28,17 +29,14 @@ function sampleOf(project: Project, runFolder: string, expectedClass: string, wo
   return report;
 }
 
-/** Breaks the lines of an output at about 100 columns, so that README needs no scrolling. */
-const wrapped = (text: string): string => text.replaceAll(/(?=.{101})(.{1,100}) /g, "$1\n  ");
-
-/** Hunts in etcd until it shows its published bug. That gives a report, a picture, and the output that README shows. */
+/** Hunts in etcd until it shows its published bug. That gives a report and a picture. */
 export async function etcdSample(project: Project): Promise<Files> {
   const row = huntRows.find(({ name }) => name === "etcd-20418");
-  if (row === undefined || !readFileSync("README.md", "utf8").includes(`minos hunt ${row.options}`))
-    throw new Error("README lacks the yardstick's hunt for etcd-20418");
+  if (row === undefined || !readFileSync("docs/start.md", "utf8").includes(`minos hunt ${row.options}`))
+    throw new Error("docs/start.md lacks the yardstick's hunt for etcd-20418");
 
   await performHunt(row, project.path("results"), new AbortController().signal);
-  const printed = project.textOf("store.log");
+  const printed = project.textOf("results.log");
 
   // The summary describes only the first run of each find.
   for (const [, find = "", report = ""] of printed.matchAll(/^(found .*\n.*\n(?: +in .*\n)?) +report (.*)$/gm)) {
@@ -52,16 +50,15 @@ export async function etcdSample(project: Project): Promise<Files> {
     return {
       "docs/samples/etcd-20418.html": sample,
       "docs/images/etcd-20418.png": readFileSync(project.path("run.png")),
-      "README.md": filled("README.md", { output: `\`\`\`\n${wrapped(find)}\`\`\`` }),
     };
   }
   throw new Error(`the hunt has not found the bug of etcd, so try again:\n${printed}`);
 }
 
-/** Hunts in the example's payment service. That gives the page of the hunt, the reports that it links, and the recording. */
+/** Hunts in the example's payment service. That gives the page of the hunt, the reports that it links, the recording, and the picture of README. */
 export async function paymentsSample(project: Project): Promise<Files> {
   const folder = project.path("examples/compose/payments");
-  const args = 'hunt --compose compose.yaml --client "python3 client.py" --set BUG=double --runs 2';
+  const args = "hunt --set BUG=double --budget 3m";
   const { exitCode, output } = await record(`"${process.execPath}" "${minosScript}" ${args}`, folder);
 
   const lines = linesOf(output).map((line) => ({ ...line, text: project.withoutLocalPaths(line.text, folder) }));
@@ -70,8 +67,8 @@ export async function paymentsSample(project: Project): Promise<Files> {
 
   const huntFolder = realpathSync(join(folder, "results/hunts/latest"));
   let page = project.withoutLocalPaths(project.textOf(join(huntFolder, "summary.html")), folder);
-  const files: Record<string, string> = {
-    "docs/images/hunt.svg": animatedSvg(`npx --no-install minos ${args}`, lines),
+  const files: Record<string, string | Buffer> = {
+    "docs/images/hunt.svg": animatedSvg(`minos ${args}`, lines),
   };
 
   // The page links its first find first. The reports get names that stay the same when the hunt is made again.
@@ -79,6 +76,7 @@ export async function paymentsSample(project: Project): Promise<Files> {
   for (const [index, link] of [...links].entries()) {
     const name = index === 0 ? "payments.html" : `payments-${index + 1}.html`;
     files[`docs/samples/${name}`] = sampleOf(project, join(huntFolder, dirname(link)), "duplicate effect", folder);
+    if (index === 0) files["docs/images/payment.png"] = await draw(project, join(huntFolder, link), 2400, ".ways");
     page = page.replaceAll(`href="${link}"`, `href="${name}"`);
   }
 
@@ -90,4 +88,11 @@ export function writeSkewSample(project: Project): Files {
   project.minos("run --system postgresql --set isolation=repeatable-read --consistency serializable", 1);
   const runFolder = realpathSync(project.path("results/latest"));
   return { "docs/samples/write-skew.html": sampleOf(project, runFolder, "G2-item") };
+}
+
+/** Runs README's first command, and puts its output there. */
+export function firstCommandSample(project: Project): Files {
+  const [, args = ""] = /minos (run [^#\n]*\S) +#/.exec(readFileSync("README.md", "utf8")) ?? [];
+  const printed = project.withoutLocalPaths(project.minos(args, 1));
+  return { "README.md": filled("README.md", { output: `\`\`\`text\n${printed.trim()}\n\`\`\`` }) };
 }

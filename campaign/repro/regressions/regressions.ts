@@ -147,7 +147,7 @@ export function readRegressionFile<File>(schema: v.GenericSchema<unknown, File>,
   const [issue] = parsed.issues;
   throw new UsageError(
     `${path} is not a valid regression: ${v.getDotPath(issue) ?? "file"}: ${issue.message}`,
-    "docs/ci.md describes the fields of each kind of regression",
+    "docs/ci.md describes the kinds of regressions",
   );
 }
 
