@@ -53,10 +53,13 @@ test.each([
   ["run", "--system", "etcd"],
   ["run", "--mutant", "M14"],
   ["run", "--plan", "plan.yaml"],
+  ["run", "--plan", "download/plan.json"],
   ["hunt", "--resume", "latest"],
   ["check-system", "etcd"],
 ])("minos %s %s tests something else, and gets nothing from minos.yaml", async (name, ...args) => {
-  const options = await optionsOf({ ...project, "plan.yaml": "system: etcd" }, name, ...args);
+  const plans = { "plan.yaml": "system: etcd", "download/plan.json": '{"settings": "B=2"}' };
+
+  const options = await optionsOf({ ...project, ...plans }, name, ...args);
 
   expect([options["compose"], options["client"], options["set"]]).toEqual([undefined, undefined, undefined]);
 });
@@ -88,4 +91,28 @@ test("in a folder below the project, a bare command does not test the included s
 
   expect(code).toBe(exitCodes.usage);
   expect(err).toContain("one above it has");
+});
+
+test("in a project, a campaign file without a system does not test the included store", async () => {
+  const { minos } = folderWith({ ...project, "night.yaml": "matrix: { seed: 1..2 }" });
+
+  const { code, err } = await minos("campaign", "night.yaml", "--dry-run");
+
+  expect(code).toBe(exitCodes.usage);
+  expect(err).toContain("no system to test was given");
+});
+
+test("a command names the fields that it does not use", async () => {
+  const { minos } = folderWith({ "minos.yaml": "system: store\nupgrade_to: next" });
+
+  expect((await minos("hunt", "--dry-run")).err).toContain("does not use these fields of minos.yaml: upgrade_to");
+});
+
+test("--set does not hide the settings of a stranger's plan from the check for its code", async () => {
+  const own = { compose: "c.yml", client: "./client" };
+  const files = { "minos.yaml": JSON.stringify(own), "download/plan.json": JSON.stringify({ ...own, settings: "B=2" }) };
+
+  const { err } = await folderWith(files).minos("run", "--plan", "download/plan.json", "--set", "A=1");
+
+  expect(err).toContain("would run code with your rights");
 });

@@ -5,13 +5,14 @@
 import { existsSync } from "node:fs";
 import { dirname, join } from "node:path";
 import type { Command } from "commander";
-import { upwards, UsageError } from "../common/index.js";
+import { orUsageError, upwards, UsageError } from "../common/index.js";
 import { namesSystem, projectFile, readPlanFile, readProjectFile } from "../plan/index.js";
 import { batchVariable, optionNamed, quoted, type OptionName, type OptionValues } from "../run/index.js";
 import type { Register } from "./cli.js";
+import { flagOf, isStoredPlan } from "./run-options.js";
 import type { Terminal } from "./terminal.js";
 
-type Flags = Readonly<Record<string, unknown>>;
+type Flags = { readonly [Name in "plan" | "client" | "mutant"]?: string };
 
 /** The commands that choose a system. The others repeat or show a stored run, whose plan has all its options. */
 export const commandsWithProjectDefaults: readonly string[] = ["run", "hunt", "campaign", "check-system", "doctor"];
@@ -22,38 +23,48 @@ export const addProjectDefaults: Register = (command, { terminal }) => {
     const isDecided = batchVariable in process.env || command.getOptionValue("resume") !== undefined;
     if (isDecided) return;
 
-    for (const [name, value] of Object.entries(defaultsFor(command, terminal)))
-      setDefault(command, name as OptionName, value);
+    const skipped: string[] = [];
+    for (const [name, value] of Object.entries(defaultsFor(command, terminal))) {
+      const isTaken = orUsageError(projectFile, () => setDefault(command, name as OptionName, value));
+      if (!isTaken) skipped.push(name);
+    }
+
+    // `minos doctor` makes no run, so most fields mean nothing to it.
+    if (skipped.length > 0 && command.name() !== "doctor")
+      terminal.err(`minos ${command.name()} does not use these fields of ${projectFile}: ${skipped.join(", ")}`);
   });
 };
 
 /** Throws UsageError if the project file is wrong, or lies in a folder above this one. */
 function defaultsFor(command: Command, terminal: Terminal): OptionValues {
-  const flags = command.opts<Flags>();
-  const ofPlan = typeof flags["plan"] === "string" ? readPlanFile(flags["plan"]).options : {};
-  if (namesSystem(ofPlan)) return {};
-
+  const { plan, client, mutant } = command.opts<Flags>();
   if (!existsSync(projectFile)) {
-    if (otherSubjectOf(command, {}) === undefined && flags["client"] === undefined) assertNoProjectAbove();
+    if (client === undefined && otherSubjectOf(command, {}) === undefined) assertNoProjectAbove();
     return {};
   }
 
   const project = readProjectFile() ?? {};
   const otherSubject = otherSubjectOf(command, project);
-  if (otherSubject === undefined)
+  if (otherSubject === undefined) {
+    const ofPlan = plan === undefined ? {} : readPlanFile(plan).options;
     return Object.fromEntries(Object.entries(project).filter(([name]) => !(name in ofPlan)));
+  }
 
-  terminal.err(`${projectFile} is not used, because ${otherSubject} says what to test`);
-  // The command that repeats a run of a mutant must name the store, or it would test this project instead.
-  return flags["mutant"] === undefined ? {} : { system: "store" };
+  terminal.err(`${projectFile} is not used, because you have given ${otherSubject}`);
+  // In a project, nobody means the included store by leaving the system out, as a campaign file may do.
+  command.setOptionValue("requireSystem", true);
+  return mutant === undefined ? {} : { system: "store" };
 }
 
-/** The option or the argument by which the user has asked for another system than that of the project, if any. */
+/** The option or the argument by which the user has asked for another test than that of the project, if any. */
 function otherSubjectOf(command: Command, project: OptionValues): string | undefined {
-  const isGiven = (name: string): boolean => command.getOptionValue(name) !== undefined;
+  const { plan } = command.opts<Flags>();
+  // A stored plan may come from a stranger, whose settings must not reach the project's code unasked.
+  if (plan !== undefined && (isStoredPlan(plan) || namesSystem(readPlanFile(plan).options))) return plan;
+
   // Another compose file, or other manifests, only replace those of the project. Its client stays.
   const otherFiles = (["compose", "kubernetes"] as const).filter((name) => project[name] === undefined);
-
+  const isGiven = (name: string): boolean => command.getOptionValue(name) !== undefined;
   const option = ["system", "program", "mutant", ...otherFiles].find(isGiven);
   return option === undefined ? command.args[0] : `--${option}`;
 }
@@ -69,21 +80,20 @@ function assertNoProjectAbove(): void {
   );
 }
 
-/** Gives an option this value, unless the user has typed another. A command skips a field for which it has no option. */
-function setDefault(command: Command, name: OptionName, value: number | string): void {
+/** Gives an option this value, unless the user has typed another. Returns false if the command has no such option. */
+function setDefault(command: Command, name: OptionName, value: number | string): boolean {
   const { flag, type } = optionNamed(name);
   const text = type.format(value);
-  const option = command.options.find(({ long }) => long === `--${flag}`);
 
-  // `minos check-system` has an argument in place of --system.
-  if (option === undefined) {
-    if (name === "system") command.setOptionValue(name, text);
-    return;
-  }
+  // `minos check-system` has an argument in place of --system, but reads its value too.
+  const own = command.options.find(({ long }) => long === `--${flag}`);
+  const option = own ?? (name === "system" ? flagOf(name) : undefined);
+  if (option === undefined) return false;
 
   const attribute = option.attributeName();
   const typed: unknown = command.getOptionValue(attribute);
   if (typed === undefined) command.setOptionValue(attribute, option.parseArg?.(text, undefined) ?? text);
   // As with a plan, --set adds to the settings of the file. If a setting comes twice, its last value counts.
   else if (name === "settings" && typeof typed === "string") command.setOptionValue(attribute, `${text},${typed}`);
+  return true;
 }

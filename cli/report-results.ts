@@ -12,7 +12,7 @@ export function reportResults(folder: string, html: string | undefined, terminal
   if (runs.length === 0 && batches.length === 0)
     throw new UsageError(
       `${folder} is not a run, and holds no runs`,
-      "give the folder of a run, such as results/latest, a folder of results, such as store, or a history file",
+      "give the folder of a run, such as results/latest, the results folder, or a history file",
     );
 
   const page = resolve(html ?? join(folder, "runs.html"));

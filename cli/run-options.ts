@@ -106,6 +106,9 @@ export function optionsFrom(options: Readonly<Record<string, unknown>>): OptionV
   );
 }
 
+/** Whether the file of --plan has the name that Minos gives to the plan of a run. */
+export const isStoredPlan = (path: string): boolean => basename(path) === "plan.json";
+
 /**
  * Combines the flags with the file of --plan. Throws UsageError, also if a stored plan names code that is not allowed.
  */
@@ -118,8 +121,9 @@ export function requestFrom(options: RunFlags): PlanRequest {
   // file's name decides this and not its content, because the user sees the name, while an attacker could make the
   // content look handwritten.
   const file = readPlanFile(options.plan);
-  if (basename(options.plan) === "plan.json" && options.allowCode !== true) {
-    const notOverridden = Object.entries(file.options).filter(([name]) => !(name in flags));
+  if (isStoredPlan(options.plan) && options.allowCode !== true) {
+    // --set only adds to the file's settings, so it overrides none of them.
+    const notOverridden = Object.entries(file.options).filter(([name]) => name === "settings" || !(name in flags));
     assertNoCode(Object.fromEntries(notOverridden), options.plan);
   }
   return withSystemIfRequired({ flags, file }, options);

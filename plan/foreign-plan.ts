@@ -76,7 +76,7 @@ function isOfProject(plan: NamesCode, path: string): boolean {
   const hasOwnConsents = (plan.allow?.split(",") ?? []).every((consent) => consents.includes(consent));
   if (!hasSameCode || !hasOwnConsents) return false;
 
-  const isSameVariant = optionsOfVariant.every((name) => (plan[name] ?? undefined) === project[name]);
+  const isSameVariant = optionsOfVariant.every((name) => unmasked(plan[name] ?? "", path) === (project[name] ?? ""));
   return isSameVariant || isWithin(realpathSync(path), realpathSync(defaultResultsFolder));
 }
 

@@ -1,6 +1,7 @@
 // Builds the command that repeats a run. That command should be as short as the one that the user typed, so it names
 // only the options that the user chose. For that, a run keeps its *provenance*: the origin of each value of its plan.
 import { relative } from "node:path";
+import { orElse } from "../common/index.js";
 import {
   quoted,
   runOptions,
@@ -13,6 +14,7 @@ import {
 } from "../run/index.js";
 import { commandOnFile, withContext } from "./foreign-plan.js";
 import { readPlanFields } from "./plan-file.js";
+import { readProjectFile } from "./project-file.js";
 import { givenOptions, type PlanRequest } from "./request.js";
 import { sourceOf } from "./sources/index.js";
 import { isPath } from "./sources/paths.js";
@@ -72,14 +74,24 @@ const alwaysNamedOptions = ["on", "seed", "system_version"];
  * `planFile`, the path of the stored plan.
  */
 export function rerunLine(plan: Plan, provenance: Provenance | null, planFile: string): string {
-  if (!canRepeatWithFlags(provenance)) return commandOnFile("minos run --plan", shortPath(planFile), plan);
+  const options = canRepeatWithFlags(provenance) ? optionsToRepeat(plan, provenance) : null;
+  if (options === null || wouldProjectAddTo(options.map(({ option }) => option.name)))
+    return commandOnFile("minos run --plan", shortPath(planFile), plan);
 
-  const words = optionsToRepeat(plan, provenance).map(({ option: { name, flag, type }, value }) => {
+  const words = options.map(({ option: { name, flag, type }, value }) => {
     const text = type.format(value);
     const argument = name === "system" && isPath(text) ? shortPath(text) : text;
     return `--${flag} ${quoted(argument)}`;
   });
   return withContext(["minos run", ...words].join(" "), plan);
+}
+
+/** Whether a command with these options would take further ones from the project file, and so make another run. */
+function wouldProjectAddTo(named: readonly string[]): boolean {
+  if (named.includes("system") || named.includes("program")) return false;
+
+  const project = orElse(null, readProjectFile) ?? {};
+  return Object.keys(project).some((name) => !named.includes(name));
 }
 
 /** The options that the command for a rerun names, with their values. */

@@ -60,7 +60,7 @@ test("a status() that throws: unknown, with what was thrown, how often, and by w
     "const { home } =": 'throw new Error("field start is missing");\n  const { home } =',
     "bootTimeoutMs: 20_000": "bootTimeoutMs: 2_000",
   });
-  const ended = await minos(["run", "--plan", "plan.yaml", "--json"], { cwd });
+  const ended = await minos(["run", "--json"], { cwd });
   expect([ended.code, documentOf(ended)["valid"]]).toEqual([2, "unknown"]);
   expect(ended.err).toMatch(
     /system\.mts failed: n\d was not ready within 2 s: status\(\) threw `field start is missing` \(\d+ times\)/,

@@ -46,7 +46,7 @@ function adviceOf(exitCode: ExitCode, hasSuspect: boolean): string | null {
   if (exitCode === exitCodes.valid) return null;
   if (exitCode === exitCodes.unknown && hasSuspect) return adviceForSuspects;
   return exitCode === exitCodes.violation
-    ? "take the folder `results` from this job's artifacts, and open the report. `minos ci add` keeps the run as a regression. Do not only run the job again: a violation stays a violation."
+    ? "take the folder `results` from this job's artifacts, and open the report. `minos ci add RUN` keeps the run as a regression. Do not only run the job again: a violation stays a violation."
     : "nothing was shown to be wrong or right. Read the reason above, and see `docs/verdict.md#unknown`.";
 }
 

@@ -50,6 +50,8 @@ export function registerCheckSystem(command: Command, session: Session): void {
     "settings",
     "consistency",
     "convergence",
+    "operation_timeout_ms",
+    "recovery_bound_ms",
   ] as const)
     command.addOption(flagOf(name));
 }

@@ -6,6 +6,7 @@ import { existsSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { isMap, parseDocument } from "yaml";
 import { UsageError, writeAtomically } from "../../common/index.js";
+import { redacted } from "../../history/index.js";
 import { projectFile } from "../../plan/index.js";
 import { makeFolder, readText, type OptionName } from "../../run/index.js";
 
@@ -41,6 +42,9 @@ export function planProjectFile(folder: string, fields: ProjectFields): () => re
     makeFolder(dirname(path));
     writeAtomically(path, (isNew ? heading : "") + document.toString({ lineWidth: 0 }));
     const names = missing.map(([name]) => name).join(", ");
-    return [isNew ? `wrote    ${path}` : `added    ${names} to ${path}`, ...kept];
+    const warnings = missing
+      .filter(([, value = ""]) => redacted(value) !== value)
+      .map(([name]) => `warning  The field ${name} seems to hold a secret. Move it into a variable before you commit.`);
+    return [isNew ? `wrote    ${path}` : `added    ${names} to ${path}`, ...kept, ...warnings];
   };
 }

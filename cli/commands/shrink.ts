@@ -48,7 +48,7 @@ export function registerShrink(command: Command, session: Session): void {
 /** Shrinks the run at `path`. The exit code is 0 if fresh runs of the result have failed, so that its rate is known. */
 async function performShrink(path: string, flags: ShrinkFlags, terminal: Terminal): Promise<ExitCode> {
   const repro = readRepro(path);
-  if (flags.allowCode !== true) assertNoCode(repro.plan, join(path, "plan.json"));
+  if (flags.allowCode !== true) assertNoCode(repro.plan, repro.path);
 
   const cluster = clusterSettingsFrom(flags);
   const find = await readFind(repro, { classes: flags.class?.split(",").map((name) => name.trim()), cluster });

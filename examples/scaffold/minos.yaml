@@ -3,8 +3,7 @@
 system: ./system.mts # relative to the current folder
 nodes: 3
 replication: 3
-workload: register # get, put and cas; `minos run --workload nothing` lists the others
-keys: 5
 rate_per_s: 100
-nemesis: gentle # then standard, brutal, or kinds: kill,pause,partition
-time_limit_ms: 20s
+# Without the following fields, a run takes its defaults, and a hunt tries everything.
+# workload: register
+# nemesis: gentle

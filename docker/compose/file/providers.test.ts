@@ -15,13 +15,13 @@ const modelWith = (environment: Record<string, unknown>): Model => ({
 test("the address of a provider is listed once, and without its path or its password", () => {
   const model = modelWith({ HOOK_URL: "https://user:tansy-19@hooks.example.com/t/4711" });
 
-  expect(providerVariablesOf(model)).toEqual([{ variable: "HOOK_URL", host: "hooks.example.com", isMail: false }]);
+  expect(providerVariablesOf(model)).toEqual([{ variable: "HOOK_URL", host: "hooks.example.com", outside: null }]);
 });
 
 test("a mail server is told by its bare host, and is led to Minos by x-minos.outside", () => {
-  const providers = providerVariablesOf(modelWith({ SMTP_HOST: "smtp.example.com" }));
+  const providers = providerVariablesOf(modelWith({ SMTP_HOST: "smtp.example.com:2525" }));
 
-  expect(describeProviders(providers).join("\n")).toContain('outside: ["smtp://smtp.example.com:587"]');
+  expect(describeProviders(providers).join("\n")).toContain('outside: ["smtp://smtp.example.com:2525"]');
 });
 
 test.each([

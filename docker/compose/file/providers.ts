@@ -10,8 +10,8 @@ export interface ProviderVariable {
   readonly variable: string;
   /** Only the host is kept, because the rest of an address may hold a secret. */
   readonly host: string;
-  /** Whether the provider gets mail, and not calls of HTTP. */
-  readonly isMail: boolean;
+  /** The entry of `x-minos.outside` that leads its calls to Minos. Null if the variable can take MINOS_SERVICE_URL. */
+  readonly outside: string | null;
 }
 
 /** The variables that hold the address of a host outside of the project. One that several services share is listed once. */
@@ -39,8 +39,12 @@ function addressIn(variable: string, value: string): Omit<ProviderVariable, "var
   const scheme = /^(https?|smtps?):\/\//i.exec(value)?.[1];
   if (scheme === undefined && (!nameOfHost.test(variable) || !/^[\w.-]+(?::\d+)?$/.test(value))) return null;
 
-  const host = orElse("", () => new URL(scheme === undefined ? `http://${value}` : value).hostname);
-  return { host, isMail: /smtp/i.test(scheme ?? variable) };
+  const url = orElse(null, () => new URL(scheme === undefined ? `tcp://${value}` : value));
+  if (url === null) return null;
+
+  const host = url.hostname;
+  if (/smtp|mail/i.test(scheme ?? variable)) return { host, outside: `smtp://${host}:${url.port || "PORT"}` };
+  return { host, outside: scheme === undefined ? `http://${host}:${url.port || "PORT"}` : null };
 }
 
 /** The names under which the services of the project reach each other. */
@@ -58,10 +62,15 @@ const isOutside = (host: string, ownHosts: ReadonlySet<unknown>): boolean =>
 
 /** The lines by which `minos init` points these variables out, and says how their calls reach Minos. */
 export function describeProviders(providers: readonly ProviderVariable[]): readonly string[] {
-  return providers.flatMap(({ variable, host, isMail }) => [
-    `provider ${variable} seems to name an outside provider, ${host}.`,
-    ...(isMail
-      ? ["         So that Minos gets its mail, list its address in x-minos.outside, as in:", `           outside: ["smtp://${host}:587"]`]
-      : ["         So that Minos gets its calls, write in your compose file:", `           ${variable}: \${MINOS_SERVICE_URL:-ITS_PRESENT_VALUE}`]),
-  ]);
+  return providers.flatMap(({ variable, host, outside }) => {
+    const [place, line] =
+      outside === null
+        ? ["the environment of its services", `${variable}: \${MINOS_SERVICE_URL}`]
+        : ["x-minos", `outside: ["${outside}"]`];
+    return [
+      `provider ${variable} seems to name an outside provider, ${host}.`,
+      `         So that Minos gets those calls, add this to ${place} in compose.minos.yml:`,
+      `           ${line}`,
+    ];
+  });
 }

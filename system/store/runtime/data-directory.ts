@@ -33,7 +33,7 @@ export interface OpenedDirectory {
 
 /** The content of `node.json`. */
 interface NodeRecord extends Owner {
-  readonly format: "minos-results";
+  readonly format: "minos-store";
   readonly version: 1;
   readonly identity: string;
   /** A random number that enters every checksum of the write-ahead log (see `wal-format.ts`). */
@@ -60,7 +60,7 @@ export function openDataDirectory(directory: string, owner: Owner): OpenedDirect
   if (record === null) {
     if (hasLog) throw new DataDirectoryError("there is a write-ahead log but no node.json");
     const salt = randomBytes(4).readUInt32LE(0);
-    record = { format: "minos-results", version: 1, ...owner, identity: randomUUID(), salt, incarnation: 0 };
+    record = { format: "minos-store", version: 1, ...owner, identity: randomUUID(), salt, incarnation: 0 };
     writeRecord(directory, record);
   } else {
     checkOwner(record, owner);

@@ -36,7 +36,7 @@ async function bindNameOf(directory: string): Promise<void> {
   // The name is made of the directory's device and inode. The directory is left open, so that no other directory can
   // get the same inode number. The leading zero byte makes the name abstract: it is no file, and ends with the process.
   const { dev, ino } = fs.fstatSync(fs.openSync(directory, "r"), { bigint: true });
-  const name = `\0minos-results-${dev}-${ino}`.padEnd(socketNameBytes, "-");
+  const name = `\0minos-store-${dev}-${ino}`.padEnd(socketNameBytes, "-");
   const server = net.createServer((socket) => socket.destroy());
   await once(server.listen(name).unref(), "listening");
 }
