@@ -17,10 +17,7 @@ test("a new folder gets the whole scaffold, and the steps that run it", async ()
 test("in a project of the user's own, package.json stays and Minos is added to it", async () => {
   const { cwd, minos } = folderWith({ "package.json": "{}" });
   const written = documentOf(await minos("init", "--json"));
-  expect(written["next"]).toEqual([
-    `npm install --save-dev ${resolve(".")}`,
-    "npx --no-install minos run",
-  ]);
+  expect(written["next"]).toEqual([`npm install --save-dev ${resolve(".")}`, "npx --no-install minos run"]);
   expect(readFileSync(join(cwd, "package.json"), "utf8")).toBe("{}");
 });
 

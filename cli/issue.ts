@@ -12,15 +12,7 @@ import { archivedPlan, archiveOf, modeOf, type Archive, type StoredReport } from
 import { envFileLine, packageInfo, writeAtomically, UsageError } from "../common/index.js";
 import { processFolder } from "../cluster/index.js";
 import { hideInFile, keepReadable, privatePartsOf } from "../history/index.js";
-import {
-  withContext,
-  checkCommand,
-  codeOf,
-  isModule,
-  parseSettingPairs,
-  sourceOf,
-  type Asked,
-} from "../plan/index.js";
+import { withContext, checkCommand, codeOf, isModule, parseSettingPairs, sourceOf, type Asked } from "../plan/index.js";
 import { issueParagraphs, markdownList, systemOfPlan, writeReport, type ReportInput } from "../reports/index.js";
 import { maskLogs, quoted, runDirectoryAt, throughNpx, type Environment, type Plan } from "../run/index.js";
 import type { Terminal } from "./terminal.js";

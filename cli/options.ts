@@ -62,7 +62,10 @@ export function assertResultsFolder(path: string): void {
 }
 
 export const resultsOption = (): Option =>
-  new Option("--results <folder>", "The folder in which Minos keeps its runs.").default(defaultResultsFolder, defaultResultsFolder);
+  new Option("--results <folder>", "The folder in which Minos keeps its runs.").default(
+    defaultResultsFolder,
+    defaultResultsFolder,
+  );
 
 export const jobOption = (): Option =>
   new Option(

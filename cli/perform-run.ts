@@ -9,7 +9,6 @@ import {
   exitCodeOf,
   orDamage,
   progressLine,
-  quoted,
   readStoredHistory,
   runWith,
   readJsonLines,

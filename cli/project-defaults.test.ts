@@ -110,7 +110,10 @@ test("a command names the fields that it does not use", async () => {
 
 test("--set does not hide the settings of a stranger's plan from the check for its code", async () => {
   const own = { compose: "c.yml", client: "./client" };
-  const files = { "minos.yaml": JSON.stringify(own), "download/plan.json": JSON.stringify({ ...own, settings: "B=2" }) };
+  const files = {
+    "minos.yaml": JSON.stringify(own),
+    "download/plan.json": JSON.stringify({ ...own, settings: "B=2" }),
+  };
 
   const { err } = await folderWith(files).minos("run", "--plan", "download/plan.json", "--set", "A=1");
 

@@ -39,7 +39,7 @@ export const addProjectDefaults: Register = (command, { terminal }) => {
 function defaultsFor(command: Command, terminal: Terminal): OptionValues {
   const { plan, client, mutant } = command.opts<Flags>();
   if (!existsSync(projectFile)) {
-    if (client === undefined && otherSubjectOf(command, {}) === undefined) assertNoProjectAbove();
+    if (client === undefined) assertNoProjectAbove(command);
     return {};
   }
 
@@ -70,9 +70,9 @@ function otherSubjectOf(command: Command, project: OptionValues): string | undef
 }
 
 /** The paths in a project file begin in its own folder. From below it, a bare command would test the included store. */
-function assertNoProjectAbove(): void {
+function assertNoProjectAbove(command: Command): void {
   const folder = [...upwards(dirname(process.cwd()))].find((above) => existsSync(join(above, projectFile)));
-  if (folder === undefined) return;
+  if (folder === undefined || otherSubjectOf(command, {}) !== undefined) return;
 
   throw new UsageError(
     `this folder has no ${projectFile}, but one above it has`,

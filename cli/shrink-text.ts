@@ -7,7 +7,7 @@ import { groupBy } from "../checker/index.js";
 import { formatDuration, plural } from "../common/index.js";
 import { describeFault, type Fault } from "../nemesis/index.js";
 import { commandOnFile } from "../plan/index.js";
-import { classesOfSignature, describeSymptoms, quoted } from "../run/index.js";
+import { classesOfSignature, describeSymptoms } from "../run/index.js";
 import { folded, labelled } from "./labelled.js";
 import { fromHere } from "./perform-run.js";
 
@@ -33,8 +33,7 @@ export function shrinkDocument(find: Find, shrunk: ShrunkRun) {
   const { best, measurement, measuring, attempts, symptoms } = shrunk;
   const lastTrial = trialsOf(best).at(-1);
   const countOf = (end: string): number => measuring.filter((attempt) => attempt.end === end).length;
-  const commandFor = (command: string, path: string): string =>
-    commandOnFile(`minos ${command}`, fromHere(path), plan);
+  const commandFor = (command: string, path: string): string => commandOnFile(`minos ${command}`, fromHere(path), plan);
 
   return {
     run: folder,

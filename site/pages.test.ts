@@ -31,7 +31,7 @@ test("the sidebar has every page of docs/", () => {
 
 test.each<[claim: string, page: string, href: string, target: Target]>([
   ["another page stays", "docs/ci.md", "hunt.md#trials", { kind: "page", href: "hunt.md#trials" }],
-  ["README leads home", "docs/ci.md", "../README.md#install", { kind: "page", href: "../index.md#try-it" }],
+  ["README leads home", "docs/ci.md", "../README.md#install", { kind: "page", href: "../index.md#install" }],
   ["the index leads to its folder's page", "docs/ci.md", "README.md", { kind: "page", href: "index.md" }],
   ["another site stays", "README.md", "https://etcd.io/", { kind: "page", href: "https://etcd.io/" }],
   ["a report is a sample", "docs/start.md#sample-reports", "samples/payments.html", { kind: "sample" }],

@@ -130,7 +130,9 @@ export const generatedDocs: Readonly<Record<string, () => string>> = {
   "CONTRIBUTING.md": () =>
     filled("CONTRIBUTING.md", { example: `\`\`\`js\n${readFileSync("examples/library/own-check.mjs", "utf8")}\`\`\`` }),
   "system/faults.json": faultsJson,
-  ...Object.fromEntries(Object.entries(movedPages).map(([name, place]) => [`docs/${name}`, () => forwardingPage(place)])),
+  ...Object.fromEntries(
+    Object.entries(movedPages).map(([name, place]) => [`docs/${name}`, () => forwardingPage(place)]),
+  ),
   ...Object.fromEntries((await catalogue()).map((entry) => [`system/${entry.name}/README.md`, () => readmeOf(entry)])),
 };
 

@@ -14,7 +14,7 @@ import {
 } from "../../campaign/index.js";
 import { formatDuration, plural } from "../../common/index.js";
 import { commandOnFile, assertNoCode } from "../../plan/index.js";
-import { exitCodeOf, exitCodes, quoted, type ExitCode, type Plan } from "../../run/index.js";
+import { exitCodeOf, exitCodes, type ExitCode, type Plan } from "../../run/index.js";
 import { interruptible } from "../interrupt.js";
 import { folded, labelled } from "../labelled.js";
 import { fromHere } from "../perform-run.js";

@@ -69,7 +69,10 @@ export async function upgradeStepsOf(system: System, wanted: string | undefined)
       steps.push(step);
     } catch (error) {
       const hint = error instanceof UsageError ? error.hint : null;
-      throw new UsageError(`--upgrade-to ${target}: ${messageOf(error)}`, hint ?? "see docs/systems.md#test-a-rolling-upgrade");
+      throw new UsageError(
+        `--upgrade-to ${target}: ${messageOf(error)}`,
+        hint ?? "see docs/systems.md#test-a-rolling-upgrade",
+      );
     }
   }
   return steps;

@@ -76,7 +76,10 @@ export async function writeRoles(
   const mockLines = mocks.map((name) => `outside  Minos will record and disturb the calls to ${name}`);
   const lacksBound = testsEffects === true && recoveryBound === undefined;
   const boundLines = lacksBound
-    ? [`set      recovery_bound in ${path} to the time that an effect may`, "         take after a fault. Without it, Minos calls no effect lost."]
+    ? [
+        `set      recovery_bound in ${path} to the time that an effect may`,
+        "         take after a fault. Without it, Minos calls no effect lost.",
+      ]
     : [];
   return [...describeRoles(roles), ...mockLines, ...providers, ...boundLines, `wrote    ${path}`];
 }

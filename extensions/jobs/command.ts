@@ -9,7 +9,7 @@ import { Argument, type Command } from "commander";
 import { UnsupportedFault } from "../../cluster/index.js";
 import { engineNames, jobOf, textFor, type EngineName, type JobRequest } from "./engines.js";
 import { readCampaign, realHuntOf } from "../../campaign/index.js";
-import { givenOptions, needsOf, prepareRun, sourceOf, type PlanRequest , projectFile } from "../../plan/index.js";
+import { givenOptions, needsOf, prepareRun, sourceOf, type PlanRequest, projectFile } from "../../plan/index.js";
 import { UsageError } from "../../common/index.js";
 import {
   durationOption,
@@ -125,7 +125,10 @@ function parseWorkerArguments(session: Session, name: "hunt" | "campaign", args:
     command.setOptionValue("requireSystem", true);
     const isNamed = ["system", "program", "compose", "kubernetes"].some((flag) => command.getOptionValue(flag));
     if (name === "hunt" && !isNamed)
-      throw new UsageError(`the workers of a job do not get ${projectFile}`, "name the system after --, as in: -- --system etcd");
+      throw new UsageError(
+        `the workers of a job do not get ${projectFile}`,
+        "name the system after --, as in: -- --system etcd",
+      );
   }
   return command;
 }

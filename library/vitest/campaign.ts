@@ -14,7 +14,7 @@ import {
   type RunSummary,
 } from "../../campaign/index.js";
 import { commandOnFile, readPlanFields } from "../../plan/index.js";
-import { asTyped, exitCodes, quoted } from "../../run/index.js";
+import { asTyped, exitCodes } from "../../run/index.js";
 import { parseDuration } from "../../common/index.js";
 import { scratchFolder } from "../../cluster/index.js";
 import { attachmentLines, type RunAttachment } from "./attach.js";

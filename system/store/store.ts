@@ -109,7 +109,10 @@ function nodeSettingsOf(userSettings = ""): string {
     parseSettings(settings);
   } catch (error) {
     const defaults = settingsHelp.map((setting) => `${setting.name}=${setting.usual}`).join(",");
-    throw new UsageError(`--set: ${messageOf(error)}`, `a node's defaults are ${defaults} (docs/systems.md#the-included-store)`);
+    throw new UsageError(
+      `--set: ${messageOf(error)}`,
+      `a node's defaults are ${defaults} (docs/systems.md#the-included-store)`,
+    );
   }
   return settings;
 }

@@ -6,7 +6,7 @@
 import { dirname } from "node:path";
 import { formatDuration, plural, UsageError } from "../../../common/index.js";
 import { commandOnFile, flagsOfKnownBad, withKnownBad, withRelativePaths } from "../../../plan/index.js";
-import { canBeParked, classesOfSignature, quoted, type Plan } from "../../../run/index.js";
+import { canBeParked, classesOfSignature, type Plan } from "../../../run/index.js";
 import { kindOfRun } from "../../batch/account.js";
 import { hasFailure, readRepro, type StoredRepro } from "../repro.js";
 import { planFileFor } from "../trials/candidate.js";

@@ -2,7 +2,7 @@
 // cases for JUnit, SARIF and GitHub. The output leads with the worst result, and then lists the other checks that did
 // not pass.
 import { dirname } from "node:path";
-import { combineExitCodes, exitCodes, quoted, type ExitCode } from "../../../run/index.js";
+import { combineExitCodes, exitCodes, type ExitCode } from "../../../run/index.js";
 import { plural } from "../../../common/index.js";
 import { commandOnFile } from "../../../plan/index.js";
 import { adviceForSuspects, oneLine, type Case, type Results } from "../../results/results.js";

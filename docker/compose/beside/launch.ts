@@ -119,7 +119,8 @@ function createContainer(
   };
   const create = () => docker.createContainer(options);
   return callEngine("create the container of Minos", create, startTimeout).catch((error: Error) => {
-    const hint = "the engine must have the image, and see your project at its own path (docs/compose.md#what-is-mounted)";
+    const hint =
+      "the engine must have the image, and see your project at its own path (docs/compose.md#what-is-mounted)";
     throw new ClusterError(error.message, hint);
   });
 }

@@ -44,7 +44,9 @@ export async function imageFor(
   const reason = await whyInImage(needs);
   if (reason === null) return null;
 
-  terminal.err(`Minos runs in its image beside the Docker engine, because ${reason} (docs/compose.md#run-wherever-docker-runs)`);
+  terminal.err(
+    `Minos runs in its image beside the Docker engine, because ${reason} (docs/compose.md#run-wherever-docker-runs)`,
+  );
   const image = await interruptible(terminal, null, (signal) =>
     imageOfMinos(signal, terminal.err).catch((error: unknown) => {
       throw signal.aborted ? new Interrupted() : error;

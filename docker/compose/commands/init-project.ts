@@ -68,9 +68,7 @@ export function composeSetup(compose: string, flags: ProjectFlags, path: string)
     likelyTest: "effects",
     runsInImageOnMac: true,
   });
-  const workflow = language
-    ? [[join(".github", "workflows", "minos.yml"), workflowOf(language)] as const]
-    : [];
+  const workflow = language ? [[join(".github", "workflows", "minos.yml"), workflowOf(language)] as const] : [];
 
   return {
     ...setup,
@@ -162,7 +160,9 @@ function installSteps(directory: string): readonly string[] {
 }
 
 /** The text of a workflow for GitHub Actions that tests the compose file. */
-const workflowOf = ({ setUp }: Language): string => `# Repeats the regressions, and hunts for new bugs in the system of minos.yaml.
+const workflowOf = ({
+  setUp,
+}: Language): string => `# Repeats the regressions, and hunts for new bugs in the system of minos.yaml.
 name: minos
 on: pull_request
 permissions:

@@ -8,7 +8,10 @@ export const subjects = {
   store: { description: "a store: each read returns what was written", guide: "own-system.md" },
   effects: { description: "each payment, mail or job takes effect once, or at least once", guide: "applications.md" },
   election: { description: "only one instance leads, or holds a lock", guide: "applications.md#elections-and-locks" },
-  rule: { description: "a rule of your own, such as that no seat is sold twice", guide: "applications.md#a-rule-of-your-own" },
+  rule: {
+    description: "a rule of your own, such as that no seat is sold twice",
+    guide: "applications.md#a-rule-of-your-own",
+  },
 } as const;
 
 export type Subject = keyof typeof subjects;

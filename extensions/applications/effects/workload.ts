@@ -61,7 +61,11 @@ const table = [
     "how often each accepted id has its effect: `exactly-once`, `at-least-once` or `at-most-once`",
   ),
   flag("ordered", false, "whether the effects of one key come in the order of their submits"),
-  flag("exclusive", false, "whether only [one job of a key](applications.md#one-job-of-a-key-at-a-time) runs at a time"),
+  flag(
+    "exclusive",
+    false,
+    "whether only [one job of a key](applications.md#one-job-of-a-key-at-a-time) runs at a time",
+  ),
   flag("resubmit", false, "whether Minos may submit an id again after an indeterminate answer"),
   ...providerOptions,
   ...shapeOptions,

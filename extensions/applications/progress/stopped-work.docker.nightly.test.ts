@@ -48,6 +48,8 @@ await describeWithCompose("stopped work", () => {
 
     expect(code).toBe(2);
     expect(unknown[0]).toMatchObject({ cause: "overdue", suspected: { class: "stopped schedule" } });
-    expect(unknown[0]?.advice).toMatch(/^to make this a violation, promise at least once, [^,]*\(docs\/applications.md#[\w-]+\)$/);
+    expect(unknown[0]?.advice).toMatch(
+      /^to make this a violation, promise at least once, [^,]*\(docs\/applications.md#[\w-]+\)$/,
+    );
   });
 });

@@ -22,7 +22,6 @@ import { UsageError } from "../../../common/index.js";
 import {
   assertNotOutdated,
   makeFolder,
-  quoted,
   readJson,
   run as runTest,
   signatureOf,

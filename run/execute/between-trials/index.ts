@@ -11,8 +11,7 @@ export type Obstacle = Pick<SkippedCheck, "because" | "advice">;
 
 export const nextFaultWasDue: Obstacle = {
   because: "the fixed time of the next fault had come",
-  advice:
-    "leave more time between the faults of the plan, or give them no fixed times (docs/faults.md#trials)",
+  advice: "leave more time between the faults of the plan, or give them no fixed times (docs/faults.md#trials)",
 };
 export const needNotRecover: Obstacle = { because: "the system does not promise to recover from its faults" };
 
