@@ -204,7 +204,7 @@ const cases: Record<Exclude<StandardCause, "missing-extension">, Case> = {
     /n2 got \d+ operations; \d+ ended with "not the leader"/,
     /onlyLeaderServes/,
   ],
-  "unknown-outcomes": [
+  "indeterminate-operations": [
     failing(
       (_, at) => inLoad(at) && at % 3 === 0,
       () => "connection refused",

@@ -13,7 +13,7 @@ import { runnerAsLimit } from "./strength/diagnosis.js";
 
 /** What no verdict on a recorded history can cover, because Minos did not watch the run. */
 export const limitationsOfHistories: readonly string[] = [
-  "A recorded history shows only what its clients saw. Which faults there were, and whether the system was disturbed at all, is unknown.",
+  "A recorded history shows only what its clients saw. Which faults there were, and whether the system was disturbed at all, is not known.",
   "Nothing is said about keys, nodes and times that the history does not contain.",
 ];
 

@@ -38,5 +38,5 @@ for line in sys.stdin:
     request = json.loads(line)
     try: answer = {"ok": perform(request)}
     except ConnectionRefusedError as error: answer = {"fail": str(error)}  # Nothing was sent.
-    except Exception as error: answer = {"unknown": repr(error)}
+    except Exception as error: answer = {"info": repr(error)}
     print(json.dumps({"id": request["id"], **answer}), flush=True)

@@ -62,7 +62,7 @@ function talk({ language, source, command }: Scaffold, change: (text: string) =>
 }
 
 const scaffolds = isNightly ? [python, go] : [python];
-const described = { id: 0, ok: { functions: ["get", "put"], routes: false, settings: [] } };
+const described = { id: 0, ok: { protocol: 2, functions: ["get", "put"], routes: false, settings: [] } };
 
 test.each(scaffolds)("the client in $language names what to fill in, and answers no operation before", (scaffold) => {
   const { answers, stderr } = talk(scaffold, (text) => text);
@@ -81,7 +81,7 @@ test.each(scaffolds)("the client in $language fails a write only if it found no 
     described,
     { id: 1, ok: null },
     { id: 2, ok: null },
-    { id: 3, unknown: expect.any(String) as unknown },
+    { id: 3, info: expect.any(String) as unknown },
     { id: 4, fail: expect.stringContaining("not sent") as unknown },
     { id: 5, ok: null },
     { id: 6, ok: 3 },

@@ -352,7 +352,7 @@ const standardCauses = {
       "node, or declare `only_leader_serves` in a client or `onlyLeaderServes` in a module; " +
       "if the node takes no clients, leave it out of `x-minos.serve`",
   },
-  "unknown-outcomes": {
+  "indeterminate-operations": {
     owner: "setup",
     code: "weak",
     meaning:

@@ -39,7 +39,7 @@ const symptoms: ReadonlySet<Cause> = new Set([
   "faults-tested-nothing",
   "function-fails",
   "node-serves-little",
-  "unknown-outcomes",
+  "indeterminate-operations",
   "final-reads-missing",
   "keys-untouched",
   "no-observation",
@@ -205,7 +205,7 @@ function causesBehind(reasons: readonly UnknownReason[], run: PackedRun, outages
   return [
     starvation,
     diagnoseLongOutages(outages, code) ?? diagnoseErrors(history, outages, code),
-    causes.has("unknown-outcomes") && !isExplained ? diagnoseIndeterminate(history) : null,
+    causes.has("indeterminate-operations") && !isExplained ? diagnoseIndeterminate(history) : null,
     diagnoseDroppedOperations(history, code),
   ].filter((reason) => reason !== null);
 }

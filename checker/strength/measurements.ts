@@ -274,7 +274,7 @@ export function contendedTransactions(history: History): number {
 export type Diagnosis = readonly [cause: Cause, evidence?: string];
 
 export const whyIndeterminate = ({ history, outages = noOutages }: MeasuredRun): Diagnosis => [
-  "unknown-outcomes",
+  "indeterminate-operations",
   withCommonestError(history.where((index) => history.outcome(index) === "info" && !outages.excused.has(index))),
 ];
 

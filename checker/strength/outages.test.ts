@@ -106,7 +106,7 @@ test.each<[string, Case]>([
     { ...application, faults: fault("kill", "relay"), timesOut: (call) => during(call) && call.atS % 0.5 > 0.2 },
   ],
 ])("time-outs count against a run if %s", (_, run) => {
-  expect(judged(run).unknown.map(({ cause }) => cause)).toContain("unknown-outcomes");
+  expect(judged(run).unknown.map(({ cause }) => cause)).toContain("indeterminate-operations");
 });
 
 const pausedUntil = (untilS: number): Case => ({
@@ -126,7 +126,7 @@ test("nothing is excused in a run that had hardly any time with a quorum", () =>
   expect([owner, ...unknown.map(({ cause }) => cause)]).toEqual([
     "setup",
     "no-quorum",
-    "unknown-outcomes",
+    "indeterminate-operations",
     "too-short",
   ]);
 });

@@ -307,7 +307,7 @@ test("advice for a compose file and a client command names their settings, and n
       verdict: { violations: [], unknown: [passedBy] },
     }),
   );
-  for (const fragment of ["x-minos.boot_timeout", "routes", "answer `unknown`", "has no `status`"])
+  for (const fragment of ["x-minos.boot_timeout", "routes", "answer `info`", "has no `status`"])
     expect(text).toContain(fragment);
   expect(text).not.toMatch(/timing\.|`info`|`connect`|`invoke`/);
 });

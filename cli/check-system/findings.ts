@@ -295,8 +295,7 @@ function* clientFindings(observed: Observed): Generator<Finding> {
     if (kind === null || first === undefined) continue;
 
     const count = errors.reduce((sum, error) => sum + error.count, 0);
-    const outcome = first.outcome === "info" ? advice.indeterminateOutcome : first.outcome;
-    yield wrong(`${first.reason} (${times(count)}, taken as ${outcome})`, adviceByKind[kind]);
+    yield wrong(`${first.reason} (${times(count)}, taken as ${first.outcome})`, adviceByKind[kind]);
   }
 
   yield* outcomeFindings(observed);
@@ -327,7 +326,7 @@ function* outcomeFindings({
     const failed = involved.find((operation) => operation?.outcome === "fail");
     yield misleading(
       `an operation that the client called failed took effect: ${violation.message}`,
-      `answer \`${advice.indeterminateOutcome}\` for ${failed?.error == null ? "this operation" : `\`${failed.error}\``}, unless the system has a bug: \`fail\` promises that the operation did not happen`,
+      `answer \`info\` for ${failed?.error == null ? "this operation" : `\`${failed.error}\``}, unless the system has a bug: \`fail\` promises that the operation did not happen`,
     );
   }
 
@@ -339,7 +338,7 @@ function* outcomeFindings({
   if (first !== undefined && failedButApplied.length === 0)
     yield risky(
       `${plural(uncertain.length, "write")} ended in \`fail\` with an error such as \`${first.error}\``,
-      `that is right only if the error came before the write itself or its commit was sent; put "${notSent}" into such an error. Otherwise answer \`${advice.indeterminateOutcome}\`, because the system may still carry the write out`,
+      `that is right only if the error came before the write itself or its commit was sent; put "${notSent}" into such an error. Otherwise answer \`info\`, because the system may still carry the write out`,
     );
 
   const malformed = unknown.find(({ code }) => code === "malformed");
@@ -347,8 +346,8 @@ function* outcomeFindings({
     yield misleading(`the answers do not fit the model: ${malformed.message}`, advice.malformedAnswers);
   if (!writes.some(({ outcome }) => outcome === "info"))
     yield unused(
-      `no write was indeterminate (\`${advice.indeterminateOutcome}\`), though nodes were stopped`,
-      `check whether the client answers \`${advice.indeterminateOutcome}\` when its connection ends in mid-request, and whether it sends requests again by itself`,
+      "no write was indeterminate (`info`), though nodes were stopped",
+      "check whether the client answers `info` when its connection ends in mid-request, and whether it sends requests again by itself",
     );
   if (!operations.some(({ outcome }) => outcome === "fail"))
     yield unused(

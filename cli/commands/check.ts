@@ -117,7 +117,7 @@ function documentOf(checked: Checked, asked: Asked): Readonly<Record<string, unk
 const adviceForFiles: Partial<Record<Cause, string>> = {
   "checker-limit": "raise the limit that ran out: --checker-time, --checker-memory, --configurations or NODE_OPTIONS",
   "final-reads-missing": "end the test with final reads or a drain, and repeat each until it succeeds",
-  "unknown-outcomes": "record an operation as fail where it cannot have happened, or let the clients wait longer",
+  "indeterminate-operations": "record an operation as fail where it cannot have happened, or let the clients wait longer",
 };
 
 /** Prints how the file was interpreted, its verdict, and commands for other interpretations than `asked`. */

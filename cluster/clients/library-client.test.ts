@@ -62,7 +62,7 @@ test.each([
   expect(connection.perform).toHaveBeenCalledOnce();
 });
 
-test("a write without an answer is unknown, and its connection is closed", async () => {
+test("a write without an answer is indeterminate, and its connection is closed", async () => {
   const { invoke, connection, hooks } = clientThat(never);
   expect(await inVirtualTime(invoke("put", 1))).toEqual({ outcome: "info", error: "timeout" });
   expect(connection.close).toHaveBeenCalledOnce();
@@ -85,7 +85,7 @@ test("a connection that opens too late sends nothing for the failed write, but s
   expect(open).toHaveBeenCalledOnce();
 });
 
-test("closing the client ends a pending write as unknown", async () => {
+test("closing the client ends a pending write as indeterminate", async () => {
   const { client, invoke, connection } = clientThat(never);
   const pending = invoke();
   await eventually(() => connection.perform.mock.calls.length > 0);

@@ -33,7 +33,7 @@ for line in sys.stdin:
             connection.request("GET", f"/{request['key']}" + (f"/{request['input']}" if request["f"] == "put" else ""))
             answer = {"ok": json.load(connection.getresponse())}
     except Exception as error:
-        answer = {"unknown": str(error)}
+        answer = {"info": str(error)}
     print(json.dumps({"id": request["id"], **answer}), flush=True)
 `;
 

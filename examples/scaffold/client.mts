@@ -18,7 +18,7 @@ export class ToyClient implements Client {
    * Performs one operation. Verdicts are only as reliable as its outcome:
    * - `ok`: it was answered.
    * - `fail`: it certainly did not happen.
-   * - `info`: unknown, as after a timeout or any other error. Minos then replaces this client.
+   * - `info`: it may have happened, as after a timeout or any other error. Minos then replaces this client.
    */
   async invoke({ function: name, key, input, timeoutMs }: ClientInvocation, hooks: ClientHooks): Promise<ClientAnswer> {
     let isSent = false;

@@ -50,7 +50,7 @@ export const clientFaults = [
       ),
     },
     description:
-      "Lets each client of the target die once, soon after it has sent a request. The outcome of that request is unknown, and a new client takes the dead one's place. With `within_ms`, the clients die one after another, each at a random moment of a write. If the clients choose their nodes themselves, or if the target has no clients, the fault hits all clients.",
+      "Lets each client of the target die once, soon after it has sent a request. That request stays indeterminate, and a new client takes the dead one's place. With `within_ms`, the clients die one after another, each at a random moment of a write. If the clients choose their nodes themselves, or if the target has no clients, the fault hits all clients.",
     confirmedOn: "at least one client of each target has died during an operation",
     confirmedOff:
       "a new client has got an answer, and so has each other one that has made a call. With `within_ms`, Minos does not wait for that",

@@ -6,7 +6,6 @@ import type { SetupAdvice } from "../../run/index.js";
 /** The advice for a system that a module describes (docs/system-module.md). */
 export const moduleAdvice: SetupAdvice = {
   subject: "the description",
-  indeterminateOutcome: "info",
   neverAnswered: "correct the client; if only the leader answers requests, set `onlyLeaderServes`",
   answeredWhileDown:
     "let the client connect only to the address that `connect` gets; if its library switches to other nodes by itself, set `clientsRoute`",
@@ -38,7 +37,6 @@ export const moduleAdvice: SetupAdvice = {
 /** The advice that differs from `moduleAdvice` if the client is a command (docs/clients.md). */
 export const commandAdvice: Partial<SetupAdvice> = {
   subject: "the setup",
-  indeterminateOutcome: "unknown",
   neverAnswered:
     'correct the client; if only a leader serves, declare `"only_leader_serves": true`, or let the client find it and declare `"routes": true`',
   answeredWhileDown:

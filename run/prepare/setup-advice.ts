@@ -4,8 +4,6 @@
 export interface SetupAdvice {
   /** What the messages call the thing that the user has to correct, such as "the description" for a module. */
   readonly subject: string;
-  /** The word with which the user's client says that an outcome is indeterminate. */
-  readonly indeterminateOutcome: string;
 
   /** The advice if no operation through some node was ever answered. */
   readonly neverAnswered: string;

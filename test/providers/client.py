@@ -20,5 +20,5 @@ for line in sys.stdin:
         else:
             urlopen(f"{api}/{request['input']}", b"", 2).read()
     except Exception as error:
-        answer = {"unknown": str(error)}
+        answer = {"info": str(error)}
     print(json.dumps({"id": request["id"], **answer}), flush=True)

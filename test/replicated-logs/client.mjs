@@ -24,7 +24,7 @@ async function answerTo({ f, key, input, session_token, node, nodes, ports, time
     const { output, token } = await connection.ask({ f, key, input, token: session_token });
     return { ok: output, session_token: token };
   } catch ({ message }) {
-    return message.startsWith("refused") ? { fail: message } : { unknown: message };
+    return message.startsWith("refused") ? { fail: message } : { info: message };
   }
 }
 

@@ -26,7 +26,7 @@ for await (const line of createInterface({ input: process.stdin })) {
     (error) => {
       connection?.close();
       connection = null;
-      return { unknown: String(error) };
+      return { info: String(error) };
     },
   );
   console.log(JSON.stringify({ id: request.id, ...answer }));

@@ -76,7 +76,7 @@ export class CommandClient implements Client {
     this.#connection = {};
     if (reply.kind === "silence") return { outcome: "info", error: timedOut(limitMs) };
     // An indeterminate read is recorded as `fail`, because it has changed nothing in any case.
-    const hasNoEffect = reply.kind === "fail" || (reply.kind === "unknown" && outputs.isRead(request));
+    const hasNoEffect = reply.kind === "fail" || (reply.kind === "info" && outputs.isRead(request));
     return { outcome: hasNoEffect ? "fail" : "info", error: reply.error };
   }
 }

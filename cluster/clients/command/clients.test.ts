@@ -69,11 +69,12 @@ describe("an operation", () => {
   test.each<[string, JsonValue, object, string, readonly string[]]>([
     ["get", null, { ok: 7 }, "ok", ["called", "returned"]],
     ["put", 7, { fail: "no" }, "fail", ["called", "returned"]],
-    ["put", 7, { unknown: "lost" }, "info", ["called"]],
-    ["get", null, { unknown: "lost" }, "fail", ["called"]],
-    ["dequeue", null, { unknown: "lost" }, "info", ["called"]],
-    ["transaction", [["r", "k1", null]], { unknown: "lost" }, "fail", ["called"]],
-    ["transaction", [["w", "k1", 1]], { unknown: "lost" }, "info", ["called"]],
+    ["put", 7, { info: "lost" }, "info", ["called"]],
+    ["put", 7, { unknown: "the former spelling of info" }, "info", ["called"]],
+    ["get", null, { info: "lost" }, "fail", ["called"]],
+    ["dequeue", null, { info: "lost" }, "info", ["called"]],
+    ["transaction", [["r", "k1", null]], { info: "lost" }, "fail", ["called"]],
+    ["transaction", [["w", "k1", 1]], { info: "lost" }, "info", ["called"]],
   ])("%s %j with the answer %j is %s", async (name, input, answer, outcome, stamps) => {
     const { client, events } = await serving(() => answer);
     expect(await perform(client, name, input)).toMatchObject({ outcome, stamps });
@@ -96,7 +97,7 @@ describe("an operation", () => {
     ["cas", { expected: 1, new: 2 }, { ok: true }, 'cas answers "ok":{"status"'],
     ["transaction", [["r", "k1", null]], { ok: [3] }, 'no answer to the step ["r","k1",null]'],
     ["transaction", [["r", "k1", null]], { ok: null }, "answers its 1 step,"],
-  ])("%s %j with the answer %j is unknown, and ends the run", async (name, input, answer, message) => {
+  ])("%s %j with the answer %j is indeterminate, and ends the run", async (name, input, answer, message) => {
     const { client, events } = await serving(() => answer);
     const { outcome, error } = await perform(client, name, input);
     expect([outcome, brokenContractIn(error ?? "")]).toEqual(["info", "answered"]);
@@ -127,7 +128,7 @@ describe("an operation", () => {
   });
 
   if (isNightly)
-    test("with a line that never ends is unknown", async () => {
+    test("with a line that never ends is indeterminate", async () => {
       const { client } = await serving((_, process) => (process.print("x".repeat(2 ** 24 + 1)), null));
       expect((await perform(client, "get")).error).toMatch(
         /^the client answered `x{120}…`, which goes on for over 16 MiB/,
@@ -140,7 +141,7 @@ describe("an operation", () => {
     expect(events).toMatchObject([{ detail: expect.stringContaining("no request was open"), endsRun: true }]);
   });
 
-  test("whose process exits is unknown, shows its last log lines, and the next one gets a new process", async () => {
+  test("whose process exits is indeterminate, shows its last log lines, and the next one gets a new process", async () => {
     const { client, events, directory } = await serving(({ key }, process) =>
       key === "k1" ? (process.exit(1, "Traceback\nKeyError: 'x'\n"), null) : undefined,
     );
@@ -155,7 +156,7 @@ describe("an operation", () => {
   test("fails without a call while no process opens", async () => {
     let isDown = false;
     const { clients, setUp, processes } = clientsOf(({ f }) =>
-      isDown && f === "open" ? { unknown: "down" } : undefined,
+      isDown && f === "open" ? { info: "down" } : undefined,
     );
     await setUp();
     isDown = true;
@@ -225,7 +226,7 @@ describe("a process", () => {
     const { clients, setUp } = clientsOf(({ f }) => (f === "open" ? answer : undefined));
     await setUp();
     const put = async () => (await perform(await clients.connect(n1), "put", 1)).error;
-    answer = { unknown: "down" };
+    answer = { info: "down" };
     await put();
     await put();
     answer = null;
@@ -251,8 +252,8 @@ describe("a process", () => {
     expect(answers.at(-1)).toMatchObject({ outcome: "fail", error: expect.stringMatching(/are starting/) });
   });
 
-  test("serves one client after another, also after unknown and while clients roam", async () => {
-    const { clients, processes } = await serving(() => ({ unknown: "lost" }));
+  test("serves one client after another, also after info and while clients roam", async () => {
+    const { clients, processes } = await serving(() => ({ info: "lost" }));
     for (const node of [n1, n2, n1, n2, n1]) {
       const client = await clients.connect(node);
       await perform(client, "put", node, node);
@@ -283,7 +284,7 @@ describe("a process", () => {
     expect(withKey(processes, "k1").map(({ isAlive }) => isAlive)).toEqual([true]);
   });
 
-  test("dies with a client that is closed during an operation, which is unknown", async () => {
+  test("dies with a client that is closed during an operation, which is indeterminate", async () => {
     const { client, processes } = await serving(() => (client.close(), null));
     expect((await perform(client, "put", 1)).outcome).toBe("info");
     await eventually(() => withKey(processes, "k1")[0]?.isAlive === false);
@@ -322,7 +323,7 @@ describe("the set-up", () => {
         const left = (failures[f] ?? 0) - 1;
         failures[f] = left;
         if (left < 0) return void succeeded.push(f);
-        return left === 0 ? (process.exit(1), null) : { unknown: "not yet" };
+        return left === 0 ? (process.exit(1), null) : { info: "not yet" };
       },
       { hasSetUp: true },
     );
@@ -332,7 +333,7 @@ describe("the set-up", () => {
   });
 
   test("fails after the boot time with the client's last error, which it shows early", async () => {
-    const { setUp, events } = clientsOf(({ f }) => (f === "open" ? { unknown: "no such host" } : undefined));
+    const { setUp, events } = clientsOf(({ f }) => (f === "open" ? { info: "no such host" } : undefined));
     await expect(setUp()).rejects.toThrow(
       "the system did not serve the client within 60 s: n1, n2: open: no such host",
     );
@@ -393,7 +394,7 @@ describe("a digest", () => {
   });
 
   test("that fails rejects with the client's reason", async () => {
-    const asked = answering({ unknown: "timeout" }).clients.digest(n1);
+    const asked = answering({ info: "timeout" }).clients.digest(n1);
     await expect(inVirtualTime(asked)).rejects.toThrow("timeout");
   });
 

@@ -137,7 +137,7 @@ export class Conversation {
     if (pending !== null && silentMs > 2 * pending.limitMs) this.#abandon(silence(pending, silentMs));
 
     this.#isOver = true;
-    this.#settle({ kind: "unknown", error: "the client was closed" });
+    this.#settle({ kind: "info", error: "the client was closed" });
     this.endInput();
     await within(waitMs, this.ended);
     this.#withProcess((process) => process.kill());

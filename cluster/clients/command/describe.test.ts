@@ -22,7 +22,7 @@ test("a description tells functions from the protocol's own requests, and its pr
   expect(processes).toMatchObject([{ isAlive: false, seen: [{ id: 1, f: "describe" }] }]);
 });
 
-test.each([{ fail: "what?" }, { unknown: "what?" }, { ok: null }])(
+test.each([{ fail: "what?" }, { info: "what?" }, { ok: null }])(
   "the answer %j means get and put, and the user learns that",
   async (answer) => {
     const note = expect.stringContaining("no setup, no status and no routing");
@@ -64,6 +64,19 @@ test.each<[string, Script, string]>([
   await expect(asked).rejects.toThrow(UsageError);
   await expect(asked).rejects.toThrow(message);
   expect(processes.filter(({ isAlive }) => isAlive)).toEqual([]);
+});
+
+test("a rule that does not declare its protocol is refused, because it may compare outcomes with a former word", async () => {
+  const { asked } = ask(() => ({ ok: { functions: ["book", "judge"] } }));
+
+  await expect(asked).rejects.toThrow(UsageError);
+  await expect(asked).rejects.toThrow('may expect the outcome "unknown", which is now called "info"');
+});
+
+test("a rule that declares the protocol 2 is accepted", async () => {
+  const { asked } = ask(() => ({ ok: { protocol: 2, functions: ["book", "judge"] } }));
+
+  expect(await asked).toMatchObject({ functions: ["book"], rule: { draws: false } });
 });
 
 test("a client may compile for a minute", async () => {

@@ -68,6 +68,7 @@ const adminAction = v.strictObject({ on, nodes: v.optional(v.array(v.string())) 
 const answerSchema = v.nullable(
   v.strictObject(
     {
+      protocol: v.optional(v.literal(2, "expected 2")),
       functions: v.nullish(v.array(name), ["get", "put"]),
       reads: v.nullish(v.array(name), []),
       routes: v.nullish(v.boolean(), false),
@@ -99,7 +100,7 @@ const answerSchema = v.nullable(
       ),
       consistency: v.nullish(v.string()),
     },
-    "expected an object with some of functions, reads, routes, only_leader_serves, buffered, max_value_bytes, admin_actions, settings, workload and consistency",
+    "expected an object with some of functions, reads, routes, only_leader_serves, buffered, max_value_bytes, admin_actions, settings, workload, consistency and protocol",
   ),
   {},
 );
@@ -163,7 +164,9 @@ export async function describeClient(command: string, options: DescribeOptions =
       );
 
     const answer = reply.kind === "ok" ? reply.output : {};
-    const { functions, reads, workload, consistency, ...otherFields } = v.parse(answerSchema, answer);
+    const { protocol, functions, reads, workload, consistency, ...otherFields } = v.parse(answerSchema, answer);
+    if (functions.includes("judge") && protocol === undefined) throw refusalOfOlderRule(command);
+
     return {
       ...otherFields,
       command,
@@ -184,6 +187,17 @@ export async function describeClient(command: string, options: DescribeOptions =
     await Promise.all(conversations.map((conversation) => conversation.close()));
   }
 }
+
+/**
+ * A rule gets the outcome of each operation, and `info` was once spelt `unknown` there. A rule that still compares with that
+ * word would take an indeterminate write for a failed one, and so accuse a correct system or overlook a bug. Minos cannot
+ * see which word a rule uses, so a client with a rule must declare the version of the protocol.
+ */
+const refusalOfOlderRule = (command: string): UsageError =>
+  new UsageError(
+    `--client ${printable(command)}: its rule may expect the outcome "unknown", which is now called "info"`,
+    'let the rule compare outcomes with "info", and then add "protocol":2 to the answer to describe; with a library from minos init, pass that field to serve (in Go, in Description)',
+  );
 
 /** The line that tells the user why Minos has assumed the defaults for this client. */
 function noteOn(reply: Reply): string {

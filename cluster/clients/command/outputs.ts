@@ -48,7 +48,7 @@ export class Outputs {
    */
   readonly #allWrittenValues: Set<string>;
   /**
-   * How many more writes are recorded. At 0 or below, some written values are unknown. A correct read of such a value
+   * How many more writes are recorded. At 0 or below, some written values are not known. A correct read of such a value
    * could look like a mistake, so values are no longer checked.
    */
   #writesLeft = maxWrites;

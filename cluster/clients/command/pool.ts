@@ -184,7 +184,7 @@ export class Pool {
     if (reply.kind === "silence") void conversation.close();
     else this.recordResult(pooled, false);
 
-    const isAnswer = reply.kind === "fail" || reply.kind === "unknown";
+    const isAnswer = reply.kind === "fail" || reply.kind === "info";
     const error = isAnswer ? `open: ${reply.error}` : reply.error;
     this.#failedOpens.set(destination, { error, isAnswer, untilMs: performance.now() + afterFailedOpenMs });
     return error;

@@ -1,7 +1,7 @@
 // Parses the answers of a client command (docs/clients.md), and words the errors for a client that breaks the protocol.
 //
 //   request   {"id":3,"f":"put","key":"k1","input":7}
-//   answer    {"id":3,"ok":null}   or   {"id":3,"fail":"reason"}   or   {"id":3,"unknown":"reason"}
+//   answer    {"id":3,"ok":null}   or   {"id":3,"fail":"reason"}   or   {"id":3,"info":"reason"}
 //
 // An `ok` may come with a `session_token`, which the next request of the same session then has too.
 import { brokenContract, type JsonValue } from "../../../history/index.js";
@@ -10,10 +10,10 @@ import { problemOfValues } from "./user-data.js";
 /** A request without its id. `f` is the name of the function. */
 export type Request = { readonly f: string; readonly [field: string]: JsonValue };
 
-/** A well-formed answer. `unknown` is the protocol's word for the outcome `info`. */
+/** A well-formed answer. */
 export type Answer =
   | { readonly kind: "ok"; readonly output: JsonValue; readonly sessionToken?: JsonValue | undefined }
-  | { readonly kind: "fail" | "unknown"; readonly error: string };
+  | { readonly kind: "fail" | "info"; readonly error: string };
 
 /** What came in place of an answer. The request may or may not take effect. */
 export interface Trouble {
@@ -41,9 +41,10 @@ export const seeProtocol = "docs/clients.md describes what a client must read an
 export const maxLineLength = 16 * 2 ** 20;
 /** How many characters of a client's line a message quotes by default. */
 const maxShown = 120;
-/** How many characters of the reason of a `fail` or `unknown` the history keeps. */
+/** How many characters of the reason of a `fail` or `info` the history keeps. */
 const maxReasonLength = 300;
-const outcomes = ["ok", "fail", "unknown"] as const;
+/** The fields that carry an outcome. `unknown` is the former spelling of `info`, which older clients still write. */
+const outcomes = ["ok", "fail", "info", "unknown"] as const;
 
 /** Control characters, line separators, and the marks that change the direction of text. */
 const unprintable = /[\p{Cc}\u2028-\u202E\u2066-\u2069]/gu;
@@ -110,7 +111,7 @@ export function replyIn(line: string, asked: Asked | null): Reply {
 
   const [kind, ...furtherKinds] = outcomes.filter((name) => name in fields);
   if (kind === undefined || furtherKinds.length > 0)
-    return mistake(line, `but the answer to ${request} needs exactly one of the fields "ok", "fail" and "unknown"`);
+    return mistake(line, `but the answer to ${request} needs exactly one of the fields "ok", "fail" and "info"`);
 
   const value = fields[kind] ?? null;
   if (kind === "ok") {
@@ -125,7 +126,7 @@ export function replyIn(line: string, asked: Asked | null): Reply {
   // Only a string is accepted as a reason. `"fail": false` may well mean success, and if Minos recorded that write as
   // failed, the checker would blame the system when its value is read.
   if (typeof value !== "string") return mistake(line, `but "${kind}" takes the reason as a string`);
-  return { kind, error: printable(value, maxReasonLength) };
+  return { kind: kind === "fail" ? "fail" : "info", error: printable(value, maxReasonLength) };
 }
 
 /**

@@ -63,7 +63,7 @@ test("a rule gets the history in the words of the protocol, and its violations e
   const { judge, requests } = ruleOf(() => ({ ok: { checked: 2, violations: [violation] } }));
 
   expect(await judge()).toEqual({ checked: 2, violations: [{ ...violation, count: 1, operations: [0, 1] }] });
-  const first = { index: 0, process: 2, node: "n1", f: "book", key: "run-k0", input: 12, outcome: "unknown" };
+  const first = { index: 0, process: 2, node: "n1", f: "book", key: "run-k0", input: 12, outcome: "info" };
   expect(requests()[0]?.["input"]).toContainEqual({
     ...first,
     output: null,
@@ -83,7 +83,7 @@ const violating = (operations: readonly number[]) => () => ({
 });
 
 test.each<[string, Script, RegExp]>([
-  ["throws", () => ({ unknown: "KeyError('seat')" }), /judge failed: KeyError\('seat'\)/],
+  ["throws", () => ({ info: "KeyError('seat')" }), /judge failed: KeyError\('seat'\)/],
   ["stays silent", () => null, /judge failed: .* within 2 s/],
   ["exits", exiting, /code 2.*panic: nil map/],
   ["does not count its cases", () => ({ ok: { violations: [] } }), /checked: expected/],

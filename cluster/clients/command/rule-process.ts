@@ -7,7 +7,7 @@
 //
 // Both go to one process, which gets no other request. So no fault reaches it, and it can keep state between its draws.
 import * as v from "valibot";
-import type { JsonValue, Outcome, RuleJudgement } from "../../../history/index.js";
+import type { JsonValue, RuleJudgement } from "../../../history/index.js";
 import type { ClientRequest, ClientRule, DrawPrompt } from "../../index.js";
 import type { Conversation } from "./conversation.js";
 import { printable, type Reply } from "./protocol.js";
@@ -29,9 +29,6 @@ const drawMs = 5_000;
 /** A verdict keeps at most this many violations of a rule, and this many characters of each message. */
 const maxViolations = 100;
 const maxMessageLength = 1_000;
-
-/** The protocol's word for each outcome. */
-const wordOf = { ok: "ok", fail: "fail", info: "unknown" } as const satisfies Record<Outcome, string>;
 
 function drawnSchemaOf(functions: readonly string[], keys: readonly string[]) {
   return v.strictObject(
@@ -143,7 +140,7 @@ export class RuleProcess implements ClientRule {
       f,
       key: typeof key === "string" ? this.options.prefix + key : key,
       input,
-      outcome: wordOf[outcome],
+      outcome,
       output,
     };
   }

@@ -182,7 +182,7 @@ export class SetUp {
     if (error !== null) return error;
     const reply = await lease.ask(request, limitMs, check);
     if (reply.kind === "ok") return null;
-    return reply.kind === "fail" || reply.kind === "unknown" ? `${request.f}: ${reply.error}` : reply.error;
+    return reply.kind === "fail" || reply.kind === "info" ? `${request.f}: ${reply.error}` : reply.error;
   }
 
   /** A read of the unwritten key, with the check for its answer. Null if the client has no function for that. */

@@ -14,9 +14,9 @@ async function ask({ f, key, input }) {
     await once(socket, "connect").catch((error) => Promise.reject(Object.assign(error, { isUnsent: true })));
     socket.write(`${JSON.stringify({ number: 1, function: f, key, input })}\n`);
     const { output = null, error, refused } = JSON.parse((await once(socket, "data"))[0]);
-    return refused === undefined ? (error === undefined ? { ok: output } : { unknown: error }) : { fail: refused };
+    return refused === undefined ? (error === undefined ? { ok: output } : { info: error }) : { fail: refused };
   } catch (error) {
-    return { [error.isUnsent ? "fail" : "unknown"]: error.message };
+    return { [error.isUnsent ? "fail" : "info"]: error.message };
   } finally {
     socket.destroy();
   }

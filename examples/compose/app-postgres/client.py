@@ -19,5 +19,5 @@ for line in sys.stdin:
                 answer = {"ok": json.load(response)}
     except Exception as error:
         is_unsent = isinstance(getattr(error, "reason", None), ConnectionRefusedError)
-        answer = {"fail" if is_unsent else "unknown": str(error)}
+        answer = {"fail" if is_unsent else "info": str(error)}
     print(json.dumps({"id": request["id"], **answer}), flush=True)

@@ -101,7 +101,7 @@ func main() {
 		} else if errors.Is(err, syscall.ECONNREFUSED) {
 			answers.Encode(object{"id": r.ID, "fail": err.Error()})
 		} else {
-			answers.Encode(object{"id": r.ID, "unknown": err.Error()})
+			answers.Encode(object{"id": r.ID, "info": err.Error()})
 		}
 	}
 }

@@ -64,5 +64,5 @@ for line in sys.stdin:
         answer = {"ok": perform(**request)}
     except Exception as error:
         is_unsent = isinstance(getattr(error, "reason", None), ConnectionRefusedError)
-        answer = {"fail" if is_unsent else "unknown": f"{type(error).__name__}: {error}"}
+        answer = {"fail" if is_unsent else "info": f"{type(error).__name__}: {error}"}
     print(json.dumps({"id": request["id"], **answer}), flush=True)

@@ -39,6 +39,6 @@ for line in sys.stdin:
         answer = {"ok": perform(**request)}
     except Exception as error:
         is_unsent = isinstance(error, ConnectionError) and isinstance(error.__context__, ConnectionRefusedError)
-        outcome = "fail" if is_unsent or isinstance(error, ClusterDownError) else "unknown"
+        outcome = "fail" if is_unsent or isinstance(error, ClusterDownError) else "info"
         answer = {outcome: f"{type(error).__name__}: {error}"}
     print(json.dumps({"id": request["id"], **answer}), flush=True)

@@ -50,7 +50,7 @@ async function answer({ f, key, input, node, nodes, ports, timeout_ms: timeoutMs
     return { ok: rows[0]?.value ?? null };
   } catch (error) {
     disconnect();
-    return isSent ? { unknown: error.message } : { fail: error.message };
+    return isSent ? { info: error.message } : { fail: error.message };
   }
 }
 

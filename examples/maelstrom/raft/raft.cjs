@@ -135,7 +135,7 @@ function tick() {
   const now = performance.now();
   if (role !== "leader" && now > deadline) campaign();
   for (const [id, open] of waiting) {
-    if (now - open.askedAt > giveUpMs) answer(self, id, { type: "error", code: 13, text: "outcome unknown" });
+    if (now - open.askedAt > giveUpMs) answer(self, id, { type: "error", code: 13, text: "no definite answer" });
     else if (now - open.triedAt > retryMs) submit(id);
   }
 }

@@ -258,7 +258,7 @@ export class Explainer {
     };
 
     const hint =
-      "If that error leaves open whether the id was stored, the client must answer with the outcome `unknown` instead of `fail`.";
+      "If that error leaves open whether the id was stored, the client must answer with the outcome `info` instead of `fail`.";
     const refusals = submits.filter(({ outcome }) => outcome === "fail");
     const violation = this.#violation("effect of a refused submit", refusals, listing, call?.timeNs, message, [hint]);
     return { ...violation, window: windowUntil(submission, first.returnNs ?? first.callNs) };

@@ -244,13 +244,13 @@ export class JepsenPairing {
       throw new MalformedHistory(
         "the times of a process run backwards: pass --order lines if the lines are in the order of events, or sort them by time",
       );
-    if (!this.#hasCalls) return ["none", "there are no calls (:type :invoke), so real time is unknown"];
+    if (!this.#hasCalls) return ["none", "there are no calls (:type :invoke), so real time is not known"];
     const hasTimes = !this.#lacksTime && this.clock.hasUnit && this.clock.nowNs > this.#firstNs;
     if (this.clock.lateCount === 0) return [hasTimes ? "nanoseconds" : "order"];
     if (this.order === undefined && !this.clock.isRace(this.#hasOverlap)) {
       if (this.#hasLateClient)
         throw new MalformedHistory(`the times of a process run backwards: ${linesOrTimesAdvice}`);
-      return ["none", `real time is unknown, because lines and times disagree: ${linesOrTimesAdvice}`];
+      return ["none", `real time is not known, because lines and times disagree: ${linesOrTimesAdvice}`];
     }
     return [hasTimes && this.clock.isReliable ? "nanoseconds" : "order", "Minos uses the order of the lines"];
   }

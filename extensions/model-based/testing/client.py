@@ -27,5 +27,5 @@ for line in sys.stdin:
     except ConnectionRefusedError as error:
         answer = {"fail": str(error)}
     except Exception as error:
-        answer = {"unknown": repr(error)}
+        answer = {"info": repr(error)}
     print(json.dumps({"id": request["id"], **answer}), flush=True)

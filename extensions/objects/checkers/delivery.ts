@@ -165,7 +165,7 @@ function findLoss(
   ).length;
   if (undelivered.length <= indeterminate) {
     const message = `may have given messages to indeterminate dequeues (${indeterminate}); ${undeliveredNote}`;
-    return unknownReason("unknown-outcomes", message);
+    return unknownReason("indeterminate-operations", message);
   }
   return {
     kind: "lost",

@@ -135,7 +135,7 @@ function check(run: Recorded): CheckerResult {
     if (countMissing(certainlyGone) > unknownDequeues)
       violations.push(...certainlyGone.slice(0, maxShown).flatMap((message) => lossOf(message, clock)));
     else if (lost > unknownDequeues) unknown.push(unknownReason("final-reads-missing", notDrained));
-    else if (lost > 0) unknown.push(unknownReason("unknown-outcomes", explanation));
+    else if (lost > 0) unknown.push(unknownReason("indeterminate-operations", explanation));
     violations.push(...unexpected.map((dequeue) => unexpectedMessage(dequeue, clock)));
   }
 

@@ -62,14 +62,14 @@ test("a transaction that stays open makes the verdict unknown", () => {
 
 test("a torn transaction is found although its client never answered", () => {
   const hideCommits: Scenario["changeAnswer"] = ({ input, phase }, answer) =>
-    phase === "load" && fieldOf(input, "end") === "commit" ? { unknown: "timeout" } : answer;
+    phase === "load" && fieldOf(input, "end") === "commit" ? { info: "timeout" } : answer;
   expect(judged({ changeAnswer: hideCommits }).valid).toBe(true);
   expect(judged({ changeAnswer: hideCommits, bug: "torn commit" }).classes).toContain("torn transaction");
 });
 
 test("a log is not valid if its last messages are refused", () => {
   const changeAnswer: Scenario["changeAnswer"] = ({ function: name, phase }, answer) =>
-    phase === "final-read" && name === "transact" ? { unknown: "timeout" } : answer;
+    phase === "final-read" && name === "transact" ? { info: "timeout" } : answer;
   expect(judged({ changeAnswer, boundMs: 4_000 }).summary).toMatch(/^Unknown.*committed no last message/);
 });
 

@@ -74,7 +74,7 @@ public class ReplayBank {
         // The server rolls the transaction back in either case.
       }
       database = null;
-      return "\"unknown\":\"" + error.getSQLState() + "\"";
+      return "\"info\":\"" + error.getSQLState() + "\"";
     }
   }
 

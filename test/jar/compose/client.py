@@ -61,5 +61,5 @@ for text in sys.stdin:
         elif line and request["f"] in ("transfer", "balances"):
             answer["ok"] = bank(request["f"], request["key"], request["input"])
     except OSError as error:
-        line, answer = None, {"id": request["id"], "unknown": str(error)}
+        line, answer = None, {"id": request["id"], "info": str(error)}
     print(json.dumps(answer), flush=True)

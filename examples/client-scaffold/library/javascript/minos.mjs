@@ -3,8 +3,8 @@ import { createHash } from "node:crypto";
 import { createInterface } from "node:readline";
 
 /**
- * Throw this only if the operation certainly did not happen. Any other error means "unknown". If your library retries,
- * no error is certain: an earlier attempt may have taken effect.
+ * Throw this only if the operation certainly did not happen. After any other error, it may have happened ("info").
+ * If your library retries, no error is certain: an earlier attempt may have taken effect.
  */
 export class Refused extends Error {}
 
@@ -29,7 +29,7 @@ export async function serve({ connect, functions, draw, settled, judge, ...descr
 
   function perform(request) {
     const { f, key, input } = request;
-    if (f === "describe") return { functions: [...Object.keys(functions), ...rule], ...description };
+    if (f === "describe") return { protocol: 2, functions: [...Object.keys(functions), ...rule], ...description };
     if (f === "open") return session.open(request);
     if (f === "draw") return draw({ ...input, random: randomOf(input.seed) });
     if (f === "judge") return judgementOf(judge, input);
@@ -46,7 +46,7 @@ export async function serve({ connect, functions, draw, settled, judge, ...descr
       answer = { ok: (await perform(request)) ?? null };
     } catch (error) {
       if (rule.includes(request.f)) console.error(error);
-      answer = error instanceof Refused ? { fail: error.message } : { unknown: String(error) };
+      answer = error instanceof Refused ? { fail: error.message } : { info: String(error) };
     }
     const text = JSON.stringify({ id: request.id, ...answer }, requireJson);
     await new Promise((resolve) => process.stdout.write(`${text}\n`, resolve));

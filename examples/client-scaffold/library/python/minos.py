@@ -8,7 +8,7 @@ from types import SimpleNamespace
 
 
 class Refused(Exception):
-    """Raise this only if the operation certainly did not happen. Any other error means "unknown".
+    """Raise this only if the operation certainly did not happen. After any other error, it may have happened ("info").
 
     If your library retries, no error is certain: an earlier attempt may have taken effect.
     """
@@ -34,7 +34,7 @@ def serve(connect, functions, draw=None, settled=None, judge=None, **description
     def perform(request):
         name = request["f"]
         if name == "describe":
-            return {"functions": names, **description}
+            return {"protocol": 2, "functions": names, **description}
         if name == "open":
             return session.open(request)
         if name == "draw":
@@ -56,7 +56,7 @@ def serve(connect, functions, draw=None, settled=None, judge=None, **description
         except Exception as error:
             if request["f"] in rule:
                 traceback.print_exc()
-            answer = {"unknown": repr(error)}
+            answer = {"info": repr(error)}
         print(json.dumps({"id": request["id"], **answer}), file=answers, flush=True)
 
     # The threads of a library must not keep the process alive.

@@ -18,7 +18,7 @@ function draw({ count, random }) {
 }
 
 function judge(history, check) {
-  // TODO: Replace this by your rule. An operation whose outcome is "unknown" may or may not have happened.
+  // TODO: Replace this by your rule. An operation whose outcome is "info" may or may not have happened.
   const firstSales = new Map();
   for (const sale of history.filter(({ f, outcome, output }) => f === "book" && outcome === "ok" && output)) {
     const seat = `Seat ${sale.input} of ${sale.key}`;

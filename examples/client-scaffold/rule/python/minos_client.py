@@ -21,7 +21,7 @@ def draw(choice):
 
 
 def judge(history, check):
-    # TODO: Replace this by your rule. An operation whose outcome is "unknown" may or may not have happened.
+    # TODO: Replace this by your rule. An operation whose outcome is "info" may or may not have happened.
     first_sales = {}
     for sale in history:
         if sale.f == "book" and sale.outcome == "ok" and sale.output:

@@ -13,7 +13,7 @@ import (
 	"time"
 )
 
-// Wrap errRefused only if the operation certainly did not happen. Any other error means "unknown".
+// Wrap errRefused only if the operation certainly did not happen. After any other error, it may have happened ("info").
 // If your library retries, no error is certain: an earlier attempt may have taken effect.
 var errRefused = errors.New("refused")
 
@@ -58,13 +58,13 @@ func decode[T any](text JSON) (value T) {
 	return value
 }
 
-// Operation is one entry of the history. Outcome is "ok", "fail" or "unknown", and only an "ok" has an Output.
+// Operation is one entry of the history. Outcome is "ok", "fail" or "info", and only an "ok" has an Output.
 type Operation struct {
 	Index, Process        int
 	Node, F, Key, Outcome string
 	Input, Output         JSON
 	CallMs                float64 `json:"call_ms"`
-	// ReturnMs is nil if the outcome is unknown, because such an operation may still take effect at any time.
+	// ReturnMs is nil if the outcome is "info", because such an operation may still take effect at any time.
 	ReturnMs *float64 `json:"return_ms"`
 	// Final marks the reads at the end, when all faults are over and the system has settled.
 	Final bool
@@ -127,7 +127,7 @@ func serve(client Client) {
 		if errors.Is(err, errRefused) {
 			answer = map[string]any{"id": next.ID, "fail": err.Error()}
 		} else if err != nil {
-			answer = map[string]any{"id": next.ID, "unknown": err.Error()}
+			answer = map[string]any{"id": next.ID, "info": err.Error()}
 		}
 		if err := answers.Encode(answer); err != nil {
 			log.Fatal(err)
@@ -179,7 +179,7 @@ func (s *session) describe() map[string]any {
 	}
 	sort.Strings(names)
 
-	description := map[string]any{"functions": names}
+	description := map[string]any{"protocol": 2, "functions": names}
 	if s.Reads != nil {
 		description["reads"] = s.Reads
 	}

@@ -24,7 +24,7 @@ for await (const line of createInterface({ input: process.stdin })) {
   const request = JSON.parse(line);
   const outcome = await answer(request).then(
     (ok) => ({ ok }),
-    (error) => ({ unknown: `${error.message} with ${headers.authorization}` }),
+    (error) => ({ info: `${error.message} with ${headers.authorization}` }),
   );
   console.log(JSON.stringify({ id: request.id, ...outcome }));
 }

@@ -46,7 +46,7 @@ def transact(key, order):
         return {"ok": {"consumed": consumed, "offsets": offsets}}
     except ServerError as error:
         sessions.pop(key, None)
-        return {"unknown" if has_asked_for_commit else "fail": str(error)}
+        return {"info" if has_asked_for_commit else "fail": str(error)}
 
 
 for line in sys.stdin:

@@ -29,7 +29,7 @@ public class Wallet {
             request.find();
 
             var output = switch (request.group(2)) {
-                case "describe" -> "{\"functions\":[\"deposit\",\"judge\"]}";
+                case "describe" -> "{\"protocol\":2,\"functions\":[\"deposit\",\"judge\"]}";
                 case "deposit" -> deposit();
                 case "judge" -> judge(line);
                 default -> "null";

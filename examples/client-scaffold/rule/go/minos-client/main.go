@@ -23,7 +23,7 @@ func draw(choice Choice) Drawn {
 }
 
 func judge(history []Operation, check Check) {
-	// TODO: Replace this by your rule. An operation whose outcome is "unknown" may or may not have happened.
+	// TODO: Replace this by your rule. An operation whose outcome is "info" may or may not have happened.
 	firstSales := map[string]Operation{}
 	for _, sale := range history {
 		if sale.F != "book" || sale.Outcome != "ok" || !decode[bool](sale.Output) {
