@@ -309,7 +309,7 @@ test("advice for a compose file and a client command names their settings, and n
   );
   for (const fragment of ["x-minos.boot_timeout", "routes", "answer `info`", "has no `status`"])
     expect(text).toContain(fragment);
-  expect(text).not.toMatch(/timing\.|`info`|`connect`|`invoke`/);
+  expect(text).not.toMatch(/timing\.|`connect`|`invoke`/);
 });
 
 const crash: Violation = {

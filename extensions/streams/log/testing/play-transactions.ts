@@ -111,7 +111,7 @@ class Play {
       this.#after(this.#delayMs(), done === true ? () => end(value) : advance);
     };
     advance();
-    this.#after(timeoutMs, () => end({ unknown: "timeout" }));
+    this.#after(timeoutMs, () => end({ info: "timeout" }));
   }
 
   #delayMs(): number {

@@ -168,7 +168,7 @@ export class TransactionalLog {
   }
 }
 
-export type Answer = { readonly ok: JsonValue } | { readonly fail: string } | { readonly unknown: string };
+export type Answer = { readonly ok: JsonValue } | { readonly fail: string } | { readonly info: string };
 
 /** A client of the server. Its methods yield before each request, so that other clients can run in between. */
 export class TransactionalClient {
@@ -220,7 +220,7 @@ export class TransactionalClient {
       return { ok: { consumed, offsets } };
     } catch (error) {
       this.#sessions.delete(key);
-      return hasAskedForCommit ? { unknown: String(error) } : { fail: String(error) };
+      return hasAskedForCommit ? { info: String(error) } : { fail: String(error) };
     }
   }
 }
