@@ -26,7 +26,7 @@ export interface GeneratorContext {
   readonly writesRest?: boolean;
   /**
    * Takes a value that the load writes only once, and returns the value to write in its place. During the fault
-   * `large-values`, that is the label of a long text, such as "17 in 4096 bytes". Default: the value stays as it is.
+   * `large-values`, that is the label of a long text, such as "17 padded to 4096 bytes". Default: the value stays as it is.
    */
   readonly sized?: (value: number | string) => JsonValue;
   /**

@@ -29,7 +29,7 @@ test.each([64, 4_096, 200_000])("the system stores %i bytes, and the caller sees
   call("put", largeValue(17, bytes));
 
   expect(system.stored).toHaveLength(bytes);
-  expect(call("get")).toBe(`17 in ${bytes} bytes`);
+  expect(call("get")).toBe(`17 padded to ${bytes} bytes`);
 });
 
 test("labels within lists and objects are replaced too, and other values stay", () => {
@@ -46,14 +46,14 @@ test.each([
   ["one changed byte", (text: string) => `${text.slice(0, 300)}!${text.slice(301)}`, 300],
   ["a missing end", (text: string) => text.slice(0, 999), 999],
   ["a further byte", (text: string) => `${text}a`, 1_000],
-  ["nothing but its label", () => "17 in 1000 bytes", 16],
+  ["nothing but its label", () => "17 padded to 1000 bytes", 23],
 ])("a value with %s is not the value that was written", (_, damage, firstWrongByte) => {
   const { system, call } = register();
   call("put", largeValue(17, 1_000));
 
   system.stored = damage(system.stored as string);
 
-  expect(call("get")).toBe(`17 in 1000 bytes, damaged from byte ${firstWrongByte} on`);
+  expect(call("get")).toBe(`17 padded to 1000 bytes, damaged from byte ${firstWrongByte} on`);
 });
 
 test("the start of one value with the end of another is damaged", () => {
@@ -64,5 +64,5 @@ test("the start of one value with the end of another is damaged", () => {
 
   system.stored = (system.stored as string).slice(0, 512) + older.slice(512);
 
-  expect(call("get")).toMatch(/^18 in 1000 bytes, damaged/);
+  expect(call("get")).toMatch(/^18 padded to 1000 bytes, damaged/);
 });

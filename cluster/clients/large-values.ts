@@ -3,11 +3,11 @@
 // The workload and the history have only a short *label*, which names the value and its size. The system gets a text of
 // that size, which follows from the label alone. So the `expected` of a cas always equals what a put has stored.
 //
-//   history   put "17 in 4096 bytes"             get → "17 in 4096 bytes"
-//   system    put "17 in 4096 bytes:Qm3xT0…"     get → "17 in 4096 bytes:Qm3xT0…"
+//   history   put "17 padded to 4096 bytes"            get → "17 padded to 4096 bytes"
+//   system    put "17 padded to 4096 bytes:Qm3xT0…"    get → "17 padded to 4096 bytes:Qm3xT0…"
 //
 // An answer gets its label back only if every byte is right. Otherwise it becomes a text that no client has written,
-// such as "17 in 4096 bytes, damaged from byte 512 on", and the checker reports it.
+// such as "17 padded to 4096 bytes, damaged from byte 512 on", and the checker reports it.
 import { createRandom } from "../../common/index.js";
 import type { JsonValue } from "../../history/index.js";
 import type { Driver } from "../driver.js";
@@ -18,10 +18,10 @@ export const minLargeValueBytes = 64;
 export const maxLargeValueBytes = 2 ** 20;
 
 /** Matches the label at the start of a text, and captures the size. */
-const labelPattern = /^\w{1,24} in (\d{2,7}) bytes/;
+const labelPattern = /^\w{1,24} padded to (\d{2,7}) bytes/;
 
 /** The label of a text of this many bytes. `name` is a value that the workload writes only once, such as 17. */
-export const largeValue = (name: number | string, bytes: number): string => `${name} in ${bytes} bytes`;
+export const largeValue = (name: number | string, bytes: number): string => `${name} padded to ${bytes} bytes`;
 
 /** The filling of all texts is cut from these many random letters, so that it compresses as badly as real data. */
 const lettersInPool = 2 ** 16;

@@ -113,7 +113,7 @@ test("an idle load sends nothing until the last of several pauses ends, and what
 });
 
 const sizesIn = (sent: readonly PlannedOperation[]): readonly number[] =>
-  [...JSON.stringify(sent).matchAll(/ in (\d+) bytes/g)].map(([, bytes]) => Number(bytes));
+  [...JSON.stringify(sent).matchAll(/ padded to (\d+) bytes/g)].map(([, bytes]) => Number(bytes));
 
 test.each([readWrite, log, queue, watch])("$name writes values of many sizes only during the fault", (workload) => {
   const { changes, play } = setUp(workload);
