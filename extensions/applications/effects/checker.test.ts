@@ -53,6 +53,12 @@ test("a repeat after a lost answer is told with both calls, and with the advice 
   ]);
 });
 
+test("an id with three effects is said to have three, as in its story", () => {
+  const { violations } = checker.check(runWith([{}, {}, {}, { ids: [second] }]));
+
+  expect(violations?.[0]?.message).toContain("The outside service carried it out 3 times: for POST /charges");
+});
+
 test("a duplicate has a site only if the remedy is the same under any fault", () => {
   const siteOf = (keys: readonly (string | undefined)[], promise: Partial<EffectsPromise> = {}) => {
     const calls = [...keys.map((key) => ({ route: "POST /charges", idempotency_key: key })), { ids: [second] }];

@@ -178,13 +178,18 @@ export class Explainer {
     return insert?.is_certain === true || first.call?.trouble === undefined ? insert : undefined;
   }
 
-  duplicate({ listing }: EffectSequence, submission: Submission, first: Occurrence, second: Occurrence): Violation {
+  duplicate(sequence: EffectSequence, submission: Submission, first: Occurrence, second: Occurrence): Violation {
+    const { listing, occurrences } = sequence;
+    const count = occurrences.filter(({ id }) => id === second.id).length;
+    const times = count === 2 ? "twice" : `${count} times`;
+    const further = count === 2 ? "" : ` The other ${count === 3 ? "call" : "calls"} came later.`;
+
     const insert = this.guiltyInsertOf(submission, first, second);
     const message = (at: At): string => {
       const evidence =
         first.call !== undefined && second.call !== undefined
-          ? `The outside service carried it out twice: for ${describeCall(first.call)}, and again for ${describeCall(second.call)}.`
-          : `${this.#listed(listing, at)} had it twice.${this.#disturbance(submission)}`;
+          ? `The outside service carried it out ${times}: for ${describeCall(first.call)}, and again for ${describeCall(second.call)}.${further}`
+          : `${this.#listed(listing, at)} had it ${times}.${this.#disturbance(submission)}`;
       return `${describeSubmits(submission, at)} ${evidence}`;
     };
 
