@@ -15,6 +15,7 @@ export {
   isolationOf,
   meaningOf,
   nameOf,
+  isAboutKey,
   ownerSentences,
   stillHolding,
   systemOfPlan,
@@ -25,7 +26,8 @@ export { decodeReport } from "./decode-report.js";
 export { foldedLogOf, repeatsText } from "./logs/excerpt.js";
 export { parseLine, withoutTimestamp } from "./logs/line.js";
 export type { NodeLog } from "./logs/table.js";
-export { describeTrials, notesOf, sentencesOf, type Story, type StoryFigure } from "./story/story.js";
+export { describeTrials, notesOf, sentencesOf, storyPartsOf } from "./story/story.js";
+export type { Story, StoryFigure, StoryParts } from "./story/story.js";
 export { confirmationFileName, type Confirmation } from "./story/confirmation.js";
 export { brokenPromiseOf } from "./viewer/src/facts.js";
 export { PackedHistory } from "./encoding/pack-events.js";

@@ -104,7 +104,7 @@ export function issueParagraphs(input: ReportInput): readonly string[] {
 function describeBriefly({ circumstances, outcome }: Story): string {
   const markdownOf = (sentences: readonly string[]): string =>
     withCode(sentences.join(" "), (code) => `\`${oneLine(code)}\``, escapeMarkdown).join("");
-  return `${markdownOf(circumstances)} **${markdownOf(outcome)}**`;
+  return `**${markdownOf(outcome)}** ${markdownOf(circumstances)}`;
 }
 
 function describeConfirmation({ confirmation }: Story): readonly string[] {

@@ -43,6 +43,19 @@ export function isolationOf({
 export const nameOf = (violation: Violation): string =>
   violation.counterexample?.name ?? violation.name ?? violation.class;
 
+/** These violations are about one id of an application. The key with which it was submitted has no part in them. */
+const classesOfOneId: ReadonlySet<string> = new Set([
+  "duplicate effect",
+  "lost effect",
+  "overdue effect",
+  "key with two bodies",
+  "effect of a refused submit",
+]);
+
+/** Whether the title of a violation should name its key. */
+export const isAboutKey = (violation: Violation): boolean =>
+  violation.key !== null && !classesOfOneId.has(violation.class);
+
 /**
  * Sentences about the violations after the first one. A known bug that explains only some of those is named together
  * with them, so that nobody takes it for the explanation of the first.

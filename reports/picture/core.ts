@@ -1,6 +1,7 @@
 // The part of an exported picture that shows the core of a violation: the few operations that contradict each other.
 // The drawing is that of the section "Why" of the report, below a heading that explains the arrows.
 import { asWritten } from "../../history/index.js";
+import { isAboutKey } from "../verdict-labels.js";
 import { coreOperations } from "../viewer/src/core.js";
 import { coreHeight, coreShapes } from "../viewer/src/core-drawing.js";
 import type { Run } from "../viewer/src/run.js";
@@ -31,7 +32,7 @@ export function drawCore(run: Run, top: number, width: number): Drawn | null {
 
   const subject =
     wholeCore.length > core.length ? `the last ${core.length} of ${wholeCore.length} operations` : "operations";
-  const key = violation.key === null ? "" : ` on key ${asWritten(violation.key)}`;
+  const key = isAboutKey(violation) ? ` on key ${asWritten(violation.key)}` : "";
   const legend = `${subject}${key} that no single order explains; solid arrow: ended before; dashed arrow: was read by`;
   const size = 12;
   const heading = fitted(`${legend.slice(0, 1).toUpperCase()}${legend.slice(1)}`, width - 80, { size });

@@ -36,11 +36,11 @@ export function describeRoles({ run, fromNs }: Scene, group: GroupRecord | null)
   const ofGroup = run.payload.groups.length > 1 ? ` of group ${group.group}` : "";
   const [leader, ...rivals] = leaders;
   if (leader === undefined) return [];
-  if (rivals.length > 0) return [`${listed(leaders)} each claimed to be the leader${ofGroup}.`];
+  if (rivals.length > 0) return [`At first, ${listed(leaders)} each claimed to be the leader${ofGroup}.`];
 
   const followers = group.nodes.filter((lane) => lane.node !== leader && roleAt(lane, fromNs)?.leader === leader);
   const following = followers.length === 0 ? "" : `, and ${listed(followers.map(({ node }) => node))} followed it`;
-  return [`${leader} was the leader${ofGroup}${following}.`];
+  return [`At first, ${leader} was the leader${ofGroup}${following}.`];
 }
 
 /** The changes of the leader. One that is elected again has replaced nobody, and does not count. */

@@ -13,7 +13,7 @@ import { getOrCreate, groupBy } from "../../checker/index.js";
 import { countWhile } from "../../common/index.js";
 import type { LogEntry, LogTable } from "../logs/entries.js";
 import { logLevels, parseLine, withoutTimestamp } from "../logs/line.js";
-import { plural, seconds } from "../viewer/src/format.js";
+import { seconds } from "../viewer/src/format.js";
 import { operationOf } from "../viewer/src/run.js";
 import { listed, shortened } from "./phrases.js";
 import { startOf, type Scene } from "./scene.js";
@@ -131,16 +131,20 @@ function leadOf({ inScene, periods }: Occurrences, { earlier, toNs: violationNs 
   const time = `${seconds(first.timeNs)}${first.timeNs > violationNs ? ", just after the violation" : ""}`;
   const when = inScene.length === 1 ? `at ${time}` : `${inScene.length} times, first at ${time}`;
 
-  const earlierFaults = earlier.length;
-  const afterFaults = [...periods].filter((period) => period > 0).length;
-  const before =
-    periods.size === 0 && earlierFaults === 0
-      ? "It had not come before."
-      : `It had followed ${afterFaults} of ${plural(earlierFaults, "earlier fault")}.`;
+  const before = describeEarlier(periods, earlier.length);
   return {
     text: shortened(withoutTimestamp(first.text).replaceAll(fieldOfOrigin, "")),
     timeNs: first.timeNs,
     ...(first.type === "line" && { kind: parseLine(first.text).kind }),
     evidence: `${source} ${when}. ${before}`,
   };
+}
+
+/** Says how seldom a kind had come before the scene. */
+function describeEarlier(periods: Occurrences["periods"], faultCount: number): string {
+  if (periods.size === 0) return "It had never come before in this run.";
+
+  const afterFaults = [...periods].filter((period) => period > 0).length;
+  if (afterFaults === 0) return "Apart from that, it had come only before the first fault.";
+  return `It had also come after ${afterFaults} of the ${faultCount} earlier faults.`;
 }

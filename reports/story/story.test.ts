@@ -73,19 +73,19 @@ function storyOfStaleRead({ others = [], status = [], logs = [], violation }: Sc
   return { ...story, text: sentencesOf(story).join(" "), picture };
 }
 
-test("the story tells the roles, the fault, the election and the wrong answer, in that order", () => {
+test("the story tells the wrong answer, the roles, the fault and the election, in that order", () => {
   const status = [...members.map((node) => sample(1, node, "n1")), sample(46, "n3", "n3")];
 
   const { text } = storyOfStaleRead({ others: [...pause(0, 45, 48), election(46)], status });
 
   expect(text).toBe(
     [
-      "n1 was the leader, and n2 and n3 followed it.",
-      "At 45.000 s, Minos paused n1 for 3.00 s.",
-      "n3 was first seen leading at 46.000 s.",
       "n1, the replaced leader, returned an old value of k at 51.000 s.",
       "A write through n3 had replaced that value 2.00 s before the read began.",
       "The last status of n1 still said that it was the leader.",
+      "At first, n1 was the leader, and n2 and n3 followed it.",
+      "At 45.000 s, Minos paused n1 for 3.00 s.",
+      "n3 was first seen leading at 46.000 s.",
     ].join(" "),
   );
 });
@@ -105,7 +105,7 @@ test("an election in another group than that of the key is no part of the story"
     violation: { group: 1 },
   });
 
-  expect(text).toMatch(/^n2 was the leader of group 1/);
+  expect(text).toContain("At first, n2 was the leader of group 1");
   expect(text).not.toMatch(/seen leading|replaced leader/);
 });
 
@@ -195,7 +195,7 @@ test("a lost effect is told with the first faults after its submit, and ends whe
   expect(text).toContain("It injected 2 more faults after that.");
 });
 
-test("of several long series only one is told, and the wrong answer comes before a long account of faults", () => {
+test("of several long series only one is told", () => {
   const links = ["n1>n2", "n2>n1", "n1>n3", "n3>n1"];
   const others = Array.from({ length: 12 }, (_, number) => {
     const from = 42 + number / 2;
@@ -308,8 +308,8 @@ test("a line that follows every fault is no lead, and the rarest line comes firs
   const leads = leadsOf([...usual, [21, "WARN seldom"], [46, "WARN seldom"], [47, "INFO new 1"], [48, "INFO new 2"]]);
 
   expect(leads.map(({ text, evidence }) => `${text}: ${evidence}`)).toEqual([
-    "INFO new 1: n1 logged this 2 times, first at 47.000 s. It had followed 0 of 3 earlier faults.",
-    "WARN seldom: n1 logged this at 46.000 s. It had followed 1 of 3 earlier faults.",
+    "INFO new 1: n1 logged this 2 times, first at 47.000 s. It had never come before in this run.",
+    "WARN seldom: n1 logged this at 46.000 s. It had also come after 1 of the 3 earlier faults.",
   ]);
 });
 

@@ -1,8 +1,8 @@
-// Tells the *story* of a run's first violation: a few plain sentences on what led to it. For example:
+// Tells the *story* of a run's first violation: a few plain sentences on what broke, and on what led to that. For example:
 //
-//   n1 was the leader, and n2 and n3 followed it. At 5.000 s, Minos paused n1 for 3.50 s. n2 was first seen leading
-//   at 6.400 s. n1, the replaced leader, returned an old value of k16. A write through n2 had replaced that value
-//   1.99 s before the read began.
+//   n1, the replaced leader, returned an old value of k16. A write through n2 had replaced that value 1.99 s before
+//   the read began. At first, n1 was the leader, and n2 and n3 followed it. At 5.000 s, Minos paused n1 for 3.50 s.
+//   n2 was first seen leading at 6.400 s.
 //
 // The page, the picture, the Markdown, the terminal and the page of a hunt all show this one story. It states only what
 // was recorded, and never says that one thing has caused another. An extension may tell a story anew
@@ -33,8 +33,6 @@ export interface Story extends Span {
   readonly circumstances: readonly string[];
   /** Which answer was wrong, or what else broke. */
   readonly outcome: readonly string[];
-  /** True if the circumstances are so long that the outcome is told before them. */
-  readonly opensWithOutcome: boolean;
   /** What else a reader should know, such as indeterminate writes on the same key, or an overloaded machine. */
   readonly remarks: readonly string[];
   /** The picture that an extension shows in place of the operations, or null. A story with a figure is kept short. */
@@ -60,9 +58,9 @@ export interface StoryFigure<Content = unknown> {
   readonly paragraphs: readonly ({ readonly text: string } | { readonly markdown: string })[];
 }
 
-/** The sentences of a story in their order, without its leads. */
-export function sentencesOf({ circumstances, outcome, opensWithOutcome, remarks, figure }: Story): readonly string[] {
-  const told = opensWithOutcome ? [...outcome, ...circumstances] : [...circumstances, ...outcome];
+/** The sentences of a story, without its leads. The bug comes first, and the faults follow. */
+export function sentencesOf({ circumstances, outcome, remarks, figure }: Story): readonly string[] {
+  const told = [...outcome, ...circumstances];
   return figure === null ? [...told, ...remarks] : told;
 }
 
@@ -70,8 +68,13 @@ export function sentencesOf({ circumstances, outcome, opensWithOutcome, remarks,
 export const notesOf = ({ figure, advice, remarks }: Story): readonly string[] =>
   figure === null ? [] : [...advice, ...remarks];
 
-/** This many characters fill about ten lines on a phone. More would push the outcome off its first screen. */
-const maxOpeningLength = 360;
+/** The sentences of a story by their subject, for a terminal, which gives each part a label. */
+export type StoryParts = Pick<Story, "outcome" | "circumstances" | "advice" | "remarks">;
+
+export function storyPartsOf(story: Story | null): StoryParts {
+  const { outcome = [], circumstances = [], advice = [], remarks = [] } = story ?? {};
+  return { outcome, circumstances, advice, remarks };
+}
 
 /** Names the trial that fits the violation best, and says so if others fit too. */
 export function describeTrials({ trial, window }: Violation): readonly string[] {
@@ -100,7 +103,6 @@ export function storyOf(run: Run, logs: LogTable, faultKinds: ReportedKinds): St
     fromNs: scene.fromNs,
     toNs: scene.toNs,
     circumstances,
-    opensWithOutcome: circumstances.join(" ").length > maxOpeningLength,
     outcome: [...describeWrongAnswer(scene, group), outageOf(run, violation)?.message ?? []].flat(),
     remarks: [
       ...describeTrials(violation),

@@ -72,7 +72,7 @@ await describeWithCompose("job queues", () => {
     });
 
     expect(code, said).toBe(1);
-    expect(said.replaceAll(/\s+/g, " ")).toContain("The id had no effect while the load was off");
+    expect(said.replaceAll(/\s+/g, " ")).toMatch(/The id \d+ had no effect while the load was off/);
   });
 
   test.each(["dramatiq", "procrastinate"])("%s runs the jobs of a killed worker again", async (queue) => {

@@ -25,7 +25,7 @@ await describeWithCompose("stopped work", () => {
 
     expect(code, summary).toBe(1);
     expect(violations[0]?.class).toBe("lost effect");
-    expect(story).toContain("The id had no effect while the load was off");
+    expect(story).toMatch(/The id \d+ had no effect while the load was off/);
   });
 
   test("the same queue is valid once its worker frees leases too", async () => {

@@ -208,7 +208,6 @@ export function withWayOfId(story: Story, scene: Scene, logs: LogTable, traffic:
     ...story,
     circumstances: followed.circumstances,
     outcome: [followed.outcome],
-    opensWithOutcome: false,
     // The submits of other ids on the same key have no bearing on this one.
     indeterminateWrites: [],
     remarks: [...describeTrials(violation), ...describeMachine(scene)],

@@ -1,8 +1,8 @@
-// Tells the way of an id (way.ts) in three or four sentences: its submit, the step that a fault has hit, what followed,
-// and what is wrong in the end. For example:
+// Tells the way of an id (way.ts) in three or four sentences: what is wrong in the end, its submit, the step that a fault
+// has hit, and what followed. For example:
 //
-//   api accepted the id 1100000042 at 3.149 s. At 3.198 s, after `DELETE FROM outbox` and `COMMIT`, relay called
-//   `POST /charges`, which Minos refused. Minos saw no further request for it. The id never had an effect.
+//   The id 1100000042 never had an effect. api accepted it at 3.149 s. At 3.198 s, after `DELETE FROM outbox` and
+//   `COMMIT`, relay called `POST /charges`, which Minos refused. Minos saw no further request for it.
 //
 // Like every story, this states only what was recorded. Requests stand in backticks, which the pages show as code.
 import { acceptedCountOf } from "../effects/checker.js";
@@ -277,7 +277,9 @@ function describeKeys({ idempotencyKey: first }: Step, { idempotencyKey: second 
 }
 
 /** The clause on what is wrong, how a count of such ids goes on, and the words below the diagram. */
-function wrongOf({ scene, steps, rival, healthyRest }: Account): { clause: string; counted: string; ending?: string } {
+function wrongOf(account: Account): { clause: string; counted: string; ending?: string } {
+  const { scene, steps, rival, healthyRest } = account;
+  const { id } = account.submission;
   const effects = steps.filter(({ effect }) => effect !== undefined);
   const lacking = healthyRest.find(({ effect, kind }) => effect === 1 && !effects.some((own) => own.kind === kind));
   const missing =
@@ -286,7 +288,7 @@ function wrongOf({ scene, steps, rival, healthyRest }: Account): { clause: strin
   const [first] = effects;
   if (first !== undefined && !stepsUntilViolation(steps, scene).includes(first))
     return {
-      clause: `The id had no effect while the load was off, but only at ${seconds(first.timeNs)}, when further ids had come`,
+      clause: `The id ${id} had no effect while the load was off, but only at ${seconds(first.timeNs)}, when further ids had come`,
       counted: "were missing",
       ending: "The effect came only with further load",
     };
@@ -295,14 +297,14 @@ function wrongOf({ scene, steps, rival, healthyRest }: Account): { clause: strin
     case "lost effect":
       return effects.some(({ type }) => type === "listing")
         ? {
-            clause: "The id's effect was listed, and later missing",
+            clause: `The effect of the id ${id} was listed, and later missing`,
             counted: "were lost",
             ending: "The effect is gone",
           }
-        : { clause: `The id never had ${missing}`, counted: "were lost", ending: "The effect never came" };
+        : { clause: `The id ${id} never had ${missing}`, counted: "were lost", ending: "The effect never came" };
     case "overdue effect":
       return {
-        clause: `The id did not have ${missing} when Minos stopped waiting`,
+        clause: `The id ${id} did not have ${missing} when Minos stopped waiting`,
         counted: "are overdue",
         ending: "The effect has not come yet",
       };
@@ -313,8 +315,8 @@ function wrongOf({ scene, steps, rival, healthyRest }: Account): { clause: strin
       const times = count === 2 ? "twice" : `${count} times`;
       const clause =
         second?.type === "call"
-          ? `The outside service carried the id out ${times}, ${describeKeys(alike[0] ?? second, second)}`
-          : `The client listed the id's effect ${times}`;
+          ? `The outside service carried out the id ${id} ${times}, ${describeKeys(alike[0] ?? second, second)}`
+          : `The client listed the effect of the id ${id} ${times}`;
       return { clause, counted: "happened more than once", ending: `The effect happened ${times}` };
     }
     case "key with two bodies":
@@ -324,14 +326,17 @@ function wrongOf({ scene, steps, rival, healthyRest }: Account): { clause: strin
         ending: "The retry had another body",
       };
     case "effect of a refused submit":
-      return { clause: "The id had an effect, although its submit was refused", counted: "had no accepted submit" };
+      return {
+        clause: `The id ${id} had an effect, although its submit was refused`,
+        counted: "had no accepted submit",
+      };
     case "reordered effect":
       return {
-        clause: `The id ${rival?.submission.id} was submitted later, but had its effect first`,
+        clause: `The id ${rival?.submission.id} was submitted after ${id}, but had its effect first`,
         counted: "came out of order",
       };
     default:
-      return { clause: `The id shows the violation "${nameOf(scene.violation)}"`, counted: "show it" };
+      return { clause: `The id ${id} shows the violation "${nameOf(scene.violation)}"`, counted: "show it" };
   }
 }
 
@@ -355,7 +360,7 @@ function tellOverlap({ scene, submission, steps, rival }: Account): ToldWay | nu
       `At ${seconds(likelyNs)},${describeLeadUp(first, steps)} ${deedOf(first)}${held}.`,
       `At ${seconds(toNs)},${describeLeadUp(second, rival?.steps ?? steps)} ${deedOf(second)} for ${otherId}.`,
     ],
-    outcome: "The first call was still open, so two jobs of one key ran at the same time.",
+    outcome: "Two jobs of one key ran at the same time, because a call began while another was still open.",
     ending: `Its call was still open at ${seconds(toNs)}`,
   };
 }

@@ -24,10 +24,10 @@ test("a commit that names no id is told with the statement that it commits, and 
   const { sentences, apart } = told(sampleApplication(lostCommit));
 
   expect(sentences).toEqual([
+    "The id 1100000002 never had an effect.",
     "The id 1100000002 was submitted to api at 2.000 s, and accepted.",
     "At 2.102 s, after `UPDATE jobs SET taken`, worker sent `COMMIT`, whose answer Minos dropped.",
     "Minos saw no further request that named the id, whereas a healthy id went on with `POST /charges`.",
-    "The id never had an effect.",
   ]);
   expect(apart.join()).toContain("--recovery-bound");
 });
@@ -45,10 +45,10 @@ test("a broken acknowledgement on another connection is told, and drawn as infer
 
   const { sentences, failed } = told(sampleApplication([...firstTry, ...work(5000, failedId)]));
 
-  expect(sentences.slice(1)).toEqual([
+  expect(sentences[0]).toBe("The outside service carried out the id 1100000002 twice, without an idempotency key.");
+  expect(sentences.slice(2)).toEqual([
     "At 2.110 s, after `POST /charges`, worker sent `UPDATE jobs SET done`, which Minos dropped before it arrived.",
     "Then worker sent `UPDATE jobs SET taken` again and called `POST /charges` again.",
-    "The outside service carried the id out twice, without an idempotency key.",
   ]);
   expect(failed.steps.find(({ interference }) => interference !== undefined)?.isInferred).toBe(true);
 });
@@ -58,7 +58,7 @@ test("a broken request in the transaction of another id stays out", () => {
 
   const { sentences } = told(sampleApplication([...take(2100, [failedId]), call(2105, failedId, refused), ...ofOther]));
 
-  expect(sentences[1]).toBe(
+  expect(sentences[2]).toBe(
     "At 2.105 s, after `UPDATE jobs SET taken` and `COMMIT`, worker called `POST /charges`, which Minos refused.",
   );
 });
@@ -90,7 +90,7 @@ test("a break on an encrypted link is shown if nothing else has touched the id",
   );
 
   expect(rows.at(-1)).toBe("encrypted request 3");
-  expect(sentences[2]).toContain("another break may be the cause");
+  expect(sentences[3]).toContain("another break may be the cause");
   expect(notes.join()).toContain("may belong to other work");
 });
 
@@ -133,7 +133,7 @@ test("the query with which the client lists the effects is no step of an id", ()
   const { rows, sentences } = told(sampleApplication(steps, { source: "client" }));
 
   expect(rows).not.toContain(query.kind);
-  expect(sentences.at(-1)).toBe("The client listed the id's effect twice.");
+  expect(sentences[0]).toBe("The client listed the effect of the id 1100000002 twice.");
 });
 
 /** The worker books the id, and ends before it has acknowledged the job. Minos then breaks the job's second delivery. */
@@ -169,7 +169,7 @@ function redeliveredJob(): ReportInput {
 test("a listed duplicate is told by what followed its first effect, and not by a break of its redelivery", () => {
   const { sentences } = told(redeliveredJob());
 
-  expect(sentences.slice(1, 3)).toEqual([
+  expect(sentences.slice(2, 4)).toEqual([
     "At 4.200 s, after `RPUSH ledger`, worker went down.",
     "Then worker sent `unknown request 1` to queue again and sent `RPUSH ledger` again.",
   ]);
@@ -206,7 +206,7 @@ test("the end of a fault closes a connection only after the last request that it
 
   const { sentences } = told(sampleApplication(happenings, { source: "client" }));
 
-  expect(sentences[1]).toBe("At 4.000 s, after `RPUSH ledger`, Minos reset the open connections to db.");
+  expect(sentences[2]).toBe("At 4.000 s, after `RPUSH ledger`, Minos reset the open connections to db.");
 });
 
 test("an overtaken id stands beside the one that has overtaken it", () => {
@@ -223,7 +223,7 @@ test("the Markdown has both diagrams, and no statement can break out of them", (
   const diagrams = paragraphs.filter((paragraph) => paragraph.startsWith("```mermaid\nsequenceDiagram\n"));
   expect(diagrams).toHaveLength(2);
   expect(diagrams[0]).toContain("p3-xp2: (2.100 s) a#59; #96;#96;#96;#60;b#62;#37;#37;#35;\n");
-  expect(paragraphs[1]).toMatch(/^[^*]+\*\*The id never had an effect\.\*\*$/);
+  expect(paragraphs[1]).toMatch(/^\*\*The id 1100000002 never had an effect\.\*\* [^*]+$/);
 });
 
 test("a duplicate is told with the reset that cost its acknowledgement, and not with a break of its retry", () => {
@@ -243,8 +243,8 @@ test("a duplicate is told with the reset that cost its acknowledgement, and not 
 
   const { sentences } = told(sampleApplication([...firstTry, ...brokenRetry, ...work(5000, failedId)]));
 
-  expect(sentences[1]).toContain("Minos reset the open connections to db");
-  expect(sentences[2]).toContain("a healthy id went on with `UPDATE jobs SET done`");
+  expect(sentences[2]).toContain("Minos reset the open connections to db");
+  expect(sentences[3]).toContain("a healthy id went on with `UPDATE jobs SET done`");
 });
 
 test("an effect on another route is no second effect, and the story names the route that is missing", () => {
@@ -256,14 +256,14 @@ test("an effect on another route is no second effect, and the story names the ro
   const { sentences, other } = told(sampleApplication([...authorisations, call(2105, failedId, refused)]));
 
   expect(other?.steps.flatMap(({ effect }) => effect ?? [])).toEqual([1, 1]);
-  expect(sentences.at(-1)).toBe("The id never had the effect of `POST /charges`.");
+  expect(sentences[0]).toBe("The id 1100000002 never had the effect of `POST /charges`.");
 });
 
 test("a held call that is carried out after its own retry is the one that the story turns on", () => {
   const { sentences } = told(sampleApplication([...work(3000, failedId), call(5000, failedId, { trouble: "hold" })]));
 
-  expect(sentences[1]).toContain("which Minos held");
-  expect(sentences[2]).toBe("Its first effect had come at 3.005 s, when worker called `POST /charges`.");
+  expect(sentences[2]).toContain("which Minos held");
+  expect(sentences[3]).toBe("Its first effect had come at 3.005 s, when worker called `POST /charges`.");
 });
 
 test("overlapping jobs are told with the calls of both ids", () => {
@@ -277,8 +277,8 @@ test("overlapping jobs are told with the calls of both ids", () => {
 
   const { sentences } = told({ ...run, verdict: { ...run.verdict, violations } });
 
-  expect(sentences[1]).toBe("At 7.000 s, slow called `POST /charges`, which Minos held.");
-  expect(sentences[2]).toContain("worker called `POST /charges` for the id 1100000003, which has the same key");
+  expect(sentences[2]).toBe("At 7.000 s, slow called `POST /charges`, which Minos held.");
+  expect(sentences[3]).toContain("worker called `POST /charges` for the id 1100000003, which has the same key");
 });
 
 test("a later fault on a route that has had its effect does not hide the refusal on another", () => {
@@ -287,7 +287,7 @@ test("a later fault on a route that has had its effect does not hide the refusal
 
   const { sentences } = told(sampleApplication(calls, { routes: ["POST /charges"] }));
 
-  expect(sentences[1]).toBe("At 2.105 s, worker called `POST /charges`, which Minos refused.");
+  expect(sentences[2]).toBe("At 2.105 s, worker called `POST /charges`, which Minos refused.");
 });
 
 test("the story admits that a broken request is only a guess if no request has named the id", () => {
@@ -295,7 +295,7 @@ test("the story admits that a broken request is only a guess if no request has n
 
   const { sentences } = told({ ...sampleApplication(requests), readLines: () => requests });
 
-  expect(sentences[2]).toContain("No request of worker has named the id");
+  expect(sentences[3]).toContain("No request of worker has named the id");
 });
 
 test("an effect that came only after the wait is told as that, and the steps after the wait explain nothing", () => {
@@ -304,9 +304,11 @@ test("an effect that came only after the wait is told as that, and the steps aft
 
   const { sentences } = told({ ...input, events: [...input.events, rescue] });
 
-  expect(sentences.slice(2)).toEqual([
+  expect(sentences[0]).toBe(
+    "The id 1100000002 had no effect while the load was off, but only at 41.000 s, when further ids had come.",
+  );
+  expect(sentences.slice(3)).toEqual([
     "Minos saw no further request that named the id, whereas a healthy id went on with `POST /charges`.",
-    "The id had no effect while the load was off, but only at 41.000 s, when further ids had come.",
   ]);
 });
 
@@ -319,7 +321,7 @@ test("the story names the end of a worker that was to retry, although it had loo
     sampleApplication([...take(2100, [failedId]), call(2105, failedId, refused), poll, death]),
   );
 
-  expect(sentences[2]).toMatch(/^At 2\.300 s, worker .*, and after that the call never came again/);
+  expect(sentences[3]).toMatch(/^At 2\.300 s, worker .*, and after that the call never came again/);
 });
 
 describe("an id that no request has named", () => {
@@ -331,7 +333,7 @@ describe("an id that no request has named", () => {
   function blameIfNamedBy(caller: string): string | undefined {
     const ofHealthyId = [request(1001, "INSERT INTO jobs", { caller, ids: [healthyId] })];
     const input = sampleApplication([deathAt(2300), deathAt(8000)]);
-    return told({ ...input, readLines: () => ofHealthyId }).sentences[1];
+    return told({ ...input, readLines: () => ofHealthyId }).sentences[2];
   }
 
   test("is blamed on the first end of the node that accepted it, and not on a later one", () => {

@@ -138,21 +138,19 @@ function ConfirmedSteps({ promise, steps, rate, log_lines: logLines }: Confirmat
   );
 }
 
-function StoryText({ circumstances, outcome, opensWithOutcome, figure }: Story) {
+function StoryText({ circumstances, outcome, figure }: Story) {
   if (figure !== null) {
     return (
       <p class="circumstances value-text">
-        {prose(circumstances)} <strong>{prose(outcome)}</strong>
+        <strong>{prose(outcome)}</strong> {prose(circumstances)}
       </p>
     );
   }
 
-  const sentence = <p class="sentence value-text">{outcome.join(" ")}</p>;
   return (
     <>
-      {opensWithOutcome && sentence}
+      <p class="sentence value-text">{outcome.join(" ")}</p>
       {circumstances.length > 0 && <p class="circumstances value-text">{circumstances.join(" ")}</p>}
-      {!opensWithOutcome && sentence}
     </>
   );
 }

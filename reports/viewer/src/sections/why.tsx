@@ -13,7 +13,7 @@ import { coreOperations, describeEdge, edgesOf, type CoreOperation } from "../co
 import { coreHeight, coreShapes } from "../core-drawing.js";
 import { Orders, Guarantees } from "./partial-orders.js";
 import { keysOf } from "../../../encoding/columns.js";
-import { isLoss, nameOf } from "../../../verdict-labels.js";
+import { isAboutKey, isLoss, nameOf } from "../../../verdict-labels.js";
 import { badgeOf, coreOf } from "../run.js";
 import { promiseOf } from "../facts.js";
 import { SourcedStatement } from "./sourced.js";
@@ -120,7 +120,7 @@ function ViolationDetails({ run, viewModel, violation, index, isQuoted }: Detail
       <summary>
         <h3>
           {nameOf(violation)}
-          {violation.key !== null && counterexample === undefined && (
+          {isAboutKey(violation) && counterexample === undefined && (
             <>
               {" "}
               on key <span class="value">{shortKey(violation)}</span>
