@@ -2,6 +2,7 @@
 import { readFileSync } from "node:fs";
 import { expect, test } from "vitest";
 import { folderWith } from "./testing/perform.js";
+import { unwrapped } from "../test/testing/unwrapped.js";
 // Some cases are files of other tools, which this extension reads.
 import "../extensions/formats/extension.js";
 
@@ -31,9 +32,9 @@ test("a history that the model forbids is a violation, explained by the model's 
   const { code, out } = await check(account, overdraft, "--explain");
 
   expect(code).toBe(1);
-  expect(out).toContain("model account");
-  expect(out).toContain("40 on the account");
-  expect(out).toContain("minos report history.edn --model ./model.mjs");
+  expect(unwrapped(out)).toContain("model account");
+  expect(unwrapped(out)).toContain("40 on the account");
+  expect(unwrapped(out)).toContain("minos report history.edn --model ./model.mjs");
 });
 
 test("the model begins with the value of --initial", async () => {
@@ -52,7 +53,7 @@ test("an operation that the model does not know makes the verdict unknown, and i
   const { code, out } = await check(account, edn(["deposit", "5", "5"], ["close", "nil", "nil"]));
 
   expect(code).toBe(2);
-  expect(out).toMatch(/line 3, column 1: model account: .* an account has no close/);
+  expect(unwrapped(out)).toMatch(/line 3, column 1: model account: .* an account has no close/);
 });
 
 test("--function may give an operation the name of one of the model's functions", async () => {
@@ -86,7 +87,7 @@ test("a model that expects Jepsen's names of reads and writes accuses nobody, an
   const { code, out } = await check(registerWith("read", "write"), edn(["write", "1", "1"], ["read", "nil", "1"]));
 
   expect(code).toBe(2);
-  expect(out).toContain("rename them in the model");
+  expect(unwrapped(out)).toContain("rename them in the model");
 });
 
 test("a model of gets and puts finds a wrong read in Jepsen's file", async () => {
@@ -112,7 +113,7 @@ test.each(["step", "validate"])(
     const { code, out, err } = await check(model, overdraft);
 
     expect(code).toBe(2);
-    expect(out + err).toContain("not written yet");
+    expect(unwrapped(out) + err).toContain("not written yet");
   },
 );
 
@@ -135,7 +136,7 @@ test("a model that changes its state in place accuses nobody", async () => {
   const { code, out } = await check(model, history);
 
   expect(code).toBe(2);
-  expect(out).toContain("step changed its state in place for push");
+  expect(unwrapped(out)).toContain("step changed its state in place for push");
 });
 
 test.each(["() => {}", "(state) => state", "() => false", 'async () => "illegal"'])(
@@ -144,6 +145,6 @@ test.each(["() => {}", "(state) => state", "() => false", 'async () => "illegal"
     const { code, out } = await check(`export default { name: "wrong", initial: () => 0, step: ${step} };`, overdraft);
 
     expect(code).toBe(2);
-    expect(out).toContain('step must return {state} or "illegal"');
+    expect(unwrapped(out)).toContain('step must return {state} or "illegal"');
   },
 );

@@ -18,6 +18,7 @@ import { isNightly } from "../test/testing/cases.js";
 import { allWorkloads } from "../workloads/index.js";
 import { workloadMutants } from "../workloads/testing/mutants.js";
 import { folderWith } from "./testing/perform.js";
+import { unwrapped } from "../test/testing/unwrapped.js";
 import "../system/extension.js";
 // Some cases are files of other tools, which this extension reads.
 import "../extensions/formats/extension.js";
@@ -85,7 +86,9 @@ test.for([builtIn.register, builtIn.listAppend])(
     const weak = { ...baseTest, workload, requirements: { completed_operations: 10_000 } };
     const { cwd, minos } = folderWith({});
     const { directory } = await run(weak, { results: cwd });
-    expect((await minos("check", directory.ednFile)).out).toContain("the run that wrote this file was not valid");
+    expect(unwrapped((await minos("check", directory.ednFile)).out)).toContain(
+      "the run that wrote this file was not valid",
+    );
     expect((await minos("check", directory.ednFile, "--field", "minos/verdict=ignored")).code).toBe(0);
   },
 );

@@ -6,6 +6,7 @@ import { expect, onTestFinished, test, vi } from "vitest";
 import { documentOf } from "../test/testing/minos.js";
 import { tickAtEachClockRead } from "../test/testing/clock.js";
 import { folderWith } from "./testing/perform.js";
+import { unwrapped } from "../test/testing/unwrapped.js";
 // Some cases name a model or a workload of this extension.
 import "../extensions/objects/extension.js";
 // Some cases are files of other tools, which this extension reads.
@@ -159,12 +160,15 @@ test("the history of that page is a stale read, which the answer tells once and 
   const text = readFileSync("examples/histories/stale-read.jsonl", "utf8");
   expect(readFileSync("docs/checker.md", "utf8")).toContain(text);
   const { minos } = folderWith({ "bad.jsonl": text, "good.jsonl": text.replace('null, "time": 4', '1, "time": 4') });
-  expect((await minos("check", "bad.jsonl", "--model", "register")).out).toMatch(
-    /\n\n✗ VIOLATION {2}\[linearizable\] stale read \(key "x"\): get by process 1 returned null .*\n {2}Weaker models .*\ninspect +minos report bad.jsonl --model register\n$/,
+
+  const bad = await minos("check", "bad.jsonl", "--model", "register");
+  const good = await minos("check", "good.jsonl");
+
+  expect(unwrapped(bad.out)).toMatch(
+    /^✗ VIOLATION {2}\[linearizable\] stale read \(key "x"\) get by process 1 returned null .*\nnote +Weaker models .*\nassumed .*\nnext +minos report bad.jsonl --model register\n$/,
   );
-  expect((await minos("check", "good.jsonl")).out).toMatch(
-    /\n✓ valid {2}\[linearizable\] 2 operations on 1 key are consistent.\n$/,
-  );
+  expect(bad.out).not.toMatch(/^.{81}/m);
+  expect(good.out).toMatch(/^✓ valid +\[linearizable\] 2 operations on 1 key are consistent.\nassumed /);
 });
 
 test("a history that no model fits is unknown, and the answer names the command that judges it", async () => {
@@ -176,18 +180,18 @@ test("a history that no model fits is unknown, and the answer names the command 
       "{:type :invoke :process 0 :f :dequeue}\n{:type :ok :process 0 :f :dequeue :value 1}\n",
   });
   const shape = await minos("check", "shape.jsonl");
-  expect([shape.code, shape.out]).toEqual([
+  expect([shape.code, unwrapped(shape.out)]).toEqual([
     2,
     expect.stringContaining("line 4, column 1: model cas-register: operation 1"),
   ]);
   const model = await minos("check", "model.jsonl");
-  expect([model.code, model.out]).toEqual([
+  expect([model.code, unwrapped(model.out)]).toEqual([
     2,
     expect.stringContaining(`the file's model "cas-regster" is none of register,`),
   ]);
   const queue = await minos("check", "my queue.edn");
   const command = "minos check 'my queue.edn' --model unordered-queue";
-  expect([queue.code, queue.out]).toEqual([2, expect.stringContaining(`\n    ${command}\n`)]);
+  expect([queue.code, queue.out]).toEqual([2, expect.stringContaining(`\n             ${command}\n`)]);
   expect(documentOf(await minos("check", "my queue.edn", "--json"))["results"]).toMatchObject([
     {
       valid: "unknown",
@@ -202,8 +206,8 @@ test("a history that no model fits is unknown, and the answer names the command 
   ]);
   const judged = await minos("check", "my queue.edn", "--model", "queue");
   expect(judged.code).toBe(0);
-  expect(judged.out).toMatch(
-    /^\nAssumed: format edn, model queue, initial value null, one object, 2 operations judged, nothing left out\n\n✓ valid/,
+  expect(unwrapped(judged.out)).toMatch(
+    /^✓ valid.*\nassumed +format edn, model queue, initial value null, one object, 2 operations judged, nothing left out\n$/,
   );
 });
 
@@ -249,7 +253,7 @@ test("the command line overrides a file's model and initial value", async () => 
     "{:type :invoke :process 0 :f :add :value 1}\n{:type :ok :process 0 :f :add :value 1}\n{:type :invoke :process 0 :f :read}\n{:type :ok :process 0 :f :read :value #{}}\n";
   const lost = folderWith({ "set.edn": jepsenSet });
   const ended = await lost.minos("check", "set.edn", "--model", "set");
-  expect([ended.code, ended.out]).toEqual([
+  expect([ended.code, unwrapped(ended.out)]).toEqual([
     1,
     expect.stringContaining("which lacks 1, but add 1 by process 0 was answered on line 2"),
   ]);
@@ -290,10 +294,13 @@ test("a budget that runs out is unknown and says which", async () => {
   const read = `{:process 99, :type :invoke, :f :get, :key "k", :value nil}\n{:process 99, :type :ok, :f :get, :key "k", :value "${sixteenOfOne}"}\n`;
   const { minos } = folderWith({ "hard.txt": [...calls, ...returns, read].join("") });
   const counted = await minos("check", "hard.txt", "--configurations", "5000");
-  expect([counted.code, counted.out]).toEqual([2, expect.stringMatching(/the configurations budget ran out/)]);
+  expect([counted.code, unwrapped(counted.out)]).toEqual([
+    2,
+    expect.stringMatching(/the configurations budget ran out/),
+  ]);
   tickAtEachClockRead(100);
   const timed = await minos("check", "hard.txt", "--checker-time", "3s");
-  expect([timed.code, timed.out]).toEqual([2, expect.stringMatching(/the time budget ran out/)]);
+  expect([timed.code, unwrapped(timed.out)]).toEqual([2, expect.stringMatching(/the time budget ran out/)]);
   expect(timed.err).toMatch(/^judging hard\.txt: 31 operations, \d+ configurations visited$/m);
 });
 

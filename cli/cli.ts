@@ -33,8 +33,8 @@ export class HandedOver extends Error {
 }
 
 const footer = `
-To test your own system, begin with: minos init
-To see Minos work on the key-value store that comes with it: minos run
+To see Minos find a bug in the included store:  minos run --mutant M14 --seed 1
+To test your own system, begin with:            minos init
 
 Exit codes: 0 valid, 1 violation, 2 unknown, 254 bad usage, 255 crash.
 Durations need a unit, as in 500ms, 60s or 2m. Progress goes to standard error.`;

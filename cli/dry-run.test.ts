@@ -17,6 +17,15 @@ test("a dry run lists the nodes and says why a fault is not possible, and writes
   expect(readdirSync(cwd)).toEqual([]);
 });
 
+test("a dry run begins with its result, fits 80 columns, and ends with the command that makes the run", async () => {
+  const { out } = await folderWith({}).minos("run", "--dry-run", "--on", "local", "--nodes", "1");
+
+  const lines = out.trimEnd().split("\n");
+  expect(lines[0]).toMatch(/^✓ accepted +A run would have 1 node/);
+  expect(lines.filter((line) => line.length > 80)).toEqual([]);
+  expect(lines.at(-1)).toMatch(/^next +minos run (?=.*--on local)(?=.*--nodes 1)(?!.*--dry-run)/);
+});
+
 test.each<[claim: string, options: readonly string[], code: number]>([
   ["refuses an unknown fault", ["--nemesis", "kil"], 254],
   ["refuses an unknown workload", ["--workload", "registr"], 254],

@@ -1,15 +1,19 @@
-// minos run --dry-run: prints the roles of the nodes and the faults that they support, without starting a node.
+// minos run --dry-run: says whether a run could start, with the roles of its nodes and the faults that they support.
 import { groupBy } from "../checker/index.js";
+import { plural } from "../common/index.js";
 import { whyUnable } from "../nemesis/index.js";
 import { givenOptions, testOf } from "../plan/index.js";
 import { prepare, scheduleLimits, type CompleteTest } from "../run/index.js";
 import { firstTransactionWorkload } from "../workloads/index.js";
-import { faultLines } from "./fault-support.js";
+import { folded, labelled } from "./labelled.js";
 import { requestFrom, clusterSettingsFrom, type RunFlags } from "./run-options.js";
 import type { Terminal } from "./terminal.js";
 
-/** Starts only the client, to ask what it can do. Throws UsageError for whatever a run would refuse before its start. */
-export async function printDryRun(options: RunFlags, terminal: Terminal): Promise<void> {
+/**
+ * Starts only the client, to ask what it can do. Throws UsageError for whatever a run would refuse before its start.
+ * `typed` has the options that the user has typed, which the next command repeats.
+ */
+export async function printDryRun(options: RunFlags, typed: readonly string[], terminal: Terminal): Promise<void> {
   const request = requestFrom(options);
   const test = await testOf(request, clusterSettingsFrom(options), true);
   // Only a compose file or manifests can do without a client, for which the empty command then stands.
@@ -21,27 +25,60 @@ export async function printDryRun(options: RunFlags, terminal: Terminal): Promis
   const limits = await scheduleLimits({ ...test, plan });
   const { nodes } = limits;
   const faults = [...limits.kinds.keys()].map((kind) => [kind, whyUnable(kind, limits)] as const);
-  // `faultLines` expects the reasons of two backends. A dry run has only one backend, so its reason is given for both.
-  const support = Object.fromEntries(faults.map(([kind, why]) => [kind, { local: why, docker: why }]));
 
   const roles = on.notes ?? [`nodes on ${on.name}: ${nodes.join(", ")}`];
   const objects = on.describeObjects?.();
-  for (const line of objects === undefined ? [] : [...objects, ""]) terminal.out(line);
-  for (const line of [...roles, ...tierLines(system.services), "", ...faultLines(support)]) terminal.out(line);
-  if (lacksClient) terminal.out("\nA client with `status` or admin actions allows more faults.");
+  const { colors } = terminal;
+  const size = plural(nodes.length, "node");
+  const result = lacksClient
+    ? `A run would have ${size}, and needs a client, which \`minos init\` writes. A client with \`status\` or admin actions allows more faults.`
+    : `A run would have ${size}, and the workload ${plan.workload.name}.`;
+  const next = lacksClient
+    ? undefined
+    : ["minos run", ...typed, ...(options.allowCode ? ["--allow-code"] : [])].join(" ");
+
+  const lines = [
+    ...folded(colors.bold(colors.green("✓ accepted")), `${result} Minos has started no node.`),
+    // The notes have a column of their own for the role, which would leave too little room here.
+    ...listLines(
+      "roles",
+      roles.map((role) => role.replace(/(?<=\S) {2,}/, ": ")),
+    ),
+    ...listLines("tiers", describeTiers(system.services)),
+    ...listLines("objects", objects ?? []),
+    ...supportLines(faults),
+    ...(next === undefined ? [] : [labelled("next", next)]),
+  ];
+  for (const line of lines) terminal.out(line);
   terminal.document({
     nodes,
     servers: system.servers ?? nodes,
     notes: roles,
     objects,
     faults: Object.fromEntries(faults),
+    next,
   });
 }
 
-/** One line for each tier, which is a set of nodes that can stand in for each other. A system of one tier gets none. */
-function tierLines(tierByNode: Readonly<Record<string, string>> = {}): readonly string[] {
+/** Each entry begins a line, and only the first has the label. */
+const listLines = (label: string, entries: readonly string[]): readonly string[] =>
+  entries.flatMap((entry, index) => folded(index === 0 ? label : "", entry));
+
+/** Names the kinds of faults that the nodes support, and counts the others, whose reasons would fill a screen. */
+function supportLines(faults: readonly (readonly [kind: string, whyUnsupported: string | null])[]): readonly string[] {
+  const supported = faults.filter(([, why]) => why === null).map(([kind]) => kind);
+  const otherCount = faults.length - supported.length;
+  const others = `${plural(otherCount, "other kind")}, which --json lists with the reason for each`;
+  return [
+    ...folded("faults", supported.join(", ") || "none"),
+    ...(otherCount === 0 ? [] : folded("unsupported", others)),
+  ];
+}
+
+/** One entry for each tier, which is a set of nodes that can stand in for each other. A system of one tier gets none. */
+function describeTiers(tierByNode: Readonly<Record<string, string>> = {}): readonly string[] {
   const tiers = groupBy(Object.keys(tierByNode), (node) => tierByNode[node]);
-  return [...tiers].map(([tier, nodes]) => `${`tier ${tier}`.padEnd(18)}  ${nodes.join(", ")}`);
+  return [...tiers].map(([tier, nodes]) => `${tier}: ${nodes.join(", ")}`);
 }
 
 /**

@@ -12,7 +12,7 @@ export interface Checks {
   perform(show: Show, terminal: Terminal): Promise<void>;
 }
 
-/** Prints and collects some findings, and returns whether all of them work. */
+/** Adds some findings to those that are shown at the end, and returns whether all of them work. */
 export type Show = (found: readonly Finding[]) => boolean;
 
 /** One line of the output, and one entry of the document of `--json`. */

@@ -15,9 +15,10 @@ const terminalColumns = (): number => (process.stdout.isTTY && process.stdout.co
 /**
  * Matches a space at which a line may end. That excludes the spaces of a command in backticks, which people copy. It also
  * excludes the space after "minos", because terminal.ts rewrites a command such as `minos logs` to the way in which the
- * user calls Minos, and finds the command only if both words are on one line.
+ * user calls Minos, and finds the command only if both words are on one line. And no line may begin with "::", which
+ * GitHub Actions would take for a command, even in text that a system has answered.
  */
-const breakableSpace = /(?<!\bminos|`minos [^`]*) /;
+const breakableSpace = /(?<!\bminos|`minos [^`]*) (?! *::)/;
 
 /** One line. Colours in the label do not count towards its width. */
 export function labelled(label: string, text: string): string {

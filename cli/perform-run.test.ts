@@ -1,8 +1,9 @@
-// Tests the first line of a run.
+// Tests the lines that a run prints before its result.
+import { createColors } from "picocolors";
 import { expect, test } from "vitest";
 import type { Plan } from "../run/index.js";
 import { listedSchedule } from "../test/testing/schedules.js";
-import { announce } from "./perform-run.js";
+import { announce, notesTo } from "./perform-run.js";
 import type { Terminal } from "./terminal.js";
 
 test.each([
@@ -15,5 +16,19 @@ test.each([
   const plan = { ...load, nodes, replication, nemesis } as unknown as Plan;
   const lines: string[] = [];
   announce(plan, { err: (line: string) => void lines.push(line) } as Terminal);
-  expect(lines).toEqual([`set on local: ${description}, 5 s, 1 fault, seed 7`]);
+  expect(lines).toEqual([`testing      set on local: ${description}, 5 s, 1 fault, seed 7`]);
+});
+
+test.each([
+  ["a terminal keeps only the note on a problem", true, ["n1 exited by itself"]],
+  ["a log keeps the routine notes too", false, ["3 nodes up", "n1 exited by itself"]],
+])("%s", (_, live, expected) => {
+  const kept: string[] = [];
+  const err = (line: string): void => void kept.push(line);
+  const terminal = { live, err, status() {}, colors: createColors(false) } as unknown as Terminal;
+
+  notesTo(terminal).routine("3 nodes up");
+  notesTo(terminal).note("n1 exited by itself");
+
+  expect(kept).toEqual(expected);
 });

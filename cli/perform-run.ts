@@ -38,6 +38,7 @@ import { type HistoryEvent, type Operation, type ReadonlyList } from "../history
 import { figuresOf } from "../reports/index.js";
 import { printExplanation } from "./explanation-text.js";
 import { endedBySignals, handlePendingSignals, interruptible } from "./interrupt.js";
+import { folded } from "./labelled.js";
 import { endOfRun } from "./run-end.js";
 import type { Terminal } from "./terminal.js";
 import { printStrength, printVerdict, resultDocument } from "./verdict-text.js";
@@ -54,11 +55,17 @@ const isChildOfBatch = process.env[batchVariable] === String(process.ppid);
  */
 const aroundJudging: typeof endedBySignals = isChildOfBatch ? async (work) => work() : endedBySignals;
 
+/** On a terminal, a routine note shows only for a moment, so that the result is nearly all that stays on the screen. */
+export function notesTo(terminal: Terminal): Required<Omit<RunObserver, "progress">> {
+  const note = (text: string): void => terminal.err(terminal.colors.dim(text));
+  return { note, routine: terminal.live ? (text) => terminal.status(text) : note };
+}
+
 function observerFor(terminal: Terminal, heartbeat: Heartbeat): RunObserver {
   let lastLineMs = performance.now();
   let faultsAtHeartbeat: number | null = null;
   return {
-    note: (text) => terminal.err(terminal.colors.dim(text)),
+    ...notesTo(terminal),
     progress: (progress) => {
       if (isChildOfBatch && progress.phase !== "boot" && progress.faultsConfirmed !== faultsAtHeartbeat) {
         faultsAtHeartbeat = progress.faultsConfirmed;
@@ -82,9 +89,8 @@ export function announce(plan: Plan, terminal: Terminal): void {
   const faults = faultsOf(plan.nemesis);
   // Back-to-back trials begin only when the system serves again. So the run may end before the last ones.
   const atMost = isBackToBack(plan.nemesis) ? "up to " : "";
-  terminal.err(
-    `${subject} ${plan.time_limit_ms / 1000} s, ${atMost}${plural(faults.length, "fault")}, seed ${plan.seed}`,
-  );
+  const text = `${subject} ${plan.time_limit_ms / 1000} s, ${atMost}${plural(faults.length, "fault")}, seed ${plan.seed}`;
+  for (const line of folded("testing", text)) terminal.err(line);
 }
 
 /** `rerun` is the command that repeats the run, if that is not `minos run`. */
@@ -130,8 +136,7 @@ export async function runAndPrint(
 
   const end = {
     verdict,
-    story: result.story,
-    notes: result.notes,
+    storyParts: result.storyParts,
     faults: faultSpans(readJsonLines(directory.faultsFile) as readonly HistoryEvent[]),
     directory: fromHere(directory.path),
     report: fromHere(directory.reportFile),

@@ -32,12 +32,13 @@ const entry = (topic: string) => ({ id: topic, topic, message: "", advice: `--ne
 const topics = ["missing fsyncs", "paused leaders", "clock skew", "damaged disks", "membership changes", "timing bugs"];
 const notTested = [...topics.map(entry), { id: "full-disks", message: "" }];
 
+const noStory = { outcome: [], circumstances: [], advice: [], remarks: [] };
+
 function said(verdict: Partial<Verdict>, more: Partial<EndOfRun> = {}): readonly string[] {
   const paths = { directory: "results/latest", report: "results/latest/report.html", again: "minos run --seed 3" };
   const end = {
     verdict: { ...valid, notTested, ...verdict },
-    story: [],
-    notes: [],
+    storyParts: noStory,
     faults,
     ...paths,
     isSimulated: false,
@@ -66,7 +67,7 @@ test("a valid run prints its verdict, load, three pieces of advice, report and r
     "not tested   missing fsyncs: --nemesis missing",
     "             paused leaders: --nemesis paused",
     "             clock skew: --nemesis clock",
-    "             The report has the whole list.",
+    "             The report lists all that this verdict says nothing about.",
     "report       results/latest/report.html",
     "rerun        minos run --seed 3",
   ]);
@@ -77,7 +78,7 @@ test("a valid run shows no entry without advice, and no advice twice", () => {
   const lines = said({ notTested: entries }, { faults: [] });
   expect(lines.slice(-4, -2)).toEqual([
     "not tested   disk errors: --nemesis disk",
-    "             The report has the whole list.",
+    "             The report lists all that this verdict says nothing about.",
   ]);
 });
 
@@ -102,24 +103,42 @@ test("an unknown run says what that means, why, and what to do next", () => {
   expect(lines.join("\n")).toMatch(/this kind\)\nadvice +the report shows what Minos saw/);
 });
 
-test("a violation tells its story, where to look, and what to run", () => {
+test("a violation tells what broke, then the faults, and ends with the report and the next command", () => {
   const violation = { class: "stale read", key: "k3", message: "The read is older than the write." } as Violation;
   const broken = { valid: false, violations: [violation, violation] } as const;
-  expect(said(broken, { story: ["Minos paused n1 for 3.00 s.", "n1 returned an old value of k3."] })).toEqual([
+  const storyParts = {
+    ...noStory,
+    outcome: ["n1 returned an old value of k3.", "A write through n2 had replaced that value 2.00 s before."],
+    circumstances: ["Minos paused n1 for 3.00 s."],
+  };
+
+  expect(said(broken, { storyParts, shrink: "minos shrink results/latest" })).toEqual([
     '✗ VIOLATION  stale read (key "k3")',
-    "             Minos paused n1 for 3.00 s. n1 returned an old value of k3. The run",
-    "             has one more violation: stale read.",
-    "inspect      minos logs results/latest --around violation",
+    "             n1 returned an old value of k3. A write through n2 had replaced",
+    "             that value 2.00 s before.",
+    "faults       Minos paused n1 for 3.00 s.",
+    "note         The run has one more violation: stale read.",
     "report       results/latest/report.html",
     "rerun        minos run --seed 3",
+    "inspect      minos logs results/latest --around violation",
+    "next         minos shrink results/latest",
   ]);
-  expect(said(broken, { isSimulated: true })).toContain("inspect      minos trace results/latest");
+  expect(said(broken, { isSimulated: true }).at(-1)).toBe("next         minos trace results/latest");
+});
+
+test("the title of a double charge names no key, because the key has no part in it", () => {
+  const violation = { class: "duplicate effect", key: "k2", message: "It was charged twice." } as Violation;
+
+  expect(said({ valid: false, violations: [violation] })[0]).toBe("✗ VIOLATION  duplicate effect");
 });
 
 test("only a real run with a violation and faults points to minos shrink", () => {
-  const broken = { valid: false, violations: [{ class: "crash", key: null } as Violation] } as const;
+  const broken = {
+    valid: false,
+    violations: [{ class: "crash", key: null, message: "n1 has ended." } as Violation],
+  } as const;
   const shrink = "minos shrink results/latest";
-  expect(said(broken, { shrink })).toContain(`shrink       ${shrink}`);
+  expect(said(broken, { shrink })).toContain(`next         ${shrink}`);
   const others = [
     said({}, { shrink }),
     said(broken, { shrink, isSimulated: true }),
@@ -132,7 +151,7 @@ test("a documented violation names its source, and the violations that the sourc
   const documented = { message: "Replicas may lag.", source: "https://example.org/reads" };
   const stale = { class: "stale read", message: "It was old.", key: null, documented };
   const violations = [stale, { class: "crash" }] as unknown as Violation[];
-  expect(said({ valid: false, violations }).slice(2, 5)).toEqual([
+  expect(said({ valid: false, violations }).slice(3, 6)).toEqual([
     "documented   Replicas may lag.",
     "             https://example.org/reads",
     "             Minos knows no such source for: crash.",

@@ -1,6 +1,6 @@
-// Formats the closing lines of a run. They begin with the verdict, and end with the report and the command that repeats
-// the run. In between, a valid run says what to test next, a violation tells its story and how to look into it, and an unknown
-// run says why and what to change.
+// Formats the closing lines of a run. They begin with the verdict, and end with the report and the commands. In between,
+// a valid run says what it has not tested, a violation tells what broke and then the faults, and an unknown run says why
+// and what to change.
 import { describeKnown, knownBugsIn, quoted, type SystemSource } from "../run/index.js";
 import { plural } from "../common/index.js";
 import {
@@ -15,17 +15,15 @@ import {
   type Verdict,
 } from "../checker/index.js";
 import { speedText } from "../history/index.js";
-import { describeFurtherViolations, figuresOf, meaningOf, ownerSentences } from "../reports/index.js";
+import { describeFurtherViolations, figuresOf, meaningOf, ownerSentences, type StoryParts } from "../reports/index.js";
 import { folded, labelled } from "./labelled.js";
 import type { Terminal } from "./terminal.js";
-import { verdictLabel, violationTitle, withModel } from "./verdict-text.js";
+import { headLines, violationTitle } from "./verdict-text.js";
 
 export interface EndOfRun {
   readonly verdict: Verdict;
-  /** The sentences that tell how the first violation came about. */
-  readonly story: readonly string[];
-  /** The advice and the remarks that stand apart from the story of an id. */
-  readonly notes: readonly string[];
+  /** The story of the first violation. */
+  readonly storyParts: StoryParts;
   readonly faults: readonly FaultSpan[];
   /** The path of the run's folder. */
   readonly directory: string;
@@ -48,16 +46,17 @@ export interface EndOfRun {
 /** Formats the closing lines. Paths and commands are not wrapped, so that they can be copied. */
 export function endOfRun(end: EndOfRun, colors: Terminal["colors"]): readonly string[] {
   const { verdict, report, again } = end;
-  const label = verdictLabel(verdict, colors);
+  const hasFailure = verdict.valid === false || (verdict.valid !== true && failuresOf(verdict).length > 0);
 
   let lines: readonly string[];
-  if (verdict.valid === true) lines = validLines(end, label);
-  else if (verdict.valid === false || failuresOf(verdict).length > 0) lines = violationLines(end, label);
-  else lines = unknownLines(end, label);
+  if (verdict.valid === true) lines = validLines(end, colors);
+  else if (hasFailure) lines = violationLines(end, colors);
+  else lines = unknownLines(end, colors);
 
   // The story of a violation has the speed, and figures would only distract from it.
   const details = verdict.valid === false ? warningLines(verdict) : [...speedLines(verdict), ...checkerLines(verdict)];
-  return [...lines, ...details, labelled("report", report), labelled("rerun", again)];
+  const commands = hasFailure ? commandsAfterViolation(end) : [];
+  return [...lines, ...details, labelled("report", report), labelled("rerun", again), ...commands];
 }
 
 function speedLines({ speed }: Verdict): readonly string[] {
@@ -77,9 +76,9 @@ function checkerLines(verdict: Verdict): readonly string[] {
 const warningLines = ({ checkers }: Verdict): readonly string[] =>
   checkers.flatMap(({ warnings = [] }) => warnings).flatMap((message) => folded("warning", message));
 
-function validLines({ verdict, faults }: EndOfRun, label: string): readonly string[] {
+function validLines({ verdict, faults }: EndOfRun, colors: Terminal["colors"]): readonly string[] {
   return [
-    ...folded(label, withModel(verdict, meaningOf(verdict))),
+    ...headLines(verdict, meaningOf(verdict), colors),
     ...folded("stats", statsText(verdict, faults)),
     ...notTestedLines(verdict),
   ];
@@ -88,31 +87,55 @@ function validLines({ verdict, faults }: EndOfRun, label: string): readonly stri
 /** The advice for the most valuable things that the run has not tested, and where to find the others. */
 function notTestedLines({ notTested = [] }: Verdict): readonly string[] {
   if (notTested.length === 0) return [];
-  const texts = [...adviceLines(notTested), "The report has the whole list."];
+  const texts = [...adviceLines(notTested), "The report lists all that this verdict says nothing about."];
   return texts.flatMap((text, index) => folded(index === 0 ? "not tested" : "", text));
 }
 
-/** What happened, where to look, and what to run. The proof and the statistics are in the report and in --json. */
-function violationLines(end: EndOfRun, label: string): readonly string[] {
-  const { verdict, story, notes, faults, shrink, control, isSimulated } = end;
+const foldedIfAny = (label: string, sentences: readonly string[]): readonly string[] =>
+  sentences.length === 0 ? [] : folded(label, sentences.join(" "));
+
+/** The first violation of a run: its name, what broke, the faults before that, and what else a reader should know. */
+export function storyLines(
+  { verdict, storyParts }: Pick<EndOfRun, "verdict" | "storyParts">,
+  colors: Terminal["colors"],
+): readonly string[] {
+  const { outcome, circumstances, advice, remarks } = storyParts;
+  const [first] = failuresOf(verdict);
+  const title = first === undefined ? verdict.summary : violationTitle(first);
+  // A run has no story if its report could not be written.
+  const whatBroke = outcome.length === 0 && first !== undefined ? [first.message] : outcome;
+
+  return [
+    ...headLines(verdict, title, colors),
+    ...foldedIfAny("", whatBroke),
+    ...foldedIfAny("faults", circumstances),
+    ...foldedIfAny("advice", advice),
+    ...foldedIfAny("note", [...remarks, ...describeFurtherViolations(verdict)]),
+  ];
+}
+
+/** The proof and the statistics of a violation are in the report and in --json. */
+function violationLines(end: EndOfRun, colors: Terminal["colors"]): readonly string[] {
+  const { verdict } = end;
   const [first] = failuresOf(verdict);
   const [reason] = verdict.valid === false ? [] : verdict.unknown;
-  const title = first === undefined ? verdict.summary : violationTitle(first);
 
-  const lines = [
-    ...folded(label, withModel(verdict, title)),
-    ...folded("", [...story, ...describeFurtherViolations(verdict)].join(" ")),
-    ...(notes.length === 0 ? [] : folded("note", notes.join(" "))),
+  return [
+    ...storyLines(end, colors),
     ...(reason === undefined ? [] : folded("advice", adviceOf(reason))),
     ...documentedLines(verdict),
     ...(first?.known === undefined ? [] : describeKnown(verdict.violations)).flatMap((text) => folded("known", text)),
-    labelled("inspect", inspectCommand(end)),
   ];
+}
+
+/** The faults of a real run are only suspects, so its next step is to shrink it. Any other run can only be inspected. */
+function commandsAfterViolation(end: EndOfRun): readonly string[] {
+  const { faults, shrink, control, isSimulated } = end;
+  const ofControl = control === undefined ? [] : [labelled("control", control)];
 
   const hadFaults = faults.some(({ requested }) => requested !== null);
-  if (shrink !== undefined && !isSimulated && hadFaults) lines.push(labelled("shrink", shrink));
-  if (control !== undefined) lines.push(labelled("control", control));
-  return lines;
+  if (shrink === undefined || isSimulated || !hadFaults) return [...ofControl, labelled("next", inspectCommand(end))];
+  return [...ofControl, labelled("inspect", inspectCommand(end)), labelled("next", shrink)];
 }
 
 /** The command that best shows what led to the violation. */
@@ -145,7 +168,7 @@ function documentedLines({ violations }: Verdict): readonly string[] {
  * The lines for an unknown verdict. Its reasons are grouped by cause, and each cause gets one line, so that many
  * reasons of one cause do not push another cause out. The report has all reasons.
  */
-function unknownLines({ verdict, faults }: EndOfRun, label: string): readonly string[] {
+function unknownLines({ verdict, faults }: EndOfRun, colors: Terminal["colors"]): readonly string[] {
   const causes: { readonly why: string; readonly next: string }[] = [];
   for (const [reason, ...alike] of groupBy(withoutSymptoms(verdict.unknown), causeOf).values()) {
     if (reason === undefined) continue;
@@ -155,7 +178,7 @@ function unknownLines({ verdict, faults }: EndOfRun, label: string): readonly st
 
   const [first, ...others] = causes;
   return [
-    ...folded(label, withModel(verdict, meaningOf(verdict))),
+    ...headLines(verdict, meaningOf(verdict), colors),
     ...(verdict.owner === undefined ? [] : folded("problem", ownerSentences[verdict.owner])),
     ...(first === undefined ? [] : [...folded("why", first.why), ...folded("advice", first.next)]),
     ...others.flatMap(({ why }) => folded("also", why)),

@@ -49,6 +49,13 @@ describe.each(commands)("%s", (invocation, command) => {
   });
 });
 
+test("the help of minos fits 80 columns, and suggests a run that shows a bug", async () => {
+  const { out } = await perform(["--help"]);
+
+  expect(out).not.toMatch(/^.{81}/m);
+  expect(out).toContain("minos run --mutant M14");
+});
+
 test("--help names the subcommands", async () => {
   expect((await perform(["ci", "--help"])).out).toMatch(/^ {2}add .*\n {2}renew /m);
 });

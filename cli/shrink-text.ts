@@ -94,12 +94,12 @@ export function shrinkLines(document: ShrinkDocument): readonly string[] {
   const { reproduced, faults, runs, duration_ms: tookMs, end, report, again, keep } = document;
   const notReproduced = `The failure did not come again. The new plan keeps the ${plural(faults.length, "fault")} before the violation.`;
   return [
-    ...otherFailureLines(document),
     ...(reproduced ? resultLines(document) : folded("not shrunk", notReproduced)),
+    ...otherFailureLines(document),
     ...folded("stats", `${plural(runs, "run")}, together ${formatDuration(tookMs)}${endings[end]}`),
     ...(report === null ? [] : [labelled("report", fromHere(report))]),
     labelled("rerun", again),
-    ...(reproduced ? [labelled("keep it", keep)] : []),
+    ...(reproduced ? [labelled("next", keep)] : []),
   ];
 }
 

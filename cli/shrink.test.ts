@@ -39,7 +39,7 @@ test("the result gives the rate and the evidence for each fault, and sets unknow
     stats        21 runs, together 10 min; the time is over, and the same command
                  goes on from here
     rerun        minos run --plan results/latest/shrink/plan.json
-    keep it      minos ci add results/latest"
+    next         minos ci add results/latest"
   `);
 });
 
@@ -51,13 +51,14 @@ test("a changed symptom is pointed out", () => {
   );
 });
 
-test("another violation that a run has shown meanwhile comes before the result", () => {
+test("another violation that a run has shown meanwhile is named after the result, with its report", () => {
   const lines = shrinkLines({
     ...shrunk,
     other_failures: [{ summary: "Violation: crash.", report: "/runs/7/report.html" }],
   });
 
-  expect(lines.slice(0, 2)).toEqual([
+  expect(lines[0]).toMatch(/^shrunk /);
+  expect(lines.slice(9, 11)).toEqual([
     "also found   1 run had another failure, first: Violation: crash.",
     "             /runs/7/report.html",
   ]);

@@ -4,66 +4,89 @@ import { asWritten } from "../history/index.js";
 import { installedSelfTest, type Run } from "../run/index.js";
 import { plural, installedExtensions } from "../common/index.js";
 import { describeMeasure, type MeasureBound, type MeasureId, type Verdict, type Violation } from "../checker/index.js";
-import { isolationOf, meaningOf, ownerSentences, stillHolding } from "../reports/index.js";
+import { isAboutKey, isolationOf, meaningOf, ownerSentences, stillHolding } from "../reports/index.js";
+import { folded } from "./labelled.js";
 import type { Terminal } from "./terminal.js";
-import type { CliExtension } from "./extension.js";
+import type { CliExtension, VerdictText } from "./extension.js";
 
 const maxViolations = 5;
 
-export function verdictLabel(verdict: Verdict, colors: Terminal["colors"]): string {
-  // A checker sets `proved` if it could show only a weaker property than the one that was asked for.
-  const isWeaker = verdict.checkers.some(({ proved }) => proved !== undefined);
-  if (verdict.valid === true) return colors.bold(colors.green(isWeaker ? "✓ valid by a weaker check" : "✓ valid"));
-  if (verdict.valid === false) return colors.bold(colors.red("✗ VIOLATION"));
+function verdictLabel({ valid }: Verdict, colors: Terminal["colors"]): string {
+  if (valid === true) return colors.bold(colors.green("✓ valid"));
+  if (valid === false) return colors.bold(colors.red("✗ VIOLATION"));
   return colors.bold(colors.yellow("? unknown"));
 }
 
-/** Puts the consistency model before the first line of a verdict, as in "[linearizable] …". */
-export const withModel = ({ consistency }: Verdict, text: string): string =>
-  consistency === undefined ? text : `[${consistency}] ${text}`;
+/** The first lines of a result: the verdict, and the consistency model before `text`, as in "[linearizable] …". */
+export function headLines(verdict: Verdict, text: string, colors: Terminal["colors"]): readonly string[] {
+  const label = verdictLabel(verdict, colors);
+  const withModel = verdict.consistency === undefined ? text : `[${verdict.consistency}] ${text}`;
+
+  // A checker sets `proved` if it could show only a weaker property than the one that was asked for.
+  const isWeaker = verdict.valid === true && verdict.checkers.some(({ proved }) => proved !== undefined);
+  if (!isWeaker) return folded(label, withModel);
+  return [`${label} ${colors.bold(colors.green("by a weaker check"))}`, ...folded("", withModel)];
+}
 
 export function printVerdict(verdict: Verdict, terminal: Terminal, advice = verdict.unknown[0]?.advice): void {
   const { colors } = terminal;
-  const isolation = isolationOf(verdict);
   const texts = installedExtensions<CliExtension>().flatMap(({ verdictText }) => verdictText ?? []);
-
-  const lines = verdict.valid === true ? [meaningOf(verdict)] : [];
-  if (isolation?.valid === false) lines.push(`The transactions do not satisfy ${isolation.level ?? ""}.`);
-  for (const violation of verdict.violations.slice(0, maxViolations)) {
-    lines.push(`${violationTitle(violation, colors.red)}: ${violation.message}`);
-    lines.push(...texts.flatMap(({ ofViolation }) => ofViolation(violation)).map((line) => `  ${line}`));
-  }
-  const more = verdict.violations.length - maxViolations;
-  if (more > 0) lines.push(`and ${more} more`);
-  lines.push(...stillHolding(verdict));
-
-  // Next to a violation, the reasons why parts of the run are unknown would only distract. The verdict file keeps them.
-  if (verdict.valid !== false) {
-    for (const reason of verdict.unknown) lines.push(`${colors.yellow(reason.code)}: ${reason.message}`);
-    if (verdict.owner !== undefined) lines.push(`problem: ${ownerSentences[verdict.owner]}`);
-    if (advice !== undefined) lines.push(`advice: ${advice}`);
-  }
-
-  const [headline = verdict.summary, ...others] = lines;
-  terminal.out(`\n${verdictLabel(verdict, colors)}  ${withModel(verdict, headline)}`);
-  for (const line of others) terminal.out(`  ${line}`);
   // `allowed` has the anomalies that the requested isolation level permits, but other levels do not.
-  for (const anomaly of isolation?.allowed ?? [])
-    terminal.out(`  breaks other levels: ${violationTitle(anomaly)}: ${anomaly.message}`);
-  for (const warning of verdict.warnings) terminal.out(`  ${colors.yellow("warning")}: ${warning}`);
-  for (const line of texts.flatMap(({ ofVerdict }) => ofVerdict(verdict))) terminal.out(line);
+  const allowed = isolationOf(verdict)?.allowed ?? [];
+
+  const hasViolations = verdict.violations.length > 0;
+  const lines = [
+    ...(hasViolations ? violationLines(verdict, texts, colors) : headLines(verdict, meaningOf(verdict), colors)),
+    ...stillHolding(verdict).flatMap((sentence) => folded("note", sentence)),
+    // Next to a violation, the reasons why parts of the run are unknown would only distract. The verdict file keeps them.
+    ...(verdict.valid === false ? [] : reasonLines(verdict, advice)),
+    ...allowed.flatMap((anomaly) =>
+      folded("note", `breaks other levels: ${violationTitle(anomaly)}: ${anomaly.message}`),
+    ),
+    ...verdict.warnings.flatMap((warning) => folded(colors.yellow("warning"), warning)),
+    ...texts.flatMap(({ ofVerdict }) => ofVerdict(verdict)),
+  ];
+  for (const line of lines) terminal.out(line);
+}
+
+/** The name of each violation, with its message and with what the extensions show of it. */
+function violationLines(
+  verdict: Verdict,
+  texts: readonly VerdictText[],
+  colors: Terminal["colors"],
+): readonly string[] {
+  const lines = verdict.violations.slice(0, maxViolations).flatMap((violation, index) => {
+    const title = violationTitle(violation);
+    const details = [violation.message, ...texts.flatMap(({ ofViolation }) => ofViolation(violation))];
+    return [
+      ...(index === 0 ? headLines(verdict, title, colors) : folded("also", title)),
+      ...details.flatMap((detail) => folded("", detail)),
+    ];
+  });
+
+  const more = verdict.violations.length - maxViolations;
+  return more > 0 ? [...lines, ...folded("also", plural(more, "more violation"))] : lines;
+}
+
+/** Why a verdict is unknown, and what to do about that. */
+function reasonLines({ unknown, owner }: Verdict, advice: string | undefined): readonly string[] {
+  return [
+    ...unknown.flatMap(({ code, message }, index) => folded(index === 0 ? "why" : "also", `${code}: ${message}`)),
+    ...(owner === undefined ? [] : folded("problem", ownerSentences[owner])),
+    ...(advice === undefined ? [] : folded("advice", advice)),
+  ];
 }
 
 /**
  * Names a violation, as in `stale read (key "k4")`. An anomaly of transactions adds its class: `write skew (G2-item)`.
  */
-export function violationTitle(violation: Violation, paint: (name: string) => string = String): string {
+export function violationTitle(violation: Violation): string {
   const { key, counterexample } = violation;
   const name = violation.name ?? violation.class;
   const anomalyName = counterexample?.name ?? name;
 
-  if (anomalyName !== name) return `${paint(anomalyName)} (${violation.class})`;
-  return key === null ? paint(name) : `${paint(name)} (key ${asWritten(key)})`;
+  if (anomalyName !== name) return `${anomalyName} (${violation.class})`;
+  return isAboutKey(violation) ? `${name} (key ${asWritten(key)})` : name;
 }
 
 /**

@@ -26,8 +26,15 @@ export interface Progress {
 export interface RunObserver {
   /** Receives a line about the boot, a fault or a problem. */
   note(text: string): void;
+  /** Receives the lines that every run has, and that only a log needs. Without this method, they go to `note`. */
+  routine?(text: string): void;
   /** Receives the progress at each new phase, and several times a second during the load. */
   progress(progress: Progress): void;
+}
+
+export function noteRoutine(observer: RunObserver, text: string): void {
+  if (observer.routine === undefined) observer.note(text);
+  else observer.routine(text);
 }
 
 export const silentObserver: RunObserver = { note: () => undefined, progress: () => undefined };

@@ -3,6 +3,7 @@ import { steadyUnixMs, type BootReport } from "../cluster/index.js";
 import { plural } from "../common/index.js";
 import { FileSink, type Recorder } from "../history/index.js";
 import { PackedHistory } from "../reports/index.js";
+import { noteRoutine } from "./progress.js";
 import { describeEnvironment, type Environment } from "./environment.js";
 import type { RunInput } from "./run-options.js";
 import { createRunDirectory, writeJson, type RunDirectory } from "./stored-runs/results-folder.js";
@@ -50,9 +51,10 @@ export class RunFolder {
     writeJson(this.directory.environmentFile, this.environment);
 
     const { started = plural(plan.nodes, "node"), nodes_run_in: image, settings, rights, keys } = report.details;
-    observer.note(`${started} up in ${(report.bootMs / 1000).toFixed(1)} s`);
+    noteRoutine(observer, `${started} up in ${(report.bootMs / 1000).toFixed(1)} s`);
     if (image !== undefined) observer.note(`they run in ${image}`);
-    for (const note of [settings, rights, keys]) if (note !== undefined) observer.note(note);
+    if (settings !== undefined) noteRoutine(observer, settings);
+    for (const note of [rights, keys]) if (note !== undefined) observer.note(note);
   }
 
   /** Call this when the history's clock has just started. Opens the history file. */

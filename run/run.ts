@@ -6,6 +6,7 @@
 import type { Verdict } from "../checker/index.js";
 import { atSpeed, capabilitiesOf, removeOriginalLogs, type Cluster } from "../cluster/index.js";
 import { messageOf, unknownName } from "../common/index.js";
+import type { StoryParts } from "../reports/index.js";
 import { keepReadable, redacted, withholdEnvironment } from "../history/index.js";
 import { faultsOf, PointMemory } from "../nemesis/index.js";
 import type { MachineLoad } from "../reports/index.js";
@@ -26,7 +27,7 @@ import { clusterOptionsOf } from "./prepare/cluster-options.js";
 import type { Plan } from "./prepare/plan.js";
 import { prepare, withKindsLoaded } from "./prepare/prepare.js";
 import { isPrepared, type PreparedTest, type Test } from "./prepare/test.js";
-import { noProgress, silentObserver, type RunObserver } from "./progress.js";
+import { noProgress, noteRoutine, silentObserver, type RunObserver } from "./progress.js";
 import { RunFolder } from "./run-folder.js";
 import type { RunInput, RunOptions } from "./run-options.js";
 import { trimData, writeJson, type RunDirectory } from "./stored-runs/results-folder.js";
@@ -39,6 +40,8 @@ export interface Run {
   readonly story: readonly string[];
   /** The advice and the remarks that stand apart from the story of an id. */
   readonly notes: readonly string[];
+  /** The sentences of `story` and `notes`, by their subject. */
+  readonly storyParts: StoryParts;
   /** The path of the HTML report. */
   readonly report: string;
   /** The run's folder is `directory.path`. The other fields are the paths of its files. */
@@ -121,6 +124,7 @@ export async function runWith(
 /** A note may quote a node or a client, and CI keeps what a job has printed. */
 const withMaskedNotes = (observer: RunObserver): RunObserver => ({
   note: (text) => observer.note(redacted(text, { isOwnSentence: true })),
+  routine: (text) => noteRoutine(observer, redacted(text, { isOwnSentence: true })),
   progress: (progress) => observer.progress(progress),
 });
 
@@ -129,8 +133,8 @@ async function executeAndJudge(input: RunInput, aroundJudging: AroundJudging): P
   const folder = new RunFolder(input);
   const { directory } = folder;
   for (const note of on.notes ?? []) observer.note(note);
-  observer.note(`run ${folder.id} in ${directory.path}`);
-  if (plan.thresholds !== undefined) observer.note(`thresholds: ${plan.thresholds.replaceAll(",", ", ")}`);
+  noteRoutine(observer, `run ${folder.id} in ${directory.path}`);
+  if (plan.thresholds !== undefined) noteRoutine(observer, `thresholds: ${plan.thresholds.replaceAll(",", ", ")}`);
 
   const machineLoadSoFar = measureMachineLoad();
   observer.progress(noProgress(plan, "boot"));
@@ -149,13 +153,14 @@ async function executeAndJudge(input: RunInput, aroundJudging: AroundJudging): P
   const inside = cluster.runtime?.inside;
   if (inside !== undefined) {
     const cpu = process.cpuUsage(cpuBefore);
-    observer.note(inside.store({ directory, nodes: cluster.nodes, samples: record.samples, cpu }));
+    noteRoutine(observer, inside.store({ directory, nodes: cluster.nodes, samples: record.samples, cpu }));
   }
 
   const zeroMs = folder.environment.clock_zero_unix_ms ?? null;
   const bugs = await withLoggedTimes(input.bugs ?? [], directory, zeroMs);
   removeOriginalLogs(directory.path);
-  const { verdict, coverage, story, notes } = await judgeRun({ ...input, bugs }, folder, record, aroundJudging);
+  const judged = await judgeRun({ ...input, bugs }, folder, record, aroundJudging);
+  const { verdict, coverage, story, notes, storyParts } = judged;
   const machine = machineLoadSoFar();
   if (verdict.valid === true) await trimData(directory.path, system.filesToCollect);
 
@@ -173,6 +178,7 @@ async function executeAndJudge(input: RunInput, aroundJudging: AroundJudging): P
   return {
     verdict,
     story,
+    storyParts,
     notes,
     report: directory.reportFile,
     directory,

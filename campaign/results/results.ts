@@ -41,6 +41,13 @@ export const adviceForSuspects =
 /** Replaces line breaks and control characters by spaces, so that a quoted answer cannot inject a command of GitHub. */
 export const oneLine = (text: string): string => text.replaceAll(/[\p{Cc}\p{Zl}\p{Zp}]+/gu, " ").trim();
 
+/** A label and its text. The terminal wraps the text, unless it is a command or a path, which people copy. */
+export interface Row {
+  readonly label: string;
+  readonly text: string;
+  readonly isVerbatim?: true;
+}
+
 /** The state of a case that has ended with this exit code. */
 export const stateOf = (exitCode: ExitCode): Case["state"] =>
   ({ 0: "passed", 1: "violated", 2: "unknown", 254: "failed", 255: "failed" } as const)[exitCode];

@@ -1,9 +1,11 @@
-// Tests what `minos check-system` says after a violation in its smoke test.
+// Tests what `minos check-system` prints, and in which order.
+import { resolve } from "node:path";
 import { createColors } from "picocolors";
 import { expect, test } from "vitest";
 import { unknownReason, type Verdict, type Violation } from "../../checker/index.js";
 import type { Finding } from "./findings.js";
 import { printResult } from "./result-text.js";
+import { unwrapped } from "../../test/testing/unwrapped.js";
 
 const staleRead: Violation = {
   class: "stale read",
@@ -29,35 +31,67 @@ const verdict: Verdict = {
   counts: { operations: 5, ok: 5, fail: 0, info: 0 },
 };
 
-function printed(findings: readonly Finding[], unknown: Verdict["unknown"] = []) {
+const commands = { again: "minos check-system --nodes 5", hunt: "minos hunt --nodes 5" };
+const clean: Partial<Verdict> = { valid: true, violations: [] };
+
+function printed(findings: readonly Finding[], changes: Partial<Verdict> = {}, lowRatePerS?: number) {
   const lines: string[] = [];
   const terminal = { out: (line: string) => void lines.push(line), colors: createColors(false), document() {} };
-  const directory = { path: "run", reportFile: "run/report.html" };
-  const run = { verdict: { ...verdict, unknown }, story: ["Minos cut n1 off."], notes: [], directory };
+  const directory = { path: "run", reportFile: resolve("run/report.html") };
+  const storyParts = { outcome: ["n1 returned 7."], circumstances: ["Minos cut n1 off."], advice: [], remarks: [] };
+  const run = { verdict: { ...verdict, ...changes }, storyParts, directory };
 
-  const exitCode = printResult(run, { findings, subject: "the setup" }, terminal);
+  const exitCode = printResult(run, { findings, subject: "the setup", lowRatePerS, commands }, terminal);
   return { exitCode, lines };
 }
 
+test("a good setup is told first, and the output ends with a relative path and the hunt", () => {
+  const { exitCode, lines } = printed([{ kind: "unused", message: "a hint", advice: "a step" }], clean);
+
+  expect(exitCode).toBe(0);
+  expect(lines).toEqual([
+    "✓ ready      Minos found nothing wrong with the setup. This short run says",
+    "             little about bugs of the system, which a hunt looks for.",
+    "unused       a hint",
+    "             → a step",
+    "report       run/report.html",
+    "next         minos hunt --nodes 5",
+  ]);
+});
+
+test("a wrong setup is told first, fits 80 columns, and leads to another check", () => {
+  const long = "the client has answered in a way that takes many words to describe, and then some more words";
+  const { exitCode, lines } = printed([{ kind: "wrong", message: long, advice: long }], clean);
+
+  expect(exitCode).toBe(2);
+  expect(lines[0]).toMatch(/^✗ not ready {2}1 thing is wrong\./);
+  expect(lines.filter((line) => line.length > 80)).toEqual([]);
+  expect(lines.at(-1)).toBe("next         minos check-system --nodes 5");
+});
+
+test("a slow application is told which field of minos.yaml to set", () => {
+  expect(unwrapped(printed([], clean, 7).lines.join("\n"))).toContain("Set rate_per_s to 7 in minos.yaml.");
+});
+
 test("a wrong answer comes first, with its story, a node that has not recovered, and the option for a weaker model", () => {
-  const { exitCode, lines } = printed(
-    [{ kind: "unused", message: "a hint", advice: "a step" }],
-    [unknownReason("not-settled", "n1 had not recovered")],
-  );
+  const { exitCode, lines } = printed([{ kind: "unused", message: "a hint", advice: "a step" }], {
+    unknown: [unknownReason("not-settled", "n1 had not recovered")],
+  });
 
   expect(exitCode).toBe(1);
   expect(lines).toEqual([
     '✗ VIOLATION  [linearizable] stale read (key "x")',
-    "story        Minos cut n1 off.",
+    "             n1 returned 7.",
+    "faults       Minos cut n1 off.",
     "also         n1 had not recovered",
-    "",
-    "unused   a hint",
-    "         → a step",
-    "\nthe system has shown a violation, and nothing is certainly wrong with the setup",
+    "setup        Nothing is certainly wrong with the setup.",
+    "unused       a hint",
+    "             → a step",
     "advice       If the system promises less than Minos has required, say so, for",
     "             example with --consistency (docs/own-system.md). Otherwise the",
-    "             report shows a likely bug, and minos hunt looks for others.",
+    "             report shows a likely bug, and a hunt looks for its cause.",
     "report       run/report.html",
+    "next         minos hunt --nodes 5",
   ]);
 });
 

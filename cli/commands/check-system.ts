@@ -7,12 +7,14 @@ import type { Finding } from "../check-system/findings.js";
 import { linesOnViolation, printResult } from "../check-system/result-text.js";
 import type { System } from "../../cluster/index.js";
 import { UsageError, plural } from "../../common/index.js";
-import { exitCodeOf, readStoredHistory, type ExitCode, type OptionValues, type Run } from "../../run/index.js";
+import { exitCodeOf, quoted, readStoredHistory, type ExitCode, type OptionValues, type Run } from "../../run/index.js";
 import { prepareRun, sourceOf } from "../../plan/index.js";
 import type { Session } from "../cli.js";
 import { flagOf, requestFrom, clusterSettingsFrom, type RunFlags } from "../run-options.js";
+import { folded } from "../labelled.js";
 import { performRun } from "../perform-run.js";
 import type { Terminal } from "../terminal.js";
+import { typedOptions } from "../typed-options.js";
 import { contextOption, resultsOption } from "../options.js";
 import { faultsOf } from "../../nemesis/index.js";
 
@@ -35,7 +37,7 @@ export function registerCheckSystem(command: Command, session: Session): void {
     .addOption(resultsOption())
     .addOption(contextOption())
     .action(async (file: string | undefined, options: RunFlags) => {
-      session.exitCode = await performCheckSystem(file, options, session.terminal);
+      session.exitCode = await performCheckSystem(file, options, typedOptions(command), session.terminal);
     });
   for (const name of [
     "compose",
@@ -54,7 +56,13 @@ export function registerCheckSystem(command: Command, session: Session): void {
     command.addOption(flagOf(name));
 }
 
-async function performCheckSystem(file: string | undefined, options: RunFlags, terminal: Terminal): Promise<ExitCode> {
+/** `typed` has the options that the user has typed, which the next command repeats. */
+async function performCheckSystem(
+  file: string | undefined,
+  options: RunFlags,
+  typed: readonly string[],
+  terminal: Terminal,
+): Promise<ExitCode> {
   // By default, all nodes form one replication group.
   const request = requestFrom({ replication: options["nodes"], ...options });
   const tested = file ?? sourceOf(request.flags).file;
@@ -73,6 +81,7 @@ async function performCheckSystem(file: string | undefined, options: RunFlags, t
   const prepareAt = (ratePerS: number) => prepareSmokeTest({ system, flags, cluster, ratePerS });
   let { prepared, leftOut } = await prepareAt(fullRatePerS);
   let measured: Run | undefined;
+  let lowRatePerS: number | undefined;
 
   const { workDoneTimesIn } = prepared.workload;
   if (workDoneTimesIn !== undefined) {
@@ -87,23 +96,33 @@ async function performCheckSystem(file: string | undefined, options: RunFlags, t
 
     const ratePerS = fittedRatePerS(workDoneTimesIn(readStoredHistory(directory).events), fullRatePerS);
     terminal.err(`the clients will send ${ratePerS} requests a second`);
-    if (ratePerS < fullRatePerS / 2)
-      terminal.err(`give your runs and hunts --rate ${ratePerS}, or they will mostly wait for a backlog`);
+    if (ratePerS < fullRatePerS / 2) lowRatePerS = ratePerS;
     ({ prepared, leftOut } = await prepareAt(ratePerS));
   }
 
   const { plan } = prepared;
   const size = plural(plan.nodes, "node");
   const seconds = Math.round(plan.time_limit_ms / 1000);
-  terminal.err(
-    `testing ${tested} on ${size}: the boot and ${seconds} seconds of load, with ${plural(faultsOf(plan.nemesis).length, "fault")}`,
-  );
+  const faults = plural(faultsOf(plan.nemesis).length, "fault");
+  for (const line of folded("testing", `${tested} on ${size}, with ${seconds} s of load and ${faults}`))
+    terminal.err(line);
   const result = await performRun(prepared, options.results, terminal);
 
   // The run that has measured the rate may be the only one with a violation.
   const decisive = measured?.verdict.valid === false && result.verdict.valid !== false ? measured : result;
   const { findings, subject } = await judgeDescription(prepared, result);
-  return printResult(decisive, { findings: [...findings, ...leftOut], subject }, terminal);
+  const commands = nextCommands(name, typed);
+  return printResult(decisive, { findings: [...findings, ...leftOut], subject, lowRatePerS, commands }, terminal);
+}
+
+/** `system` is the argument of this command, if it has one. A hunt takes it as an option. */
+function nextCommands(system: string | undefined, typed: readonly string[]) {
+  const asArgument = system === undefined ? [] : [quoted(system)];
+  const asOption = system === undefined ? [] : [`--system ${quoted(system)}`];
+  return {
+    again: ["minos check-system", ...asArgument, ...typed].join(" "),
+    hunt: ["minos hunt", ...asOption, ...typed].join(" "),
+  };
 }
 
 interface SmokeTestRequest {

@@ -12,7 +12,7 @@ import type { Session } from "../cli.js";
 import { printExplanation } from "../explanation-text.js";
 import { endedBySignals, Interrupted, interruptible } from "../interrupt.js";
 import { judgeSettings, withJudgeOptions, type JudgeOptions } from "../judge-options.js";
-import { labelled } from "../labelled.js";
+import { folded, labelled } from "../labelled.js";
 import type { Terminal } from "../terminal.js";
 import { printStrength, printVerdict } from "../verdict-text.js";
 
@@ -70,7 +70,7 @@ async function checkFiles(paths: readonly string[], flags: CheckFlags, signal: A
 
     terminal.status("");
     if (checked.judged !== null) {
-      if (files.length > 1) terminal.out(`\n${file}`);
+      if (files.length > 1) terminal.out(index === 0 ? file : `\n${file}`);
       printResult(file, checked.judged, settings.reading, flags.explain === true, terminal);
     } else if (signal?.aborted !== true) terminal.err(`${file}: ${checked.error}`);
     if (terminal.json) documents.push(documentOf(checked, settings.reading));
@@ -117,10 +117,11 @@ function documentOf(checked: Checked, asked: Asked): Readonly<Record<string, unk
 const adviceForFiles: Partial<Record<Cause, string>> = {
   "checker-limit": "raise the limit that ran out: --checker-time, --checker-memory, --configurations or NODE_OPTIONS",
   "final-reads-missing": "end the test with final reads or a drain, and repeat each until it succeeds",
-  "indeterminate-operations": "record an operation as fail where it cannot have happened, or let the clients wait longer",
+  "indeterminate-operations":
+    "record an operation as fail where it cannot have happened, or let the clients wait longer",
 };
 
-/** Prints how the file was interpreted, its verdict, and commands for other interpretations than `asked`. */
+/** Prints the verdict of a file, how the file was interpreted, and commands for other interpretations than `asked`. */
 function printResult(
   file: string,
   { verdict, assumed, advice, document }: JudgedDocument,
@@ -128,20 +129,25 @@ function printResult(
   explain: boolean,
   terminal: Terminal,
 ): void {
-  terminal.out(`\n${terminal.colors.dim(`Assumed: ${describeAssumed(assumed).join(", ")}`)}`);
-  const isolation = isolationOf(verdict);
-  for (const message of isolation?.assumed ?? []) terminal.out(terminal.colors.dim(`  ${message}`));
-
   const [reason] = verdict.unknown;
   printVerdict(verdict, terminal, reason && (reason.advice ?? adviceForFiles[causeOf(reason)]));
-  if (isolation?.level !== undefined)
-    terminal.out(`\nThe verdict and the exit code are about ${isolation.level}; --consistency asks for another level.`);
 
-  for (const { when, options } of advice)
-    terminal.out(`  If ${when}:\n    ${checkCommand(file, { ...asked, ...options })}`);
-  if (verdict.valid === false) terminal.out(labelled("inspect", checkCommand(file, asked, "report")));
+  const { level, assumed: assumedOfLevel = [] } = isolationOf(verdict) ?? {};
+  const onLevel = `The verdict and the exit code are about ${level}; --consistency asks for another level.`;
+  const lines = [
+    ...(level === undefined ? [] : folded("note", onLevel)),
+    ...folded("assumed", describeAssumed(assumed).join(", ")),
+    ...assumedOfLevel.flatMap((message) => folded("", message)),
+    ...advice.flatMap(({ when, options }) => [
+      ...folded("advice", `If ${when}:`),
+      labelled("", checkCommand(file, { ...asked, ...options })),
+    ]),
+  ];
+  for (const line of lines) terminal.out(line);
 
-  if (!explain) return;
-  printExplanation(verdict, () => document.operations, terminal);
-  printStrength(verdict, terminal);
+  if (explain) {
+    printExplanation(verdict, () => document.operations, terminal);
+    printStrength(verdict, terminal);
+  }
+  if (verdict.valid === false) terminal.out(labelled("next", checkCommand(file, asked, "report")));
 }

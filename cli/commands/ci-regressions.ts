@@ -21,6 +21,8 @@ import { exitCodes, type ExitCode } from "../../run/index.js";
 import type { Session } from "../cli.js";
 import { interruptible } from "../interrupt.js";
 import { allowCodeOption } from "../options.js";
+import { fromHere } from "../perform-run.js";
+import { printRows } from "../rows.js";
 import { showRepeats } from "../repeat-text.js";
 import type { Terminal } from "../terminal.js";
 
@@ -94,11 +96,18 @@ async function performAdd(path: string, flags: AddFlags & SharedFlags, terminal:
     ),
   );
 
-  terminal.out(`${folder}: ${regression.title}`);
-  for (const line of requirements) terminal.out(line);
-  for (const note of notes) terminal.out(`note     ${note}`);
-  terminal.out(`run it   ${commandOfRegression(folder)}`);
-  terminal.document({ folder: resolve(folder), regression, notes });
+  const next = commandOfRegression(folder, { withOthers: true });
+  printRows(
+    [
+      { label: terminal.colors.bold("added"), text: regression.title },
+      { label: "folder", text: fromHere(folder), isVerbatim: true },
+      ...requirements,
+      ...notes.map((text) => ({ label: "note", text })),
+      { label: "next", text: next, isVerbatim: true },
+    ],
+    terminal,
+  );
+  terminal.document({ folder: resolve(folder), regression, notes, next });
   return exitCodes.valid;
 }
 

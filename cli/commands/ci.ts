@@ -12,6 +12,7 @@ import {
   rerunCommandOf,
   allowedUnknown,
   chosenRegressions,
+  ciRows,
   commitHere,
   unknownShareOfCi,
   performChecks,
@@ -30,6 +31,8 @@ import type { Session } from "../cli.js";
 import { registerRegressionCommands } from "./ci-regressions.js";
 import { interruptible } from "../interrupt.js";
 import { contextOption, durationOption, resultsOption } from "../options.js";
+import { fromHere } from "../perform-run.js";
+import { printRows } from "../rows.js";
 import { addResultOptions } from "../result-files.js";
 import type { Terminal } from "../terminal.js";
 
@@ -99,7 +102,7 @@ async function performCi(options: CiOptions, terminal: Terminal): Promise<ExitCo
   });
 
   const summary = resultsOfCi(results, allowed);
-  for (const line of summary.lines) terminal.out(line);
+  printRows(ciRows(results, allowed), terminal);
   terminal.document(documentOf(results, summary, allowed));
   terminal.results(summary);
   return summary.exitCode;
@@ -120,7 +123,7 @@ async function keepViolation(result: CheckResult, resultsFolder: string, termina
   if (outcome.kind !== "violated") return { ...result, replayFile: null, reportFile: null };
   // Only a run that was made in memory becomes a replay file. A real run has written its report already.
   const { unstored, report = null } = outcome;
-  if (unstored === undefined) return { ...result, replayFile: null, reportFile: report };
+  if (unstored === undefined) return { ...result, replayFile: null, reportFile: report && fromHere(report) };
 
   const folder = join(resultsFolder, "ci");
   makeResultsFolder(folder);

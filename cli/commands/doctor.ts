@@ -5,7 +5,6 @@
 import type { Command } from "commander";
 import { judge, linearizable } from "../../checker/index.js";
 import { capabilitiesOf, nodeNames } from "../../cluster/index.js";
-import { formatDuration } from "../../common/index.js";
 import type { HistoryEvent, JsonValue } from "../../history/index.js";
 import { backendNamed, systemNamed } from "../../plan/index.js";
 import { exitCodes, type ExitCode } from "../../run/index.js";
@@ -19,6 +18,7 @@ import {
   type Finding,
   type Show,
 } from "../findings.js";
+import { doctorLines } from "../doctor-text.js";
 import type { Terminal } from "../terminal.js";
 
 export function registerDoctor(command: Command, session: Session): void {
@@ -37,8 +37,6 @@ async function performDoctor(flags: DoctorFlags, terminal: Terminal): Promise<Ex
 
   const findings: Finding[] = [];
   const show: Show = (found) => {
-    for (const finding of found)
-      terminal.out(`${markOf(finding, terminal)} ${finding.what.padEnd(26)} ${finding.detail}`);
     findings.push(...found);
     return found.every(({ works }) => works);
   };
@@ -50,7 +48,7 @@ async function performDoctor(flags: DoctorFlags, terminal: Terminal): Promise<Ex
   const isCheckerSound = show(selfTest());
 
   const tookMs = Math.round(performance.now() - startedMs);
-  terminal.out(terminal.colors.dim(`the checks took ${formatDuration(tookMs)}`));
+  for (const line of doctorLines(findings, terminal.colors)) terminal.out(line);
   terminal.document({ findings, took_ms: tookMs });
 
   if (!isCheckerSound) return exitCodes.crash;
@@ -70,11 +68,6 @@ async function checkMachine({ system }: DoctorFlags, show: Show, terminal: Termi
   }
 
   show(machineFindings(true));
-}
-
-function markOf({ works, optional }: Finding, { colors }: Terminal): string {
-  if (works) return colors.green("✓");
-  return optional ? colors.yellow("–") : colors.red("✗");
 }
 
 /** Finds out whether the system is installed, and which faults it does not support on local nodes. Starts no node. */

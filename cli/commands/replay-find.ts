@@ -83,58 +83,64 @@ export function replayedLines(replayed: Replayed, find: Pick<Find, "folder" | "p
   const notCounted = unknownRuns === 0 ? "" : `, of which ${unknownRuns} had no verdict`;
   const ending = end === "interrupted" && violated === null ? "; interrupted: the same command goes on from here" : "";
 
+  const { lines, next } = answerOf(replayed, find);
+
   return [
-    ...answerLines(replayed, find),
+    ...lines,
     ...(withBug === null ? [] : folded("with the bug", `it has failed in ${describeRate(withBug)}`)),
     ...folded("stats", `${plural(attempts.length, "run")}, together ${formatDuration(tookMs)}${notCounted}${ending}`),
     ...(violated?.report == null ? [] : [labelled("report", fromHere(violated.report))]),
+    ...(next === undefined ? [] : [labelled("next", next)]),
   ];
 }
 
-function answerLines(replayed: Replayed, { folder, plan, symptom }: Pick<Find, "folder" | "plan" | "symptom">) {
+/** What has come of the repeats, and the command that follows from that, if there is one. */
+function answerOf(
+  replayed: Replayed,
+  { folder, plan, symptom }: Pick<Find, "folder" | "plan" | "symptom">,
+): { readonly lines: readonly string[]; readonly next?: string } {
   const { violated, counted, confidence, withBug } = replayed;
   if (violated?.symptom != null) {
     const shown = violated.symptom.class;
     const change = shown === symptom.class ? "" : ` The recorded run showed it as ${symptom.class}.`;
-    return folded(
-      "REPRODUCED",
-      `The failure came again in 1 of ${plural(trialsOf(replayed), "trial")}: ${shown}.${change}`,
-    );
+    const text = `The failure came again in 1 of ${plural(trialsOf(replayed), "trial")}: ${shown}.${change}`;
+    return { lines: folded("REPRODUCED", text) };
   }
   if (violated !== null)
-    return folded("VIOLATION", `The failure did not come again, but another one did. ${violated.summary}`);
+    return { lines: folded("VIOLATION", `The failure did not come again, but another one did. ${violated.summary}`) };
 
   const suspects = replayed.attempts.filter(({ end }) => end === "suspect");
   const [suspect] = suspects;
   if (suspect !== undefined) {
     const share = `${suspects.length} of ${plural(replayed.attempts.length, "run")}`;
     const text = `The failure did not come again, but ${share} may have hidden it. ${suspect.summary}`;
-    return [
-      ...folded("UNKNOWN", text),
-      ...(suspect.report === null ? [] : [labelled("report", fromHere(suspect.report))]),
-    ];
+    const report = suspect.report === null ? [] : [labelled("report", fromHere(suspect.report))];
+    return { lines: [...folded("UNKNOWN", text), ...report] };
   }
 
   const clean = `${plural(counted.trials, "clean trial")} in ${plural(counted.clusters, "cluster")}`;
-  const shrink = allowingCode(`minos shrink ${quoted(folder)}`, plan);
+  const shrink = allowingCode(`minos shrink ${quoted(fromHere(folder))}`, plan);
   if (confidence === null) {
     const text = `The failure did not come in ${clean}. That proves little, because nobody has measured how often it comes.`;
-    return [...folded("UNKNOWN", text), labelled("advice", `where the system has the bug, run ${shrink}`)];
+    const advice = "Measure that by shrinking the run, with a build of the system that has the bug.";
+    return { lines: [...folded("UNKNOWN", text), ...folded("advice", advice)], next: shrink };
   }
-  if (replayed.valid === true)
-    return folded("FIXED", `The bug is gone with ${percentAtLeast(confidence)} confidence, after ${clean}.`);
+  if (replayed.valid === true) {
+    const text = `The bug is gone with ${percentAtLeast(confidence)} confidence, after ${clean}.`;
+    return { lines: folded("FIXED", text), next: "minos hunt" };
+  }
 
-  if (replayed.doubt !== null) return folded("UNKNOWN", `The failure did not come in ${clean}, but ${replayed.doubt}.`);
+  if (replayed.doubt !== null)
+    return { lines: folded("UNKNOWN", `The failure did not come in ${clean}, but ${replayed.doubt}.`) };
 
   const idleTrials = trialsOf(replayed) - counted.trials;
   const effects = withBug?.effects ?? [];
   const lacksEffects = countTrials(replayed.attempts, []).trials > counted.trials;
   const reason = lacksEffects ? describeLacking(replayed.attempts, effects) : "they had no verdict";
   const idle = idleTrials <= 0 ? "" : ` ${idleTrials} more do not count, because ${reason}.`;
-  return [
-    ...folded("UNKNOWN", `After ${clean}, the bug is gone with only ${percentAtLeast(confidence)} confidence.${idle}`),
-    labelled("advice", `raise --budget, or make the failure frequent where the system has the bug: ${shrink}`),
-  ];
+  const text = `After ${clean}, the bug is gone with only ${percentAtLeast(confidence)} confidence.${idle}`;
+  const advice = "Raise --budget, or make the failure frequent by shrinking the run, with a build that has the bug.";
+  return { lines: [...folded("UNKNOWN", text), ...folded("advice", advice)], next: shrink };
 }
 
 function documentOf(replayed: Replayed, find: Find, exitCode: ExitCode): object {

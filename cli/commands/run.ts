@@ -16,6 +16,7 @@ import {
 import { allowCodeOption } from "../options.js";
 import { announce, runAndPrint } from "../perform-run.js";
 import { addResultOptions } from "../result-files.js";
+import { typedOptions } from "../typed-options.js";
 
 export function registerRun(command: Command, session: Session): void {
   command.description(
@@ -41,7 +42,7 @@ export function registerRun(command: Command, session: Session): void {
   command.action(
     async (options: RunFlags & FreezeFlags & { readonly crashPointFile?: string; readonly dryRun?: true }) => {
       const { terminal } = session;
-      if (options.dryRun) return printDryRun(options, terminal);
+      if (options.dryRun) return printDryRun(options, typedOptions(command), terminal);
 
       const prepared = await prepareRun(requestFrom(options), clusterSettingsFrom(options));
       const { plan } = prepared;

@@ -24,7 +24,7 @@ test("a dry run lists the nodes of each tier", async () => {
 
   const { out, err } = await minos("run", "--dry-run", "--system", "./tiers.mjs", "--nodes", "3");
 
-  expect(out, err).toMatch(/^tier storage +n1, n3\ntier gateway +n2$/m);
+  expect(out, err).toMatch(/^tiers +storage: n1, n3\n +gateway: n2$/m);
 });
 
 test("the dry run of a hunt in the simulation says so, and writes nothing", async () => {

@@ -16,7 +16,7 @@ export const verdictText: VerdictText = {
   },
   ofVerdict(verdict) {
     const result = isolationOf(verdict);
-    return result === undefined ? [] : ["", ...levelLines(result)];
+    return result === undefined ? [] : levelLines(result);
   },
 };
 

@@ -6,7 +6,7 @@ import { CertificateMismatch, findingsOf, type Verdict } from "../../checker/ind
 import { ClusterError } from "../../cluster/index.js";
 import { messageOf } from "../../common/index.js";
 import { maskedEvent, redactedValue, ednWriter } from "../../history/index.js";
-import { notesOf, sentencesOf, systemOfPlan, writeReport } from "../../reports/index.js";
+import { notesOf, sentencesOf, storyPartsOf, systemOfPlan, writeReport, type StoryParts } from "../../reports/index.js";
 import { quoted } from "../command-line.js";
 import { jsonLines, writeText, type RunDirectory } from "../stored-runs/results-folder.js";
 import { coverageOf, type Coverage } from "./coverage.js";
@@ -24,10 +24,12 @@ export interface JudgedRun {
   readonly verdict: Verdict;
   /** Which faults hit which operations. */
   readonly coverage: Coverage;
-  /** The sentences that tell how the first violation came about. Empty if there is none. */
+  /** The sentences that tell what the first violation is, and how it came about. Empty if there is none. */
   readonly story: readonly string[];
   /** The advice and the remarks that stand apart from the story of an id. */
   readonly notes: readonly string[];
+  /** The sentences of `story` and `notes`, by their subject. */
+  readonly storyParts: StoryParts;
 }
 
 /**
@@ -56,7 +58,7 @@ export async function judgeRun(
     input.observer.progress(noProgress(input.plan, "report"));
     const story = unlessItHidesViolation(input, verdict, () => writeReportOfRun(input, folder, record, verdict));
     const told = story === null ? { story: [], notes: [] } : { story: sentencesOf(story), notes: notesOf(story) };
-    if (diskFull === null) return { verdict, coverage, ...told };
+    if (diskFull === null) return { verdict, coverage, ...told, storyParts: storyPartsOf(story) };
   } catch (error) {
     if (diskFull === null && !isDiskFull(error)) {
       // A CertificateMismatch means that a second, independent check contradicts the verdict. Such an error is

@@ -16,6 +16,7 @@ import {
   withKnownBad,
   withRelativePaths,
 } from "../../../plan/index.js";
+import type { Row } from "../../results/results.js";
 import { noBuildsToCompare, readRepro, type StoredRepro } from "../repro.js";
 import { withPlanFile, type RepeatObserver } from "../trials/repeater.js";
 import { createPerformanceRegression } from "./performance-regression.js";
@@ -60,7 +61,7 @@ interface AddedRegression {
   readonly folder: string;
   readonly regression: RegressionFile;
   /** The lines that say what `minos ci` will require of the regression. */
-  readonly requirements: readonly string[];
+  readonly requirements: readonly Row[];
   /** Sentences that the user should read, such as which paths work only on this machine. */
   readonly notes: readonly string[];
 }

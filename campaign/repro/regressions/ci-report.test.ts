@@ -22,7 +22,7 @@ function result(why: string, outcome: Outcome = { kind: "ineffective", why }, is
 
 test("hostile text stays on its line: it begins no command, no heading, no escape", () => {
   const lines = ciLines([result(hostile)]);
-  expect(lines).toHaveLength(6);
+  expect(lines).toHaveLength(5);
   for (const line of lines) expect(line).not.toMatch(/\p{Cc}|^::/u);
   const summary = jobSummaryOf("ci", resultsOfCi([result(hostile)])).split("\n");
   const fences = summary.flatMap((line, at) => (/^`{6,}(?:text)?$/.test(line) ? [at] : []));
@@ -68,13 +68,22 @@ test.each([
   expect(exitCodeOfCi(results, allowed)).toBe(code);
   const lines = ciLines(results, allowed);
   expect(lines[0]).toMatch(code === 0 ? /^PASSED/ : /^(?:UNKNOWN|CRASH)/);
-  expect(lines.join("\n")).toMatch(/^unknown {2}\d.* % of the checks have no verdict; --allow-unknown/m);
+  // The share is told only if some check has no verdict.
+  const tellsShare = lines.some((line) => /^unknown +\d.* % of the checks have no verdict; --allow-unknown/.test(line));
+  expect(tellsShare).toBe(outcome.kind === "undecided" || outcome.kind === "starved");
+});
+
+test("a test that has passed says what it has not tested, and leads to a hunt", () => {
+  expect(ciLines(some(passed, 1)).slice(-2)).toEqual([
+    "not tested any other faults and seeds; a hunt looks for further bugs",
+    "next       minos hunt",
+  ]);
 });
 
 test("a skipped optional check is reported and does not count as unknown", () => {
   const results = [...some(passed, 1), ...some({ kind: "skipped", why: "1.0 s of the budget are left" }, 1, true)];
   expect(exitCodeOfCi(results)).toBe(0);
-  expect(ciLines(results).at(-1)).toBe("  one: skipped: 1.0 s of the budget are left");
+  expect(ciLines(results)).toContain("also       one: skipped: 1.0 s of the budget are left");
   expect(exitCodeOfCi(some({ kind: "skipped", why: "" }, 1))).toBe(2);
   expect(exitCodeOfCi([])).toBe(2);
 });

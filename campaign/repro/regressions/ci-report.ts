@@ -1,11 +1,11 @@
 // Turns the results of the checks of `minos ci` (see `check.ts`) into its exit code, its terminal output, and the test
-// cases for JUnit, SARIF and GitHub. The output leads with the worst result, and then lists the other checks that did
-// not pass.
+// cases for JUnit, SARIF and GitHub. The output leads with the worst result, lists the other checks that did not pass,
+// and ends with the next command.
 import { dirname } from "node:path";
 import { combineExitCodes, exitCodes, quoted, type ExitCode } from "../../../run/index.js";
 import { plural } from "../../../common/index.js";
 import { allowingCode } from "../../../plan/index.js";
-import { adviceForSuspects, oneLine, type Case, type Results } from "../../results/results.js";
+import { adviceForSuspects, oneLine, type Case, type Results, type Row } from "../../results/results.js";
 import { commandOfRegression } from "./regressions.js";
 import { unknownShareOf, parts, reasonOf, seconds, type Outcome, type Part, type CheckResult } from "./check.js";
 
@@ -92,45 +92,50 @@ export const inOrder = (results: readonly CiResult[]): readonly CiResult[] =>
 const operationCountOf = (outcome: Outcome): number =>
   outcome.kind === "violated" ? (outcome.unstored?.operations ?? 0) : 0;
 
-/** The terminal output: a short summary, followed by each check that did not pass. Control characters are removed. */
+/** The output for people. Control characters are removed. */
+export const ciRows = (results: readonly CiResult[], allowed = 0): readonly Row[] =>
+  rowsOf(results, allowed).map((row) => ({ ...row, text: oneLine(row.text) }));
+
+/** The same output with one line for each row, for the summary of a job and for --json. */
 export const ciLines = (results: readonly CiResult[], allowed = 0): readonly string[] =>
-  linesOf(results, allowed).map((line) => (line.startsWith("  ") ? `  ${oneLine(line)}` : oneLine(line)));
+  ciRows(results, allowed).map(({ label, text }) => `${label.padEnd(10)} ${text}`);
 
-function linesOf(results: readonly CiResult[], allowed: number): readonly string[] {
-  const [worst] = inOrder(results);
-  const countLine = `ran      ${countsOf(results)}`;
-  const unknown = unknownLine(unknownShareOfCi(results, allowed));
-  const details = inOrder(results).flatMap((result) => detailLines(result));
-  if (worst === undefined || exitCodeOfCi(results, allowed) === exitCodes.valid)
-    return [...passedLines(results, countLine), unknown, ...details];
+const verbatim = (label: string, text: string): Row => ({ label, text, isVerbatim: true });
 
-  // The first lines describe the worst result in full, so its detail line is dropped.
-  const otherDetails = details.slice(1);
-  if (worst.outcome.kind === "violated")
-    return [...violationLines(worst, worst.outcome), countLine, unknown, ...otherDetails];
+function rowsOf(results: readonly CiResult[], allowed: number): readonly Row[] {
+  const [worst, ...others] = inOrder(results);
+  const counts = [{ label: "ran", text: countsOf(results) }, ...unknownRows(unknownShareOfCi(results, allowed))];
+  if (worst === undefined || exitCodeOfCi(results, allowed) === exitCodes.valid) {
+    const details = inOrder(results).flatMap((result) => detailRows(result));
+    return [...passedRows(results, counts), ...details, verbatim("next", "minos hunt")];
+  }
 
-  const { name, title, file } = worst.check;
-  if (worst.outcome.kind === "fixed")
-    return [`FIXED    ${name}: ${title}`, worst.outcome.why, countLine, unknown, ...otherDetails];
+  // The first rows describe the worst result in full, so it needs no further row.
+  const rest = [...counts, ...others.flatMap((result) => detailRows(result))];
+  const { check, outcome } = worst;
+  if (outcome.kind === "violated")
+    return [...violationRows(worst, outcome), ...rest, ...commandsAfterViolation(worst, outcome)];
 
-  const heading = exitCodeOfOutcome(worst.outcome) === exitCodes.crash ? "CRASH" : "UNKNOWN";
+  const title = `${check.name}: ${check.title}`;
+  if (outcome.kind === "fixed") return [{ label: "FIXED", text: title }, { label: "why", text: outcome.why }, ...rest];
+
+  const meaning =
+    outcome.kind === "suspect"
+      ? "the system may have a bug, although no run proves one"
+      : "nothing is known to be wrong with the system, and nothing shows that it is right";
   return [
-    `${heading}  ${name}: ${title}`,
-    whyOf(worst.outcome),
-    countLine,
-    worst.outcome.kind === "suspect"
-      ? "meaning  the system may have a bug, although no run proves one"
-      : "meaning  nothing is known to be wrong with the system, and nothing shows that it is right",
-    ...(file === null ? [] : [`rerun    ${commandOfRegression(dirname(file))}`]),
-    unknown,
-    ...otherDetails,
+    { label: exitCodeOfOutcome(outcome) === exitCodes.crash ? "CRASH" : "UNKNOWN", text: title },
+    { label: "why", text: whyOf(outcome) },
+    { label: "meaning", text: meaning },
+    ...rest,
+    ...(check.file === null ? [] : [verbatim("rerun", commandOfRegression(dirname(check.file)))]),
   ];
 }
 
-/** The detail line of a check, unless it passed completely. */
-function detailLines({ check, outcome }: CiResult): readonly string[] {
-  if (outcome.kind !== "passed") return [`  ${check.name}: ${whyOf(outcome)}`];
-  return outcome.leftOut === undefined ? [] : [`  ${check.name}: left out: ${outcome.leftOut}`];
+/** The row of a check, unless it passed completely. */
+function detailRows({ check, outcome }: CiResult): readonly Row[] {
+  if (outcome.kind !== "passed") return [{ label: "also", text: `${check.name}: ${whyOf(outcome)}` }];
+  return outcome.leftOut === undefined ? [] : [{ label: "left out", text: `${check.name}: ${outcome.leftOut}` }];
 }
 
 /** Counts the checks, as in `25 regressions: 24 passed, 1 skipped; 7 canaries: 7 passed; 50 fixed seeds`. */
@@ -166,31 +171,42 @@ function percent(share: number): string {
   return `${(share * 100).toFixed(decimals)} %`;
 }
 
-function unknownLine({ share, allowed }: UnknownShare): string {
+function unknownRows({ share, allowed }: UnknownShare): readonly Row[] {
+  if (share === 0) return [];
+
   const rule = allowed === 0 ? "--allow-unknown permits none" : `--allow-unknown permits up to ${percent(allowed)}`;
-  return `unknown  ${percent(share)} of the checks have no verdict; ${rule}`;
+  return [{ label: "unknown", text: `${percent(share)} of the checks have no verdict; ${rule}` }];
 }
 
-function violationLines(result: CiResult, outcome: Extract<Outcome, { kind: "violated" }>): readonly string[] {
-  const { check, reportFile } = result;
-  const { violation, unstored, remarks = [] } = outcome;
-  const rerunLabel = result.replayFile === null ? "rerun   " : "replay  ";
+type Violated = Extract<Outcome, { kind: "violated" }>;
 
+function violationRows({ check }: CiResult, outcome: Violated): readonly Row[] {
+  const { violation, unstored, remarks = [] } = outcome;
   const place =
     outcome.isOtherBug === true
       ? `under the plan of ${check.name}, but it does not fit that bug, and is probably another`
       : `in ${check.name}: ${check.title}`;
 
-  const lines = [`VIOLATION  ${violation.class} (${violation.fingerprint}) ${place}`, violation.message];
-  if (unstored !== undefined) lines.push(`fault    ${unstored.faults}`);
-  lines.push(`${rerunLabel} ${rerunCommandOf(result) ?? ""}`);
-  if (reportFile !== null || unstored !== undefined)
-    lines.push(`report   ${reportFile ?? "no report could be written; the command in the line above writes one"}`);
-  return [...lines, ...remarks.map((remark) => `seen     ${remark}`)];
+  return [
+    { label: "VIOLATION", text: `${violation.class} (${violation.fingerprint}) ${place}` },
+    { label: "what", text: violation.message },
+    ...(unstored === undefined ? [] : [{ label: "faults", text: unstored.faults }]),
+    ...remarks.map((text) => ({ label: "seen", text })),
+  ];
 }
 
-/** The first lines of the output if all is well. `countLine` is the line that counts the checks. */
-function passedLines(results: readonly CiResult[], countLine: string): readonly string[] {
+/** The report of a violation, and the command that shows the violation again. */
+function commandsAfterViolation(result: CiResult, { unstored }: Violated): readonly Row[] {
+  const { reportFile, replayFile } = result;
+  const again = verbatim(replayFile === null ? "rerun" : "replay", rerunCommandOf(result) ?? "");
+
+  if (reportFile !== null) return [verbatim("report", reportFile), again];
+  if (unstored === undefined) return [again];
+  return [{ label: "report", text: "no report could be written; the command below writes one" }, again];
+}
+
+/** The first rows of the output if all is well. `counts` are the rows that count the checks. */
+function passedRows(results: readonly CiResult[], counts: readonly Row[]): readonly Row[] {
   const passed = results.filter(({ outcome }) => outcome.kind === "passed");
   const passedRegressions = passed.filter(({ check }) => check.part === "regressions").length;
   const passedCanaries = passed.filter(({ check }) => check.part === "canary").length;
@@ -209,16 +225,15 @@ function passedLines(results: readonly CiResult[], countLine: string): readonly 
   const parkedCount = results.filter(({ outcome }) => outcome.kind === "parked").length;
   const hasOnlyRepeats = onlyRepeated.length + parkedCount > 0 && detecting === 0;
   const violations = parkedCount === 0 ? "no violation" : `no violation but ${plural(parkedCount, "parked bug")}`;
-  const whatLooksFurther = detecting === 0 ? "minos campaign looks" : "minos hunt and minos campaign look";
 
   return [
     // The heading is not "VALID". A valid verdict promises a minimum of operations and faults, which these short runs
     // need not reach.
-    `PASSED   ${plural(passedRegressions + parkedCount, "regression")} in ${took}, ${violations}`,
-    countLine,
-    ...(hasOnlyRepeats ? [] : [`checked  ${whichDetect} known-bad build${canaries}`]),
-    ...onlyRepeated.map(({ check, outcome }) => `repeated ${check.name}: ${reasonOf(outcome)}`),
-    `bound    these schedules and seeds only: ${whatLooksFurther} for what is not yet known`,
+    { label: "PASSED", text: `${plural(passedRegressions + parkedCount, "regression")} in ${took}, ${violations}` },
+    ...counts,
+    ...(hasOnlyRepeats ? [] : [{ label: "checked", text: `${whichDetect} known-bad build${canaries}` }]),
+    ...onlyRepeated.map(({ check, outcome }) => ({ label: "repeated", text: `${check.name}: ${reasonOf(outcome)}` })),
+    { label: "not tested", text: "any other faults and seeds; a hunt looks for further bugs" },
   ];
 }
 

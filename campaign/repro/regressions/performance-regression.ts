@@ -29,7 +29,7 @@ export const performanceKind: RegressionKind<PerformanceRegression> = {
   name: "performance",
   read: (location) => readRegressionFile(performanceSchema, location),
   requirementsOf: ({ known_bad: knownBad, band }) => [
-    `known bad ${knownBad}: slower; more than ${band * 100} % counts as a regression`,
+    { label: "known bad", text: `${knownBad}: slower; more than ${band * 100} % counts as a regression` },
   ],
   perform: performPerformance,
 };

@@ -305,8 +305,8 @@ test("a parked regression says what it excuses, with each further violation that
   const lines = repeatsKind.requirementsOf?.({ ...counts, ...bug, parked: true });
 
   expect(lines?.slice(1, 3)).toEqual([
-    "excuses  each lost effect at INSERT, under any faults",
-    "         and in the same run lost effect at SELECT, which may be a second bug",
+    { label: "excuses", text: "each lost effect at INSERT, under any faults" },
+    { label: "", text: "and in the same run lost effect at SELECT, which may be a second bug" },
   ]);
 });
 
@@ -328,5 +328,5 @@ test.each([
 
   const lines = repeatsKind.requirementsOf?.({ ...counts, ...bug, parked: true });
 
-  expect(lines?.[1]).toMatch(ending);
+  expect(lines?.[1]?.text).toMatch(ending);
 });

@@ -11,6 +11,7 @@ import * as v from "valibot";
 import { unknownName, UsageError, orElse } from "../../../common/index.js";
 import { bugFields, quoted, readJson, writeJson } from "../../../run/index.js";
 import { isPath, readPlanFields, withContext } from "../../../plan/index.js";
+import type { Row } from "../../results/results.js";
 import { measureNames } from "./measures.js";
 import type { RepeatObserver } from "../trials/repeater.js";
 import type { Outcome } from "./check.js";
@@ -109,8 +110,8 @@ export interface RegressionKind<R extends Regression = Regression> {
   readonly name: R["kind"];
   /** Reads the regression in a folder. Throws UsageError. */
   read(location: RegressionLocation): R;
-  /** The lines with which `minos ci add` says what `minos ci` will require of a new regression. */
-  requirementsOf?(regression: R): readonly string[];
+  /** The rows with which `minos ci add` says what `minos ci` will require of a new regression. */
+  requirementsOf?(regression: R): readonly Row[];
   /** Runs the regression. A rejection means that Minos failed, not the system. */
   perform(regression: R, context: CiContext): Promise<Outcome>;
   /** Present if `minos ci renew` can search for another run that shows the bug. */
@@ -154,11 +155,12 @@ export function readRegressionFile<File>(schema: v.GenericSchema<unknown, File>,
 /** The folder of regressions, unless `--regressions` names another one. */
 export const defaultRegressions = "regressions";
 
-/** The command that runs only the regression in this folder. */
-export function commandOfRegression(folder: string): string {
+/** The command that runs the regression in this folder, and with `withOthers` also the regressions beside it. */
+export function commandOfRegression(folder: string, { withOthers = false } = {}): string {
   const root = dirname(folder) === defaultRegressions ? "" : ` --regressions ${quoted(dirname(folder))}`;
   const plan = orElse({}, () => readPlanFields(join(folder, "plan.json")));
-  return withContext(`minos ci${root} --only ${quoted(basename(folder))}`, plan);
+  const only = withOthers ? "" : ` --only ${quoted(basename(folder))}`;
+  return withContext(`minos ci${root}${only}`, plan);
 }
 
 /** The id of the known-bad build, or its path from the working directory. */

@@ -4,6 +4,7 @@ import { join } from "node:path";
 import { formatDuration, plural } from "../../../common/index.js";
 import { sourceOf, withRelativePaths } from "../../../plan/index.js";
 import { describeSymptoms, signatureOfRegression } from "../../../run/index.js";
+import type { Row } from "../../results/results.js";
 import { describeRate } from "../trials/rate-text.js";
 import { assertBugOfBuild, type StoredRepro } from "../repro.js";
 import { fixedConfidence, isExactEnough } from "../trials/measurement.js";
@@ -25,12 +26,12 @@ export const repeatsKind: RegressionKind<RepeatsRegression> = {
   perform: performRepeats,
 };
 
-function requirementsOf(regression: RepeatsRegression): readonly string[] {
+function requirementsOf(regression: RepeatsRegression): readonly Row[] {
   const { classes, measured, clean, effects, known_bad: knownBad, took_ms: tookMs } = regression;
   const { longer_fault_ms: longerFaultMs } = regression;
   const needed = `${plural(clean.trials, "clean trial")} in at least ${plural(clean.clusters, "cluster")}`;
   const roughRateAdvice =
-    "note     the rate is still rough; to need fewer clean trials, remove this regression before you fix the bug, and add the run again with a larger --budget";
+    "the rate is still rough; to need fewer clean trials, remove this regression before you fix the bug, and add the run again with a larger --budget";
   const meanwhile =
     regression.parked === true
       ? "it is parked, so minos ci and hunts accept this failure, and minos ci is red once it has gone"
@@ -38,20 +39,23 @@ function requirementsOf(regression: RepeatsRegression): readonly string[] {
   const confidence = `with ${fixedConfidence * 100} % confidence on a machine like this`;
   return [
     knownBad === undefined
-      ? `fails    in ${describeRate(measured)}; ${meanwhile}`
-      : `known bad ${knownBad}: ${classes.join(", ")}, in ${describeRate(measured)}`,
+      ? { label: "fails in", text: `${describeRate(measured)}; ${meanwhile}` }
+      : { label: "known bad", text: `${knownBad}: ${classes.join(", ")}, in ${describeRate(measured)}` },
     ...(regression.parked === true ? describeExcuse(regression) : []),
-    `fixed    after ${needed}, ${confidence}; these runs take about ${formatDuration(tookMs)} together`,
-    ...(isExactEnough(measured) ? [] : [roughRateAdvice]),
-    ...(effects.length === 0 ? [] : [`a trial  counts only with ${effects.join(", ")}`]),
+    {
+      label: "fixed after",
+      text: `${needed}, ${confidence}; these runs take about ${formatDuration(tookMs)} together`,
+    },
+    ...(isExactEnough(measured) ? [] : [{ label: "note", text: roughRateAdvice }]),
+    ...(effects.length === 0 ? [] : [{ label: "note", text: `a trial counts only with ${effects.join(", ")}` }]),
     ...(longerFaultMs === undefined
       ? []
-      : [`longer   a fix must also survive faults of up to ${formatDuration(longerFaultMs)}`]),
+      : [{ label: "note", text: `a fix must also survive faults of up to ${formatDuration(longerFaultMs)}` }]),
   ];
 }
 
 /** Says what a parked bug lets pass, because a wide cause or a side effect can hide a second bug. */
-function describeExcuse(regression: RepeatsRegression): readonly string[] {
+function describeExcuse(regression: RepeatsRegression): readonly Row[] {
   const { crash, site, cause, side_effects: sideEffects = [] } = regression;
   const conditions = [...(cause?.within ?? []), ...(cause?.before ?? [])];
 
@@ -64,8 +68,11 @@ function describeExcuse(regression: RepeatsRegression): readonly string[] {
     signature.isLoss === true && signature.isSplitBrain === undefined ? "even with a split brain" : [],
   ].flat();
   return [
-    `excuses  each ${symptoms.join(" or ")} ${scope.join(", ")}`,
-    ...sideEffects.map((sideEffect) => `         and in the same run ${sideEffect}, which may be a second bug`),
+    { label: "excuses", text: `each ${symptoms.join(" or ")} ${scope.join(", ")}` },
+    ...sideEffects.map((sideEffect) => ({
+      label: "",
+      text: `and in the same run ${sideEffect}, which may be a second bug`,
+    })),
   ];
 }
 

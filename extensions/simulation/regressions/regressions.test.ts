@@ -75,8 +75,8 @@ test("a known-bad build that is not detected, one of another class, and an event
     const result = await performed({ ...m13(), ...change });
     expect(result.outcome).toMatchObject({ kind: "ineffective", why: expect.stringMatching(why) as unknown });
     expect(exitCodeOfCi([result], 1)).toBe(2);
-    expect(ciLines([result])[1]).toMatch(/^unknown: ineffective/);
-    expect(ciLines([result])).toContain("rerun    minos ci --regressions system/store/regressions --only m13");
+    expect(ciLines([result])[1]).toMatch(/^why +unknown: ineffective/);
+    expect(ciLines([result])).toContain("rerun      minos ci --regressions system/store/regressions --only m13");
   }
 });
 
@@ -87,10 +87,10 @@ test("every format shows a violation's class, sentence, faults and replay line, 
   expect(exitCodeOfCi(results)).toBe(1);
   const lines = ciLines(results);
   expect(lines[0]).toMatch(/^VIOLATION {2}replica divergence \(.+\) in m13/);
-  expect(lines[2]).toMatch(/^fault {4}.+; the schedule: \d+ operations? on \d nodes, \d+ faults?$/);
-  expect(lines.slice(3, 5)).toEqual([
-    "replay   minos replay results/ci/m13.replay.json",
-    "report   results/hunt/1/report.html",
+  expect(lines[2]).toMatch(/^faults +.+; the schedule: \d+ operations? on \d nodes, \d+ faults?$/);
+  expect(lines.slice(-2)).toEqual([
+    "report     results/hunt/1/report.html",
+    "replay     minos replay results/ci/m13.replay.json",
   ]);
   expect(junitOf("ci", resultsOfCi(results))).toMatch(/failures="1" errors="1" skipped="0"/);
   expect(junitOf("ci", resultsOfCi(results))).toContain("a &lt;reason&gt;");

@@ -71,8 +71,8 @@ export const scheduleKind: RegressionKind<ScheduleRegression> = {
     replay: readReplayFile(join(location.folder, "replay.json")),
   }),
   requirementsOf: ({ known_bad: knownBad, classes, events }) => [
-    `known bad ${knownBad}: ${classes.join(", ")}`,
-    `has to reach ${Object.keys(events).join("; ")}`,
+    { label: "known bad", text: `${knownBad}: ${classes.join(", ")}` },
+    { label: "has to reach", text: Object.keys(events).join("; ") },
   ],
   perform: performSchedule,
   renewal: { whyNeeded: whyRenew, perform: renewRegression },

@@ -59,6 +59,10 @@ import {
   numberOption,
   optionsFrom,
   performRun,
+  folded,
+  fromHere,
+  labelled,
+  notesTo,
   printVerdict,
   type ReplayOfMode,
   type SharedReplayFlags,
@@ -200,7 +204,7 @@ function historyHashOf({ directory }: Run, plan: Plan): string {
 
 async function simulateReplay(replay: Replay, flags: ReplayFlags, terminal: Terminal): Promise<ExitCode> {
   const { path, file, plan, system } = replay;
-  const observer = { note: (text: string) => terminal.err(terminal.colors.dim(text)), progress: () => undefined };
+  const observer = { ...notesTo(terminal), progress: () => undefined };
   const runAndStore = (planToRun: Plan) =>
     runReplay(path, { plan: planToRun, system, resultsFolder: flags.results, observer });
   await assertTerminates(plan);
@@ -213,18 +217,20 @@ async function simulateReplay(replay: Replay, flags: ReplayFlags, terminal: Term
   const isChanged = system.buildHash !== file.plan.build || (flags.set ?? flags.seed) !== undefined;
   const triesVariations = sourceOf(plan).isEditedInPlace === true && !identical;
   const sameness = identical ? "identical, byte for byte" : "NOT the history that was recorded";
-  const { printed, exitCode, lines }: ReplayResult = triesVariations
+  const { printed, exitCode, lines, next }: ReplayResult = triesVariations
     ? await judgeChanged(file, first, runAndStore, terminal)
-    : { printed: first, exitCode: exitCodeOf(first.verdict), lines: [sameness] };
+    : { printed: first, exitCode: exitCodeOf(first.verdict), lines: folded("history", sameness) };
 
   const { verdict, directory } = printed;
   if (flags.trace === true) printTrace(directory, flags, terminal);
+  // What the variations have shown is the result, and so comes before the verdict of one of their runs.
+  if (triesVariations) for (const line of lines) terminal.out(line);
   // A program that has passed all variations gets only the line PASSED. The verdict of its one small run would add
   // nothing but warnings that the run has tested too little, so that verdict is not printed.
   if (!triesVariations || exitCode !== exitCodes.valid) printVerdict(verdict, terminal);
-  for (const line of ["", ...lines]) terminal.out(line);
-  terminal.out(`report   ${directory.reportFile}`);
-  terminal.out(`trace    ${directory.traceFile}`);
+  if (!triesVariations) for (const line of lines) terminal.out(line);
+  terminal.out(labelled("report", fromHere(directory.reportFile)));
+  terminal.out(labelled("next", next ?? `minos trace ${quoted(fromHere(directory.path))}`));
 
   terminal.document({
     valid: verdict.valid,
@@ -262,8 +268,10 @@ interface ReplayResult {
   /** The run to print. */
   readonly printed: Run;
   readonly exitCode: ExitCode;
-  /** The lines that follow the verdict. */
+  /** What the replay has shown beyond the verdict of that run. */
   readonly lines: readonly string[];
+  /** The next command, if that is not the one that shows the trace. */
+  readonly next?: string;
 }
 
 /**
@@ -281,7 +289,7 @@ async function judgeChanged(
   const failing = (printed: Run, description: string): ReplayResult => ({
     printed,
     exitCode: exitCodes.violation,
-    lines: [`NOT FIXED  ${plan.system} ${description}`],
+    lines: folded("NOT FIXED", `${plan.system} ${description}`),
   });
   if (verdict.valid === false) return failing(first, "still fails this case");
 
@@ -296,10 +304,10 @@ async function judgeChanged(
   }
 
   if (retried.kind !== "passed")
-    return { printed: first, exitCode: exitCodes.unknown, lines: [`UNKNOWN  ${retried.why}`] };
-  const args = file.hunt === undefined ? null : argsOfLoad(file.hunt, "store").map((arg) => quoted(arg));
-  const next = args === null ? "hunt again" : `minos hunt ${args.join(" ")}`;
-  return { printed: first, exitCode: exitCodes.valid, lines: [`PASSED   ${retried.why}`, `advice   ${next}`] };
+    return { printed: first, exitCode: exitCodes.unknown, lines: folded("UNKNOWN", retried.why) };
+  const args = file.hunt === undefined ? ["--program", plan.system] : argsOfLoad(file.hunt, "store");
+  const next = `minos hunt ${args.map((arg) => quoted(arg)).join(" ")}`;
+  return { printed: first, exitCode: exitCodes.valid, lines: folded("PASSED", retried.why), next };
 }
 
 /** minos replay FILE --on local|docker: counts how often a real cluster reproduces a simulated run. */
@@ -343,7 +351,7 @@ async function replayOnRealCluster(
       (rate.unknown > 0 ? `, ${rate.unknown} unknown` : ""),
   );
 
-  for (const { report, valid } of runs) if (valid === false) terminal.out(`report   ${report}`);
+  for (const { report, valid } of runs) if (valid === false) terminal.out(labelled("report", fromHere(report)));
   terminal.document({ replay: path, on, classes, ...rate, runs });
   const valid = addUp(countKinds(kinds), { hasEnoughClean: tally.clean > 0, isCutShort: runs.length < repeats });
   return exitCodeOf({ valid });
