@@ -5,6 +5,7 @@ import { tmpdir } from "node:os";
 import { dirname, join, resolve } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 import type { Verdict } from "../checker/index.js";
+import { unwrapped } from "../test/testing/unwrapped.js";
 import "../extensions/simulation/extension.js";
 import "../system/extension.js";
 
@@ -35,7 +36,7 @@ test("the example passes the store, and a Minos without the extension does not c
   expect(verdict.valid).toBe(true);
   expect(status).toBe(2);
   expect(stdout).toContain('"snapshots"');
-  expect(stdout).toContain(" 0 operations judged");
+  expect(unwrapped(stdout)).toContain(" 0 operations judged");
 });
 
 test("the stored plan of a run does not run again without the extension", () => {

@@ -4,6 +4,7 @@ import { folderWith, perform } from "../cli/testing/perform.js";
 import { programWorkloads } from "../extensions/maelstrom/workloads/registry.js";
 import { checkerOfModel, checkerOfWorkload, modelChoices, modelOfChoice } from "../plan/index.js";
 import { allWorkloads } from "../workloads/index.js";
+import { unwrapped } from "./testing/unwrapped.js";
 import "../system/extension.js";
 // Some cases are files of other tools, which this extension reads.
 import "../extensions/formats/extension.js";
@@ -76,7 +77,7 @@ test.each<[model: string, rows: string, code: number, message: string]>([
 ])("--model %s of Jepsen's %s gives %i", async (model, rows, code, message) => {
   const { cwd } = folderWith({ "history.edn": jepsen(rows) });
   const result = await perform(["check", "history.edn", ...(model === "" ? [] : ["--model", model])], cwd);
-  expect([result.code, result.out + result.err]).toEqual([code, expect.stringContaining(message)]);
+  expect([result.code, unwrapped(result.out) + result.err]).toEqual([code, expect.stringContaining(message)]);
 });
 
 test("the name of a workload judges its stored run by the workload's own checker", async () => {
@@ -84,5 +85,5 @@ test("the name of a workload judges its stored run by the workload's own checker
   const args = "run --on simulation --workload unique-ids --time-limit 1s --rate 50 --nemesis none --seed 1";
   expect((await perform(args.split(" "), cwd)).err).not.toContain("error");
   const { out } = await perform(["check", "results/latest", "--model", "unique-ids", "--json"], cwd);
-  expect(out).toContain("ids were handed out");
+  expect(unwrapped(out)).toContain("ids were handed out");
 });

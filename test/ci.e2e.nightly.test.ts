@@ -7,6 +7,7 @@ import { expect, test } from "vitest";
 import { checksOf, readRegressions } from "../campaign/index.js";
 import { documentOf, minos, lenientRequirements, startMinos, temporaryFolder } from "./testing/minos.js";
 import { turnsRed } from "./testing/turns-red.js";
+import { unwrapped } from "./testing/unwrapped.js";
 
 const own = resolve("system/store/regressions");
 
@@ -26,7 +27,10 @@ test("an interrupted run is unknown, however many unknown results are allowed", 
   await running.errMatches(/m13: passed/);
   running.child.kill("SIGINT");
   const ended = await running.ended;
-  expect([ended.code, ended.out], ended.err).toEqual([2, expect.stringMatching(/^UNKNOWN .*\n.*interrupted/)]);
+  expect([ended.code, unwrapped(ended.out)], ended.err).toEqual([
+    2,
+    expect.stringMatching(/^UNKNOWN .*\n.*interrupted/),
+  ]);
 });
 
 test("a regression whose schedule no longer reaches its events is ineffective, with a warning at its file", async () => {
@@ -39,7 +43,9 @@ test("a regression whose schedule no longer reaches its events is ineffective, w
   const nemesis = { ...replay.plan.nemesis, faults: [], options: {} };
   writeFileSync(path, JSON.stringify({ ...replay, plan: { ...replay.plan, nemesis } }));
   const ended = await minos(["ci", "--only", "m03"], { cwd, environment: { GITHUB_ACTIONS: "true" } });
-  expect(ended.out).toMatch(/^UNKNOWN {2}m03: .*\nunknown: ineffective: .*does not reach the required events/);
+  expect(unwrapped(ended.out)).toMatch(
+    /^UNKNOWN +m03: .*\nwhy +unknown: ineffective: .*does not reach the required events/,
+  );
   expect(ended.err).toMatch(/^::warning file=regressions\/m03\/regression.json,title=m03%3A ineffective::/m);
   expect(ended.code).toBe(2);
 });
@@ -53,7 +59,9 @@ test("a known-bad patch that breaks nothing is reported and fails, even if unkno
   // A patch that only adds a comment is refused, so this one says the same in other words.
   writeFileSync(path, JSON.stringify({ ...patch, replace: patch.find.replace("> 0;", ">= 1;") }));
   const ended = await minos(["ci", "--only", name, "--allow-unknown", "100"], { cwd });
-  expect(ended.out).toMatch(/^UNKNOWN {2}.*\nunknown: ineffective: its known-bad build .* is not detected any more/);
+  expect(unwrapped(ended.out)).toMatch(
+    /^UNKNOWN .*\nwhy +unknown: ineffective: its known-bad build .* is not detected any more/,
+  );
   expect(ended.code).toBe(2);
 });
 

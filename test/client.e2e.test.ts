@@ -12,6 +12,7 @@ import {
   startMinos,
   temporaryFolder,
 } from "./testing/minos.js";
+import { unwrapped } from "./testing/unwrapped.js";
 
 const { operations_per_node: _, ...requirements } = lenientRequirements;
 
@@ -53,7 +54,7 @@ test("a client of a system that Minos starts gets the password of its nodes", as
   const { out, err } = await minos(["run", "--system", "store", "--on", "local", ...size, "--client", describe], {
     cwd,
   });
-  expect(out + err).toContain("the client answered `length 32`");
+  expect(unwrapped(out) + err).toContain("the client answered `length 32`");
 });
 
 test("a command that does not exist is a usage error with the shell's message", async () => {

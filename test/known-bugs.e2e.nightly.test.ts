@@ -3,6 +3,7 @@ import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import { documentOf, minos, temporaryFolder } from "./testing/minos.js";
+import { unwrapped } from "./testing/unwrapped.js";
 
 const link = "https://example.org/7";
 const program = ["--program", "echo.cjs", "--workload", "echo", "--time-limit", "3s"];
@@ -31,7 +32,7 @@ test(
   async () => {
     const perform = projectWith(1);
     const run = await perform("run", ...listed, "--nodes", "1");
-    expect([run.code, run.out]).toEqual([1, expect.stringContaining(`Known bug: No entry (${link}).`)]);
+    expect([run.code, unwrapped(run.out)]).toEqual([1, expect.stringContaining(`Known bug: No entry (${link}).`)]);
     const campaign = await perform("campaign", ...listed, "--nodes", "1", "--seed", "1..1", "--json");
     expect(documentOf(campaign)).toMatchObject({ exit_code: 2, accepted: 1 });
   },

@@ -21,7 +21,7 @@ test("a history that does not fit in the heap is unknown, and the next file is s
   const { code, out, err } = await minos(["check", "long.edn", "short.edn"], { cwd, environment });
   expect(code).toBe(2);
   expect((out + err).match(/allow more with NODE_OPTIONS/g)).toHaveLength(1);
-  expect(out).toContain("valid  [linearizable] 1000 operations");
+  expect(out).toContain("valid      [linearizable] 1000 operations");
 });
 
 test("a history beyond the memory limit is unknown, with the option to raise", () => {

@@ -4,6 +4,7 @@ import { delimiter, join } from "node:path";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { judgeRecoveringRun } from "../checker/testing/recovering-run.js";
 import { folderWith } from "../cli/testing/perform.js";
+import { unwrapped } from "./testing/unwrapped.js";
 // Some cases are files of other tools, which this extension reads.
 import "../extensions/formats/extension.js";
 // Some cases rest on the consistency models that this extension judges.
@@ -27,7 +28,7 @@ test("a step of a sequence has its real length, and an earlier fault is not blam
   const [, story] = (await markdownOf("short-step.jsonl")).split("\n\n");
 
   expect(story).toBe(
-    "At 5.000 s, Minos paused n1 for 500 ms and delayed the messages of n1, n2, and n3 by 900 ms for 4.80 s. n1 returned an old value of k at 9.020 s. A write through n2 had replaced that value 1.99 s before the read began.",
+    "n1 returned an old value of k at 9.020 s. A write through n2 had replaced that value 1.99 s before the read began. At 5.000 s, Minos paused n1 for 500 ms and delayed the messages of n1, n2, and n3 by 900 ms for 4.80 s.",
   );
 });
 
@@ -73,13 +74,13 @@ test("the log around an outage begins at the fault before it, and that around a 
 test("a value that all nodes showed and then lacked is a lost write, and no weaker model excuses it", async () => {
   const { out } = await copyOfCases().minos("check", "loss-called-stale.jsonl");
 
-  expect(out).toMatch(/lost write \(key "k"\).*had been read, and was then missing on all 3 nodes/);
+  expect(unwrapped(out)).toMatch(/lost write \(key "k"\).*had been read, and was then missing on all 3 nodes/);
   expect(out).not.toContain("read-your-writes");
 });
 
 test("an append of an indeterminate transaction that no read shows is not told as a fact", async () => {
   const { out } = await copyOfCases().minos("check", "half-transaction.edn");
 
-  expect(out).toContain("torn transaction (G0): Only a part of an indeterminate transaction is visible");
-  expect(out).not.toMatch(/before client 0 \(line 2\) appended 1/);
+  expect(unwrapped(out)).toContain("torn transaction (G0) Only a part of an indeterminate transaction is visible");
+  expect(unwrapped(out)).not.toMatch(/before client 0 \(line 2\) appended 1/);
 });

@@ -4,6 +4,7 @@ import { readFileSync } from "node:fs";
 import { dirname, resolve } from "node:path";
 import { expect, test } from "vitest";
 import { minos, temporaryFolder } from "./testing/minos.js";
+import { unwrapped } from "./testing/unwrapped.js";
 
 const example = resolve("examples/library/seats.mjs");
 
@@ -22,5 +23,5 @@ test("a user's checker passes the correct box office, and finds a seat that the 
   expect(readFileSync(resolve(cwd, report), "utf8")).toContain(violation.slice(violation.indexOf("Seat")));
   // The stored history lacks the checker's code, but has its result.
   const again = await minos(["check", dirname(validReport)], { cwd });
-  expect([again.code, again.out]).toEqual([0, expect.stringContaining("a checker of your own")]);
+  expect([again.code, unwrapped(again.out)]).toEqual([0, expect.stringContaining("a checker of your own")]);
 });

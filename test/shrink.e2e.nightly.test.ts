@@ -18,7 +18,7 @@ test("a stale leader needs only its partition, and the new plan repeats that", {
     time_limit_ms: 8000,
     faults,
   });
-  expect((await minos(["run", ...plan], here)).out).toMatch(/^shrink +.* shrink results/m);
+  expect((await minos(["run", ...plan], here)).out).toMatch(/^next +.* shrink results/m);
   const shrunk = documentOf(await minos(["shrink", "results/latest", "--budget", "9m", "--json"], here));
   expect(shrunk).toMatchObject({
     reproduced: true,

@@ -4,6 +4,7 @@ import { join, resolve } from "node:path";
 import { expect, test } from "vitest";
 import { useOwnRegistry } from "../cluster/local/testing/own-registry.js";
 import { processesWith, startMinos } from "./testing/minos.js";
+import { unwrapped } from "./testing/unwrapped.js";
 
 /** The example of docs/system-module.md, with a checker that blocks its thread for ever. */
 const endless = `
@@ -35,5 +36,8 @@ test.each([
 
 test("a run whose checker never ends is unknown after its time limit", async () => {
   const { code, out } = await start(["run", "--checker-time", "100ms"]).ended;
-  expect([code, out]).toEqual([2, expect.stringContaining("the endless checker did not end within the time limit")]);
+  expect([code, unwrapped(out)]).toEqual([
+    2,
+    expect.stringContaining("the endless checker did not end within the time limit"),
+  ]);
 });

@@ -3,6 +3,7 @@ import { expect, test } from "vitest";
 import type { Verdict } from "../checker/index.js";
 import { local, run, schedule, store, workloads, type System, type Workload } from "../library/index.js";
 import { lenientRequirements, minos, temporaryFolder } from "./testing/minos.js";
+import { unwrapped } from "./testing/unwrapped.js";
 import "../system/extension.js";
 // Some cases name a workload of this extension.
 import "../extensions/transactions/extension.js";
@@ -46,5 +47,5 @@ test("a system that loses one of them is detected, although the load sees nothin
   expect(verdict.summary).toMatch(/lost write\. n\d lacks once3, which was written once/);
   const checked = await minos(["check", directory.path], { cwd: temporaryFolder() });
   expect(checked.code).toBe(1);
-  expect(checked.out).toContain("lacks once3");
+  expect(unwrapped(checked.out)).toContain("lacks once3");
 });

@@ -14,6 +14,7 @@ import { isNightly } from "../../test/testing/cases.js";
 import { documentOf, minos, lenientPlan, startMinos, temporaryFolder, type Ended } from "../../test/testing/minos.js";
 import { tinySystem } from "../../test/tiny-system/description.js";
 import { describeWithCompose, nodeImage, writeProject } from "./testing/tiny-project.js";
+import { unwrapped } from "../../test/testing/unwrapped.js";
 
 const client = resolve("docker/compose/testing/client.mjs");
 const onHost = ["--client", `node ${client}`];
@@ -141,7 +142,7 @@ await describeWithCompose("minos run --compose", () => {
     await fetch(`http://${addresses.client.n2.host}:7003/crash`).catch(() => undefined);
     const ended = await started.ended;
     expect(ended.code, ended.out + ended.err).toBe(code);
-    expect(ended.out + ended.err).toMatch(expected);
+    expect(unwrapped(ended.out) + ended.err).toMatch(expected);
     expect(eventsOf(ended)).toContainEqual(
       expect.objectContaining({ node: "n2", what: "exited", expected: code === 0 }),
     );

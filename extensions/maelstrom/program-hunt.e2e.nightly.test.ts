@@ -6,6 +6,7 @@ import { promisify } from "node:util";
 import { expect, test } from "vitest";
 import { packageInfo } from "../../common/index.js";
 import { documentOf, minos, startMinos, temporaryFolder } from "../../test/testing/minos.js";
+import { unwrapped } from "../../test/testing/unwrapped.js";
 
 const { root } = packageInfo();
 const raft = readFileSync(join(root, "examples/maelstrom/raft/raft.cjs"), "utf8");
@@ -52,7 +53,7 @@ test(
     ] as const) {
       save(source);
       for (const ended of [await run(...replay), await run("ci", "--only", "vote")]) {
-        expect(ended.out + ended.err).toMatch(said);
+        expect(unwrapped(ended.out) + ended.err).toMatch(said);
         expect(ended.code).toBe(code);
       }
     }

@@ -21,7 +21,7 @@ export async function projectWithFind(variant: string, kinds: readonly string[])
 
   for (let tries = 0; tries < 20; tries += 1) {
     const ended = await call("run", ...jarModule, "--set", `variant=${variant}`, "--plan", "plan.yaml");
-    if (ended.code === 1) return { cwd, call, find: /^shrink +.* shrink (\S+)/m.exec(ended.out)?.[1] ?? "" };
+    if (ended.code === 1) return { cwd, call, find: /^next +.* shrink (\S+)/m.exec(ended.out)?.[1] ?? "" };
   }
   throw new Error(`${variant} did not fail in 20 runs`);
 }

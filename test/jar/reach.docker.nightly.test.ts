@@ -5,6 +5,7 @@ import { beforeAll, expect, onTestFinished, test } from "vitest";
 import { freePorts } from "../../cluster/toxiproxy/testing/leased.js";
 import { anyLag, documentOf, lenientPlan, minos, temporaryFolder } from "../testing/minos.js";
 import { buildJarImage, jarFile, jarProgram, runJarInCompose } from "./jar.js";
+import { unwrapped } from "../testing/unwrapped.js";
 
 beforeAll(buildJarImage, 600_000);
 
@@ -37,7 +38,10 @@ test("check-system pauses all servers, and finds a client that routes to another
   await new Promise((done) => spawn("sh", ["-c", routing], { cwd }).once("close", done));
   const args = ["--compose", jarFile("compose/three.yaml"), "--client", `LOCAL_PORT=${port} python3 routes.py`];
   const { code, out } = await minos(["check-system", ...args], { cwd });
-  expect([code, out]).toEqual([2, expect.stringMatching(/^wrong .* succeeded while all servers were down/m)]);
+  expect([code, unwrapped(out)]).toEqual([
+    2,
+    expect.stringMatching(/^wrong .* succeeded while all servers were down/m),
+  ]);
 });
 
 test("a system whose delete never deletes is not valid", async () => {

@@ -6,6 +6,7 @@ import { expect, test } from "vitest";
 import { mutants } from "../../system/store/mutants/index.js";
 import { buildSystem } from "../../system/index.js";
 import { minos, temporaryFolder } from "./minos.js";
+import { unwrapped } from "./unwrapped.js";
 
 /** A copy of the package with a deliberate bug in its system. */
 async function packageWithBug(id: string): Promise<string> {
@@ -49,13 +50,13 @@ export function turnsRed(bugs: readonly (readonly [id: string, violationClass: s
       const environment = { GITHUB_ACTIONS: "true", GITHUB_STEP_SUMMARY: join(cwd, "summary.md") };
       const ended = await minos(args, { cwd, environment, program });
       expect(ended.code, ended.err).toBe(1);
-      const [first, message, fault, replay, report] = ended.out.split("\n");
-      expect(first).toMatch(new RegExp(`^VIOLATION {2}${violationClass} \\(.+\\) in ${name}: .*\\.$`));
+      const [first, message, faults, , report, replay] = unwrapped(ended.out).split("\n");
+      expect(first).toMatch(new RegExp(`^VIOLATION +${violationClass} \\(.+\\) in ${name}: .*\\.$`));
       expect(message).toMatch(/\w+ .*\./);
-      expect(fault).toMatch(/^fault {4}.+; the schedule: \d+ operations? on \d nodes?/);
-      expect(replay).toBe(`replay   minos replay results/ci/${name}.replay.json`);
-      expect(existsSync(join(cwd, report?.replace("report   ", "") ?? ""))).toBe(true);
-      const annotation = `^::error file=system/store/regressions/${name}/regression.json,title=${name}%3A ${violationClass}::.*%0Aminos replay store`;
+      expect(faults).toMatch(/^faults +.+; the schedule: \d+ operations? on \d nodes?/);
+      expect(replay).toBe(`replay       minos replay results/ci/${name}.replay.json`);
+      expect(existsSync(join(cwd, report?.replace(/^report +/, "") ?? ""))).toBe(true);
+      const annotation = `^::error file=system/store/regressions/${name}/regression.json,title=${name}%3A ${violationClass}::.*%0Aminos replay results`;
       expect(ended.err).toMatch(new RegExp(annotation, "m"));
       expect(readFileSync(join(cwd, "j.xml"), "utf8")).toMatch(/failures="1" errors="0" skipped="0"/);
       expect(readFileSync(join(cwd, "summary.md"), "utf8")).toMatch(/VIOLATION[^]*What to do/);

@@ -2,6 +2,7 @@
 import { expect, test } from "vitest";
 import { documentOf } from "../testing/minos.js";
 import { onLocalNode, projectOf } from "./project.js";
+import { unwrapped } from "../testing/unwrapped.js";
 
 /** Keeps the double charge that this plan shows as a regression. Returns the function that checks it on a variant. */
 async function regressionOfDoubleCharge(plan: string) {
@@ -32,7 +33,7 @@ test(
     const patient = await check("patient");
     const fixed = await check("fixed");
 
-    expect(patient, patient.out).toMatchObject({ code: 2, out: expect.stringMatching(/ineffective.*abandoned call/) });
+    expect([patient.code, unwrapped(patient.out)]).toEqual([2, expect.stringMatching(/ineffective.*abandoned call/)]);
     expect(fixed.code, fixed.out).toBe(0);
   },
 );
@@ -41,7 +42,7 @@ test("a regression does not pass if the rule throws in some of its runs", async 
   const { code, out } = await projectOf("local").minos(["ci"], { VARIANT: "blank" });
 
   expect(code, out).toBe(2);
-  expect(out).toContain("judge failed");
+  expect(unwrapped(out)).toContain("judge failed");
 });
 
 test("a replay does not call a bug fixed that has only changed its symptom", async () => {

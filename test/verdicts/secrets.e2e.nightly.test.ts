@@ -6,6 +6,7 @@ import { expect, test } from "vitest";
 import { findProgram } from "../../cluster/index.js";
 import { uploadedSecretsOf } from "./artifact.js";
 import { onLocalNode, projectOf } from "./project.js";
+import { unwrapped } from "../testing/unwrapped.js";
 
 const calm = [
   "--nemesis",
@@ -54,9 +55,16 @@ test.skipIf(findProgram("javac") === null)(
     const project = projectOf("leaks");
     execFileSync("javac", ["Client.java"], { cwd: project.folder });
 
-    const { out, err } = await project.minos(["run", "--client", "java Client", ...calm, "--junit", "results/junit.xml"]);
+    const { out, err } = await project.minos([
+      "run",
+      "--client",
+      "java Client",
+      ...calm,
+      "--junit",
+      "results/junit.xml",
+    ]);
 
-    expect(out, err).toContain("no login with");
+    expect(unwrapped(out), err).toContain("no login with");
     expect(uploadedSecretsOf(project.folder)).toEqual([]);
     expect(out + err).not.toContain("madeup");
   },

@@ -3,6 +3,7 @@ import { expect, test } from "vitest";
 import { entryNamed } from "../../system/source.js";
 import { describeInstalled } from "../../system/testing/installed.js";
 import { onLocalNode, projectOf } from "./project.js";
+import { unwrapped } from "../testing/unwrapped.js";
 
 await describeInstalled(await entryNamed("etcd"), "a correct rule that counts the seconds of a lease of etcd", () => {
   const options = "--system etcd --on local --nodes 1 --rate 20 --concurrency 2 --keys 2 --seed 1".split(" ");
@@ -33,5 +34,5 @@ test("a hunt confirms a crash that needs more time at normal speed than its runs
   const { code, out } = await projectOf("local").minos(onLocalNode("hunt", "periodic_crash", options));
 
   expect(code, out).toBe(1);
-  expect(out).toContain("KeyError: 'expires_at'");
+  expect(unwrapped(out)).toContain("KeyError: 'expires_at'");
 });

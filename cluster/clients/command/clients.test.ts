@@ -155,9 +155,7 @@ describe("an operation", () => {
 
   test("fails without a call while no process opens", async () => {
     let isDown = false;
-    const { clients, setUp, processes } = clientsOf(({ f }) =>
-      isDown && f === "open" ? { info: "down" } : undefined,
-    );
+    const { clients, setUp, processes } = clientsOf(({ f }) => (isDown && f === "open" ? { info: "down" } : undefined));
     await setUp();
     isDown = true;
     await perform(await clients.connect(n1), "put", 1, "first");

@@ -5,6 +5,7 @@ import { beforeAll, expect, test } from "vitest";
 import { describeWithCompose } from "../../../docker/compose/testing/tiny-project.js";
 import { anyLag, lenientPlan } from "../../../test/testing/minos.js";
 import { projectOf } from "../../../test/verdicts/project.js";
+import { unwrapped } from "../../../test/testing/unwrapped.js";
 
 const outbox = ["--compose", "compose.yaml", "--client", "python3 client.py"];
 const lostAnswers = "--plan lost-answers.yaml --time-limit 6s";
@@ -80,7 +81,7 @@ await describeWithCompose("providers", () => {
     const { code, out } = await projectOf("outbox").minos(["check-system", ...outbox, "--set", "WORKER=e1-needs-ok"]);
 
     expect(code, out).toBe(2);
-    expect(out).toMatch(/^wrong .*accept none of the answers\n.*state the answer/m);
+    expect(unwrapped(out)).toMatch(/^wrong .*accept none of the answers → .*state the answer/m);
   });
 
   test("that worker is valid once its answer is stated", async () => {

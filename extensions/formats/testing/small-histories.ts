@@ -5,6 +5,7 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import { perform } from "../../../cli/testing/perform.js";
+import { unwrapped } from "../../../test/testing/unwrapped.js";
 
 const folder = join(import.meta.dirname, "../../../test/histories");
 
@@ -30,7 +31,7 @@ function ownRows(owner: Owner, name: string): readonly (readonly string[])[] {
 
 async function check(file: string, options: readonly string[]) {
   const { code, out } = await perform(["check", join(folder, file), ...options]);
-  return { exit: code, printed: out };
+  return { exit: code, printed: unwrapped(out) };
 }
 
 /** The rows whose verdict is unknown, though a better one is listed. */
@@ -80,7 +81,7 @@ export function testSmallHistories(owner: Owner): void {
       const answer = await check(`unknown-outcomes/${file}`, ["--explain"]);
       expect(answer).toMatchObject({
         exit: Number(exit),
-        printed: expect.stringMatching(`VIOLATION {2}\\[[\\w-]+\\] ${name}(?::| \\(key)`) as string,
+        printed: expect.stringMatching(`VIOLATION {2}\\[[\\w-]+\\] ${name} `) as string,
       });
       expect(answer.printed).not.toContain(untrue);
     },

@@ -2,6 +2,7 @@ import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import { folderWith, perform } from "../../../cli/testing/perform.js";
+import { unwrapped } from "../../../test/testing/unwrapped.js";
 
 const shared = join(import.meta.dirname, "../../../../shared/transactions");
 const docs = join(import.meta.dirname, "../../../docs");
@@ -32,21 +33,21 @@ test("the page on transactions shows the real answer", async () => {
   const { code, out } = await perform(["check", example]);
   const normalized = (text: string): string => text.trim().replaceAll(/\s+/g, " ");
   expect(code).toBe(1);
-  const [shown = "no answer"] = /^Assumed:[^`]+/m.exec(readFileSync(join(docs, "transactions.md"), "utf8")) ?? [];
+  const [shown = "no answer"] = /^✗ VIOLATION[^`]+/m.exec(readFileSync(join(docs, "transactions.md"), "utf8")) ?? [];
   for (const paragraph of shown.split("\n\n")) expect(normalized(out)).toContain(normalized(paragraph));
 });
 
 test("a level that holds names the anomaly that it allows", async () => {
   const { code, out } = await perform(["check", example, "--consistency", "snapshot-isolation"]);
   expect(code).toBe(0);
-  expect(out).toContain("breaks other levels: write skew");
+  expect(unwrapped(out)).toContain("breaks other levels: write skew");
 });
 
 test("without a clock, strict serializability is unknown, and the answer names a level that holds", async () => {
   const { minos } = folderWith({ "h.txt": "w(1,1,0,0)\nr(1,0,1,1)\nr(1,1,1,2)\n" });
   const { code, out } = await minos("check", "h.txt");
   expect(code).toBe(2);
-  expect(out).toContain("minos check h.txt --consistency strong-session-serializable");
+  expect(unwrapped(out)).toContain("minos check h.txt --consistency strong-session-serializable");
   expect((await minos("check", ".", "--consistency", "strong-session-serializable")).code).toBe(0);
 });
 

@@ -6,6 +6,7 @@ import { readHistory } from "../../formats/read-history.js";
 import { judgeDocument } from "../../../plan/index.js";
 import { exitCodeOf } from "../../../run/index.js";
 import { folderWith } from "../../../cli/testing/perform.js";
+import { unwrapped } from "../../../test/testing/unwrapped.js";
 
 const functions: Readonly<Record<string, string>> = { w: ":write", r: ":read", c: ":cas" };
 
@@ -61,11 +62,11 @@ test("a valid verdict warns if another session guarantee must be broken", async 
 
 test("the first line names the model, and a violation names the models that hold", async () => {
   const history = edn("0 w 1", "0 w 2 info", "2 r 2", "3 r 1");
-  expect((await checked(history)).out).toMatch(
-    /VIOLATION {2}\[linearizable\] .*\n {2}.* hold: ordered-sequential, sequential, causal, sequential-per-key, regular, monotonic-writes\.\n/,
+  expect(unwrapped((await checked(history)).out)).toMatch(
+    /VIOLATION {2}\[linearizable\] .*\nnote .* hold: ordered-sequential, sequential, causal, sequential-per-key, regular, monotonic-writes\.\n/,
   );
-  expect((await checked(history, "--consistency", "regular")).out).toContain("✓ valid  [regular] 4 operations");
-  expect((await checked(history, "--consistency", "monotonic-reads")).out).toContain("? unknown  [monotonic-reads] ");
+  expect((await checked(history, "--consistency", "regular")).out).toContain("✓ valid      [regular] 4 operations");
+  expect((await checked(history, "--consistency", "monotonic-reads")).out).toContain("? unknown    [monotonic-reads] ");
 });
 
 test("a regular register may not return a value that an acknowledged write has replaced", async () => {

@@ -1,6 +1,7 @@
 // Porcupine's key-value histories answer "" for a key that was never written. The weaker models must judge them too.
 import { expect, test } from "vitest";
 import { folderWith } from "../../../cli/testing/perform.js";
+import { unwrapped } from "../../../test/testing/unwrapped.js";
 // Some cases are files of other tools, which this extension reads.
 import "../../formats/extension.js";
 
@@ -29,7 +30,7 @@ test("two clients that each read the empty text in place of the other's write ar
   const { code, out } = await check(eachMissesTheOther, "--consistency", "sequential");
 
   expect(code).toBe(1);
-  expect(out).toContain('model register, initial value ""');
+  expect(unwrapped(out)).toContain('model register, initial value ""');
 });
 
 test("the same history is causal", async () => {
@@ -40,5 +41,5 @@ test("a history with appends is no register", async () => {
   const { code, out } = await check([...eachMissesTheOther, [1, "append", "x", "c"]], "--consistency", "sequential");
 
   expect(code).toBe(2);
-  expect(out).toContain("does not apply to the model kv-append");
+  expect(unwrapped(out)).toContain("does not apply to the model kv-append");
 });
