@@ -12,15 +12,7 @@ import { archivedPlan, archiveOf, modeOf, type Archive, type StoredReport } from
 import { envFileLine, packageInfo, writeAtomically, UsageError } from "../common/index.js";
 import { processFolder } from "../cluster/index.js";
 import { hideInFile, keepReadable, privatePartsOf } from "../history/index.js";
-import {
-  allowingCode,
-  checkCommand,
-  codeOf,
-  isModule,
-  parseSettingPairs,
-  sourceOf,
-  type Asked,
-} from "../plan/index.js";
+import { withContext, checkCommand, codeOf, isModule, parseSettingPairs, sourceOf, type Asked } from "../plan/index.js";
 import { issueParagraphs, markdownList, systemOfPlan, writeReport, type ReportInput } from "../reports/index.js";
 import { maskLogs, quoted, runDirectoryAt, throughNpx, type Environment, type Plan } from "../run/index.js";
 import type { Terminal } from "./terminal.js";
@@ -49,6 +41,12 @@ function configurationOf({ files, variables }: Archive["named"]) {
     paragraphs.push(`<details><summary>${path.replaceAll("<", "&lt;")}</summary>\n\n${indented(text)}\n\n</details>`);
   }
   return { paragraphs: paragraphs.length === 0 ? [] : ["## Configuration", ...paragraphs], tooLong };
+}
+
+/** The command that repeats the archived run. Its reader has neither this project's minos.yaml nor its context. */
+function commandForReader(subcommand: string, plan: Plan): string {
+  const consent = codeOf(plan).length > 0 ? " --allow-code" : "";
+  return withContext(`minos ${subcommand} ${archivedPlan}${consent}`, plan, "NAME");
 }
 
 /** Sentences about what the reader must have to repeat the run. Each begins with a space. */
@@ -154,9 +152,7 @@ export async function writeIssue(
   if (isFromLibrary) leftOut.push("the test that called Minos, because Minos does not know its file");
 
   const subcommand = needsReplay ? "replay --any-build" : "run --plan";
-  const command = isHistory
-    ? checkCommand(subject, asked)
-    : allowingCode(`minos ${subcommand} ${archivedPlan}`, subject, "NAME");
+  const command = isHistory ? checkCommand(subject, asked) : commandForReader(subcommand, subject);
   const publicInput = isHistory ? input : { ...input, subject: { ...input.subject, title: publicTitleOf(subject) } };
   const configuration = configurationOf(packed.named);
   const paragraphs = [

@@ -1,6 +1,7 @@
 // Builds the command that repeats a run. That command should be as short as the one that the user typed, so it names
 // only the options that the user chose. For that, a run keeps its *provenance*: the origin of each value of its plan.
 import { relative } from "node:path";
+import { orElse } from "../common/index.js";
 import {
   quoted,
   runOptions,
@@ -11,8 +12,9 @@ import {
   type PreparedTest,
   type Provenance,
 } from "../run/index.js";
-import { allowingCode, withContext } from "./foreign-plan.js";
+import { commandOnFile, withContext } from "./foreign-plan.js";
 import { readPlanFields } from "./plan-file.js";
+import { readProjectFile } from "./project-file.js";
 import { givenOptions, type PlanRequest } from "./request.js";
 import { sourceOf } from "./sources/index.js";
 import { isPath } from "./sources/paths.js";
@@ -72,14 +74,24 @@ const alwaysNamedOptions = ["on", "seed", "system_version"];
  * `planFile`, the path of the stored plan.
  */
 export function rerunLine(plan: Plan, provenance: Provenance | null, planFile: string): string {
-  if (!canRepeatWithFlags(provenance)) return allowingCode(`minos run --plan ${quoted(shortPath(planFile))}`, plan);
+  const options = canRepeatWithFlags(provenance) ? optionsToRepeat(plan, provenance) : null;
+  if (options === null || wouldProjectAddTo(options.map(({ option }) => option.name)))
+    return commandOnFile("minos run --plan", shortPath(planFile), plan);
 
-  const words = optionsToRepeat(plan, provenance).map(({ option: { name, flag, type }, value }) => {
+  const words = options.map(({ option: { name, flag, type }, value }) => {
     const text = type.format(value);
     const argument = name === "system" && isPath(text) ? shortPath(text) : text;
     return `--${flag} ${quoted(argument)}`;
   });
   return withContext(["minos run", ...words].join(" "), plan);
+}
+
+/** Whether a command with these options would take further ones from the project file, and so make another run. */
+function wouldProjectAddTo(named: readonly string[]): boolean {
+  if (named.includes("system") || named.includes("program")) return false;
+
+  const project = orElse(null, readProjectFile) ?? {};
+  return Object.keys(project).some((name) => !named.includes(name));
 }
 
 /** The options that the command for a rerun names, with their values. */
@@ -134,12 +146,11 @@ const canRepeatWithFlags = (provenance: Provenance | null): provenance is Proven
 /** The command that repeats the stored run in this folder. */
 export function rerunOfStored(folder: string): string {
   const planFile = `${folder}/plan.json`;
-  const command = `minos run --plan ${quoted(planFile)}`;
   try {
-    return allowingCode(command, readPlanFields(planFile));
+    return commandOnFile("minos run --plan", planFile, readPlanFields(planFile));
   } catch {
     // The plan cannot be read. The user learns why by running the command.
-    return command;
+    return `minos run --plan ${quoted(planFile)}`;
   }
 }
 

@@ -52,6 +52,8 @@ export function registerCheckSystem(command: Command, session: Session): void {
     "settings",
     "consistency",
     "convergence",
+    "operation_timeout_ms",
+    "recovery_bound_ms",
   ] as const)
     command.addOption(flagOf(name));
 }
@@ -65,11 +67,11 @@ async function performCheckSystem(
 ): Promise<ExitCode> {
   // By default, all nodes form one replication group.
   const request = requestFrom({ replication: options["nodes"], ...options });
-  const tested = file ?? sourceOf(request.flags).file;
+  const tested = file ?? sourceOf(request.flags).file ?? request.flags.system;
   if (tested === undefined)
     throw new UsageError(
       "minos check-system needs a system to check",
-      "add --compose FILE and --client COMMAND, or give the path of a system module",
+      "run minos init first, add --compose FILE and --client COMMAND, or give the path of a system module",
     );
 
   // A name such as `system.mjs` is a file in this folder, and not a system of the catalogue.

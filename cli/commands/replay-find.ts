@@ -13,8 +13,8 @@ import {
   type StoredRepro,
 } from "../../campaign/index.js";
 import { formatDuration, plural } from "../../common/index.js";
-import { allowingCode, assertNoCode } from "../../plan/index.js";
-import { exitCodeOf, exitCodes, quoted, type ExitCode, type Plan } from "../../run/index.js";
+import { commandOnFile, assertNoCode } from "../../plan/index.js";
+import { exitCodeOf, exitCodes, type ExitCode, type Plan } from "../../run/index.js";
 import { interruptible } from "../interrupt.js";
 import { folded, labelled } from "../labelled.js";
 import { fromHere } from "../perform-run.js";
@@ -119,7 +119,7 @@ function answerOf(
   }
 
   const clean = `${plural(counted.trials, "clean trial")} in ${plural(counted.clusters, "cluster")}`;
-  const shrink = allowingCode(`minos shrink ${quoted(fromHere(folder))}`, plan);
+  const shrink = commandOnFile("minos shrink", fromHere(folder), plan);
   if (confidence === null) {
     const text = `The failure did not come in ${clean}. That proves little, because nobody has measured how often it comes.`;
     const advice = "Measure that by shrinking the run, with a build of the system that has the bug.";

@@ -4,8 +4,9 @@
 //
 // In this file, the `load` of a hunt means the user's options that hold for all of its runs, such as the system, the
 // workload and the rate (`loadSchema` in `campaign/record/header.ts`).
+import { existsSync } from "node:fs";
 import { SystemFailed, type System } from "../../../cluster/index.js";
-import { inRealTime, listsAmong, loadBuild, sourceOf, type Build } from "../../../plan/index.js";
+import { inRealTime, listsAmong, loadBuild, projectFile, sourceOf, type Build } from "../../../plan/index.js";
 import { UsageError } from "../../../common/index.js";
 import { knownBugsOf, type Plan, type SystemWithParts } from "../../../run/index.js";
 import { assertHasVerdict, needsWatchdog, type TryRun } from "./guard.js";
@@ -45,7 +46,7 @@ export async function huntOf(work: Pick<HuntWork, "load" | "first_seed">): Promi
   if (load.knownBugs !== listsAmong(load.knownBugs))
     throw new UsageError(
       "--known-bugs names a folder of regressions, but only a bug on real nodes can be parked there",
-      "for a hunt in simulation, describe the bug in a list (docs/campaigns.md#known-bugs)",
+      "for a hunt in simulation, describe the bug in a list (docs/hunt.md#known-bugs)",
     );
 
   // The result is not needed. The call throws if the user's list of known bugs is invalid.
@@ -110,7 +111,8 @@ export function argsOfLoad(load: HuntWork["load"], defaultSystem: string): reado
   const timeLimitMs = load.timeLimitMs === defaults?.timeLimitMs ? undefined : load.timeLimitMs;
 
   const options = {
-    system: system === defaultSystem ? null : system,
+    // In a project, a hunt without --system would test the project's own.
+    system: system === defaultSystem && !existsSync(projectFile) ? null : system,
     ...source.options,
     workload,
     consistency,
