@@ -119,3 +119,11 @@ test("--set does not hide the settings of a stranger's plan from the check for i
 
   expect(err).toContain("would run code with your rights");
 });
+
+test("the next command repeats a typed --set, and no other field of minos.yaml", async () => {
+  const { minos } = folderWith({ "minos.yaml": "system: store\non: simulation\nsettings: snapshot-every=50\n" });
+
+  const { out, err } = await minos("run", "--dry-run", "--set", "bug=M14");
+
+  expect(out, err).toMatch(/^next +minos run --set snapshot-every=50,bug=M14$/m);
+});

@@ -94,6 +94,7 @@ function setDefault(command: Command, name: OptionName, value: number | string):
   const typed: unknown = command.getOptionValue(attribute);
   if (typed === undefined) command.setOptionValue(attribute, option.parseArg?.(text, undefined) ?? text);
   // As with a plan, --set adds to the settings of the file. If a setting comes twice, its last value counts.
-  else if (name === "settings" && typeof typed === "string") command.setOptionValue(attribute, `${text},${typed}`);
+  else if (name === "settings" && typeof typed === "string")
+    command.setOptionValueWithSource(attribute, `${text},${typed}`, "cli");
   return true;
 }
