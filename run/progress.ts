@@ -26,7 +26,7 @@ export interface Progress {
 export interface RunObserver {
   /** Receives a line about the boot, a fault or a problem. */
   note(text: string): void;
-  /** Receives the lines that every run has, and that only a log needs. Without this method, they go to `note`. */
+  /** Receives the lines that only a log needs, such as the time of the boot. Without this method, they go to `note`. */
   routine?(text: string): void;
   /** Receives the progress at each new phase, and several times a second during the load. */
   progress(progress: Progress): void;

@@ -43,7 +43,7 @@ import { betweenTrials } from "./between-trials/hooks.js";
 import { performPhases } from "./phases.js";
 import { servingIn, workloadOptionsOf } from "../prepare/prepare.js";
 import { workloadsOfRun, type RunningWorkload } from "../prepare/sharing.js";
-import { noProgress, type RunObserver } from "../progress.js";
+import { noProgress, noteRoutine, type RunObserver } from "../progress.js";
 import { Freeze, frozenNote } from "./real/freeze.js";
 import { backgroundReaderCount, runBackgroundReaders } from "./real/background-readers.js";
 import { realRuntime } from "./real/runtime.js";
@@ -518,7 +518,8 @@ export class Execution {
     this.#seenLive = violation;
     const { key, message } = violation;
 
-    this.#recording.note(`a violation was seen: ${message}`);
+    // The result tells the violation better, and a further note says that the run ends.
+    noteRoutine(this.input.observer, `a violation was seen: ${message}`);
     this.#recording.record({ type: "runner", what: "live-violation", detail: { key, message } });
 
     if (this.#freeze !== null) void this.#freezeAndEnd(this.#freeze);
