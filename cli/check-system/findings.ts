@@ -216,7 +216,9 @@ function* groupFindings(observed: Observed): Generator<Finding> {
           "no status named a `leader`",
           "if the system has a leader, name it in the status; otherwise set `electsLeaders: false`",
         );
-  if (advice.withoutStatus !== null && system.electsLeaders === false && observed.nodes.length >= 3)
+  // The services of an application elect no leader.
+  const mayHaveLeader = observed.nodes.length >= 3 && !system.functions.includes("submit");
+  if (advice.withoutStatus !== null && system.electsLeaders === false && mayHaveLeader)
     yield unused(...advice.withoutStatus);
   if (leaderChanges > 0 && system.electsLeaders !== true)
     yield missing(

@@ -315,8 +315,8 @@ function wrongOf(account: Account): { clause: string; counted: string; ending?: 
       const times = count === 2 ? "twice" : `${count} times`;
       const clause =
         second?.type === "call"
-          ? `The outside service carried out the id ${id} ${times}, ${describeKeys(alike[0] ?? second, second)}`
-          : `The client listed the effect of the id ${id} ${times}`;
+          ? `The outside service carried the id ${id} out ${times}, ${describeKeys(alike[0] ?? second, second)}`
+          : `The effect of the id ${id} was listed ${times}`;
       return { clause, counted: "happened more than once", ending: `The effect happened ${times}` };
     }
     case "key with two bodies":

@@ -45,7 +45,7 @@ test("a broken acknowledgement on another connection is told, and drawn as infer
 
   const { sentences, failed } = told(sampleApplication([...firstTry, ...work(5000, failedId)]));
 
-  expect(sentences[0]).toBe("The outside service carried out the id 1100000002 twice, without an idempotency key.");
+  expect(sentences[0]).toBe("The outside service carried the id 1100000002 out twice, without an idempotency key.");
   expect(sentences.slice(2)).toEqual([
     "At 2.110 s, after `POST /charges`, worker sent `UPDATE jobs SET done`, which Minos dropped before it arrived.",
     "Then worker sent `UPDATE jobs SET taken` again and called `POST /charges` again.",
@@ -133,7 +133,7 @@ test("the query with which the client lists the effects is no step of an id", ()
   const { rows, sentences } = told(sampleApplication(steps, { source: "client" }));
 
   expect(rows).not.toContain(query.kind);
-  expect(sentences[0]).toBe("The client listed the effect of the id 1100000002 twice.");
+  expect(sentences[0]).toBe("The effect of the id 1100000002 was listed twice.");
 });
 
 /** The worker books the id, and ends before it has acknowledged the job. Minos then breaks the job's second delivery. */

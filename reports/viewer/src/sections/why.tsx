@@ -43,7 +43,7 @@ function CoreExplanation({
   const culprit = violation.culprit ?? violation.operations.at(-1);
   // A checker that has proved that no valid order exists gives its proof (`certificate`) or a culprit.
   const isAboutOrder = (violation.certificate ?? violation.culprit) !== undefined;
-  const onKey = violation.key === null ? "" : ` on key ${shortKey(violation)}`;
+  const onKey = isAboutKey(violation) ? ` on key ${shortKey(violation)}` : "";
 
   return (
     <>
@@ -76,7 +76,10 @@ function CoreExplanation({
           {!isLoss(violation) && <Guarantees run={run} explanation={explanation} />}
         </>
       )}
-      <details class="alternative" open={explanation === undefined}>
+      <details
+        class="alternative"
+        open={explanation === undefined && (violation.key === null || isAboutKey(violation))}
+      >
         <summary>
           All operations around it{violation.key !== null && " on this key"} ({nearby.length})
         </summary>
