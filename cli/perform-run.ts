@@ -37,7 +37,7 @@ import { type HistoryEvent, type Operation, type ReadonlyList } from "../history
 import { figuresOf } from "../reports/index.js";
 import { printExplanation } from "./explanation-text.js";
 import { endedBySignals, handlePendingSignals, interruptible } from "./interrupt.js";
-import { folded } from "./labelled.js";
+import { folded, labelled } from "./labelled.js";
 import { endOfRun } from "./run-end.js";
 import type { Terminal } from "./terminal.js";
 import { printStrength, printVerdict, resultDocument } from "./verdict-text.js";
@@ -89,7 +89,9 @@ export function announce(plan: Plan, terminal: Terminal): void {
   // Back-to-back trials begin only when the system serves again. So the run may end before the last ones.
   const atMost = isBackToBack(plan.nemesis) ? "up to " : "";
   const text = `${subject} ${plan.time_limit_ms / 1000} s, ${atMost}${plural(faults.length, "fault")}, seed ${plan.seed}`;
-  for (const line of folded("testing", text)) terminal.err(line);
+  // The text quotes the command of the user's client, if there is one, which must stay on one line.
+  const lines = sourceOf(plan).commands.length > 0 ? [labelled("testing", text)] : folded("testing", text);
+  for (const line of lines) terminal.err(line);
 }
 
 /** `rerun` is the command that repeats the run, if that is not `minos run`. */
