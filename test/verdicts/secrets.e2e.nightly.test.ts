@@ -6,6 +6,7 @@ import { expect, test } from "vitest";
 import { findProgram } from "../../cluster/index.js";
 import { uploadedSecretsOf } from "./artifact.js";
 import { onLocalNode, projectOf } from "./project.js";
+import { unwrapped } from "../testing/unwrapped.js";
 
 const calm = [
   "--nemesis",
@@ -63,7 +64,7 @@ test.skipIf(findProgram("javac") === null)(
       "results/junit.xml",
     ]);
 
-    expect(out, err).toContain("no login with");
+    expect(unwrapped(out), err).toContain("no login with");
     expect(uploadedSecretsOf(project.folder)).toEqual([]);
     expect(out + err).not.toContain("madeup");
   },

@@ -13,7 +13,7 @@ import { coreOperations, describeEdge, edgesOf, type CoreOperation } from "../co
 import { coreHeight, coreShapes } from "../core-drawing.js";
 import { Orders, Guarantees } from "./partial-orders.js";
 import { keysOf } from "../../../encoding/columns.js";
-import { isLoss, nameOf } from "../../../verdict-labels.js";
+import { isAboutKey, isLoss, nameOf } from "../../../verdict-labels.js";
 import { badgeOf, coreOf } from "../run.js";
 import { promiseOf } from "../facts.js";
 import { SourcedStatement } from "./sourced.js";
@@ -43,7 +43,7 @@ function CoreExplanation({
   const culprit = violation.culprit ?? violation.operations.at(-1);
   // A checker that has proved that no valid order exists gives its proof (`certificate`) or a culprit.
   const isAboutOrder = (violation.certificate ?? violation.culprit) !== undefined;
-  const onKey = violation.key === null ? "" : ` on key ${shortKey(violation)}`;
+  const onKey = isAboutKey(violation) ? ` on key ${shortKey(violation)}` : "";
 
   return (
     <>
@@ -76,7 +76,10 @@ function CoreExplanation({
           {!isLoss(violation) && <Guarantees run={run} explanation={explanation} />}
         </>
       )}
-      <details class="alternative" open={explanation === undefined}>
+      <details
+        class="alternative"
+        open={explanation === undefined && (violation.key === null || isAboutKey(violation))}
+      >
         <summary>
           All operations around it{violation.key !== null && " on this key"} ({nearby.length})
         </summary>
@@ -120,7 +123,7 @@ function ViolationDetails({ run, viewModel, violation, index, isQuoted }: Detail
       <summary>
         <h3>
           {nameOf(violation)}
-          {violation.key !== null && counterexample === undefined && (
+          {isAboutKey(violation) && counterexample === undefined && (
             <>
               {" "}
               on key <span class="value">{shortKey(violation)}</span>
