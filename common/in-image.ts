@@ -26,7 +26,7 @@ export const terminalVariables = (): Readonly<Record<string, string>> => ({
 export function adoptUsersTerminal(): void {
   const columns = process.env[columnsVariable];
   if (columns !== undefined) Object.assign(process.stderr, { isTTY: true, columns: Number(columns) });
-  if (outputVariable in process.env) Object.assign(process.stdout, { isTTY: true });
+  if (outputVariable in process.env) Object.assign(process.stdout, { isTTY: true, columns: process.stderr.columns });
 
   // The children of this process write to pipes.
   delete process.env[columnsVariable];
