@@ -39,6 +39,8 @@ export interface Run {
   readonly story: readonly string[];
   /** The advice and the remarks that stand apart from the story of an id. */
   readonly notes: readonly string[];
+  /** A sentence that says which promise the first violation has broken. Absent if there is no story. */
+  readonly promise?: string | undefined;
   /** The path of the HTML report. */
   readonly report: string;
   /** The run's folder is `directory.path`. The other fields are the paths of its files. */
@@ -155,7 +157,8 @@ async function executeAndJudge(input: RunInput, aroundJudging: AroundJudging): P
   const zeroMs = folder.environment.clock_zero_unix_ms ?? null;
   const bugs = await withLoggedTimes(input.bugs ?? [], directory, zeroMs);
   removeOriginalLogs(directory.path);
-  const { verdict, coverage, story, notes } = await judgeRun({ ...input, bugs }, folder, record, aroundJudging);
+  const judged = await judgeRun({ ...input, bugs }, folder, record, aroundJudging);
+  const { verdict, coverage, story, notes, promise } = judged;
   const machine = machineLoadSoFar();
   if (verdict.valid === true) await trimData(directory.path, system.filesToCollect);
 
@@ -174,6 +177,7 @@ async function executeAndJudge(input: RunInput, aroundJudging: AroundJudging): P
     verdict,
     story,
     notes,
+    promise,
     report: directory.reportFile,
     directory,
     plan,

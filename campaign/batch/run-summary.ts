@@ -31,6 +31,8 @@ export interface RunSummary {
   readonly story?: readonly string[];
   /** The advice and the remarks that stand apart from the story of an id. */
   readonly notes?: readonly string[];
+  /** Says which promise the first violation has broken. Only a run with a story has it. */
+  readonly promise?: string | undefined;
   /** Absent if the run came to no verdict. */
   readonly valid?: Validity;
   /** The error that kept the run from a verdict. The code `hung` means that the run did not end. */

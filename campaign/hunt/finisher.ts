@@ -306,7 +306,7 @@ function experimentsOf(find: Find, shrunk: ShrunkRun, turns: number): Experiment
     measured,
     rate: describeRate(measured),
     steps: confirmed?.steps ?? [...describeSteps(best, find.limits.kinds)],
-    latest: confirmed && { message: confirmed.summary, report },
+    latest: confirmed && { promise: confirmed.promise, message: confirmed.summary, report },
     ...(cause !== undefined && { cause }),
     ...(confirmed !== null && { signature, side_effects: [...sideEffects], log_lines: confirmed.log_lines }),
   };

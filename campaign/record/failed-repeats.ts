@@ -72,6 +72,7 @@ function fieldsOfRepeat(other: OtherFailure, directory: string) {
     find,
     summary: decisiveFailureOf(other)?.message ?? "",
     story: [],
+    promise: undefined,
     notes: [],
     reached: undefined,
     sizes: undefined,

@@ -32,7 +32,7 @@ const experimentsSchema = v.object({
   /** One sentence for each fault of the smallest plan, in their order, and then one for the program of a model. */
   steps: v.array(text),
   /** The story of a confirmed find, from one of its repeats. Its report is a path within the folder of the recorded run. */
-  latest: v.nullable(v.object({ message: text, report: v.nullable(text) })),
+  latest: v.nullable(v.object({ promise: v.optional(text), message: text, report: v.nullable(text) })),
   /** Which violations are this bug. Present once the find is confirmed. */
   signature: v.optional(signatureSchema),
   /** What the faults had done before each failure of the smallest plan. Present once the failure has come again. */

@@ -5,14 +5,7 @@
 import { existsSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { orElse } from "../../common/index.js";
-import {
-  brokenPromiseOf,
-  confirmationFileName,
-  decodeReport,
-  phraseOf,
-  sentencesOf,
-  type Confirmation,
-} from "../../reports/index.js";
+import { confirmationFileName, decodeReport, phraseOf, sentencesOf, type Confirmation } from "../../reports/index.js";
 import { jsonLines, matches, runDirectoryAt, writeText } from "../../run/index.js";
 import { readReport, rebuildReport } from "../rebuild-report.js";
 import type { ShrunkRun } from "./shrink-run.js";
@@ -23,7 +16,9 @@ import { describeRate } from "./trials/rate-text.js";
 import { isSameCandidate } from "./trials/search.js";
 
 export interface ConfirmedStory extends Confirmation {
-  /** The broken promise, and how the repeat has broken it. */
+  /** Says which promise is broken. Absent if the story of the repeat cannot be read. */
+  readonly promise?: string | undefined;
+  /** How the repeat has broken the promise. */
   readonly summary: string;
   /** The path of the repeat's report. Null if the limit of disk space has taken the files of all that have failed. */
   readonly report: string | null;
@@ -59,12 +54,11 @@ function toldFaultsOf(repeat: Decoded | undefined, { limits }: Find): ToldFaults
 }
 
 function summaryOf(repeat: Decoded | undefined): string | undefined {
-  const [violation] = repeat?.run.payload.verdict.violations ?? [];
-  if (repeat?.story == null || violation === undefined) return undefined;
+  if (repeat?.story == null) return undefined;
 
   // The steps tell the faults already, but the way of an id also says which request they have hit.
-  const { story, run } = repeat;
-  return [brokenPromiseOf(run, violation), ...(story.figure === null ? story.outcome : sentencesOf(story))].join(" ");
+  const { story } = repeat;
+  return (story.figure === null ? story.outcome : sentencesOf(story)).join(" ");
 }
 
 /**
@@ -98,5 +92,6 @@ export function confirm(find: Find, { attempts, best, isSmall, measurement }: Re
     writeText(join(dirname(report), confirmationFileName), jsonLines([confirmation]));
     return rebuildReport(runDirectoryAt(dirname(report)));
   });
-  return { ...confirmation, summary: summaryOf(repeats[0]) ?? violation.message, report };
+  const promise = repeats[0]?.story?.promise;
+  return { ...confirmation, promise, summary: summaryOf(repeats[0]) ?? violation.message, report };
 }

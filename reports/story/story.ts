@@ -10,7 +10,7 @@
 import type { Violation } from "../../checker/index.js";
 import type { ReportedKinds } from "../encode-payload.js";
 import { logEntriesOf, type LogTable } from "../logs/entries.js";
-import { outageOf } from "../viewer/src/facts.js";
+import { brokenPromiseOf, outageOf } from "../viewer/src/facts.js";
 import type { Span } from "../viewer/src/faults.js";
 import type { Run } from "../viewer/src/run.js";
 import {
@@ -27,6 +27,8 @@ import { leadsOf, type Lead } from "./leads.js";
 import { sceneOf } from "./scene.js";
 
 export interface Story extends Span {
+  /** Says which promise the violation has broken. */
+  readonly promise: string;
   /** What repeats have shown about the cause. Without it, the faults of the story are only suspects. */
   readonly confirmation: Confirmation | null;
   /** The roles of the nodes, the faults, and what the cluster did then. Empty if the history has none of that. */
@@ -96,6 +98,7 @@ export function storyOf(run: Run, logs: LogTable, faultKinds: ReportedKinds): St
   const circumstances = [...describeRoles(scene, group), ...describeFaults(scene), ...describeReaction(scene, group)];
 
   return {
+    promise: brokenPromiseOf(run, violation),
     confirmation: null,
     fromNs: scene.fromNs,
     toNs: scene.toNs,
