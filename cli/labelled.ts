@@ -4,6 +4,7 @@
 //   stats        1200 operations (1180 ok, 12 failed, 8 info); faults: kill ×3,
 //                partition
 import { stripVTControlCharacters } from "node:util";
+import { masked } from "../history/index.js";
 import { asTyped } from "../run/index.js";
 
 const labelColumns = 12;
@@ -31,7 +32,8 @@ export function folded(label: string, text: string): readonly string[] {
 
   const lines: string[] = [];
   let line = "";
-  for (const word of text.split(breakableSpace)) {
+  // A secret with a space in it would no longer be recognised once it stands on two lines.
+  for (const word of masked(text).split(breakableSpace)) {
     if (line === "") line = word;
     else if (asTyped(`${line} ${word}`).length <= textColumns) line = `${line} ${word}`;
     else {

@@ -8,6 +8,9 @@ import { Script } from "node:vm";
 import threads from "node:worker_threads";
 import { beforeEach, vi } from "vitest";
 
+// The length of this command decides where a text is wrapped, and would otherwise depend on the path of the checkout.
+process.env["MINOS_COMMAND"] = "minos";
+
 function refuse(what: string): () => never {
   return function () {
     throw new Error(`a unit test must not ${what}; name its file NAME.local.test.ts`);
