@@ -24,6 +24,7 @@ import {
 } from "../../run/index.js";
 import { partsOf, weightsOf, formOf, type Workload } from "../../workloads/index.js";
 import type { Pair } from "../record/reach.js";
+import { traitsOf, type SystemTraits } from "../record/system-traits.js";
 import type { Choice, Family } from "./rotation.js";
 import { codeUnderTest } from "../repro/code-under-test.js";
 
@@ -43,6 +44,7 @@ export interface HuntChoice extends Choice {
 export interface RealHunt {
   /** The test with the user's options, before anything is chosen. */
   readonly prepared: PreparedTest;
+  readonly traits: SystemTraits;
   /** The first choice has the system's default size and its default workload, if those work together. */
   readonly choices: readonly HuntChoice[];
   /** The options that the user has given, and that the hunt therefore leaves as they are. */
@@ -108,6 +110,7 @@ export async function realHuntOf(options: OptionValues, cluster: ClusterSettings
   const familiesByName = new Map(choices.flatMap(({ families }) => families.map((family) => [family.name, family])));
   return {
     prepared,
+    traits: traitsOf(await scheduleLimits(prepared)),
     choices,
     pinned: {
       workload: options.workload !== undefined,

@@ -50,6 +50,7 @@ export function realHuntRunner(
   const underWay = new Map<number, Cell>();
   /** True until the first run of this process has been requested. */
   let isFirst = true;
+  record.hasTraits(hunt.traits);
   // The pairs that are avoided count as possible, so that each summary lists them as untried.
   if (trialsIn(hunt.prepared.plan.nemesis).length > 0) record.canTry(pairsOf(wholeHunt.choices));
 

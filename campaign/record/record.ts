@@ -29,6 +29,7 @@ import { retainedResult } from "./large-campaign.js";
 import { keyOfPair, type Pair } from "./reach.js";
 import { repeatsSchema, type Repeats } from "./repeats.js";
 import type { Shard } from "./shards.js";
+import type { SystemTraits } from "./system-traits.js";
 import { resultWithoutDetails, Tally } from "./tally.js";
 
 const text = v.string();
@@ -96,6 +97,8 @@ const lineSchema = v.object({
   drawn: v.optional(v.array(v.object({ run: runNumber, cell: cellSchema }))),
   /** The pairs of a workload and a family of faults that such a hunt can try on this machine. */
   possible_pairs: v.optional(v.array(v.object({ workload: text, family: text }))),
+  /** What the system of such a hunt has. */
+  traits: v.optional(v.object({ has_leader: v.boolean(), has_replicas: v.boolean() })),
   /** A result that is not `final`, such as that of an interrupted run, is replaced when the run is made again. */
   ended: v.array(v.object({ run: runNumber, final: v.boolean(), result: resultSchema })),
   /** What the repeats of these failed runs have shown so far. A later entry for a run replaces an earlier one. */
@@ -154,6 +157,7 @@ export function tallyOf(header: Header, folders: readonly BatchFolder[], shard: 
 }
 
 function addLine(tally: Tally, line: Line, folder: BatchFolder): void {
+  tally.traits = line.traits ?? tally.traits;
   for (const pair of line.possible_pairs ?? []) tally.possiblePairs.set(keyOfPair(pair), pair);
   for (const { run, cell } of line.drawn ?? []) tally.drawn.set(run, cell);
   for (const { run, pid, session_pid } of line.started) tally.started(run, pid, session_pid);
@@ -239,6 +243,12 @@ export class BatchRecord {
   canTry(pairs: readonly Pair[]): void {
     for (const pair of pairs) this.tally.possiblePairs.set(keyOfPair(pair), pair);
     this.#line.possible_pairs = [...pairs];
+  }
+
+  /** Notes what the system of a hunt on real nodes has, so that a later summary need not load the system. */
+  hasTraits(traits: SystemTraits): void {
+    this.tally.traits = traits;
+    this.#line.traits = traits;
   }
 
   started(run: number, pid: number): void {

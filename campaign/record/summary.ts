@@ -28,6 +28,7 @@ import { tallyOf } from "./record.js";
 import type { Repeats } from "./repeats.js";
 import { timeIsUp } from "./session.js";
 import { allShards, shardSize, type Shard } from "./shards.js";
+import { canBeTested } from "./system-traits.js";
 import type { HuntFigures, SizeDistributions, Tally } from "./tally.js";
 
 /** The named fields of `RunSummary`, all optional, without its index signature. */
@@ -273,7 +274,7 @@ export function summarise(tally: Tally, stopped: string | null): Summary {
     combinations: isLarge(header) ? combinationsOf(rows) : null,
     // A hunt lists only the runs that are not valid, and their coverage would understate it.
     pairs: sumCoverage(isHunt ? [] : rows.flatMap(({ coverage }) => coverage ?? [])),
-    not_tested: tally.notTested ?? [],
+    not_tested: (tally.notTested ?? []).filter((entry) => canBeTested(tally.traits, entry)),
     violation_rate_below: mayHaveBug ? null : violationBound(clean),
     canary,
     elapsed_ms: tally.spent.elapsedMs,

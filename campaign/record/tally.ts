@@ -22,6 +22,7 @@ import { findAtSpeedOf } from "./origin.js";
 import type { Pair } from "./reach.js";
 import type { Repeats } from "./repeats.js";
 import type { Shard } from "./shards.js";
+import { allTraits } from "./system-traits.js";
 
 /** What is known about one run, which may have been attempted several times. */
 export interface RunState {
@@ -123,6 +124,8 @@ export class Tally {
   readonly endedRuns: DrawnRun[] = [];
   /** The pairs of a workload and a family of faults that such a hunt can try, by `keyOfPair`. */
   readonly possiblePairs = new Map<string, Pair>();
+  /** What the system of such a hunt has. */
+  traits = allTraits;
   /** What the repeats of such a hunt's failed runs have shown, by the numbers of those runs. */
   readonly repeats = new Map<number, Repeats>();
   readonly #runStates = new Map<number, RunState>();

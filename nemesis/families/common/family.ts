@@ -93,6 +93,11 @@ export interface Family extends FaultFamily {
    */
   readonly awaitsElections?: true;
   /**
+   * The family is about a leader, as is each that awaits elections, or about replicas. A system without those still gets
+   * its faults, at any of its nodes. A summary then does not name the family, because the name would mislead.
+   */
+  readonly isAbout?: "leader" | "replicas";
+  /**
    * The family disturbs the platform that manages the nodes (`Platform` in cluster/parts.ts). Only a cluster with one gets
    * the family unasked, and the preset `explore` then begins with it.
    */

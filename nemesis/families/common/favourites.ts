@@ -18,6 +18,10 @@ export const testsClientLibrary = ({ system, leaseMs }: ScheduleLimits): boolean
 export const isSingleNode = ({ groups }: ScheduleLimits): boolean =>
   groups.length === 1 && groups.every(({ members }) => members.length === 1);
 
+/** Whether the system consists of services that call each other, and that follow no leader. */
+export const isApplication = ({ callingLinks = [], system }: ScheduleLimits): boolean =>
+  callingLinks.length > 0 && system.electsLeaders !== true;
+
 const clusterTraits = {
   /** No peer repairs what the only node has lost in a crash. */
   "single-node": isSingleNode,
@@ -27,7 +31,7 @@ const clusterTraits = {
   /** Safety rests on a leader that notices the end of its lease. */
   "leader-lease": ({ system }) => system.electsLeaders === true && system.timing.leaseMs !== undefined,
   /** The services keep their state elsewhere, so they lose work between two requests, or when their database crashes. */
-  application: ({ callingLinks = [], system }) => callingLinks.length > 0 && system.electsLeaders !== true,
+  application: isApplication,
   "client-library": testsClientLibrary,
   /** The makers of a system have tested its crashes and partitions, but seldom under this platform or this operator. */
   platform: ({ hasPlatform }) => hasPlatform === true,
