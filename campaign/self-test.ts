@@ -6,6 +6,7 @@ import type { ScoreTable } from "../reports/index.js";
 import { refuseSelfTest, type ExitCode, type SelfTest } from "../run/index.js";
 import type { RunSummary } from "./batch/run-summary.js";
 import type { Cell } from "./record/header.js";
+import type { SummaryLine } from "./record/summary-line.js";
 
 /** A way to falsify answers that suits no workload of the campaign. */
 export interface NotApplicable {
@@ -34,9 +35,9 @@ export interface SelfTestConclusion {
   /** The campaign's exit code is never better than this one. */
   readonly exitCode: ExitCode;
   /** The terminal's lines about violations that no falsified answer explains. */
-  readonly findLines: readonly string[];
+  readonly findLines: readonly SummaryLine[];
   /** The terminal's lines about what the checkers have noticed. */
-  readonly lines: readonly string[];
+  readonly lines: readonly SummaryLine[];
   readonly table: ScoreTable;
 }
 

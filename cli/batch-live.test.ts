@@ -82,6 +82,7 @@ test("the line of an endless hunt shows its time and its figures", () => {
   live.started("seed 10");
   end("seed 10", 0);
   expect(live.line()).toMatch(/^1 run {2}1 valid {2}about 60 s left {2}0.00 simulated hours .* 0 states/);
+  expect(live.logLine()).toBe("1 run  1 valid  about 60 s left");
 });
 
 function spied(live: boolean): { terminal: Terminal; lines: string[] } {

@@ -1,7 +1,7 @@
 // Shows the progress of a batch. A batch is a set of many runs with one summary: a campaign, whose runs are listed, or
 // a hunt, whose runs are drawn from seeds.
 //
-// On a terminal, one line is redrawn every second. In a log, such as that of CI, the same line is printed at least once
+// On a terminal, one line is redrawn every second. In a log, such as that of CI, a line is printed at least once
 // a minute. With --events, a program also gets a JSON object whenever a run starts or ends.
 import { appendFileSync, writeSync } from "node:fs";
 import { dirname } from "node:path";
@@ -62,7 +62,23 @@ export class BatchProgress {
     this.#underWay.delete(title);
   }
 
+  /** The line for a log, which gets one each minute. That of a hunt has only its counts, so that the log stays short. */
+  logLine(): string {
+    return this.tally.header.work.kind === "hunt" ? this.#describeCounts() : this.line();
+  }
+
   line(): string {
+    const { tally } = this;
+    // The runs of a simulated hunt end faster than anybody could read their titles, so the line shows their totals.
+    const activity = isSimulatedHunt(tally.header)
+      ? figuresLine(tally.figures())
+      : this.#describeRunning(performance.now());
+    const reach = isRealHunt(tally.header) && tally.runs > 0 ? reachSoFar(reachOf(tally)) : "";
+    // A terminal cuts the line at its width, and the reach changes only when a run ends, so the reach comes last.
+    return [this.#describeCounts(), activity, reach].filter(Boolean).join("  ");
+  }
+
+  #describeCounts(): string {
     const { tally } = this;
     const nowMs = performance.now();
     const total = runsAsked(tally);
@@ -73,12 +89,7 @@ export class BatchProgress {
 
     const leftMs = this.#leftMs(nowMs, (total ?? Infinity) - tally.runs);
     const estimate = leftMs === Infinity ? "" : `about ${roundedDuration(leftMs)} left`;
-
-    // The runs of a simulated hunt end faster than anybody could read their titles, so the line shows their totals.
-    const activity = isSimulatedHunt(tally.header) ? figuresLine(tally.figures()) : this.#describeRunning(nowMs);
-    const reach = isRealHunt(tally.header) && tally.runs > 0 ? reachSoFar(reachOf(tally)) : "";
-    // A terminal cuts the line at its width, and the reach changes only when a run ends, so the reach comes last.
-    return [progress, results, estimate, activity, reach].filter(Boolean).join("  ");
+    return [progress, results, estimate].filter(Boolean).join("  ");
   }
 
   #describeRunning(nowMs: number): string {
@@ -129,7 +140,7 @@ export function showProgress(live: BatchProgress, terminal: Terminal): { refresh
     if (terminal.live) terminal.status(live.line());
     else if (performance.now() - lastMs >= logEveryMs) {
       lastMs = performance.now();
-      terminal.err(live.line());
+      terminal.err(live.logLine());
     }
   }, redrawEveryMs);
 

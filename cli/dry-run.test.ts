@@ -41,6 +41,13 @@ test("the dry run of a hunt on real nodes lists its choices, and writes nothing"
   expect(readdirSync(cwd)).toEqual([]);
 });
 
+test("the dry run of a hunt begins with its result, and ends with the command that starts the hunt", async () => {
+  const { out } = await folderWith({}).minos(..."hunt --on local --dry-run --nodes 3 -w set".split(" "));
+
+  expect(out).toMatch(/^result +The hunt can start on real nodes/);
+  expect(out).toMatch(/\nnext +minos hunt --on local --nodes 3 -w set\n$/);
+});
+
 test.each(["run", "hunt"])("%s leads a client that no workload fits to effects and rule", async (command) => {
   const { err } = await folderWith({}).minos(command, "--dry-run", ...clientWith("pay", "statement"));
 

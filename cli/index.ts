@@ -23,8 +23,8 @@ export { findingsOfProbes, machineFindings, type DoctorFlags, type Finding, type
 export { Interrupted, interruptible } from "./interrupt.js";
 export { folded, labelled } from "./labelled.js";
 export { durationOption, largestSeed, numberOption } from "./options.js";
-export { performBatch } from "./perform-batch.js";
-export { announce, fromHere, performRun, runAndPrint } from "./perform-run.js";
+export { performBatch, type SummaryAdditions } from "./perform-batch.js";
+export { announce, performRun, runAndPrint } from "./perform-run.js";
 export { flagOf, joinRepeated, optionsFrom } from "./run-options.js";
 export type { CommandTerminal, Terminal } from "./terminal.js";
 export { printVerdict } from "./verdict-text.js";

@@ -24,7 +24,7 @@ export function keepPageLive({ folder, tally }: BatchRecord): LivePage {
     shownRuns = tally.runs;
 
     try {
-      writeText(path, summaryPage(summarise(tally, null), folder.directory, true));
+      writeText(path, summaryPage(summarise(tally, null), folder.directory, { live: true }));
     } catch {
       // The runs must go on even if the disk is full. The final summary is written anew, and reports such an error.
     }

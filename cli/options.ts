@@ -60,8 +60,10 @@ export function assertResultsFolder(path: string): void {
     throw new UsageError(`the results folder ${path} is not a folder`, "name another folder with --results");
 }
 
+export const defaultResults = "results";
+
 export const resultsOption = (): Option =>
-  new Option("--results <folder>", "The folder in which Minos keeps its runs.").default("results", "results");
+  new Option("--results <folder>", "The folder in which Minos keeps its runs.").default(defaultResults, defaultResults);
 
 export const jobOption = (): Option =>
   new Option(

@@ -4,11 +4,13 @@
 // to the batch's folder through a `BatchRecord`. A batch for many machines is a job, whose runs are divided into
 // shards, and a worker is a session that runs one shard (see commands/jobs.ts). campaign/ schedules the runs, and this
 // file prints.
+import { realpathSync } from "node:fs";
+import { join } from "node:path";
 import {
   cellOf,
   cellTitle,
   classesOf,
-  findLines,
+  headingOfFind,
   isJob,
   isRealHunt,
   isCanaryRun,
@@ -17,25 +19,31 @@ import {
   openRuns,
   performRuns,
   performSession,
+  prose,
+  reportLine,
   resultsOfSummary,
   runsAsked,
   starvedRuns,
   summarise,
   summaryOfFolders,
+  verbatim,
   type BatchRecord,
   type RunSummary,
   type Session,
   type SessionObserver,
   type Summary,
+  type SummaryContext,
+  type SummaryLine,
 } from "../campaign/index.js";
 import { withContext } from "../plan/index.js";
-import { plural, formatDuration } from "../common/index.js";
+import { formatDuration, fromHere, orElse, plural } from "../common/index.js";
 import { exitCodes, frozenNote, quoted, type ExitCode } from "../run/index.js";
-import { strengthOf } from "../checker/index.js";
+import { causeOf, strengthOf } from "../checker/index.js";
 import { BatchProgress, showProgress, loudLabelOf, openEvents, type Events } from "./batch-live.js";
-import { printConclusion, printSummary } from "./batch-text.js";
+import { laidOut, printSummary, writeSummary } from "./batch-text.js";
 import { interruptible } from "./interrupt.js";
 import { keepPageLive } from "./live-page.js";
+import { defaultResults } from "./options.js";
 import type { Terminal } from "./terminal.js";
 
 export interface BatchSession extends Session {
@@ -43,8 +51,14 @@ export interface BatchSession extends Session {
   readonly eventsTo?: string | undefined;
   /** The file that describes the system. GitHub's annotations point to it. */
   readonly file?: string | null;
-  /** Further work after the summary is written, such as the shrinking of a simulated run. Returns more fields for the document of `--json`. */
-  after?(summary: Summary): Promise<object>;
+  /** Further work before the summary is printed, such as the shrinking of a simulated run. */
+  after?(summary: Summary): Promise<SummaryAdditions>;
+}
+
+/** What a hunt adds to its summary. */
+export interface SummaryAdditions extends Pick<SummaryContext, "shrunk" | "remarks"> {
+  /** More fields for the document of `--json`. */
+  readonly document: object;
 }
 
 /**
@@ -70,8 +84,20 @@ function runLine(title: string, run: RunSummary): string {
   const sizes = [`${ok} ok`, ...(fail > ok ? [`${fail} fail`] : []), `${info} info`];
   if (faults !== undefined) sizes.push(plural(faults, "fault"));
 
-  const label = loudLabelOf(run).padEnd(9);
-  return `${label} ${title}  ${sizes.join(", ")}, ${formatDuration(run.duration_ms)}  ${details}`.trim();
+  return `${loudLabelOf(run)}  ${title}  ${sizes.join(", ")}, ${formatDuration(run.duration_ms)}  ${details}`.trim();
+}
+
+/** The result of a hunt's run in a few words. The user has not chosen its options, so only the page names them. */
+function describeRunOfHunt(run: RunSummary): string {
+  const trials = run.reached?.trials.filter(({ confirmed }) => confirmed).length;
+  const effort = trials === undefined ? "" : ` after ${plural(trials, "trial")}`;
+  const causes = run.unknown?.slice(0, 1).map(causeOf) ?? [];
+  const why = run.valid === false ? classesOf(run).join(", ") : (run.error?.message ?? causes.join());
+  return `${loudLabelOf(run)}${effort}${why === "" ? "" : `: ${why}`}`;
+}
+
+function printProgress(lines: readonly SummaryLine[], terminal: Terminal): void {
+  for (const line of laidOut(lines)) terminal.err(line);
 }
 
 /**
@@ -94,24 +120,12 @@ export async function performBatch(session: BatchSession, terminal: Terminal): P
 
   // If a person has resumed a job, its workers may have recorded more meanwhile, so the folder is read again.
   const summary = isJob(header) && !isWorker ? summaryOfFolders([folder], stopped) : summarise(record.tally, stopped);
-  printSummary(summary, isWorker ? null : folder.directory, terminal);
-  terminal.document({ ...summary, directory: folder.directory, ...(await session.after?.(summary)) });
+  await concludeBatch(session, summary, terminal);
   terminal.results(resultsOfSummary(summary, session.file ?? null));
   const { valid, exit_code, counts, not_run } = summary;
   events({ type: "campaign-ended", valid, exit_code, counts, not_run, stopped });
 
-  if (!isWorker || shard === null) {
-    // The command to resume is shown if runs are left. A hunt without --runs always has runs left, so for such a hunt
-    // it is shown only after an interrupt, or if the hunt has found nothing yet.
-    const isCutShort =
-      header.work.runs === null ? stopped === "interrupted" || valid === true : openRuns(record).next().done !== true;
-    // A hunt that has used up its time needs more time to go on.
-    const moreTime = summary.hunt !== null && stopped !== "interrupted" ? " --budget 10m" : "";
-    const resume = `minos ${summary.kind} --resume ${quoted(folder.directory)}${moreTime}`;
-    if (isCutShort) terminal.err(`resume   ${withContext(resume, header.work.words ?? {})}`);
-    printConclusion(summary, terminal);
-    return exit_code;
-  }
+  if (!isWorker || shard === null) return exit_code;
 
   if (stopped === "interrupted" || !isShardDone(record, stopped)) {
     // Any exit code but 0 makes the engine, such as Kubernetes, start the worker again.
@@ -120,8 +134,51 @@ export async function performBatch(session: BatchSession, terminal: Terminal): P
   }
 
   folder.close(shard);
-  terminal.err(`verdict  minos merge ${quoted(folder.directory)}`);
+  printProgress(verbatim("verdict", `minos merge ${quoted(fromHere(folder.directory))}`), terminal);
   return exitCodes.valid;
+}
+
+/** Does the session's further work, and then prints the summary and writes its files. */
+async function concludeBatch(session: BatchSession, summary: Summary, terminal: Terminal): Promise<void> {
+  const { record } = session;
+  const { directory } = record.folder;
+  const filesFolder = record.isWorker ? null : directory;
+  // The further work may take long, and the user may end it, so the files are written before it too.
+  if (session.after !== undefined && filesFolder !== null) orElse(null, () => writeSummary(summary, filesFolder));
+
+  const isLatest = isLatestBatch(record);
+  const resume = resumeCommandOf(record, summary, isLatest);
+  let additions: SummaryAdditions | undefined;
+  try {
+    additions = await session.after?.(summary);
+  } finally {
+    printSummary(summary, filesFolder, terminal, { ...additions, isLatest, resume });
+  }
+  terminal.document({ ...summary, directory, resume, ...additions?.document });
+}
+
+/** Whether a command that is typed here finds this batch without its path. */
+function isLatestBatch({ folder, header }: BatchRecord): boolean {
+  const link = join(defaultResults, `${header.work.kind}s`, "latest");
+  return orElse(false, () => realpathSync(link) === realpathSync(folder.directory));
+}
+
+/**
+ * The command to resume, if runs are left. A hunt without --runs always has runs left, so it gets the command only after
+ * an interrupt, or if it has found no violation yet.
+ */
+function resumeCommandOf(record: BatchRecord, summary: Summary, isLatest: boolean): string | undefined {
+  const { work } = record.header;
+  const isInterrupted = summary.stopped === "interrupted";
+  const hasOnlyRunOutOfTime =
+    summary.exit_code < exitCodes.usage && summary.valid !== false && summary.suspects.runs === 0;
+  const isCutShort = work.runs === null ? isInterrupted || hasOnlyRunOutOfTime : openRuns(record).next().done !== true;
+  if (record.isWorker || !isCutShort) return undefined;
+
+  // A hunt that has used up its time needs more time to go on.
+  const moreTime = summary.hunt !== null && !isInterrupted ? " --budget 10m" : "";
+  const folder = isLatest ? "latest" : quoted(fromHere(record.folder.directory));
+  return withContext(`minos ${summary.kind} --resume ${folder}${moreTime}`, work.words ?? {});
 }
 
 /**
@@ -158,18 +215,19 @@ async function performWithProgress(session: Session, observer: SessionObserver, 
   const openEnded =
     untilMs < Infinity ? `runs for ${formatDuration(Math.max(0, untilMs - performance.now()))}` : "endless runs";
   const atOnce = typeof workers === "number" ? `${workers} at a time` : "as many at a time as the machine can take";
-  terminal.err(
-    `${total === null ? openEnded : plural(total, "run")}${part}${endedBefore}, ${atOnce}, in ${folder.directory}`,
-  );
+  const amount = `${total === null ? openEnded : plural(total, "run")}${part}${endedBefore}`;
+  printProgress(prose("plan", `${amount}, ${atOnce}`), terminal);
   const left = total === null ? null : total - tally.runs;
   events({ type: "campaign-started", directory: folder.directory, name: header.work.name, runs: total, left });
 
   // The workers of a job share its folder, and each knows only its own shard. `minos merge` joins all of them.
   const page = isJob(header) ? null : keepPageLive(record);
-  if (page !== null) terminal.err(`Follow it on ${page.path}`);
+  printProgress(page === null ? reportLine(folder.directory, "folder") : reportLine(page.path, "live page"), terminal);
 
   // In the status line, a hunt's run goes by its number, because its title would leave no room for its progress.
   const nameOf = (run: number): string => (isRealHunt(header) ? `run ${run + 1}` : titleOf(record, run));
+  // A hunt may turn to the same failure many times, and says so once.
+  const repeatedRuns = new Set<number>();
   const live = new BatchProgress(tally, parallelRuns, untilMs);
   const drawing = showProgress(live, terminal);
   return performSession(session, {
@@ -182,9 +240,13 @@ async function performWithProgress(session: Session, observer: SessionObserver, 
       live.started(nameOf(run));
       observer.onStart?.(run);
     },
-    onRepeats: (run) => terminal.err(`     repeating the failure of run ${run + 1} with fewer faults`),
-    onRepeated(run, directory) {
-      for (const line of repeatedFindLines(record, run, directory)) terminal.err(line);
+    onRepeats(run) {
+      if (repeatedRuns.has(run)) return;
+      repeatedRuns.add(run);
+      printProgress(prose("repeating", `the failure of run ${run + 1} with fewer faults`), terminal);
+    },
+    onRepeated(_run, directory) {
+      printProgress(confirmationLines(record, directory), terminal);
       drawing.refresh();
     },
     onEnd(run, result) {
@@ -194,14 +256,17 @@ async function performWithProgress(session: Session, observer: SessionObserver, 
       // needs no line either, because the error ends the hunt and is shown in the summary.
       if (isSimulatedHunt(header) && result.exit_code !== exitCodes.violation) return;
 
-      // The summary of a hunt on real nodes names runs by their numbers, and they may end in another order.
-      const number = isRealHunt(header) ? run + 1 : tally.runs;
-      // A real hunt numbers the runs of all shards together, whereas the total counts only those of this shard.
-      const showsTotal = total !== null && !(isRealHunt(header) && shard !== null);
-      const position = String(number).padStart(4) + (showsTotal ? `/${total}` : "");
-      const head = isCanaryRun(header, run) ? "canary   " : position;
-      terminal.err(`${head} ${runLine(titleOf(record, run), result)}`);
-      for (const line of newFindLines(record, run, result)) terminal.err(line);
+      // The summary of a hunt names runs by their numbers, and they may end in another order.
+      const isHunt = header.work.kind === "hunt";
+      const number = isHunt ? run + 1 : tally.runs;
+      // A hunt numbers the runs of all shards together, whereas the total counts only those of this shard.
+      const showsTotal = total !== null && !(isHunt && shard !== null);
+      const position = `${isHunt ? "run " : ""}${number}${showsTotal ? `/${total}` : ""}`;
+      const label = isCanaryRun(header, run) ? "canary" : position;
+      printProgress(
+        [...prose(label, describeRun(record, run, result)), ...newReportLines(record, run, result)],
+        terminal,
+      );
       drawing.refresh();
     },
   }).finally(() => {
@@ -210,22 +275,26 @@ async function performWithProgress(session: Session, observer: SessionObserver, 
   });
 }
 
-/** Tells of a violation as soon as its run has ended. A hunt on real nodes does so only for the first run of each find. */
-function newFindLines({ header, tally }: BatchRecord, run: number, result: RunSummary): readonly string[] {
+const describeRun = (record: BatchRecord, run: number, result: RunSummary): string =>
+  record.header.work.kind === "hunt" ? describeRunOfHunt(result) : runLine(titleOf(record, run), result);
+
+/**
+ * Names the report of a violation as soon as its run has ended. A hunt on real nodes does so only for the first run of
+ * each find. The story is left to the summary, because the repeats may still correct it.
+ */
+function newReportLines({ header, tally }: BatchRecord, run: number, result: RunSummary): readonly SummaryLine[] {
   if (result.valid !== false || isCanaryRun(header, run)) return [];
-  if (!isRealHunt(header)) return result.report === undefined ? [] : [`  report ${result.report}`];
+  if (!isRealHunt(header)) return reportLine(result.report);
 
   const find = summarise(tally, null).finds?.find(({ runs }) => runs.length === 1 && runs[0] === run + 1);
-  // The hunt is about to repeat the find, so only the summary gives its status and its commands.
-  return find === undefined ? [] : findLines({ ...find, status: undefined, again: undefined, shrink: undefined });
+  return reportLine(find?.report);
 }
 
-/** Tells what a turn of repeats has shown of the find that this run belongs to. */
-function repeatedFindLines({ tally }: BatchRecord, run: number, directory: string): readonly string[] {
-  const finds = summarise(tally, null).finds ?? [];
-  const find = finds.find((found) => found.directory === directory) ?? finds.find(({ runs }) => runs.includes(run + 1));
-  if (find === undefined) return [];
-  return find.confirmed ? findLines({ ...find, again: undefined }) : [`     run ${run + 1}: ${find.status ?? ""}`];
+/** Says so if a turn of repeats has confirmed the find in this folder, because the user need not wait any longer. */
+function confirmationLines({ tally }: BatchRecord, directory: string): readonly SummaryLine[] {
+  const find = summarise(tally, null).finds?.find((found) => found.directory === directory);
+  if (find?.confirmed !== true) return [];
+  return prose("confirmed", `${headingOfFind(find)}. The hunt goes on, and Ctrl-C ends it with its summary.`);
 }
 
 /**
@@ -243,7 +312,7 @@ async function repeatAlone(session: Session, observer: SessionObserver, terminal
 export function repeatRuns(session: Session, runs: readonly number[], observer: SessionObserver, terminal: Terminal) {
   const onEnd = (run: number, result: RunSummary): void => {
     observer.onEnd?.(run, result);
-    terminal.err(`repeated  ${runLine(titleOf(session.record, run), result)}`);
+    printProgress(prose("repeated", runLine(titleOf(session.record, run), result)), terminal);
   };
   const onLine = (run: number, line: string): void => printIfFrozen(run, line, terminal);
   return performRuns(session, runs, { ...observer, onEnd, onLine });

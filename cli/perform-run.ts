@@ -1,7 +1,6 @@
 // Carries out one run for a command: shows its progress, lets Ctrl-C end it cleanly, and prints its result.
 // `minos run` uses this, and so does every other command that makes a single run in its own process.
 import { faultsOf, isBackToBack } from "../nemesis/index.js";
-import { relative } from "node:path";
 import { createColors } from "picocolors";
 import { resultsOfRun } from "../campaign/index.js";
 import {
@@ -33,7 +32,7 @@ import {
   assertTerminates,
 } from "../plan/index.js";
 import { failuresOf, faultSpans } from "../checker/index.js";
-import { plural } from "../common/index.js";
+import { fromHere, plural } from "../common/index.js";
 import { type HistoryEvent, type Operation, type ReadonlyList } from "../history/index.js";
 import { figuresOf } from "../reports/index.js";
 import { printExplanation } from "./explanation-text.js";
@@ -195,8 +194,4 @@ function storedOperations(directory: RunDirectory, terminal: Terminal): Readonly
   return [];
 }
 
-/** Makes a path relative if it is below the current folder. */
-export function fromHere(path: string): string {
-  const relativePath = relative(process.cwd(), path);
-  return relativePath.startsWith("..") ? path : relativePath;
-}
+export { fromHere };

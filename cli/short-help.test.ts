@@ -49,6 +49,10 @@ describe.each(commands)("%s", (invocation, command) => {
   });
 });
 
+test("the help of a hunt says how long it takes by default", async () => {
+  expect((await perform(["hunt", "--help"])).out).toMatch(/--budget .*default: 10m/);
+});
+
 test("--help names the subcommands", async () => {
   expect((await perform(["ci", "--help"])).out).toMatch(/^ {2}add .*\n {2}renew /m);
 });

@@ -134,6 +134,7 @@ const commandFields: ReadonlySet<string> = new Set([
   "keep",
   "next",
   "rerun",
+  "resume",
   "shrink",
 ]);
 

@@ -4,6 +4,7 @@ export * from "./count-while.js";
 export * from "./deferred.js";
 export * from "./duration.js";
 export * from "./env-file.js";
+export * from "./from-here.js";
 export * from "./in-image.js";
 export * from "./installed-extensions.js";
 export * from "./is-within.js";

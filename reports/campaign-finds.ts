@@ -2,20 +2,27 @@
 import { groupBy, type Owner } from "../checker/index.js";
 import { plural } from "../common/index.js";
 import type { CampaignPageRun } from "./campaign-page.js";
-import { mark, marks } from "./campaign-sections.js";
+import { mark, marks, withCodeTags } from "./campaign-sections.js";
 import { markup, section, type Content, type Html } from "./html.js";
-import { withCode } from "./story/phrases.js";
 
 /** One distinct failure, which several runs may have shown. */
 export interface FindCard {
   /** The name of the violation, such as "stale read". */
   readonly title: string;
+  /** Says which promise it has broken. */
+  readonly promise?: string | undefined;
+  /** The faults that it needs, if repeats have shown that. */
+  readonly steps?: readonly string[];
   /** How it came about in the first of its runs, as that run's report tells it. */
   readonly story: string;
   /** The advice and the remarks that stand apart from the story of an id. */
   readonly note?: string | undefined;
-  /** What repeats of the failure have shown, such as its numbered steps and its rate, with one line for each. */
+  /** What repeats of the failure have shown, such as its site and its rate, with one line for each. */
   readonly experiments?: readonly string[];
+  /** Sentences on the failures in its runs that may be other bugs. */
+  readonly doubts?: readonly string[];
+  /** The command that repeats it. */
+  readonly again?: string | undefined;
   /** The URL of the report that shows it best. Default: that of its first run. */
   readonly link?: string | null;
   /** A sentence on a known bug or a documented weakness that explains it, or null. */
@@ -51,8 +58,19 @@ export function findsSection(
 }
 
 function card(find: FindCard, runs: readonly CampaignPageRun[], runCount: number): Html {
-  const { title, note, explanation, origin, next, experiments = [] } = find;
-  const story = withCode<Content>(find.story, (code) => markup`<code>${code}</code>`, String);
+  const {
+    title,
+    note,
+    explanation,
+    origin,
+    next,
+    again,
+    promise,
+    story,
+    steps = [],
+    experiments = [],
+    doubts = [],
+  } = find;
   const link = find.link ?? runs.find((run) => run.link !== null)?.link ?? null;
   const first = `first in run ${find.runs[0]}${origin === "" ? "" : ` (${origin})`}`;
   const where =
@@ -60,13 +78,18 @@ function card(find: FindCard, runs: readonly CampaignPageRun[], runCount: number
       ? `in a repeat of run ${find.runs[0]}`
       : `in ${find.runs.length} of ${plural(runCount, "run")}, ${first}`;
 
-  return markup`<article class="card"><h3>${title}</h3><p>${story}</p>${[
-    experiments.map((line) => markup`<p>${line}</p>`),
+  const items = steps.map((step) => markup`<li>${withCodeTags(step)}</li>`);
+
+  return markup`<article class="card"><h3>${title}</h3>${[
+    promise !== undefined && markup`<p>${promise}</p>`,
+    items.length > 0 && markup`<ol>${items}</ol>`,
+    [story, ...experiments].map((text) => markup`<p>${withCodeTags(text)}</p>`),
     note !== undefined && markup`<p class="muted">${note}</p>`,
     explanation !== null && markup`<p><strong>${explanation}</strong></p>`,
-    markup`<p class="muted">It showed ${where}.</p>`,
+    markup`<p class="muted">${[`It showed ${where}.`, ...doubts].join(" ")}</p>`,
     markup`<div class="actions">${link !== null && markup`<a class="open" href="${link}">Open the report</a>`}${marks(runs)}</div>`,
-    next !== null && markup`<p>Next, run <code>${next}</code></p>`,
+    next !== null && markup`<p><strong>Next, run</strong> <code>${next}</code></p>`,
+    again !== undefined && markup`<p class="muted">To repeat it, run <code>${again}</code></p>`,
   ]}</article>`;
 }
 

@@ -40,7 +40,7 @@ const page = (runs: readonly CampaignPageRun[], valid: boolean | "unknown" = "un
     headline: "some sentence",
     finds: [],
     runs,
-    lines: ["pairs 3 of 4", "bound"],
+    lines: [{ label: "pairs", text: "3 of 4" }],
     selfTest: null,
   });
 
@@ -102,7 +102,9 @@ test("no text of a run is markup, and the page loads nothing", () => {
     valid: false,
     headline: evil,
     finds: [{ title: evil, story: evil, explanation: evil, origin: evil, runs: [1], next: evil }],
-    lines: [evil],
+    lines: [{ label: evil, text: evil }],
+    reasons: [{ label: evil, text: evil, isVerbatim: true }],
+    gaps: [{ label: evil, text: evil }],
     selfTest: { heading: evil, noun: evil, rows: [{ state: "valid", outcome: evil, name: evil, detail: evil }] },
     runs: [
       run(1, evil, evil, "violation", {
@@ -146,6 +148,19 @@ test.each([
   const html = campaignPage({ ...hunt, allRuns: 1, reach: { growths: [], notes: [], pairs } });
 
   expect(html).toContain(`restarts</th><td class="${kind}">`);
+});
+
+test("the page of a hunt begins with what to do next, has no empty rows, and ends with its folded gaps", () => {
+  const pairs = [3, 0].map((trials) => ({ workload: "set", family: `family-${trials}`, trials, failure: null }));
+  const hunt = { name: "hunt", valid: true, headline: "", finds: [], runs: [], lines: [], selfTest: null };
+  const reasons = [{ label: "next", text: "minos hunt", isVerbatim: true } as const];
+  const gaps = [{ label: "untried", text: "clocks" }];
+
+  const html = campaignPage({ ...hunt, allRuns: 1, reasons, gaps, reach: { growths: [], notes: [], pairs } });
+
+  expect(html).toContain('<main><section><dl class="coverage"><dt>next</dt><dd><code>minos hunt</code>');
+  expect(html.match(/family-\d/g)).toEqual(["family-3"]);
+  expect(html).toMatch(/<details><summary>What was not reached.*clocks.*<\/details><\/section><\/main>/);
 });
 
 const sectionOf = (html: string, title: string): string =>
@@ -224,7 +239,10 @@ test("a hunt gets charts only once they can show a trend, and its totals are no 
   const pageAfter = (runCount: number): string => {
     const points = Array.from({ length: runCount }, (_, index) => ({ ms: 1000 * (index + 1), count: 7 + index }));
     const reach = { growths: [{ name: "trials", points }], notes: [], pairs: [] };
-    const lines = ["untested power cuts", "         clocks"];
+    const lines = [
+      { label: "untested", text: "power cuts" },
+      { label: "", text: "clocks" },
+    ];
     const hunt = { name: "hunt", valid: true, headline: "", finds: [], runs: [], selfTest: null };
     return campaignPage({ ...hunt, allRuns: runCount, reach, lines });
   };

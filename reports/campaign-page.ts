@@ -1,6 +1,7 @@
 // The page of a campaign (many runs with one summary) or a hunt (a search through many short runs). It begins with a
-// card for each find. Then come what a hunt has reached, the grid of workloads and faults, and the runs without a
-// verdict. In the grid of a campaign, every run is a small coloured mark that links to its report. The page has no
+// card for each find, and with whatever else decides the result. Then come what the runs have reached, the grid of
+// workloads and faults, and the runs without a verdict. What they have not reached comes last, and is folded.
+// In the grid of a campaign, every run is a small coloured mark that links to its report. The page has no
 // script, and loads nothing. The page of a whole folder of results is made of the same parts.
 import type { Owner } from "../checker/index.js";
 import { plural } from "../common/index.js";
@@ -18,9 +19,8 @@ import {
 } from "./html.js";
 import { findsSection, undecidedSection, type FindCard } from "./campaign-finds.js";
 import { growthSection, pairsSection, type Growth, type PairCell } from "./campaign-reach.js";
-import { withCode } from "./story/phrases.js";
 import { verdictNames, verdictTitles } from "./verdict-labels.js";
-import { extremesSection, mark, scoresSection, seedMark, type ScoreTable } from "./campaign-sections.js";
+import { extremesSection, mark, scoresSection, seedMark, withCodeTags, type ScoreTable } from "./campaign-sections.js";
 
 /** How a run ended: with one of the three verdicts, or without one (`crash`, `bad usage`, `not run`). */
 export type RunState = keyof typeof stateStyles;
@@ -79,6 +79,14 @@ interface Combination extends Pick<CampaignPageRun, "row" | "column"> {
   readonly counts: Readonly<Partial<Record<RunState, number>>>;
 }
 
+/** A line of text. One without a label goes on with the subject of the line before. */
+interface LabelledLine {
+  readonly label: string;
+  readonly text: string;
+  /** Set for a command or a path. */
+  readonly isVerbatim?: true;
+}
+
 export interface CampaignPage {
   readonly name: string;
   /** The verdict of the whole campaign. */
@@ -88,6 +96,8 @@ export interface CampaignPage {
   /** The result in one sentence. */
   readonly headline: string;
   readonly finds: readonly FindCard[];
+  /** What decides the result apart from the finds, and what to do next. */
+  readonly reasons?: readonly LabelledLine[];
   /** Only for a hunt: how its counts have grown, sentences on whether more time would help, and its pairs. */
   readonly reach?: {
     readonly growths: readonly Growth[];
@@ -99,11 +109,10 @@ export interface CampaignPage {
   readonly allRuns?: number;
   /** If `allRuns` is set, a table of these counts replaces the matrix. */
   readonly combinations?: readonly Combination[];
-  /**
-   * Sentences about what the runs have covered, and about how rare a violation must be to have escaped them. The
-   * terminal shows them too.
-   */
-  readonly lines: readonly string[];
+  /** What the runs have covered, and how rare a violation must be to have escaped them. */
+  readonly lines: readonly LabelledLine[];
+  /** What the runs have left out. */
+  readonly gaps?: readonly LabelledLine[];
   /** The results of the self-test: runs in which Minos falsifies answers to show that the test can fail. */
   readonly selfTest: ScoreTable | null;
   /** Whether the campaign may still be under way. If so, the page reloads itself. */
@@ -117,13 +126,20 @@ const statesWorstFirst: readonly RunState[] = ["violation", "crash", "bad usage"
 export function campaignPage(unmasked: CampaignPage): string {
   const page = redactedValue(unmasked);
   const { name, valid, headline, finds, reach, runs, lines, selfTest, allRuns, combinations = [], live = false } = page;
+  const { reasons = [], gaps = [] } = page;
   // Until the last run has ended, only a violation is certain.
   const isOpen = live && valid !== false;
   const verdict = isOpen ? "Under way" : (page.heading ?? verdictTitles[`${valid}`]);
 
-  const cards = findsSection(finds, runs, allRuns ?? runs.length);
+  const top = [
+    findsSection(finds, runs, allRuns ?? runs.length),
+    reasons.length > 0 && section("", definitionList(reasons)),
+  ];
   const undecided = undecidedSection(runs, allRuns ?? runs.length);
   const confidence = lines.length > 0 && section("Coverage and confidence", definitionList(lines));
+  const foldedGaps =
+    gaps.length > 0 &&
+    section("", markup`<details><summary>What was not reached</summary>${definitionList(gaps)}</details>`);
 
   const header = {
     title: `${verdict} · ${name}`,
@@ -137,14 +153,14 @@ export function campaignPage(unmasked: CampaignPage): string {
   if (allRuns !== undefined) {
     const growth = reach !== undefined && growthSection(reach.growths, reach.notes);
     const grids = [reach !== undefined && pairsSection(reach.pairs), countsSection(combinations)];
-    const main = [cards, growth, confidence, grids, undecided, scoresSection([], selfTest)];
+    const main = [top, growth, confidence, grids, undecided, scoresSection([], selfTest), foldedGaps];
     return htmlPage({ ...header, main });
   }
 
   return htmlPage({
     ...header,
     main: [
-      cards,
+      top,
       section(`${name}: ${plural(runs.length, "run")}, workload by nemesis`, [matrix(runs), legend]),
       undecided,
       repeatedRunsSection(runs),
@@ -153,6 +169,7 @@ export function campaignPage(unmasked: CampaignPage): string {
       confidence,
       section("Every run", runsTable(runs)),
       section("Machines and times", machinesAndTimes(runs)),
+      foldedGaps,
     ],
   });
 }
@@ -202,14 +219,10 @@ function batchesTable(batches: readonly ListedBatch[]): Html {
   return table(["folder", "verdict", "runs"], rows);
 }
 
-/** Matches the label in the first nine columns of a terminal's line. An indented line goes on with the label above it. */
-const labelColumn = /^\S.{7} (?=\S)/;
-
-function definitionList(lines: readonly string[]): Html {
-  const items = lines.map((line) => {
-    const [label = ""] = labelColumn.exec(line) ?? [];
-    const text = withCode<Content>(line.slice(label.length).trim(), (code) => markup`<code>${code}</code>`, String);
-    return markup`${label !== "" && markup`<dt>${label.trim()}</dt>`}<dd>${text}</dd>`;
+function definitionList(lines: readonly LabelledLine[]): Html {
+  const items = lines.map(({ label, text, isVerbatim }) => {
+    const content = isVerbatim === true ? markup`<code>${text}</code>` : withCodeTags(text);
+    return markup`${label !== "" && markup`<dt>${label}</dt>`}<dd>${content}</dd>`;
   });
   return markup`<dl class="coverage">${items}</dl>`;
 }

@@ -57,11 +57,15 @@ function chart({ name, points, possible }: Growth): Html {
   ]}</figure>`;
 }
 
-/** The families go down and the workloads across, because a hunt has about four times as many of the former. */
+/**
+ * The families go down and the workloads across, because a hunt has about four times as many of the former. A row or a
+ * column in which nothing has happened is left out.
+ */
 export function pairsSection(pairs: readonly PairCell[]): Content {
-  if (pairs.length === 0) return null;
-  const workloads = [...new Set(pairs.map(({ workload }) => workload))];
-  const families = [...new Set(pairs.map(({ family }) => family))];
+  const filled = pairs.filter(({ trials, failure }) => trials > 0 || failure !== null);
+  if (filled.length === 0) return null;
+  const workloads = [...new Set(filled.map(({ workload }) => workload))];
+  const families = [...new Set(filled.map(({ family }) => family))];
 
   const rows = families.map((family) => {
     const cells = workloads.map((workload) =>

@@ -4,6 +4,7 @@
 import { groupBy } from "../checker/index.js";
 import { stateStyles, markup, section, stateSign, table, type Content, type Html } from "./html.js";
 import type { CampaignPageRun, RunState } from "./campaign-page.js";
+import { withCode } from "./story/phrases.js";
 
 /** Says for some deliberate bugs whether the checkers have noticed them. */
 export interface ScoreTable {
@@ -19,6 +20,10 @@ export interface ScoreTable {
     readonly detail: string;
   }[];
 }
+
+/** Shows the parts of a text that stand in backticks as code. */
+export const withCodeTags = (text: string): Content =>
+  withCode<Content>(text, (code) => markup`<code>${code}</code>`, String);
 
 /** A small coloured sign for a run. It links to the run's report, if there is one. */
 export function mark({ run, title, state, detail, link }: CampaignPageRun, seed = ""): Html {

@@ -108,7 +108,7 @@ const style = `
 :root{--page:#fafaf8;--panel:#fff;--text:#1b1e22;--muted:#59616a;--line:#d5d7d9;--bad:#c02f06;--bad-soft:#fdf0ea;--good:#0a6f60;--good-soft:#eaf5f2;--unsure:#64479c;--unsure-soft:#f2eefa;color-scheme:light dark}
 @media (prefers-color-scheme:dark){:root{--page:#121417;--panel:#181b1f;--text:#e6e8eb;--muted:#9da6b0;--line:#393f46;--bad:#ff7e52;--bad-soft:#2a1a15;--good:#45c4aa;--good-soft:#13231f;--unsure:#b9a0f2;--unsure-soft:#1f1b2a}}
 *{box-sizing:border-box}body{margin:0;background:var(--page);color:var(--text);font:15px/1.5 system-ui,sans-serif}
-header{padding:1.2rem 1.5rem;border-bottom:1px solid var(--line);border-left:6px solid currentColor}header p{margin:.2rem 0 0;color:var(--text);max-width:80ch}
+header{padding:1.2rem 1.5rem;border-bottom:1px solid var(--line);border-left:6px solid currentColor}header p{margin:.2rem 0 0;color:var(--text);max-width:120ch}
 @media print{:root{--page:#fff;--panel:#fff;--text:#000;--muted:#444;--line:#999;--bad:#9c2503;--good:#085a4e;--unsure:#523a82;--bad-soft:#fff;--good-soft:#fff;--unsure-soft:#fff;color-scheme:light}section{break-inside:avoid}.wide{overflow:visible}}
 h1{margin:0;font-size:1.6rem}h2{font-size:1.05rem;margin:0 0 .6rem}main{padding:1rem 1.5rem;max-width:90rem}
 section{background:var(--panel);border:1px solid var(--line);border-radius:6px;padding:1rem;margin:0 0 1rem}
@@ -124,6 +124,7 @@ thead th{color:var(--muted);font-size:.85rem}tbody th{font-weight:600;white-spac
 pre{margin:0;white-space:pre-wrap;overflow-wrap:anywhere;font-size:.85rem}code{font-size:.9em;overflow-wrap:anywhere;user-select:all}
 .card{margin:0 0 .8rem;padding:.8rem 1.1rem;border-left:7px solid var(--bad);border-radius:8px;background:var(--bad-soft);overflow-wrap:anywhere}
 .card h3{margin:0;font-size:1.25rem;color:var(--bad)}.card p{margin:.35rem 0;max-width:110ch}
+.card ol{margin:.35rem 0;padding-left:1.4rem;max-width:110ch;font-weight:600}summary{font-size:1.05rem;font-weight:700;cursor:pointer}details[open] summary{margin-bottom:.6rem}
 .actions{display:flex;flex-wrap:wrap;gap:.8rem;align-items:center}
 .open{padding:.2rem .7rem;border:1px solid var(--line);border-radius:5px;background:var(--panel);font-weight:600;text-decoration:none}
 .charts{display:grid;grid-template-columns:repeat(auto-fill,minmax(13rem,1fr));gap:1rem 1.6rem}

@@ -62,7 +62,7 @@ if (isNightly)
     );
     const file = /minos replay (\S+)/.exec(hunted.out)?.[1] ?? "";
     rmSync(join(cwd, "mine.json"));
-    expect(JSON.parse(readFileSync(file, "utf8"))).toMatchObject({
+    expect(JSON.parse(readFileSync(join(cwd, file), "utf8"))).toMatchObject({
       patch,
       plan: { settings: expect.stringContaining("bug=mine.json") as string },
     });

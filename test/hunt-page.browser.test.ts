@@ -52,6 +52,6 @@ describeInBrowser("the page of a hunt in a browser", ({ openAddress }) => {
     const { err } = await hunt;
     await page.getByText("2 runs: 1 valid, 1 violation").waitFor();
     await page.locator("meta[http-equiv=refresh]").waitFor({ state: "detached" });
-    expect(err).toMatch(/found {4}lost write[^]*report\.html[^]* 2\/2 valid/);
+    expect(err).toMatch(/VIOLATION.*lost write[^]*report\.html[^]*run 2\/2 +valid/);
   });
 });

@@ -21,7 +21,7 @@ test("four workers find exactly what one finds with the same seeds, although one
   const found = results.filter(({ valid }) => valid === false);
   const unlucky = (((found[0]?.seed ?? 1) - 1) % 4) + 1;
   const killed = worker(unlucky);
-  await killed.errMatches(/VIOLATION seed \d+/);
+  await killed.errMatches(/run \d+ +VIOLATION/);
   killed.child.kill("SIGKILL");
   await killed.ended;
   const early = await minos(["merge", "results/hunts/night", "--json"], { cwd });
@@ -117,7 +117,7 @@ test("a violation counts although the results folder does not take the files of 
   const worker = await minos("campaign c.json --job night --shard 1/1".split(" "), { cwd });
   const last = await minos(["merge", folder], { cwd });
   expect([worker.code, last.code], worker.err).toEqual([0, 1]);
-  expect(last.out).toContain("The files of run-0001 could not be stored");
+  expect(last.out.replaceAll(/\s+/g, " ")).toContain("The files of run-0001 could not be stored");
 });
 
 test("a shard of a hunt takes --time-limit without --budget", async () => {

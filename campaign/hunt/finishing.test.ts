@@ -7,7 +7,9 @@ import { kindOfCrash } from "../../common/index.js";
 import { countTransitions } from "../../nemesis/index.js";
 import { signatureOf, withCause } from "../../run/index.js";
 import type { RunSummary, SeenViolation } from "../batch/run-summary.js";
-import { findLines } from "../record/finds.js";
+import { findLines } from "../record/find-text.js";
+import { shortSummary, type SummaryContext } from "../record/short-summary.js";
+import { plainLine } from "../record/summary-line.js";
 import type { BatchRecord } from "../record/record.js";
 import type { OtherFailure, Repeats } from "../record/repeats.js";
 import { summarise } from "../record/summary.js";
@@ -62,10 +64,13 @@ const confirmedWith = (faults: readonly string[]): Repeats => ({
   measured: { failures: 5, trials: 5, clusters: 5 },
   rate: "5 of 5 trials (at least 47 %)",
   steps: ["Killed: n1, for 2 s."],
-  latest: { message: "The write of 7 was lost.", report: "shrink/report.html" },
+  latest: { promise: "No write is lost.", message: "The write of 7 was lost.", report: "shrink/report.html" },
   signature: signatureNeeding(faults),
   cause: { within: faults, before: [] },
 });
+
+const terminalLinesOf = ({ tally }: BatchRecord, context: SummaryContext = {}): readonly string[] =>
+  shortSummary(summarise(tally, null), context).flat().map(plainLine);
 
 const findsIn = ({ tally }: BatchRecord) => summarise(tally, null).finds ?? [];
 const runsOfFinds = (record: BatchRecord) => findsIn(record).map(({ runs }) => runs);
@@ -106,7 +111,7 @@ describe("the finds of a hunt", () => {
 
     const record = huntOfRuns({ violations: [lostAt("at INSERT"), lostAt("at SELECT")] });
 
-    expect(findsIn(record).flatMap(findLines)).toContain("  beside violations at SELECT");
+    expect(findsIn(record).flatMap(findLines).map(plainLine)).toContain("beside   violations at SELECT");
   });
 
   test("two symptoms of one loss become one find once its cause is known", () => {
@@ -394,15 +399,39 @@ describe("the finds of a hunt", () => {
     record.repeated(0, confirmedWith(["kill", "broken request COMMIT"]));
     const directory = join(record.folder.directory, "run-1", "stamp");
 
-    expect(findsIn(reopened(record)).flatMap(findLines)).toEqual([
-      "found    lost write in 1 run, first in run 1",
-      "  The write of 7 was lost.",
-      "  1. Killed: n1, for 2 s.",
-      "  Each failure had: broken request COMMIT.",
-      "  status Confirmed: these steps failed in 5 of 5 trials (at least 47 %).",
-      `  report ${directory}/shrink/report.html`,
-      `  again  minos replay ${directory}`,
-      `  keep   minos ci add ${directory}`,
+    expect(terminalLinesOf(reopened(record))).toEqual([
+      "found    lost write in run 1",
+      "         No write is lost.",
+      "step 1   Killed: n1, for 2 s.",
+      "story    The write of 7 was lost.",
+      "cause    Each failure had: broken request COMMIT.",
+      "status   Confirmed: these steps failed in 5 of 5 trials (at least 47 %).",
+      `report   ${directory}/shrink/report.html`,
+      expect.stringMatching(/^tried {4}1 run, /),
+      `next     minos ci add ${directory}`,
+    ]);
+  });
+
+  test("the only find of the latest hunt is kept without its folder", () => {
+    const record = huntWith(violationAfter(["kill"]));
+    record.repeated(0, confirmedWith(["kill"]));
+
+    expect(terminalLinesOf(record, { isLatest: true }).at(-1)).toBe("next     minos ci add");
+  });
+
+  test("a confirmed find comes before an earlier one that is not, and each gets its command", () => {
+    const record = huntWith(violationAfter(["pause"], "stale read"), violationAfter(["kill"]));
+    record.repeated(1, confirmedWith(["kill"]));
+
+    const lines = terminalLinesOf(record, { isLatest: true });
+
+    expect(lines.filter((line) => line.startsWith("found"))).toEqual([
+      "found    lost write in run 2",
+      "found    stale read in run 1",
+    ]);
+    expect(lines.slice(-2)).toEqual([
+      `next     minos ci add ${join(record.folder.directory, "run-2", "stamp")}`,
+      `         minos shrink ${join(record.folder.directory, "run-1", "stamp")}`,
     ]);
   });
 
@@ -441,10 +470,10 @@ describe("another failure in the repeats of a find", () => {
     const record = huntWhoseRepeatHad(violationAfter(["pause"]));
     const directory = join(record.folder.directory, "run-1", "stamp", "shrink/runs/7");
 
-    const [, second] = findsIn(reopened(record)).map(findLines);
+    const [, second] = findsIn(reopened(record));
 
-    expect(second?.[0]).toBe("found    lost write in a repeat of run 1");
-    expect(second).toContain(`  shrink minos shrink ${directory}`);
+    expect(second && findLines(second).map(plainLine)).toContain("found    lost write in a repeat of run 1");
+    expect(second?.shrink).toBe(`minos shrink ${directory}`);
     expect(openFindsIn(record.tally)).toMatchObject([{ run: 0, directory, repeatFolders: ["shrink/runs/7"] }]);
   });
 

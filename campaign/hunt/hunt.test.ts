@@ -1,14 +1,18 @@
 // What the runs of a hunt on real nodes get, and what its summary says. No node starts: the tests make up the results.
 import { describe, expect, test } from "vitest";
-import { unknownReason } from "../../checker/index.js";
+import { adviceOf, unknownReason } from "../../checker/index.js";
 import { countTransitions } from "../../nemesis/index.js";
 import type { Reached } from "../../run/index.js";
 import type { RunSummary } from "../batch/run-summary.js";
 import type { Cell } from "../record/header.js";
 import type { BatchRecord } from "../record/record.js";
 import { timeIsUp } from "../record/session.js";
-import { conclusionLines, confidenceLines } from "../record/summary-text.js";
-import { summarise, summaryOfFolders } from "../record/summary.js";
+import { adviceOnTime, reachSoFar } from "../record/reach-text.js";
+import { shortSummary, type SummaryContext } from "../record/short-summary.js";
+import { plainLine } from "../record/summary-line.js";
+import { summaryPage } from "../record/summary-page.js";
+import { confidenceLines, describeEffort } from "../record/summary-text.js";
+import { summarise, summaryOfFolders, type Summary } from "../record/summary.js";
 import { huntWork, newRecord, newResultsFolder, reopened, resultOf, unknownFor } from "../testing/records.js";
 import { realHuntOf, type HuntChoice, type RealHunt } from "./choices.js";
 import { realHuntRunner } from "./runner.js";
@@ -104,6 +108,9 @@ function sessionOf(hunt = smallHunt, record: BatchRecord = newRecord(newResultsF
   };
   return { record, begin, make, summary: () => summarise(record.tally, timeIsUp) };
 }
+
+const terminalLinesOf = (summary: Summary, context?: SummaryContext): readonly string[] =>
+  shortSummary(summary, context).flat().map(plainLine);
 
 describe("a run", () => {
   test("gets all workloads, all families and the highest speed", () => {
@@ -340,7 +347,7 @@ describe("a find at speed", () => {
     expect(later).toMatchObject([followUp, followUp, { speed: 3 }]);
     expect(summary().exit_code).toBe(0);
     expect(confidenceLines(summary())).toContain(
-      "  result it did not show at normal speed, in 2 runs with 12 judged trials",
+      "status   it did not show at normal speed, in 2 runs with 12 judged trials",
     );
   });
 
@@ -446,27 +453,25 @@ describe("a find at speed", () => {
 });
 
 describe("the summary", () => {
-  const linesAbout = (label: string, lines: readonly string[]) => lines.filter((line) => line.startsWith(label));
+  const adviceIn = ({ reached }: Summary): readonly string[] => (reached === null ? [] : adviceOnTime(reached));
 
   test("counts trials and elections, names the untried pairs, and says that more time would help", () => {
     const { record, make } = sessionOf();
     const untried = familiesOf(make(validAfter(2)))[2];
 
     // The summary is read from the folder, as `minos merge` does.
-    const lines = confidenceLines(summaryOfFolders([record.folder]));
+    const summary = summaryOfFolders([record.folder]);
 
-    expect(lines.slice(0, 10)).toEqual([
-      "from seed 10: 900 operations, 9 faults",
+    expect(confidenceLines(summary).filter((line) => !line.startsWith("bound"))).toEqual([
+      "tried    1 run, 2 trials in 0 ms; 1 of 3 fault families untried",
+      "in all   900 operations, 9 faults. The first run had the seed 10.",
       "reached  2 trials, faults at 0 crash points",
-      "  elections              4, and a fault interrupted 1",
-      "  catch-ups              none seen",
-      "  catch-ups by snapshot  none seen",
-      "  starts                 none seen",
-      "  shutdowns              none seen",
-      "pairs    4 of 6 of a workload and a family of faults were tried",
-      `  untried  ${untried} with register, set`,
-      "time     more time would help this hunt: it has 2 pairs left to try",
+      "pairs    4 of 6 pairs of a workload and a family of faults were tried",
+      `untried  ${untried} with register, set`,
+      "not seen catch-ups, catch-ups by snapshot, starts, shutdowns",
     ]);
+    expect(summaryPage(summary, ".")).toContain("<strong>4</strong> elections, 1 hit by a fault");
+    expect(adviceIn(summary)).toEqual(["more time would help this hunt: it has 2 pairs left to try"]);
   });
 
   test("promises nothing of more time once every pair is tried and no new crash point comes", () => {
@@ -476,9 +481,7 @@ describe("the summary", () => {
     make(validAfter(3, { states: ["fault: write wal"] }));
 
     expect(summary().reached).toMatchObject({ crash_points: 1, untried_pairs: [] });
-    expect(linesAbout("time", confidenceLines(summary()))).toEqual([
-      "time     more time would only repeat these pairs, with other timings",
-    ]);
+    expect(adviceIn(summary())).toEqual(["more time would only repeat these pairs, with other timings"]);
   });
 
   test("says that more time would help while faults still come at new crash points", () => {
@@ -487,7 +490,7 @@ describe("the summary", () => {
     record.tally.spend(60_000, 0);
     make(validAfter(3, { states: ["fault: rename snap"] }));
 
-    expect(linesAbout("time", confidenceLines(summary())).join()).toMatch(/would help.* 1 new crash point$/);
+    expect(adviceIn(summary()).join()).toMatch(/would help.* 1 new crash point$/);
   });
 
   test.each([
@@ -499,7 +502,7 @@ describe("the summary", () => {
     for (let run = 0; run < 2; run += 1) make((cell) => resultOf(0, { sizes, reached: reachedBy(cell, 3, flaw) }));
 
     expect([summary().reached?.untried_pairs.length, summary().exit_code]).toEqual([6, 2]);
-    expect(confidenceLines(summary()).join("\n")).not.toContain("would help");
+    expect(adviceIn(summary()).join()).not.toContain("would help");
   });
 
   test("does not give a pair up because the machine was too busy for its runs", () => {
@@ -508,24 +511,23 @@ describe("the summary", () => {
     for (let run = 0; run < 2; run += 1)
       make((cell) => unknownFor("starved", { sizes, reached: reachedBy(cell, 3, { judged: false }) }));
 
-    expect(confidenceLines(summary())).toContain("time     more time would help this hunt: it has 6 pairs left to try");
+    expect(adviceIn(summary())).toContain("more time would help this hunt: it has 6 pairs left to try");
   });
 
-  test("names the trial, the family and the workload of a find, and the commands that repeat and shrink it", () => {
+  test("begins with a find and ends with the command that shrinks it, and the page adds where it showed", () => {
     const { make, summary } = sessionOf();
     const cell = make(staleRead);
 
-    const lines = confidenceLines(summary());
-
-    const start = lines.findIndex((line) => line.startsWith("found"));
-    expect(lines.slice(start, start + 6)).toEqual([
-      "found    stale read in 1 run, first in run 1",
-      "  why",
-      "  status Seen once, and not repeated yet. The story only suspects the faults that came last.",
-      `  in     trial 2, family ${familiesOf(cell)[1]}, workload set`,
-      expect.stringMatching(/^ {2}again {2}minos replay .*runs\/one$/),
-      expect.stringMatching(/^ {2}shrink minos shrink .*runs\/one$/),
+    expect(terminalLinesOf(summary())).toEqual([
+      "found    stale read in run 1",
+      "story    why",
+      "status   Seen once, and not repeated yet. The story only suspects the faults that came last.",
+      "tried    1 run, 3 trials in 0 ms; every fault family",
+      expect.stringMatching(/^next {5}minos shrink .*runs\/one$/),
     ]);
+    expect(summaryPage(summary(), ".")).toMatch(
+      new RegExp(`trial 2, family ${familiesOf(cell)[1]}, workload set.*minos replay .*runs/one`),
+    );
   });
 
   test("names the later runs of a find, because they may have another cause", () => {
@@ -533,7 +535,9 @@ describe("the summary", () => {
     make(staleRead);
     make(staleRead);
 
-    expect(confidenceLines(summary())).toContain("  also   in run 2, with the same symptom but perhaps another cause");
+    expect(summaryPage(summary(), ".")).toContain(
+      "It also came in run 2, with the same symptom but perhaps another cause",
+    );
   });
 
   test("gives each run the command that makes it again", () => {
@@ -560,9 +564,7 @@ describe("the summary", () => {
     for (const resultFor of [failedBoot, validAfter(3), validAfter(3)]) make(resultFor);
 
     expect(summary().exit_code).toBe(0);
-    expect(confidenceLines(summary())).toContain(
-      "no boot  a cluster of 3 nodes did not start in 1 run, first in run 1",
-    );
+    expect(terminalLinesOf(summary())).toContain("no boot  a cluster of 3 nodes did not start in run 1");
   });
 
   test("does not pass a hunt in which no cluster has started", () => {
@@ -595,9 +597,23 @@ describe("the end of a summary", () => {
     make(validAfter(1));
 
     expect(summary().exit_code).toBe(0);
-    expect(conclusionLines(summary())).toEqual([
-      "result   no new violation after only 1 trial, with 2 of 3 families of faults untried, 4 of 6 pairs untried",
+    expect(terminalLinesOf(summary(), { page: "/hunt/summary.html", resume: "minos hunt --resume latest" })).toEqual([
+      "result   no violation in 1 run: 1 valid",
+      "tried    1 run, 1 trial in 0 ms; 2 of 3 fault families untried",
+      "summary  /hunt/summary.html",
+      "next     minos hunt --resume latest",
     ]);
+  });
+
+  test("says why a hunt is unknown, and ends with the advice", () => {
+    const { make, summary } = sessionOf();
+
+    make((cell) => unknownFor("starved", { sizes, reached: reachedBy(cell, 3, { judged: false }) }));
+
+    const lines = terminalLinesOf(summary());
+    expect(lines[0]).toBe("result   unknown after 1 run: 1 unknown (1 starved)");
+    expect(lines).toContain("unknown  1 of 1 runs are unknown or inconclusive, so this hunt proves too little");
+    expect(lines.slice(-1)).toEqual(unknownFor("starved").unknown?.map((reason) => `next     ${adviceOf(reason)}`));
   });
 
   test("does not claim every family of faults if --nemesis has chosen them", () => {
@@ -606,9 +622,7 @@ describe("the end of a summary", () => {
 
     make(validAfter(3));
 
-    expect(conclusionLines(summary())).toEqual([
-      "result   no new violation after 3 trials, with only the faults of --nemesis",
-    ]);
+    expect(describeEffort(summary())).toBe("1 run, 3 trials in 0 ms; only the faults of --nemesis");
   });
 
   test("counts the different operations that each model has judged in any run", () => {
@@ -633,9 +647,7 @@ describe("the end of a summary", () => {
     expect(confidenceLines(summary)).toContain(
       "missed   the fault hold-threads never took effect, in 45 tries: node has no symbols",
     );
-    expect(conclusionLines(summary)).toEqual([
-      "result   no new violation after only 9 trials, with no effect of hold-threads",
-    ]);
+    expect(describeEffort(summary)).toBe("3 runs, 9 trials in 0 ms; no effect of hold-threads");
   });
 
   test("does not name a kind of fault that took effect in one run", () => {
@@ -643,8 +655,34 @@ describe("the end of a summary", () => {
 
     for (const confirmed of [0, 1]) make(validWithHolds(confirmed));
 
-    expect(conclusionLines(summary())).toEqual([
-      "result   no new violation after 6 trials, with every family of faults",
-    ]);
+    expect(describeEffort(summary())).toBe("2 runs, 6 trials in 0 ms; every fault family");
+  });
+});
+
+describe("the words about leaders and replicas", () => {
+  const aboutReplicas = /leader|election|snapshot|catch-up|churn/;
+  const untested = [{ id: "snapshots", topic: "snapshots", advice: "take some" }];
+
+  /** All texts about a hunt that has tried one family of three, as a later process reads it from its folder. */
+  function textsAbout(traits: RealHunt["traits"]): readonly string[] {
+    const { record, make } = sessionOf({ ...smallHunt, traits });
+    make(validAfter(1, { not_tested: untested }));
+
+    const summary = summaryOfFolders([record.folder]);
+    const progress = summary.reached === null ? "" : reachSoFar(summary.reached);
+    return [summaryPage(summary, "."), confidenceLines(summary).join(), JSON.stringify(summary.not_tested), progress];
+  }
+
+  test("are there for a replicated store", () => {
+    expect(ofStore.traits).toEqual({ has_leader: true, has_replicas: true });
+    for (const text of textsAbout(ofStore.traits)) expect(text).toMatch(aboutReplicas);
+  });
+
+  test("are left out for an application, whose nodes still get the faults of those families", () => {
+    const texts = textsAbout({ has_leader: false, has_replicas: false });
+
+    for (const text of texts) expect(text).not.toMatch(aboutReplicas);
+    expect(texts[0]).toContain("other outages of nodes");
+    expect(texts[0]).toContain("2 of 3 fault families untried");
   });
 });

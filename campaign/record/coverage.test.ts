@@ -1,6 +1,7 @@
 // Tests the coverage and the violation bound of many runs.
 import { expect, test } from "vitest";
 import { coverageLines, sumCoverage, untestedInBoth } from "./coverage.js";
+import { plainLine } from "./summary-line.js";
 import { violationBound } from "../../run/judge/coverage.js";
 
 test("a campaign counts each pair once and names those never seen", () => {
@@ -9,8 +10,8 @@ test("a campaign counts each pair once and names those never seen", () => {
     { seen: ["a"], possible: ["a", "c"] },
   ]);
   expect(sum).toEqual({ seen: 1, possible: 3, never_seen: ["b", "c"] });
-  expect(coverageLines(sum, 59, 0)).toEqual([
-    "tried    1 of 3 combinations of a fault, the role of its target and an open operation; never: b; c",
+  expect(coverageLines(sum, 59, 0).map(plainLine)).toEqual([
+    "covered  1 of 3 combinations of a fault, the role of its target and an open operation; never: b; c",
     "bound    59 valid runs and no violation: at 95 % confidence, fewer than 4.95 % of such runs show one",
   ]);
   expect(coverageLines(sum, 58, 1)).toHaveLength(1);

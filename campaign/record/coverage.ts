@@ -4,6 +4,7 @@
 import { plural } from "../../common/index.js";
 import { violationBound, type Coverage } from "../../run/index.js";
 import type { Untested } from "../batch/run-summary.js";
+import { prose, type SummaryLine } from "./summary-line.js";
 
 export interface CampaignCoverage {
   /** How many distinct pairs any run has seen. */
@@ -54,27 +55,26 @@ export function untestedInBoth(soFar: readonly Untested[] | null, ofRun: readonl
 const maxPairsShown = 5;
 
 /**
- * Up to two lines for the terminal. The first has the coverage, if any pair was possible. The second has an upper bound
+ * Up to two lines. The first has the coverage, if any pair was possible. The second has an upper bound
  * of the rate of violations, if none was found. `valid` and `violations` are numbers of runs.
  */
-export function coverageLines(coverage: CampaignCoverage, valid: number, violations: number): readonly string[] {
+export function coverageLines(coverage: CampaignCoverage, valid: number, violations: number): readonly SummaryLine[] {
   const { seen, possible, never_seen: neverSeen } = coverage;
-  const lines: string[] = [];
+  const lines: SummaryLine[] = [];
 
   if (possible > 0) {
     const shown = neverSeen.slice(0, maxPairsShown).join("; ");
     const more = neverSeen.length > maxPairsShown ? `; and ${neverSeen.length - maxPairsShown} more` : "";
     const missing = neverSeen.length === 0 ? "" : `; never: ${shown}${more}`;
-    lines.push(
-      `tried    ${seen} of ${possible} combinations of a fault, the role of its target and an open operation${missing}`,
-    );
+    const subject = "combinations of a fault, the role of its target and an open operation";
+    lines.push(...prose("covered", `${seen} of ${possible} ${subject}${missing}`));
   }
 
   const bound = violations > 0 ? null : violationBound(valid);
   if (bound !== null) {
     const percent = Number((bound * 100).toPrecision(3));
     const rate = `at 95 % confidence, fewer than ${percent} % of such runs show one`;
-    lines.push(`bound    ${plural(valid, "valid run")} and no violation: ${rate}`);
+    lines.push(...prose("bound", `${plural(valid, "valid run")} and no violation: ${rate}`));
   }
   return lines;
 }

@@ -3,7 +3,8 @@ import { groupBy } from "../../checker/index.js";
 import type { FindCard } from "../../reports/index.js";
 import { asTyped, exitCodes } from "../../run/index.js";
 import type { SeenViolation } from "../batch/run-summary.js";
-import { experimentLines, noteOf, titleOfFind, type Find, type RunGroup } from "./finds.js";
+import { causeSentences, confirmedFirst, doubtsAbout, titleOfFind } from "./find-text.js";
+import { noteOf, type Find, type RunGroup } from "./finds.js";
 import { describeOrigin } from "./origin.js";
 import type { Summary, SummaryRow } from "./summary.js";
 
@@ -16,21 +17,23 @@ type LinkTo = (report: string | undefined) => string | null;
 
 export function findCardsOf({ finds, suspects, results }: Failures, linkTo?: LinkTo): readonly FindCard[] {
   const ofViolations =
-    finds === null ? cardsByFingerprint(results) : finds.map((find) => cardOfFind(find, results, linkTo));
+    finds === null
+      ? cardsByFingerprint(results)
+      : confirmedFirst(finds).map((find) => cardOfFind(find, results, linkTo));
   const ofSuspects = suspects.groups.flatMap((group) =>
     group.class === undefined ? [] : cardOfGroup(group, `suspect: ${group.class}`),
   );
   return [...ofViolations, ...ofSuspects];
 }
 
-function cardOfGroup({ runs, summary, note, origin, shrink }: RunGroup, title: string): FindCard {
+function cardOfGroup({ runs, promise, summary, note, origin, shrink }: RunGroup, title: string): FindCard {
   const next = shrink === undefined ? null : asTyped(shrink);
-  return { title, story: summary, note, explanation: null, origin: describeOrigin(origin), runs, next };
+  return { title, promise, story: summary, note, explanation: null, origin: describeOrigin(origin), runs, next };
 }
 
 /** A hunt on real nodes has grouped its failures already. */
 function cardOfFind(find: Find, rows: readonly SummaryRow[], linkTo?: LinkTo): FindCard {
-  const { classes, runs, status, report, keep } = find;
+  const { classes, runs, status, report, keep, again, confirmed, steps } = find;
   const isOfRepeat = find.only_in_repeat === true;
   const [violation] = isOfRepeat ? [] : (rows.find(({ run }) => run === runs[0])?.violations ?? []);
   // The report may have a more exact name for the first violation than its class, such as "lost write".
@@ -39,7 +42,14 @@ function cardOfFind(find: Find, rows: readonly SummaryRow[], linkTo?: LinkTo): F
   return {
     ...cardOfGroup(find, title),
     explanation: violation?.known === undefined ? null : explanationOf(violation),
-    experiments: [...experimentLines(find), status ?? []].flat(),
+    steps,
+    experiments: [
+      ...(confirmed && steps.length === 0 ? ["It needs no fault."] : []),
+      ...causeSentences(find),
+      status ?? [],
+    ].flat(),
+    doubts: doubtsAbout(find),
+    again: again === undefined ? undefined : asTyped(again),
     isOfRepeat,
     link: linkTo?.(report) ?? null,
     ...(keep !== undefined && { next: asTyped(keep) }),
@@ -62,6 +72,7 @@ function cardsByFingerprint(rows: readonly SummaryRow[]): readonly FindCard[] {
     const next = row.shrink ?? row.again;
     return {
       title: violation.name ?? violation.class,
+      promise: story.length > 0 ? row.promise : undefined,
       story: story.length > 0 ? story.join(" ") : violation.message,
       note: story.length > 0 ? noteOf(row) : undefined,
       explanation: explanationOf(violation),

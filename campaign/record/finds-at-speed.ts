@@ -17,7 +17,9 @@ import { getOrCreate, isDeath } from "../../checker/index.js";
 import { plural } from "../../common/index.js";
 import { exitCodes } from "../../run/index.js";
 import { suspicionOf, type RunSummary } from "../batch/run-summary.js";
+import { describeRuns, reportLine } from "./find-text.js";
 import { describeOrigin, findAtSpeedOf, isSameCrashAtSpeed, originOfReason, type Origin } from "./origin.js";
+import { prose, type SummaryLine } from "./summary-line.js";
 import type { DrawnRun } from "./tally.js";
 
 /** The runs that have shown the same thing, with the same family and workload. The other fields describe the first. */
@@ -114,14 +116,12 @@ export function needsFollowUp(find: FindAtSpeed): boolean {
   return !find.is_settled || (hasFamily && find.quiet_trials < wantedQuietTrials);
 }
 
-/** The terminal lines of a find at speed. */
-export function findAtSpeedLines(find: FindAtSpeed): readonly string[] {
-  const { runs, origin, report } = find;
-  const details = Object.entries({ in: describeOrigin(origin), report, result: describeFollowUps(find) });
+export function findAtSpeedLines(find: FindAtSpeed): readonly SummaryLine[] {
   return [
-    `at speed ${find.class} in ${plural(runs.length, "run")}, first in run ${runs[0]}`,
-    `  ${find.summary}`,
-    ...details.flatMap(([label, text]) => (text ? `  ${label.padEnd(7)}${text}` : [])),
+    ...prose("at speed", `${find.class} in ${describeRuns(find.runs)}`, find.summary),
+    ...prose("in", describeOrigin(find.origin)),
+    ...reportLine(find.report),
+    ...prose("status", describeFollowUps(find)),
   ];
 }
 

@@ -4,13 +4,13 @@
 // Suspects are grouped too: by their cause.
 import { join } from "node:path";
 import { adviceOf, causeOf, getOrCreate, type Cause, type Conditions } from "../../checker/index.js";
-import { plural } from "../../common/index.js";
+import { fromHere } from "../../common/index.js";
 import { allowingCode } from "../../plan/index.js";
-import { isHit, quoted, runDirectoryAt } from "../../run/index.js";
+import { quoted, runDirectoryAt } from "../../run/index.js";
 import { classesOf, labelOf, suspicionOf } from "../batch/run-summary.js";
 import { isFindOfItsOwn, withFailedRepeats } from "./failed-repeats.js";
 import { groupFailures } from "./group-failures.js";
-import { decisiveFailureOf, describeOrigin, isSameCrashAtSpeed, originOf, type Origin } from "./origin.js";
+import { decisiveFailureOf, isSameCrashAtSpeed, originOf, type Origin } from "./origin.js";
 import { describeRepeats, type Repeats } from "./repeats.js";
 import type { SummaryRow } from "./summary.js";
 
@@ -18,6 +18,8 @@ import type { SummaryRow } from "./summary.js";
 export interface RunGroup {
   /** The numbers of the runs that ended in it, counted from 1. Those that had the same crash at speed come last. */
   readonly runs: readonly number[];
+  /** Says which promise is broken. Absent if the run has no story. */
+  readonly promise?: string | undefined;
   /** The story of the violation, as its report tells it. */
   readonly summary: string;
   /** The advice and the remarks that stand apart from the story of an id. */
@@ -41,6 +43,8 @@ export interface Find extends RunGroup {
   readonly split_brain?: true;
   /** The classes of the further violations in its runs, which may have the same cause or another. */
   readonly other_classes: readonly string[];
+  /** Set if all its runs show only known bugs that the user has accepted. */
+  readonly accepted?: true;
   /** Whether the hunt has shrunk it to a small plan, and measured how often that fails (`repeats.ts`). */
   readonly confirmed: boolean;
   /** Says in words how far that has come. Absent for a known bug, and for a run whose files are lost. */
@@ -79,7 +83,8 @@ export function findsOf(rows: readonly SummaryRow[], options: Options): readonly
     const classes = [...new Set(sameRuns.flatMap((row) => decisiveFailureOf(row)?.class ?? []))];
     const runsAtSpeed = rows.filter((row) => isSameCrashAtSpeed(row, subject));
 
-    const isOpen = directory !== undefined && sameRuns.some((row) => labelOf(row) !== "known bug");
+    const isAccepted = sameRuns.every((row) => labelOf(row) === "known bug");
+    const isOpen = directory !== undefined && !isAccepted;
     const confirmed = subject.repeats?.is_confirmed === true;
     const { steps = [], measured = null, signature, log_lines: logLines = [] } = subject.repeats ?? {};
     const site = decisiveFailureOf(subject)?.window?.site;
@@ -94,6 +99,7 @@ export function findsOf(rows: readonly SummaryRow[], options: Options): readonly
       ...(ofSearch.length === 0 && { only_in_repeat: true }),
       ...accountOf(subject),
       directory,
+      ...(isAccepted && { accepted: true }),
       confirmed,
       status: isOpen ? describeRepeats(subject.repeats, sameRuns.length) : undefined,
       steps: confirmed ? steps : [],
@@ -114,7 +120,7 @@ export function findsOf(rows: readonly SummaryRow[], options: Options): readonly
  * What a find tells of its failure. The story of the recorded run names whatever faults came last. So a confirmed find has
  * the violation and the report of a repeat instead, which has had only the needed faults.
  */
-function accountOf(row: SummaryRow): Pick<Find, "summary" | "note" | "origin" | "report"> {
+function accountOf(row: SummaryRow): Pick<Find, "promise" | "summary" | "note" | "origin" | "report"> {
   const { report, find, violations = [], story = [], repeats } = row;
   // If the system's documentation allows the violation, the key of the find ends with the message that says so. Look up
   // where the documentation says it.
@@ -124,11 +130,13 @@ function accountOf(row: SummaryRow): Pick<Find, "summary" | "note" | "origin" | 
   const opening = source === undefined ? "" : `The system documents this (${source}). `;
 
   const proof = repeats?.is_confirmed === true ? repeats.latest : undefined;
-  if (proof != null)
-    return { summary: opening + proof.message, origin: null, report: pathIn(directoryOf(row), proof.report) ?? report };
+  if (proof != null) {
+    const reportOfProof = pathIn(directoryOf(row), proof.report) ?? report;
+    return { promise: proof.promise, summary: opening + proof.message, origin: null, report: reportOfProof };
+  }
 
   const summary = opening + (story.length > 0 ? story.join(" ") : (row.summary ?? ""));
-  return { summary, note: noteOf(row), origin: originOf(row), report };
+  return { promise: row.promise, summary, note: noteOf(row), origin: originOf(row), report };
 }
 
 const sitesIn = ({ violations = [] }: SummaryRow): readonly string[] =>
@@ -154,7 +162,7 @@ const pathIn = (directory: string | undefined, path: string | null): string | un
 
 /** `allowingCode` reads the settings under their name in a plan. On the command line they are `--set`. */
 const commandFor = (command: string, directory: string, options: Options): string =>
-  allowingCode(`minos ${command} ${quoted(directory)}`, { ...options, settings: options["set"] });
+  allowingCode(`minos ${command} ${quoted(fromHere(directory))}`, { ...options, settings: options["set"] });
 
 export const noteOf = ({ notes = [] }: SummaryRow): string | undefined =>
   notes.length === 0 ? undefined : notes.join(" ");
@@ -183,12 +191,13 @@ export function suspectGroupsOf(rows: readonly SummaryRow[], options: Options = 
     const name = suspicion.suspected?.class;
     const { summary = "", story = [], report, again } = row;
     const directory = directoryOf(row);
-    const logs = directory === undefined ? undefined : `minos logs ${quoted(directory)} --errors`;
+    const logs = directory === undefined ? undefined : `minos logs ${quoted(fromHere(directory))} --errors`;
     const advice = adviceOf(suspicion);
     const group = getOrCreate(groups, name ?? cause, () => ({
       cause,
       class: name,
       runs: [],
+      promise: row.promise,
       summary: story.length > 0 ? story.join(" ") : summary,
       shrink: name === undefined || directory === undefined ? undefined : commandFor("shrink", directory, options),
       note: noteOf(row),
@@ -203,72 +212,3 @@ export function suspectGroupsOf(rows: readonly SummaryRow[], options: Options = 
   }
   return [...groups.values()];
 }
-
-/** The names of a find's violations, after their cause if that is known. */
-export const titleOfFind = (find: Find, names: readonly string[]): string =>
-  `${find.split_brain === true ? "split brain: " : ""}${names.join(", ")}`;
-
-/** The terminal lines of a find. */
-export function findLines(find: Find): readonly string[] {
-  const { classes, runs, summary, status, note, origin, report, again, shrink, keep, confirmed } = find;
-  const atOtherSites = find.other_sites?.map((site) => `violations ${site}`) ?? [];
-  const beside = [...find.other_classes, ...atOtherSites].join(", ");
-  const where = find.only_in_repeat === true ? `a repeat of run ${runs[0]}` : describeRuns(runs);
-  const heading = `found    ${titleOfFind(find, classes)} in ${where}`;
-  const also = confirmed
-    ? describeFurtherRuns(
-        find.doubtful_runs ?? [],
-        "perhaps with the same cause, although no experiment has shown that",
-      )
-    : describeFurtherRuns(runs.slice(1), "with the same symptom but perhaps another cause");
-  const otherFailures = find.other_failures.flatMap((other) =>
-    detailLines({ other: `a repeat had another failure: ${other.summary}`, "": other.report }),
-  );
-
-  return [
-    heading,
-    `  ${summary}`,
-    ...experimentLines(find).map((line) => `  ${line}`),
-    ...detailLines({ status, note, in: describeOrigin(origin), report, again, shrink, keep, also, beside }),
-    ...otherFailures,
-  ];
-}
-
-/** The site of a find. A confirmed one also has its numbered steps, and what its faults have hit and its nodes have logged each time. */
-export function experimentLines({ confirmed, steps, cause, site, log_lines: logLines }: Find): readonly string[] {
-  const ofSite = site === undefined ? [] : [`The bug lies ${site}.`];
-  if (!confirmed) return ofSite;
-
-  const hits = cause?.within.filter(isHit) ?? [];
-  return [
-    ...(steps.length === 0 ? ["It needs no fault."] : steps.map((step, index) => `${index + 1}. ${step}`)),
-    ...ofSite,
-    ...(hits.length === 0 ? [] : [`Each failure had: ${hits.join("; ")}.`]),
-    ...logLines.map((line) => `Each failure logged: ${line}`),
-  ];
-}
-
-/** The terminal lines of a group of suspects. */
-export function suspectLines(group: SuspectGroup): readonly string[] {
-  const { cause, runs, summary, note, origin, advice, report, logs, again, shrink } = group;
-  const heading = `suspect  ${group.class ?? cause} in ${describeRuns(runs)}`;
-  return [
-    heading,
-    `  ${summary}`,
-    ...detailLines({ note, in: describeOrigin(origin), advice, report, logs, again, shrink }),
-  ];
-}
-
-const maxNamedRuns = 5;
-
-/** Names the runs of a find that are not known to have its cause, because each of them deserves a look. */
-function describeFurtherRuns(runs: readonly number[], doubt: string): string | undefined {
-  if (runs.length === 0) return undefined;
-  const numbers = [...runs.slice(0, maxNamedRuns), ...(runs.length > maxNamedRuns ? ["…"] : [])].join(", ");
-  return `in ${runs.length === 1 ? "run" : "runs"} ${numbers}, ${doubt}`;
-}
-
-const describeRuns = (runs: readonly number[]): string => `${plural(runs.length, "run")}, first in run ${runs[0]}`;
-
-const detailLines = (details: Readonly<Record<string, string | undefined>>): readonly string[] =>
-  Object.entries(details).flatMap(([label, text]) => (text ? [`  ${label.padEnd(7)}${text}`] : []));

@@ -1,20 +1,16 @@
-// Adds up what the runs of a hunt on real nodes have reached, and says whether more time would help.
+// Adds up what the runs of a hunt on real nodes have reached.
 //
 // "No violation" is worth only as much as what the system was made to do. So the summary counts that in the user's
-// terms: trials, elections, catch-ups, starts and shutdowns, and the pairs of a workload and a family of faults:
-//
-//   reached  84 trials, 41 crash points
-//            212 elections (31 interrupted by a fault), 96 catch-ups (22), 40 by snapshot (11), …
-//   pairs    62 of 65 pairs of a workload and a family of faults; untried: clocks with set, mutex and watch
-//   more     more time would help: 3 pairs have not had their turn
+// terms: trials, elections, catch-ups, starts and shutdowns, and the pairs of a workload and a family of faults.
+// reach-text.ts puts these counts into words.
 import { groupBy } from "../../checker/index.js";
-import { formatDuration, plural } from "../../common/index.js";
 import { transitionKinds, type TransitionKind } from "../../history/index.js";
 import type { TriedKind, Reached, ReachedRequest } from "../../run/index.js";
 import { familiesOf, familyNames, type TransitionCount, type TransitionCounts } from "../../nemesis/index.js";
 import { isStarved } from "../batch/parallel.js";
 import { suspicionOf } from "../batch/run-summary.js";
-import { requestLines, requestsOf, unfinishedAmong } from "./request-reach.js";
+import { requestsOf } from "./request-reach.js";
+import type { SystemTraits } from "./system-traits.js";
 import type { DrawnRun, Tally } from "./tally.js";
 
 /** A workload and a family of faults, by their names. */
@@ -26,7 +22,7 @@ export interface Pair {
 export const keyOfPair = ({ workload, family }: Pair): string => `${workload} ${family}`;
 
 /** The field `reached` of a summary. */
-export interface HuntReach {
+export interface HuntReach extends SystemTraits {
   /** How many trials of each family had a fault that was seen to take effect. */
   readonly trials: Readonly<Record<string, number>>;
   readonly transitions: TransitionCounts;
@@ -117,6 +113,7 @@ export function reachOf(tally: Tally): HuntReach {
   const pointsAfterTwoThirds = pointsOverTime.at(-1 - pointsOverTime.length / 3) ?? 0;
 
   return {
+    ...tally.traits,
     trials: Object.fromEntries([...trialsByFamily].map(([family, { length }]) => [family, length])),
     transitions: sumTransitions(reached),
     crash_points: crashPoints,
@@ -201,139 +198,4 @@ export function whyReachIsTooSmall(reach: HuntReach | null): string | null {
   const { possible_pairs: possible, untried_pairs: untried, untried_named_families: named } = reach;
   if (possible > 0 && untried.length === possible) return "no run has judged a workload under the faults of a trial";
   return named.length === 0 ? null : `no run has judged a workload under ${named.join(" or ")}, which --nemesis names`;
-}
-
-const trialCountOf = ({ trials }: HuntReach): number => Object.values(trials).reduce((sum, count) => sum + count, 0);
-const triedCountOf = (reach: HuntReach): number => reach.possible_pairs - reach.untried_pairs.length;
-
-/** The part of the progress line that says how far the runs that have ended have come. */
-export function reachSoFar(reach: HuntReach): string {
-  const { election, "catch-up": catchUp } = reach.transitions;
-  const transitions = [plural(election.seen, "election"), plural(catchUp.seen, "catch-up")];
-  if (reach.possible_pairs === 0) return transitions.join(", ");
-  return [
-    plural(trialCountOf(reach), "trial"),
-    ...transitions,
-    `${triedCountOf(reach)}/${reach.possible_pairs} pairs`,
-  ].join(", ");
-}
-
-export const transitionTitles: Readonly<Record<TransitionKind, string>> = {
-  election: "elections",
-  "catch-up": "catch-ups",
-  "snapshot-transfer": "catch-ups by snapshot",
-  start: "starts",
-  shutdown: "shutdowns",
-};
-
-/** The lines of a summary that say what the hunt has reached, and whether more time would help. */
-export function reachLines(reach: HuntReach): readonly string[] {
-  const totals = [plural(trialCountOf(reach), "trial"), `faults at ${plural(reach.crash_points, "crash point")}`];
-  if (reach.longest_outage_ms !== undefined)
-    totals.push(`outages of the outside service of up to ${formatDuration(reach.longest_outage_ms)}`);
-
-  const transitions = transitionKinds.map((kind) => {
-    const { seen, interrupted } = reach.transitions[kind];
-    const counts = seen === 0 ? "none seen" : `${seen}, and a fault interrupted ${interrupted}`;
-    return `  ${transitionTitles[kind].padEnd(22)} ${counts}`;
-  });
-  const hasSeenElection = reach.transitions.election.seen > 0;
-  const blindSpot = hasSeenElection
-    ? []
-    : ["  Minos sees elections only if the nodes, or the client's `status`, name a leader."];
-  const moreTime = adviceOnTime(reach).map((advice) => `time     ${advice}`);
-  return [
-    `reached  ${totals.join(", ")}`,
-    ...transitions,
-    ...blindSpot,
-    ...requestLines(reach.requests ?? []),
-    ...modelLines(reach),
-    ...pairLines(reach),
-    ...moreTime,
-  ];
-}
-
-function modelLines({ modelled_operations: operations = [] }: HuntReach): readonly string[] {
-  const byModel = [...groupBy(operations, (operation) => operation.split(".")[0])];
-  const counts = byModel.map(([model, { length }]) => `${plural(length, "operation")} of ${model}`);
-  return counts.length === 0 ? [] : [`models   judged the answers to ${counts.join(", ")}`];
-}
-
-export const ineffectiveLines = ({ ineffective_kinds: kinds }: HuntReach): readonly string[] =>
-  kinds.map(
-    ({ kind, faults, why }) =>
-      `missed   the fault ${kind} never took effect, in ${plural(faults, "try", "tries")}: ${why}`,
-  );
-
-/** Says in one clause how much the hunt has tried, and what it has left out. */
-export function describeExtent(reach: HuntReach): string {
-  const { possible_families: possible, untried_families: untried, ineffective_kinds: ineffective } = reach;
-  const gaps = [];
-  if (untried.length > 0) gaps.push(`${untried.length} of ${plural(possible, "family", "families")} of faults untried`);
-  if (reach.untried_pairs.length > 0)
-    gaps.push(`${reach.untried_pairs.length} of ${plural(reach.possible_pairs, "pair")} untried`);
-  if (ineffective.length > 0) gaps.push(`no effect of ${ineffective.map(({ kind }) => kind).join(", ")}`);
-
-  const trials = plural(trialCountOf(reach), "trial");
-  if (gaps.length > 0) return `only ${trials}, with ${gaps.join(", ")}`;
-  if (possible === 0) return trials;
-  return `${trials}, with ${reach.has_chosen_faults === true ? "only the faults of --nemesis" : "every family of faults"}`;
-}
-
-/** After this many attempts, a pair is not expected to work in a later run either. */
-const maxAttempts = 2;
-
-function pairLines(reach: HuntReach): readonly string[] {
-  const { possible_pairs: possible, untried_pairs: untried, all_pairs_after_ms: allAfterMs } = reach;
-  if (possible === 0) return [];
-
-  const subject = "of a workload and a family of faults were tried";
-  if (allAfterMs !== null) return [`pairs    all ${possible} ${subject}, after ${formatDuration(allAfterMs)}`];
-
-  const waiting = untried.filter(({ attempts }) => attempts < maxAttempts);
-  const failed = untried.filter(({ attempts }) => attempts >= maxAttempts);
-  const why = "the faults showed no effect, or the workload got no verdict";
-  return [
-    `pairs    ${triedCountOf(reach)} of ${possible} ${subject}`,
-    ...describePairs(waiting).map((pairs) => `  untried  ${pairs}`),
-    ...describePairs(failed).map((pairs) => `  in vain  ${pairs}: ${why}`),
-  ];
-}
-
-/** Describes pairs in few lines, as in `churn, clocks with set, watch`. Families with the same workloads share one. */
-function describePairs(pairs: readonly Pair[]): readonly string[] {
-  const byFamily = [...groupBy(pairs, ({ family }) => family)];
-  const byWorkloads = groupBy(byFamily, ([, ofFamily]) => ofFamily.map(({ workload }) => workload).join(", "));
-  return [...byWorkloads].map(
-    ([workloads, families]) => `${families.map(([family]) => family).join(", ")} with ${workloads}`,
-  );
-}
-
-/** A clause that says whether more time would help. The list is empty if the faults are no trials. */
-export function adviceOnTime(reach: HuntReach): readonly string[] {
-  const { untried_pairs: untried, late_crash_points: latePoints, possible_pairs: possible } = reach;
-  const waitingCount = untried.filter(({ attempts }) => attempts < maxAttempts).length;
-  const unfinishedCount = unfinishedAmong(reach.requests ?? []).length;
-  const reasons = [
-    ...(waitingCount > 0 ? [`it has ${plural(waitingCount, "pair")} left to try`] : []),
-    ...(unfinishedCount > 0 ? [`it has not hit ${plural(unfinishedCount, "kind")} of requests in every way`] : []),
-    ...(latePoints > 0 ? [`the last third of its time still reached ${plural(latePoints, "new crash point")}`] : []),
-  ];
-
-  if (reasons.length > 0) return [`more time would help this hunt: ${reasons.join(", and ")}`];
-  return possible === 0 ? [] : ["more time would only repeat these pairs, with other timings"];
-}
-
-/**
- * The lines about the runs whose cluster did not start, although no node died. Such a run tests nothing, and does not fail
- * a hunt by itself.
- */
-export function failedBootLines({ failed_boots: failedBoots }: HuntReach): readonly string[] {
-  return failedBoots.flatMap(({ nodes, runs, summary }) => {
-    const size = nodes === null ? "" : ` of ${plural(nodes, "node")}`;
-    return [
-      `no boot  a cluster${size} did not start in ${plural(runs.length, "run")}, first in run ${runs[0]}`,
-      `  ${summary}`,
-    ];
-  });
 }

@@ -3,6 +3,7 @@ import { expect, test } from "vitest";
 import { countTransitions } from "../../nemesis/index.js";
 import type { Reached, ReachedRequest } from "../../run/index.js";
 import { requestLines, requestsOf } from "./request-reach.js";
+import { plainLine } from "./summary-line.js";
 
 const commit: ReachedRequest = {
   link: "api>db",
@@ -23,9 +24,11 @@ const runWith = (request: ReachedRequest, judged = true): Reached => ({
 test("the hits of several runs add up, and a kind without any is listed", () => {
   const rollback = { ...commit, kind: "ROLLBACK", hit: [], retry_hits: 0 };
 
-  expect(requestLines(requestsOf([runWith(commit), runWith(killedAtCommit), runWith(rollback)]))).toEqual([
+  expect(
+    requestLines(requestsOf([runWith(commit), runWith(killedAtCommit), runWith(rollback)])).map(plainLine),
+  ).toEqual([
     "requests 1 of 2 kinds of requests between services were hit in every way, and 2 breaks hit a retry",
-    "  never hit   api>db: ROLLBACK",
+    "         never hit: api>db: ROLLBACK",
   ]);
 });
 
@@ -36,7 +39,7 @@ test("a hit in a run without a verdict does not count", () => {
 test("an encrypted link is named, and never counts as fully hit", () => {
   const lines = requestLines([{ ...commit, kind: "encrypted request 1", unreadable: "encrypted", not_hit: [] }]);
 
-  expect(lines).toEqual([
+  expect(lines.map(plainLine)).toEqual([
     "requests Minos could read no request between services",
     expect.stringContaining("api>db is encrypted"),
   ]);

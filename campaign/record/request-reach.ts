@@ -1,16 +1,16 @@
 // Adds up which kinds of requests the services of an application have sent during a hunt, and which of them were hit:
 //
 //   requests 11 of 13 kinds of requests between services were hit in every way
-//     never hit  worker>db: UPDATE jobs SET failed = ? WHERE id = ?
-//     partly hit api>db: ROLLBACK (not by caller-killed)
+//            never hit: worker>db: UPDATE jobs SET failed = ? WHERE id = ?
+//            partly hit: api>db: ROLLBACK (not by caller-killed)
 import { groupBy } from "../../checker/index.js";
 import { plural } from "../../common/index.js";
 import { itemAt } from "../../history/index.js";
 import type { Reached, ReachedRequest } from "../../run/index.js";
+import { prose, type SummaryLine } from "./summary-line.js";
 
-/** The terminal lists this many kinds. The file summary.json has all. */
-const maxListed = 12;
-const maxShownLength = 100;
+/** The page lists this many kinds. The file summary.json has all. */
+const maxListed = 50;
 
 /** Joins the kinds of several runs. A hit counts only if its run came to a verdict. */
 export function requestsOf(runs: readonly Reached[]): readonly ReachedRequest[] {
@@ -38,7 +38,7 @@ export const unfinishedAmong = (requests: readonly ReachedRequest[]): readonly R
   requests.filter(({ unreadable, not_hit: missed }) => unreadable === undefined && missed.length > 0);
 
 /** The lines of a summary. There are none if no service has called another. */
-export function requestLines(requests: readonly ReachedRequest[]): readonly string[] {
+export function requestLines(requests: readonly ReachedRequest[]): readonly SummaryLine[] {
   if (requests.length === 0) return [];
 
   const namedCount = requests.filter(({ unreadable }) => unreadable === undefined).length;
@@ -53,14 +53,13 @@ export function requestLines(requests: readonly ReachedRequest[]): readonly stri
   const rest =
     unfinished.length > maxListed ? [`and ${unfinished.length - maxListed} more, which summary.json lists`] : [];
   const details = [...unfinished.slice(0, maxListed).map(describeUnfinished), ...rest, ...unreadableLinks(requests)];
-  return [`requests ${total}`, ...details.map((line) => `  ${line}`)];
+  return prose("requests", total, ...details);
 }
 
 function describeUnfinished({ link, kind, hit, not_hit: missed }: ReachedRequest): string {
-  const shown = kind.length > maxShownLength ? `${kind.slice(0, maxShownLength)}…` : kind;
   return hit.length === 0
-    ? `never hit   ${link}: ${shown}`
-    : `partly hit  ${link}: ${shown} (not by ${missed.join(", ")})`;
+    ? `never hit: ${link}: ${kind}`
+    : `partly hit: ${link}: ${kind} (not by ${missed.join(", ")})`;
 }
 
 function unreadableLinks(requests: readonly ReachedRequest[]): readonly string[] {

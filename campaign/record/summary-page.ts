@@ -1,38 +1,53 @@
 // Turns the summary of a campaign or a hunt into its HTML page. `reports/` draws the page; this file prepares its data.
 import { existsSync } from "node:fs";
 import { relative, resolve } from "node:path";
-import { adviceOf, ownerOf, strengthOf } from "../../checker/index.js";
-import { transitionKinds } from "../../history/index.js";
+import { adviceOf, groupBy, ownerOf, strengthOf } from "../../checker/index.js";
 import { campaignPage, type CampaignPageRun, type Growth, type PairCell } from "../../reports/index.js";
 import { asTyped } from "../../run/index.js";
 import { exitLabels } from "../batch/run-summary.js";
 import { conclusionOfSelfTest } from "../self-test.js";
 import { findCardsOf } from "./find-cards.js";
 import { blamesOf } from "./origin.js";
-import { adviceOnTime, transitionTitles, type HuntReach } from "./reach.js";
-import { describeMissingShards } from "./shards.js";
-import { confidenceLines, describeGrowth, describeSummary, headingOf } from "./summary-text.js";
+import type { HuntReach } from "./reach.js";
+import { adviceOnTime, transitionKindsOf, transitionTitles } from "./reach-text.js";
+import { nextLines, type SummaryContext } from "./short-summary.js";
+import {
+  coveredLines,
+  describeEffort,
+  describeGrowth,
+  describeSummary,
+  headingOf,
+  reasonLines,
+  uncoveredLines,
+} from "./summary-text.js";
 import type { Summary, SummaryRow } from "./summary.js";
+import { titleOfFamily } from "./system-traits.js";
 import type { HuntFigures } from "./tally.js";
 
+interface PageContext extends Pick<SummaryContext, "resume" | "shrunk" | "remarks"> {
+  readonly live?: boolean;
+}
+
 /** The page, with links that lead from `directory` to the reports. A `live` page reloads itself. */
-export function summaryPage(summary: Summary, directory: string, live = false): string {
-  const { stopped, canary, hunt, combinations } = summary;
+export function summaryPage(summary: Summary, directory: string, context: PageContext = {}): string {
+  const { live = false, resume, shrunk, remarks = [] } = context;
+  const { canary, hunt, combinations } = summary;
   // A hunt and a large campaign list only some runs, so their page also gets the total.
   const listsAll = hunt === null && combinations === null;
-  const sentences = [
-    `${describeSummary(summary)}.`,
-    describeMissingShards(summary.missing_shards),
-    summary.damaged.length === 0 ? "" : `Damaged records: ${summary.damaged.length}.`,
-    stopped === null ? "" : `It was stopped: ${stopped}.`,
-  ];
+
+  const cards = findCardsOf(summary, (report) => linkTo(report, directory));
+  // Each card has its own command, but only the hunt that has shrunk a simulated run knows the file of its replay.
+  const next = cards.length > 0 && shrunk === undefined ? [] : nextLines(summary, { resume, shrunk });
 
   return campaignPage({
     name: summary.name,
     valid: summary.valid,
     heading: headingOf(summary),
-    headline: sentences.filter(Boolean).join(" "),
-    finds: findCardsOf(summary, (report) => linkTo(report, directory)),
+    headline: `${describeSummary(summary)}. Tried: ${describeEffort(summary)}.`,
+    finds: cards,
+    reasons: live
+      ? []
+      : [...reasonLines(summary), ...remarks, ...next.map((line) => ({ ...line, text: asTyped(line.text) }))],
     ...(hunt !== null && { reach: reachOfPage(summary, hunt, directory) }),
     runs: summary.results.map((row) => pageRun(row, directory)),
     ...(listsAll ? {} : { allRuns: summary.runs }),
@@ -40,7 +55,8 @@ export function summaryPage(summary: Summary, directory: string, live = false): 
       ...gridPositionOf(combination),
       counts: combination.counts,
     })),
-    lines: confidenceLines(summary, "page"),
+    lines: coveredLines(summary),
+    gaps: uncoveredLines(summary),
     selfTest: conclusionOfSelfTest(canary)?.table ?? null,
     live,
   });
@@ -82,7 +98,7 @@ function reachOfPage(summary: Summary, hunt: HuntFigures, directory: string) {
   const growths: readonly Growth[] = [
     { name: "pairs of workload and faults", points: pointsOf("pairs"), possible: reached.possible_pairs },
     { name: "trials", points: pointsOf("trials") },
-    ...transitionKinds.map((kind) => {
+    ...transitionKindsOf(reached).map((kind) => {
       const { interrupted } = reached.transitions[kind];
       return { name: `${transitionTitles[kind]}, ${interrupted} hit by a fault`, points: pointsOf(kind) };
     }),
@@ -91,16 +107,22 @@ function reachOfPage(summary: Summary, hunt: HuntFigures, directory: string) {
   return { growths, notes, pairs: pairCellsOf(reached, summary.results, directory) };
 }
 
+/** The cells of the grid of workloads and faults. Families with the same title share their cells. */
 function pairCellsOf(reached: HuntReach, rows: readonly SummaryRow[], directory: string): readonly PairCell[] {
   const blames = blamesOf(rows);
   const untried = reached.untried_pairs.map((pair) => ({ ...pair, trials: 0 }));
+  const byTitle = groupBy([...reached.tried_pairs, ...untried], ({ family }) => titleOfFamily(reached, family));
 
-  return [...reached.tried_pairs, ...untried].map(({ workload, family, trials }) => {
-    const fitting = blames.filter((blame) => blame.family === family && blame.workloads.includes(workload));
-    const found = fitting.find(({ isBlamed }) => isBlamed) ?? fitting[0];
-    const failure = found === undefined ? null : { isBlamed: found.isBlamed, link: linkTo(found.report, directory) };
-    return { workload, family, trials, failure };
-  });
+  return [...byTitle].flatMap(([title, ofFamily]) =>
+    [...groupBy(ofFamily, ({ workload }) => workload)].map(([workload, pairs]) => {
+      const fitting = blames.filter(
+        (blame) => titleOfFamily(reached, blame.family) === title && blame.workloads.includes(workload),
+      );
+      const found = fitting.find(({ isBlamed }) => isBlamed) ?? fitting[0];
+      const failure = found === undefined ? null : { isBlamed: found.isBlamed, link: linkTo(found.report, directory) };
+      return { workload, family: title, trials: pairs.reduce((sum, { trials }) => sum + trials, 0), failure };
+    }),
+  );
 }
 
 /** Who must act on a run that has ended without a verdict, and what they can do. */

@@ -1,13 +1,17 @@
-// The sentences of a summary, for the terminal and the page. Besides the counts, they say how much a result without
-// violations is worth: what the runs have covered, and whether more of them would still reach anything new.
+// The sentences of a summary, in three parts. The reasons decide the exit code, apart from the finds, so every medium
+// shows them. The other two parts say how much a result without violations is worth: what the runs have covered, and what
+// they have not. Those are too long for the terminal (short-summary.ts), and stand on the page.
 import { adviceLines } from "../../checker/index.js";
-import { plural } from "../../common/index.js";
+import { formatDuration, plural } from "../../common/index.js";
 import { kindOfRun } from "../batch/account.js";
 import { coverageLines } from "./coverage.js";
+import { findLines, newFindsAmong, suspectLines } from "./find-text.js";
 import { findAtSpeedLines } from "./finds-at-speed.js";
-import { findLines, suspectLines } from "./finds.js";
-import { describeExtent, failedBootLines, ineffectiveLines, reachLines, whyReachIsTooSmall } from "./reach.js";
-import { requestLines } from "./request-reach.js";
+import { whyReachIsTooSmall } from "./reach.js";
+import { describeGaps, failedBootLines, reachLines, trialCountOf, unreachedLines } from "./reach-text.js";
+import { timeIsUp } from "./session.js";
+import { describeMissingShards } from "./shards.js";
+import { plainLine, prose, type SummaryLine } from "./summary-line.js";
 import { isMostlyInconclusive, type Summary } from "./summary.js";
 import type { HuntFigures } from "./tally.js";
 
@@ -45,13 +49,12 @@ export function describeSummary(summary: Summary): string {
 const maxDamaged = 10;
 
 /** Names the records (the files in which results are logged) that could not be read, and says what to do. */
-function damageLines({ damaged, kind }: Summary): readonly string[] {
+function damageLines({ damaged, kind }: Summary): readonly SummaryLine[] {
   if (damaged.length === 0) return [];
-  return [
-    ...damaged.slice(0, maxDamaged).map((message) => `damaged  ${message}`),
-    ...(damaged.length > maxDamaged ? [`damaged  and ${plural(damaged.length - maxDamaged, "more record")}`] : []),
-    `  A violation may be lost there. Restore the record, or delete what is damaged and use minos ${kind} --resume.`,
-  ];
+
+  const rest = damaged.length > maxDamaged ? `and ${plural(damaged.length - maxDamaged, "more record")}` : undefined;
+  const advice = `Restore the record, or delete what is damaged and use \`minos ${kind} --resume\`.`;
+  return prose("damaged", ...damaged.slice(0, maxDamaged), rest, `A violation may be lost there. ${advice}`);
 }
 
 const formatCount = (number: number): string => Math.round(number).toLocaleString("en-US");
@@ -80,8 +83,6 @@ export function figuresLine(figures: HuntFigures): string {
   return parts.join("  ");
 }
 
-const barCharacters = "▁▂▃▄▅▆▇█";
-
 /** With fewer runs, the times at which the states came say nothing. */
 const minRunsForGrowth = 3;
 
@@ -104,15 +105,6 @@ export function describeGrowth(
     : `The last third of the time has added ${formatCount(inLastThird)} states, so more time would add few.`;
 }
 
-/** Plots how the number of distinct states has grown. */
-function growthLines(figures: HuntFigures, runs: number): readonly string[] {
-  const total = figures.states_over_time.at(-1) ?? 0;
-  if (total === 0) return [];
-
-  const barOf = (count: number) => barCharacters.charAt(Math.floor((count / total) * (barCharacters.length - 1)));
-  return [`  states over time ${figures.states_over_time.map(barOf).join("")}`, `  ${describeGrowth(figures, runs)}`];
-}
-
 /** The sizes of a run that a simulated hunt shows: the field, its title, and the number by which its value is divided. */
 const sizeRows = [
   ["operations", "operations", 1],
@@ -122,128 +114,150 @@ const sizeRows = [
   ["simulated_ms", "simulated seconds", 1000],
 ] as const;
 
-/**
- * The lines that say what the runs have found and covered, and so how much it means if they found no violation. The page
- * shows the finds and the growth in its own way, and gets the lines without those.
- */
-export function confidenceLines(summary: Summary, medium: "terminal" | "page" = "terminal"): readonly string[] {
-  const { hunt, reached } = summary;
-  const isForPage = medium === "page";
-  const covered = findingLines(summary, isForPage ? [] : groupLines(summary));
-  if (hunt === null) return covered;
+/** Says in one line how much was tried. An exit code of 0 is worth no more than this. */
+export function describeEffort({ runs, elapsed_ms: elapsedMs, hunt, reached, pairs }: Summary): string {
+  const ofRuns = plural(runs, "run");
+  const time = formatDuration(elapsedMs < 1000 ? elapsedMs : Math.round(elapsedMs / 1000) * 1000);
 
-  const totalsLine = (totals: string): string =>
-    isForPage
-      ? `in all   ${totals.replaceAll("  ", ", ")}. The first run had the seed ${hunt.first_seed}.`
-      : `from seed ${hunt.first_seed}: ${totals}`;
-  const warnings = hunt.warnings.map((warning) => `warning  ${warning}`);
   if (reached !== null) {
-    const totals = [
-      ...inconclusivePart(hunt),
-      `${formatCount(hunt.operations)} operations`,
-      `${formatCount(hunt.faults)} ${hunt.faults === 1 ? "fault" : "faults"}`,
-    ];
-    const reach = isForPage ? requestLines(reached.requests ?? []) : reachLines(reached);
-    return [totalsLine(totals.join(", ")), ...reach, ...ineffectiveLines(reached), ...covered, ...warnings];
+    const amount = `${ofRuns}, ${plural(trialCountOf(reached), "trial")} in ${time}`;
+    return [amount, describeGaps(reached)].filter(Boolean).join("; ");
   }
+  if (hunt !== null) {
+    const amount = `${plural(runs, "simulated run")} with ${plural(hunt.faults, "fault")} in ${time}`;
+    return [amount, ...inconclusivePart(hunt)].join("; ");
+  }
+  const combinations = `; ${pairs.seen} of ${pairs.possible} combinations of a fault and an operation`;
+  return `${ofRuns} in ${time}${pairs.possible === 0 ? "" : combinations}`;
+}
 
-  const { per_run: perRun } = hunt;
-  if (perRun === null) return covered;
-  const sizeLines = sizeRows.map(([name, title, unit]) => {
-    const percentiles = Object.values(perRun[name]).map((size) => formatCount(size / unit));
-    return `  ${title}: ${percentiles.join(" / ")}`;
-  });
-  const hasViolation = (summary.counts.violation ?? 0) > 0;
+/** The valid runs that were large enough to have shown a bug. */
+const cleanRunsOf = ({ counts, hunt }: Summary): number => (counts.valid ?? 0) - (hunt?.void ?? 0);
 
+const hasNewViolation = ({ counts, accepted }: Summary): boolean => (counts.violation ?? 0) > accepted;
+
+/** What decides the exit code apart from the finds and the suspects: known bugs, errors, damage, and too few results. */
+export function reasonLines(summary: Summary): readonly SummaryLine[] {
+  const { stopped, reached } = summary;
   return [
-    totalsLine(figuresLine(hunt)),
-    ...(isForPage ? [] : growthLines(hunt, summary.runs)),
-    // The sizes of the runs say how much a clean result is worth. Beside a violation, they would only distract.
-    ...(hasViolation ? [] : ["  in a run, min / p10 / median / p90 / max", ...sizeLines]),
-    ...covered,
-    ...warnings,
+    ...(stopped === null || stopped === timeIsUp ? [] : prose("stopped", stopped)),
+    ...prose("shards", describeMissingShards(summary.missing_shards)),
+    ...summary.known_bugs.flatMap(({ bug, runs }) => prose("known", `${plural(runs, "run")}: ${bug}`)),
+    ...suspicionLines(summary),
+    ...unjudgedLines(summary),
+    ...summary.finds_at_speed.filter((find) => !find.is_settled).flatMap(findAtSpeedLines),
+    ...(reached === null ? [] : failedBootLines(reached)),
+    ...damageLines(summary),
+    ...(hasNewViolation(summary) ? [] : tooLittleLines(summary)),
   ];
 }
 
-/** The last line of a hunt on real nodes that has found nothing new. An exit code of 0 is worth no more than it says. */
-export function conclusionLines({ reached, valid }: Summary): readonly string[] {
-  if (reached === null || valid === false) return [];
-  return [`result   ${valid === true ? "no new violation" : "unknown"} after ${describeExtent(reached)}`];
-}
+function suspicionLines(summary: Summary): readonly SummaryLine[] {
+  if (summary.suspects.runs === 0) return [];
 
-/** The advice for the most valuable things that no valid run has tested, and where to find the others. */
-function untestedLines({ not_tested: entries }: Summary): readonly string[] {
-  if (entries.length === 0) return [];
-  const advice = adviceLines(entries);
-  const pointer = `${advice.length === 0 ? "" : "The options are for a single run. "}summary.json has the whole list.`;
-  return [...advice, pointer].map((text, index) => `${index === 0 ? "untested" : "        "} ${text}`);
+  const doubt = `the system may have a bug in ${plural(summary.suspects.runs, "run")}`;
+  const advice = "Fix it, or accept it with `causes` in a list of known bugs (docs/campaigns.md#known-bugs).";
+  // If another run has a violation, the whole batch has certainly failed. This line then must not begin with `unknown`,
+  // because a reader would take that for the result of the batch.
+  return hasNewViolation(summary)
+    ? prose("besides", `${doubt} without a violation`, advice)
+    : prose("unknown", `${doubt}, so this ${summary.kind} does not pass`, advice);
 }
 
 /** Says why a hunt with few unknown runs does not pass. A campaign needs no such line, because it tolerates none. */
-function unjudgedLines({ unjudged, valid, hunt, results, stopped }: Summary): readonly string[] {
+function unjudgedLines({ unjudged, valid, hunt, results, stopped }: Summary): readonly SummaryLine[] {
   if (unjudged === 0 || valid !== "unknown" || hunt === null || stopped === "interrupted") return [];
 
   const first = results.find((row) => row.exit_code !== 0 && kindOfRun(row) === "unjudged");
+  return prose(
+    "unknown",
+    `${plural(unjudged, "run")} could not be judged and may hide a violation, so this hunt does not pass`,
+    first && `run ${first.run}: ${first.summary?.split("\n")[0]}`,
+  );
+}
+
+/** Says so if too few runs could have shown a bug, or if the hunt has not looked where it should. */
+function tooLittleLines(summary: Summary): readonly SummaryLine[] {
+  const { kind, hunt, reached, runs, starved } = summary;
+  const clean = cleanRunsOf(summary);
+  const hasKnownBugs = knownRunsOf(summary) > 0;
+
+  if ((hunt !== null || hasKnownBugs) && isMostlyInconclusive(clean, runs)) {
+    const orKnown = hasKnownBugs ? ", or end in a known bug (fix it, or leave out its faults with --nemesis)" : "";
+    const ofMachine =
+      `The machine was too busy for ${starved} of them. Stop other programs, make one run at a time with --parallel 1, ` +
+      "or lighten the load with fewer workloads, a lower --rate or a longer --operation-timeout.";
+    return prose(
+      "unknown",
+      `${runs - clean} of ${runs} runs are unknown or inconclusive${orKnown}, so this ${kind} proves too little`,
+      starved > 0 ? ofMachine : undefined,
+    );
+  }
+
+  const why = whyReachIsTooSmall(reached);
+  return why === null ? [] : prose("unknown", `${why}, so this hunt proves too little`);
+}
+
+/** The checkers' warnings that at least half of a hunt's runs had. */
+export const warningLines = ({ hunt }: Summary): readonly SummaryLine[] =>
+  (hunt?.warnings ?? []).flatMap((warning) => prose("warning", warning));
+
+/** What the runs have covered, and how rare a violation must be to have escaped them. */
+export function coveredLines(summary: Summary): readonly SummaryLine[] {
+  const { reached, pairs, damaged, suspects, counts, finds_at_speed: atSpeed } = summary;
+  const hasOpenFind = atSpeed.some((find) => !find.is_settled);
+  // A damaged record may have held a violation, and a suspect may have met one. The valid runs then give no bound.
+  const givesBound = damaged.length === 0 && suspects.runs + suspects.accepted + summary.unjudged === 0 && !hasOpenFind;
+
   return [
-    `unknown  ${plural(unjudged, "run")} could not be judged and may hide a violation, so this hunt does not pass`,
-    ...(first === undefined ? [] : [`  run ${first.run}: ${first.summary?.split("\n")[0]}`]),
+    ...totalLines(summary),
+    ...(reached === null ? [] : reachLines(reached)),
+    ...atSpeed.filter((find) => find.is_settled).flatMap(findAtSpeedLines),
+    ...coverageLines(pairs, givesBound ? cleanRunsOf(summary) : 0, counts.violation ?? 0),
+    ...warningLines(summary),
   ];
 }
 
-/** The finds, and the suspects by their cause. */
-const groupLines = ({ finds, suspects }: Summary): readonly string[] => [
-  ...(finds ?? []).flatMap(findLines),
-  ...suspects.groups.flatMap(suspectLines),
-];
+/** How large a hunt was in all, and how large each run of a simulated one was. */
+function totalLines({ hunt, reached }: Summary): readonly SummaryLine[] {
+  if (hunt === null) return [];
 
-/** The lines that campaigns and hunts share: known bugs, `groups`, what is untested, coverage, and damage. */
-function findingLines(summary: Summary, groups: readonly string[]): readonly string[] {
-  const { hunt, reached, pairs, runs, damaged, accepted, suspects } = summary;
-  const { valid = 0, violation = 0 } = summary.counts;
-  // The valid runs that were large enough to have shown a bug.
-  const clean = valid - (hunt?.void ?? 0);
-
-  const lines = summary.known_bugs.map(({ bug, runs: count }) => `known    ${plural(count, "run")}: ${bug}`);
-  lines.push(...groups);
-  if (suspects.runs > 0) {
-    // If another run has a violation, the whole batch has certainly failed. This line then must not begin with `unknown`,
-    // because a reader would take that for the result of the batch.
-    const doubt = `the system may have a bug in ${plural(suspects.runs, "run")}`;
-    lines.push(
-      violation > accepted
-        ? `besides  ${doubt} without a violation`
-        : `unknown  ${doubt}, so this ${summary.kind} does not pass`,
-      "  Fix it, or accept it with `causes` in a list of known bugs (docs/campaigns.md#known-bugs).",
-    );
+  const inAll = (totals: string) => prose("in all", `${totals}. The first run had the seed ${hunt.first_seed}.`);
+  if (reached !== null) {
+    const amounts = [`${formatCount(hunt.operations)} operations`, plural(hunt.faults, "fault")];
+    return inAll([...inconclusivePart(hunt), ...amounts].join(", "));
   }
 
-  lines.push(
-    ...unjudgedLines(summary),
-    ...summary.finds_at_speed.flatMap(findAtSpeedLines),
-    ...(reached === null ? [] : failedBootLines(reached)),
-  );
-
-  if (violation <= accepted) lines.push(...untestedLines(summary));
-  const hasOpenFind = summary.finds_at_speed.some((find) => !find.is_settled);
-  // A damaged record may have held a violation, and a suspect may have met one. The valid runs then give no bound.
-  const givesBound = damaged.length === 0 && suspects.runs + suspects.accepted + summary.unjudged === 0 && !hasOpenFind;
-  lines.push(...coverageLines(pairs, givesBound ? clean : 0, violation), ...damageLines(summary));
-
-  const hasNoNewViolation = violation === accepted;
-  const hasKnownBugs = knownRunsOf(summary) > 0;
-  const whyTooSmall = whyReachIsTooSmall(reached);
-  if (hasNoNewViolation && (hunt !== null || hasKnownBugs) && isMostlyInconclusive(clean, runs)) {
-    const orKnown = hasKnownBugs ? ", or end in a known bug (fix it, or leave out its faults with --nemesis)" : "";
-    lines.push(
-      `unknown  ${runs - clean} of ${runs} runs are unknown or inconclusive${orKnown}, so this ${summary.kind} proves too little`,
-    );
-    if (summary.starved > 0)
-      lines.push(
-        `  The machine was too busy for ${summary.starved} of them. Stop other programs, make one run at a time with --parallel 1,`,
-        "  or lighten the load with fewer workloads, a lower --rate or a longer --operation-timeout.",
-      );
-  } else if (hasNoNewViolation && whyTooSmall !== null) {
-    lines.push(`unknown  ${whyTooSmall}, so this hunt proves too little`);
-  }
-  return lines;
+  const { per_run: perRun } = hunt;
+  if (perRun === null) return [];
+  const sizes = sizeRows.map(([name, title, unit]) => {
+    const percentiles = Object.values(perRun[name]).map((size) => formatCount(size / unit));
+    return `${title}: ${percentiles.join(" / ")}`;
+  });
+  return [
+    ...inAll(figuresLine(hunt).replaceAll("  ", ", ")),
+    ...prose("in a run", "min / p10 / median / p90 / max", ...sizes),
+  ];
 }
+
+/** What the runs have left out, with the advice for the most valuable things that no valid run has tested. */
+export function uncoveredLines(summary: Summary): readonly SummaryLine[] {
+  const { reached, not_tested: entries } = summary;
+  const ofReach = reached === null ? [] : unreachedLines(reached);
+  if (entries.length === 0 || hasNewViolation(summary)) return ofReach;
+
+  const advice = adviceLines(entries);
+  const pointer = `${advice.length === 0 ? "" : "The options are for a single run. "}summary.json has the whole list.`;
+  return [...ofReach, ...prose("untested", ...advice, pointer)];
+}
+
+/** All that a summary says beyond its counts and its single runs, for the tools of CI, which may not keep the page. */
+export const confidenceLines = (summary: Summary): readonly string[] =>
+  [
+    ...newFindsAmong(summary.finds).flatMap(findLines),
+    ...summary.suspects.groups.flatMap(suspectLines),
+    ...reasonLines(summary),
+    ...(summary.reached === null ? [] : prose("tried", describeEffort(summary))),
+    ...coveredLines(summary),
+    ...uncoveredLines(summary),
+  ].map(plainLine);

@@ -9,6 +9,8 @@ import { campaignWork, huntWork, newRecord, newResultsFolder, reopened, resultOf
 import { runsOf, type Header } from "./header.js";
 import { maxListed } from "./large-campaign.js";
 import type { Shard } from "./shards.js";
+import { shortSummary } from "./short-summary.js";
+import { plainLine } from "./summary-line.js";
 import { summaryPage } from "./summary-page.js";
 import { confidenceLines, describeSummary, headingOf } from "./summary-text.js";
 import { summarise, summaryOfFolders } from "./summary.js";
@@ -65,15 +67,22 @@ test("a hunt groups its suspects by cause, says how to repeat them, and gives no
     null,
   );
   expect(describeSummary(summary)).toBe("8 runs: 4 valid, 3 suspect, 1 unknown (1 starved)");
-  expect(confidenceLines(summary).filter((line) => !line.startsWith("  advice"))).toEqual([
+  expect(
+    shortSummary(summary)
+      .flat()
+      .filter(({ label }) => label !== "advice")
+      .map(plainLine),
+  ).toEqual([
     "suspect  not-settled in 2 runs, first in run 2",
-    "  why",
-    "  again  minos hunt --seed 11 --runs 1 --set bug=M31",
-    "suspect  fault-not-ended in 1 run, first in run 3",
-    "  why",
-    "  again  minos hunt --seed 12 --runs 1 --set bug=M31",
+    "story    why",
+    "suspect  fault-not-ended in run 3",
+    "story    why",
+    "result   unknown after 8 runs: 4 valid, 3 suspect, 1 unknown (1 starved)",
     "unknown  the system may have a bug in 3 runs, so this hunt does not pass",
-    "  Fix it, or accept it with `causes` in a list of known bugs (docs/campaigns.md#known-bugs).",
+    "         Fix it, or accept it with `causes` in a list of known bugs (docs/campaigns.md#known-bugs).",
+    expect.stringMatching(/^tried {4}8 simulated runs/),
+    "next     minos hunt --seed 11 --runs 1 --set bug=M31",
+    "         minos hunt --seed 12 --runs 1 --set bug=M31",
   ]);
   expect(summary.violation_rate_below).toBeNull();
 });
@@ -87,7 +96,7 @@ test("the page, JUnit and the job summary of a hunt show its suspects, and not i
     "skipped: known bug",
   ]);
   expect(junitOf("hunt", ofHunt)).toContain('<error type="not-settled"');
-  expect(jobSummaryOf("hunt", ofHunt)).toMatch(/suspect {2}not-settled in 1 run.*the system may have a bug, although/s);
+  expect(jobSummaryOf("hunt", ofHunt)).toMatch(/suspect {2}not-settled in run 2.*the system may have a bug, although/s);
   expect(summaryPage(summary, ".")).toMatch(/Look at the system.*Run 2.*calmer machine.*Run 3/);
 });
 

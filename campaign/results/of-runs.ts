@@ -6,7 +6,7 @@ import { sourceOf } from "../../plan/index.js";
 import { kindOfRun } from "../batch/account.js";
 import { exitLabels, labelOf, suspicionOf } from "../batch/run-summary.js";
 import { conclusionOfSelfTest } from "../self-test.js";
-import { describeMissingShards } from "../record/shards.js";
+import { plainLine } from "../record/summary-line.js";
 import { confidenceLines, describeSummary, headingOf } from "../record/summary-text.js";
 import type { Summary, SummaryRow } from "../record/summary.js";
 import { adviceForSuspects, stateOf, wholeCase, type Case, type Results } from "./results.js";
@@ -76,7 +76,7 @@ const worstFirst = [exitCodes.violation, exitCodes.crash, exitCodes.usage, exitC
  * although no run is, for example if a machine has not delivered its runs.
  */
 export function resultsOfSummary(summary: Summary, file: string | null): Results {
-  const { exit_code: exitCode, canary, stopped, missing_shards: missing } = summary;
+  const { exit_code: exitCode, canary } = summary;
   // The harsh faults of a hunt leave some runs inconclusive, and these do not make the hunt unknown. So they become no
   // cases, unless they had an error and the hunt as a whole is not valid.
   const mattersInHunt = (row: SummaryRow) =>
@@ -90,12 +90,7 @@ export function resultsOfSummary(summary: Summary, file: string | null): Results
 
   const heading = (headingOf(summary) ?? exitLabels[exitCode]).toUpperCase();
   const head = `${heading}  ${describeSummary(summary)}, in ${formatDuration(summary.elapsed_ms)}`;
-  const notes = [
-    ...(stopped === null ? [] : [`stopped  ${stopped}`]),
-    ...(missing.length > 0 ? [describeMissingShards(missing)] : []),
-    ...confidenceLines(summary),
-    ...(conclusionOfSelfTest(canary)?.lines ?? []),
-  ];
+  const notes = [...confidenceLines(summary), ...(conclusionOfSelfTest(canary)?.lines ?? []).map(plainLine)];
   const listed = runs.filter(({ state }) => state !== "passed" && state !== "skipped").slice(0, maxLines);
   return {
     exitCode,

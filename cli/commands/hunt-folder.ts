@@ -7,6 +7,7 @@ import {
   parseShard,
   type HuntWork,
 } from "../../campaign/index.js";
+import { folded } from "../labelled.js";
 import type { Terminal } from "../terminal.js";
 import type { HuntFlags } from "./hunt.js";
 
@@ -43,7 +44,8 @@ export async function openHunt<Hunt>(
     : resumeHunt(flags, flags.resume, preparation));
 
   const { first_seed: firstSeed, load } = open.work;
-  terminal.err(`hunting from seed ${firstSeed}${load.settings === undefined ? "" : `, with ${load.settings}`}`);
+  const settings = load.settings === undefined ? "" : `, with ${load.settings}`;
+  for (const line of folded("hunting", `from seed ${firstSeed}${settings}`)) terminal.err(line);
   return open;
 }
 

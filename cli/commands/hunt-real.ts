@@ -10,15 +10,18 @@ import {
   defaultRegressions,
   Finisher,
   parkedBugsOf,
+  prose,
   realHuntOf,
   realHuntRunner,
+  titlesOfFamilies,
   withParkedRegressions,
 } from "../../campaign/index.js";
-import type { HuntWork, RealHunt } from "../../campaign/index.js";
-import { UsageError } from "../../common/index.js";
+import type { HuntWork, RealHunt, SummaryLine } from "../../campaign/index.js";
+import { formatDuration, plural, UsageError } from "../../common/index.js";
 import { parkedFoldersIn, sourceOf } from "../../plan/index.js";
 import { forgetStates, type ExitCode, type KnownBug } from "../../run/index.js";
 import { folded } from "../labelled.js";
+import type { SummaryAdditions } from "../perform-batch.js";
 import { optionsFrom, clusterSettingsFrom } from "../run-options.js";
 import type { Terminal } from "../terminal.js";
 import { openAndPerformBatch, runOptionsOf, sessionOf } from "./campaign.js";
@@ -77,8 +80,16 @@ async function dryRun(flags: HuntFlags) {
   };
 
   const { notes = [] } = prepared.on;
-  const lines = Object.entries(lists).flatMap(([label, list]) => folded(label, list.join(", ")));
-  return { lines: [...notes, ...lines], document: { simulated: false, notes, ...lists } };
+  const families = plural(lists.families.length, "family", "families");
+  const budget = formatDuration(flags.budget ?? defaultBudgetMs);
+  const result = `The hunt can start on real nodes (${prepared.on.name}), with ${families} of faults and a budget of ${budget}.`;
+  const shown = { ...lists, families: titlesOfFamilies(hunt.traits, lists.families) };
+  const lines = [
+    ...folded("result", result),
+    ...Object.entries(shown).flatMap(([label, list]) => folded(label, list.join(", "))),
+    ...notes,
+  ];
+  return { lines, document: { simulated: false, notes, ...lists } };
 }
 
 /** Makes the runs of the hunt, prints its summary, and returns its exit code. */
@@ -98,15 +109,15 @@ async function perform(flags: HuntFlags, terminal: Terminal): Promise<ExitCode> 
 
   const parked = parkedBugsOf(hunt);
   const foreign = parkedFoldersIn(defaultRegressions).filter((folder) => !parked.some(({ link }) => link === folder));
-  for (const folder of foreign)
-    terminal.err(
-      `The bug ${basename(folder)} was not parked for this hunt's system, client, version and settings, so the hunt does not accept it.`,
-    );
+  for (const folder of foreign) {
+    const why = `The bug ${basename(folder)} was not parked for this hunt's system, client, version and settings`;
+    for (const line of folded("note", `${why}, so the hunt does not accept it.`)) terminal.err(line);
+  }
   const { avoided } = avoidingParkedBugs(hunt);
-  const tellOfParkedBugs = async (): Promise<object> => {
-    for (const line of parkedLines(parked, avoided)) terminal.out(line);
-    return { parked: parked.map(({ link }) => basename(link)), avoided_families: avoided };
-  };
+  const tellOfParkedBugs = async (): Promise<SummaryAdditions> => ({
+    remarks: parkedLines(parked, avoided),
+    document: { parked: parked.map(({ link }) => basename(link)), avoided_families: avoided },
+  });
 
   return openAndPerformBatch(async () => {
     const options = { results, ...(parallel && { parallel: String(parallel) }) };
@@ -127,14 +138,17 @@ async function perform(flags: HuntFlags, terminal: Terminal): Promise<ExitCode> 
 }
 
 /** Says which bugs the hunt has put up with, and what it has left untested for their sake. */
-function parkedLines(parked: readonly KnownBug[], avoided: readonly string[]): readonly string[] {
-  const lines = parked.map(({ link, title }) => `parked   ${basename(link)}: ${title}`);
+function parkedLines(parked: readonly KnownBug[], avoided: readonly string[]): readonly SummaryLine[] {
+  const lines = parked.flatMap(({ link, title }) => prose("parked", `${basename(link)}: ${title}`));
   if (avoided.length === 0) return lines;
 
   const families = `${avoided.length === 1 ? "family" : "families"} ${avoided.join(", ")}`;
   return [
     ...lines,
-    `  The hunt has left out the ${families}, and so says nothing about further bugs that need those faults.`,
+    ...prose(
+      "",
+      `The hunt has left out the ${families}, and so says nothing about further bugs that need those faults.`,
+    ),
   ];
 }
 

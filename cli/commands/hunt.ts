@@ -7,8 +7,10 @@
 import { Option, type Command } from "commander";
 import { recordWorkerError } from "../../campaign/index.js";
 import { UsageError } from "../../common/index.js";
+import { quoted } from "../../run/index.js";
 import type { Session } from "../cli.js";
 import { modesWithCommands, type HuntOfMode } from "../extension.js";
+import { labelled } from "../labelled.js";
 import { addClusterOptions, flagOf, joinRepeated } from "../run-options.js";
 import { durationOption, jobOption, largestSeed, numberOption, resultsOption } from "../options.js";
 import { addResultOptions } from "../result-files.js";
@@ -75,7 +77,7 @@ export function registerHunt(command: Command, session: Session): void {
     .addOption(
       durationOption(
         "--budget <duration>",
-        "How long to search. A run that is stuck is ended before a further tenth of this time has passed. (default: 10m on real nodes, 60s in simulation, and no limit with --shard)",
+        "How long to search (default: 10m, simulated 60s). With --shard, there is no limit by default. A run that is stuck is ended before a further tenth of this time has passed.",
       ),
     )
     .option(
@@ -163,7 +165,7 @@ export function registerHunt(command: Command, session: Session): void {
     )
     .addOption(resultsOption())
     .action(async (flags: HuntFlags) => {
-      if (flags.dryRun) return printDryHunt(flags, session.terminal);
+      if (flags.dryRun) return printDryHunt(flags, command.parent?.args ?? [], session.terminal);
 
       try {
         assertShardFits(flags);
@@ -189,10 +191,12 @@ export async function huntFor(flags: HuntFlags): Promise<HuntOfMode> {
   return realHunt;
 }
 
-async function printDryHunt(flags: HuntFlags, terminal: Terminal): Promise<void> {
+/** `args` are those of the command line, from the name of the command on. */
+async function printDryHunt(flags: HuntFlags, args: readonly string[], terminal: Terminal): Promise<void> {
   const hunt = await huntFor(flags);
   const { lines, document } = await hunt.dryRun(flags);
   for (const line of lines) terminal.out(line);
+  terminal.out(labelled("next", ["minos", ...args.filter((arg) => arg !== "--dry-run").map(quoted)].join(" ")));
   terminal.document(document);
 }
 

@@ -20,7 +20,7 @@ import {
 } from "../../campaign/index.js";
 import { UsageError, formatDuration, messageOf } from "../../common/index.js";
 import { type ExitCode } from "../../run/index.js";
-import { printConclusion, printSummary } from "../batch-text.js";
+import { printSummary } from "../batch-text.js";
 import type { Session } from "../cli.js";
 import { interruptible } from "../interrupt.js";
 import { contextOption, durationOption } from "../options.js";
@@ -88,7 +88,6 @@ async function performMerge(parts: readonly string[], options: MergeOptions, ter
   terminal.results(resultsOfSummary(summary, null));
 
   if (isComplete && options.keepOpen !== true) endJob(folder, terminal);
-  printConclusion(summary, terminal);
   return summary.exit_code;
 }
 

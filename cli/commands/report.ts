@@ -139,7 +139,10 @@ function runAt(path: string) {
   if (path === "-") return null;
   const stats = statSync(path, { throwIfNoEntry: false });
   if (stats === undefined)
-    throw new UsageError(`${path} does not exist`, "give the folder of a run, such as results/latest, or a history file");
+    throw new UsageError(
+      `${path} does not exist`,
+      "give the folder of a run, such as results/latest, or a history file",
+    );
   if (path.endsWith("replay.json"))
     throw new UsageError(
       `${path} is a replay file, and a report needs a stored run`,

@@ -39,16 +39,14 @@ test("a missed or never injected canary is reported and makes the campaign unkno
     not_finished: ["forked-cas", "dropped-put"],
   });
   expect(canaryExitCode(some)).toBe(2);
-  expect(canaryLines(some).map((line) => line.slice(0, 26).trimEnd())).toEqual([
-    "canary   2 of 6 canaries c",
-    "  caught stale-read: a rea",
-    "  MISSED late-put: a put t",
-    "  NOT INJECTED swapped-rep",
-    "  NOT FINISHED forked-cas:",
-    "  NOT FINISHED dropped-put",
-    "  caught failed-but-applie",
+  expect(canaryLines(some).map(({ text }) => text.split(/[:;]/)[0])).toEqual([
+    "2 of 6 canaries caught",
+    "MISSED late-put",
+    "NOT INJECTED swapped-replies",
+    "NOT FINISHED forked-cas",
+    "NOT FINISHED dropped-put",
   ]);
-  expect(canaryLines(some)[0]).toContain("the canary did not finish: 2 of its runs are incomplete");
+  expect(canaryLines(some)[0]?.text).toContain("the canary did not finish: 2 of its runs are incomplete");
 });
 
 test.each([
@@ -74,7 +72,7 @@ test.each([
     [],
   );
   const counts = "1 of 1 canaries caught; 9 of 12 stale reads are caught on their own";
-  expect(canaryLines(canaries)[0]).toBe(`canary   ${counts}, ${message}`);
+  expect(canaryLines(canaries)[0]?.text).toBe(`${counts}, ${message}`);
   expect(canaries.smallest_staleness_caught_ms).toBe(smallest);
 });
 
@@ -91,5 +89,5 @@ test.for([
   const summary = summariseCanary([canaryResult("stale-read", run)], []);
 
   expect(canaryExitCode(summary)).toBe(exitCode);
-  expect(canaryViolationLines(summary).includes("  c: why")).toBe(exitCode === 1);
+  expect(canaryViolationLines(summary).some(({ text }) => text === "c: why")).toBe(exitCode === 1);
 });

@@ -1,7 +1,7 @@
 // Summarises the canaries of a campaign. A canary is a run in which Minos falsifies some answers.
 // Each ends in one of four ways: a checker caught it, the checkers missed it, no answer was falsified because no
 // opportunity came, or its run did not finish. Unless all are caught, the campaign's valid runs prove too little.
-import type { NotApplicable, RunSummary } from "../../campaign/index.js";
+import { prose, reportLine, type NotApplicable, type RunSummary, type SummaryLine } from "../../campaign/index.js";
 import type { ScoreTable } from "../../reports/index.js";
 import { isOfSystem, type CanaryOutcome } from "./canary.js";
 import { canaryKinds, type CanaryName } from "./kinds.js";
@@ -106,11 +106,11 @@ export function canaryExitCode({ caught, of, canaries }: CanarySummary): ExitCod
 }
 
 /** The lines about the violations that the system itself has shown in the runs of canaries. */
-export const canaryViolationLines = ({ canaries }: CanarySummary): readonly string[] =>
+export const canaryViolationLines = ({ canaries }: CanarySummary): readonly SummaryLine[] =>
   canaries.flatMap(({ canary, violation, report }) => {
     if (violation === undefined) return [];
-    const headline = `found    a violation in the run of the canary ${canary}, which no falsified answer explains`;
-    return [headline, `  ${violation}`, ...(report === null ? [] : [`  report ${report}`])];
+    const headline = `a violation in the run of the canary ${canary}, which no falsified answer explains`;
+    return [...prose("found", headline, violation), ...reportLine(report)];
   });
 
 /**
@@ -184,16 +184,14 @@ export function canaryTable(summary: CanarySummary): ScoreTable {
   };
 }
 
-/** A headline, and one terminal line per canary. Bad outcomes are in capitals. */
-export function canaryLines(summary: CanarySummary): readonly string[] {
+/** A headline, and one terminal line for each canary that keeps the campaign from passing. The page has all canaries. */
+export function canaryLines(summary: CanarySummary): readonly SummaryLine[] {
   const unfinished = summary.not_finished.length;
   const incomplete = unfinished === 0 ? "" : `; the canary did not finish: ${unfinished} of its runs are incomplete`;
-  return [
-    `canary   ${summary.caught} of ${summary.of} canaries caught${describeStaleness(summary)}${incomplete}`,
-    ...canaryRows(summary).map(({ canary, outcome, detail }) => {
-      const isFine = outcome === "caught" || outcome === "not applicable";
-      const label = isFine ? outcome : outcome.toUpperCase();
-      return `  ${label} ${canary}: ${detail}`;
-    }),
-  ];
+  const failed = canaryRows(summary).filter(({ outcome }) => outcome !== "caught" && outcome !== "not applicable");
+  return prose(
+    "canary",
+    `${summary.caught} of ${summary.of} canaries caught${describeStaleness(summary)}${incomplete}`,
+    ...failed.map(({ canary, outcome, detail }) => `${outcome.toUpperCase()} ${canary}: ${detail}`),
+  );
 }

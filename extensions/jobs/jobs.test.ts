@@ -56,7 +56,8 @@ test("a worker of Swarm that cannot even read its arguments ends the merge", asy
   const { cwd, minos, jobs, run } = project();
   const { calls } = run((await jobs("swarm", "night.yaml")).out, {});
   const worker = calls.find((call) => call[0] === "service" && call[1] === "create")?.at(-1) ?? "";
-  const start = (CODES: string) => run(worker.replaceAll("/results", `${cwd}/results`), { SLOT: "1", JOB_ID: "j", CODES });
+  const start = (CODES: string) =>
+    run(worker.replaceAll("/results", `${cwd}/results`), { SLOT: "1", JOB_ID: "j", CODES });
   const merge = async () => (await minos("merge", "results/campaigns/night/j")).err;
   expect([start("2").status, await merge()]).toEqual([2, expect.not.stringContaining("refused")]);
   expect([start("254").status, await merge()]).toEqual([

@@ -64,7 +64,9 @@ test("minos hunt finds a mutant and shrinks it; minos replay gives its bytes aga
   });
   expect(second.out).toBe(first.out);
   expect([first.code, second.code]).toEqual([1, 1]);
-  expect(readFileSync(join(cwd, "results", "latest", "trace.jsonl"), "utf8")).toMatch(/"what":"send".*"kind":"Prepare"/);
+  expect(readFileSync(join(cwd, "results", "latest", "trace.jsonl"), "utf8")).toMatch(
+    /"what":"send".*"kind":"Prepare"/,
+  );
   if (!isNightly) return;
   const real = await minos(["replay", found.replay.file, "--on", "local", "--runs", "1", "--json"], { cwd });
   const tried = documentOf(real) as Readonly<Record<"reproduced" | "others" | "unknown", number>>;

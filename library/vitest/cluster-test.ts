@@ -41,7 +41,12 @@ export function clusterTest(options: ClusterTestOptions = {}): TestAPI<{ cluster
   return test.extend<{ cluster: ClusterFixture }>({
     cluster: async ({ task, signal }, use) => {
       const seed = seedOf(process.env[seedVariable]);
-      const booted = await bootFixture({ plan: options.plan ?? {}, results: options.results ?? "results", seed, signal });
+      const booted = await bootFixture({
+        plan: options.plan ?? {},
+        results: options.results ?? "results",
+        seed,
+        signal,
+      });
       await use(booted.fixture);
 
       const problems = await booted.end();

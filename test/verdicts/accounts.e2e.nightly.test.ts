@@ -6,7 +6,7 @@ import { documentOf } from "../testing/minos.js";
 import { onLocalNode, projectOf } from "./project.js";
 
 const restarts = "--parallel 1 --speed 1 --time-limit 7s --nemesis restarts";
-const endOfFirstRun = /1\/\d valid/;
+const endOfFirstRun = /1\/\d +valid/;
 
 test("a hunt does not pass if the rule throws in one of its runs", async () => {
   const hunt = await projectOf("local").minos(onLocalNode("hunt", "tickets", `--runs 3 ${restarts} --json`), {

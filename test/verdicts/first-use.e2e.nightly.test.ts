@@ -49,5 +49,5 @@ test("a hunt cuts off a run whose change of members never ends, and does not pas
   const summary = JSON.parse(readFileSync(join(folder, "results/hunts/latest/summary.json"), "utf8")) as Summary;
   expect(code, out).toBe(2);
   expect(summary.results, out).toMatchObject([{ cut_off: expect.any(String) }]);
-  expect(out.trimEnd().split("\n").at(-1)).toMatch(/^result +unknown after only 0 trials/);
+  expect(out).toMatch(/^result +unknown after [^]*^tried +\d+ runs?, 0 trials/m);
 });

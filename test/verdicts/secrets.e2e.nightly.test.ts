@@ -54,7 +54,14 @@ test.skipIf(findProgram("javac") === null)(
     const project = projectOf("leaks");
     execFileSync("javac", ["Client.java"], { cwd: project.folder });
 
-    const { out, err } = await project.minos(["run", "--client", "java Client", ...calm, "--junit", "results/junit.xml"]);
+    const { out, err } = await project.minos([
+      "run",
+      "--client",
+      "java Client",
+      ...calm,
+      "--junit",
+      "results/junit.xml",
+    ]);
 
     expect(out, err).toContain("no login with");
     expect(uploadedSecretsOf(project.folder)).toEqual([]);

@@ -33,5 +33,5 @@ test("a hunt confirms a crash that needs more time at normal speed than its runs
   const { code, out } = await projectOf("local").minos(onLocalNode("hunt", "periodic_crash", options));
 
   expect(code, out).toBe(1);
-  expect(out).toContain("KeyError: 'expires_at'");
+  expect(out).toMatch(/KeyError:\s+'expires_at'/);
 });

@@ -56,7 +56,7 @@ export const phases = {
   fault: /"stage":"confirmed-on"/,
   end: /decisions\.jsonl$/m,
   search: /batch\.json$/m,
-  shrink: / \/\S+\/summary\.html$/m,
+  shrink: /summary\.json$/m,
 };
 type Phase = keyof typeof phases;
 

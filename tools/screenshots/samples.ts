@@ -28,9 +28,6 @@ function sampleOf(project: Project, runFolder: string, expectedClass: string, wo
   return report;
 }
 
-/** Breaks the lines of an output at about 100 columns, so that README needs no scrolling. */
-const wrapped = (text: string): string => text.replaceAll(/(?=.{101})(.{1,100}) /g, "$1\n  ");
-
 /** Hunts in etcd until it shows its published bug. That gives a report, a picture, and the output that README shows. */
 export async function etcdSample(project: Project): Promise<Files> {
   const row = huntRows.find(({ name }) => name === "etcd-20418");
@@ -41,7 +38,7 @@ export async function etcdSample(project: Project): Promise<Files> {
   const printed = project.textOf("store.log");
 
   // The summary describes only the first run of each find.
-  for (const [, find = "", report = ""] of printed.matchAll(/^(found .*\n.*\n(?: +in .*\n)?) +report (.*)$/gm)) {
+  for (const [, find = "", report = ""] of printed.matchAll(/^(found .*\n(?:.+\n)*?)report +(.*)$/gm)) {
     const directory = runDirectoryAt(dirname(report));
     if (row.bug?.symptom.isReproduced(evidenceOf(directory, readStoredVerdict(directory))) !== true) continue;
 
@@ -52,7 +49,7 @@ export async function etcdSample(project: Project): Promise<Files> {
     return {
       "docs/samples/etcd-20418.html": sample,
       "docs/images/etcd-20418.png": readFileSync(project.path("run.png")),
-      "README.md": filled("README.md", { output: `\`\`\`\n${wrapped(find)}\`\`\`` }),
+      "README.md": filled("README.md", { output: `\`\`\`\n${find}\`\`\`` }),
     };
   }
   throw new Error(`the hunt has not found the bug of etcd, so try again:\n${printed}`);

@@ -38,7 +38,11 @@ describe("one history in every form", () => {
       "jepsen-log",
       written("2022-07-28 07:53:02,853{GMT}\tINFO\t[w] jepsen.util: [ 13450 ] ", "\t"),
     ],
-    ["found by grep", "jepsen-log", written("results/latest/jepsen.log:77:INFO\t[jepsen worker 0] jepsen.util: ", "\t")],
+    [
+      "found by grep",
+      "jepsen-log",
+      written("results/latest/jepsen.log:77:INFO\t[jepsen worker 0] jepsen.util: ", "\t"),
+    ],
     ["logged as JSON", "jepsen-log", columns.map((row) => json(row.join("\t"))).join("")],
   ])("%s", (_, format, text) => {
     const document = read(text);

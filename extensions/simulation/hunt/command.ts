@@ -1,7 +1,14 @@
 // The part of `minos hunt` for a system that can be simulated. The runs are simulated in threads, and the first
 // violation is shrunk into a replay file (hunt-case.ts).
 import { availableParallelism } from "node:os";
-import { folderToResume, isSimulatedHunt, labelOf, type HuntWork, type Summary } from "../../../campaign/index.js";
+import {
+  folderToResume,
+  isSimulatedHunt,
+  labelOf,
+  type HuntWork,
+  type Summary,
+  type SummaryLine,
+} from "../../../campaign/index.js";
 import { withWatchdog, type TryRun } from "./guard.js";
 import { assertRepeatable, fittedLoad, huntOf, huntRunner, argsOfLoad, type Hunt } from "./hunt.js";
 import { givenOptions, isPath, isVirtualBackend, namedSystems, sourceOf } from "../../../plan/index.js";
@@ -9,6 +16,7 @@ import { UsageError, parseDuration } from "../../../common/index.js";
 import type { ExitCode, SystemChoice } from "../../../run/index.js";
 import {
   flagOf,
+  folded,
   openHunt,
   optionsForRealNodes,
   optionsFrom,
@@ -16,6 +24,7 @@ import {
   type HuntFlags,
   type HuntOfMode,
   type HuntPreparation,
+  type SummaryAdditions,
   type Terminal,
 } from "../../../cli/index.js";
 import { keepSuspect, shrinkAndKeep } from "./hunt-case.js";
@@ -34,7 +43,10 @@ export const simulatedHunt: HuntOfMode = {
     const hunt = await huntOf({ load: loadOf(flags), first_seed: seed });
     const { name } = hunt.planOf(seed).workload;
     return {
-      lines: [`The hunt would simulate the workload ${name}, with other faults in each run.`],
+      lines: folded(
+        "result",
+        `The hunt can start in simulation, with the workload ${name} and other faults in each run.`,
+      ),
       document: { simulated: true, workloads: [name] },
     };
   },
@@ -74,15 +86,16 @@ async function performHunt(flags: HuntFlags, tryRun: TryRun, terminal: Terminal)
 
   // The summary numbers the runs from 1, and run 1 has the first seed, run 2 the next one, and so on.
   const planOfRun = (run: number) => hunt.planOf(work.first_seed + run - 1);
-  const keepFirstFailures = async ({ results, suspects }: Summary): Promise<object> => {
+  const keepFirstFailures = async ({ results, suspects }: Summary): Promise<SummaryAdditions> => {
+    const remarks: SummaryLine[] = [];
     for (const { cause, runs } of suspects.groups) {
       const [firstRun = 1] = runs;
       const plan = planOfRun(firstRun);
-      await keepSuspect({ cause, plan, system: hunt.system, resultsFolder: flags.results }, terminal);
+      remarks.push(...(await keepSuspect({ cause, plan, system: hunt.system, resultsFolder: flags.results })));
     }
 
     const found = results.find((row) => labelOf(row) === "violation");
-    if (found === undefined) return { replay: null };
+    if (found === undefined) return { remarks, document: { replay: null } };
     const plan = planOfRun(found.run);
     const options = {
       tryRun,
@@ -90,7 +103,8 @@ async function performHunt(flags: HuntFlags, tryRun: TryRun, terminal: Terminal)
       resultsFolder: flags.results,
       limitMs: work.keep_going ? 0 : (flags.shrinkBudget ?? defaultShrinkMs),
     };
-    return { replay: await shrinkAndKeep({ plan, system: hunt.system, ...options }, terminal) };
+    const kept = await shrinkAndKeep({ plan, system: hunt.system, ...options }, terminal);
+    return { remarks, shrunk: kept?.shrunk, document: { replay: kept?.replay ?? null } };
   };
 
   const untilMs = performance.now() + leftMs;

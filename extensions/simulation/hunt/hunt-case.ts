@@ -9,14 +9,14 @@ import { measureVariations } from "../replay/variations.js";
 import { needsWatchdog, type TryRun } from "./guard.js";
 import { replayOf, rerunOfReplay, runReplay } from "../replay/replay-file.js";
 import { shrinkSimulation, type ShrinkOptions } from "../shrink/shrink-simulation.js";
-import type { HuntWork } from "../../../campaign/index.js";
+import { prose, reportLine, stepLines, verbatim, type HuntWork, type SummaryLine } from "../../../campaign/index.js";
 import { notRepeatable } from "./hunt.js";
-import { plural } from "../../../common/index.js";
+import { fromHere, plural } from "../../../common/index.js";
 import { allowingCode, knownBadOf, sourceOf, storedTest } from "../../../plan/index.js";
 import { simulateAndJudge, type JudgedSimulation } from "../run/simulate-and-judge.js";
 import { makeResultsFolder, quoted, run, silentObserver, writeJson } from "../../../run/index.js";
 import type { SimulatedRun } from "../run/simulate.js";
-import { callText, fromHere, visible, type Terminal } from "../../../cli/index.js";
+import { callText, folded, visible, type Terminal } from "../../../cli/index.js";
 import { faultSpans, type Cause } from "../../../checker/index.js";
 
 /** A run with a violation, and the limits for shrinking it. With a `limitMs` of 0, it is not shrunk. */
@@ -34,8 +34,8 @@ const sizeOf = (judged: JudgedSimulation) => ({
 });
 
 /**
- * Shrinks the run, and writes its replay file. Returns the field `replay` of the document of `--json`, which is null if
- * the violation does not repeat.
+ * Shrinks the run, and writes its replay file. Returns the field `replay` of the document of `--json`, and what the
+ * summary says about the case. Returns null if the violation does not repeat.
  */
 export async function shrinkAndKeep(found: Found, terminal: Terminal) {
   const { plan, system, load, limitMs, resultsFolder } = found;
@@ -45,11 +45,12 @@ export async function shrinkAndKeep(found: Found, terminal: Terminal) {
   // its violation may be gone in this repeat.
   if (needsWatchdog(plan) && original.verdict.valid !== false) {
     const { message, hint } = notRepeatable(plan);
-    terminal.err(`no replay file, because ${message}; ${hint}`);
+    for (const line of folded("warning", `no replay file, because ${message}; ${hint}`)) terminal.err(line);
     return null;
   }
 
-  const smallest = limitMs > 0 ? await shrinkCase(original, found, terminal) : original;
+  const shrinking = limitMs > 0 ? await shrinkCase(original, found, terminal) : null;
+  const smallest = shrinking?.judged ?? original;
   const folder = join(resolve(resultsFolder), "hunt");
   makeResultsFolder(folder);
   // The file is named after the Maelstrom program, or after the mutant (the deliberate bug) that the run has. A mutant
@@ -59,23 +60,31 @@ export async function shrinkAndKeep(found: Found, terminal: Terminal) {
   const file = join(folder, `seed-${plan.seed}${suffix}.replay.json`);
   const result = { file, summary: smallest.verdict.summary, found: sizeOf(original), shrunk: sizeOf(smallest) };
 
+  const path = fromHere(file);
+  const ofViolation = prose("", smallest.verdict.summary);
+  const ofShrinking = shrinking?.lines ?? [];
+  const rerun = verbatim("rerun", rerunOfReplay(path, plan));
+  const next = allowingCode(`minos ci add ${quoted(path)}`, plan);
+
   if (!isEditedInPlace) {
     writeJson(file, replayOf(smallest));
-    terminal.out(smallest.verdict.summary);
-    terminal.out(`rerun    ${rerunOfReplay(file, smallest.plan)}`);
-    return result;
+    const steps = faultsOf(smallest.run).map(({ words }) => words);
+    const lines = [...ofViolation, ...(steps.length > maxSteps ? [] : stepLines(steps)), ...ofShrinking, ...rerun];
+    return { replay: result, shrunk: { lines, next } };
   }
 
   const variations = await measureVariations(smallest.plan, found.tryRun, limitMs / 3);
   writeJson(file, { ...replayOf(smallest), hunt: load, variations });
-  const path = fromHere(file);
   const { report } = await runReplay(path, { plan: smallest.plan, system, resultsFolder, observer: silentObserver });
 
-  for (const line of ["", ...caseLines(smallest.run), smallest.verdict.summary, ""]) terminal.out(line);
-  terminal.out(`report   ${fromHere(report)}`);
-  terminal.out(`rerun    ${rerunOfReplay(path, plan)}`);
-  terminal.out(`keep it  ${allowingCode(`minos ci add ${quoted(path)}`, plan)}`);
-  return { ...result, report, variations };
+  const lines = [
+    ...ofViolation,
+    ...verbatim("case", ...caseLines(smallest.run)),
+    ...ofShrinking,
+    ...reportLine(report),
+    ...rerun,
+  ];
+  return { replay: { ...result, report, variations }, shrunk: { lines, next } };
 }
 
 /** A run that is unknown for this cause in the system. */
@@ -84,13 +93,17 @@ interface Suspect extends Pick<Found, "plan" | "system" | "resultsFolder"> {
 }
 
 /** Makes a suspect's run again with a folder, because the runs of a simulated hunt leave no report and no trace. */
-export async function keepSuspect({ cause, plan, system, resultsFolder }: Suspect, terminal: Terminal): Promise<void> {
+export async function keepSuspect({ cause, plan, system, resultsFolder }: Suspect): Promise<readonly SummaryLine[]> {
   const { directory } = await run(storedTest(plan, system), { results: resultsFolder, observer: silentObserver });
-  terminal.out(`report   ${fromHere(directory.reportFile)}  (${cause}, seed ${plan.seed})`);
-  terminal.out(`inspect  minos trace ${quoted(fromHere(directory.path))}`);
+  return [
+    ...prose("kept", `the suspect with the seed ${plan.seed} (${cause})`),
+    ...reportLine(directory.reportFile),
+    ...verbatim("inspect", `minos trace ${quoted(fromHere(directory.path))}`),
+  ];
 }
 
-async function shrinkCase(original: JudgedSimulation, found: Found, terminal: Terminal): Promise<JudgedSimulation> {
+/** Returns the smallest run with the violation, and the lines about the shrinking. Returns null if there is none. */
+async function shrinkCase(original: JudgedSimulation, found: Found, terminal: Terminal) {
   const shrunk = await shrinkSimulation({
     ...found,
     keepsNodes: found.load.nodes !== undefined,
@@ -98,37 +111,41 @@ async function shrinkCase(original: JudgedSimulation, found: Found, terminal: Te
       terminal.status(`shrinking: ${tried} tried, ${plural(faults, "fault")}, ${plural(operations, "operation")}`),
   });
   terminal.status("");
-  if (shrunk === null) return original;
+  if (shrunk === null) return null;
 
   const before = sizeOf(original);
   const after = sizeOf(shrunk.judged);
-  terminal.out(
-    `shrunk from ${plural(before.faults, "fault")} and ${plural(before.operations, "operation")} to ` +
-      `${after.faults} and ${after.operations} in ${(shrunk.elapsedMs / 1000).toFixed(1)} s, ${shrunk.tried} tried`,
+  const sizes = `from ${plural(before.faults, "fault")} and ${plural(before.operations, "operation")} to ${after.faults} and ${after.operations}`;
+  const advice = `The time ran out. For a smaller case, hunt with --seed ${found.plan.seed} and a longer --shrink-budget.`;
+  const lines = prose(
+    "shrunk",
+    `${sizes} in ${(shrunk.elapsedMs / 1000).toFixed(1)} s, ${shrunk.tried} tried`,
+    shrunk.isOutOfTime ? advice : undefined,
+    shrunk.unjudged === null ? undefined : `A smaller run has no verdict: ${shrunk.unjudged}`,
   );
-  if (shrunk.isOutOfTime)
-    terminal.err(
-      `the time for shrinking ran out; for a smaller case, hunt with --seed ${found.plan.seed} and a longer --shrink-budget`,
-    );
-  if (shrunk.unjudged !== null) terminal.out(`unknown  a smaller run has no verdict: ${shrunk.unjudged}`);
-  return shrunk.judged;
+  return { judged: shrunk.judged, lines };
 }
 
 /** A case with more operations and faults than this is not printed. Its report shows it. */
 const maxLines = 24;
+/** A summary lists the faults of a case only if it has at most this many. */
+const maxSteps = 5;
 
 const formatSeconds = (ns: number | null): string => (ns === null ? "…" : (ns / 1e9).toFixed(3)).padStart(6);
 
-/** The operations and faults of a shrunk run, in the order of their starts. */
-function caseLines({ events, history }: Pick<SimulatedRun, "events" | "history">): readonly string[] {
+/** The faults of a run, in the order of their starts. */
+function faultsOf({ events }: Pick<SimulatedRun, "events">) {
   const healTimes = new Map(faultSpans(events).map(({ fault, healRequested }) => [fault, healRequested]));
   // The first event of a fault has `words`, which describe the fault for people.
-  const faults = [];
-  for (const event of events) {
-    if (event.type !== "fault" || event.words === undefined) continue;
-    faults.push({ fromNs: event.time, toNs: healTimes.get(event.fault) ?? null, text: `fault: ${event.words.begins}` });
-  }
+  return events.flatMap((event) => {
+    if (event.type !== "fault" || event.words === undefined) return [];
+    return { fromNs: event.time, toNs: healTimes.get(event.fault) ?? null, words: event.words.begins };
+  });
+}
 
+/** The operations and faults of a shrunk run, in the order of their starts. */
+function caseLines({ events, history }: Pick<SimulatedRun, "events" | "history">): readonly string[] {
+  const faults = faultsOf({ events }).map((fault) => ({ ...fault, text: `fault: ${fault.words}` }));
   const operations = history.operationList().map((operation) => {
     const { callNs, returnNs, node, key } = operation;
     const where = key === null ? node : `${node}, key ${JSON.stringify(key)}`;
@@ -138,6 +155,6 @@ function caseLines({ events, history }: Pick<SimulatedRun, "events" | "history">
   const entries = [...faults, ...operations].toSorted((one, other) => one.fromNs - other.fromNs);
   if (entries.length > maxLines) return [];
   return entries.map(
-    ({ fromNs, toNs, text }) => `  ${formatSeconds(fromNs)} to ${formatSeconds(toNs)} s  ${visible(text)}`,
+    ({ fromNs, toNs, text }) => `${formatSeconds(fromNs)} to ${formatSeconds(toNs)} s  ${visible(text)}`,
   );
 }

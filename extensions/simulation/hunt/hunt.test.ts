@@ -4,7 +4,6 @@ import type { ExitCode } from "../../../run/exit-code.js";
 import { readResults } from "../../../campaign/browse/stored-results.js";
 import { openRuns, performSession } from "../../../campaign/record/session.js";
 import { summaryPage } from "../../../campaign/record/summary-page.js";
-import { confidenceLines } from "../../../campaign/record/summary-text.js";
 import { summarise, summaryOfFolders } from "../../../campaign/record/summary.js";
 import { Tally } from "../../../campaign/record/tally.js";
 import { huntWork, newRecord, newResultsFolder, resultOf } from "../../../campaign/testing/records.js";
@@ -46,16 +45,15 @@ test.each(["night", null])("shards add up to one hunt, with the job %s", (id) =>
 });
 
 test.each([
-  [30, "▃▅██████████████████████", "has added 0 states, so more time would add few."],
-  [240, "▁▁▁▂▂▂▃▃▃▃▄▄▄▅▅▅▅▆▆▆▇▇▇█", "has added 80 states, so more time would reach more."],
-])("the summary plots a hunt whose first %i of 240 runs reach a new state", (growing, plot, advice) => {
+  [30, "has added 0 states, so more time would add few."],
+  [240, "has added 80 states, so more time would reach more."],
+])("the page plots a hunt whose first %i of 240 runs reach a new state", (growing, advice) => {
   const tally = new Tally(newRecord(newResultsFolder(), huntWork(null)).header, null);
   for (let run = 0; run < 240; run += 1) {
     tally.ended(run, { ...ran(run)[1], states: [`${run % growing}`] }, true);
     tally.spend(1_000, 0);
   }
   const summary = summarise(tally, null);
-  expect(confidenceLines(summary).join("\n")).toContain(`${plot}\n  The last third of the time ${advice}`);
   expect(summaryPage(summary, ".")).toMatch(new RegExp(`${growing}</strong> states</figcaption><svg.*${advice}`));
 });
 
@@ -65,7 +63,7 @@ test("a hunt whose few runs mostly reached new states is not told that more time
     tally.ended(run, { ...ran(run)[1], states }, true);
     tally.spend(run === 2 ? 9_000 : 1_000, 0);
   }
-  expect(confidenceLines(summarise(tally, null)).join()).toContain(
+  expect(summaryPage(summarise(tally, null), ".")).toContain(
     "Most runs still reach a new state, so more time would reach",
   );
 });

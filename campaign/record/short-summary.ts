@@ -1,0 +1,126 @@
+// The summary of a campaign or a hunt for the terminal. It answers what a reader asks, in this order: what was found,
+// why the exit code is what it is, how much was tried, and what to do next. All else is on the page and in summary.json.
+//
+//   result   no violation in 8 runs: 8 valid
+//   tried    8 runs, 40 trials in 10 min; 6 of 29 fault families untried
+//   summary  results/hunts/20270102T134933.752Z/summary.html
+//   next     minos hunt --resume latest --budget 10m
+import { adviceOf } from "../../checker/index.js";
+import { fromHere } from "../../common/index.js";
+import { exitCodes, quoted } from "../../run/index.js";
+import { exitLabels, labelOf, suspicionOf } from "../batch/run-summary.js";
+import { conclusionOfSelfTest } from "../self-test.js";
+import { byClasses, findLines, newFindsAmong, reportLine, suspectLines, violationLines } from "./find-text.js";
+import type { Find } from "./finds.js";
+import { prose, verbatim, type SummaryLine } from "./summary-line.js";
+import { describeEffort, describeSummary, headingOf, reasonLines, warningLines } from "./summary-text.js";
+import type { Summary, SummaryRow } from "./summary.js";
+
+/** What the command knows beyond the summary. */
+export interface SummaryContext {
+  /** The path of the summary's page, if it has one. */
+  readonly page?: string | undefined;
+  /** The command that makes more runs, if that makes sense. */
+  readonly resume?: string | undefined;
+  /** Set if this is the hunt whose find `minos ci add` takes without an argument. */
+  readonly isLatest?: boolean | undefined;
+  /** What shrinking has made of the first violation of a simulated hunt, and the command that takes it further. */
+  readonly shrunk?: { readonly lines: readonly SummaryLine[]; readonly next: string } | undefined;
+  /** Further lines that bear on the result, such as those about parked bugs. */
+  readonly remarks?: readonly SummaryLine[] | undefined;
+}
+
+/** The paragraphs of the summary. Each find has its own. */
+export function shortSummary(summary: Summary, context: SummaryContext = {}): readonly (readonly SummaryLine[])[] {
+  const selfTest = conclusionOfSelfTest(summary.canary);
+  const finds = [
+    selfTest?.findLines ?? [],
+    ...newFindsAmong(summary.finds).map(findLines),
+    ...violatedRunsOf(summary).map((rows, index) =>
+      violationLines(rows, index === 0 ? context.shrunk?.lines : undefined),
+    ),
+    ...summary.suspects.groups.map(suspectLines),
+  ];
+
+  // The finds of a hunt are its result. A campaign also says how many of its planned runs have passed.
+  const isToldByFinds = summary.hunt !== null && summary.valid === false;
+  const ending = [
+    ...(isToldByFinds ? [] : prose("result", describeResult(summary))),
+    ...undecidedRunsOf(summary).flatMap(undecidedLines),
+    ...reasonLines(summary),
+    ...(selfTest?.lines ?? []),
+    ...(context.remarks ?? []),
+    // A warning may say that a green result is worth less than it seems, as when the data went around a partition.
+    ...(summary.valid === true ? warningLines(summary) : []),
+    ...prose("tried", describeEffort(summary)),
+    ...reportLine(context.page, "summary"),
+    ...nextLines(summary, context),
+  ];
+  return [...finds, ending].filter((lines) => lines.length > 0);
+}
+
+function describeResult(summary: Summary): string {
+  const counts = describeSummary(summary);
+  if (summary.valid === false) return counts;
+  if (summary.valid !== true) return `${exitLabels[summary.exit_code]} after ${counts}`;
+  return `no ${headingOf(summary) === null ? "" : "new "}violation in ${counts}`;
+}
+
+/** A hunt can have thousands of runs that are not valid, so the terminal names only this many. The page has more. */
+const maxRunsOfHunt = 3;
+
+/** The runs with a new violation, unless a hunt on real nodes has made finds of them. */
+function violatedRunsOf({ results, finds, hunt }: Summary): readonly (readonly SummaryRow[])[] {
+  if (finds !== null) return [];
+  const violated = results.filter((row) => labelOf(row) === "violation");
+  return hunt === null ? violated.map((row) => [row]) : byClasses(violated);
+}
+
+/** The runs without a verdict that bear on the exit code, and that no other line tells of. */
+function undecidedRunsOf(summary: Summary): readonly SummaryRow[] {
+  const { results, hunt, valid, suspects, finds_at_speed: atSpeed, reached } = summary;
+  const told = new Set([...atSpeed, ...(reached?.failed_boots ?? [])].flatMap(({ runs }) => runs));
+  const undecided = results.filter((row) => {
+    const isWithoutVerdict = row.exit_code !== null && row.exit_code >= exitCodes.unknown;
+    return isWithoutVerdict && suspicionOf(row) === null && !told.has(row.run);
+  });
+  if (hunt === null) return undecided;
+
+  const withErrors = undecided.filter(({ error }) => error !== undefined);
+  if (withErrors.length > 0) return withErrors.slice(0, maxRunsOfHunt);
+  // The harsh faults of a hunt leave some runs unknown. One of them is an example, if they may be why the whole is unknown.
+  return valid === "unknown" && suspects.runs === 0 ? undecided.slice(0, 1) : [];
+}
+
+const undecidedLines = (row: SummaryRow): readonly SummaryLine[] => [
+  ...prose(labelOf(row), `run ${row.run} (${row.title}): ${row.summary ?? ""}`, row.error?.hint ?? undefined),
+  ...(row.report === undefined ? verbatim("again", row.again) : reportLine(row.report)),
+];
+
+/** What to do next: a command for each find, or else the advice for an unknown result, or else the command to resume. */
+export function nextLines(summary: Summary, context: SummaryContext): readonly SummaryLine[] {
+  const { resume } = context;
+  const commands = commandsForFinds(summary, context);
+  if (commands.length > 0) return [...verbatim("resume", resume), ...verbatim("next", ...commands)];
+
+  // The reasons of an interrupted run say nothing about the test.
+  const isExplained = summary.valid === "unknown" && summary.stopped !== "interrupted";
+  const [reason] = isExplained ? undecidedRunsOf(summary).flatMap(({ unknown = [] }) => unknown) : [];
+  if (reason === undefined) return verbatim("next", resume);
+  return [...verbatim("resume", resume), ...prose("next", adviceOf(reason))];
+}
+
+function commandsForFinds(summary: Summary, { isLatest = false, shrunk }: SummaryContext): readonly string[] {
+  const isOnlyFind = isLatest && summary.finds?.length === 1;
+  const ofFinds = newFindsAmong(summary.finds).map((find) => commandForFind(find, isOnlyFind));
+  const [[violated] = []] = violatedRunsOf(summary);
+  const ofViolation = shrunk?.next ?? violated?.shrink ?? violated?.again;
+  const ofSuspects = summary.suspects.groups.map(({ shrink, logs, again }) => shrink ?? logs ?? again);
+  return [...ofFinds, ofViolation, ...ofSuspects].flatMap((command) => command ?? []);
+}
+
+/** `minos ci add` needs no folder for the only find of the latest hunt. */
+function commandForFind({ keep, shrink, again, directory }: Find, isOnlyFind: boolean): string | undefined {
+  if (keep === undefined || directory === undefined) return shrink ?? again;
+  return isOnlyFind ? keep.replace(` ${quoted(fromHere(directory))}`, "") : keep;
+}
