@@ -27,7 +27,7 @@ export { BatchRecord } from "./record/record.js";
 export * from "./record/session.js";
 export { parseShard } from "./record/shards.js";
 export { runsAsked, summarise, summaryOfFolders, type Summary, type SummaryRow } from "./record/summary.js";
-export { headingOfFind, reportLine, stepLines } from "./record/find-text.js";
+export { headingOfFind, reportLine } from "./record/find-text.js";
 export { shortSummary, type SummaryContext } from "./record/short-summary.js";
 export { prose, verbatim, type SummaryLine } from "./record/summary-line.js";
 export { titlesOfFamilies } from "./record/system-traits.js";

@@ -146,8 +146,8 @@ async function concludeBatch(session: BatchSession, summary: Summary, terminal: 
   // The further work may take long, and the user may end it, so the files are written before it too.
   if (session.after !== undefined && filesFolder !== null) orElse(null, () => writeSummary(summary, filesFolder));
 
-  const isLatest = isLatestBatch(record);
-  const resume = resumeCommandOf(record, summary, isLatest);
+  const isLatest = isLatestHunt(directory);
+  const resume = resumeCommandOf(record, summary);
   let additions: SummaryAdditions | undefined;
   try {
     additions = await session.after?.(summary);
@@ -157,17 +157,15 @@ async function concludeBatch(session: BatchSession, summary: Summary, terminal: 
   terminal.document({ ...summary, directory, resume, ...additions?.document });
 }
 
-/** Whether a command that is typed here finds this batch without its path. */
-function isLatestBatch({ folder, header }: BatchRecord): boolean {
-  const link = join(defaultResults, `${header.work.kind}s`, "latest");
-  return orElse(false, () => realpathSync(link) === realpathSync(folder.directory));
-}
+/** Whether a command that is typed here finds the hunt in this folder without its path. */
+const isLatestHunt = (directory: string): boolean =>
+  orElse(false, () => realpathSync(join(defaultResults, "hunts", "latest")) === realpathSync(directory));
 
 /**
  * The command to resume, if runs are left. A hunt without --runs always has runs left, so it gets the command only after
  * an interrupt, or if it has found no violation yet.
  */
-function resumeCommandOf(record: BatchRecord, summary: Summary, isLatest: boolean): string | undefined {
+function resumeCommandOf(record: BatchRecord, summary: Summary): string | undefined {
   const { work } = record.header;
   const isInterrupted = summary.stopped === "interrupted";
   const hasOnlyRunOutOfTime =
@@ -177,7 +175,7 @@ function resumeCommandOf(record: BatchRecord, summary: Summary, isLatest: boolea
 
   // A hunt that has used up its time needs more time to go on.
   const moreTime = summary.hunt !== null && !isInterrupted ? " --budget 10m" : "";
-  const folder = isLatest ? "latest" : quoted(fromHere(record.folder.directory));
+  const folder = quoted(fromHere(record.folder.directory));
   return withContext(`minos ${summary.kind} --resume ${folder}${moreTime}`, work.words ?? {});
 }
 

@@ -27,7 +27,6 @@ export { parseLine, withoutTimestamp } from "./logs/line.js";
 export type { NodeLog } from "./logs/table.js";
 export { describeTrials, notesOf, sentencesOf, type Story, type StoryFigure } from "./story/story.js";
 export { confirmationFileName, type Confirmation } from "./story/confirmation.js";
-export { brokenPromiseOf } from "./viewer/src/facts.js";
 export { PackedHistory } from "./encoding/pack-events.js";
 export type { DrawingInput, Panel, PanelInput, ReportsExtension, StorySources } from "./extension.js";
 

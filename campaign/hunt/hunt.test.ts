@@ -661,7 +661,11 @@ describe("the end of a summary", () => {
 
 describe("the words about leaders and replicas", () => {
   const aboutReplicas = /leader|election|snapshot|catch-up|churn/;
-  const untested = [{ id: "snapshots", topic: "snapshots", advice: "take some" }];
+  const untested = [
+    { id: "snapshots", topic: "snapshots", advice: "take some" },
+    { id: "paused-leaders" },
+    { id: "untried-families", advice: "--nemesis stale-leaders" },
+  ];
 
   /** All texts about a hunt that has tried one family of three, as a later process reads it from its folder. */
   function textsAbout(traits: RealHunt["traits"]): readonly string[] {

@@ -60,7 +60,7 @@ export function findLines(find: Find): readonly SummaryLine[] {
   ];
 }
 
-export const stepLines = (steps: readonly string[]): readonly SummaryLine[] =>
+const stepLines = (steps: readonly string[]): readonly SummaryLine[] =>
   steps.flatMap((step, index) => prose(`step ${index + 1}`, step));
 
 /** The site of a find. A confirmed one also has what its faults have hit and its nodes have logged each time. */

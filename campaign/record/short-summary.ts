@@ -4,16 +4,16 @@
 //   result   no violation in 8 runs: 8 valid
 //   tried    8 runs, 40 trials in 10 min; 6 of 29 fault families untried
 //   summary  results/hunts/20270102T134933.752Z/summary.html
-//   next     minos hunt --resume latest --budget 10m
+//   next     minos hunt --resume results/hunts/20270102T134933.752Z --budget 10m
 import { adviceOf } from "../../checker/index.js";
-import { fromHere } from "../../common/index.js";
+import { fromHere, plural } from "../../common/index.js";
 import { exitCodes, quoted } from "../../run/index.js";
 import { exitLabels, labelOf, suspicionOf } from "../batch/run-summary.js";
 import { conclusionOfSelfTest } from "../self-test.js";
 import { byClasses, findLines, newFindsAmong, reportLine, suspectLines, violationLines } from "./find-text.js";
 import type { Find } from "./finds.js";
 import { prose, verbatim, type SummaryLine } from "./summary-line.js";
-import { describeEffort, describeSummary, headingOf, reasonLines, warningLines } from "./summary-text.js";
+import { describeEffort, describeSummary, headingOf, reasonLines } from "./summary-text.js";
 import type { Summary, SummaryRow } from "./summary.js";
 
 /** What the command knows beyond the summary. */
@@ -50,8 +50,7 @@ export function shortSummary(summary: Summary, context: SummaryContext = {}): re
     ...reasonLines(summary),
     ...(selfTest?.lines ?? []),
     ...(context.remarks ?? []),
-    // A warning may say that a green result is worth less than it seems, as when the data went around a partition.
-    ...(summary.valid === true ? warningLines(summary) : []),
+    ...pointerToWarnings(summary),
     ...prose("tried", describeEffort(summary)),
     ...reportLine(context.page, "summary"),
     ...nextLines(summary, context),
@@ -64,6 +63,14 @@ function describeResult(summary: Summary): string {
   if (summary.valid === false) return counts;
   if (summary.valid !== true) return `${exitLabels[summary.exit_code]} after ${counts}`;
   return `no ${headingOf(summary) === null ? "" : "new "}violation in ${counts}`;
+}
+
+/** A warning may say that a green result is worth less than it seems, as when the data went around a partition. */
+function pointerToWarnings({ valid, hunt }: Summary): readonly SummaryLine[] {
+  const count = hunt?.warnings.length ?? 0;
+  return valid === true && count > 0
+    ? prose("note", `The summary has ${plural(count, "warning")} about the runs.`)
+    : [];
 }
 
 /** A hunt can have thousands of runs that are not valid, so the terminal names only this many. The page has more. */
@@ -103,9 +110,10 @@ export function nextLines(summary: Summary, context: SummaryContext): readonly S
   const commands = commandsForFinds(summary, context);
   if (commands.length > 0) return [...verbatim("resume", resume), ...verbatim("next", ...commands)];
 
-  // The reasons of an interrupted run say nothing about the test.
-  const isExplained = summary.valid === "unknown" && summary.stopped !== "interrupted";
-  const [reason] = isExplained ? undecidedRunsOf(summary).flatMap(({ unknown = [] }) => unknown) : [];
+  // A run that an interrupt or the end of the budget has stopped only needs more time.
+  const hasAdvice = summary.valid === "unknown" && summary.stopped !== "interrupted";
+  const explained = hasAdvice ? undecidedRunsOf(summary).filter((row) => row.cut_off !== "late") : [];
+  const [reason] = explained.flatMap(({ unknown = [] }) => unknown);
   if (reason === undefined) return verbatim("next", resume);
   return [...verbatim("resume", resume), ...prose("next", adviceOf(reason))];
 }

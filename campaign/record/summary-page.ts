@@ -2,9 +2,9 @@
 import { existsSync } from "node:fs";
 import { relative, resolve } from "node:path";
 import { adviceOf, groupBy, ownerOf, strengthOf } from "../../checker/index.js";
-import { campaignPage, type CampaignPageRun, type Growth, type PairCell } from "../../reports/index.js";
+import { campaignPage, type CampaignPageRun, type FindCard, type Growth, type PairCell } from "../../reports/index.js";
 import { asTyped } from "../../run/index.js";
-import { exitLabels } from "../batch/run-summary.js";
+import { exitLabels, labelOf } from "../batch/run-summary.js";
 import { conclusionOfSelfTest } from "../self-test.js";
 import { findCardsOf } from "./find-cards.js";
 import { blamesOf } from "./origin.js";
@@ -35,9 +35,13 @@ export function summaryPage(summary: Summary, directory: string, context: PageCo
   // A hunt and a large campaign list only some runs, so their page also gets the total.
   const listsAll = hunt === null && combinations === null;
 
-  const cards = findCardsOf(summary, (report) => linkTo(report, directory));
-  // Each card has its own command, but only the hunt that has shrunk a simulated run knows the file of its replay.
-  const next = cards.length > 0 && shrunk === undefined ? [] : nextLines(summary, { resume, shrunk });
+  const cards = withShrunkRun(
+    findCardsOf(summary, (report) => linkTo(report, directory)),
+    summary,
+    shrunk,
+  );
+  // The card of a new find has its own command.
+  const next = cards.length > 0 && summary.valid !== true ? [] : nextLines(summary, { resume });
 
   return campaignPage({
     name: summary.name,
@@ -60,6 +64,13 @@ export function summaryPage(summary: Summary, directory: string, context: PageCo
     selfTest: conclusionOfSelfTest(canary)?.table ?? null,
     live,
   });
+}
+
+/** Gives the card of a simulated hunt's first violation the command for its shrunk run. */
+function withShrunkRun(cards: readonly FindCard[], { results }: Summary, shrunk: SummaryContext["shrunk"]) {
+  const first = results.find((row) => labelOf(row) === "violation");
+  if (shrunk === undefined || first === undefined) return cards;
+  return cards.map((card) => (card.runs.includes(first.run) ? { ...card, next: asTyped(shrunk.next) } : card));
 }
 
 /** Of a run that the limit of disk space has removed, only the empty folder with its number is left. */

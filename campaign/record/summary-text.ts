@@ -199,7 +199,7 @@ function tooLittleLines(summary: Summary): readonly SummaryLine[] {
 }
 
 /** The checkers' warnings that at least half of a hunt's runs had. */
-export const warningLines = ({ hunt }: Summary): readonly SummaryLine[] =>
+const warningLines = ({ hunt }: Summary): readonly SummaryLine[] =>
   (hunt?.warnings ?? []).flatMap((warning) => prose("warning", warning));
 
 /** What the runs have covered, and how rare a violation must be to have escaped them. */

@@ -212,6 +212,12 @@ const cleanRunsOf = ({ counts, tooSmallRuns }: Tally): number => counts[exitCode
 const lacksPromisedRuns = (tally: Tally, notRun: number): boolean =>
   tally.header.work.kind === "campaign" && (notRun > 0 || tally.counts[exitCodes.unknown] > tally.acceptedSuspects);
 
+/** What no valid run has tested, as far as it concerns the system. A hunt lists its untried families in `reached`. */
+function untestedIn({ notTested, traits, possiblePairs }: Tally): readonly Untested[] {
+  const applicable = (notTested ?? []).filter((entry) => canBeTested(traits, entry));
+  return possiblePairs.size === 0 ? applicable : applicable.filter(({ id }) => id !== "untried-families");
+}
+
 /** Summarises a tally. `stopped` says why the runs ended early, or is null. */
 export function summarise(tally: Tally, stopped: string | null): Summary {
   const { header, shard, counts, runs, accepted } = tally;
@@ -274,7 +280,7 @@ export function summarise(tally: Tally, stopped: string | null): Summary {
     combinations: isLarge(header) ? combinationsOf(rows) : null,
     // A hunt lists only the runs that are not valid, and their coverage would understate it.
     pairs: sumCoverage(isHunt ? [] : rows.flatMap(({ coverage }) => coverage ?? [])),
-    not_tested: (tally.notTested ?? []).filter((entry) => canBeTested(tally.traits, entry)),
+    not_tested: untestedIn(tally),
     violation_rate_below: mayHaveBug ? null : violationBound(clean),
     canary,
     elapsed_ms: tally.spent.elapsedMs,

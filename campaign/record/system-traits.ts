@@ -24,16 +24,20 @@ export function canHaveTransition(traits: SystemTraits, kind: TransitionKind): b
   return kind === "catch-up" || kind === "snapshot-transfer" ? traits.has_replicas : true;
 }
 
-/** The ids of the entries in a list of what is not tested that concern only replicas. */
-const aboutReplicas: ReadonlySet<string> = new Set([
-  "snapshots",
-  "snapshot-transfer",
-  "lagging-replicas",
-  "differing-replicas",
+/** What the system must have for an entry in a list of what is not tested to concern it, by the entry's id. */
+const neededTraits: ReadonlyMap<string, keyof SystemTraits> = new Map([
+  ["paused-leaders", "has_leader"],
+  ["snapshots", "has_replicas"],
+  ["snapshot-transfer", "has_replicas"],
+  ["lagging-replicas", "has_replicas"],
+  ["differing-replicas", "has_replicas"],
+  ["membership-changes", "has_replicas"],
 ]);
 
-export const canBeTested = (traits: SystemTraits, { id }: Untested): boolean =>
-  traits.has_replicas || !aboutReplicas.has(id);
+export function canBeTested(traits: SystemTraits, { id }: Untested): boolean {
+  const needed = neededTraits.get(id);
+  return needed === undefined || traits[needed];
+}
 
 /**
  * What a summary calls a family of faults. In a system without a leader, `stale-leaders` and its like pause, kill or cut off

@@ -9,7 +9,7 @@ import { measureVariations } from "../replay/variations.js";
 import { needsWatchdog, type TryRun } from "./guard.js";
 import { replayOf, rerunOfReplay, runReplay } from "../replay/replay-file.js";
 import { shrinkSimulation, type ShrinkOptions } from "../shrink/shrink-simulation.js";
-import { prose, reportLine, stepLines, verbatim, type HuntWork, type SummaryLine } from "../../../campaign/index.js";
+import { prose, reportLine, verbatim, type HuntWork, type SummaryLine } from "../../../campaign/index.js";
 import { notRepeatable } from "./hunt.js";
 import { fromHere, plural } from "../../../common/index.js";
 import { allowingCode, knownBadOf, sourceOf, storedTest } from "../../../plan/index.js";
@@ -68,8 +68,13 @@ export async function shrinkAndKeep(found: Found, terminal: Terminal) {
 
   if (!isEditedInPlace) {
     writeJson(file, replayOf(smallest));
-    const steps = faultsOf(smallest.run).map(({ words }) => words);
-    const lines = [...ofViolation, ...(steps.length > maxSteps ? [] : stepLines(steps)), ...ofShrinking, ...rerun];
+    const faults = faultsOf(smallest.run).map(({ words }) => words);
+    const lines = [
+      ...ofViolation,
+      ...(faults.length > maxFaults ? [] : prose("faults", ...faults)),
+      ...ofShrinking,
+      ...rerun,
+    ];
     return { replay: result, shrunk: { lines, next } };
   }
 
@@ -129,7 +134,7 @@ async function shrinkCase(original: JudgedSimulation, found: Found, terminal: Te
 /** A case with more operations and faults than this is not printed. Its report shows it. */
 const maxLines = 24;
 /** A summary lists the faults of a case only if it has at most this many. */
-const maxSteps = 5;
+const maxFaults = 5;
 
 const formatSeconds = (ns: number | null): string => (ns === null ? "…" : (ns / 1e9).toFixed(3)).padStart(6);
 
