@@ -12,7 +12,7 @@ import type { Register } from "./cli.js";
 import { flagOf, isStoredPlan } from "./run-options.js";
 import type { Terminal } from "./terminal.js";
 
-type Flags = { readonly [Name in "plan" | "client" | "mutant"]?: string };
+type Flags = { readonly [Name in "plan" | "mutant"]?: string };
 
 /** The commands that choose a system. The others repeat or show a stored run, whose plan has all its options. */
 export const commandsWithProjectDefaults: readonly string[] = ["run", "hunt", "campaign", "check-system", "doctor"];
@@ -37,9 +37,9 @@ export const addProjectDefaults: Register = (command, { terminal }) => {
 
 /** Throws UsageError if the project file is wrong, or lies in a folder above this one. */
 function defaultsFor(command: Command, terminal: Terminal): OptionValues {
-  const { plan, client, mutant } = command.opts<Flags>();
+  const { plan, mutant } = command.opts<Flags>();
   if (!existsSync(projectFile)) {
-    if (client === undefined) assertNoProjectAbove(command);
+    if (!namesSystem(command.opts())) assertNoProjectAbove(command);
     return {};
   }
 

@@ -56,6 +56,10 @@ test("the help of minos fits 80 columns, and suggests a run that shows a bug", a
   expect(out).toContain("minos run --mutant M14");
 });
 
+test("the help of a hunt says how long it takes by default", async () => {
+  expect((await perform(["hunt", "--help"])).out).toMatch(/--budget .*default: 10m/);
+});
+
 test("--help names the subcommands", async () => {
   expect((await perform(["ci", "--help"])).out).toMatch(/^ {2}add .*\n {2}renew /m);
 });

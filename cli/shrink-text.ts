@@ -4,12 +4,11 @@
 // runs, which are called fresh. The earlier runs would overstate it, because the plan was chosen for failing in them.
 import { describeRate, lowerBoundsOf, trialsOf, type Find, type ShrunkRun, type Symptom } from "../campaign/index.js";
 import { groupBy } from "../checker/index.js";
-import { formatDuration, plural } from "../common/index.js";
+import { fromHere, formatDuration, plural } from "../common/index.js";
 import { describeFault, type Fault } from "../nemesis/index.js";
 import { commandOnFile } from "../plan/index.js";
 import { classesOfSignature, describeSymptoms } from "../run/index.js";
 import { folded, labelled } from "./labelled.js";
-import { fromHere } from "./perform-run.js";
 
 export type ShrinkDocument = ReturnType<typeof shrinkDocument>;
 

@@ -29,7 +29,6 @@ export type { NodeLog } from "./logs/table.js";
 export { describeTrials, notesOf, sentencesOf, storyPartsOf } from "./story/story.js";
 export type { Story, StoryFigure, StoryParts } from "./story/story.js";
 export { confirmationFileName, type Confirmation } from "./story/confirmation.js";
-export { brokenPromiseOf } from "./viewer/src/facts.js";
 export { PackedHistory } from "./encoding/pack-events.js";
 export type { DrawingInput, Panel, PanelInput, ReportsExtension, StorySources } from "./extension.js";
 

@@ -42,6 +42,8 @@ export interface Run {
   readonly notes: readonly string[];
   /** The sentences of `story` and `notes`, by their subject. */
   readonly storyParts: StoryParts;
+  /** A sentence that says which promise the first violation has broken. Absent if there is no story. */
+  readonly promise?: string | undefined;
   /** The path of the HTML report. */
   readonly report: string;
   /** The run's folder is `directory.path`. The other fields are the paths of its files. */
@@ -160,7 +162,7 @@ async function executeAndJudge(input: RunInput, aroundJudging: AroundJudging): P
   const bugs = await withLoggedTimes(input.bugs ?? [], directory, zeroMs);
   removeOriginalLogs(directory.path);
   const judged = await judgeRun({ ...input, bugs }, folder, record, aroundJudging);
-  const { verdict, coverage, story, notes, storyParts } = judged;
+  const { verdict, coverage, story, notes, storyParts, promise } = judged;
   const machine = machineLoadSoFar();
   if (verdict.valid === true) await trimData(directory.path, system.filesToCollect);
 
@@ -180,6 +182,7 @@ async function executeAndJudge(input: RunInput, aroundJudging: AroundJudging): P
     story,
     storyParts,
     notes,
+    promise,
     report: directory.reportFile,
     directory,
     plan,

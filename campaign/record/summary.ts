@@ -28,6 +28,7 @@ import { tallyOf } from "./record.js";
 import type { Repeats } from "./repeats.js";
 import { timeIsUp } from "./session.js";
 import { allShards, shardSize, type Shard } from "./shards.js";
+import { canBeTested } from "./system-traits.js";
 import type { HuntFigures, SizeDistributions, Tally } from "./tally.js";
 
 /** The named fields of `RunSummary`, all optional, without its index signature. */
@@ -211,6 +212,12 @@ const cleanRunsOf = ({ counts, tooSmallRuns }: Tally): number => counts[exitCode
 const lacksPromisedRuns = (tally: Tally, notRun: number): boolean =>
   tally.header.work.kind === "campaign" && (notRun > 0 || tally.counts[exitCodes.unknown] > tally.acceptedSuspects);
 
+/** What no valid run has tested, as far as it concerns the system. A hunt lists its untried families in `reached`. */
+function untestedIn({ notTested, traits, possiblePairs }: Tally): readonly Untested[] {
+  const applicable = (notTested ?? []).filter((entry) => canBeTested(traits, entry));
+  return possiblePairs.size === 0 ? applicable : applicable.filter(({ id }) => id !== "untried-families");
+}
+
 /** Summarises a tally. `stopped` says why the runs ended early, or is null. */
 export function summarise(tally: Tally, stopped: string | null): Summary {
   const { header, shard, counts, runs, accepted } = tally;
@@ -273,7 +280,7 @@ export function summarise(tally: Tally, stopped: string | null): Summary {
     combinations: isLarge(header) ? combinationsOf(rows) : null,
     // A hunt lists only the runs that are not valid, and their coverage would understate it.
     pairs: sumCoverage(isHunt ? [] : rows.flatMap(({ coverage }) => coverage ?? [])),
-    not_tested: tally.notTested ?? [],
+    not_tested: untestedIn(tally),
     violation_rate_below: mayHaveBug ? null : violationBound(clean),
     canary,
     elapsed_ms: tally.spent.elapsedMs,

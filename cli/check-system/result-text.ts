@@ -3,10 +3,10 @@
 import { causeOf, failuresOf, groupBy, withoutSymptoms } from "../../checker/index.js";
 import { exitCodeOf, type ExitCode, type Run } from "../../run/index.js";
 import { folded, labelled } from "../labelled.js";
-import { fromHere } from "../perform-run.js";
 import { storyLines } from "../run-end.js";
 import type { Terminal } from "../terminal.js";
 import type { Finding } from "./findings.js";
+import { fromHere } from "../../common/index.js";
 
 type ToldRun = Pick<Run, "verdict" | "storyParts">;
 type Colors = Terminal["colors"];

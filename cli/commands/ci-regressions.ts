@@ -17,12 +17,11 @@ import {
   type AddInput,
   type RegressionFile,
 } from "../../campaign/index.js";
-import { UsageError } from "../../common/index.js";
+import { fromHere, UsageError } from "../../common/index.js";
 import { exitCodes, type ExitCode } from "../../run/index.js";
 import type { Session } from "../cli.js";
 import { interruptible } from "../interrupt.js";
 import { allowCodeOption } from "../options.js";
-import { fromHere } from "../perform-run.js";
 import { printRows } from "../rows.js";
 import { showRepeats } from "../repeat-text.js";
 import type { Terminal } from "../terminal.js";

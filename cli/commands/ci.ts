@@ -7,7 +7,7 @@
 //   seeds of this commit   new simulated runs, until the budget ends
 import { join, relative, resolve } from "node:path";
 import type { Command } from "commander";
-import { messageOf, UsageError } from "../../common/index.js";
+import { fromHere, messageOf, UsageError } from "../../common/index.js";
 import {
   rerunCommandOf,
   allowedUnknown,
@@ -31,7 +31,6 @@ import type { Session } from "../cli.js";
 import { registerRegressionCommands } from "./ci-regressions.js";
 import { interruptible } from "../interrupt.js";
 import { contextOption, durationOption, resultsOption } from "../options.js";
-import { fromHere } from "../perform-run.js";
 import { printRows } from "../rows.js";
 import { addResultOptions } from "../result-files.js";
 import type { Terminal } from "../terminal.js";

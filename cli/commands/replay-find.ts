@@ -12,12 +12,11 @@ import {
   type Replayed,
   type StoredRepro,
 } from "../../campaign/index.js";
-import { formatDuration, plural } from "../../common/index.js";
+import { fromHere, formatDuration, plural } from "../../common/index.js";
 import { commandOnFile, assertNoCode } from "../../plan/index.js";
 import { exitCodeOf, exitCodes, type ExitCode, type Plan } from "../../run/index.js";
 import { interruptible } from "../interrupt.js";
 import { folded, labelled } from "../labelled.js";
-import { fromHere } from "../perform-run.js";
 import { showRepeats } from "../repeat-text.js";
 import { joinRepeated, optionsFrom } from "../run-options.js";
 import type { Terminal } from "../terminal.js";

@@ -30,6 +30,8 @@ export interface JudgedRun {
   readonly notes: readonly string[];
   /** The sentences of `story` and `notes`, by their subject. */
   readonly storyParts: StoryParts;
+  /** Says which promise the first violation has broken. Absent if there is no story. */
+  readonly promise?: string;
 }
 
 /**
@@ -58,7 +60,8 @@ export async function judgeRun(
     input.observer.progress(noProgress(input.plan, "report"));
     const story = unlessItHidesViolation(input, verdict, () => writeReportOfRun(input, folder, record, verdict));
     const told = story === null ? { story: [], notes: [] } : { story: sentencesOf(story), notes: notesOf(story) };
-    if (diskFull === null) return { verdict, coverage, ...told, storyParts: storyPartsOf(story) };
+    if (diskFull === null)
+      return { verdict, coverage, ...told, storyParts: storyPartsOf(story), ...(story !== null && { promise: story.promise }) };
   } catch (error) {
     if (diskFull === null && !isDiskFull(error)) {
       // A CertificateMismatch means that a second, independent check contradicts the verdict. Such an error is

@@ -39,7 +39,7 @@ export async function etcdSample(project: Project): Promise<Files> {
   const printed = project.textOf("results.log");
 
   // The summary describes only the first run of each find.
-  for (const [, find = "", report = ""] of printed.matchAll(/^(found .*\n.*\n(?: +in .*\n)?) +report (.*)$/gm)) {
+  for (const [, find = "", report = ""] of printed.matchAll(/^(found .*\n(?:.+\n)*?)report +(.*)$/gm)) {
     const directory = runDirectoryAt(dirname(report));
     if (row.bug?.symptom.isReproduced(evidenceOf(directory, readStoredVerdict(directory))) !== true) continue;
 
