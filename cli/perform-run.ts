@@ -199,5 +199,3 @@ function storedOperations(directory: RunDirectory, terminal: Terminal): Readonly
   terminal.err(`${stored.brief}; the report shows the operations`);
   return [];
 }
-
-export { fromHere };

@@ -151,7 +151,7 @@ export function resultDocument(result: Run, seed: number): Readonly<Record<strin
     summary: verdict.summary,
     story: result.story,
     notes: result.notes,
-    promise: result.promise,
+    promise: result.storyParts.promise,
     ...(isolation === undefined ? {} : { level: isolation.level, levels: isolation.levels }),
     seed,
     directory: directory.path,

@@ -40,10 +40,8 @@ export interface Run {
   readonly story: readonly string[];
   /** The advice and the remarks that stand apart from the story of an id. */
   readonly notes: readonly string[];
-  /** The sentences of `story` and `notes`, by their subject. */
+  /** The sentences of `story` and `notes`, by their subject, and the promise that was broken. */
   readonly storyParts: StoryParts;
-  /** A sentence that says which promise the first violation has broken. Absent if there is no story. */
-  readonly promise?: string | undefined;
   /** The path of the HTML report. */
   readonly report: string;
   /** The run's folder is `directory.path`. The other fields are the paths of its files. */
@@ -162,7 +160,7 @@ async function executeAndJudge(input: RunInput, aroundJudging: AroundJudging): P
   const bugs = await withLoggedTimes(input.bugs ?? [], directory, zeroMs);
   removeOriginalLogs(directory.path);
   const judged = await judgeRun({ ...input, bugs }, folder, record, aroundJudging);
-  const { verdict, coverage, story, notes, storyParts, promise } = judged;
+  const { verdict, coverage, story, notes, storyParts } = judged;
   const machine = machineLoadSoFar();
   if (verdict.valid === true) await trimData(directory.path, system.filesToCollect);
 
@@ -182,7 +180,6 @@ async function executeAndJudge(input: RunInput, aroundJudging: AroundJudging): P
     story,
     storyParts,
     notes,
-    promise,
     report: directory.reportFile,
     directory,
     plan,

@@ -71,11 +71,12 @@ export const notesOf = ({ figure, advice, remarks }: Story): readonly string[] =
   figure === null ? [] : [...advice, ...remarks];
 
 /** The sentences of a story by their subject, for a terminal, which gives each part a label. */
-export type StoryParts = Pick<Story, "outcome" | "circumstances" | "advice" | "remarks">;
+export type StoryParts = Pick<Story, "outcome" | "circumstances" | "advice" | "remarks"> &
+  Partial<Pick<Story, "promise">>;
 
 export function storyPartsOf(story: Story | null): StoryParts {
   const { outcome = [], circumstances = [], advice = [], remarks = [] } = story ?? {};
-  return { outcome, circumstances, advice, remarks };
+  return { outcome, circumstances, advice, remarks, ...(story !== null && { promise: story.promise }) };
 }
 
 /** Names the trial that fits the violation best, and says so if others fit too. */

@@ -28,10 +28,8 @@ export interface JudgedRun {
   readonly story: readonly string[];
   /** The advice and the remarks that stand apart from the story of an id. */
   readonly notes: readonly string[];
-  /** The sentences of `story` and `notes`, by their subject. */
+  /** The sentences of `story` and `notes`, by their subject, and the promise that was broken. */
   readonly storyParts: StoryParts;
-  /** Says which promise the first violation has broken. Absent if there is no story. */
-  readonly promise?: string;
 }
 
 /**
@@ -60,8 +58,7 @@ export async function judgeRun(
     input.observer.progress(noProgress(input.plan, "report"));
     const story = unlessItHidesViolation(input, verdict, () => writeReportOfRun(input, folder, record, verdict));
     const told = story === null ? { story: [], notes: [] } : { story: sentencesOf(story), notes: notesOf(story) };
-    if (diskFull === null)
-      return { verdict, coverage, ...told, storyParts: storyPartsOf(story), ...(story !== null && { promise: story.promise }) };
+    if (diskFull === null) return { verdict, coverage, ...told, storyParts: storyPartsOf(story) };
   } catch (error) {
     if (diskFull === null && !isDiskFull(error)) {
       // A CertificateMismatch means that a second, independent check contradicts the verdict. Such an error is

@@ -30,7 +30,7 @@ import {
 import { retryCase } from "./variations.js";
 import { withWatchdog } from "../hunt/guard.js";
 import { argsOfLoad } from "../hunt/hunt.js";
-import { UsageError, plural } from "../../../common/index.js";
+import { fromHere, UsageError, plural } from "../../../common/index.js";
 import {
   assertFaultsSupported,
   combineExitCodes,
@@ -60,7 +60,6 @@ import {
   optionsFrom,
   performRun,
   folded,
-  fromHere,
   labelled,
   notesTo,
   printVerdict,
