@@ -35,7 +35,8 @@ export async function loadCommands(only?: string): Promise<Commands> {
 async function withParts(name: string, load: () => Promise<Register>): Promise<Register> {
   const additions = partsOfCommands().flatMap((parts) => parts.load?.(name) ?? []);
   const ofProject = commandsWithProjectDefaults.includes(name) ? [addProjectDefaults] : [];
-  const registers = await Promise.all([load(), ...ofProject, ...additions]);
+  const [own, ...added] = await Promise.all([load(), ...additions]);
+  const registers = [own, ...ofProject, ...added];
 
   return (command, session) => {
     for (const register of registers) register(command, session);
