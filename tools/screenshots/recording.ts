@@ -6,7 +6,7 @@ import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { escapeHtml } from "../../reports/html.js";
 
-const columns = 110;
+const columns = 80;
 /** The window shows this many rows, and scrolls when more arrive. */
 const windowRows = 28;
 

@@ -55,32 +55,32 @@ export async function etcdSample(project: Project): Promise<Files> {
   throw new Error(`the hunt has not found the bug of etcd, so try again:\n${printed}`);
 }
 
-/** Hunts in the example's payment service. That gives the page of the hunt, the reports that it links, the recording, and the picture of README. */
+/** Hunts in the example's payment service. That gives the page of the hunt, the report of its find, the recording, and the picture of README. */
 export async function paymentsSample(project: Project): Promise<Files> {
   const folder = project.path("examples/compose/payments");
   const args = "hunt --set BUG=double --budget 3m";
   const { exitCode, output } = await record(`"${process.execPath}" "${minosScript}" ${args}`, folder);
 
-  const lines = linesOf(output).map((line) => ({ ...line, text: project.withoutLocalPaths(line.text, folder) }));
+  // A line of progress is cut at the terminal's width, even in the middle of a path, which then cannot be replaced.
+  const lines = linesOf(output)
+    .filter(({ text, untilMs }) => untilMs === null || !text.includes(" /"))
+    .map((line) => ({ ...line, text: project.withoutLocalPaths(line.text, folder) }));
   const printed = lines.flatMap(({ text, untilMs }) => (untilMs === null ? text : [])).join("\n");
   if (exitCode !== 1) throw new Error(`the hunt in the payment service has found nothing:\n${printed}`);
 
   const huntFolder = realpathSync(join(folder, "results/hunts/latest"));
-  let page = project.withoutLocalPaths(project.textOf(join(huntFolder, "summary.html")), folder);
-  const files: Record<string, string | Buffer> = {
+  const page = project.withoutLocalPaths(project.textOf(join(huntFolder, "summary.html")), folder);
+
+  // The page links the report of its find first. The reports of its other runs are left out, and so are their links.
+  const [, link = ""] = /href="([^"]+\/report\.html)"/.exec(page) ?? [];
+  const linkedPage = page.replaceAll(`href="${link}"`, 'href="payments.html"').replaceAll(/ href="[^"]+\/report\.html"/g, "");
+
+  return {
     "docs/images/hunt.svg": animatedSvg(`minos ${args}`, lines),
+    "docs/images/payment.png": await draw(project, join(huntFolder, link), 2400, ".ways"),
+    "docs/samples/payments.html": sampleOf(project, join(huntFolder, dirname(link)), "duplicate effect", folder),
+    "docs/samples/payments-hunt.html": linkedPage,
   };
-
-  // The page links its first find first. The reports get names that stay the same when the hunt is made again.
-  const links = new Set(page.match(/(?<=href=")[^"]+\/report\.html(?=")/g));
-  for (const [index, link] of [...links].entries()) {
-    const name = index === 0 ? "payments.html" : `payments-${index + 1}.html`;
-    files[`docs/samples/${name}`] = sampleOf(project, join(huntFolder, dirname(link)), "duplicate effect", folder);
-    if (index === 0) files["docs/images/payment.png"] = await draw(project, join(huntFolder, link), 2400, ".ways");
-    page = page.replaceAll(`href="${link}"`, `href="${name}"`);
-  }
-
-  return { ...files, "docs/samples/payments-hunt.html": page };
 }
 
 /** Asks PostgreSQL for more than its level "repeatable read" promises. */

@@ -38,7 +38,7 @@ export const addToInit: Register = (command, { terminal }) => {
     .addOption(
       new Option(
         "--test <subject>",
-        "What the new client tests: that reads return what was written (store), that payments or jobs take effect once (effects), that only one instance leads (election), or a rule of your own (rule). (default: Minos asks, or takes store if there is no terminal)",
+        "What the new client tests: that reads return what was written (store), that payments or jobs take effect once (effects), that only one instance leads (election), or a rule of your own (rule). (default: Minos asks; without a terminal, store if you give --language)",
       ).choices(subjectNames),
     )
     .addOption(
