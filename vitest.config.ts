@@ -1,20 +1,8 @@
 // One project for each kind of test.
 import { getPriority } from "node:os";
-import { setFlagsFromString } from "node:v8";
 import { defineConfig } from "vitest/config";
 import { isNightly } from "./test/testing/cases.js";
-import { fastSpreads } from "./tools/tests/fast-spreads.js";
 import { patternsOf, projects, type Project } from "./tools/tests/kinds.js";
-
-const isNode20 = process.version.startsWith("v20.");
-
-/**
- * Most code is hot for only one file of tests, and optimizing it took a third of a worker's CPU time.
- * Later versions of Node.js refuse the flag for the budget.
- */
-const compilerFlags = isNode20 ? ["--interrupt-budget=500000", "--no-turbo-inlining"] : [];
-// This process transforms the sources.
-for (const flag of compilerFlags) setFlagsFromString(flag);
 
 const unitFlags = [
   // Simulated runs make many short-lived objects, which a larger young generation never copies.
@@ -22,7 +10,6 @@ const unitFlags = [
   // All cores are busy, so more threads for the collector only add work, and so does compiling a function again.
   "--single-threaded-gc",
   "--no-flush-bytecode",
-  ...compilerFlags,
 ];
 
 /** A long series takes many minutes, and at low priority a sound test may get no processor for as long. */
@@ -33,7 +20,6 @@ const timeoutMs = isSlow ? 3_600_000 : 300_000;
 function projectOf(kind: Project, place: number) {
   const isReal = kind !== "unit";
   return {
-    plugins: isNode20 ? [fastSpreads] : [],
     test: {
       name: kind,
       ...patternsOf(kind, isNightly),
@@ -43,7 +29,7 @@ function projectOf(kind: Project, place: number) {
       // Loading the sources again for each file costs more than most files' tests.
       isolate: false,
       // The cache spares each further vitest the work of transforming the same sources.
-      experimental: { fsModuleCache: true },
+      fsModuleCache: true,
       execArgv: isReal ? [] : unitFlags,
       globalSetup: isReal ? ["test/testing/build.ts", "test/testing/direct-python.ts"] : [],
       setupFiles: ["test/testing/environment.ts", ...(isReal ? [] : ["test/testing/still-world.ts"])],

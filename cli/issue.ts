@@ -159,7 +159,7 @@ export async function writeIssue(
     ...issueParagraphs(publicInput),
     ...configuration.paragraphs,
     "## How to repeat it",
-    `You need the attached archive and Node.js 20.19 or later.${isHistory ? "" : needsOf(subject)}`,
+    `You need the attached archive and Node.js 26 or later.${isHistory ? "" : needsOf(subject)}`,
     repeatCommands(archive, minos.path, folder, command),
     "Exit code 1 means a violation. On real nodes the timing differs each time, so it may take several runs. A stand-in is a made-up value in place of a private one, and should work as it is. The archive holds:",
     markdownList([...entries, minos].map(({ path }) => path)),

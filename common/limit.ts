@@ -4,8 +4,8 @@ import { setMaxListeners } from "node:events";
 /**
  * Runs `task` with a signal that aborts when `signal` does, or after `timeoutMs`.
  *
- * Combining `AbortSignal.any` with `AbortSignal.timeout` would do the same, but Node.js 20 can garbage-collect the
- * timeout's signal before it fires.
+ * Combining `AbortSignal.any` with `AbortSignal.timeout` would keep the timer and the signals until the timeout, even if
+ * the task has ended long before.
  *
  * Many tasks may share `signal`, and Node.js would warn of a leak once a signal has more than ten listeners. Each task
  * removes its listener, so nothing leaks, and the warning is turned off for `signal`.

@@ -131,7 +131,9 @@ await describeWithDocker("cleaning up after dead runs", () => {
       const cluster = `${runId}-${what}`;
       await engine.createVolume({ Name: cluster, Labels: { ...labelsOf({ runId, cluster, owner }, "node"), ...user } });
       const volume = engine.getVolume(cluster);
-      onTestFinished(async () => void (await volume.remove().catch(() => undefined)));
+      onTestFinished(async () => {
+        await volume.remove().catch(() => undefined);
+      });
       return volume;
     };
     await makeRun("dead", dead, stranger);

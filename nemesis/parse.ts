@@ -87,7 +87,9 @@ function parseTrial({ value, where }: Entry, kinds: FaultKinds | null): Trial {
 }
 
 /** The schema of a kind has its fields as `entries`. That of a partition has several such schemas as `options`. */
-type SchemaOfKind = v.StrictObjectSchema<v.ObjectEntries, undefined> | v.VariantSchema<string, [], string>;
+type SchemaOfKind =
+  | v.StrictObjectSchema<v.ObjectEntries, undefined>
+  | v.VariantSchema<string, v.VariantOptions<string>, string>;
 
 /** Adds the fields that say when a fault happens to the schema of its kind. */
 export function withTimes(schemaOfKind: v.GenericSchema, times: v.ObjectEntries): v.GenericSchema {

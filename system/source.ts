@@ -3,9 +3,9 @@
 // system. A run never installs anything: if the server or its client library is missing, the error names the command
 // that installs it.
 import { readFileSync } from "node:fs";
-import { createRequire } from "node:module";
+import { findPackageJSON } from "node:module";
 import { join } from "node:path";
-import { packageInfo, unknownName, UsageError } from "../common/index.js";
+import { orElse, packageInfo, unknownName, UsageError } from "../common/index.js";
 import { completeSystem, type System } from "../cluster/index.js";
 import type { SystemChoice } from "../run/index.js";
 import {
@@ -35,7 +35,11 @@ export async function realSystem(entry: CatalogueEntry, choice: SystemChoice): P
   const settings = settingsOf(entry, choice.settings ?? "");
   const release = await releaseOf(entry, choice);
   const command = installClient(entry, settings);
-  if (command !== null) throw new UsageError(`the client of ${entry.name} is not installed`, `run: ${command}`);
+  if (command !== null)
+    throw new UsageError(
+      `the client of ${entry.name} is not installed, or not in the version that Minos needs`,
+      `run: ${command}`,
+    );
 
   const workloadName = typeof choice.workload === "string" ? choice.workload : choice.workload?.name;
   const functions = allWorkloads().get(workloadName ?? "")?.functions;
@@ -103,25 +107,33 @@ export function installDebian(entry: CatalogueEntry): string {
   return commands.join(" && ");
 }
 
-/** Returns the shell command that installs the missing npm packages of the client, or null if none is missing. */
+/**
+ * Returns the shell command that installs the npm packages that the client lacks, or null if it lacks none. Another major
+ * version does not count, because it may repeat requests or name its errors otherwise, which would falsify the history.
+ */
 export function installClient(entry: CatalogueEntry, settings = settingsOf(entry, "")): string | null {
+  // Minos' own development dependencies are the versions with which the client was tested.
+  const { devDependencies: tested = {} } = manifestAt(join(packageInfo().root, "package.json"));
   const needed = [...entry.packages, ...(entry.packagesFor?.(settings) ?? [])];
-  const missing = needed.filter((name) => !isInstalled(name));
+  const missing = needed.filter((name) => !fitsTestedVersion(installedVersionOf(name), tested[name]));
   if (missing.length === 0) return null;
 
-  // Minos' own development dependencies are the versions with which the client was tested.
-  const manifest = JSON.parse(readFileSync(join(packageInfo().root, "package.json"), "utf8")) as {
-    readonly devDependencies: Readonly<Record<string, string>>;
-  };
-  const specifiers = missing.map((name) => `${name}@${manifest.devDependencies[name] ?? "latest"}`);
+  const specifiers = missing.map((name) => `${name}@${tested[name] ?? "latest"}`);
   return `npm install --save-dev --ignore-scripts ${specifiers.join(" ")}`;
 }
 
-function isInstalled(name: string): boolean {
-  try {
-    createRequire(import.meta.url).resolve(name);
-    return true;
-  } catch {
-    return false;
-  }
+/** Whether a package is installed, and in the major version that Minos was tested with, if it names one. */
+export const fitsTestedVersion = (installed: string | null, tested: string | undefined): boolean =>
+  installed !== null && (tested === undefined || installed.split(".")[0] === tested.split(".")[0]);
+
+interface Manifest {
+  readonly version: string;
+  readonly devDependencies?: Readonly<Record<string, string>>;
+}
+
+const manifestAt = (path: string): Manifest => JSON.parse(readFileSync(path, "utf8")) as Manifest;
+
+function installedVersionOf(name: string): string | null {
+  const path = orElse(undefined, () => findPackageJSON(name, import.meta.url));
+  return path === undefined ? null : manifestAt(path).version;
 }

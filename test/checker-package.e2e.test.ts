@@ -33,7 +33,7 @@ function exampleIn(page: string, entry: string): string {
   return example;
 }
 
-const compilerOptions = "--noEmit --strict --module nodenext --target es2023 --types node --checkers 1".split(" ");
+const compilerOptions = "--noEmit --strict --module nodenext --target es2025 --types node --checkers 1".split(" ");
 
 let packed = "";
 
@@ -84,14 +84,5 @@ test("the example of the package's README passes in vitest", () => {
 if (isNightly)
   test("publint and attw accept the packed file", () => {
     succeeds("npx", "--yes", "publint@0.3.25", "--strict", packed);
-    succeeds("npx", "--yes", "@arethetypeswrong/cli@0.18.5", "--profile", "esm-only", packed);
-  });
-
-// This test comes last, because it installs into the project. vitest 5 needs Node.js 22.
-if (isNightly)
-  test.skipIf(process.version.startsWith("v20."))("the matchers and their types also work with vitest 5", () => {
-    succeeds("npm", "install", "--save-dev", "--no-audit", "--no-fund", "--ignore-scripts", "vitest@5.1.2");
-
-    succeeds(tool("tsc"), ...compilerOptions, "--skipLibCheck", "matcher.test.ts", "mistakes.ts");
-    expect(succeeds("npx", "--no-install", "vitest", "run")).toMatch(/ v5\.[^]*Tests {2}2 passed \(2\)/);
+    succeeds("npx", "--yes", "@arethetypeswrong/cli@0.18.6", "--profile", "esm-only", packed);
   });

@@ -146,7 +146,7 @@ function breakShelf(): void {
 
 if (isNightly)
   test("the example type-checks, and a misplaced model is a type error", () => {
-    const args = ["--noEmit", "--strict", "--module", "nodenext", "--target", "es2023"];
+    const args = ["--noEmit", "--strict", "--module", "nodenext", "--target", "es2025"];
     const wrong = [
       'import { expect } from "vitest";',
       'import "minos-suite/vitest";',

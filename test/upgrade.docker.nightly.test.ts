@@ -28,7 +28,9 @@ async function composeVerdictOf(system: System, nodes: number) {
   await container.commit({ repo, tag });
   await container.remove();
   const upgradeTo = `${repo}:${tag}`;
-  onTestFinished(async () => void (await engine.getImage(upgradeTo).remove()));
+  onTestFinished(async () => {
+    await engine.getImage(upgradeTo).remove();
+  });
   const file = await writeProject(temporaryFolder(), system, nodeNames(nodes));
   return verdictOf({ ...(await compose({ file, system })), upgradeTo });
 }

@@ -1,5 +1,5 @@
 // Builds cli/only-check.ts into one script, with V8's code cache beside it. Compiling the script would take most of the
-// start of `minos check` and `minos --help`. Node.js 20 has such a cache only for scripts, not for modules.
+// start of `minos check` and `minos --help`. Unlike the compile cache of Node.js, this one also serves the first start.
 import { spawnSync } from "node:child_process";
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";

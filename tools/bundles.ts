@@ -14,7 +14,7 @@ export function bundleOptions(folder: string): BuildOptions {
     bundle: true,
     packages: "external",
     platform: "node",
-    target: "node20",
+    target: "node26",
     format: "esm",
     logLevel: "warning",
     // This keeps the package small, and all names for stack traces. Without comments the code is ASCII, which is faster to read.
@@ -29,8 +29,7 @@ export function bundleOptions(folder: string): BuildOptions {
  * Writes the types of a package's entries to a folder. `entries` maps the name of each entry to its source, both without
  * an extension. Each file begins with `banner`.
  *
- * tsc writes a file for each source, and rolldown joins the declarations that the entries need. Its plugin only reads
- * declarations here, so package.json lets it accept any version of TypeScript. Its current releases need Node.js 22.
+ * tsc writes a file for each source, and rolldown joins the declarations that the entries need.
  */
 export async function bundleTypes(
   entries: Readonly<Record<string, string>>,
@@ -58,7 +57,7 @@ export async function bundleTypes(
       external: (path) => !path.startsWith(".") && !isAbsolute(path),
       // Only one file has an effect beside its exports: it adds the matchers to the types of vitest.
       treeshake: { moduleSideEffects: (path) => path.endsWith("add-matchers.d.ts") },
-      plugins: [dts({ dtsInput: true, tsconfig: false })],
+      plugins: [dts({ dtsOnly: true, generator: "oxc", tsconfig: false })],
       checks: { pluginTimings: false },
       output: { dir: folder, chunkFileNames: "chunks/types-[hash].js", postBanner: banner },
     });

@@ -89,7 +89,9 @@ export function sourceOptionsRead(program: Program, source: string): readonly Co
   const values = new Map<Node, Node | null>();
   new Visitor({
     MemberExpression: ({ object, property, computed }) => visit(property, computed, object),
-    BinaryExpression: ({ operator, left, right }) => void (operator === "in" && visit(left, true, right)),
+    BinaryExpression: ({ operator, left, right }) => {
+      if (operator === "in") visit(left, true, right);
+    },
     VariableDeclarator: ({ id, init }) => void values.set(id, init),
     ObjectPattern(pattern) {
       for (const one of pattern.properties)

@@ -103,7 +103,7 @@ async function shrinkFirst(mutant: Mutant, [find]: readonly Find[], conditions: 
     timeLimitMs: runS * 1000,
     ratePerS,
   });
-  let from: { readonly operations: number; readonly faults: number } | null = null;
+  let from = null as { readonly operations: number; readonly faults: number } | null;
   const began = process.cpuUsage();
   const shrunk = await shrinkSimulation({
     plan,
@@ -117,7 +117,7 @@ async function shrinkFirst(mutant: Mutant, [find]: readonly Find[], conditions: 
   const spent = process.cpuUsage(began);
   if (shrunk === null || from === null) return null;
   return {
-    from: { ...(from as { readonly operations: number; readonly faults: number }), nodes: plan.nodes },
+    from: { ...from, nodes: plan.nodes },
     to: sizeOf(shrunk.judged),
     seconds: shrunk.elapsedMs / 1000,
     core_seconds: (spent.user + spent.system) / 1e6,

@@ -26,8 +26,8 @@ const manifest = {
   ...("repository" in suite && { repository: suite.repository }),
   type: "module",
   exports: { ".": "./index.js", "./vitest": "./vitest.js", "./package.json": "./package.json" },
-  // npm does not install an optional peer. The matchers use so little of vitest that they also work with a later version.
-  peerDependencies: { vitest: `${suite.peerDependencies.vitest} || ^5.0.0` },
+  // npm does not install an optional peer.
+  peerDependencies: { vitest: suite.peerDependencies.vitest },
   peerDependenciesMeta: { vitest: { optional: true } },
   engines: suite.engines,
 };

@@ -11,7 +11,7 @@ jobs:
       - uses: actions/checkout@v4
       - uses: actions/setup-node@v4
         with:
-          node-version: "20.19" # the oldest release that package.json allows
+          node-version: 26
       - uses: actions/setup-go@v5
         with:
           go-version: "1.24"

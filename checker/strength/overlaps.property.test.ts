@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import type { JsonValue } from "../../history/index.js";
 import { cases } from "../../test/testing/cases.js";
@@ -8,8 +8,8 @@ import { sweepOverlaps } from "./overlaps.js";
 
 const interval = fc.tuple(fc.nat(60), fc.constantFrom(0, 1, 3, 50, null));
 
-test("each operation meets as many others as brute force counts", () => {
-  fc.assert(
+test("each operation meets as many others as brute force counts", async () => {
+  await fc.assert(
     fc.property(fc.array(interval, { maxLength: 150, size: "max" }), (drawn) => {
       const history = historyOf(
         drawn.map(([from, length], at) => ({

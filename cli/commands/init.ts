@@ -146,7 +146,7 @@ function projectFiles(directory: string): readonly (readonly [string, string])[]
   const tsconfig = {
     compilerOptions: {
       module: "NodeNext",
-      target: "ES2023",
+      target: "ES2025",
       types: ["node"],
       strict: true,
       noEmit: true,

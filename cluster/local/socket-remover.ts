@@ -48,7 +48,7 @@ export class SocketRemover {
       this.#helper.stdin.write(`${request.join(" ")}\n`);
       // Ending a silent helper also ends its output, and keeps a late answer from being taken for the next one.
       const timer = setTimeout(() => this.close(), answerWithinMs);
-      const { value: line = "" } = (await this.#answers.next()) as IteratorResult<string, undefined>;
+      const { value: line = "" } = await this.#answers.next();
       clearTimeout(timer);
 
       const [status, ...fields] = line.split(" ");

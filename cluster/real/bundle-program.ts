@@ -1,6 +1,6 @@
 // Packs a program of Minos into one file, for a container that has only Node.js.
 
-/** Returns the program that begins at `entry` as the text of one ES module for Node.js 20, which imports no package. */
+/** Returns the program that begins at `entry` as the text of one ES module for Node.js 26, which imports no package. */
 export async function bundleProgram(entry: string): Promise<string> {
   // esbuild is loaded only here, because a local run of the compiled Minos never needs it.
   const { build } = await import("esbuild");
@@ -11,7 +11,7 @@ export async function bundleProgram(entry: string): Promise<string> {
     bundle: true,
     write: false,
     platform: "node",
-    target: "node20",
+    target: "node26",
     format: "esm",
     legalComments: "none",
     logLevel: "silent",

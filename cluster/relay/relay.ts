@@ -117,7 +117,9 @@ export class Relay {
     const server = connect({ ...target, noDelay: true });
     const throttle = new Throttle({
       server,
-      writeToServer: (bytes) => void (server.writable && server.write(bytes)),
+      writeToServer: (bytes) => {
+        if (server.writable) server.write(bytes);
+      },
       passToClient: (bytes) => this.#onServerBytes(connection, bytes),
       limit: () => this.#readLimit(),
     });
@@ -129,8 +131,8 @@ export class Relay {
 
     // Errors are ignored, because each is followed by the event `close`, which is handled below.
     for (const socket of [client, server]) socket.on("error", () => undefined);
-    client.on("data", (bytes) => this.#onClientBytes(connection, bytes));
-    server.on("data", (bytes) => throttle.onServerBytes(bytes));
+    client.on("data", (bytes: Buffer) => this.#onClientBytes(connection, bytes));
+    server.on("data", (bytes: Buffer) => throttle.onServerBytes(bytes));
     client.on("end", () => {
       if (connection.kept === null) this.#passOrWithhold(() => server.end());
     });

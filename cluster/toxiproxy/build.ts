@@ -12,7 +12,7 @@ export function compiledEntry(): string | null {
   return existsSync(path) ? path : null;
 }
 
-/** Returns the server as the text of one ES module for Node.js 20, which imports no package. */
+/** Returns the server as the text of one ES module for Node.js 26, which imports no package. */
 export async function bundleProxyServer(): Promise<string> {
   return bundleProgram(compiledEntry() ?? join(import.meta.dirname, "main.ts"));
 }

@@ -75,7 +75,9 @@ async function submit(name: string, campaign: string | null, workerArgs = "") {
   const commandTo = (purpose: string): string =>
     new RegExp(`^# +${purpose}: +(.*)`, "m").exec(manifest)?.[1] ?? expect.fail(`no manifest: ${err}`);
   await sh(commandTo("start").replace("THIS-FILE", join(cwd, "job.yaml")));
-  onTestFinished(async () => void (await sh(`kubectl delete job ${job}`)));
+  onTestFinished(async () => {
+    await sh(`kubectl delete job ${job}`);
+  });
   const id = await sh(`kubectl get job ${job} -o jsonpath={.metadata.uid}`);
   const folder = join(volume, campaign === null ? "hunts" : `campaigns/${name}`, id);
 

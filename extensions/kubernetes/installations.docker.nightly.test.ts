@@ -112,7 +112,9 @@ describeWithKubernetes("installations", (kubernetes) => {
   async function createForeign(object: ReturnType<typeof objectOf>): Promise<() => Promise<void>> {
     const name = `${object.kind}/${object.metadata.name}`;
     await createObjects(kubernetes(), "default", [object]);
-    onTestFinished(async () => void (await kubernetes().kubectl("delete", name)));
+    onTestFinished(async () => {
+      await kubernetes().kubectl("delete", name);
+    });
 
     const read = () =>
       kubernetes().kubectl("get", name, "--output", "jsonpath={.metadata.uid}{..labels}{.spec}{.rules}");

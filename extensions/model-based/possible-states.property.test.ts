@@ -1,5 +1,5 @@
 // Compares the possible states with a system whose unanswered writes take effect at any later moment.
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { cases } from "../../test/testing/cases.js";
 import type { ModelOperation, ObjectModel } from "./model.js";
@@ -9,7 +9,7 @@ import { listModel, type List } from "./testing/lists.js";
 const add = (item: number) => ({ function: "add", input: item });
 const list = { function: "list", input: null };
 
-test("each answer of a correct system is accepted, and none that lacks an item which was acknowledged or read", () => {
+test("each answer of a correct system is accepted, and none that lacks an item which was acknowledged or read", async () => {
   const actions = fc.array(fc.constantFrom("add", "lose answer", "apply oldest", "apply newest", "read"));
 
   const property = fc.property(actions, (chosen) => {
@@ -35,7 +35,7 @@ test("each answer of a correct system is accepted, and none that lacks an item w
       }
     }
   });
-  fc.assert(property, { numRuns: cases(2_000) });
+  await fc.assert(property, { numRuns: cases(2_000) });
 });
 
 test("an unanswered write takes effect at most as often as it was sent", () => {

@@ -1,5 +1,5 @@
 // A packed history holds exactly what its file holds, and its queries agree with brute force.
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { cases } from "../../test/testing/cases.js";
 import { canonical } from "../canonical.js";
@@ -84,8 +84,8 @@ function expectSameAsFile(events: readonly HistoryEvent[]): void {
   expect(digestOf(history)).toBe(digestOf(operationsOf(lines)));
 }
 
-test("a history gives back the events and operations of its lines", () => {
-  fc.assert(
+test("a history gives back the events and operations of its lines", async () => {
+  await fc.assert(
     fc.property(histories, (events) => {
       expectSameAsFile(events);
       // A text would not show an undefined field.
@@ -95,8 +95,8 @@ test("a history gives back the events and operations of its lines", () => {
   );
 });
 
-test("so does a history of several pages", () => {
-  const steps = fc.sample(step, { numRuns: 40, seed: 1 });
+test("so does a history of several pages", async () => {
+  const steps = await fc.sample(step, { numRuns: 40, seed: 1 });
   expectSameAsFile(eventsOf(Array.from({ length: 105 }, () => steps).flat()));
 });
 
@@ -115,8 +115,8 @@ test("a later change of an appended event does not reach the history", () => {
   ]);
 });
 
-test("open operations and the parts of keys are those that brute force finds", () => {
-  fc.assert(
+test("open operations and the parts of keys are those that brute force finds", async () => {
+  await fc.assert(
     fc.property(histories, fc.nat(), fc.nat(), fc.nat(2), (events, one, other, shift) => {
       const lines = stored(events);
       const operations = operationsOf(lines);

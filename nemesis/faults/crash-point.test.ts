@@ -248,7 +248,9 @@ test("a run waits only once for a point that does not come, and that fault still
 test("a run without a memory lets a node work until it shows a rare point, and then waits for that", async () => {
   const points = ["write wal"];
   // The node compacts only under a heavy load that is longer than those around a held call.
-  const requestHeavyLoad = (forMs: number) => void (forMs > 1_000 && points.push("rename snapshot"));
+  const requestHeavyLoad = (forMs: number) => {
+    if (forMs > 1_000) points.push("rename snapshot");
+  };
 
   const played = await play(
     Array.from({ length: 5 }, () => ({ how: "hang" })),

@@ -1,5 +1,5 @@
 // Encodes and decodes random histories, and compares every field with the original events.
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import {
   operationsOf,
@@ -94,8 +94,8 @@ function cut(text: string): string {
   return text.length <= textLimit ? text : text.slice(0, textLimit);
 }
 
-test("every field of every operation survives the columns", () => {
-  fc.assert(
+test("every field of every operation survives the columns", async () => {
+  await fc.assert(
     fc.property(fc.array(step, { maxLength: 60 }), (steps) => {
       const events = eventsOf(steps);
       const expected = pairEvents(events);
@@ -141,8 +141,8 @@ test("every field of every operation survives the columns", () => {
   );
 });
 
-test("a row is the operation's index, so that a verdict's indices name the same operations", () => {
-  fc.assert(
+test("a row is the operation's index, so that a verdict's indices name the same operations", async () => {
+  await fc.assert(
     fc.property(fc.array(step, { maxLength: 40 }), (steps) => {
       const events = eventsOf(steps);
       const judged = operationsOf(events);
@@ -155,8 +155,8 @@ test("a row is the operation's index, so that a verdict's indices name the same 
   );
 });
 
-test("the order of calls and ends is exact, also of those in one microsecond", () => {
-  fc.assert(
+test("the order of calls and ends is exact, also of those in one microsecond", async () => {
+  await fc.assert(
     fc.property(fc.array(step, { maxLength: 40 }), fc.constantFrom(1, 1000, 1e7), (steps, divisor) => {
       const events = eventsOf(steps).map((event) =>
         event.type === "header" ? event : { ...event, time: Math.floor(event.time / divisor) },
@@ -177,13 +177,13 @@ test("the order of calls and ends is exact, also of those in one microsecond", (
   );
 });
 
-test("times that run backwards and processes that call twice are preserved", () => {
+test("times that run backwards and processes that call twice are preserved", async () => {
   const wild = fc.record({
     type: fc.constantFrom("invoke", "ok", "fail", "info"),
     time: fc.integer({ min: -1_000_000, max: 1_000_000 }),
     process: fc.integer({ min: -2, max: 4 }),
   });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(wild, { maxLength: 60 }), (all) => {
       const events = all.map(
         ({ type, ...own }) =>
@@ -207,12 +207,12 @@ test("times that run backwards and processes that call twice are preserved", () 
   );
 });
 
-test("an order of a key's operations comes back, and one that mixes keys as well", () => {
-  fc.assert(
+test("an order of a key's operations comes back, and one that mixes keys as well", async () => {
+  await fc.assert(
     fc.property(
       fc.array(fc.nat(3), { minLength: 1, maxLength: 50 }),
       fc.boolean(),
-      fc.infiniteStream(fc.nat()),
+      fc.iterator(fc.nat(), { minLength: 50 }),
       (keys, mixed, draws) => {
         const places: KeyPositions = {
           keyOf: (operation) => keys[operation] ?? null,

@@ -100,7 +100,9 @@ test("several loops of a run never share a process number", async () => {
   const spoke: number[] = [];
   const header = { model: "cas-register", initial: null, keyed: true, plan: "p", run: "r", build: null, startedAt: "" };
   const recorder = new Recorder({ clock: () => 0, sink: null, header: { ...header, concurrency: 3 } });
-  recorder.subscribe((event) => void (event.type === "invoke" && spoke.push(event.process)));
+  recorder.subscribe((event) => {
+    if (event.type === "invoke") spoke.push(event.process);
+  });
   const driver: Driver = {
     now: () => 0,
     at: () => () => undefined,

@@ -127,7 +127,7 @@ async function bundle(source: string): Promise<ReadonlyMap<string, string>> {
     write: false,
     bundle: true,
     platform: "node",
-    target: "node20",
+    target: "node26",
     format: "esm",
     logLevel: "silent",
     sourcemap: false,
@@ -138,7 +138,7 @@ async function bundle(source: string): Promise<ReadonlyMap<string, string>> {
     // A patched copy of the sources is in a temporary directory, from where esbuild would not find the package
     // msgpackr. So the import is pointed at its file.
     alias: { "msgpackr/pack": msgpackrFile() },
-    tsconfigRaw: { compilerOptions: { target: "ES2023", verbatimModuleSyntax: true } },
+    tsconfigRaw: { compilerOptions: { target: "ES2025", verbatimModuleSyntax: true } },
   });
 
   return new Map(result.outputFiles.map((file) => [basename(file.path), file.text]));
@@ -160,6 +160,6 @@ function msgpackrFile(): string {
  * installing msgpackr and its native addon.
  */
 export async function copyCodec(): Promise<void> {
-  for (const file of ["index.js", "pack.js", "unpack.js", "iterators.js", "LICENSE"])
+  for (const file of ["index.js", "pack.js", "unpack.js", "iterators.js", "scan.js", "LICENSE"])
     await fs.cp(join(installedCodecDirectory(), file), join(copiedCodecDirectory(), file));
 }

@@ -33,7 +33,9 @@ export async function openInterceptor(
     ...options,
     exits: new ExpectedExits(),
     report: () => undefined,
-    emit: (event) => void (event.type === "error" && errors.push(event.detail)),
+    emit: (event) => {
+      if (event.type === "error") errors.push(event.detail);
+    },
   });
   onTestFinished(() => interceptor.close());
   await interceptor.open();
@@ -45,9 +47,9 @@ export async function openInterceptor(
     const [program = "", ...args] = [...before, ...interceptor.args(folder), ...command];
     interceptor.beforeStart();
     const child = spawn(program, args, { stdio: ["ignore", "pipe", "ignore"], detached: true });
-    onTestFinished(
-      () => void (child.exitCode === null && child.signalCode === null && process.kill(-Number(child.pid), "SIGKILL")),
-    );
+    onTestFinished(() => {
+      if (child.exitCode === null && child.signalCode === null) process.kill(-Number(child.pid), "SIGKILL");
+    });
     const lines: { readonly text: string; readonly atMs: number }[] = [];
     const reader = createInterface(child.stdout).on("line", (text) => lines.push({ text, atMs: performance.now() }));
     const ended = once(child, "close").then(([code]) => ({ code: code as number | null, lines }));

@@ -8,7 +8,7 @@ forgetSecrets();
 // Decoding a report sets the clock of all printed times, and the last report of one file may count lines.
 setPageClock();
 
-// Node.js 20 parses the certificates of NODE_EXTRA_CA_CERTS at each start, which can triple the
+// Node.js parses the certificates of NODE_EXTRA_CA_CERTS at each start, which can triple the
 // cost of a start. Tests start hundreds of processes, and only npm needs the certificates.
 const certificates = process.env["NODE_EXTRA_CA_CERTS"];
 if (certificates !== undefined) process.env["MINOS_NPM_CA_CERTS"] = certificates;

@@ -76,7 +76,7 @@ test("a crash that another log line reports is another failure", () => {
 test("each trial has the looks of the run, and those of the checks that followed it", () => {
   const run = runWith();
   const trials = run.reached?.trials.map((begun) => ({ ...begun, looks: begun.trial <= 2 ? ["check leaks"] : [] }));
-  const reached = { ...run.reached, trials, looks: ["answer to get"] } as never;
+  const reached = { ...run.reached, trials, looks: ["answer to get"] } as NonNullable<typeof run.reached>;
 
   expect(outcomeOf({ ...run, reached }, faults, signature).trials.slice(0, 2)).toEqual([
     ["earlier kill", "pause", "check leaks", "answer to get"],

@@ -4,7 +4,7 @@
 // not grow, an uncut one has delivered what it was offered. In torn ones (bytes move between the
 // reading of one half and the other, or stay on their way) sums still never fall, and errors are
 // counted.
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import type { MeshView } from "../counter-source.js";
 import type { CutMode, LinkCounters, MeshProxy, Stream } from "../types.js";
@@ -223,8 +223,8 @@ const quietScenario = scenario.map((steps) =>
 );
 const numRuns = cases(1_000);
 
-test("no sum ever falls, and nothing is delivered that was not offered", () => {
-  fc.assert(
+test("no sum ever falls, and nothing is delivered that was not offered", async () => {
+  await fc.assert(
     fc.property(scenario, (steps) => {
       run(steps, (_model, counters, before) => {
         for (const [index, now] of counters.entries()) {
@@ -241,8 +241,8 @@ test("no sum ever falls, and nothing is delivered that was not offered", () => {
   );
 });
 
-test("quiet: no link was offered more than the truth", () => {
-  fc.assert(
+test("quiet: no link was offered more than the truth", async () => {
+  await fc.assert(
     fc.property(quietScenario, (steps) => {
       run(steps, (model, counters) => {
         for (const now of counters)
@@ -270,8 +270,8 @@ function whileCut(
   });
 }
 
-test("quiet: a link that stays cut shows no delivered growth, even if others send to the same node", () => {
-  fc.assert(
+test("quiet: a link that stays cut shows no delivered growth, even if others send to the same node", async () => {
+  await fc.assert(
     fc.property(quietScenario, (steps) => {
       whileCut(steps, (now, grownBytes) => expect(grownBytes, textOf(now)).toBe(0));
     }),
@@ -279,8 +279,8 @@ test("quiet: a link that stays cut shows no delivered growth, even if others sen
   );
 });
 
-test("quiet: a link that was never cut has delivered all that it was offered", () => {
-  fc.assert(
+test("quiet: a link that was never cut has delivered all that it was offered", async () => {
+  await fc.assert(
     fc.property(quietScenario, (steps) => {
       const model = run(steps, () => undefined);
       model.settle();
@@ -294,9 +294,9 @@ test("quiet: a link that was never cut has delivered all that it was offered", (
 
 const isRight = (accepted: string, dialled: string): boolean => dialled === accepted.replace("a", "d");
 
-test("quiet: sockets that are paired belong together", () => {
+test("quiet: sockets that are paired belong together", async () => {
   let pairs = 0;
-  fc.assert(
+  await fc.assert(
     fc.property(quietScenario, (steps) => {
       run(steps, (model) => {
         for (const [accepted, dialled] of model.tracker.pairs()) {
@@ -314,9 +314,9 @@ test("quiet: sockets that are paired belong together", () => {
 // No rule on bytes alone can be right always when every sample is torn and bytes stay on their way:
 // how often it errs is measured, with a fixed seed, on traffic made to deceive it (all messages of
 // 1 to 4 bytes, several connections on one link).
-test("torn samples: under 0.1 % of pairs are wrong, and under 0.1 % of cut links grow", () => {
+test("torn samples: under 0.1 % of pairs are wrong, and under 0.1 % of cut links grow", async () => {
   const seen = { pairs: 0, wrongPairs: 0, whileCut: 0, wrongGrowth: 0 };
-  fc.assert(
+  await fc.assert(
     fc.property(scenario, (steps) => {
       run(steps, (model) => {
         for (const [accepted, dialled] of model.tracker.pairs()) {

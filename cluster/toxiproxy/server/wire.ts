@@ -32,7 +32,7 @@ export class Wire {
       // is moved to a new `Socket`, which is created with that option.
       (source as WithHandle)._handle = null;
       source.destroy();
-      this.socket = new Socket({ ...options, handle, pauseOnCreate: true } as SocketConstructorOpts);
+      this.socket = new Socket({ ...options, handle, pauseOnCreate: true } as unknown as SocketConstructorOpts);
     }
   }
 

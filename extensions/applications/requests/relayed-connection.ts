@@ -96,7 +96,7 @@ export class RelayedConnection {
 
     // Errors are ignored, because each is followed by the event `close`.
     socket.on("error", () => undefined);
-    socket.on("data", (bytes) => this.#onBytes(side, bytes));
+    socket.on("data", (bytes: Buffer) => this.#onBytes(side, bytes));
     socket.on(
       "end",
       passEnd(() => peer.end()),

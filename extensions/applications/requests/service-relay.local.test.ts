@@ -16,7 +16,7 @@ async function pipelineBrokenBy(breakage: RequestBreakage, caller = host) {
   const received: string[] = [];
   const server = createServer((socket) => {
     socket.on("error", () => undefined);
-    socket.on("data", (bytes) => {
+    socket.on("data", (bytes: Buffer) => {
       received.push(...commandsIn(bytes));
       socket.write(
         commandsIn(bytes)
@@ -38,7 +38,7 @@ async function pipelineBrokenBy(breakage: RequestBreakage, caller = host) {
 
   const answered: string[] = [];
   const socket = connect(port, host).on("error", () => undefined);
-  socket.on("data", (bytes) => answered.push(...commandsIn(bytes)));
+  socket.on("data", (bytes: Buffer) => answered.push(...commandsIn(bytes)));
   socket.write(resp("GET", "jobs") + resp("LPOP", "jobs") + resp("DEL", "jobs"));
   const callerClosed = new Promise((resolve) => socket.once("close", resolve));
   return { relay, received, answered, requests, socket, callerClosed, serverClosed };

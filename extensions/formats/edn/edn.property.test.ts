@@ -1,6 +1,6 @@
 // A run's history written as EDN reads back to the same operations, whatever keys and values it
 // has. Failures print seed and path.
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { test } from "vitest";
 import { createRandom } from "../../../common/index.js";
 import { MalformedHistory } from "../../../history/malformed.js";
@@ -79,8 +79,8 @@ function withoutPlaces({ callEvent: _call, returnEvent, ...rest }: Operation) {
   return { ...rest, returned: returnEvent !== null };
 }
 
-test("a run written as EDN reads back to the same operations", () => {
-  fc.assert(
+test("a run written as EDN reads back to the same operations", async () => {
+  await fc.assert(
     fc.property(
       fc.boolean(),
       fc.array(jsonValue, { minLength: 1, maxLength: 5 }),
@@ -102,8 +102,8 @@ test("a run written as EDN reads back to the same operations", () => {
   );
 });
 
-test("every JSON value written as EDN reads back as itself", () => {
-  fc.assert(
+test("every JSON value written as EDN reads back as itself", async () => {
+  await fc.assert(
     fc.property(jsonValue, (value) => {
       const { forms } = parseEdn(jsonToEdn(value));
       const [form] = forms;
@@ -113,7 +113,7 @@ test("every JSON value written as EDN reads back as itself", () => {
   );
 });
 
-test("no text at all makes the readers throw, or read on for ever", () => {
+test("no text at all makes the readers throw, or read on for ever", async () => {
   const pieces = fc.constantFrom(
     "{",
     "}",
@@ -139,7 +139,7 @@ test("no text at all makes the readers throw, or read on for ever", () => {
     '{"type":"header"',
     "INFO  jepsen.util - 0\t:ok\t:read\tnil\n",
   );
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(pieces, { maxLength: 12 }), (parts) => {
       const result = readHistory(parts.join(""));
       return result instanceof MalformedHistory ? result.message.length > 0 : result.kind === "history";

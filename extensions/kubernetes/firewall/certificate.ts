@@ -60,6 +60,6 @@ export function selfSignedCertificate(host: string): { readonly certificate: str
   const signature = field("bitString", Buffer.of(0), sign("sha256", body, privateKey));
   return {
     certificate: new X509Certificate(field("sequence", body, ecdsaWithSha256, signature)).toString(),
-    key: privateKey.export({ type: "pkcs8", format: "pem" }).toString(),
+    key: privateKey.export({ type: "pkcs8", format: "pem" }),
   };
 }

@@ -156,9 +156,10 @@ export class Cuts {
 
   async probeMachine(machine: string): Promise<Reachability> {
     const agent = await this.agents.on(machine);
+    const cut = await this.#ofMachines.get(machine);
     // Some network plugins lead the packets of pods around the machine's rules, so the agent's own pod tries too.
     const [ofMachine, ofPod] = await Promise.all([
-      probe(agent, "machine", "api-server", await this.#ofMachines.get(machine)),
+      probe(agent, "machine", "api-server", cut),
       probe(agent, "agent", "api-server"),
     ]);
     return { ...ofMachine, isReached: ofMachine.isReached || ofPod.isReached };

@@ -111,8 +111,7 @@ export class Caller {
     const { node, call, timeoutMs, operation } = callerRequest;
     this.#lastId += 1;
     const id = this.#lastId;
-    // This uses `Object.assign` because in Node.js 20, a spread with a further field is much slower.
-    const body = Object.assign({}, call.request, { msg_id: id });
+    const body = { ...call.request, msg_id: id };
 
     // A program has no connections, so a caller's session lasts until the caller is replaced or its node restarts.
     operation?.hooks.called(this);

@@ -29,7 +29,9 @@ async function expectAlike(code: Code): Promise<string> {
   return output;
 }
 
-test.each(Object.entries(alike))("as in Node.js, %s", async (_, code) => void (await expectAlike(code)));
+test.each(Object.entries(alike))("as in Node.js, %s", async (_, code) => {
+  await expectAlike(code);
+});
 
 test.runIf(process.platform === "linux")("random calls of fs have the results and errors of Linux", async () => {
   expect(await expectAlike(randomFileCalls(cases(30_000)))).toContain("ENOTEMPTY");

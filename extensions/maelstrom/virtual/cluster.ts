@@ -59,7 +59,12 @@ const aimedKills = { share: 1 / 3, withinMs: 200, maxSkips: [3, 7, 7, 31] };
 const committedShare = 0.75;
 
 export class VirtualCluster extends ProgramCluster<VirtualNode, VirtualClock> {
-  readonly processes: Processes = { ...this.signals, kill: async (node) => void (await this.#kill(node)) };
+  readonly processes: Processes = {
+    ...this.signals,
+    kill: async (node) => {
+      await this.#kill(node);
+    },
+  };
   readonly #guest: GuestProgram;
   readonly #disks = createDisks(this.nodes);
   /** When the load began. */

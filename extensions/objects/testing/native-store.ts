@@ -27,7 +27,9 @@ export function nativeStore(mistake?: Mistake): (request: ClientRequest, nowMs: 
     const { token, ttl_ms: ttlMs, from, to, amount, accounts, opening } = Object(input) as Input;
     const balanceOf = (account: number): number => own.balances[account] ?? opening;
     const functions: Record<string, () => JsonValue | undefined> = {
-      "set-add": () => void (sometimes("drops a write") || own.elements.push(input)),
+      "set-add": () => {
+        if (!sometimes("drops a write")) own.elements.push(input);
+      },
       "set-get": () => [...own.elements],
       "counter-add": () => {
         own.count += Number(input) * (sometimes("adds twice") ? 2 : 1);

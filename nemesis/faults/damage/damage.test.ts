@@ -44,7 +44,10 @@ function diskWithFiles() {
   const files = new Map<string, Buffer>(["1.log", "2.log", "3.log", "meta"].map((path) => [path, data]));
   const disks: Pick<Disks, "read" | "overwrite"> = {
     read: async (_, isWanted) => [...files].flatMap(([path, bytes]) => (isWanted(path) ? { path, bytes } : [])),
-    overwrite: async (_, { path, after }) => void (after === null ? files.delete(path) : files.set(path, after)),
+    overwrite: async (_, { path, after }) => {
+      if (after === null) files.delete(path);
+      else files.set(path, after);
+    },
   };
   return { files, damager: new Damager({ disks: disks as Disks }), node: nodeName("n1") };
 }

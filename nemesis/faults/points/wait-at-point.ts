@@ -68,7 +68,7 @@ const adminActionGapMs = 50;
 const exitPollMs = 50;
 
 /** Whether this names one point, and is not a pattern or left out. */
-export const isExactPoint = (point: string | undefined): point is Point => point?.includes("*") === false;
+export const isExactPoint = (point: string | undefined): boolean => point?.includes("*") === false;
 export const isCallError = (how: string): how is CallError => callErrors.some((error) => error === how);
 /** Whether the error is a write that stores only a part of its bytes. */
 export const isShortWrite = (how: string): boolean => how === "short" || how === "short-ENOSPC";
@@ -170,7 +170,7 @@ export class PointWait {
     }
 
     points.enter(this.node, occasion);
-    if (isExactPoint(pattern))
+    if (pattern !== undefined && isExactPoint(pattern))
       return this.#waitAt(pattern, namedPointTimeoutMs + (occasion === "serving" ? rareWorkMs : 0));
     if (pattern !== undefined && isReadPoint(pattern))
       return isStart ? this.#reachReadOfStart(pattern) : this.#reachLaterRead(pattern);

@@ -62,7 +62,9 @@ export function collectDetours({ test, cluster, recording }: RunContext): Observ
         recorded = Promise.all([recorded, recordDetour(fault, cut, firstReading)]);
       });
     },
-    afterFinalReads: async () => void (await recorded),
+    afterFinalReads: async () => {
+      await recorded;
+    },
   };
 }
 

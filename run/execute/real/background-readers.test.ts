@@ -23,7 +23,9 @@ async function played(silent: readonly [fromMs: number, toMs: number], endMs: nu
   const at: Driver["at"] = (time, act) => {
     const entry = { at: Math.max(time, nowNs), act };
     agenda.push(entry);
-    return () => void (agenda.includes(entry) && agenda.splice(agenda.indexOf(entry), 1));
+    return () => {
+      if (agenda.includes(entry)) agenda.splice(agenda.indexOf(entry), 1);
+    };
   };
   const end = (thread: number, reply: ClientReply): void => {
     const events = open.get(thread);

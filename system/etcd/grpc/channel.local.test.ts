@@ -49,7 +49,7 @@ function cutter(target: Address, pieceBytes: number): Promise<Address> {
 async function scene(serve: Serve, { pieceBytes = 0, paddingStrategy = 0 } = {}) {
   const server = createHttp2Server({ paddingStrategy, maxSessionMemory: 100 });
   const paths: unknown[] = [];
-  server.on("stream", (stream, headers) => {
+  server.on("stream", (stream: ServerHttp2Stream, headers) => {
     const chunks: Buffer[] = [];
     paths.push(headers[":path"]);
     stream.on("error", () => undefined).on("data", (bytes: Buffer) => chunks.push(bytes));

@@ -1,5 +1,5 @@
 import { once } from "node:events";
-import { createServer, type ServerHttp2Session } from "node:http2";
+import { type ServerHttp2Stream, createServer, type ServerHttp2Session } from "node:http2";
 import type { AddressInfo } from "node:net";
 import { expect, onTestFinished, test } from "vitest";
 import { until } from "../../../cluster/testing/until.js";
@@ -10,7 +10,7 @@ async function scene(count: number) {
   const sessions = new Set<ServerHttp2Session>();
   const server = createServer()
     .on("session", (session) => sessions.add(session.on("close", () => sessions.delete(session))))
-    .on("stream", (stream) => {
+    .on("stream", (stream: ServerHttp2Stream) => {
       stream.on("error", () => undefined).respond({ ":status": 200 }, { waitForTrailers: true });
       stream.once("wantTrailers", () => stream.sendTrailers({ "grpc-status": "0" })).pipe(stream);
     });

@@ -65,7 +65,11 @@ export class ServerConnection {
   }
 
   #subscribe(subject: string, listener: (message: Msg) => void): void {
-    this.nats.subscribe(subject, { callback: (error, message) => void (error === null && listener(message)) });
+    this.nats.subscribe(subject, {
+      callback: (error, message) => {
+        if (error === null) listener(message);
+      },
+    });
   }
 }
 

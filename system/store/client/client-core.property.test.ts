@@ -2,7 +2,7 @@
 // ends once; `ok` only with the answer to one of its own attempts; `fail` only when every attempt
 // was definitely refused; all attempts carry one number; bytes go only to a connection that stands;
 // and the end comes no later than the timeout.
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 
 import { nodeId } from "../core/interface.js";
@@ -165,8 +165,8 @@ class World {
 }
 
 describe("the client core", () => {
-  it("reports an honest outcome over all attempts, for any events", () => {
-    fc.assert(
+  it("reports an honest outcome over all attempts, for any events", async () => {
+    await fc.assert(
       fc.property(fc.array(move, { minLength: 10, maxLength: 60, size: "max" }), (moves) => {
         const world = new World();
         let index = 0;

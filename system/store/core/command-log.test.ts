@@ -1,6 +1,6 @@
 // The log in memory: what was compacted into columns reads as it was written, but for its waiter;
 // long runs are cut for messages.
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 
 import { openSession, put } from "../testing/lone-core.js";
@@ -31,8 +31,8 @@ const command: fc.Arbitrary<Command> = fc.oneof(
   }),
 );
 
-test("compacting changes nothing that is read", () => {
-  fc.assert(
+test("compacting changes nothing that is read", async () => {
+  await fc.assert(
     fc.property(fc.array(command), fc.nat(100), fc.nat(100), (commands, compacted, from) => {
       const log = new CommandLog();
       for (const one of commands) log.append(one);

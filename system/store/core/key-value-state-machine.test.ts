@@ -1,5 +1,5 @@
 // The map: what each operation answers and changes, and a hash that depends on the content alone.
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 
 import type { KvOperation, Value } from "./interface.js";
@@ -40,9 +40,9 @@ test("a stored null is found, and values of different types are not equal", () =
   expect(machine.apply(cas("k", 0, 2), 5)).toMatchObject({ status: "mismatch", observed: false });
 });
 
-test("the digest depends on the content, not on the way to it", () => {
+test("the digest depends on the content, not on the way to it", async () => {
   const entry = fc.tuple(fc.constantFrom("a", "b", "c"), fc.constantFrom<Value>(1, "1", true, null, 2));
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(entry), fc.array(entry), (left, right) => {
       const machines = [left, right].map((entries) => {
         const machine = new KeyValueStateMachine();

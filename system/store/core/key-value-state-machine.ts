@@ -116,6 +116,7 @@ export class KeyValueStateMachine {
     if (changed.stale) return;
     changed.stale = true;
     // Reading `digest` hashes the stale cells, and empties their list.
+    // oxlint-disable-next-line typescript/no-meaningless-void-operator -- the getter does the work
     if (this.#stale.push(changed) >= STALE_MAX) void this.digest;
   }
 }

@@ -1,6 +1,6 @@
 // Groups, and the group of a key: exact sizes, every node in one, error messages, a hash that is
 // never negative.
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 
 import { tableOf } from "../testing/lone-core.js";
@@ -40,8 +40,8 @@ test("a core refuses an impossible configuration at once", () => {
   );
 });
 
-test("a key's group is an existing one, whatever the key", () => {
-  fc.assert(
+test("a key's group is an existing one, whatever the key", async () => {
+  await fc.assert(
     fc.property(fc.string({ unit: "grapheme" }), fc.integer({ min: 1, max: 50 }), (key, groups) => {
       const group = groupOfKey(key, groups);
       expect(Number.isInteger(group) && group >= 0 && group < groups).toBe(true);

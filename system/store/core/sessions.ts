@@ -218,6 +218,7 @@ export class Sessions {
     session.stale = true;
     // Reading `digest` empties the list of stale sessions. Doing that now and then keeps each update short, and lets
     // go of the expired sessions in the list.
+    // oxlint-disable-next-line typescript/no-meaningless-void-operator -- the getter does the work
     if (this.#stale.push(session) >= STALE_MAX) void this.digest;
   }
 

@@ -1,6 +1,6 @@
 // Reading and writing by hand: whatever was written is read again. Keys above all, which are looked
 // up by their bytes among those read before: one text must never be taken for another.
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 
 import { ByteReader, BytesError, ByteWriter } from "./bytes.js";
@@ -11,11 +11,11 @@ function written(text: string): Buffer {
   return writer.view();
 }
 
-test("a key is read as the same text as any other text is", () => {
+test("a key is read as the same text as any other text is", async () => {
   // Keys of few different units, so that many are read again; each unit takes one byte, or is what
   // those bytes are in Latin-1.
   const key = fc.string({ unit: fc.constantFrom("a", "b", "é", "Ã", "©", "\u{fffd}", "€", "😀", "\0"), maxLength: 20 });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(key, { minLength: 1, maxLength: 50 }), (keys) => {
       for (const each of [...keys, ...keys]) expect(new ByteReader(written(each)).key()).toBe(each);
     }),
@@ -28,8 +28,8 @@ test("invalid UTF-8 bytes are refused, not replaced", () => {
   expect(() => new ByteReader(bytes).key()).toThrow(BytesError);
 });
 
-test("a safe integer is read as it was written", () => {
-  fc.assert(
+test("a safe integer is read as it was written", async () => {
+  await fc.assert(
     fc.property(fc.maxSafeNat(), (integer) => {
       const writer = new ByteWriter(1);
       writer.integer(integer);

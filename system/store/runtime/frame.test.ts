@@ -132,7 +132,9 @@ describe("greetings", () => {
 
   it("with a field missing are refused", () => {
     for (const field of Object.keys(hello)) {
-      const damaged = { type: "Hello", hello: { ...hello, [field]: undefined } } as never;
+      const damaged = { type: "Hello", hello: { ...hello, [field]: undefined } } as Parameters<
+        typeof encodeGreeting
+      >[0];
       expect(decodeGreeting(bodyOf(encodeGreeting(damaged))), field).toBeNull();
     }
   });

@@ -51,7 +51,9 @@ export function scripted(script: Script) {
       seen: [],
       isAlive: true,
       atEnd: () => process.exit(0),
-      print: (text) => void (process.isAlive && output.write(text)),
+      print: (text) => {
+        if (process.isAlive) output.write(text);
+      },
       exit: (code, lastLogLines) => stop(code, lastLogLines),
     };
     processes.push(process);

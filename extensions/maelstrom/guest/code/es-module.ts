@@ -156,14 +156,8 @@ function parseModule(code: string, file: string) {
   }
 }
 
-/**
- * Matches the keyword `assert` in the import of a JSON file. Node.js 20 still takes it in the place of `with`, but
- * Acorn does not. So Acorn gets the code with `with` instead, padded with spaces to the same length.
- */
-const oldAttribute = /(?<=\.json["']\s*)assert(?=\s*\{)/g;
-
 export function rewriteModule(code: string, file: string): ModuleSource {
-  const tree = parseModule(code.replaceAll(oldAttribute, "with  "), file);
+  const tree = parseModule(code, file);
   const rewriter = new Rewriter(code);
   rewriter.hookImports(tree);
   for (const node of tree.body) rewriter.rewriteStatement(node);

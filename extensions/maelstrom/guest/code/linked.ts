@@ -46,6 +46,7 @@ export class RequiredModule extends LinkedModule {
   }
 
   evaluate(): undefined {
+    // oxlint-disable-next-line typescript/no-meaningless-void-operator -- the getter does the work
     void this.#loaded;
   }
 

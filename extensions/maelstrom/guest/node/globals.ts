@@ -56,8 +56,6 @@ function installGlobals(global: Global): void {
   // `apply`, V8 would optimize `emit` again and again. So all realms get the `apply` of the host.
   global.Function.prototype.apply = Function.prototype.apply;
   global.Math.random = mathRandom;
-  // Node.js 20 defines these two symbols only in its main realm, so they are copied.
-  for (const name of ["dispose", "asyncDispose"] as const) Reflect.set(global.Symbol, name, Symbol[name]);
 
   for (const name of ["wait", "waitAsync"]) Reflect.set(global.Atomics, name, refusing(`Atomics.${name}`));
   for (const name of ["compile", "instantiate"])

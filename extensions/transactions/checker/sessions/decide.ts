@@ -39,13 +39,22 @@ export type SessionModel = GuaranteeName | "causal";
 /** Finds the breaches of a model. The steps must have no flaw that breaks every level (see common/flaws.ts). */
 export function* breachesOf(steps: SessionSteps, model: SessionModel, budget: Budget): Generator<Breach, undefined> {
   yield* readsOfLaterOwnWrites(steps);
-  if (model === "monotonic-reads") return void (yield* readsThatGoBack(new Age(steps, null)));
+  if (model === "monotonic-reads") {
+    yield* readsThatGoBack(new Age(steps, null));
+    return;
+  }
 
   const graph = graphOf(steps, model, budget);
-  if (graph.cycle !== null) return void (yield breachOfCycle(steps, graph.cycle));
+  if (graph.cycle !== null) {
+    yield breachOfCycle(steps, graph.cycle);
+    return;
+  }
 
   const age = new Age(steps, graph);
-  if (model === "read-your-writes") return void (yield* readsThatMissOwnWrites(age));
+  if (model === "read-your-writes") {
+    yield* readsThatMissOwnWrites(age);
+    return;
+  }
 
   // If the history shows that two writes were reordered, a read of the one that stands is only a consequence. So the
   // reordered writes come first, because the first breach is the one that gets explained.
@@ -61,7 +70,10 @@ export function* doubtsAbout(steps: SessionSteps, model: SessionModel, budget: B
   if (model === "causal" || steps.facts.history.model === "list-append") return;
 
   const causalGraph = graphOf(steps, "causal", budget);
-  if (causalGraph.cycle !== null) return void (yield breachOfCycle(steps, causalGraph.cycle));
+  if (causalGraph.cycle !== null) {
+    yield breachOfCycle(steps, causalGraph.cycle);
+    return;
+  }
 
   const causalAge = new Age(steps, causalGraph, true);
   if (model === "read-your-writes") yield* readsThatMissOwnWrites(causalAge);

@@ -115,7 +115,9 @@ function over(cluster: Cluster, system: System, events: readonly ClusterEvent[],
   return {
     cluster,
     events,
-    put: async (key, value) => void (await ask("put", key, value)),
+    put: async (key, value) => {
+      await ask("put", key, value);
+    },
     get: (key) => ask("get", key, null),
     isReady: (node) =>
       cluster.status(node, AbortSignal.timeout(5_000)).then(

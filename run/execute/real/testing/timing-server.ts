@@ -1,7 +1,7 @@
 // A process that answers puts of numbers in three protocols, and logs its own times for each.
 // It sends its ports to its parent, and answers each message with the log since the last one.
 import { once } from "node:events";
-import { createServer as createHttp2Server } from "node:http2";
+import { type ServerHttp2Stream, createServer as createHttp2Server } from "node:http2";
 import { createServer, type AddressInfo, type Server } from "node:net";
 import { createInterface } from "node:readline";
 import { Message } from "../../../../system/etcd/grpc/protobuf.js";
@@ -51,7 +51,7 @@ const lines = createServer((socket) => {
     .on("error", () => undefined);
 });
 
-const grpc = createHttp2Server().on("stream", (stream) => {
+const grpc = createHttp2Server().on("stream", (stream: ServerHttp2Stream) => {
   const arrivedNs = process.hrtime.bigint();
   stream.on("error", () => undefined);
   stream.once("data", (request: Buffer) =>
