@@ -2,6 +2,7 @@
 export * from "./all-or-first-error.js";
 export * from "./count-while.js";
 export * from "./deferred.js";
+export * from "./entries-below.js";
 export * from "./duration.js";
 export * from "./env-file.js";
 export * from "./from-here.js";

@@ -42,7 +42,20 @@ test("a full device as standard output: never 0, a violation stays 1, and the re
 });
 
 test("too few file descriptors to load Minos: 255 and the document of --json", () => {
-  const { code, out, err } = shell(`ulimit -n 24; ${program} systems --json`, temporaryFolder());
+  // Under a real limit, chance decides whether Node.js fails to start, fails to load Minos, or succeeds.
+  const cwd = temporaryFolder();
+  writeFileSync(
+    join(cwd, "no-descriptors.cjs"),
+    `require("node:module").registerHooks({
+      load(url, context, next) {
+        if (url.includes("/chunks/")) throw new Error("EMFILE: too many open files");
+        return next(url, context);
+      },
+    });`,
+  );
+
+  const { code, out, err } = shell(`NODE_OPTIONS="--require ./no-descriptors.cjs" ${program} systems --json`, cwd);
+
   expect([code, JSON.parse(out)]).toEqual([255, { error: expect.objectContaining({ code: "crash" }) }]);
   expect(err).toContain("ulimit -n");
 });

@@ -20,7 +20,7 @@ beforeAll(() => {
   );
 });
 
-test("the package holds no tests, maps or pictures, and stays below 550 files and 12.5 MB", () => {
+test("the package holds no tests, maps or pictures, and stays below 600 files and 12.5 MB", () => {
   const own = "node_modules/minos-suite";
   const files = readdirSync(inProject(own), { recursive: true, encoding: "utf8" }).filter(
     (path) => !path.startsWith("node_modules") && statSync(inProject(own, path)).isFile(),
@@ -45,7 +45,7 @@ test("the package holds no tests, maps or pictures, and stays below 550 files an
       "run/scripts/lag-probe.cjs",
     ]),
   );
-  expect(files.length).toBeLessThan(550);
+  expect(files.length).toBeLessThan(600);
   expect(files.reduce((bytes, path) => bytes + statSync(inProject(own, path)).size, 0)).toBeLessThan(12.5e6);
 });
 

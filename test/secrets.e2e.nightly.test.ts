@@ -1,5 +1,5 @@
 // No file of a run or a campaign holds a secret of its options, and the run can still be repeated. The values are made up.
-import { readdirSync, readFileSync, writeFileSync } from "node:fs";
+import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import { payloadOf } from "../reports/testing/payload-of.js";
@@ -18,6 +18,7 @@ for line in sys.stdin:
     elif request["f"] == "put": values[request["key"]], answer = request["input"], {"ok": None}
     print(json.dumps({"id": request["id"], **answer}), flush=True)
 `;
+import { entriesBelow } from "../common/index.js";
 const secrets = /acorncup|beechnut7/;
 
 test.each([["run"], ["campaign", "--seed", "1..1"]])("minos %s shares no secret", async (...command) => {
@@ -30,9 +31,7 @@ test.each([["run"], ["campaign", "--seed", "1..1"]])("minos %s shares no secret"
   const files = ["--junit", "junit.xml", "--sarif", "minos.sarif"];
   const { out, err } = await minos([...command, ...system, ...load, ...files], { cwd, environment });
   expect(out + err).not.toMatch(secrets);
-  const paths = readdirSync(cwd, { recursive: true, withFileTypes: true }).flatMap((entry) =>
-    entry.isFile() ? [join(entry.parentPath, entry.name)] : [],
-  );
+  const paths = entriesBelow(cwd).flatMap((entry) => (entry.isFile() ? [join(entry.parentPath, entry.name)] : []));
   const textOf = (path: string): string => {
     const text = readFileSync(path, "utf8");
     return path.endsWith("report.html") ? text + JSON.stringify(payloadOf(text).payload) : text;

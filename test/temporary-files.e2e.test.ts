@@ -1,12 +1,12 @@
 // Tests that builds of mutants do not stay in the temporary folder.
-import { readdirSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { expect, test, vi } from "vitest";
 import { isolateCleaning, minos, startMinos, temporaryFolder } from "./testing/minos.js";
+import { entriesBelow } from "../common/index.js";
 
 const hunt = ["hunt", "--mutant", "C1", "--seed", "1", "--parallel", "1", "--time-limit", "1s", "--budget", "5m"];
 const filesIn = (folder: string): readonly string[] =>
-  readdirSync(folder, { recursive: true, withFileTypes: true }).flatMap((one) => (one.isFile() ? [one.name] : []));
+  entriesBelow(folder).flatMap((one) => (one.isFile() ? [one.name] : []));
 
 test("a hunt and its threads leave no file", async () => {
   const cwd = temporaryFolder();

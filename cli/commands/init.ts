@@ -2,10 +2,10 @@
 //
 // The command writes a module that describes a toy server, which the user then replaces with the real system. An
 // extension that finds its own sort of system, such as a compose file, plans another `Setup` and has that written.
-import { existsSync, readdirSync, readFileSync, statSync, writeFileSync } from "node:fs";
+import { existsSync, readFileSync, statSync, writeFileSync } from "node:fs";
 import { basename, dirname, join, relative, resolve } from "node:path";
 import type { Command } from "commander";
-import { isInstalledInImage, isWithin, packageInfo, UsageError } from "../../common/index.js";
+import { entriesBelow, isInstalledInImage, isWithin, packageInfo, UsageError } from "../../common/index.js";
 import { projectFile } from "../../plan/index.js";
 import { isInstalledFor, makeFolder, quoted, throughNpx } from "../../run/index.js";
 import type { Session } from "../cli.js";
@@ -119,7 +119,7 @@ export function moduleSetup(directory: string): Setup {
 /** The files of a folder in `examples/`, by their paths in it. */
 function readTemplates(folder: string): ReadonlyMap<string, string> {
   const root = join(packageInfo().root, "examples", folder);
-  const files = readdirSync(root, { recursive: true, withFileTypes: true })
+  const files = entriesBelow(root)
     .filter((entry) => entry.isFile())
     .map((entry) => join(entry.parentPath, entry.name));
   return new Map(files.map((file) => [relative(root, file), readFileSync(file, "utf8")]));

@@ -1,12 +1,13 @@
 // Tests on real loop devices what a power cut leaves of unsynced data and names, and that it leaves the rest alone.
 import { execFileSync } from "node:child_process";
-import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync } from "node:fs";
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, statSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join, relative } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 import { nodeName, unsyncedFates, type PowerCut } from "../index.js";
 import { PrivateDisk } from "./private-disk.js";
 import { describeWithPowerCuts } from "./testing/require-power-cuts.js";
+import { entriesBelow } from "../../common/index.js";
 
 /** `fill N LETTER` prints so many letters. The holder lists a folder a moment after its sync, so `settle` waits. */
 const helpers = 'fill() { head -c "$1" /dev/zero | tr "\\0" "$2"; }; settle() { sync "$@"; sleep 1; }';
@@ -27,7 +28,7 @@ async function newDisk() {
     const user = { end: () => shell(last), observe: () => ({ state: "exited" as const }) };
     const { marker, files } = await disk.cutPower(user, { hangMs: 0, flush: false, ...how });
     expect(marker).toBe("lost");
-    const paths = readdirSync(data, { recursive: true, withFileTypes: true })
+    const paths = entriesBelow(data)
       .filter((entry) => entry.isFile())
       .map((entry) => join(entry.parentPath, entry.name));
     return {

@@ -18,18 +18,17 @@ import {
 
 export type { HistoryChecker, LinearizableOptions } from "./matchers.js";
 
-// These interfaces have one type parameter in vitest 4, and two in vitest 5. Declarations without any fit both.
 declare module "vitest" {
-  interface Matchers {
+  interface Matchers<R, T> {
     /** Asserts that a history is linearizable. An unknown result fails, even when negated. */
-    toBeLinearizable(model: string | AnyModel, options?: LinearizableOptions): void;
+    toBeLinearizable(model: string | AnyModel, options?: LinearizableOptions): R;
   }
-  interface Assertion {
+  interface Assertion<R, T> {
     /** Takes a predicate or a history checker. An unknown result fails, even when negated. */
     toSatisfy: {
       // oxlint-disable-next-line typescript/no-explicit-any -- vitest's own matcher declares the value so.
-      (matcher: (value: any) => boolean, message?: string): void;
-      (checker: HistoryChecker): void;
+      (matcher: (value: any) => boolean, message?: string): R;
+      (checker: HistoryChecker): R;
     };
   }
 }

@@ -1,7 +1,7 @@
 // What docs/security.md promises about the real systems. The folder of each run is one that only its
 // owner can enter.
 import { once } from "node:events";
-import { existsSync, readdirSync, readFileSync } from "node:fs";
+import { existsSync, readFileSync } from "node:fs";
 import { connect } from "node:net";
 import { join } from "node:path";
 import { connect as connectToNats } from "@nats-io/transport-node";
@@ -17,6 +17,7 @@ import type { RunAddresses } from "../../run/index.js";
 import { runDirectoryOf, startMinos, temporaryFolder, type Started } from "../../test/testing/minos.js";
 import type { CatalogueEntry } from "../common/entry.js";
 import { describeInstalled } from "./installed.js";
+import { entriesBelow } from "../../common/index.js";
 
 interface Node {
   readonly client: Address;
@@ -75,7 +76,7 @@ function processesOfNodes(run: string): readonly number[] {
 }
 
 const filesBelow = (folder: string): readonly string[] =>
-  readdirSync(folder, { recursive: true, withFileTypes: true })
+  entriesBelow(folder)
     .filter((entry) => entry.isFile())
     .map((entry) => join(entry.parentPath, entry.name));
 

@@ -28,7 +28,9 @@ export const notRun: readonly (readonly [command: RegExp, why: string])[] = [
 const slow =
   / (run(?! --help)|maelstrom|campaign(?!.*--dry-run)|hunt|replay|trace|check-system|ci(?! --only))\b|--png|^node /;
 
-const pages = ["README.md", ...pagesIn("docs").map((name) => `docs/${name}`)];
+/** The examples in commands.md are those of the help, which name files of the reader. tools/pages.test.ts checks their options. */
+const guides = pagesIn("docs").filter((name) => name !== "commands.md");
+const pages = ["README.md", ...guides.map((name) => `docs/${name}`)];
 
 export interface Promised {
   readonly page: string;

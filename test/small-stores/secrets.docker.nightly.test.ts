@@ -1,7 +1,7 @@
 // A bug report publishes only what is allowed. Each test runs a store that loses writes in a project full of made-up
 // secrets, writes the bug report, and searches all that a user would send.
 import { execFileSync } from "node:child_process";
-import { cpSync, mkdirSync, readdirSync, readFileSync } from "node:fs";
+import { cpSync, mkdirSync, readFileSync } from "node:fs";
 import { dirname, join, relative } from "node:path";
 import { beforeAll, expect, test } from "vitest";
 import { describeWithCompose } from "../../docker/compose/testing/tiny-project.js";
@@ -9,6 +9,7 @@ import { payloadOf } from "../../reports/testing/payload-of.js";
 import { documentOf, minos, temporaryFolder } from "../testing/minos.js";
 import { callerEnvironment, runOptions, secrets, writeProject } from "./secrets/forty-secrets.js";
 import { buildPythonImage, smallStoreFile } from "./small-stores.js";
+import { entriesBelow } from "../../common/index.js";
 
 const shortRun = ["--nemesis", "none", "--time-limit", "3s", "--rate", "100", "--seed", "1"];
 const read = (path: string): string => readFileSync(path, "utf8");
@@ -31,7 +32,7 @@ async function bugReport(caller: Caller, ...options: readonly string[]) {
 
   const unpacked = temporaryFolder();
   execFileSync("tar", ["-xzf", issue.archive, "-C", unpacked, "--exclude=minos-suite-*.tgz"]);
-  const entries = readdirSync(unpacked, { recursive: true, withFileTypes: true }).filter((entry) => entry.isFile());
+  const entries = entriesBelow(unpacked).filter((entry) => entry.isFile());
   const paths = entries.map((entry) => join(entry.parentPath, entry.name));
   const files = Object.fromEntries(paths.map((path) => [relative(unpacked, path), read(path)]));
 

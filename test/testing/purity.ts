@@ -1,8 +1,9 @@
 // Code that a seed must repeat exactly may not ask the machine for time or chance, or depend on an order that is not
 // the program's. This file searches sources for the words that would do so.
-import { readdirSync, readFileSync } from "node:fs";
+import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
+import { entriesBelow } from "../../common/index.js";
 
 const root = fileURLToPath(new URL("../..", import.meta.url));
 
@@ -17,7 +18,7 @@ export const forbidden: readonly (readonly [what: string, pattern: RegExp])[] = 
 
 /** The sources below a folder of the repository, without its tests. */
 export function sourcesIn(folder: string): readonly string[] {
-  return readdirSync(join(root, folder), { recursive: true, withFileTypes: true })
+  return entriesBelow(join(root, folder))
     .filter((entry) => entry.isFile() && entry.name.endsWith(".ts") && !entry.name.endsWith(".test.ts"))
     .map((entry) => join(entry.parentPath, entry.name).slice(root.length))
     .filter((path) => !path.includes("/testing/"))

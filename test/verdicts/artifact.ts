@@ -1,8 +1,9 @@
 // Looks into a results folder as somebody would who has downloaded it from a job of CI.
-import { readdirSync, readFileSync } from "node:fs";
+import { readFileSync } from "node:fs";
 import { join, relative } from "node:path";
 import { payloadOf } from "../../reports/testing/payload-of.js";
 import { artifactPatterns } from "../../run/index.js";
+import { entriesBelow } from "../../common/index.js";
 
 /** Whether the workflows upload a path. A pattern also matches all that is below a folder, and the last match decides. */
 export function isUploaded(path: string): boolean {
@@ -23,7 +24,7 @@ function textOf(path: string): string {
 
 /** Each secret in the uploaded files of a project, as "path: secret". All made-up secrets begin with "madeup". */
 export function uploadedSecretsOf(folder: string, secret = /madeup[\w-]*/g): readonly string[] {
-  const entries = readdirSync(join(folder, "results"), { recursive: true, withFileTypes: true });
+  const entries = entriesBelow(join(folder, "results"));
   const files = entries.filter((entry) => entry.isFile());
   const paths = files.map(({ parentPath, name }) => relative(folder, join(parentPath, name))).filter(isUploaded);
   return paths.flatMap((path) =>

@@ -1,9 +1,9 @@
 // Runs the built `minos` command on the test cluster, and looks at what it leaves there and in its results.
-import { readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, onTestFinished, vi } from "vitest";
 import { namesIn } from "../../../cluster/index.js";
-import { orElse } from "../../../common/index.js";
+import { entriesBelow, orElse } from "../../../common/index.js";
 import { isolateCleaning, minos, startMinos, temporaryFolder } from "../../../test/testing/minos.js";
 import type { Ended, Started } from "../../../test/testing/minos.js";
 import { Api } from "../api.js";
@@ -67,7 +67,7 @@ export class Command {
 
   /** The joined texts of all results whose paths have this end. */
   read(end = ""): string {
-    const entries = orElse([], () => readdirSync(this.#results, { recursive: true, withFileTypes: true }));
+    const entries = orElse([], () => entriesBelow(this.#results));
     const paths = entries.filter((entry) => entry.isFile()).map(({ parentPath, name }) => join(parentPath, name));
     return paths.flatMap((path) => (path.endsWith(end) ? readFileSync(path, "utf8") : [])).join("\n");
   }

@@ -5,10 +5,10 @@
 // program gets a process group of its own, and `RunProcesses` finds those that leave the group.
 import { spawn, type ChildProcessWithoutNullStreams } from "node:child_process";
 import { once } from "node:events";
-import { mkdirSync, readdirSync } from "node:fs";
+import { mkdirSync } from "node:fs";
 import { join, relative } from "node:path";
 import { setTimeout as elapse } from "node:timers/promises";
-import { messageOf } from "../../../common/index.js";
+import { entriesBelow, messageOf } from "../../../common/index.js";
 import {
   ClusterError,
   LimitedFile,
@@ -119,7 +119,7 @@ export class NodeProgram implements ProgramNode {
   stateFile(): string | undefined {
     try {
       const home = join(this.options.directory, "data");
-      const files = readdirSync(home, { recursive: true, withFileTypes: true }).filter((entry) => entry.isFile());
+      const files = entriesBelow(home).filter((entry) => entry.isFile());
       return files.map(({ parentPath, name }) => relative(home, join(parentPath, name))).find(isNamedAsState);
     } catch {
       // The node has not started, or has just removed a folder.
