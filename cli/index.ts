@@ -15,7 +15,7 @@ export { registerCampaign, requestsFrom, runOptionsOf, withCommandLineOptions } 
 export { openHunt, type HuntPreparation } from "./commands/hunt-folder.js";
 export { optionsForRealNodes, realHunt } from "./commands/hunt-real.js";
 export { huntFor, registerHunt, type HuntFlags } from "./commands/hunt.js";
-export { moduleSetup, performInit, type Setup } from "./commands/init.js";
+export { firstHuntBudget, moduleSetup, performInit, type Setup } from "./commands/init.js";
 export type { SharedReplayFlags } from "./commands/replay.js";
 export { callText } from "./explanation-text.js";
 export { faultLines, type FaultSupport } from "./fault-support.js";

@@ -12,6 +12,9 @@ import type { Session } from "../cli.js";
 import type { Terminal } from "../terminal.js";
 import { planProjectFile, type ProjectFields } from "./init-project-file.js";
 
+/** The budget that the guides and the commands suggest for a first hunt. Without one, a hunt takes ten minutes. */
+export const firstHuntBudget = "--budget 5m";
+
 /** What `minos init` writes, and what it tells the user to do next. */
 export interface Setup {
   /** The folders in `examples/` whose files are copied. */
@@ -22,10 +25,12 @@ export interface Setup {
   readonly defaults?: ProjectFields;
   /** The commands for the user to run next. */
   readonly steps: readonly string[];
+  /** Present if the user has no client yet: the values of --test, each with its meaning. */
+  readonly tests?: Readonly<Record<string, string>> | undefined;
   /** Present if the user's own files start the system. */
   readonly project?: {
-    /** The page in `docs/` that explains the next steps. */
-    readonly guide: string;
+    /** The page in `docs/` that explains the next steps, unless that depends on a choice that is still open. */
+    readonly guide: string | undefined;
     /** The written file that has TODOs, if any. */
     readonly source: string | undefined;
     /** Finds the roles of the system's parts, and returns the lines to print. It is called before any file is written. */
@@ -53,7 +58,7 @@ export async function performInit(
     throw new UsageError(`${path} is not a folder`, "name a folder; it need not exist");
 
   const setup = await planSetup(directory);
-  const { project } = setup;
+  const { project, tests } = setup;
   const templates = setup.templates.flatMap((folder) => [...readTemplates(folder)]);
   const files = new Map([...templates, ...setup.written]);
   const existing = [...files.keys()].filter((file) => existsSync(join(directory, file)));
@@ -83,17 +88,23 @@ export async function performInit(
     terminal.out(`then     replace server/ by your system, step by step: ${join(docs, "system-module.md")}`);
   } else {
     terminal.out(project.source ? `\nfill in  the TODOs of ${join(path, project.source)}` : "");
+    for (const line of tests === undefined ? [] : choiceLines(tests)) terminal.out(line);
     for (const [index, step] of steps.entries()) {
       const label = index === 0 ? "then" : "";
       terminal.out(`${label.padEnd(8)} ${step}`);
     }
-    terminal.out(`guide    ${join(docs, project.guide)}`);
+    if (project.guide !== undefined) terminal.out(`guide    ${join(docs, project.guide)}`);
   }
   terminal.out(`agents   ${join(docs, "agents.md")}`);
 
   const names = [...files.keys(), ...(setup.defaults ? [projectFile] : [])];
-  terminal.document({ directory, files: names, roles, next: steps });
+  terminal.document({ directory, files: names, roles, tests, next: steps });
 }
+
+const choiceLines = (tests: Readonly<Record<string, string>>): readonly string[] => [
+  "client   No client is written yet. Choose the TEST that fits your system:",
+  ...Object.entries(tests).map(([name, meaning]) => `           ${name.padEnd(9)} ${meaning}`),
+];
 
 /** The folder of the docs that came with this Minos. Its path is relative if Minos is installed in the project. */
 function docsFolder(): string {

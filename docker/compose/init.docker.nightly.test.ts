@@ -35,12 +35,27 @@ await describeWithCompose("the roles of a compose file", () => {
     expect([readFileSync(file, "utf8"), existsSync(join(cwd, "results"))]).toEqual(["x-minos: {}", false]);
   });
 
+  test("for a test of effects, init leads the provider of replicas to Minos, in a file that Compose accepts", async () => {
+    const cwd = temporaryFolder();
+    const environment = ["PAY_URL=https://pay.example.com/v1"];
+    const services = { api: { image: "minos.local/absent", environment, deploy: { replicas: 2 } } };
+    writeFileSync(join(cwd, "compose.yml"), JSON.stringify({ services }));
+
+    await minos(["init", "--test", "effects"], { cwd });
+    const second = await minos(["init"], { cwd });
+
+    expect(readFileSync(join(cwd, "compose.minos.yml"), "utf8")).toContain(
+      "services:\n  api:\n    environment:\n      PAY_URL: ${MINOS_SERVICE_URL}/v1\n",
+    );
+    expect([second.code, second.out], second.err).toEqual([0, expect.not.stringContaining("provider")]);
+  });
+
   test("a boot shows which service ends, and which ones talk, keep data and answer the client", async () => {
     const cwd = temporaryFolder();
     const services = { once: await script("0"), api: { ...(await script(idle)), ports: [{ target: 80 }] } };
     await writeProject(cwd, tinySystem(), nodeNames(2), { services });
     const ended = await minos(["init", ...given], { cwd });
-    expect(ended.out, ended.err).toContain("faults and clients  n1, n2 (answered the client)");
+    expect(ended.out, ended.err).toContain("gets requests and faults  n1, n2 (answered the client)");
     const text = readFileSync(join(cwd, "compose.minos.yml"), "utf8");
     expect(text).toMatch(/"n2" # answered the client; listens on .*; talks to n1; has a volume at \/data\n/);
     expect(text).toContain('"once" # ended with code 0');

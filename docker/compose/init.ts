@@ -18,7 +18,7 @@ import { extensionOf } from "./file/extension.js";
 import { mocksAmong } from "./file/guess.js";
 import type { ObservedServices } from "./file/service-facts.js";
 import { mapValues, without } from "./file/model.js";
-import { describeProviders, providerVariablesOf } from "./file/providers.js";
+import { describeProviders, overridesOf, providerVariablesOf } from "./file/providers.js";
 import { readProject, type Project, type ProgressOptions } from "./file/project.js";
 import type { Roles } from "./file/roles.js";
 import { learnSecretsOf } from "./file/inputs.js";
@@ -26,6 +26,9 @@ import { describeProjectClient, type ComposeOptions } from "./composed.js";
 
 /** How long the services are watched after the boot. In this time, one-off tasks end and slower replicas come up. */
 const watchMs = 10_000;
+
+const commentOnOverrides = `# Minos plays your provider, and counts each call that names an id as an effect of that id.
+# Remove a variable that names something else.`;
 
 interface RolesOptions extends ComposeOptions {
   readonly recoveryBound?: string | undefined;
@@ -47,11 +50,18 @@ export async function writeRoles(
   for (const note of project.notes) progress.onProgress?.(note);
 
   const path = minosFileOf(project.file);
-  const { nodes, serve, exclude, outside } = extensionOf(project.model, project.file);
+  const { nodes, serve, exclude, outside, recovery_bound: statedBound } = extensionOf(project.model, project.file);
   const hasStatedRoles = (nodes ?? serve ?? exclude) !== undefined;
-  const providers = outside === undefined ? describeProviders(providerVariablesOf(project.model)) : [];
+  const providers = outside === undefined ? providerVariablesOf(project.model, project.roles.serviceNames) : [];
   const toAdd = recoveryBound === undefined ? [] : [`add      recovery_bound: ${recoveryBound} to your x-minos`];
-  const leftToUser = [...toAdd, ...providers];
+  const lacksBound = testsEffects === true && (recoveryBound ?? statedBound) === undefined;
+  const boundLines = lacksBound
+    ? [
+        `set      recovery_bound in ${path} to the time that an effect may`,
+        "         take after a fault. Without it, Minos calls no effect lost.",
+      ]
+    : [];
+  const leftToUser = [...toAdd, ...describeProviders(providers), ...boundLines];
   if (existsSync(path))
     return [
       ...describeRoles(project.roles),
@@ -71,17 +81,13 @@ export async function writeRoles(
   const roles = project.rolesAfter(observations);
   const needsMocks = testsEffects === true && outside === undefined;
   const mocks = needsMocks ? mocksAmong(project.model, leftAloneBy(roles), observations) : [];
-  writeFileSync(path, rolesFileText(roles, observations, recoveryBound, mocks), { flag: "wx" });
+  const overrides = testsEffects === true ? overridesOf(providers) : "";
+  const ofProviders = overrides === "" ? "" : `\n${commentOnOverrides}\n${overrides}`;
+  writeFileSync(path, rolesFileText(roles, observations, recoveryBound, mocks) + ofProviders, { flag: "wx" });
 
   const mockLines = mocks.map((name) => `outside  Minos will record and disturb the calls to ${name}`);
-  const lacksBound = testsEffects === true && recoveryBound === undefined;
-  const boundLines = lacksBound
-    ? [
-        `set      recovery_bound in ${path} to the time that an effect may`,
-        "         take after a fault. Without it, Minos calls no effect lost.",
-      ]
-    : [];
-  return [...describeRoles(roles), ...mockLines, ...providers, ...boundLines, `wrote    ${path}`];
+  const providerLines = describeProviders(providers, overrides !== "");
+  return [...describeRoles(roles), ...mockLines, ...providerLines, ...boundLines, `wrote    ${path}`];
 }
 
 /**
@@ -230,7 +236,7 @@ x-minos:
   # election_timeout: 10s # How long the system needs to replace a leader, if that is more than 2s. Faults last longer.
   # may_exit: [worker] # Services that end by design when something fails. Minos then starts them again.
   ${bound} # How long work may take after a fault. Without it, a missing effect is only overdue, and not lost.
-  serve: # These get clients.\n${listOf(servers)}
+  serve: # These get the client's requests.\n${listOf(servers)}
   nodes: # These get faults.\n${listOf(nodes)}${outside}
   exclude:${emptyList} # These are left alone, and may end.\n${listOf(leftAlone)}`;
 }

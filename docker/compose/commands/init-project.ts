@@ -2,10 +2,10 @@
 // --test or --language, it writes a client for the user to fill in, and for a compose file a workflow for GitHub Actions.
 import { existsSync, statSync } from "node:fs";
 import { join, relative, resolve } from "node:path";
-import type { Setup } from "../../../cli/index.js";
+import { firstHuntBudget, type Setup } from "../../../cli/index.js";
 import { isInstalledInImage, packageInfo, UsageError } from "../../../common/index.js";
 import { artifactPatterns, isInstalledFor, quoted, throughNpx } from "../../../run/index.js";
-import { subjects, type ClientChoice, type LanguageName, type Subject } from "./init-questions.js";
+import { subjects, type ClientChoice, type LanguageName } from "./init-questions.js";
 
 interface Language {
   /** The source file of the client, which has the TODOs. */
@@ -65,7 +65,6 @@ export function composeSetup(compose: string, flags: ProjectFlags, path: string)
   const relativeFiles = pathsFrom(path, files);
   const { language, ...setup } = clientSetup(flags, path, {
     options: { compose: relativeFiles, profile: flags.profile },
-    likelyTest: "effects",
     runsInImageOnMac: true,
   });
   const workflow = language ? [[join(".github", "workflows", "minos.yml"), workflowOf(language)] as const] : [];
@@ -95,15 +94,13 @@ interface SystemFiles {
   readonly options: NonNullable<Setup["defaults"]>;
   /** The value of `--context` for the steps that start nodes. */
   readonly context?: string;
-  /** The subject to suggest to a user who has no client yet. */
-  readonly likelyTest: Subject;
   /** Whether the client runs in the image of Minos on a Mac, so that it must be built for Linux. */
   readonly runsInImageOnMac: boolean;
 }
 
 /** Plans the client and the next steps. */
 export function clientSetup(flags: ProjectFlags, path: string, systemFiles: SystemFiles) {
-  const { options, context, likelyTest, runsInImageOnMac } = systemFiles;
+  const { options, context, runsInImageOnMac } = systemFiles;
   const { test = "store" } = flags;
   const directory = resolve(path);
   const languageName = flags.language ?? (flags.test === undefined ? undefined : "python");
@@ -116,8 +113,8 @@ export function clientSetup(flags: ProjectFlags, path: string, systemFiles: Syst
     value === undefined ? [] : [`--${flag} ${quoted(value)}`],
   );
   const subcommands = client
-    ? [`check-system${inContext}`, `hunt${inContext}`]
-    : ["run --dry-run", ["init", `--test ${likelyTest} --language python`, ...filesForInit].join(" ")];
+    ? [`check-system${inContext}`, `hunt ${firstHuntBudget}${inContext}`]
+    : [["init --test TEST --language python", ...filesForInit].join(" ")];
   const minos = language && !isInstalledInImage() ? throughNpx : "minos";
   const commands = subcommands.map((subcommand) => `${minos} ${subcommand}`);
 
@@ -131,11 +128,16 @@ export function clientSetup(flags: ProjectFlags, path: string, systemFiles: Syst
     written.set(".gitignore", `${ignored.join("\n")}\n`);
   }
 
+  const meanings = Object.entries(subjects).map(([name, { description }]) => [name, description] as const);
+  // Minos does not know what a client of the user's own tests, so it cannot choose a tutorial for it.
+  const guideWithoutTemplate = client === undefined ? undefined : "README.md";
+
   return {
     /** The folders in `examples/` whose files are copied: the part to fill in, and the one that speaks the protocol. */
     templates: languageName ? [test, "library"].map((part) => join("client-scaffold", part, languageName)) : [],
     /** The page in `docs/` that explains the next steps. */
-    guide: subjects[test].guide,
+    guide: language ? subjects[test].guide : guideWithoutTemplate,
+    tests: client === undefined ? Object.fromEntries(meanings) : undefined,
     /** The generated files, by their paths. */
     written,
     defaults: { ...options, allow: flags.allow, client },

@@ -21,7 +21,7 @@ test.each([
     const { cwd, minos } = folderWith({ "my: stack.yml": composeFile });
     const written = documentOf(await minos("init", "--compose", "my: stack.yml", "--language", language, "--json"));
     expect(written["files"]).toEqual([...own, ".github/workflows/minos.yml", ".gitignore", "minos.yaml"]);
-    expect(written["next"]).toContain("npx --no-install minos hunt");
+    expect(written["next"]).toContain("npx --no-install minos hunt --budget 5m");
     const read = (file: string): unknown => parse(readFileSync(file, "utf8"));
     expect(read(join(cwd, "minos.yaml"))).toEqual({ compose: "my: stack.yml", client });
     const given = { hunt: "--budget 5m" };
@@ -43,6 +43,21 @@ test("a second init adds the client to minos.yaml, and keeps what the user has w
 
   expect(readFileSync(join(cwd, "minos.yaml"), "utf8")).toContain(
     "compose: compose.yml\nconsistency: regular # as our docs say\nclient: python3 minos_client.py\n",
+  );
+});
+
+test("without a terminal, a plain init says that it has written no client, and favours no test or guide", async () => {
+  const { out } = await folderWith({ "compose.yml": composeFile }).minos("init");
+
+  expect(out.slice(out.indexOf("client "), out.indexOf("agents "))).toBe(
+    [
+      "client   No client is written yet. Choose the TEST that fits your system:",
+      "           store     a store: each read returns what was written",
+      "           effects   each payment, mail or job takes effect once, or at least once",
+      "           election  only one instance leads, or holds a lock",
+      "           rule      a rule of your own, such as that no seat is sold twice",
+      "then     minos init --test TEST --language python --compose compose.yml\n",
+    ].join("\n"),
   );
 });
 

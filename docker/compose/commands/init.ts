@@ -38,13 +38,13 @@ export const addToInit: Register = (command, { terminal }) => {
     .addOption(
       new Option(
         "--test <subject>",
-        "What the new client tests: that reads return what was written (store), that payments or jobs take effect once (effects), that only one instance leads (election), or a rule of your own (rule). (default: Minos asks; without a terminal, store if you give --language)",
+        "What the new client tests: that reads return what was written (store), that payments or jobs take effect once (effects), that only one instance leads (election), or a rule of your own (rule). (default: Minos asks; without a terminal, it writes no client, or one for a store if you give --language)",
       ).choices(subjectNames),
     )
     .addOption(
       new Option(
         "--language <name>",
-        "The language of the new client. (default: Minos asks, or takes python if there is no terminal)",
+        "The language of the new client. (default: Minos asks; without a terminal, python if you give --test)",
       ).choices(languageNames),
     )
     .addOption(

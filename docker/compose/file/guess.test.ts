@@ -143,10 +143,10 @@ test("what the user states overrules the guess", () => {
 
 test("the table names each service once, with its role and the reason", () => {
   expect(describeRoles(rolesIn(shop, { exclude: ["late"] }))).toEqual([
-    "faults and clients  db1, db2, db3 (in front of the coordinators)",
-    "faults only         zk (named like a coordinator)",
-    "left alone          ui (named like a dashboard or a monitor)",
-    "left alone          late (as x-minos or an option says)",
+    "gets requests and faults  db1, db2, db3 (in front of the coordinators)",
+    "gets only faults          zk (named like a coordinator)",
+    "is left alone             ui (named like a dashboard or a monitor)",
+    "is left alone             late (as configured)",
   ]);
 });
 
@@ -162,7 +162,7 @@ test("the replicas behind a load balancer are named as possible servers if they 
 
   expect(roles.servers).toEqual(["lb"]);
   expect(describeRoles(roles)).toContain(
-    "faults only         app1, app2, app3 (uses a database or a queue; it also answered the client, so list it under serve if it promises the same)",
+    "gets only faults          app1, app2, app3 (uses a database or a queue; it also answered the client, so list it under serve if it promises the same)",
   );
 });
 

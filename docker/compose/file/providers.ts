@@ -1,39 +1,59 @@
 // Finds the variables of a compose file that seem to name an outside provider, such as a payment service.
 //
-// `minos init` points them out for two reasons. A test of effects sees nothing until those calls go to Minos, and
-// meanwhile a hunt would send thousands of requests to the real provider.
+// A test of effects sees nothing until those calls go to Minos, and meanwhile a hunt would send thousands of requests
+// to the real provider. So `minos init` overrides these variables in compose.minos.yml, or prints the YAML that does.
 import { isIP } from "node:net";
+import { stringify } from "yaml";
 import { orElse } from "../../../common/index.js";
+import { redacted } from "../../../history/index.js";
 import { serviceUrlPlaceholder, type Model } from "./model.js";
 
-export interface ProviderVariable {
+/** One variable of one service. It holds no part of the address that may be a secret. */
+export interface ProviderVariable extends Address {
+  /** The name of the service in the compose file. */
+  readonly service: string;
   readonly variable: string;
-  /** Only the host is kept, because the rest of an address may hold a secret. */
+}
+
+interface Address {
   readonly host: string;
   /** The entry of `x-minos.outside` that leads its calls to Minos. Null if the variable can take MINOS_SERVICE_URL. */
   readonly outside: string | null;
+  /** What follows MINOS_SERVICE_URL in the new value. */
+  readonly path: string;
 }
 
-/** The variables that hold the address of a host outside of the project. One that several services share is listed once. */
-export function providerVariablesOf(model: Model): readonly ProviderVariable[] {
+/**
+ * The variables that hold the address of a host outside of the project. The model has a service for each replica, so
+ * `serviceNames` gives the name that a replica has in the compose file.
+ */
+export function providerVariablesOf(
+  model: Model,
+  serviceNames: Readonly<Record<string, string>> = {},
+): readonly ProviderVariable[] {
   const ownHosts = hostsOf(model);
-  const found = new Map<string, ProviderVariable>();
+  const found: ProviderVariable[] = [];
 
-  for (const { environment = {} } of Object.values(model.services)) {
+  for (const [name, { environment = {} }] of Object.entries(model.services)) {
+    const service = serviceNames[name] ?? name;
     for (const [variable, value] of Object.entries(environment)) {
       const address = typeof value === "string" ? addressIn(variable, value) : null;
-      if (address !== null && isOutside(address.host, ownHosts)) found.set(variable, { variable, ...address });
+      if (address !== null && isOutside(address.host, ownHosts)) found.push({ service, variable, ...address });
     }
   }
-  return [...found.values()];
+  return found;
 }
 
 /** Matches the names of variables whose value may be a bare host, as in `SMTP_HOST: smtp.example.com`. */
 const nameOfHost = /(?:^|_)(?:HOST|HOSTNAME|SERVER|ENDPOINT)$/i;
-/** Matches the names of variables whose address is no provider: that of the service itself, or of a proxy. */
-const nameOfNoProvider = /(?:^|_)(?:PROXY|ORIGINS?|PUBLIC|ADVERTISED?)(?:_|$)/i;
+/**
+ * Matches the names of variables whose address is no provider: that of the service itself, of a proxy, or of a collector
+ * of errors and traces. A collector hears of an id many times, and each time would count as an effect.
+ */
+const nameOfNoProvider =
+  /(?:^|_)(?:PROXY|ORIGINS?|PUBLIC|ADVERTISED?|SENTRY|OTEL|OTLP|TELEMETRY|TRACING|METRICS)(?:_|$)/i;
 
-function addressIn(variable: string, value: string): Omit<ProviderVariable, "variable"> | null {
+function addressIn(variable: string, value: string): Address | null {
   if (nameOfNoProvider.test(variable)) return null;
 
   const scheme = /^(https?|smtps?):\/\//i.exec(value)?.[1];
@@ -43,8 +63,23 @@ function addressIn(variable: string, value: string): Omit<ProviderVariable, "var
   if (url === null) return null;
 
   const host = url.hostname;
-  if (/smtp|mail/i.test(scheme ?? variable)) return { host, outside: `smtp://${host}:${url.port || "PORT"}` };
-  return { host, outside: scheme === undefined ? `http://${host}:${url.port || "PORT"}` : null };
+  if (/smtp|mail/i.test(scheme ?? variable)) return { host, outside: `smtp://${host}:${url.port || "PORT"}`, path: "" };
+  if (scheme === undefined) return { host, outside: `http://${host}:${url.port || "PORT"}`, path: "" };
+  return { host, outside: null, path: pathOf(variable, value, url) };
+}
+
+/** Matches a path of short words and versions, such as `/api/v1/labels`. A token is longer, or has digits or capitals. */
+const plainPath = /^(?:\/(?:v\d{1,2}|[a-z]{1,12}(?:[-_][a-z]{1,12})?))*\/?$/;
+
+/**
+ * Minos tells effects apart by their paths, so two addresses must not become one. A path that may hold a secret is
+ * therefore not dropped, but replaced by the name of its variable. A final slash stays, because the application may
+ * append to it.
+ */
+function pathOf(variable: string, value: string, { pathname, search }: URL): string {
+  const isPlain = search === "" && plainPath.test(pathname) && redacted(pathname) === pathname;
+  const path = isPlain ? pathname.replace(/\/$/, "") : `/${variable.toLowerCase()}`;
+  return value.endsWith("/") ? `${path}/` : path;
 }
 
 /** The names under which the services of the project reach each other. */
@@ -60,17 +95,41 @@ function hostsOf({ services }: Model): ReadonlySet<unknown> {
 const isOutside = (host: string, ownHosts: ReadonlySet<unknown>): boolean =>
   host.includes(".") && isIP(host) === 0 && !ownHosts.has(host) && !host.endsWith(".localhost");
 
-/** The lines by which `minos init` points these variables out, and says how their calls reach Minos. */
-export function describeProviders(providers: readonly ProviderVariable[]): readonly string[] {
-  return providers.flatMap(({ variable, host, outside }) => {
-    const [place, line] =
-      outside === null
-        ? ["the environment of its services", `${variable}: \${MINOS_SERVICE_URL}`]
-        : ["x-minos", `outside: ["${outside}"]`];
-    return [
-      `provider ${variable} seems to name an outside provider, ${host}.`,
-      `         So that Minos gets those calls, add this to ${place} in compose.minos.yml:`,
-      `           ${line}`,
-    ];
-  });
+const takesServiceUrl = ({ outside }: ProviderVariable): boolean => outside === null;
+const listOf = (names: readonly string[]): string => [...new Set(names)].join(", ");
+
+/** The block `services` of compose.minos.yml that leads the calls of these variables to Minos. Empty if none can take its URL. */
+export function overridesOf(providers: readonly ProviderVariable[]): string {
+  const overridden = providers.filter(takesServiceUrl);
+  if (overridden.length === 0) return "";
+
+  // Two providers may have the same path, and a call to each of them would then look like one effect that came twice.
+  const hasSeveralHosts = new Set(overridden.map(({ host }) => host)).size > 1;
+  const services = new Map<string, { readonly environment: Record<string, string> }>();
+  for (const { service, variable, host, path } of overridden) {
+    const value = `\${MINOS_SERVICE_URL}${hasSeveralHosts ? `/${host}` : ""}${path}`;
+    services.set(service, { environment: { ...services.get(service)?.environment, [variable]: value } });
+  }
+  return stringify({ services }, { lineWidth: 0 });
+}
+
+/** The lines by which `minos init` points these variables out. With `hasOverrides`, it has written `overridesOf` itself. */
+export function describeProviders(providers: readonly ProviderVariable[], hasOverrides = false): readonly string[] {
+  const done = hasOverrides ? providers.filter(takesServiceUrl) : [];
+  const left = providers.filter((provider) => !done.includes(provider));
+  const subjectOf = (some: readonly ProviderVariable[]): string =>
+    `${listOf(some.map(({ host }) => host))} (${listOf(some.map(({ variable }) => variable))})`;
+
+  const ofDone = done.length === 0 ? [] : [`provider compose.minos.yml leads the calls to ${subjectOf(done)} to Minos`];
+  if (left.length === 0) return ofDone;
+
+  const entries = left.flatMap(({ outside }) => (outside === null ? [] : JSON.stringify(outside)));
+  const ofOutside = entries.length === 0 ? "" : `x-minos:\n  outside: [${listOf(entries)}]\n`;
+  const yamlLines = (overridesOf(left) + ofOutside).trimEnd().split("\n");
+  return [
+    ...ofDone,
+    `provider Your services seem to call ${subjectOf(left)}.`,
+    "         So that Minos gets those calls, merge this into compose.minos.yml:",
+    ...yamlLines.map((line) => `           ${line}`),
+  ];
 }

@@ -5,7 +5,7 @@
 // of the file (extension.ts); and a guess (guess.ts).
 import { unknownName, UsageError, parseDuration } from "../../../common/index.js";
 import { nodeName, nodeNamePattern, type NodeName, type System } from "../../../cluster/index.js";
-import { allowedBy, promisesOf, targetsAmong, type Promises, type RoleChoice } from "../roles/index.js";
+import { allowedBy, promisesOf, statedReason, targetsAmong, type Promises, type RoleChoice } from "../roles/index.js";
 import { extensionHint, extensionOf, type Extension } from "./extension.js";
 import { guessRoles } from "./guess.js";
 import { jobsOf, replicasOf, unescapeDollars, withSingleContainers, type Model } from "./model.js";
@@ -137,7 +137,7 @@ export function rolesOf(model: Model, file: string, choice: Choice, inactive: In
     if (leftAlone.has(name) && !nodes.includes(name) && !excluded.includes(name)) return "awaited as a job";
     // If the user has stated both lists, the guess has decided nothing.
     const guessedReason = statedServers && targets ? undefined : guess.reasons.get(name);
-    return guessedReason ?? "as x-minos or an option says";
+    return guessedReason ?? statedReason;
   };
   const reasons = new Map(containers.map((name) => [name, reasonOf(nodeName(name))]));
   const others = containers.map(nodeName).filter((name) => name !== client && ![...nodes, ...jobs].includes(name));

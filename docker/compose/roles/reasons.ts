@@ -49,13 +49,17 @@ export function narrowing<Candidate extends { readonly name: string }>(
   };
 }
 
+/** The reason for a role that `x-minos` or an option has given. */
+export const statedReason = "as configured";
+
 /** The roles as the user sees them, in the order of the table. */
 const roleLabels = [
-  { label: "faults and clients", isNode: true, isServer: true },
-  { label: "clients only", isNode: false, isServer: true },
-  { label: "faults only", isNode: true, isServer: false },
-  { label: "left alone", isNode: false, isServer: false },
+  { label: "gets requests and faults", isNode: true, isServer: true },
+  { label: "gets only requests", isNode: false, isServer: true },
+  { label: "gets only faults", isNode: true, isServer: false },
+  { label: "is left alone", isNode: false, isServer: false },
 ];
+const labelWidth = Math.max(...roleLabels.map(({ label }) => label.length));
 
 /** Returns the lines of a table of the roles. Services with the same role for the same reason share a line. */
 export function describeRoles({ nodes, servers, reasons }: ExplainedRoles): readonly string[] {
@@ -68,6 +72,6 @@ export function describeRoles({ nodes, servers, reasons }: ExplainedRoles): read
       const hasRole = nodeNames.has(name) === isNode && serverNames.has(name) === isServer;
       if (hasRole) namesByReason.set(reason, [...(namesByReason.get(reason) ?? []), name]);
     }
-    return [...namesByReason].map(([reason, names]) => `${label.padEnd(18)}  ${names.join(", ")} (${reason})`);
+    return [...namesByReason].map(([reason, names]) => `${label.padEnd(labelWidth)}  ${names.join(", ")} (${reason})`);
   });
 }

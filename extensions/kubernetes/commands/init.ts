@@ -32,7 +32,6 @@ async function planSetup(manifests: readonly string[], flags: ProjectFlags, path
   const setup = clientSetup(flags, path, {
     options: { kubernetes: pathsFrom(path, roles.paths) },
     context: namedContext() ?? "NAME",
-    likelyTest: "store",
     runsInImageOnMac: false,
   });
   if (roles.text !== null) setup.written.set(rolesFile, roles.text);

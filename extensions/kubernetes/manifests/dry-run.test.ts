@@ -52,17 +52,17 @@ test.each([
   [
     "gives the clients to the web servers, and not to their pool",
     "g-pool-behind-the-web.yaml",
-    "faults and clients: web-1, web-2 (",
+    "gets requests and faults: web-1, web-2 (",
   ],
   [
     "gives faults to receivers that no webhook configuration names",
     "h-webhook-receiver.yaml",
-    "faults only: hub-webhook-receiver-1, hub-webhook-receiver-2, hub-webhook-receiver-3 (",
+    "gets only faults: hub-webhook-receiver-1, hub-webhook-receiver-2, hub-webhook-receiver-3 (",
   ],
   [
     "accepts one name for two kinds",
     "i-one-name-for-two-kinds.yaml",
-    "faults and clients: library-elasticsearch-1, library-elasticsearch-2, library-elasticsearch-3 (",
+    "gets requests and faults: library-elasticsearch-1, library-elasticsearch-2, library-elasticsearch-3 (",
   ],
   [
     "names a missing Secret",

@@ -22,12 +22,12 @@ test("in an application, the API gets the clients, and tools get no faults", () 
   const { notes, tiers } = read([...application, ...tools]);
 
   expect(notes).toEqual([
-    "faults and clients  shop-1, shop-2 (in front of the databases and queues)",
-    "faults only         postgres-0, postgres-1, postgres-2 (a database or a queue)",
-    "faults only         mailer-1 (behind no Service)",
-    "left alone          schema (a job)",
-    "left alone          logs (a DaemonSet)",
-    "left alone          pg-exporter-1 (named like a dashboard or a monitor)",
+    "gets requests and faults  shop-1, shop-2 (in front of the databases and queues)",
+    "gets only faults          postgres-0, postgres-1, postgres-2 (a database or a queue)",
+    "gets only faults          mailer-1 (behind no Service)",
+    "is left alone             schema (a job)",
+    "is left alone             logs (a DaemonSet)",
+    "is left alone             pg-exporter-1 (named like a dashboard or a monitor)",
   ]);
   expect(tiers).toMatchObject({ "shop-2": "shop", "postgres-0": "postgres" });
 });

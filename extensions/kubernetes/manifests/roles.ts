@@ -2,7 +2,7 @@
 // overruling the next: the options --targets, --serve and --exclude; `x-minos` (extension.ts); and a guess (guess.ts).
 import { unknownName, UsageError } from "../../../common/index.js";
 import { isNodeName, type NodeName } from "../../../cluster/index.js";
-import { targetsAmong, type RoleChoice } from "../../../docker/compose/index.js";
+import { statedReason, targetsAmong, type RoleChoice } from "../../../docker/compose/index.js";
 import { extensionHint, type Extension } from "./extension.js";
 import type { SetFacts } from "./facts.js";
 import { guessRoles, operatorsAmong } from "./guess.js";
@@ -36,7 +36,6 @@ interface Sources {
 }
 
 const servicePrefix = "service/";
-const statedReason = "as x-minos or an option says";
 
 const membersOf = (sets: readonly SetFacts[]): readonly NodeName[] => sets.flatMap(({ members }) => members);
 

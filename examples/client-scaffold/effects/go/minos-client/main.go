@@ -1,17 +1,19 @@
 // A client of an application with effects, for Minos (docs/applications.md). Fill in the two TODOs.
 //
-// Name your provider's mock in x-minos.outside, or call MINOS_SERVICE_URL. If its effects are rows or messages instead, add
-// a function "effects" below, which returns the ids of a key that have had their effect.
+// Minos plays your provider. compose.minos.yml leads the calls to it, by ${MINOS_SERVICE_URL} in a variable or by x-minos.outside.
+// If the effects are rows or messages instead, add a function "effects" below, which lists the ids of a key that have had one.
 package main
 
 // TODO: State what the application promises: "exactly-once", "at-least-once" or "at-most-once".
 // Set "resubmit" if it recognises an id that it already has, and "ordered" if the effects of a key keep their order.
+// To set the provider's answer, add "routes": json.RawMessage(`{"POST /charges": {"answer": {"id": "{{call}}"}}}`).
 var options = map[string]any{"promise": "exactly-once", "resubmit": false, "ordered": false}
 
 var server Server
 
 func submit(key string, id int) error {
 	// TODO: Hand the id to the application at server.Host, within server.Timeout, and without retries.
+	// server.Host has no port, so add the one inside the container. The key is a name such as "k0", which can be the account.
 	// Return once it is accepted. Wrap errRefused only if it certainly was not, as after a refused connection.
 	fillIn("submit")
 	return nil
