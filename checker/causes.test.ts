@@ -335,7 +335,7 @@ test("a run whose every cas fails is not valid", () => {
 test.each([
   ["connection refused", false],
   ["the client exited (code 1) without an answer to `open`", "unknown"],
-  ["the client had no free process: it has not answered open yet", "unknown"],
+  ["the client had no free process: a new one was still connecting to the node", "unknown"],
 ])("if all operations after the faults end with `%s`, the verdict is %s", (error, valid) => {
   const change = failing(
     (_, at) => !inLoad(at),

@@ -3,7 +3,7 @@ import { createColors } from "picocolors";
 import { expect, test } from "vitest";
 import type { Plan } from "../run/index.js";
 import { listedSchedule } from "../test/testing/schedules.js";
-import { announce, notesTo } from "./perform-run.js";
+import { announce, briefNotesTo, notesTo } from "./perform-run.js";
 import type { Terminal } from "./terminal.js";
 
 test.each([
@@ -31,4 +31,16 @@ test.each([
   notesTo(terminal).note("n1 exited by itself");
 
   expect(kept).toEqual(expected);
+});
+
+test("brief notes leave the routine out of a log, and do not repeat in a second run what the first has said", () => {
+  const kept: string[] = [];
+  const err = (line: string): void => void kept.push(line);
+  const notes = briefNotesTo({ live: false, err, status() {}, colors: createColors(false) } as unknown as Terminal);
+
+  notes.note("db gets only faults");
+  notes.routine("3 nodes up");
+  notes.note("db gets only faults");
+
+  expect(kept).toEqual(["db gets only faults"]);
 });

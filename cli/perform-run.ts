@@ -41,9 +41,6 @@ import { endOfRun } from "./run-end.js";
 import type { Terminal } from "./terminal.js";
 import { printStrength, printVerdict, resultDocument } from "./verdict-text.js";
 
-/** Time between progress lines when the output is not a terminal. */
-const progressEveryMs = 5000;
-
 /** Other parents, such as a test runner, use the channel to their child for messages of their own. */
 const isChildOfBatch = process.env[batchVariable] === String(process.ppid);
 
@@ -53,17 +50,37 @@ const isChildOfBatch = process.env[batchVariable] === String(process.ppid);
  */
 const aroundJudging: typeof endedBySignals = isChildOfBatch ? async (work) => work() : endedBySignals;
 
-/** On a terminal, a routine note shows only for a moment, so that the result is nearly all that stays on the screen. */
-export function notesTo(terminal: Terminal): Required<Omit<RunObserver, "progress">> {
-  const note = (text: string): void => terminal.err(terminal.colors.dim(text));
-  return { note, routine: terminal.live ? (text) => terminal.status(text) : note };
+/** How a run tells of its course. */
+interface Notes extends Required<Omit<RunObserver, "progress">> {
+  /** The time between progress lines when the output is not a terminal. */
+  readonly progressEveryMs: number;
 }
 
-function observerFor(terminal: Terminal, heartbeat: Heartbeat): RunObserver {
+/** On a terminal, a routine note shows only for a moment, so that the result is nearly all that stays on the screen. */
+export function notesTo(terminal: Terminal): Notes {
+  const note = (text: string): void => terminal.err(terminal.colors.dim(text));
+  return { note, routine: terminal.live ? (text) => terminal.status(text) : note, progressEveryMs: 5000 };
+}
+
+/** The notes for runs that are only a means to a command's result. None comes twice, and no routine one stays. */
+export function briefNotesTo(terminal: Terminal): Notes {
+  const { note } = notesTo(terminal);
+  const said = new Set<string>();
+  return {
+    note(text) {
+      if (!said.has(text)) note(text);
+      said.add(text);
+    },
+    routine: (text) => terminal.status(text),
+    progressEveryMs: 30_000,
+  };
+}
+
+function observerFor(terminal: Terminal, heartbeat: Heartbeat, { progressEveryMs, ...notes }: Notes): RunObserver {
   let lastLineMs = performance.now();
   let faultsAtHeartbeat: number | null = null;
   return {
-    ...notesTo(terminal),
+    ...notes,
     progress: (progress) => {
       if (isChildOfBatch && progress.phase !== "boot" && progress.faultsConfirmed !== faultsAtHeartbeat) {
         faultsAtHeartbeat = progress.faultsConfirmed;
@@ -101,6 +118,7 @@ export async function performRun(
   prepared: RunToPerform,
   resultsFolder: string,
   terminal: Terminal,
+  notes = notesTo(terminal),
 ): Promise<Run & { readonly interrupted: boolean }> {
   await assertTerminates(prepared.plan);
 
@@ -113,7 +131,7 @@ export async function performRun(
     // options that the user has given. `memory` is the file of --crash-point-file.
     const { plan, provenance, freezeForMs = null, memory = null } = prepared;
     const rerun = (planFile: string): string => prepared.rerun ?? rerunLine(plan, provenance, planFile);
-    const observer = observerFor(terminal, heartbeatOf(prepared, freezeForMs));
+    const observer = observerFor(terminal, heartbeatOf(prepared, freezeForMs), notes);
     const options = { results: resultsFolder, signal, observer, freezeForMs, memory, provenance, rerun };
     const result = await runWith(aroundJudging, prepared, options);
     // A signal may have come while the report was written. Handled any later, it would end the process without a

@@ -359,7 +359,7 @@ const standardCauses = {
       "Too many operations are indeterminate. Each of them may or may not have happened, so together they can " +
       "explain almost any answer.",
     advice:
-      "let the client answer `fail` where nothing can have happened, as for a read or a refused connection; " +
+      "let the client raise `Refused`, or answer `fail`, where nothing can have happened, as for a read or a refused connection; " +
       "if the system is only slow, raise --operation-timeout",
   },
   "final-reads-missing": {

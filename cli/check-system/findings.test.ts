@@ -223,11 +223,22 @@ test("finds a `fail` that took effect, and names its error", () => {
   });
 });
 
+test.each([
+  ["a refused connection should have failed", "ConnectionRefusedError(111, 'Connection refused')", true],
+  ["a time-out is rightly indeterminate", "timed out", false],
+])("in a run without a definite failure, %s", (_, error, isAdvised) => {
+  const indeterminate: Asked = { atS: 4.5, node: n1, name: "put", outcome: "info", error };
+  const events = [...[...calls.slice(0, 3), indeterminate].flatMap(operation), ...faults];
+
+  expect(tried({ events }).includes(`unused: no operation definitely failed, not even after \`${error}\``)).toBe(
+    isAdvised,
+  );
+});
+
 test("outcomes and functions that never occur", () => {
   const events = [...calls.slice(0, 3).flatMap(operation), ...faults];
   expect(tried({ events })).toEqual([
     "unused: no write was indeterminate (`info`), though nodes were stopped",
-    "unused: no operation definitely failed (`fail`)",
     "unused: no `cas` ever reported a mismatch",
   ]);
   const functions = ["get", "put", "cas", "append"];

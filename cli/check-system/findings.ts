@@ -306,6 +306,8 @@ function* clientFindings(observed: Observed): Generator<Finding> {
 
 /** Errors after which a request may well have been carried out. */
 const timeoutOrDisconnect = /time[ds]?[ -]?out|deadline|socket hang up|ECONNRESET|EPIPE|closed|aborted/i;
+/** Matches the error of a connection that was never made. */
+const refusedConnection = /ECONNREFUSED|connection ?refused/i;
 /** Matches an error in which the client says that it has not sent the request, for example while it connected. */
 const saysNotSent = new RegExp(`\\b${notSent}\\b`, "i");
 
@@ -349,12 +351,15 @@ function* outcomeFindings({
   if (!writes.some(({ outcome }) => outcome === "info"))
     yield unused(
       "no write was indeterminate (`info`), though nodes were stopped",
-      "check whether the client answers `info` when its connection ends in mid-request, and whether it sends requests again by itself",
+      "check that the client does not retry, and that a connection which ends in mid-request gives an ordinary error (`info`)",
     );
-  if (!operations.some(({ outcome }) => outcome === "fail"))
+
+  // A stopped container may only let its callers time out, so a client that never says `fail` can well be right.
+  const refused = operations.find(({ outcome, error }) => outcome === "info" && refusedConnection.test(error ?? ""));
+  if (refused !== undefined && !operations.some(({ outcome }) => outcome === "fail"))
     yield unused(
-      "no operation definitely failed (`fail`)",
-      "let the client answer `fail` when it could not send a request, when a read got no answer, and when the system reports an error that rules out any effect",
+      `no operation definitely failed, not even after \`${refused.error}\``,
+      "if nothing was sent, raise `Refused` (in Go, wrap `errRefused`; in the protocol, answer `fail`)",
     );
 }
 

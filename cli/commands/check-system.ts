@@ -12,10 +12,11 @@ import { prepareRun, sourceOf } from "../../plan/index.js";
 import type { Session } from "../cli.js";
 import { flagOf, requestFrom, clusterSettingsFrom, type RunFlags } from "../run-options.js";
 import { folded } from "../labelled.js";
-import { performRun } from "../perform-run.js";
+import { briefNotesTo, performRun } from "../perform-run.js";
 import type { Terminal } from "../terminal.js";
 import { typedOptions } from "../typed-options.js";
 import { contextOption, resultsOption } from "../options.js";
+import { firstHuntBudget } from "./init.js";
 import { faultsOf } from "../../nemesis/index.js";
 
 export function registerCheckSystem(command: Command, session: Session): void {
@@ -82,6 +83,7 @@ async function performCheckSystem(
   const cluster = clusterSettingsFrom(options);
   const prepareAt = (ratePerS: number) => prepareSmokeTest({ system, flags, cluster, ratePerS });
   let { prepared, leftOut } = await prepareAt(fullRatePerS);
+  const notes = briefNotesTo(terminal);
   let measured: Run | undefined;
   let lowRatePerS: number | undefined;
 
@@ -89,7 +91,7 @@ async function performCheckSystem(
   if (workDoneTimesIn !== undefined) {
     terminal.err("measuring how fast the application works, in a short run without faults");
     const measuring = await prepareRun(measuringRunOf(smokeTestOf(system, flags)), cluster);
-    measured = await performRun(measuring, options.results, terminal);
+    measured = await performRun(measuring, options.results, terminal, notes);
     const { directory, verdict } = measured;
     if (verdict.unknown.some(({ code }) => code === "interrupted")) {
       for (const line of linesOnViolation(measured, terminal.colors)) terminal.out(line);
@@ -97,7 +99,6 @@ async function performCheckSystem(
     }
 
     const ratePerS = fittedRatePerS(workDoneTimesIn(readStoredHistory(directory).events), fullRatePerS);
-    terminal.err(`the clients will send ${ratePerS} requests a second`);
     if (ratePerS < fullRatePerS / 2) lowRatePerS = ratePerS;
     ({ prepared, leftOut } = await prepareAt(ratePerS));
   }
@@ -108,7 +109,7 @@ async function performCheckSystem(
   const faults = plural(faultsOf(plan.nemesis).length, "fault");
   for (const line of folded("testing", `${tested} on ${size}, with ${seconds} s of load and ${faults}`))
     terminal.err(line);
-  const result = await performRun(prepared, options.results, terminal);
+  const result = await performRun(prepared, options.results, terminal, notes);
 
   // The run that has measured the rate may be the only one with a violation.
   const decisive = measured?.verdict.valid === false && result.verdict.valid !== false ? measured : result;
@@ -123,7 +124,7 @@ function nextCommands(system: string | undefined, typed: readonly string[]) {
   const asOption = system === undefined ? [] : [`--system ${quoted(system)}`];
   return {
     again: ["minos check-system", ...asArgument, ...typed].join(" "),
-    hunt: ["minos hunt", ...asOption, ...typed].join(" "),
+    hunt: ["minos hunt", firstHuntBudget, ...asOption, ...typed].join(" "),
   };
 }
 

@@ -247,7 +247,7 @@ export class Lease {
 
     // The process has failed to open, or is not ready in time. It is released, so that the next call may take another.
     this.#release();
-    return opened === null ? `${noProcess}: it has not answered open yet` : (opened.error ?? closed);
+    return opened === null ? `${noProcess}: a new one was still connecting to the node` : (opened.error ?? closed);
   }
 
   /** Writes the request at once. The lease must be ready. */

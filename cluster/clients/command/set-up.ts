@@ -109,7 +109,7 @@ export class SetUp {
       );
       return servers.length === 0 ? error : `${servers.join(", ")}: ${error}`;
     });
-    return descriptions.join("; ") || "the client has not answered open";
+    return descriptions.join("; ") || "the client is still connecting";
   }
 
   /** Creates the error of a failed set-up. Its hint points to the logs that may show the cause. */
