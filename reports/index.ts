@@ -26,7 +26,7 @@ export { decodeReport } from "./decode-report.js";
 export { foldedLogOf, repeatsText } from "./logs/excerpt.js";
 export { parseLine, withoutTimestamp } from "./logs/line.js";
 export type { NodeLog } from "./logs/table.js";
-export { describeTrials, notesOf, sentencesOf, storyPartsOf } from "./story/story.js";
+export { notesOf, sentencesOf, storyPartsOf } from "./story/story.js";
 export type { Story, StoryFigure, StoryParts } from "./story/story.js";
 export { confirmationFileName, type Confirmation } from "./story/confirmation.js";
 export { PackedHistory } from "./encoding/pack-events.js";

@@ -9,7 +9,7 @@ export const confirmationFileName = "confirmation.jsonl";
 const confirmationSchema = v.object({
   /** One sentence for each fault that the failure needs, in their order. Empty if it needs none. */
   steps: v.array(v.string()),
-  /** How often fresh runs with these steps have failed, such as "5 of 5 trials (at least 47 %)". */
+  /** How often fresh runs with these steps have failed, such as "5 of 5 trials". */
   rate: v.string(),
   /** The unusual log lines that have come before the damage in the first run, and in the repeats too. */
   log_lines: v.array(v.string()),

@@ -9,6 +9,7 @@ import { decodeReport } from "../decode-report.js";
 import type { NodeLog } from "../logs/table.js";
 import type { ReportStatusSample } from "../nodes.js";
 import { sampleRun } from "../testing/sample-run.js";
+import { describeTrials } from "../viewer/src/facts.js";
 import { storyDrawingOf } from "../viewer/src/story-drawing.js";
 import { describeFurtherViolations } from "../verdict-labels.js";
 import { sentencesOf } from "./story.js";
@@ -240,15 +241,15 @@ test("a background is told if there was no other fault", () => {
   expect(storyOfStaleRead({ others }).circumstances).toEqual(["At 30.000 s, Minos paused n2 for 1.00 s."]);
 });
 
-test("the story names the trial to which the times point, and says if others fit too", () => {
+test("the page names the trial that fits the time, and says if others fit too, while the story names none", () => {
   const pauses = { trial: 1, family: "pause" };
   const trial = { trial: 2, family: "restarts" };
   const window = { fromNs: 41 * second, likelyNs: 41 * second, toNs: 51 * second, trials: [pauses, trial] };
+  const best = "By its time, the violation belongs to trial 2, whose faults are of the family restarts.";
 
-  expect(storyOfStaleRead({ violation: { trial } }).remarks).toContain("The times point to trial 2 (restarts).");
-  expect(storyOfStaleRead({ violation: { trial, window } }).remarks).toContain(
-    "The times point to trial 2 (restarts), but the trials 1 and 2 both fit.",
-  );
+  expect(describeTrials({ trial })).toEqual([best]);
+  expect(describeTrials({ trial, window })).toEqual([`${best} However, the trials 1 and 2 both fit.`]);
+  expect(storyOfStaleRead({ violation: { trial } }).remarks.join()).not.toContain("trial");
 });
 
 test("a run without faults says so", () => {

@@ -79,18 +79,6 @@ export function storyPartsOf(story: Story | null): StoryParts {
   return { outcome, circumstances, advice, remarks, ...(story !== null && { promise: story.promise }) };
 }
 
-/** Names the trial that fits the violation best, and says so if others fit too. */
-export function describeTrials({ trial, window }: Violation): readonly string[] {
-  if (trial === undefined) return [];
-  const best = `trial ${trial.trial}${trial.family === "listed" ? "" : ` (${trial.family})`}`;
-
-  const [first, ...others] = window?.trials ?? [];
-  const last = others.at(-1);
-  if (first === undefined || last === undefined) return [`The times point to ${best}.`];
-  const range = `${first.trial} ${others.length === 1 ? "and" : "to"} ${last.trial}`;
-  return [`The times point to ${best}, but the trials ${range} ${others.length === 1 ? "both" : "all"} fit.`];
-}
-
 /** Null if the run has no violation. */
 export function storyOf(run: Run, logs: LogTable, faultKinds: ReportedKinds): Story | null {
   const violation: Violation | undefined = run.payload.verdict.violations[0];
@@ -109,7 +97,6 @@ export function storyOf(run: Run, logs: LogTable, faultKinds: ReportedKinds): St
     circumstances,
     outcome: [...describeWrongAnswer(scene, group), outageOf(run, violation)?.message ?? []].flat(),
     remarks: [
-      ...describeTrials(violation),
       ...describeIndeterminate(scene, indeterminateWrites),
       ...describeFailedWrites(scene),
       ...describeMachine(scene),

@@ -11,7 +11,7 @@ import { brokenConnections, describeSuspect, suspectOf } from "./broken-connecti
  */
 const classesOfRepeatedWrites = ["resurrected write", "duplicate", "duplicate record", "read of a failed write", "G1a"];
 const repeatedWriteHint =
-  "A write that took effect twice would fit. Minos saw no connection break there; --nemesis connections shows whether the client's library repeats requests.";
+  "A write that took effect twice would fit. Look for a retry in a server, a proxy or the client's library. Minos saw no connection of the client break there; --nemesis connections tests the library.";
 const noValueHint = "Possible cause: the client does not write or commit, or it reads elsewhere. No get saw a value.";
 /** Only this many violations get a hint, because each costs a pass over the history. */
 export const maxHints = 10;

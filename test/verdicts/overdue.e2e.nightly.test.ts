@@ -10,7 +10,7 @@ test("an overdue effect has a story, and can be shrunk and kept as a regression"
   const run = await project.minos(onLocalNode("run", "job_queue", "--plan refuse.yaml"), broken);
   expect(run, run.out).toMatchObject({
     code: 2,
-    out: expect.stringMatching(/overdue effect[^]*trial\s+1[^]*minos shrink/),
+    out: expect.stringMatching(/overdue effect[^]*was\s+submitted[^]*minos shrink/),
   });
 
   for (const command of [

@@ -5,7 +5,6 @@ import { groupBy } from "../../../checker/index.js";
 import type { Effects, Submission } from "../effects/submissions.js";
 import {
   describeMachine,
-  describeTrials,
   logEntriesOf,
   nameOf,
   type LogEntry,
@@ -210,7 +209,7 @@ export function withWayOfId(story: Story, scene: Scene, logs: LogTable, traffic:
     outcome: [followed.outcome],
     // The submits of other ids on the same key have no bearing on this one.
     indeterminateWrites: [],
-    remarks: [...describeTrials(violation), ...describeMachine(scene)],
+    remarks: describeMachine(scene),
     figure: figureOf(followed.ways),
     advice: violation.hints ?? [],
   };

@@ -8,6 +8,7 @@
 import { acceptedCountOf } from "../effects/checker.js";
 import { siteOfInsert } from "../effects/explain.js";
 import type { Effects, Submission } from "../effects/submissions.js";
+import { login } from "../requests/protocols/protocol.js";
 import { describeFaults, listed, nameOf, type Scene } from "../../../reports/index.js";
 import { windowOf } from "../../../reports/viewer/src/facts.js";
 import { seconds } from "../../../reports/viewer/src/format.js";
@@ -38,7 +39,10 @@ const maxQuotedLengths = { broken: 72, other: 34 };
 /** Matches the conditions and the values of an SQL statement. */
 const detailsOfStatement = / (?:where|values|=) .*/i;
 
-function quoted({ text }: Step, maxLength = maxQuotedLengths.other): string {
+function quoted({ text, kind, to }: Step, maxLength = maxQuotedLengths.other): string {
+  // In backticks, the handshake with a server would pass for a request of the application, such as the login of a user.
+  if (kind === login) return `a new connection to ${to}`;
+
   const plain = text.replaceAll("`", "");
   const short = abbreviated(plain, maxLength);
   return `\`${short.endsWith("…") ? short.replace(detailsOfStatement, " …") : short}\``;
@@ -164,6 +168,7 @@ const unreadableKind = /^(?:further )?(?:unknown|encrypted) (?:request|message)\
 
 function actionOf(step: Step, maxLength?: number): string {
   if (step.type === "call") return `called ${quoted(step, maxLength)}`;
+  if (step.kind === login) return `opened ${quoted(step)}`;
 
   const receiver = unreadableKind.test(step.kind) ? ` to ${step.to}` : "";
   return `sent ${quoted(step, maxLength)}${receiver}`;
@@ -214,7 +219,9 @@ function describeSequel(decisive: Step, { steps: allSteps, healthyRest }: Accoun
   const own = isReconnect ? later.filter(isCertain) : later;
   const telling = own.some(isSubstantial) ? own.filter(isSubstantial) : own;
 
-  const originalOf = (step: Step): Step => steps.find(({ kind }) => kind === step.kind) ?? step;
+  // One worker may repeat what another has done for the id. A request that names no id repeats only one of its own sender.
+  const originalOf = (step: Step): Step =>
+    steps.find(({ kind, from }) => kind === step.kind && (isCertain(step) || from === step.from)) ?? step;
   if (decisive === second) {
     const first = steps.find(({ effect, kind }) => effect === 1 && kind === second.kind) ?? second;
     return `Its first effect had come at ${seconds(first.timeNs)}, when ${deedOf(first)}.`;
@@ -231,7 +238,7 @@ function describeSequel(decisive: Step, { steps: allSteps, healthyRest }: Accoun
       step.answer !== undefined &&
       (step.hasFailed === true || step.answer !== original.answer) &&
       step.effect === undefined;
-    return `${subject}${actionOf(step)}${original === step ? "" : " again"}${isNews ? ` (${step.answer})` : ""}`;
+    return `${subject}${actionOf(step)}${original === step || step.kind === login ? "" : " again"}${isNews ? ` (${step.answer})` : ""}`;
   });
   const silence = "Minos saw no further request that named the id";
   const end = endOfRetries(decisive, steps);

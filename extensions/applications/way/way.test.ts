@@ -166,6 +166,14 @@ function redeliveredJob(): ReportInput {
   );
 }
 
+test("the handshake with a server is told as a new connection, and no service repeats that of another", () => {
+  const ofApi = request(2005, "login", { caller: "api", connection: 7, broken: "answer-lost" });
+  const { sentences } = told(sampleApplication([ofApi, request(2006, "login", { connection: 8 })]));
+
+  expect(sentences.join(" ")).toContain("api opened a new connection to db, whose answer Minos dropped.");
+  expect(sentences.join(" ")).not.toMatch(/login|again/);
+});
+
 test("a listed duplicate is told by what followed its first effect, and not by a break of its redelivery", () => {
   const { sentences } = told(redeliveredJob());
 

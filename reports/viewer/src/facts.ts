@@ -186,3 +186,16 @@ function plannedFaultCount(schedule: StoredSchedule): number {
   ]);
   return lists.flat().length;
 }
+
+/** Names the trial that fits the time of a violation best, and says so if others fit too. */
+export function describeTrials({ trial, window }: Pick<Violation, "trial" | "window">): readonly string[] {
+  if (trial === undefined) return [];
+  const family = trial.family === "listed" ? "" : `, whose faults are of the family ${trial.family}`;
+  const best = `By its time, the violation belongs to trial ${trial.trial}${family}.`;
+
+  const [first, ...others] = window?.trials ?? [];
+  const last = others.at(-1);
+  if (first === undefined || last === undefined) return [best];
+  const range = `${first.trial} ${others.length === 1 ? "and" : "to"} ${last.trial}`;
+  return [`${best} However, the trials ${range} ${others.length === 1 ? "both" : "all"} fit.`];
+}

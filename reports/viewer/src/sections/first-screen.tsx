@@ -10,7 +10,7 @@ import type { Story } from "../../../story/story.js";
 import { describeFurtherViolations, kindsOf, meaningOf, ownerSentences } from "../../../verdict-labels.js";
 import { signPaths, verdictNames, verdictTitles } from "../../../verdict-labels.js";
 import { Button, Drawing, PlainButton } from "../components.js";
-import { brokenPromiseOf, testedSystemOf } from "../facts.js";
+import { brokenPromiseOf, describeTrials, testedSystemOf } from "../facts.js";
 import { plural } from "../format.js";
 import { setTheme, type Theme } from "../palette.js";
 import { isVirtual, type Run } from "../run.js";
@@ -161,7 +161,7 @@ function StoryRemarks({ run, story, viewModel, violation }: StoryProperties & { 
   const { documented, known } = violation;
   const isSuspicion = story.confirmation === null && story.faults.length > 0 && !isRecorded(plan) && !isVirtual(run);
   const suspicion = isSuspicion ? ["These faults are only suspects, until shrinking shows that they are needed."] : [];
-  const remarks = [...story.remarks, ...suspicion, ...describeFurtherViolations(verdict)];
+  const remarks = [...describeTrials(violation), ...story.remarks, ...suspicion, ...describeFurtherViolations(verdict)];
   const reasonCount = verdict.unknown.length + verdict.warnings.length;
 
   const showTimeline = (): void => {
