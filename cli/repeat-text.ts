@@ -36,6 +36,34 @@ export async function showRepeats<T>(terminal: Terminal, work: (observer: Repeat
   }
 }
 
+/** Without a terminal, `showMeasuring` prints a line at most this often. */
+const measuringLineEveryMs = 60_000;
+
+/** Like `showRepeats`, but it says at the first run how long the work may take, and keeps single runs to the status line. */
+export function showMeasuring<T>(terminal: Terminal, work: (observer: RepeatObserver) => Promise<T>): Promise<T> {
+  let lastLineMs: number | null = null;
+
+  return showRepeats(terminal, (ofEachRun) =>
+    work({
+      onStart(step, leftMs) {
+        if (lastLineMs === null) {
+          const limit = formatDuration(1000 * Math.round(leftMs / 1000));
+          terminal.err(
+            labelled("measuring", `how often the failure comes, for up to ${limit}; --budget shortens this`),
+          );
+          lastLineMs = performance.now();
+        }
+        ofEachRun.onStart?.(step, leftMs);
+      },
+      onAttempt(attempt, number) {
+        if (terminal.live || performance.now() - (lastLineMs ?? 0) < measuringLineEveryMs) return;
+        lastLineMs = performance.now();
+        ofEachRun.onAttempt?.(attempt, number);
+      },
+    }),
+  );
+}
+
 /** As in "shrinking with 3 faults and 1 workload", or "tuning with twice the rate". */
 function describeStep({ stage, candidate: { injected, workloads }, variation }: NextRun): string {
   const faults = injected.length === 0 ? "no fault" : plural(injected.length, "fault");

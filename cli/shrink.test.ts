@@ -29,8 +29,8 @@ test("the result gives the rate and the evidence for each fault, and sets unknow
   expect(shrinkLines(shrunk).join("\n")).toMatchInlineSnapshot(`
     "shrunk       The failure is reproduced with 2 of 40 faults, under the workload
                  set.
-    fails in     10 of 34 trials (at least 15 %), and in 10 of 11 clusters: lost
-                 write ×10 (not counted: 1 run without a verdict)
+    fails in     10 of 34 trials, and in 10 of 11 clusters: lost write ×10 (not
+                 counted: 1 run without a verdict)
     more often   with twice the rate
     fault 3      pause, once
                  needed: 30 clean trials without it

@@ -43,7 +43,7 @@ describeInBrowser("the page of a hunt in a browser", ({ openAddress }) => {
 
     endRun(1);
     const card = await page.locator(".card").innerText();
-    expect(card).toMatch(/lost write\s+Minos paused <b>n1<\/b>\.\s+Seen once\b/);
+    expect(card).toMatch(/lost write\s+Minos paused <b>n1<\/b>\.\s+Not confirmed\b/);
     expect(card).toMatch(/It showed in 1 of 1 run[^]*Next, run .* shrink /);
     expect(await page.locator("figcaption").allInnerTexts()).toContain("7 elections, 2 hit by a fault");
     expect(await page.locator(".pairs td.bad a").getAttribute("href")).toMatch(/report\.html$/);

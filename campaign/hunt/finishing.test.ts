@@ -7,7 +7,7 @@ import { kindOfCrash } from "../../common/index.js";
 import { countTransitions } from "../../nemesis/index.js";
 import { signatureOf, withCause } from "../../run/index.js";
 import type { RunSummary, SeenViolation } from "../batch/run-summary.js";
-import { findLines } from "../record/find-text.js";
+import { doubtsAbout, findLines } from "../record/find-text.js";
 import { shortSummary, type SummaryContext } from "../record/short-summary.js";
 import { plainLine } from "../record/summary-line.js";
 import type { BatchRecord } from "../record/record.js";
@@ -62,7 +62,7 @@ const confirmedWith = (faults: readonly string[]): Repeats => ({
   is_confirmed: true,
   is_reproduced: true,
   measured: { failures: 5, trials: 5, clusters: 5 },
-  rate: "5 of 5 trials (at least 47 %)",
+  rate: "5 of 5 trials",
   steps: ["Killed: n1, for 2 s."],
   latest: { promise: "No write is lost.", message: "The write of 7 was lost.", report: "shrink/report.html" },
   signature: signatureNeeding(faults),
@@ -103,7 +103,7 @@ describe("the finds of a hunt", () => {
     ]);
   });
 
-  test("a find names a further site that its run has had", () => {
+  test("the page names a further site that the run of a find has had", () => {
     const lostAt = (site: string): SeenViolation => ({
       ...violationAfter([], "lost effect"),
       window: { fromNs: 0, likelyNs: 0, toNs: 1, site },
@@ -111,7 +111,7 @@ describe("the finds of a hunt", () => {
 
     const record = huntOfRuns({ violations: [lostAt("at INSERT"), lostAt("at SELECT")] });
 
-    expect(findsIn(record).flatMap(findLines).map(plainLine)).toContain("beside   violations at SELECT");
+    expect(findsIn(record).flatMap(doubtsAbout)).toContain("Its runs also had: violations at SELECT.");
   });
 
   test("two symptoms of one loss become one find once its cause is known", () => {
@@ -405,7 +405,7 @@ describe("the finds of a hunt", () => {
       "step 1   Killed: n1, for 2 s.",
       "story    The write of 7 was lost.",
       "cause    Each failure had: broken request COMMIT.",
-      "status   Confirmed: these steps failed in 5 of 5 trials (at least 47 %).",
+      "status   Confirmed: these steps failed in 5 of 5 trials.",
       `report   ${directory}/shrink/report.html`,
       expect.stringMatching(/^tried {4}1 run, /),
       `next     minos ci add ${directory}`,
@@ -430,12 +430,25 @@ describe("the finds of a hunt", () => {
       "found    stale read in run 1",
     ]);
     expect(lines.slice(-2)).toEqual([
-      `next     minos ci add ${join(record.folder.directory, "run-2", "stamp")}`,
+      "next     minos ci add",
       `         minos shrink ${join(record.folder.directory, "run-1", "stamp")}`,
     ]);
   });
 
-  test("a find that did not come again says that its story only suspects", () => {
+  test("if no find is confirmed, the most frequent one comes first, and only that one is to be shrunk", () => {
+    const lostWrite = violationAfter(["kill"]);
+    const record = huntWith(violationAfter(["pause"], "stale read"), lostWrite, lostWrite);
+
+    const lines = terminalLinesOf(record, { isLatest: true });
+
+    expect(lines[0]).toBe("found    lost write in 2 runs, first in run 2");
+    expect(lines.slice(-2)).toEqual([
+      "advice   No find is confirmed, and they may all be one bug. Shrink the most frequent one first.",
+      `next     minos shrink ${join(record.folder.directory, "run-2", "stamp")}`,
+    ]);
+  });
+
+  test("a find that did not come again says that its faults may be innocent", () => {
     const record = huntWith(violationAfter(["pause"]));
 
     record.repeated(0, inVain);
@@ -445,7 +458,7 @@ describe("the finds of a hunt", () => {
         confirmed: false,
         summary: "Minos paused n1. A write was lost.",
         status:
-          "Seen once: it did not come again in 24 trials with some or all of its faults. The story only suspects the faults that came last.",
+          "Not confirmed, so the faults in its story may be innocent. It did not come again in 24 trials with some or all of its faults.",
         keep: undefined,
       },
     ]);

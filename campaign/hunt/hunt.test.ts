@@ -521,7 +521,7 @@ describe("the summary", () => {
     expect(terminalLinesOf(summary())).toEqual([
       "found    stale read in run 1",
       "story    why",
-      "status   Seen once, and not repeated yet. The story only suspects the faults that came last.",
+      "status   Not confirmed, so the faults in its story may be innocent. Minos has not tried to repeat it yet.",
       "tried    1 run, 3 trials in 0 ms; every fault family",
       expect.stringMatching(/^next {5}minos shrink .*runs\/one$/),
     ]);
@@ -647,7 +647,7 @@ describe("the end of a summary", () => {
     expect(confidenceLines(summary)).toContain(
       "missed   the fault hold-threads never took effect, in 45 tries: node has no symbols",
     );
-    expect(describeEffort(summary)).toBe("3 runs, 9 trials in 0 ms; no effect of hold-threads");
+    expect(describeEffort(summary)).toBe("3 runs, 9 trials in 0 ms; the fault hold-threads hit nothing");
   });
 
   test("does not name a kind of fault that took effect in one run", () => {

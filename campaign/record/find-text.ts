@@ -4,7 +4,7 @@
 //            The promise that was tested: …
 //   step 1   Minos killed n1 for 2 s.
 //   story    The write of 7 was lost.
-//   status   Confirmed: these steps failed in 5 of 5 trials (at least 47 %).
+//   status   Confirmed: these steps failed in 5 of 5 trials.
 //   report   results/hunts/…/report.html
 //
 // The card of a find on the page has the rest (find-cards.ts).
@@ -37,11 +37,14 @@ export function headingOfFind(find: Find): string {
 export const newFindsAmong = (finds: readonly Find[] | null): readonly Find[] =>
   confirmedFirst(finds ?? []).filter(({ accepted }) => accepted !== true);
 
-export const confirmedFirst = (finds: readonly Find[]): readonly Find[] =>
-  finds.toSorted((first, second) => Number(second.confirmed) - Number(first.confirmed));
+/** The confirmed finds keep their order. Of the others, the most frequent comes first, because it is the easiest to shrink. */
+export const confirmedFirst = (finds: readonly Find[]): readonly Find[] => [
+  ...finds.filter(({ confirmed }) => confirmed),
+  ...finds.filter(({ confirmed }) => !confirmed).toSorted((first, second) => second.runs.length - first.runs.length),
+];
 
 export function findLines(find: Find): readonly SummaryLine[] {
-  const { promise, confirmed, steps, summary, note, status, report } = find;
+  const { promise, confirmed, steps, summary, note, status, report, other_classes: otherClasses } = find;
   const needsNoFault = confirmed && steps.length === 0;
 
   return [
@@ -51,7 +54,7 @@ export function findLines(find: Find): readonly SummaryLine[] {
     ...prose("cause", causeSentences(find).join(" ")),
     ...prose("note", note),
     ...prose("status", status),
-    ...prose("beside", otherViolationsOf(find).join(", ")),
+    ...prose("also", otherClasses.length === 0 ? undefined : `Its runs also had: ${otherClasses.join(", ")}.`),
     ...reportLine(report),
     ...find.other_failures.flatMap((other) => [
       ...prose("other", `A repeat had another failure: ${other.summary}`),

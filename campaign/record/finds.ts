@@ -101,7 +101,7 @@ export function findsOf(rows: readonly SummaryRow[], options: Options): readonly
       directory,
       ...(isAccepted && { accepted: true }),
       confirmed,
-      status: isOpen ? describeRepeats(subject.repeats, sameRuns.length) : undefined,
+      status: isOpen ? describeRepeats(subject.repeats) : undefined,
       steps: confirmed ? steps : [],
       cause: signature?.conditions ?? null,
       ...(site !== undefined && { site }),

@@ -3,14 +3,15 @@ import { existsSync } from "node:fs";
 import { join, relative } from "node:path";
 import { UsageError } from "../../common/index.js";
 import { quoted } from "../../run/index.js";
+import { newFindsAmong } from "./find-text.js";
 import { BatchFolder } from "./folder.js";
 import { summaryOfFolders } from "./summary.js";
 
 /**
- * The folder of the run that shows the only find of the latest hunt on real nodes. Known bugs do not count. Throws
- * UsageError if that hunt has no find, or several.
+ * Chooses the only find of the latest hunt on real nodes, or else its only confirmed one. Known bugs do not count. Returns
+ * the folder of its run, and the number of the other finds. Throws UsageError if there is no such find.
  */
-export function findOfLatestHunt(resultsFolder: string): string {
+export function findOfLatestHunt(resultsFolder: string): { readonly run: string; readonly otherCount: number } {
   const hunt = join(resultsFolder, "hunts", "latest");
   const advice = "name the failed run, as in: minos ci add results/latest";
   if (!existsSync(hunt)) throw new UsageError(`${resultsFolder} holds no hunt`, advice);
@@ -18,13 +19,21 @@ export function findOfLatestHunt(resultsFolder: string): string {
   const { finds } = summaryOfFolders([BatchFolder.at(hunt)]);
   if (finds === null) throw new UsageError("the latest hunt was simulated", "name the replay file that it has written");
 
-  const open = finds.flatMap(({ directory, status, classes }) =>
-    directory === undefined || status === undefined ? [] : [{ run: relative("", directory), classes }],
+  const open = newFindsAmong(finds).flatMap(({ directory, ...find }) =>
+    directory === undefined ? [] : [{ ...find, run: relative("", directory) }],
   );
-  const [first, second] = open;
+  const [first] = open;
   if (first === undefined) throw new UsageError("the latest hunt has no new find", advice);
-  if (second === undefined) return first.run;
 
-  const commands = open.map(({ run, classes }) => `minos ci add ${quoted(run)}    # ${classes.join(", ")}`);
-  throw new UsageError(`the latest hunt has ${open.length} finds`, ["add each of them:", ...commands].join("\n"));
+  const confirmed = open.filter((find) => find.confirmed);
+  if (open.length === 1 || confirmed.length === 1) return { run: first.run, otherCount: open.length - 1 };
+  if (confirmed.length === 0)
+    throw new UsageError(
+      `the latest hunt has ${open.length} finds, and none is confirmed`,
+      `they may be one bug, so shrink the most frequent one first: ${first.shrink}`,
+    );
+
+  const commands = confirmed.map(({ run, classes }) => `minos ci add ${quoted(run)}    # ${classes.join(", ")}`);
+  const message = `the latest hunt has ${confirmed.length} confirmed finds`;
+  throw new UsageError(message, ["add each of them:", ...commands].join("\n"));
 }

@@ -100,14 +100,15 @@ function describePairs(pairs: readonly Pair[], reach: HuntReach): readonly strin
 /** Says in a few words which faults the hunt has left out. It is empty if the faults are no trials, and all have worked. */
 export function describeGaps(reach: HuntReach): string {
   const { possible_families: possible, untried_families: families, untried_pairs: pairs } = reach;
+  const idleKinds = reach.ineffective_kinds.map(({ kind }) => kind);
 
   const gaps = [];
   if (families.length > 0)
     gaps.push(`${families.length} of ${plural(possible, "fault family", "fault families")} untried`);
   else if (pairs.length > 0)
     gaps.push(`${pairs.length} of ${plural(reach.possible_pairs, "pair")} of a workload and a fault family untried`);
-  if (reach.ineffective_kinds.length > 0)
-    gaps.push(`no effect of ${reach.ineffective_kinds.map(({ kind }) => kind).join(", ")}`);
+  if (idleKinds.length > 0)
+    gaps.push(`the ${idleKinds.length === 1 ? "fault" : "faults"} ${idleKinds.join(", ")} hit nothing`);
   if (reach.has_chosen_faults === true) gaps.push("only the faults of --nemesis");
 
   return gaps.length === 0 && possible > 0 ? "every fault family" : gaps.join(", ");

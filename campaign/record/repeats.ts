@@ -27,7 +27,7 @@ const experimentsSchema = v.object({
   clean_trials: count,
   /** How often the smallest plan has failed in fresh runs. */
   measured: v.object({ failures: count, trials: count, clusters: count }),
-  /** The measured rate in words, such as "5 of 5 trials (at least 47 %)". */
+  /** The measured rate in words, such as "5 of 5 trials". */
   rate: text,
   /** One sentence for each fault of the smallest plan, in their order, and then one for the program of a model. */
   steps: v.array(text),
@@ -77,17 +77,18 @@ export const repeatsSchema: v.GenericSchema<Repeats> = v.object({
   ),
 });
 
-/** Says how far the experiments have come. `runs` is the number of the search's runs that have had the failure. */
-export function describeRepeats(repeats: Experiments | undefined, runs: number): string {
+/** Says how far the experiments have come. */
+export function describeRepeats(repeats: Experiments | undefined): string {
   if (repeats?.is_confirmed === true) return `Confirmed: these steps failed in ${repeats.rate}.`;
+  return `Not confirmed, so the faults in its story may be innocent. ${whyUnconfirmed(repeats)}`;
+}
 
-  const seen = runs === 1 ? "Seen once" : "Not confirmed";
-  const suspicion = "The story only suspects the faults that came last.";
-  if (repeats === undefined) return `${seen}, and not repeated yet. ${suspicion}`;
-  if (repeats.error !== undefined) return `${seen}. ${suspicion} The repeats have ended early: ${repeats.error}`;
-  if (!repeats.is_reproduced && repeats.clean_trials === 0)
-    return `${seen}: its repeats have ended in other failures, or without a verdict. ${suspicion}`;
-  if (!repeats.is_reproduced)
-    return `${seen}: it did not come again in ${plural(repeats.clean_trials, "trial")} with some or all of its faults. ${suspicion}`;
-  return `Not confirmed: it came again with ${plural(repeats.steps.length, "step")}, but the time was too short to finish shrinking. ${suspicion}`;
+function whyUnconfirmed(repeats: Experiments | undefined): string {
+  if (repeats === undefined) return "Minos has not tried to repeat it yet.";
+  if (repeats.error !== undefined) return `Minos could not go on repeating it: ${repeats.error}`;
+  if (repeats.is_reproduced)
+    return `It came again with ${plural(repeats.steps.length, "step")}, but the time was too short to finish shrinking.`;
+  if (repeats.clean_trials === 0)
+    return "Minos tried to repeat it, but each try met another failure or proved nothing.";
+  return `It did not come again in ${plural(repeats.clean_trials, "trial")} with some or all of its faults.`;
 }

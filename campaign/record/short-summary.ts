@@ -104,11 +104,14 @@ const undecidedLines = (row: SummaryRow): readonly SummaryLine[] => [
   ...(row.report === undefined ? verbatim("again", row.again) : reportLine(row.report)),
 ];
 
-/** What to do next: a command for each find, or else the advice for an unknown result, or else the command to resume. */
+/** What to do next: the commands for the finds, or else the advice for an unknown result, or else the command to resume. */
 export function nextLines(summary: Summary, context: SummaryContext): readonly SummaryLine[] {
   const { resume } = context;
   const commands = commandsForFinds(summary, context);
-  if (commands.length > 0) return [...verbatim("resume", resume), ...verbatim("next", ...commands)];
+  const whereToBegin = areSeveralAndUnconfirmed(newFindsAmong(summary.finds))
+    ? prose("advice", "No find is confirmed, and they may all be one bug. Shrink the most frequent one first.")
+    : [];
+  if (commands.length > 0) return [...verbatim("resume", resume), ...whereToBegin, ...verbatim("next", ...commands)];
 
   // A run that an interrupt or the end of the budget has stopped only needs more time.
   const hasAdvice = summary.valid === "unknown" && summary.stopped !== "interrupted";
@@ -118,17 +121,22 @@ export function nextLines(summary: Summary, context: SummaryContext): readonly S
   return [...verbatim("resume", resume), ...prose("next", adviceOf(reason))];
 }
 
+const areSeveralAndUnconfirmed = (finds: readonly Find[]): boolean =>
+  finds.length > 1 && finds.every(({ confirmed }) => !confirmed);
+
 function commandsForFinds(summary: Summary, { isLatest = false, shrunk }: SummaryContext): readonly string[] {
-  const isOnlyFind = isLatest && summary.finds?.length === 1;
-  const ofFinds = newFindsAmong(summary.finds).map((find) => commandForFind(find, isOnlyFind));
+  const finds = newFindsAmong(summary.finds);
+  const isOnlyConfirmed = isLatest && finds.filter(({ confirmed }) => confirmed).length === 1;
+  const suggested = areSeveralAndUnconfirmed(finds) ? finds.slice(0, 1) : finds;
+  const ofFinds = suggested.map((find) => commandForFind(find, isOnlyConfirmed));
   const [[violated] = []] = violatedRunsOf(summary);
   const ofViolation = shrunk?.next ?? violated?.shrink ?? violated?.again;
   const ofSuspects = summary.suspects.groups.map(({ shrink, logs, again }) => shrink ?? logs ?? again);
   return [...ofFinds, ofViolation, ...ofSuspects].flatMap((command) => command ?? []);
 }
 
-/** `minos ci add` needs no folder for the only find of the latest hunt. */
-function commandForFind({ keep, shrink, again, directory }: Find, isOnlyFind: boolean): string | undefined {
+/** `minos ci add` needs no folder for the only confirmed find of the latest hunt. */
+function commandForFind({ keep, shrink, again, directory }: Find, isOnlyConfirmed: boolean): string | undefined {
   if (keep === undefined || directory === undefined) return shrink ?? again;
-  return isOnlyFind ? keep.replace(` ${quoted(fromHere(directory))}`, "") : keep;
+  return isOnlyConfirmed ? keep.replace(` ${quoted(fromHere(directory))}`, "") : keep;
 }

@@ -17,13 +17,13 @@ import {
   type AddInput,
   type RegressionFile,
 } from "../../campaign/index.js";
-import { fromHere, UsageError } from "../../common/index.js";
+import { fromHere, plural, UsageError } from "../../common/index.js";
 import { exitCodes, type ExitCode } from "../../run/index.js";
 import type { Session } from "../cli.js";
 import { interruptible } from "../interrupt.js";
 import { allowCodeOption } from "../options.js";
 import { printRows } from "../rows.js";
-import { showRepeats } from "../repeat-text.js";
+import { showMeasuring } from "../repeat-text.js";
 import type { Terminal } from "../terminal.js";
 
 /** Options of the parent command, minos ci. */
@@ -46,7 +46,7 @@ export function registerRegressionCommands(ci: Command, session: Session): void 
     )
     .argument(
       "[run]",
-      "The failed run: the folder of a stored run, or a replay file that `minos hunt` wrote. (default: the find of the latest hunt)",
+      "The failed run: the folder of a stored run, or a replay file that `minos hunt` wrote. (default: the only find of the latest hunt, or its only confirmed one)",
     )
     .option("--name <name>", "The name of the regression's folder. (default: made from the bug and the seed)")
     .option("--title <text>", "A line that says what went wrong. (default: taken from the run)")
@@ -69,8 +69,8 @@ export function registerRegressionCommands(ci: Command, session: Session): void 
     .addOption(allowCodeOption())
     .action(async (path: string | undefined, flags: AddFlags) => {
       const shared = ci.opts<SharedFlags>();
-      const run = path ?? findOfLatestHunt(shared.results);
-      session.exitCode = await performAdd(run, { ...flags, ...shared }, session.terminal);
+      const chosen = path === undefined ? findOfLatestHunt(shared.results) : { run: path, otherCount: 0 };
+      session.exitCode = await performAdd(chosen, { ...flags, ...shared }, session.terminal);
     });
 
   ci.command("renew")
@@ -84,15 +84,19 @@ export function registerRegressionCommands(ci: Command, session: Session): void 
     });
 }
 
-async function performAdd(path: string, flags: AddFlags & SharedFlags, terminal: Terminal): Promise<ExitCode> {
-  const { folder, regression, requirements, notes } = await interruptible(terminal, null, (signal) =>
-    showRepeats(terminal, (observer) =>
+async function performAdd(
+  { run, otherCount }: ReturnType<typeof findOfLatestHunt>,
+  flags: AddFlags & SharedFlags,
+  terminal: Terminal,
+): Promise<ExitCode> {
+  const added = await interruptible(terminal, null, (signal) =>
+    showMeasuring(terminal, (observer) =>
       addRegression({
         ...flags,
         ...observer,
         ...(flags.budget !== undefined && { budgetMs: flags.budget }),
         root: flags.regressions,
-        from: path,
+        from: run,
         executable: process.argv[1] ?? "",
         resultsFolder: flags.results,
         signal,
@@ -101,6 +105,9 @@ async function performAdd(path: string, flags: AddFlags & SharedFlags, terminal:
     ),
   );
 
+  const { folder, regression, requirements } = added;
+  const remaining = `The hunt also has ${plural(otherCount, "unconfirmed find")}, so hunt again after the fix.`;
+  const notes = otherCount === 0 ? added.notes : [...added.notes, remaining];
   const next = commandOfRegression(folder, { withOthers: true });
   printRows(
     [

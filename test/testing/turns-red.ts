@@ -51,7 +51,7 @@ export function turnsRed(bugs: readonly (readonly [id: string, violationClass: s
       const ended = await minos(args, { cwd, environment, program });
       expect(ended.code, ended.err).toBe(1);
       const [first, message, faults, , report, replay] = unwrapped(ended.out).split("\n");
-      expect(first).toMatch(new RegExp(`^VIOLATION +${violationClass} \\(.+\\) in ${name}: .*\\.$`));
+      expect(first).toMatch(new RegExp(`^VIOLATION +${violationClass} in ${name}(?:: .*\\.)?$`));
       expect(message).toMatch(/\w+ .*\./);
       expect(faults).toMatch(/^faults +.+; the schedule: \d+ operations? on \d nodes?/);
       expect(replay).toBe(`replay       minos replay results/ci/${name}.replay.json`);

@@ -46,6 +46,22 @@ test("hostile text is text in XML, without characters that XML has no place for"
   expect(xml.match(/<error /g)).toHaveLength(1);
 });
 
+test.each([
+  ["leaves out a title that only repeats the class", "The workload effects showed duplicate effect.", ""],
+  ["keeps a title that says more", "A retry makes up a new key.", ": A retry makes up a new key."],
+])("the headline of a violation %s", (_, title, shown) => {
+  const violation = {
+    class: "duplicate effect",
+    checker: "effects",
+    fingerprint: "duplicate effect/effects",
+    message: "",
+  };
+
+  const [headline] = ciLines([result(title, { kind: "violated", violation })]);
+
+  expect(headline).toBe(`VIOLATION  duplicate effect in one${shown}`);
+});
+
 test("SARIF names files as URIs", () => {
   const sarif = JSON.stringify(sarifOf("ci", resultsOfCi([result(hostile)]), "0", () => "a b/ü.json"));
   expect(sarif).toContain('"uri":"a%20b/%C3%BC.json"');

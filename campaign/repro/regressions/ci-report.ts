@@ -182,13 +182,15 @@ type Violated = Extract<Outcome, { kind: "violated" }>;
 
 function violationRows({ check }: CiResult, outcome: Violated): readonly Row[] {
   const { violation, unstored, remarks = [] } = outcome;
+  // The title that `minos ci add` gives a regression by default would only repeat the class.
+  const title = check.title.includes(violation.class) ? "" : `: ${check.title}`;
   const place =
     outcome.isOtherBug === true
       ? `under the plan of ${check.name}, but it does not fit that bug, and is probably another`
-      : `in ${check.name}: ${check.title}`;
+      : `in ${check.name}${title}`;
 
   return [
-    { label: "VIOLATION", text: `${violation.class} (${violation.fingerprint}) ${place}` },
+    { label: "VIOLATION", text: `${violation.class} ${place}` },
     { label: "what", text: violation.message },
     ...(unstored === undefined ? [] : [{ label: "faults", text: unstored.faults }]),
     ...remarks.map((text) => ({ label: "seen", text })),

@@ -7,7 +7,6 @@ import { describeSymptoms, signatureOfRegression } from "../../../run/index.js";
 import type { Row } from "../../results/results.js";
 import { describeRate } from "../trials/rate-text.js";
 import { assertBugOfBuild, type StoredRepro } from "../repro.js";
-import { fixedConfidence, isExactEnough } from "../trials/measurement.js";
 import { createRepeatsRegression } from "./add-repeats.js";
 import { describePinnedFields, performRepeats } from "./real-regression.js";
 import {
@@ -26,31 +25,20 @@ export const repeatsKind: RegressionKind<RepeatsRegression> = {
   perform: performRepeats,
 };
 
+/** What a trial must do to count, and how long the faults may get, is told only once a check fails on that. */
 function requirementsOf(regression: RepeatsRegression): readonly Row[] {
-  const { classes, measured, clean, effects, known_bad: knownBad, took_ms: tookMs } = regression;
-  const { longer_fault_ms: longerFaultMs } = regression;
-  const needed = `${plural(clean.trials, "clean trial")} in at least ${plural(clean.clusters, "cluster")}`;
-  const roughRateAdvice =
-    "the rate is still rough; to need fewer clean trials, remove this regression before you fix the bug, and add the run again with a larger --budget";
+  const { classes, measured, clean, known_bad: knownBad, took_ms: tookMs } = regression;
   const meanwhile =
     regression.parked === true
       ? "it is parked, so minos ci and hunts accept this failure, and minos ci is red once it has gone"
       : "until it is fixed, minos ci is red";
-  const confidence = `with ${fixedConfidence * 100} % confidence on a machine like this`;
+  const proofTime = formatDuration(1000 * Math.ceil(tookMs / 1000));
   return [
     knownBad === undefined
       ? { label: "fails in", text: `${describeRate(measured)}; ${meanwhile}` }
       : { label: "known bad", text: `${knownBad}: ${classes.join(", ")}, in ${describeRate(measured)}` },
     ...(regression.parked === true ? describeExcuse(regression) : []),
-    {
-      label: "fixed after",
-      text: `${needed}, ${confidence}; these runs take about ${formatDuration(tookMs)} together`,
-    },
-    ...(isExactEnough(measured) ? [] : [{ label: "note", text: roughRateAdvice }]),
-    ...(effects.length === 0 ? [] : [{ label: "note", text: `a trial counts only with ${effects.join(", ")}` }]),
-    ...(longerFaultMs === undefined
-      ? []
-      : [{ label: "note", text: `a fix must also survive faults of up to ${formatDuration(longerFaultMs)}` }]),
+    { label: "fixed after", text: `${plural(clean.trials, "trial")} without the failure, in about ${proofTime}` },
   ];
 }
 

@@ -1,6 +1,6 @@
 // Puts the measured rate of a failure into words.
 import { plural } from "../../../common/index.js";
-import { lowerBoundsOf, type Measurement } from "./measurement.js";
+import type { Measurement } from "./measurement.js";
 
 /** Rounds down, so that neither a bound nor a confidence is ever overstated. */
 export function percentAtLeast(share: number): string {
@@ -8,10 +8,8 @@ export function percentAtLeast(share: number): string {
   return `${percent >= 10 ? Math.floor(percent) : Math.floor(percent * 10) / 10} %`;
 }
 
-/** As in "10 of 34 trials (at least 15 %), and in 10 of 11 clusters". */
-export function describeRate(measurement: Omit<Measurement, "effects">): string {
-  const { failures, trials, clusters } = measurement;
-  const bound = failures === 0 ? "" : ` (at least ${percentAtLeast(lowerBoundsOf(measurement).ofTrials)})`;
-  const ofTrials = `${failures} of ${plural(trials, "trial")}${bound}`;
+/** As in "10 of 34 trials, and in 10 of 11 clusters". */
+export function describeRate({ failures, trials, clusters }: Omit<Measurement, "effects">): string {
+  const ofTrials = `${failures} of ${plural(trials, "trial")}`;
   return trials === clusters ? ofTrials : `${ofTrials}, and in ${failures} of ${plural(clusters, "cluster")}`;
 }

@@ -67,7 +67,7 @@ const storedChoices: Readonly<Record<string, StoredChoices>> = {
   replay: ofStoredRun,
   shrink: ofStoredRun,
   ci: ofRegressions,
-  add: (path, { results = "" }) => ofStoredRun(path ?? findOfLatestHunt(results)),
+  add: (path, { results = "" }) => ofStoredRun(path ?? findOfLatestHunt(results).run),
   merge: ofMerge,
   report: ofReport,
   doctor: ofDoctor,

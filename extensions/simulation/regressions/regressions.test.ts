@@ -86,7 +86,7 @@ test("every format shows a violation's class, sentence, faults and replay line, 
   const results = [asleep, red];
   expect(exitCodeOfCi(results)).toBe(1);
   const lines = ciLines(results);
-  expect(lines[0]).toMatch(/^VIOLATION {2}replica divergence \(.+\) in m13/);
+  expect(lines[0]).toMatch(/^VIOLATION {2}replica divergence in m13/);
   expect(lines[2]).toMatch(/^faults +.+; the schedule: \d+ operations? on \d nodes, \d+ faults?$/);
   expect(lines.slice(-2)).toEqual([
     "report     results/hunt/1/report.html",
