@@ -73,7 +73,9 @@ export async function paymentsSample(project: Project): Promise<Files> {
 
   // The page links the report of its find first. The reports of its other runs are left out, and so are their links.
   const [, link = ""] = /href="([^"]+\/report\.html)"/.exec(page) ?? [];
-  const linkedPage = page.replaceAll(`href="${link}"`, 'href="payments.html"').replaceAll(/ href="[^"]+\/report\.html"/g, "");
+  const linkedPage = page
+    .replaceAll(`href="${link}"`, 'href="payments.html"')
+    .replaceAll(/ href="[^"]+\/report\.html"/g, "");
 
   return {
     "docs/images/hunt.svg": animatedSvg(`minos ${args}`, lines),
