@@ -97,7 +97,7 @@ describe.runIf(canRun)("with only Docker (needs root and dockerd)", () => {
     await outputOf(
       "sh",
       "-c",
-      `docker save ${prefix}postgres:15 ${prefix}python:3.11-slim | docker --host ${engine.host} load`,
+      `docker save ${prefix}postgres:15 ${prefix}python:3.15-slim | docker --host ${engine.host} load`,
     );
 
     // The launcher would build this image itself, if there were a registry.
@@ -187,7 +187,7 @@ describe.runIf(canRun)("with only Docker (needs root and dockerd)", () => {
 
   test("a client runs in a service of its own, with a library that the image of Minos lacks", () => {
     const service = {
-      image: `${prefix}python:3.11-slim`,
+      image: `${prefix}python:3.15-slim`,
       working_dir: "/client",
       volumes: ["./client.py:/client/client.py:ro"],
     };

@@ -10,7 +10,7 @@ set -euo pipefail
 here=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)
 # shellcheck source=examples/compose/stand-ins/functions.sh
 . "$here/stand-ins/functions.sh"
-images=(consul:1.7.3 valkey/valkey:9.1.0 dxflrs/garage:v2.2.0 postgres:15 python:3.11-slim)
+images=(consul:1.7.3 valkey/valkey:9.1.0 dxflrs/garage:v2.2.0 postgres:15 python:3.15-slim)
 requirements=$here/app-postgres/app/requirements.txt
 
 set_inputs "${BASH_SOURCE[0]}" "$here"/stand-ins/*.sh "$requirements"
@@ -27,7 +27,7 @@ add_entry_point() {
 }
 
 quietly micromamba create --yes --prefix "$conda" --relocate-prefix /usr/local --override-channels --channel conda-forge \
-  consul=1.7.3 valkey-server=9.1.0 garage=2.2.0 postgresql=15 python=3.11 pip
+  consul=1.7.3 valkey-server=9.1.0 garage=2.2.0 postgresql=15 python=3.15 pip
 unpack busybox-static dumb-init
 
 begin consul 100
@@ -59,19 +59,19 @@ finish postgres:15 'ENTRYPOINT ["docker-entrypoint.sh"]' 'CMD ["postgres"]' 'ENV
 
 begin nobody 65534
 # The image brings the application's packages, so the `pip install` of its Dockerfile needs no network.
-quietly "$conda/bin/python3.11" -m pip install --requirement "$requirements"
-rm -rf "$conda"/lib/python3.11/{config-*,ensurepip,idlelib,lib2to3,tkinter,lib-dynload/_tkinter*}
-add_programs "$conda/bin/python3.11"
-mapfile -t modules < <(find "$conda/lib/python3.11" -name "*.so*")
+quietly "$conda/bin/python3.15" -m pip install --requirement "$requirements"
+rm -rf "$conda"/lib/python3.15/{config-*,ensurepip,idlelib,tkinter,lib-dynload/_tkinter*}
+add_programs "$conda/bin/python3.15"
+mapfile -t modules < <(find "$conda/lib/python3.15" -name "*.so*")
 add_libraries "${modules[@]}"
 # The C library loads libgcc when a thread ends.
 cp -L "$conda/lib/libgcc_s.so.1" "$root"/lib/x86_64-linux-gnu/
 # Python trusts a compiled module only while its source keeps its time. Otherwise, each new container would compile them all.
-cp -r --preserve=timestamps "$conda/lib/python3.11" "$root/usr/local/lib/"
-for name in python python3; do ln -s python3.11 "$root/usr/local/bin/$name"; done
+cp -r --preserve=timestamps "$conda/lib/python3.15" "$root/usr/local/lib/"
+for name in python python3; do ln -s python3.15 "$root/usr/local/bin/$name"; done
 for name in pip gunicorn; do
   printf '#!/bin/sh\nexec python -m %s "$@"\n' "$name" | install /dev/stdin "$root/usr/local/bin/$name"
 done
-finish python:3.11-slim 'CMD ["python3"]' 'ENV LANG=C.UTF-8'
+finish python:3.15-slim 'CMD ["python3"]' 'ENV LANG=C.UTF-8'
 
 echo "build-images: export IMAGE_PREFIX=$prefix"

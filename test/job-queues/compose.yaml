@@ -1,7 +1,7 @@
 # A web server that enqueues jobs, two workers that run them, and the server that holds the queue. README.md says how to
 # install the libraries.
 x-app: &app
-  image: ${IMAGE_PREFIX:-}python:3.11-slim
+  image: ${IMAGE_PREFIX:-}python:3.15-slim
   init: true
   restart: unless-stopped
   working_dir: /app

@@ -10,7 +10,7 @@ import { describeWithCompose } from "../../docker/compose/testing/tiny-project.j
 import { lenientPlan, minos } from "../testing/minos.js";
 
 const execute = promisify(execFile);
-const pipInstall = "install --python-version 3.11 --only-binary :all: --target app/packages -r requirements.txt";
+const pipInstall = "install --python-version 3.15 --only-binary :all: --target app/packages -r requirements.txt";
 
 const named = (...nodes: readonly string[]) => ({ by: "name", nodes });
 const lostAnswers = { kind: "lost-answers", of: "services", target: named("queue"), at_ms: 3_000, for_ms: 10_000 };

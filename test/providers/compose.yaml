@@ -1,5 +1,5 @@
 x-python: &python
-  image: ${IMAGE_PREFIX:-}python:3.11-slim
+  image: ${IMAGE_PREFIX:-}python:3.15-slim
   init: true
   working_dir: /app
   volumes: ["./app:/app:ro"]

@@ -15,7 +15,7 @@ import { serviceTroubles } from "../../extensions/applications/effects/events.js
 const execute = promisify(execFile);
 // The senders load only a small part of these large packages, so compiling all of them would be wasted.
 const pipInstall =
-  "install --no-compile --python-version 3.11 --only-binary :all: --target app/packages -r requirements.txt";
+  "install --no-compile --python-version 3.15 --only-binary :all: --target app/packages -r requirements.txt";
 const allFaults = [...serviceTroubles.map((how) => faultOfService(how, 2_500)), faultOfService("refuse", longOutageMs)];
 
 await describeWithCompose("the libraries of providers", () => {

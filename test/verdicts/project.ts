@@ -14,7 +14,7 @@ export interface Project {
   verdict(): Verdict;
 }
 
-const standIns = { IMAGE_PREFIX: "minos.local/stand-in/", PYTHON_IMAGE: "minos.local/stand-in/python:3.11-slim" };
+const standIns = { IMAGE_PREFIX: "minos.local/stand-in/", PYTHON_IMAGE: "minos.local/stand-in/python:3.15-slim" };
 
 /** Copies the folder `programs/NAME`. The copy is removed when the test ends. */
 export function projectOf(name: string): Project {

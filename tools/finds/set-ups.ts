@@ -64,7 +64,7 @@ export function ordersWithSettings(queue: string, settings: readonly string[], b
     const cwd = join(folder, "job-queues");
     cpSync("test/job-queues", cwd, { recursive: true });
     if (!existsSync(join(cwd, "app", "packages"))) {
-      const install = "install --python-version 3.11 --only-binary :all: --target app/packages -r requirements.txt";
+      const install = "install --python-version 3.15 --only-binary :all: --target app/packages -r requirements.txt";
       execFileSync("python3", ["-m", "pip", ...install.split(" ")], { cwd });
       execFileSync("bash", ["examples/compose/build-images.sh"]);
     }

@@ -2,7 +2,7 @@
 x-app: &app
   build:
     context: app
-    args: { BASE: "${IMAGE_PREFIX:-}python:3.11-slim" }
+    args: { BASE: "${IMAGE_PREFIX:-}python:3.15-slim" }
   restart: unless-stopped
   environment:
     DATABASE_URL: postgresql://app:example@db/app
@@ -35,7 +35,7 @@ services:
   # Only tests start this service.
   tests:
     profiles: [tests]
-    image: ${IMAGE_PREFIX:-}python:3.11-slim
+    image: ${IMAGE_PREFIX:-}python:3.15-slim
     working_dir: /tests
     volumes: ["./client.py:/tests/client.py:ro"]
 

@@ -7,7 +7,7 @@ x-node: &node
     configure: { condition: service_completed_successfully }
 
 x-job: &job
-  image: ${IMAGE_PREFIX:-}python:3.11-slim
+  image: ${IMAGE_PREFIX:-}python:3.15-slim
   volumes: ["./set-up.py:/set-up.py:ro", "config:/config"]
 
 services:

@@ -2,7 +2,7 @@
 x-app: &app
   build:
     context: app
-    args: { BASE: "${IMAGE_PREFIX:-}python:3.11-slim" }
+    args: { BASE: "${IMAGE_PREFIX:-}python:3.15-slim" }
   restart: unless-stopped
   environment:
     DATABASE_URL: postgresql://app:example@db/app

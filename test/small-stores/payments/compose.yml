@@ -1,6 +1,6 @@
 # A payment service with two API servers, two relays of an outbox, and one database. app/app.py describes it.
 x-app: &app
-  image: ${IMAGE_PREFIX:-}python:3.11-slim
+  image: ${IMAGE_PREFIX:-}python:3.15-slim
   restart: unless-stopped
   volumes: ["./app:/app:ro"]
   environment:
@@ -15,7 +15,7 @@ services:
   api-2: { <<: *app, command: python /app/app.py api, expose: [8000], healthcheck: *listens }
   relay: { <<: *app, command: python /app/app.py relay, deploy: { replicas: 2 } }
   provider: # stands for the payment provider
-    image: ${IMAGE_PREFIX:-}python:3.11-slim
+    image: ${IMAGE_PREFIX:-}python:3.15-slim
     volumes: ["./app:/app:ro"]
     command: python /app/app.py provider
     healthcheck: *listens

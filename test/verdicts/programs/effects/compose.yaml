@@ -1,6 +1,6 @@
 services:
   api:
-    image: ${IMAGE_PREFIX:-}python:3.11-slim
+    image: ${IMAGE_PREFIX:-}python:3.15-slim
     command: python3 /app.py
     environment: { STYLE: "${STYLE:-plain}", PROVIDER_URL: "${MINOS_SERVICE_URL:-https://provider.example}" }
     volumes: ["./app.py:/app.py:ro", "data:/data"]

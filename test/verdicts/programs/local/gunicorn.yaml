@@ -1,6 +1,6 @@
 # Gunicorn beside a correct store. It needs `pip install --target packages gunicorn`.
 x-app: &app
-  image: ${PYTHON_IMAGE:-python:3.11-slim}
+  image: ${PYTHON_IMAGE:-python:3.15-slim}
   working_dir: /app
   volumes: [".:/app:ro"]
   environment: { PYTHONPATH: "/app:/app/packages:/app/workers", VARIANT: "${VARIANT:-right}" }
