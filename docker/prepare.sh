@@ -13,7 +13,7 @@
 #   --kubernetes  also the programs of the Kubernetes that tests and `npx tsx extensions/kubernetes/testing/main.ts` start;
 #                 it starts nothing, and needs micromamba
 #   --shellcheck  also ShellCheck, for tools/check-scripts.sh
-#   --bin-dir     where toxiproxy-server, kubelet and kubernetes-validate go (default: ~/.local/bin)
+#   --bin-dir     where toxiproxy-server, kubelet, kubernetes-validate and the compilers of C go (default: ~/.local/bin)
 set -euo pipefail
 here=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)
 # shellcheck source=docker/choose-go.sh
@@ -234,18 +234,32 @@ prepare_kubernetes_validate() {
   ln -sf "$home/bin/kubernetes-validate" "$bin_dir/kubernetes-validate"
 }
 
+# Installs the compilers that build the committed programs in C for both processors. Debian 12 has none for C23.
+prepare_c_compilers() {
+  local home
+  if [ "$(uname -m)" != x86_64 ] || ! have micromamba; then
+    say "the compilers of Minos' own programs in C need x86-64 and micromamba, so the test that rebuilds them cannot run"
+    return
+  fi
+
+  home=${XDG_DATA_HOME:-$HOME/.local/share}/minos/c-compilers-$(sha256sum <"$here/c-compilers.txt" | cut -c 1-8)
+  if [ ! -x "$home/bin/aarch64-conda-linux-gnu-gcc" ]; then
+    quietly micromamba create --yes --prefix "$home" --override-channels --channel conda-forge --file "$here/c-compilers.txt"
+    say "installed GCC for x86-64 and Arm from conda-forge in $home"
+  fi
+  mkdir -p "$bin_dir"
+  ln -sf "$home"/bin/{x86_64,aarch64}-conda-linux-gnu-gcc "$bin_dir/"
+}
+
 # Installs the compilers and runtimes for the test programs in test/clock-nodes and test/jar.
 prepare_compilers() {
   local found
   have javac || install_packages default-jdk-headless
-  have rustc || install_packages rustc
+  have rustc || say "rustc is missing, and Debian 12's is too old for the test programs; install it from https://rustup.rs"
   have escript || install_packages erlang-base
   # The image of test/jar has no C library, so its shell must be linked statically.
   dpkg -s busybox-static >/dev/null 2>&1 || install_packages busybox-static
   if ! have gcc || [ ! -e /usr/include/stdlib.h ]; then install_packages gcc libc6-dev; fi
-  # cluster/real/interceptor/program/build.sh builds for both processors.
-  have x86_64-linux-gnu-gcc || install_packages gcc-x86-64-linux-gnu linux-libc-dev-amd64-cross
-  have aarch64-linux-gnu-gcc || install_packages gcc-aarch64-linux-gnu linux-libc-dev-arm64-cross
   if have go || [ -x "$bin_dir/go" ]; then return; fi
   if found=$(newest_go); then
     mkdir -p "$bin_dir"
@@ -283,6 +297,7 @@ if [ ${#systems[@]} != 0 ]; then
 fi
 if [ "$nightly_tools" = yes ]; then
   prepare_compilers
+  prepare_c_compilers
   prepare_kubernetes_validate
 fi
 if [ "$kubernetes" = yes ]; then prepare_kubernetes; fi

@@ -1,7 +1,6 @@
 #!/bin/sh
 # Builds the small programs in C for both architectures. The interceptor has a script of its own, beside its sources.
-# The compilers of Debian 12 give the committed bytes:
-#   apt-get install gcc gcc-aarch64-linux-gnu linux-libc-dev-arm64-cross
+# The compilers in docker/c-compilers.txt give the committed bytes, and `bash docker/prepare.sh --systems` installs them.
 # The build id of each binary is the hash of its sources, and build-programs.test.ts compares them.
 set -eu
 cd "$(dirname "$0")/.."
@@ -13,7 +12,7 @@ compile() {
   # shellcheck disable=SC2086 # No name of a source has a space.
   source_hash=$(cat $sources cluster/real/interceptor/program/base.h | sha256sum | cut -d ' ' -f 1)
 
-  "$2-linux-gnu-gcc" -std=gnu11 -Wall -Wextra -Werror -Wno-unused-function -funsigned-char -ffreestanding \
+  "$2-conda-linux-gnu-gcc" -std=gnu23 -Wall -Wextra -Werror -Wno-unused-function -funsigned-char -ffreestanding \
     -fno-stack-protector -fno-asynchronous-unwind-tables -fno-unwind-tables -fno-ident -nostdlib -s \
     -Os -fno-pie -no-pie -static -Wl,--build-id="0x$source_hash",-z,noexecstack,-z,norelro -o "$1-$3" "$1.c"
 }

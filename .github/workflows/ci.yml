@@ -14,6 +14,9 @@ jobs:
           node-version: "20.19" # the oldest release that package.json allows
       - uses: actions/setup-go@v5
         with:
-          go-version: "1.24"
+          go-version: "1.27"
+      - uses: actions/setup-python@v5
+        with:
+          python-version: "3.15"
       - uses: mamba-org/setup-micromamba@v2
       - run: bash .ci/run

@@ -30,7 +30,14 @@ jobs:
           node-version: 26 # the newest long-term release; test/node-versions.test.ts keeps the other files in step
       - uses: actions/setup-go@v5
         with:
-          go-version: "1.24"
+          go-version: "1.27"
+      - uses: actions/setup-python@v5
+        with:
+          python-version: "3.15"
+      - uses: actions/setup-java@v4
+        with:
+          distribution: temurin
+          java-version: 25
       - uses: mamba-org/setup-micromamba@v2
       - run: bash docker/prepare.sh --browser --systems --kubernetes
       - run: npm ci
@@ -40,14 +47,15 @@ jobs:
         env:
           OWNER: ${{ matrix.owner }}
           MINOS_REQUIRE_DOCKER: "1"
-  # The jobs above skip this comparison, because only the compilers of Debian 12 give the committed bytes.
+  # This job proves that the committed programs in C come from their sources.
   binaries:
     runs-on: ubuntu-24.04
-    container: debian:12
     steps:
       - uses: actions/checkout@v4
-      - run: apt-get update && apt-get install -y gcc gcc-aarch64-linux-gnu linux-libc-dev-arm64-cross
+      - uses: mamba-org/setup-micromamba@v2
+      - run: micromamba create --yes --prefix "$RUNNER_TEMP/gcc" --override-channels --channel conda-forge --file docker/c-compilers.txt
+      - run: echo "$RUNNER_TEMP/gcc/bin" >>"$GITHUB_PATH"
       - run: sha256sum interceptor-* >/tmp/committed && sh build.sh && sha256sum --check /tmp/committed
         working-directory: cluster/real/interceptor/program
-      - run: find cluster docker -name '*-x64' -o -name '*-arm64' | xargs sha256sum >/tmp/committed
+      - run: find cluster docker extensions -name '*-x64' -o -name '*-arm64' | xargs sha256sum >/tmp/committed
       - run: sh tools/build-programs.sh && sha256sum --check /tmp/committed

@@ -17,7 +17,10 @@ jobs:
           node-version: 26
       - uses: actions/setup-go@v5
         with:
-          go-version: "1.24"
+          go-version: "1.27"
+      - uses: actions/setup-python@v5
+        with:
+          python-version: "3.15"
       - name: The tag is the version of package.json
         run: test "$GITHUB_REF_NAME" = "v$(node -p 'require("./package.json").version')"
       - name: CHANGELOG.md gives this version a date

@@ -5,7 +5,6 @@
 #include <err.h>
 #include <pthread.h>
 #include <search.h>
-#include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>

@@ -8,15 +8,12 @@ import { describeUnless } from "../../../docker/testing/require-docker.js";
 import { findProgram } from "../programs.js";
 import { interceptorArchitectures, interceptorProgram } from "./program.js";
 
-const compilers = ["x86_64-linux-gnu-gcc", "aarch64-linux-gnu-gcc"];
+const compilers = ["x86_64-conda-linux-gnu-gcc", "aarch64-conda-linux-gnu-gcc"];
 const absent = compilers.find((name) => findProgram(name) === null);
 const missing = absent === undefined ? null : `there is no ${absent}; run docker/prepare.sh --systems`;
-const isFromDebian12 = (name: string): boolean =>
-  execFileSync(name, ["--version"], { encoding: "utf8" }).includes("(Debian 12.2.0-");
 
 describeUnless(missing, "the interceptor's binaries", () => {
-  // Other compilers give other bytes.
-  test.runIf(compilers.every(isFromDebian12))("the compilers of Debian 12 rebuild both, byte for byte", () => {
+  test("the compilers in docker/c-compilers.txt rebuild both, byte for byte", () => {
     const folder = mkdtempSync(join(tmpdir(), "minos-rebuild-"));
     onTestFinished(() => rmSync(folder, { recursive: true }));
     const binaries = interceptorArchitectures.map((architecture) => interceptorProgram(architecture));

@@ -23,7 +23,6 @@
 #include <linux/uio.h>
 #include <linux/un.h>
 #include <linux/wait.h>
-#include <stdbool.h>
 #include <stddef.h>
 
 // For each architecture: the entry point, which passes the initial stack to `begin`, and the system call instruction.

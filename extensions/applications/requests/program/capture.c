@@ -2,7 +2,7 @@
 //
 // It runs in the container of a service's packet filter, and so sees only what that service of the test sends and gets.
 // It delays and changes nothing. Each packet follows a `Header`, and ../segments.ts reads them.
-#include "../../real/interceptor/program/base.h"
+#include "../../../../cluster/real/interceptor/program/base.h"
 #include <linux/if_ether.h>
 #include <linux/if_packet.h>
 #include <linux/in.h>
@@ -18,7 +18,7 @@ typedef struct {
   unsigned length, is_outgoing;
 } Header;
 
-static _Alignas(8) char packet[MAX_PACKET];
+alignas(8) static char packet[MAX_PACKET];
 static char output[16 * MAX_PACKET];
 static long output_length;
 

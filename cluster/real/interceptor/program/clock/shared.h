@@ -9,7 +9,6 @@
 //   time of day = d + wall + (d - origin) * speed_gain,  where d is the machine's time of day
 //   monotonic   = t + lead + (t - changed_at) * (before if t < changed_at, or else after)
 #include <linux/time.h>
-#include <stdbool.h>
 
 // CLOCK_COUNT is the number of ids of Linux's fixed clocks, from CLOCK_REALTIME to CLOCK_TAI.
 enum { SECOND = 1000000000, MILLISECOND = 1000000, CLOCK_COUNT = 12, MAX_THREADS = 16384 };
