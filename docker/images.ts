@@ -32,7 +32,7 @@ const importTimeoutMs = 300_000;
  * to this many times.
  */
 const importAttempts = 3;
-export const officialToxiproxy = "ghcr.io/shopify/toxiproxy:2.12.0";
+export const officialToxiproxy = "ghcr.io/shopify/toxiproxy:2.13.0";
 
 export interface ToxiproxyImage {
   readonly reference: string;

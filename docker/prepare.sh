@@ -19,11 +19,11 @@ here=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)
 # shellcheck source=docker/choose-go.sh
 . "$here/choose-go.sh"
 
-toxiproxy_version=v2.12.0
+toxiproxy_version=v2.13.0
 kubernetes_version=1.34.3
 coredns_version=1.8.4
 kubernetes_validate_version=1.37.0
-go_wanted=1.23
+go_wanted=1.27
 bin_dir=$HOME/.local/bin
 browser=no
 systems=()

@@ -45,10 +45,10 @@ function shapeToxics(shape: LinkShape, stream: Stream): readonly DesiredToxic[] 
   const { latencyMs = 0, jitterMs = 0, bandwidthKbPerS, slicing, limitBytes, resetAfterMs, closeAfterMs } = shape;
   if (latencyMs > 0 || jitterMs > 0)
     add("latency", "latency", { latency: toWholeNumber(latencyMs), jitter: toWholeNumber(jitterMs) });
-  // The rate is at least 1, because a rate of 0 would hold all bytes back, and so cut the link instead of slowing it.
+  // The rate is at least 1, because a rate of 0 holds all bytes back in Toxiproxy 2.12, and none in 2.13.
   if (bandwidthKbPerS !== undefined)
     add("bandwidth", "bandwidth", { rate: Math.max(1, toWholeNumber(bandwidthKbPerS)) });
-  // The size is at least 1, because 0 would crash Toxiproxy. The delay is in microseconds.
+  // The size is at least 1, because Toxiproxy cannot slice with 0. The delay is in microseconds.
   if (slicing !== undefined)
     add("slicer", "slicer", {
       average_size: Math.max(1, toWholeNumber(slicing.pieceBytes)),
@@ -60,8 +60,14 @@ function shapeToxics(shape: LinkShape, stream: Stream): readonly DesiredToxic[] 
   return toxics;
 }
 
+/**
+ * A stall is a delay of a week, whose removal delivers the bytes that it holds. A bandwidth of 0 would not do, because
+ * Toxiproxy 2.13 takes that to mean no limit.
+ */
+const stallMs = 7 * 24 * 3_600_000;
+
 function cutToxics(cut: CutMode | null, stream: Stream): readonly DesiredToxic[] {
-  if (cut === "stall") return [{ name: `stall-${stream}`, type: "bandwidth", stream, attributes: { rate: 0 } }];
+  if (cut === "stall") return [{ name: `stall-${stream}`, type: "latency", stream, attributes: { latency: stallMs } }];
   // The toxic `timeout` with the value 0 discards all bytes. A cut of a>b in the mode `reset` needs it too. That mode
   // disables the proxy that a dials, which stops only a's own connections. But a's answers on the connections that b
   // has opened must stop as well.

@@ -1,5 +1,5 @@
 // The "toxics" of the built-in server, the faults that a proxy can apply, each as a stage (stage.ts). They behave as
-// those of Toxiproxy 2.12 do, according to its source code and to measurements. Comments mark the differences.
+// those of Toxiproxy 2.13 do, according to its source code and to measurements. Comments mark the differences.
 import { DelayingStage, Stage, type Chunk, type StageHost } from "./stage.js";
 
 type Attributes = Readonly<Record<string, number>>;
@@ -29,7 +29,7 @@ class LatencyStage extends DelayingStage {
 
 /**
  * Passes at most `rate` kilobytes (of 1000 bytes) a second, in pieces that take at most 100 ms each.
- * A rate of 0 holds everything.
+ * A rate of 0 holds everything, whereas Toxiproxy then passes everything. Minos never asks for it.
  */
 class BandwidthStage extends DelayingStage {
   /** The time at which the previous piece was due. The time that the next piece takes begins no earlier than this. */
@@ -71,7 +71,7 @@ class SlicerStage extends DelayingStage {
   protected split(chunk: Chunk): readonly Chunk[] {
     const averageBytes = this.attribute("average_size");
     const variationBytes = this.attribute("size_variation");
-    // Toxiproxy recurses without end on a size of 0. This stage then slices nothing.
+    // Toxiproxy refuses a size of 0. This stage then slices nothing.
     if (averageBytes <= 0) return [chunk];
 
     const parts: Chunk[] = [];

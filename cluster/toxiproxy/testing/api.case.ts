@@ -1,6 +1,6 @@
 // The part of Toxiproxy's HTTP API that Minos calls, byte for byte: each test sends requests as they stand
 // and compares status, content type and whole body. Ports, which the server draws, are written as
-// PORT. The expectations were read off Toxiproxy 2.12, and the same file runs against it.
+// PORT. The expectations were read off Toxiproxy 2.13, and the same file runs against it.
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import type { RunningProxyServer } from "../start.js";
 
@@ -112,7 +112,6 @@ export function apiCases(start: () => Promise<RunningProxyServer>): void {
       ["slow_close", '{"delay":0}'],
       ["timeout", '{"timeout":0}'],
       ["reset_peer", '{"timeout":0}'],
-      ["slicer", '{"average_size":0,"size_variation":0,"delay":0}'],
       ["limit_data", '{"bytes":0}'],
     ])("knows %s with its attributes, all 0 by default", async (type, attributes) => {
       await makeA();
@@ -120,6 +119,15 @@ export function apiCases(start: () => Promise<RunningProxyServer>): void {
         ok(
           `{"attributes":${attributes},"name":"${type}_downstream","type":"${type}","stream":"downstream","toxicity":1}`,
         ),
+      );
+    });
+
+    test("knows slicer with its attributes, all but the size 0 by default", async () => {
+      await makeA();
+      const attributes = '{"average_size":1,"size_variation":0,"delay":0}';
+
+      expect(await send("POST", "/proxies/a/toxics", { type: "slicer", attributes: { average_size: 1 } })).toEqual(
+        ok(`{"attributes":${attributes},"name":"slicer_downstream","type":"slicer","stream":"downstream","toxicity":1}`),
       );
     });
 

@@ -110,11 +110,11 @@ export function toxicCases(start: () => Promise<RunningProxyServer>): void {
       expect(took).toBeGreaterThanOrEqual(450);
     });
 
-    test("bandwidth 0 is a stall that loses nothing: at once, for new connections too, late at removal", async () => {
+    test("a long latency is a stall that loses nothing: at once, for new connections too, late at removal", async () => {
       const old = await open();
       old.near.send("before ");
       await old.far.receives("before ");
-      await add("bandwidth", { rate: 0 }, { stream: "upstream" });
+      await add("latency", { latency: hourMs }, { stream: "upstream" });
       const fresh = await open();
       const bulk = Buffer.from(Array.from({ length: 200_000 }, (_, index) => index % 253));
       old.near.send(bulk);
