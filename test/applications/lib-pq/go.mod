@@ -1,5 +1,5 @@
 module ledger
 
-go 1.23
+go 1.27
 
 require github.com/lib/pq v1.12.3

@@ -1,3 +1,3 @@
 module minos-client
 
-go 1.21
+go 1.27
