@@ -29,7 +29,7 @@ const runtimes: Readonly<Record<string, readonly [waits: number, command: () => 
   C: [11, () => [built("gcc", probe("waits.c"), "-o")]],
   "static C": [11, () => [built("gcc", "-static", probe("waits.c"), "-o")]],
   "static Go": [3, () => [builtWithGo()]],
-  Rust: [2, () => [built("rustc", probe("waits.rs"), "-o")]],
+  Rust: [2, () => [built("rustc", "--edition=2024", probe("waits.rs"), "-o")]],
   Java: [5, () => ["java", "-cp", built("javac", probe("Waits.java"), "-d"), "Waits"]],
   Erlang: [2, () => ["escript", probe("waits.escript")]],
   Python: [2, () => ["/usr/bin/python3", probe("waits.py")]],

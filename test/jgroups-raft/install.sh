@@ -1,5 +1,5 @@
 #!/bin/sh
-# sh test/jgroups-raft/install.sh [VERSION]: gets jgroups-raft from Maven Central, and compiles the node. It needs Maven and a JDK 17.
+# sh test/jgroups-raft/install.sh [VERSION]: gets jgroups-raft from Maven Central, and compiles the node. It needs Maven and a JDK 25.
 set -eu
 version=${1:-1.1.4}
 folder=${MINOS_SYSTEMS:-${XDG_CACHE_HOME:-$HOME/.cache}/minos/systems}/jgroups-raft/$version

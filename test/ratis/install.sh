@@ -1,5 +1,5 @@
 #!/bin/sh
-# sh test/ratis/install.sh [VERSION]: gets Apache Ratis from Maven Central, and compiles the node. It needs Maven and a JDK 17.
+# sh test/ratis/install.sh [VERSION]: gets Apache Ratis from Maven Central, and compiles the node. It needs Maven and a JDK 25.
 set -eu
 version=${1:-3.3.0}
 folder=${MINOS_SYSTEMS:-${XDG_CACHE_HOME:-$HOME/.cache}/minos/systems}/ratis/$version

@@ -3,7 +3,7 @@
 #
 #   bash test/real-applications/build-images.sh
 #
-# It needs root on Debian 12 for x86-64, with Docker, mmdebstrap, micromamba, Maven and pip for Python 3.11. All images
+# It needs root on Debian 12 for x86-64, with Docker, mmdebstrap, micromamba, Maven, pip and Debian's python3. All images
 # share one layer of Debian, which also holds Postfix. Each of the other programs is one more layer.
 set -euo pipefail
 here=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)
@@ -36,11 +36,12 @@ image gitea:1.25.5 'RUN useradd --create-home --home-dir /data git' 'USER git' '
 install -D "$work/conda/bin/mailpit" "$work/mailpit/bin/mailpit"
 image mailpit:1.30.1 'ENTRYPOINT ["mailpit"]' 'EXPOSE 1025 8025'
 
-mvn --quiet --batch-mode dependency:copy -Dartifact=org.wiremock:wiremock-standalone:3.13.2 -DoutputDirectory="$work/wiremock"
-image wiremock:3.13.2 'WORKDIR /home/wiremock' 'EXPOSE 8080' \
-  'ENTRYPOINT ["java", "-XX:TieredStopAtLevel=1", "-jar", "/usr/local/wiremock-standalone-3.13.2.jar"]'
+mvn --quiet --batch-mode dependency:copy -Dartifact=org.wiremock:wiremock-standalone:3.13.3 -DoutputDirectory="$work/wiremock"
+image wiremock:3.13.3 'WORKDIR /home/wiremock' 'EXPOSE 8080' \
+  'ENTRYPOINT ["java", "-XX:TieredStopAtLevel=1", "-jar", "/usr/local/wiremock-standalone-3.13.3.jar"]'
 
-python3 -m pip install --quiet --ignore-installed --prefix "$work/mailman" --requirement "$here/mailman/requirements.txt"
-sed -i '1s|^#!.*python.*|#!/usr/bin/python3|' "$work"/mailman/bin/{mailman,master,runner}
-mv "$work"/mailman/lib/python3.11/{site,dist}-packages
+# Mailman runs on the image's own Python, which is Debian's. That one installs into the folder `local` of a prefix.
+python3 -m pip --python /usr/bin/python3 install --quiet --ignore-installed --prefix "$work/pip" \
+  --requirement "$here/mailman/requirements.txt"
+mv "$work/pip/local" "$work/mailman"
 image mailman:3.3.10 'ENV LANG=C.UTF-8' 'EXPOSE 8024'

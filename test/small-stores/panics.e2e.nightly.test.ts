@@ -23,7 +23,7 @@ const crashesOf = ({ violations }: RunResult) => violations.filter((violation) =
 function asRustProgram(source: string): readonly string[] {
   const folder = temporaryFolder();
   const program = { kind: "executable", path: join(folder, "store") };
-  execFileSync("rustc", ["--edition", "2021", "-o", program.path, smallStoreFile(source)]);
+  execFileSync("rustc", ["--edition", "2024", "-o", program.path, smallStoreFile(source)]);
 
   const module = join(folder, "system.mjs");
   writeFileSync(

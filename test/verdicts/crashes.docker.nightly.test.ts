@@ -27,7 +27,7 @@ async function verdictOfOutbox(worker: string) {
 
 async function verdictOfGunicorn(variant: string) {
   const project = projectOf("local");
-  execFileSync("python3", ["-m", "pip", "install", "--target", "packages", "gunicorn==23.0.0"], {
+  execFileSync("python3", ["-m", "pip", "install", "--target", "packages", "gunicorn==27.0.1"], {
     cwd: project.folder,
   });
   const options = ["--compose", "gunicorn.yaml", "--time-limit", "15s", "--set", `VARIANT=${variant}`];

@@ -9,7 +9,7 @@ import { projectOf } from "./project.js";
 await describeInstalled(await entryNamed("postgresql"), "an election on PostgreSQL", () => {
   measureRate("the default faults find a leader that never checks its session", async (seed) => {
     const project = projectOf("election");
-    execFileSync("python3", ["-m", "pip", "install", "--quiet", "--target", project.folder, "pg8000==1.31.2"]);
+    execFileSync("python3", ["-m", "pip", "install", "--quiet", "--target", project.folder, "pg8000==1.31.8"]);
     const options = `--system postgresql --rate 30 --seed ${seed} --set MISTAKE=no-check`.split(" ");
 
     await project.minos(["run", "--client", "python3 candidate.py", ...options]);

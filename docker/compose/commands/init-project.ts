@@ -39,7 +39,7 @@ const languages = {
     setUp: [
       "- uses: actions/setup-python@v5",
       "  with:",
-      '    python-version: "3.12"',
+      '    python-version: "3.15"',
       "# TODO: Install what the client imports.",
       "# - run: pip install -r requirements.txt",
     ],

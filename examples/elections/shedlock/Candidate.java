@@ -2,8 +2,6 @@
 import com.google.gson.Gson;
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
-import java.io.BufferedReader;
-import java.io.InputStreamReader;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -31,10 +29,9 @@ public class Candidate {
     static JdbcTemplate database;
     static Thread scheduler;
 
-    public static void main(String[] arguments) throws Exception {
+    void main() {
         Gson gson = new Gson();
-        BufferedReader requests = new BufferedReader(new InputStreamReader(System.in));
-        for (String line = requests.readLine(); line != null; line = requests.readLine()) {
+        for (String line = IO.readln(); line != null; line = IO.readln()) {
             JsonObject request = JsonParser.parseString(line).getAsJsonObject();
             JsonObject answer = new JsonObject();
             answer.add("id", request.get("id"));
@@ -43,7 +40,7 @@ public class Candidate {
             } catch (Exception error) {
                 answer.addProperty("fail", error.toString());
             }
-            System.out.println(answer);
+            IO.println(answer);
         }
         System.exit(0);
     }

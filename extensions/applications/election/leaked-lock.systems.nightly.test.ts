@@ -15,7 +15,7 @@ await describeInstalled(await entryNamed("postgresql"), "an election on an advis
     ["two leaders if a leader never checks its session", "no-check", { class: "two leaders" }],
   ])("has %s", async (_, mistake, violation) => {
     const project = projectOf("election");
-    execFileSync("python3", ["-m", "pip", "install", "--quiet", "--target", project.folder, "pg8000==1.31.2"]);
+    execFileSync("python3", ["-m", "pip", "install", "--quiet", "--target", project.folder, "pg8000==1.31.8"]);
     const options = `--system postgresql --seed 1 --set MISTAKE=${mistake} --plan close-then-stall.yaml`.split(" ");
 
     const { out } = await project.minos(["run", "--client", "python3 candidate.py", ...options]);

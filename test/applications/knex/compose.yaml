@@ -1,7 +1,7 @@
 # A bank on Knex. Install its packages first: npm install
 services:
   api:
-    image: ${NODE_IMAGE:-node:20-slim}
+    image: ${NODE_IMAGE:-node:26-slim}
     init: true
     command: ["node", "/applications/knex/bank.mjs"]
     volumes: ["..:/applications:ro"]

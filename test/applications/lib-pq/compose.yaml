@@ -1,7 +1,7 @@
 # A ledger on lib/pq. Build it first: CGO_ENABLED=0 go build -o ledger .
 services:
   api:
-    image: ${NODE_IMAGE:-node:20-slim}
+    image: ${NODE_IMAGE:-node:26-slim}
     init: true
     command: ["/applications/lib-pq/ledger"]
     volumes: ["..:/applications:ro"]

@@ -1,7 +1,7 @@
 # A shop on Sequelize that confirms each order by mail. Install its packages first: npm install
 services:
   api:
-    image: ${NODE_IMAGE:-node:20-slim}
+    image: ${NODE_IMAGE:-node:26-slim}
     init: true
     command: ["node", "/applications/sequelize/shop.mjs"]
     volumes: ["..:/applications:ro"]

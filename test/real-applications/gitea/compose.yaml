@@ -33,7 +33,7 @@ services:
     volumes: ["/data"]
 
   wiremock:
-    image: minos.local/real/wiremock:3.13.2
+    image: minos.local/real/wiremock:3.13.3
     volumes: ["./mappings:/home/wiremock/mappings:ro"]
     healthcheck:
       test: ["CMD", "curl", "--fail", "--silent", "http://127.0.0.1:8080/__admin/health"]
