@@ -127,7 +127,9 @@ export function apiCases(start: () => Promise<RunningProxyServer>): void {
       const attributes = '{"average_size":1,"size_variation":0,"delay":0}';
 
       expect(await send("POST", "/proxies/a/toxics", { type: "slicer", attributes: { average_size: 1 } })).toEqual(
-        ok(`{"attributes":${attributes},"name":"slicer_downstream","type":"slicer","stream":"downstream","toxicity":1}`),
+        ok(
+          `{"attributes":${attributes},"name":"slicer_downstream","type":"slicer","stream":"downstream","toxicity":1}`,
+        ),
       );
     });
 
