@@ -7,7 +7,8 @@
     <dependency>
       <groupId>net.javacrumbs.shedlock</groupId>
       <artifactId>shedlock-provider-jdbc-template</artifactId>
-      <version>7.12.0</version>
+      <!-- The example shows an overlap of this release. With 7.12.0, the same plan has shown none. -->
+      <version>7.10.1</version>
     </dependency>
     <dependency>
       <groupId>org.postgresql</groupId>
