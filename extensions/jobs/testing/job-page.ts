@@ -23,6 +23,7 @@ export function pageIn(store: string): string {
   expect(others).toEqual([]);
   return readFileSync(page, "utf8")
     .replaceAll(/<h2>(Machines and times|Slowest)[^]*?(?=<h2>|<\/body>|$)/g, "")
+    .replace(/(Tried: [^;<]*?) in [^;<]*;/, "$1;")
     .replaceAll(/\d{8}T\d{6}\.\d{3}Z(-\d+)?/g, "TIME");
 }
 
