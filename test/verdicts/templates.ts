@@ -1,6 +1,6 @@
 // Lets `minos init` write a client, and fills in its TODOs with calls of a small driver, as a user would.
 import { execFileSync } from "node:child_process";
-import { cpSync, readFileSync, writeFileSync } from "node:fs";
+import { rmSync, cpSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import type { LanguageName } from "../../docker/compose/commands/init-questions.js";
 import { projectOf, type Project } from "./project.js";
@@ -65,9 +65,10 @@ export async function filledIn(subject: string, language: LanguageName): Promise
   const { folder } = project;
   const { source, command, head, bodies } = languages[language];
 
-  // The client is hunted on a local node, so the compose file need only exist.
+  // The client is hunted on a local node, so the compose file need only exist, and no later command may get it.
   writeFileSync(join(folder, "compose.yaml"), "services: { app: { image: absent } }\n");
   await project.minos(["init", "--test", subject, "--language", language], { DOCKER_HOST: "unix:///nowhere" });
+  rmSync(join(folder, "minos.yaml"));
 
   const template = readFileSync(join(folder, source), "utf8");
   writeFileSync(

@@ -10,13 +10,15 @@ import { slowestFirst, sumOf, type Tally } from "./tally.js";
 /**
  * The jobs with one of these files run alone. Kubernetes, Kafka and MongoDB need more than a core for minutes: beside
  * other jobs, Kafka took over a minute to boot. The commands of the pages have the budgets and limits of a user whose
- * machine is idle. Only the parts `unit` and `releases` run beside these jobs.
+ * machine is idle, and so does the example of power cuts, whose cuts can all miss their bug on a busy one.
+ * Only the parts `unit` and `releases` run beside these jobs.
  */
 const exclusiveFiles = [
   /^extensions\/kubernetes\/.*\.docker\./,
   /\/kubernetes\.docker\./,
   /^system\/(?:kafka|mongodb)\/.*\.systems\./,
   /\/only-docker\./,
+  /^test\/power-cut\./,
   /\/pages\/.*\.nightly\./,
 ];
 
