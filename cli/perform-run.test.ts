@@ -33,14 +33,14 @@ test.each([
   expect(kept).toEqual(expected);
 });
 
-test("brief notes leave the routine out of a log, and do not repeat in a second run what the first has said", () => {
+test("brief notes tell a log where a run is, and do not repeat in a second run what the first has said", () => {
   const kept: string[] = [];
   const err = (line: string): void => void kept.push(line);
   const notes = briefNotesTo({ live: false, err, status() {}, colors: createColors(false) } as unknown as Terminal);
 
   notes.note("db gets only faults");
-  notes.routine("3 nodes up");
+  notes.routine("run 1 in results/a");
   notes.note("db gets only faults");
 
-  expect(kept).toEqual(["db gets only faults"]);
+  expect(kept).toEqual(["db gets only faults", "run 1 in results/a"]);
 });

@@ -62,18 +62,15 @@ export function notesTo(terminal: Terminal): Notes {
   return { note, routine: terminal.live ? (text) => terminal.status(text) : note, progressEveryMs: 5000 };
 }
 
-/** The notes for runs that are only a means to a command's result. None comes twice, and no routine one stays. */
+/** The notes for runs that are only a means to a command's result. None comes twice, and progress comes seldom. */
 export function briefNotesTo(terminal: Terminal): Notes {
-  const { note } = notesTo(terminal);
+  const notes = notesTo(terminal);
   const said = new Set<string>();
-  return {
-    note(text) {
-      if (!said.has(text)) note(text);
-      said.add(text);
-    },
-    routine: (text) => terminal.status(text),
-    progressEveryMs: 30_000,
+  const once = (tell: (text: string) => void) => (text: string) => {
+    if (!said.has(text)) tell(text);
+    said.add(text);
   };
+  return { note: once(notes.note), routine: once(notes.routine), progressEveryMs: 30_000 };
 }
 
 function observerFor(terminal: Terminal, heartbeat: Heartbeat, { progressEveryMs, ...notes }: Notes): RunObserver {

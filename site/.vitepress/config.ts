@@ -98,7 +98,16 @@ export default defineConfig({
     outline: [2, 3],
     search: {
       provider: "local",
-      options: { detailedView: true, miniSearch: { searchOptions: { combineWith: "AND" } } },
+      options: {
+        detailedView: true,
+        miniSearch: {
+          searchOptions: {
+            combineWith: "AND",
+            // The headings of the generated lists are single names, which would otherwise come before every guide.
+            boostDocument: (id) => (/\/(?:api|causes|commands|fault-kinds)\.html/.test(id) ? 0.3 : 1),
+          },
+        },
+      },
     },
   },
 });
