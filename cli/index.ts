@@ -15,14 +15,14 @@ export { registerCampaign, requestsFrom, runOptionsOf, withCommandLineOptions } 
 export { openHunt, type HuntPreparation } from "./commands/hunt-folder.js";
 export { optionsForRealNodes, realHunt } from "./commands/hunt-real.js";
 export { huntFor, registerHunt, type HuntFlags } from "./commands/hunt.js";
-export { firstHuntBudget, moduleSetup, performInit, type Setup } from "./commands/init.js";
+export { moduleSetup, performInit, type Setup } from "./commands/init.js";
 export type { SharedReplayFlags } from "./commands/replay.js";
 export { callText } from "./explanation-text.js";
 export { faultLines, type FaultSupport } from "./fault-support.js";
 export { findingsOfProbes, machineFindings, type DoctorFlags, type Finding, type Show } from "./findings.js";
 export { Interrupted, interruptible } from "./interrupt.js";
 export { folded, labelled } from "./labelled.js";
-export { durationOption, largestSeed, numberOption } from "./options.js";
+export { durationOption, firstHuntBudget, largestSeed, numberOption } from "./options.js";
 export { performBatch, type SummaryAdditions } from "./perform-batch.js";
 export { announce, notesTo, performRun, runAndPrint } from "./perform-run.js";
 export { flagOf, joinRepeated, optionsFrom } from "./run-options.js";

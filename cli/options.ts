@@ -90,3 +90,6 @@ export const contextOption = (): Option =>
     "--context <name>",
     "The context of your kubeconfig in which manifests run. Minos never takes the current context by itself, and stores none in a plan. (default: the variable MINOS_CONTEXT)",
   );
+
+/** The budget that the guides and the commands suggest for a first hunt. Without one, a hunt takes ten minutes. */
+export const firstHuntBudget = "--budget 5m";

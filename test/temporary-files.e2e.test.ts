@@ -6,7 +6,7 @@ import { entriesBelow } from "../common/index.js";
 
 const hunt = ["hunt", "--mutant", "C1", "--seed", "1", "--parallel", "1", "--time-limit", "1s", "--budget", "5m"];
 const filesIn = (folder: string): readonly string[] =>
-  entriesBelow(folder).flatMap((one) => (one.isFile() ? [one.name] : []));
+  entriesBelow(folder).flatMap((entry) => (entry.isFile() ? [entry.name] : []));
 
 test("a hunt and its threads leave no file", async () => {
   const cwd = temporaryFolder();

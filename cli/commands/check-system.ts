@@ -15,8 +15,7 @@ import { folded } from "../labelled.js";
 import { briefNotesTo, performRun } from "../perform-run.js";
 import type { Terminal } from "../terminal.js";
 import { typedOptions } from "../typed-options.js";
-import { contextOption, resultsOption } from "../options.js";
-import { firstHuntBudget } from "./init.js";
+import { contextOption, firstHuntBudget, resultsOption } from "../options.js";
 import { faultsOf } from "../../nemesis/index.js";
 
 export function registerCheckSystem(command: Command, session: Session): void {

@@ -12,9 +12,6 @@ import type { Session } from "../cli.js";
 import type { Terminal } from "../terminal.js";
 import { planProjectFile, type ProjectFields } from "./init-project-file.js";
 
-/** The budget that the guides and the commands suggest for a first hunt. Without one, a hunt takes ten minutes. */
-export const firstHuntBudget = "--budget 5m";
-
 /** What `minos init` writes, and what it tells the user to do next. */
 export interface Setup {
   /** The folders in `examples/` whose files are copied. */

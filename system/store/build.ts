@@ -9,7 +9,7 @@ import { existsSync } from "node:fs";
 import * as fs from "node:fs/promises";
 import { createRequire } from "node:module";
 import { basename, dirname, join, relative, resolve, sep } from "node:path";
-import { packageInfo } from "../../common/index.js";
+import { entriesBelow, packageInfo } from "../../common/index.js";
 
 /** A build, as its manifest describes it. The names of the bundles are relative to `directory`. */
 export interface SystemBuild {
@@ -93,7 +93,7 @@ export async function shippedBuild(): Promise<SystemBuild> {
 export async function hashSources(sourceDirectory: string): Promise<string> {
   const files: string[] = [];
   for (const folder of sourceFolders) {
-    for (const entry of await fs.readdir(join(sourceDirectory, folder), { recursive: true, withFileTypes: true })) {
+    for (const entry of entriesBelow(join(sourceDirectory, folder))) {
       if (!entry.isFile() || !entry.name.endsWith(".ts") || entry.name.endsWith(".test.ts")) continue;
       const path = relative(sourceDirectory, join(entry.parentPath, entry.name)).split(sep).join("/");
       if (!path.includes("/testing/")) files.push(path);
