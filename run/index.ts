@@ -79,9 +79,12 @@ export {
   biteAtRequest,
   biteAtRoute,
   biteNames,
+  errorAtPoint,
+  fileOfBite,
   isBiteAtPoint,
   isBiteAtRequest,
   isHit,
+  pointOfBite,
   type Bite,
 } from "./judge/bites.js";
 export { commonConditions, isSameConditionOrFile, lackingConditions, sizeOfCause } from "./judge/cause.js";

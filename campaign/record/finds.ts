@@ -7,9 +7,10 @@ import { adviceOf, causeOf, getOrCreate, type Cause, type Conditions } from "../
 import { fromHere } from "../../common/index.js";
 import { commandOnFile } from "../../plan/index.js";
 import { quoted, runDirectoryAt } from "../../run/index.js";
-import { classesOf, labelOf, suspicionOf } from "../batch/run-summary.js";
+import { classesOf, labelOf, suspicionOf, type RunSummary } from "../batch/run-summary.js";
 import { isFindOfItsOwn, withFailedRepeats } from "./failed-repeats.js";
 import { groupFailures } from "./group-failures.js";
+import { describeLikelyPoints } from "./likely-points.js";
 import { decisiveFailureOf, isSameCrashAtSpeed, originOf, type Origin } from "./origin.js";
 import { describeRepeats, type Repeats } from "./repeats.js";
 import type { SummaryRow } from "./summary.js";
@@ -73,8 +74,15 @@ export interface Find extends RunGroup {
 
 type Options = Readonly<Record<string, string>>;
 
-/** The finds in the order in which they came. `options` are the command-line options that every run got. */
-export function findsOf(rows: readonly SummaryRow[], options: Options): readonly Find[] {
+/**
+ * The finds in the order in which they came. `options` are the command-line options that every run got, and `allRuns` also has
+ * the valid runs, for which a hunt makes no rows.
+ */
+export function findsOf(
+  rows: readonly SummaryRow[],
+  options: Options,
+  allRuns: readonly RunSummary[],
+): readonly Find[] {
   const failed = withFailedRepeats(rows.filter(({ valid }) => valid === false));
 
   return groupFailures(failed).map(({ subject, runs: sameRuns, doubtfulRuns }) => {
@@ -86,7 +94,7 @@ export function findsOf(rows: readonly SummaryRow[], options: Options): readonly
     const isAccepted = sameRuns.every((row) => labelOf(row) === "known bug");
     const isOpen = directory !== undefined && !isAccepted;
     const confirmed = subject.repeats?.is_confirmed === true;
-    const { steps = [], measured = null, signature, log_lines: logLines = [] } = subject.repeats ?? {};
+    const { measured = null, signature, log_lines: logLines = [] } = subject.repeats ?? {};
     const site = decisiveFailureOf(subject)?.window?.site;
     const otherSites = [...new Set(sameRuns.flatMap(sitesIn))].filter((other) => other !== site);
 
@@ -102,7 +110,7 @@ export function findsOf(rows: readonly SummaryRow[], options: Options): readonly
       ...(isAccepted && { accepted: true }),
       confirmed,
       status: isOpen ? describeRepeats(subject.repeats) : undefined,
-      steps: confirmed ? steps : [],
+      steps: stepsOf(subject.repeats, ofSearch, allRuns),
       cause: signature?.conditions ?? null,
       ...(site !== undefined && { site }),
       ...(otherSites.length > 0 && { other_sites: otherSites }),
@@ -114,6 +122,19 @@ export function findsOf(rows: readonly SummaryRow[], options: Options): readonly
       keep: isOpen && confirmed ? commandFor("ci add", directory, options) : undefined,
     };
   });
+}
+
+/** The steps of a confirmed find. If it has only one, that also says where it is best aimed. */
+function stepsOf(
+  repeats: Repeats | undefined,
+  failedRuns: readonly SummaryRow[],
+  allRuns: readonly RunSummary[],
+): readonly string[] {
+  if (repeats?.is_confirmed !== true) return [];
+
+  const { steps } = repeats;
+  const aim = steps.length === 1 ? describeLikelyPoints(repeats, failedRuns, allRuns) : undefined;
+  return aim === undefined ? steps : steps.map((step) => `${step} ${aim}`);
 }
 
 /**

@@ -233,6 +233,7 @@ export function summarise(tally: Tally, stopped: string | null): Summary {
   const seenCodes = Object.values(exitCodes).filter((code) => counts[code] > 0);
 
   const reached = isRealHunt(header) ? reachOf(tally) : null;
+  const results = tally.endedRuns.map(({ result }) => result);
   const atSpeed = findsAtSpeed(tally.endedRuns);
   const hasOpenFind = atSpeed.some((find) => !find.is_settled);
 
@@ -284,7 +285,7 @@ export function summarise(tally: Tally, stopped: string | null): Summary {
     violation_rate_below: mayHaveBug ? null : violationBound(clean),
     canary,
     elapsed_ms: tally.spent.elapsedMs,
-    finds: isHunt && work.words !== undefined ? findsOf(rows, work.words) : null,
+    finds: isHunt && work.words !== undefined ? findsOf(rows, work.words, results) : null,
     finds_at_speed: atSpeed,
     reached,
     hunt: isHunt

@@ -32,6 +32,9 @@ export const biteAtKindOfRequest = (kind: string): string => `${requestPrefix}${
 
 export const isBiteAtPoint = (name: string): boolean => name.startsWith(pointPrefix);
 
+/** The crash point of such a bite, as in "sync wal/#.wal". */
+export const pointOfBite = (name: string): string => name.slice(pointPrefix.length);
+
 /** Matches the ending of a file that will be renamed when it is complete. */
 const temporaryEnding = /[._-](?:tmp|temp|new|part|partial)$/;
 
@@ -40,7 +43,7 @@ export function fileOfBite(name: string): string | null {
   if (!isBiteAtPoint(name)) return null;
 
   // A point of the kind `log` has the words of a log line in place of a path.
-  const [call, ...path] = name.slice(pointPrefix.length).split(" ");
+  const [call, ...path] = pointOfBite(name).split(" ");
   return call === "log" ? null : path.join(" ").replace(temporaryEnding, "");
 }
 
