@@ -2,6 +2,7 @@
 import { formatExplanation, type CheckerResult, type Verdict, type Violation } from "../checker/index.js";
 import { plural } from "../common/index.js";
 import type { JsonValue, Operation, ReadonlyList } from "../history/index.js";
+import { wrappingResults } from "./labelled.js";
 import type { Terminal } from "./terminal.js";
 
 const maxViolations = 5;
@@ -11,7 +12,9 @@ const maxKeys = 10;
 /** Reads the history. That is slow, and is needed only for a violation that has no explanation of its own. */
 type ReadOperations = () => ReadonlyList<Operation>;
 
-export function printExplanation(verdict: Verdict, read: ReadOperations, terminal: Terminal): void {
+export function printExplanation(verdict: Verdict, read: ReadOperations, plainTerminal: Terminal): void {
+  const terminal = wrappingResults(plainTerminal);
+
   // The first few violations are shown. Of the others, the first one of each class is shown too, because the summary
   // of the verdict may name any class.
   const { violations } = verdict;

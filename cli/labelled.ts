@@ -6,6 +6,7 @@
 import { stripVTControlCharacters } from "node:util";
 import { masked } from "../history/index.js";
 import { asTyped } from "../run/index.js";
+import type { Terminal } from "./terminal.js";
 
 const labelColumns = 12;
 /** The width of the output if it leads to a pipe or a file, or to a terminal that does not tell its size. */
@@ -27,22 +28,64 @@ export function labelled(label: string, text: string): string {
   return `${label}${" ".repeat(Math.max(0, labelColumns - width))} ${text}`;
 }
 
-/** Like `labelled`, but wraps prose to the width of the terminal. A command or a path by itself belongs in `labelled`. */
-export function folded(label: string, text: string): readonly string[] {
-  const textColumns = terminalColumns() - labelColumns - 1;
-
+/** Fills lines of at most `columns` with these words. A word that is longer has a line to itself. */
+function filledLines(words: readonly string[], columns: number): readonly string[] {
   const lines: string[] = [];
   let line = "";
-  // A secret with a space in it would no longer be recognised once it stands on two lines.
-  for (const word of masked(text).split(breakableSpace)) {
+
+  for (const word of words) {
     if (line === "") line = word;
-    else if (asTyped(`${line} ${word}`).length <= textColumns) line = `${line} ${word}`;
+    else if (stripVTControlCharacters(asTyped(`${line} ${word}`)).length <= columns) line = `${line} ${word}`;
     else {
       lines.push(line);
       line = word;
     }
   }
-  lines.push(line);
+  return [...lines, line];
+}
+
+/** Like `labelled`, but wraps prose to the width of the terminal. A command or a path by itself belongs in `labelled`. */
+export function folded(label: string, text: string): readonly string[] {
+  // A secret with a space in it would no longer be recognised once it stands on two lines.
+  const words = masked(text).split(breakableSpace);
+  const lines = filledLines(words, terminalColumns() - labelColumns - 1);
 
   return lines.map((content, index) => labelled(index === 0 ? label : "", content));
 }
+
+/** Matches the beginning of a command without backticks. Nothing marks its end, so the rest of its line stays together. */
+const bareCommand = /(?<!`[^`]*)\bminos (?=[a-z])/;
+/** The further lines of a wrapped one are indented by this much more. */
+const hangingIndent = "  ";
+
+function wrappedLine(line: string, columns: number): string {
+  const content = line.trimStart();
+  const indent = line.slice(0, line.length - content.length);
+
+  const commandIndex = bareCommand.exec(content)?.index ?? content.length;
+  const words = content.slice(0, commandIndex).split(breakableSpace);
+  const lastWord = `${words.pop() ?? ""}${content.slice(commandIndex)}`;
+
+  const lines = filledLines([...words, lastWord], columns - indent.length - hangingIndent.length);
+  return indent + lines.join(`\n${indent}${hangingIndent}`);
+}
+
+/** The part of a stream that tells whether it leads to a screen, and how wide that is. */
+type Screen = Partial<Pick<NodeJS.WriteStream, "isTTY" | "columns">>;
+
+/**
+ * Wraps text without labels, such as an error, so that a screen does not break it within words. In a pipe or a file the text
+ * stays as it is, because people and programs search logs for whole messages.
+ */
+export function wrappedFor({ isTTY = false, columns }: Screen, text: string): string {
+  if (!isTTY) return text;
+
+  const lines = masked(text).split("\n");
+  return lines.map((line) => wrappedLine(line, columns || defaultColumns)).join("\n");
+}
+
+/** A terminal that passes all results through `wrappedFor`. */
+export const wrappingResults = (terminal: Terminal): Terminal => ({
+  ...terminal,
+  out: (text) => terminal.out(wrappedFor(process.stdout, text)),
+});

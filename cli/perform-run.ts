@@ -36,7 +36,7 @@ import { type HistoryEvent, type Operation, type ReadonlyList } from "../history
 import { figuresOf } from "../reports/index.js";
 import { printExplanation } from "./explanation-text.js";
 import { endedBySignals, handlePendingSignals, interruptible } from "./interrupt.js";
-import { folded, labelled } from "./labelled.js";
+import { folded, labelled, wrappedFor, wrappingResults } from "./labelled.js";
 import { endOfRun } from "./run-end.js";
 import type { Terminal } from "./terminal.js";
 import { printStrength, printVerdict, resultDocument } from "./verdict-text.js";
@@ -58,7 +58,7 @@ interface Notes extends Required<Omit<RunObserver, "progress">> {
 
 /** On a terminal, a routine note shows only for a moment, so that the result is nearly all that stays on the screen. */
 export function notesTo(terminal: Terminal): Notes {
-  const note = (text: string): void => terminal.err(terminal.colors.dim(text));
+  const note = (text: string): void => terminal.err(terminal.colors.dim(wrappedFor(process.stderr, text)));
   return { note, routine: terminal.live ? (text) => terminal.status(text) : note, progressEveryMs: 5000 };
 }
 
@@ -197,14 +197,15 @@ function explain({ verdict, directory }: Run, terminal: Terminal): void {
     return operations;
   };
   printExplanation(verdict, readOperationsOnce, terminal);
-
   printStrength(verdict, terminal);
-  for (const { message } of verdict.tested ?? []) terminal.out(`  tested: ${message}`);
-  for (const message of verdict.limitations) terminal.out(`  not tested: ${message}`);
+
+  const { out } = wrappingResults(terminal);
+  for (const { message } of verdict.tested ?? []) out(`  tested: ${message}`);
+  for (const message of verdict.limitations) out(`  not tested: ${message}`);
   for (const { message, advice } of verdict.notTested ?? []) {
-    terminal.out(`  not tested: ${message}${advice === undefined ? "" : ` Advice: ${advice}`}`);
+    out(`  not tested: ${message}${advice === undefined ? "" : ` Advice: ${advice}`}`);
   }
-  terminal.out("");
+  out("");
 }
 
 /** Reads the run's operations back from its folder. If the file is damaged, that only shortens the explanation. */

@@ -8,6 +8,7 @@ import { messageOf } from "../common/index.js";
 import { failure, failureOf, suspicionOfError, type ExitCode, type Failure } from "../run/index.js";
 import { ClusterError } from "../cluster/index.js";
 import { Interrupted, LeftAtOnce } from "./interrupt.js";
+import { wrappedFor } from "./labelled.js";
 import type { CommandTerminal } from "./terminal.js";
 import { visible } from "./visible.js";
 import { redacted } from "../history/index.js";
@@ -34,8 +35,8 @@ export function printError(error: unknown, terminal: CommandTerminal): ExitCode 
   const message = redacted(unmasked, { isOwnSentence: true });
 
   terminal.status("");
-  terminal.err(`${colors.red("minos:")} ${message}`);
-  if (hint !== null) terminal.err(colors.dim(hint));
+  terminal.err(wrappedFor(process.stderr, `${colors.red("minos:")} ${message}`));
+  if (hint !== null) terminal.err(colors.dim(wrappedFor(process.stderr, hint)));
 
   const logTail = error instanceof ClusterError ? error.logTail.slice(-maxLogLines).map((line) => redacted(line)) : [];
   if (logTail.length > 0) {

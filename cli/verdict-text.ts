@@ -5,7 +5,7 @@ import { installedSelfTest, type Run } from "../run/index.js";
 import { plural, installedExtensions } from "../common/index.js";
 import { describeMeasure, type MeasureBound, type MeasureId, type Verdict, type Violation } from "../checker/index.js";
 import { isAboutKey, isolationOf, meaningOf, ownerSentences, stillHolding } from "../reports/index.js";
-import { folded } from "./labelled.js";
+import { folded, wrappingResults } from "./labelled.js";
 import type { Terminal } from "./terminal.js";
 import type { CliExtension, VerdictText } from "./extension.js";
 
@@ -101,7 +101,8 @@ const alwaysShown: readonly MeasureId[] = [
 ];
 
 /** Prints the test strength: measures of how much the run could have shown, each with what is required of it. */
-export function printStrength(verdict: Verdict, terminal: Terminal): void {
+export function printStrength(verdict: Verdict, plainTerminal: Terminal): void {
+  const terminal = wrappingResults(plainTerminal);
   const { operations, ok, fail, info } = verdict.counts;
   terminal.out(`  ${plural(operations, "operation")}: ${ok} ok, ${fail} fail, ${info} info`);
 
