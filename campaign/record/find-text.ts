@@ -37,6 +37,14 @@ export function headingOfFind(find: Find): string {
 export const newFindsAmong = (finds: readonly Find[] | null): readonly Find[] =>
   confirmedFirst(finds ?? []).filter(({ accepted }) => accepted !== true);
 
+/** The find that `minos ci add` takes without an argument: the only one, or else the only confirmed one. */
+export function defaultFindAmong<Candidate extends Pick<Find, "confirmed">>(
+  finds: readonly Candidate[],
+): Candidate | undefined {
+  const candidates = finds.length === 1 ? finds : finds.filter(({ confirmed }) => confirmed);
+  return candidates.length === 1 ? candidates[0] : undefined;
+}
+
 /** The confirmed finds keep their order. Of the others, the most frequent comes first, because it is the easiest to shrink. */
 export const confirmedFirst = (finds: readonly Find[]): readonly Find[] => [
   ...finds.filter(({ confirmed }) => confirmed),

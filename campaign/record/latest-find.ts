@@ -3,7 +3,7 @@ import { existsSync } from "node:fs";
 import { join, relative } from "node:path";
 import { UsageError } from "../../common/index.js";
 import { quoted } from "../../run/index.js";
-import { newFindsAmong } from "./find-text.js";
+import { defaultFindAmong, newFindsAmong } from "./find-text.js";
 import { BatchFolder } from "./folder.js";
 import { summaryOfFolders } from "./summary.js";
 
@@ -25,8 +25,10 @@ export function findOfLatestHunt(resultsFolder: string): { readonly run: string;
   const [first] = open;
   if (first === undefined) throw new UsageError("the latest hunt has no new find", advice);
 
+  const chosen = defaultFindAmong(open);
+  if (chosen !== undefined) return { run: chosen.run, otherCount: open.length - 1 };
+
   const confirmed = open.filter((find) => find.confirmed);
-  if (open.length === 1 || confirmed.length === 1) return { run: first.run, otherCount: open.length - 1 };
   if (confirmed.length === 0)
     throw new UsageError(
       `the latest hunt has ${open.length} finds, and none is confirmed`,

@@ -10,7 +10,15 @@ import { fromHere, plural } from "../../common/index.js";
 import { exitCodes, quoted } from "../../run/index.js";
 import { exitLabels, labelOf, suspicionOf } from "../batch/run-summary.js";
 import { conclusionOfSelfTest } from "../self-test.js";
-import { byClasses, findLines, newFindsAmong, reportLine, suspectLines, violationLines } from "./find-text.js";
+import {
+  byClasses,
+  defaultFindAmong,
+  findLines,
+  newFindsAmong,
+  reportLine,
+  suspectLines,
+  violationLines,
+} from "./find-text.js";
 import type { Find } from "./finds.js";
 import { prose, verbatim, type SummaryLine } from "./summary-line.js";
 import { describeEffort, describeSummary, headingOf, reasonLines } from "./summary-text.js";
@@ -126,17 +134,17 @@ const areSeveralAndUnconfirmed = (finds: readonly Find[]): boolean =>
 
 function commandsForFinds(summary: Summary, { isLatest = false, shrunk }: SummaryContext): readonly string[] {
   const finds = newFindsAmong(summary.finds);
-  const isOnlyConfirmed = isLatest && finds.filter(({ confirmed }) => confirmed).length === 1;
+  const defaultFind = isLatest ? defaultFindAmong(finds) : undefined;
   const suggested = areSeveralAndUnconfirmed(finds) ? finds.slice(0, 1) : finds;
-  const ofFinds = suggested.map((find) => commandForFind(find, isOnlyConfirmed));
+  const ofFinds = suggested.map((find) => commandForFind(find, find === defaultFind));
   const [[violated] = []] = violatedRunsOf(summary);
   const ofViolation = shrunk?.next ?? violated?.shrink ?? violated?.again;
   const ofSuspects = summary.suspects.groups.map(({ shrink, logs, again }) => shrink ?? logs ?? again);
   return [...ofFinds, ofViolation, ...ofSuspects].flatMap((command) => command ?? []);
 }
 
-/** `minos ci add` needs no folder for the only confirmed find of the latest hunt. */
-function commandForFind({ keep, shrink, again, directory }: Find, isOnlyConfirmed: boolean): string | undefined {
+/** `minos ci add` needs no folder for the default find of the latest hunt. */
+function commandForFind({ keep, shrink, again, directory }: Find, isDefault: boolean): string | undefined {
   if (keep === undefined || directory === undefined) return shrink ?? again;
-  return isOnlyConfirmed ? keep.replace(` ${quoted(fromHere(directory))}`, "") : keep;
+  return isDefault ? keep.replace(` ${quoted(fromHere(directory))}`, "") : keep;
 }
