@@ -17,7 +17,7 @@ import { duration, seconds } from "../../../reports/viewer/src/format.js";
 import { RequestIndex } from "./requests.js";
 import { decisiveStepOf, isOverlap, stepsUntilViolation, tellWay, type ToldWay } from "./sentences.js";
 import { signatureOf, withFoldedRepeats, withHiddenSteps } from "./shorten.js";
-import { arrowsOf, eventSteps, inOrder, logSteps, requestStep, resetSteps } from "./steps.js";
+import { arrowsOf, eventSteps, inOrder, logSteps, requestStep, resetSteps, withCutOffRequest } from "./steps.js";
 import { isArrow, isDisturbed, lifelinesOf, type Step, type Way, type Ways } from "./way.js";
 import { figureOf } from "./figure.js";
 import type { TracedRequest } from "../requests/events.js";
@@ -102,10 +102,22 @@ function partingOf(failed: readonly Step[], healthy: readonly Step[]) {
   return { inFailed: failed.length, inHealthy };
 }
 
+/** The request at the site of a lost id, if its connection has ended there and its caller has never named the id again. */
+function cutOffRequestOf({ id }: Submission, { violation }: Scene, index: RequestIndex): TracedRequest | undefined {
+  const requests = [...index.certainRequestsOf(Number(id))].toSorted((first, second) => first.time - second.time);
+  const atSite = requests.findLast(({ kind }) => kind === violation.window?.requestOfSite);
+  const isLastOfCaller = atSite === requests.findLast(({ caller }) => caller === atSite?.caller);
+
+  return atSite?.answer !== undefined && isLastOfCaller && index.endsConnection(atSite) ? atSite : undefined;
+}
+
 function failedSteps(submission: Submission, scene: Scene, effects: Effects, index: RequestIndex): readonly Step[] {
   const span = { fromNs: submittedNsOf(submission), toNs: scene.toNs };
-  const arrows = arrowsOf(submission, effects, index, scene.violation.operations);
-  const events = eventSteps(scene, span, lifelinesOf(arrows));
+  const plainArrows = arrowsOf(submission, effects, index, scene.violation.operations);
+  const events = eventSteps(scene, span, lifelinesOf(plainArrows));
+
+  const cutOff = cutOffRequestOf(submission, scene, index);
+  const arrows = cutOff === undefined ? plainArrows : withCutOffRequest(plainArrows, events, cutOff);
   const steps = inOrder([...arrows, ...events, ...resetSteps(scene, arrows)]);
   if (events.length > 0 || arrows.some(isDisturbed)) return steps;
 

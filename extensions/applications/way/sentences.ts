@@ -13,7 +13,7 @@ import { describeFaults, listed, nameOf, type Scene } from "../../../reports/ind
 import { windowOf } from "../../../reports/viewer/src/facts.js";
 import { seconds } from "../../../reports/viewer/src/format.js";
 import { signatureOf } from "./shorten.js";
-import { abbreviated, isDisturbed, isRepeatedEffect, type Step } from "./way.js";
+import { abbreviated, isDisturbed, isRepeatedEffect, type Interference, type Step } from "./way.js";
 
 interface Account {
   readonly scene: Scene;
@@ -188,9 +188,12 @@ function describeLeadUp(step: Step, steps: readonly Step[]): string {
   return ` after ${quoted(last)}${isClosed ? ` and ${quoted(closing)}` : ""},`;
 }
 
+/** The request and the answer of a handshake mean nothing to a reader, so a story only says that the connection has failed. */
+const clauseOf = ({ kind }: Step, { clause }: Interference): string => (kind === login ? "which Minos broke" : clause);
+
 function describeDecisive(step: Step, steps: readonly Step[]): string {
   const opening = `At ${seconds(step.timeNs)},${describeLeadUp(step, steps)}`;
-  const deed = step.interference === undefined ? step.text : `${deedOf(step)}, ${step.interference.clause}`;
+  const deed = step.interference === undefined ? step.text : `${deedOf(step)}, ${clauseOf(step, step.interference)}`;
 
   const earlier = steps.slice(0, steps.indexOf(step)).filter(({ interference }) => interference !== undefined);
   const alikeCount = earlier.filter((other) => signatureOf(other) === signatureOf(step)).length;
@@ -203,6 +206,8 @@ function describeDecisive(step: Step, steps: readonly Step[]): string {
 }
 
 const maxInferredDeeds = 2;
+/** A second effect that comes at least this late gets its time in the story, because the delay points to a lease or a back-off. */
+const minToldDelayNs = 5e9;
 
 /** What has followed the decisive step, up to the second effect, and which step of the healthy id never came. */
 function describeSequel(decisive: Step, { steps: allSteps, healthyRest }: Account): string {
@@ -238,7 +243,10 @@ function describeSequel(decisive: Step, { steps: allSteps, healthyRest }: Accoun
       step.answer !== undefined &&
       (step.hasFailed === true || step.answer !== original.answer) &&
       step.effect === undefined;
-    return `${subject}${actionOf(step)}${original === step || step.kind === login ? "" : " again"}${isNews ? ` (${step.answer})` : ""}`;
+    const again = original === step || step.kind === login ? "" : " again";
+    const time =
+      step === second && step.timeNs - decisive.timeNs >= minToldDelayNs ? ` at ${seconds(step.timeNs)}` : "";
+    return `${subject}${actionOf(step)}${again}${time}${isNews ? ` (${step.answer})` : ""}`;
   });
   const silence = "Minos saw no further request that named the id";
   const end = endOfRetries(decisive, steps);

@@ -360,3 +360,39 @@ test("a step in which Minos often misses the id is not the site of an id that ha
 
   expect(sites).toEqual([`at ${select}`]);
 });
+
+describe("a job that has left its queue, but has never reached the worker, is lost at the request that fetches it", () => {
+  const lastOfConnection = sends("BRPOP jobs", { server: "queue", connection: 2 });
+  const nextPoll: Step = (atMs) => request(atMs, "BRPOP jobs", { server: "queue", connection: 3 });
+  const unansweredPoll: Step = (atMs) => request(atMs, "BRPOP jobs", { server: "queue", answer: undefined });
+  const enqueueWith = (more: Partial<TracedRequest>) =>
+    sends("LPUSH jobs", { caller: "api", server: "queue", ...more });
+  const refusedDuplicate = enqueueWith(withAnswer("0"));
+
+  test("if its connection has ended at the answer, unless the worker has named the id afterwards", () => {
+    expect(sitesOf([[insert, enqueue, lastOfConnection, nextPoll]])).toEqual(["at BRPOP jobs"]);
+    expect(sitesOf([[insert, enqueue, lastOfConnection, nextPoll, cancel]])).toEqual([`at ${select}`]);
+  });
+
+  test("if such a request has got no answer just then, unless the queue has died and may have lost the job", () => {
+    const deathOfQueue: Step = (atMs, id) => ({ ...death(atMs, id), node: "queue" }) as HistoryEvent;
+
+    expect(sitesOf([[insert, enqueue, unansweredPoll]])).toEqual(["at BRPOP jobs"]);
+    expect(sitesOf([[insert, enqueue, unansweredPoll, deathOfQueue]])).toEqual(["before BRPOP jobs"]);
+    expect(sitesOf([[insert, enqueue, nextPoll]])).toEqual(["before BRPOP jobs"]);
+  });
+
+  test("although the queue has refused a second submit of the id", () => {
+    expect(sitesOf([[insert, enqueue, lastOfConnection, nextPoll, refusedDuplicate]])).toEqual(["at BRPOP jobs"]);
+    expect(sitesOf([[insert, enqueue, unansweredPoll, refusedDuplicate]])).toEqual(["at BRPOP jobs"]);
+  });
+
+  test("although the web server has not learned that the queue had stored the job", () => {
+    const lostAnswer = enqueueWith({ broken: "answer-lost" });
+    const unanswered = enqueueWith({ answer: undefined });
+
+    expect(sitesOf([[insert, lostAnswer, unansweredPoll]])).toEqual(["at BRPOP jobs"]);
+    expect(sitesOf([[insert, unanswered, unansweredPoll, refusedDuplicate]])).toEqual(["at BRPOP jobs"]);
+    expect(sitesOf([[insert, unanswered, unansweredPoll]])).toEqual(["at LPUSH jobs"]);
+  });
+});

@@ -20,163 +20,26 @@ import { nodeEvents, type HistoryEvent, type TimeNs } from "../../../history/ind
 import type { LossSite } from "../effects/events.js";
 import { missingEffects, type Effects, type Submission, type TimedCall } from "../effects/submissions.js";
 import type { TracedRequest } from "../requests/events.js";
-import { isWrite } from "../requests/protocols/sql.js";
-import { emptyAnswer, momentOf, RequestIndex } from "./requests.js";
-import { serviceLifeline } from "./way.js";
-
-/** A request or a call that has named an id. */
-interface Visit {
-  readonly kind: string;
-  readonly caller: string;
-  readonly server: string;
-  readonly timeNs: TimeNs;
-  /** Whether the server has sent it to the caller unasked. */
-  readonly isPushed?: boolean;
-  /**
-   * Whether the caller has gone on with another connection after this request. Minos sees an answer as it leaves the server, so a connection that
-   * has ended at that moment may not have delivered it.
-   */
-  readonly endsConnection?: boolean;
-  /** Whether the server has found or changed something for a request, even if its answer was then lost. */
-  readonly isCarriedOut?: boolean;
-  /** What the caller has got. A message that needs no answer is `unanswered`, as is a request to a server that has died. */
-  readonly outcome: "done" | "empty" | "unanswered" | "failed";
-}
-
-/** A visit that nearly all healthy ids make on the way to their effects. */
-interface UsualStep extends Pick<Visit, "kind" | "server" | "outcome"> {
-  readonly callers: ReadonlySet<string>;
-  /** Whether the connection normally stays open after this step. Only then is its end a sign of trouble. */
-  readonly keepsConnection: boolean;
-  /** Whether Minos recognises so few ids in this step that an id may well have made it unseen. */
-  readonly isOftenUnseen: boolean;
-}
+import { RequestIndex } from "./requests.js";
+import {
+  broadcastKindsOf,
+  isCall,
+  isRead,
+  isStep,
+  isUsual,
+  placeOfKind,
+  usualStepsOf,
+  visitsOf,
+  type UsualStep,
+  type Visit,
+} from "./usual-way.js";
 
 /** The usual way is learned from at least `min` and at most `max` healthy ids. */
 const healthyIds = { min: 5, max: 60 };
-/** A step is usual if this share of those ids has made it. */
-const minShareOfUsualStep = 0.7;
-/** A kind of request in which Minos recognises fewer ids than this may mostly serve other purposes, such as other jobs of the same queue. */
-const minRecognisedShare = 0.4;
 /** A caller that exits within this time of its last step with an id was still working on that id, whatever else it has done. */
 const usualWorkNs = 2e9;
 /** Calls and requests are timed by different processes, so their order is uncertain within this time. */
 const maxSkewNs = 1e8;
-
-const readOfStore = /^(?:select .*\bfrom [\w."`]+(?: |$)|[hm]?get|exists|find\b)/i;
-
-const isRead = (kind: string): boolean => readOfStore.test(kind) && !isWrite(kind);
-const isStep = (visit: Visit, { kind, outcome }: UsualStep): boolean =>
-  visit.kind === kind && visit.outcome === outcome;
-
-const isUsual = (visit: Visit, usual: readonly UsualStep[]): boolean => usual.some((step) => isStep(visit, step));
-/** The place of a visit's kind among the usual steps, whatever its outcome. It is -1 if no usual step is of that kind. */
-const placeOfKind = (visit: Visit, usual: readonly UsualStep[]): number =>
-  usual.findIndex(({ kind }) => kind === visit.kind);
-const isCall = ({ server }: Pick<Visit, "server">): boolean => server === serviceLifeline;
-
-/** The errors with which PostgreSQL and MySQL refuse a second row with the same key. Such an insert has changed nothing, as a lock in vain has. */
-const duplicateKey = /^error (?:23505|1062)\b/;
-
-function outcomeAtServer({ answer }: TracedRequest): Visit["outcome"] {
-  if (answer === undefined) return "unanswered";
-  if (emptyAnswer.test(answer.summary) || duplicateKey.test(answer.summary)) return "empty";
-  return answer.summary.startsWith("error") ? "failed" : "done";
-}
-
-function outcomeOf(request: TracedRequest): Visit["outcome"] {
-  const { broken } = request;
-  const hasGotAnswer = broken === undefined || broken === "closed-after-answer" || broken === "caller-killed";
-  return hasGotAnswer ? outcomeAtServer(request) : "failed";
-}
-
-function visitOfCall({ method, route, caller, timeNs, result }: TimedCall): Visit {
-  const outcome = result === "carried-out" || result === "repeat" ? "done" : "failed";
-  return { kind: route ?? method, caller, server: serviceLifeline, timeNs, outcome };
-}
-
-/** The visits of an id, in their order. */
-function visitsOf({ id, submits }: Submission, calls: readonly TimedCall[], index: RequestIndex): readonly Visit[] {
-  const certain = index.certainRequestsOf(Number(id));
-  const ofRequests = [...certain].map((request): Visit => {
-    const { kind, caller, server, pushed: isPushed = false } = request;
-    const timeNs = momentOf(request, submits[0].callNs);
-    const endsConnection = index.endsConnection(request);
-    const isCarriedOut = outcomeAtServer(request) === "done";
-    return { kind, caller, server, timeNs, isPushed, endsConnection, isCarriedOut, outcome: outcomeOf(request) };
-  });
-
-  return [...ofRequests, ...calls.map(visitOfCall)].toSorted((first, second) => first.timeNs - second.timeNs);
-}
-
-/**
- * The kinds of messages that a server pushes to several nodes for most of these ways, as PostgreSQL does with `NOTIFY`. Such a
- * message only wakes its receivers, and does not say which of them has worked on the id.
- */
-function broadcastKindsOf(ways: readonly (readonly Visit[])[]): ReadonlySet<string> {
-  const ofEachWay = ways.flatMap((way) => {
-    const pushedByKind = groupBy(
-      way.filter(({ isPushed }) => isPushed),
-      ({ kind }) => kind,
-    );
-    const hasSeveralReceivers = (alike: readonly Visit[]): boolean =>
-      new Set(alike.map(({ caller }) => caller)).size > 1;
-    return [...pushedByKind].flatMap(([kind, alike]) => (hasSeveralReceivers(alike) ? kind : []));
-  });
-
-  const frequent = [...groupBy(ofEachWay, (kind) => kind)].filter(([, alike]) => alike.length > ways.length / 2);
-  return new Set(frequent.map(([kind]) => kind));
-}
-
-/** What follows the last call cannot lose an id. If the client lists the effects, there is no call, and any step may be the effect. */
-function untilLastCall(visits: readonly Visit[]): readonly Visit[] {
-  const lastIndex = visits.findLastIndex(isCall);
-  return lastIndex === -1 ? visits : visits.slice(0, lastIndex + 1);
-}
-
-const keyOf = ({ kind, outcome }: Pick<Visit, "kind" | "outcome">): string => `${outcome} ${kind}`;
-
-/**
- * For each step, the share of its requests in which Minos has recognised an id, unless it is below `minRecognisedShare`. A request with only a key
- * goes unrecognised until Minos has learned what that key stands for (../requests/keys.ts), which can take long behind a backlog.
- */
-function recognisedSharesOf(requests: readonly TracedRequest[]): ReadonlyMap<string, number> {
-  const byStep = groupBy(requests, (request) => keyOf({ kind: request.kind, outcome: outcomeOf(request) }));
-  const shares = new Map<string, number>();
-
-  for (const [key, alike] of byStep) {
-    const share = alike.filter(({ ids }) => ids.length > 0).length / alike.length;
-    if (share >= minRecognisedShare) shares.set(key, share);
-  }
-  return shares;
-}
-
-/**
- * The steps that nearly all of these ways have, in their usual order. If Minos has recognised the ids in only half of a step's
- * `requests`, it expects to see that step in only half as many ways.
- */
-function usualStepsOf(ways: readonly (readonly Visit[])[], requests: readonly TracedRequest[]): readonly UsualStep[] {
-  const recognisedShares = recognisedSharesOf(requests);
-  const firstVisits = ways.flatMap((way) =>
-    [...groupBy(untilLastCall(way), keyOf).values()].flatMap(([visit], position) =>
-      visit === undefined ? [] : { ...visit, position },
-    ),
-  );
-
-  const steps = [...groupBy(firstVisits, keyOf)].flatMap(([key, alike]) => {
-    const [first] = alike;
-    const expectedCount = ways.length * (recognisedShares.get(key) ?? 1);
-    if (first === undefined || alike.length < minShareOfUsualStep * expectedCount) return [];
-
-    const meanPosition = alike.reduce((sum, { position }) => sum + position, 0) / alike.length;
-    const withOpenConnection = alike.filter(({ endsConnection }) => endsConnection !== true);
-    const keepsConnection = withOpenConnection.length >= minShareOfUsualStep * alike.length;
-    const isOftenUnseen = alike.length < minShareOfUsualStep * ways.length;
-    const callers = new Set(alike.map(({ caller }) => caller));
-    return { ...first, callers, keepsConnection, isOftenUnseen, meanPosition };
-  });
-  return steps.toSorted((first, second) => first.meanPosition - second.meanPosition);
-}
 
 /**
  * The first usual step that an id lacks. Minos may not have recognised the id in some requests, such as those to its queue. But
@@ -218,6 +81,36 @@ interface Traffic {
   readonly usual: readonly UsualStep[];
   readonly exits: ReturnType<typeof nodeEvents>;
   readonly calls: readonly TimedCall[];
+  /** The requests that have named no id and got no answer, although Minos has let them pass. */
+  readonly unanswered: readonly TracedRequest[];
+}
+
+/**
+ * Marks the last step of a service as done if the server has carried it out, because another service takes the id from there,
+ * whether or not the answer has arrived. If Minos has seen no answer, the server's later refusal of a duplicate shows the same.
+ */
+function withHandovers(visits: readonly Visit[], usual: readonly UsualStep[]): readonly Visit[] {
+  return visits.map((visit, index) => {
+    const place = placeOfKind(visit, usual);
+    const handsOver = usual[place]?.outcome === "done" && usual[place + 1]?.callers.has(visit.caller) === false;
+    if (!handsOver || isRead(visit.kind) || isCall(visit)) return visit;
+
+    const isDuplicate = ({ kind, outcome }: Visit): boolean => kind === visit.kind && outcome === "empty";
+    const isStored =
+      visit.isCarriedOut === true || (visit.outcome === "unanswered" && visits.slice(index).some(isDuplicate));
+    return isStored ? { ...visit, outcome: "done" } : visit;
+  });
+}
+
+/**
+ * Whether a request of the `lacking` step may have taken an id from its queue without Minos seeing that. Such a request names its
+ * id only in its answer. If the server has died too, it may just as well have lost the id itself.
+ */
+function mayBeTakenUnseen(lacking: UsualStep, { timeNs }: Visit, { unanswered, exits }: Traffic): boolean {
+  const isNear = ({ time }: { readonly time: TimeNs }): boolean => Math.abs(time - timeNs) <= usualWorkNs;
+  if (isRead(lacking.kind) || exits.some(({ node, time }) => node === lacking.server && time >= timeNs)) return false;
+
+  return unanswered.some((request) => request.kind === lacking.kind && isNear(request));
 }
 
 /** Whether the caller of `lastTry` has died in the middle of its usual work on an id. `visits` are all that it has made with that id. */
@@ -289,6 +182,10 @@ function unreleasedStepOf(
   const refusal = finalRefusalOf(visits, usual);
   if (refusal === undefined) return undefined;
 
+  // A web server that turns a second submit of the id away has nothing to do with the worker of the last try.
+  const refusedStep = usual[placeOfKind(refusal, usual)];
+  if (refusedStep?.callers.has(lastTry.caller) !== true) return undefined;
+
   const writes = visits.filter(
     ({ caller, kind, timeNs, isCarriedOut = false }) =>
       caller === lastTry.caller && timeNs < refusal.timeNs && isCarriedOut && !isRead(kind),
@@ -300,7 +197,7 @@ function unreleasedStepOf(
   const claimIndex = writes.findLastIndex(({ kind }) => kind === refusal.kind);
   const hasRepeatedClaim = writes[claimIndex - 1]?.kind === refusal.kind;
 
-  return hasOtherWrite || hasRepeatedClaim ? undefined : usual.find(({ kind }) => kind === refusal.kind);
+  return hasOtherWrite || hasRepeatedClaim ? undefined : refusedStep;
 }
 
 type Site = Omit<LossSite, "ids">;
@@ -308,8 +205,9 @@ type Site = Omit<LossSite, "ids">;
 const siteAt = (step: UsualStep): Site => ({ site: `at ${step.kind}`, ...(!isCall(step) && { request: step.kind }) });
 
 /** The possible sites of an id, the likeliest first. None if it has made all the usual steps. */
-function possibleSitesOf(visits: readonly Visit[], traffic: Traffic): readonly Site[] {
+function possibleSitesOf(seenVisits: readonly Visit[], traffic: Traffic): readonly Site[] {
   const { usual } = traffic;
+  const visits = withHandovers(seenVisits, usual);
   const lacking = firstLackingStep(visits, usual);
   const lastTry = visitOfLastTry(visits, usual);
   if (lacking === undefined) return [];
@@ -329,20 +227,31 @@ function possibleSitesOf(visits: readonly Visit[], traffic: Traffic): readonly S
     return [ofDeath, ...ofFailedCall];
   }
 
-  const unreleased = unreleasedStepOf(lastTry, visits, usual);
+  // A node that has made all its own steps holds no lock or claim that could keep the id from the next one.
+  const unreleased = lacking.callers.has(lastTry.caller) ? unreleasedStepOf(lastTry, visits, usual) : undefined;
   if (unreleased !== undefined) return [siteAt(unreleased), ...ofFailedCall];
   if (ofFailedCall.length > 0) return ofFailedCall;
 
-  // A node that has the id may fail at a request without sending it, because the server is down.
-  const hasHadId = visits.some(({ caller }) => lacking.callers.has(caller));
-  if (!hasHadId) return [{ site: `before ${lacking.kind}` }];
-  if (!isCall(lacking)) return [siteAt(lacking)];
+  return [siteAroundLackingStep(lacking, lastTry, visits, traffic)];
+}
 
-  // Minos sees each try of a call. If there was none, the node may have lost the connection before it had read its last answer.
+/** The site of an id whose way simply ends: the step that it lacks, the time before that step, or the step that came last. */
+function siteAroundLackingStep(lacking: UsualStep, lastTry: Visit, visits: readonly Visit[], traffic: Traffic): Site {
+  const { usual } = traffic;
+  const before = { site: `before ${lacking.kind}` };
+  const ofCallers = visits.filter(({ caller }) => lacking.callers.has(caller));
+  if (ofCallers.length === 0) return mayBeTakenUnseen(lacking, lastTry, traffic) ? siteAt(lacking) : before;
+
+  // A node may have lost its connection before it had read its last answer.
   const previous = usual[usual.indexOf(lacking) - 1];
   const isCutOff =
     previous?.keepsConnection === true && visits.findLast((visit) => isStep(visit, previous))?.endsConnection === true;
-  return [isCutOff ? siteAt(previous) : { site: `before ${lacking.kind}` }];
+  // Minos sees each try of a call, so a missing one was never made.
+  if (isCall(lacking)) return isCutOff ? siteAt(previous) : before;
+
+  // A node may fail at a request without sending it, because the server is down. But that needs a sign that it has got the id.
+  const hasOnlyFetched = isCutOff && ofCallers.every((visit) => isStep(visit, previous));
+  return siteAt(hasOnlyFetched ? previous : lacking);
 }
 
 interface LocatedId {
@@ -434,7 +343,10 @@ export function sitesOfLosses(
   const usual = usualStepsOf(sample.map(wayOf), requests);
   if (usual.every(isCall)) return [];
 
-  const traffic = { usual, exits: nodeEvents(events, "exited"), calls: effects.calls };
+  const unanswered = requests.filter(
+    ({ ids, answer, broken }) => ids.length === 0 && answer === undefined && broken !== "request-lost",
+  );
+  const traffic = { usual, exits: nodeEvents(events, "exited"), calls: effects.calls, unanswered };
   const located = [...lost].map((submission): LocatedId => {
     const way = wayOf(submission);
     const lastCaller = visitOfLastTry(way, usual)?.caller;

@@ -176,6 +176,28 @@ function listingSteps(effects: Effects, submission: Submission, proof: readonly 
 export const inOrder = (steps: readonly Step[]): readonly Step[] =>
   steps.toSorted((first, second) => first.timeNs - second.timeNs);
 
+/** No fault has hit such a request itself. But Minos sees an answer as it leaves the server, and cannot tell whether it has arrived. */
+const endOfConnection: Interference = {
+  caption: "The connection ended at this answer",
+  clause: "whose answer it may never have read, because the connection ended just then",
+};
+
+/**
+ * Marks the last request of a lost id if that is the site of the loss, and its connection has ended there. Otherwise the story would
+ * turn on whatever has hit the reconnect. `events` are the other steps, which may show that the caller has died instead.
+ */
+export function withCutOffRequest(
+  arrows: readonly Step[],
+  events: readonly Step[],
+  request: TracedRequest,
+): readonly Step[] {
+  const hasDied = events.some(({ from, timeNs }) => from === request.caller && timeNs >= request.time);
+  const step = arrows.findLast(({ kind, isInferred }) => kind === redacted(request.kind) && isInferred === false);
+  if (hasDied || step === undefined || step.interference !== undefined) return arrows;
+
+  return arrows.map((arrow) => (arrow === step ? { ...step, interference: endOfConnection } : arrow));
+}
+
 /** The submits, requests, calls and listings of an id. `proof` has the operations of its violation. */
 export function arrowsOf(submission: Submission, effects: Effects, index: RequestIndex, proof: readonly number[] = []) {
   const { id, submits } = submission;

@@ -5,6 +5,7 @@ import { call, failedId, healthyId, laterId, listing, request } from "../testing
 import { sampleApplication, take, work } from "../testing/sample-application.js";
 import { rowsOf, type Way } from "./way.js";
 import { waysOf } from "./figure.js";
+import { lossesLocated } from "../effects/events.js";
 import { requestBroken } from "../requests/events.js";
 
 const textsOf = (way: Way | null): readonly string[] => (way === null ? [] : rowsOf(way).map(({ text }) => text));
@@ -32,6 +33,19 @@ test("a commit that names no id is told with the statement that it commits, and 
   expect(apart.join()).toContain("--recovery-bound");
 });
 
+test("a job whose connection has ended at its answer is told as the site, and not the broken reconnect after it", () => {
+  const site = { site: "at BRPOP jobs", request: "BRPOP jobs", ids: [String(failedId)] };
+  const steps = [
+    request(2100, "BRPOP jobs", { ids: [failedId], connection: 5 }),
+    request(2150, "login", { connection: 6, broken: "request-lost", answer: undefined }),
+    { time: 41e9, ...lossesLocated.of({ sites: [site] }) },
+  ];
+
+  expect(told(sampleApplication(steps)).sentences[2]).toBe(
+    "At 2.100 s, worker sent `BRPOP jobs`, whose answer it may never have read, because the connection ended just then.",
+  );
+});
+
 test("the ways part at the broken request, and end before the worker looks for its next job", () => {
   const { rows, other } = told(sampleApplication([...lostCommit, ...take(2110, [])]));
 
@@ -51,6 +65,14 @@ test("a broken acknowledgement on another connection is told, and drawn as infer
     "Then worker sent `UPDATE jobs SET taken` again and called `POST /charges` again.",
   ]);
   expect(failed.steps.find(({ interference }) => interference !== undefined)?.isInferred).toBe(true);
+});
+
+test("a second effect that comes seconds after the fault is told with its time", () => {
+  const firstTry = work(2100, failedId, { broken: "request-lost", answer: undefined });
+
+  const { sentences } = told(sampleApplication([...firstTry, ...work(8000, failedId)]));
+
+  expect(sentences.at(-1)).toContain("called `POST /charges` again at 8.005 s");
 });
 
 test("a broken request in the transaction of another id stays out", () => {
@@ -170,7 +192,7 @@ test("the handshake with a server is told as a new connection, and no service re
   const ofApi = request(2005, "login", { caller: "api", connection: 7, broken: "answer-lost" });
   const { sentences } = told(sampleApplication([ofApi, request(2006, "login", { connection: 8 })]));
 
-  expect(sentences.join(" ")).toContain("api opened a new connection to db, whose answer Minos dropped.");
+  expect(sentences.join(" ")).toContain("api opened a new connection to db, which Minos broke.");
   expect(sentences.join(" ")).not.toMatch(/login|again/);
 });
 
