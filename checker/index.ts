@@ -47,6 +47,7 @@ export { formatErrors, type ErrorCount } from "./common/errors.js";
 export { answersOfDownNodes, downTimes, showsWhomClientsReach } from "./strength/down-nodes.js";
 export { anyAnswer, type Effect } from "./common/effect.js";
 export type { JudgedSignature } from "./strength/effects.js";
+export { lossesOf, periodsWithoutQuorum, type Loss } from "./strength/quorum.js";
 export * from "./strength/requirements.js";
 export * from "./common/judge-input.js";
 export * from "./strength/measure.js";

@@ -21,6 +21,9 @@
 // damaged ones together. So a failure that looks like a confirmed find, and has had its cause anywhere among its suspects, is a
 // doubtful run of that find too. The hunt still repeats it, and it becomes a find of its own as soon as it has come again without
 // that cause.
+//
+// Unlike faults may also do the same to a node: they leave it without a majority (run/judge/minority-answers.ts). If it has answered all
+// the same in a confirmed find and in a failure that looks alike, that failure is a doubtful run too.
 import { groupBy, type Conditions } from "../../checker/index.js";
 import {
   commonConditions,
@@ -95,11 +98,15 @@ function isFurtherSymptom(violation: SeenViolation, repeats: Repeats): boolean {
   return sideEffects.includes(fingerprint) || symptoms.some((symptom) => symptom.fingerprint === fingerprint);
 }
 
+const hasMinorityAnswer = (run: FailedRun): boolean =>
+  reportsIn(run).some(({ window }) => window?.hasMinorityAnswer === true);
+
 /**
  * Compares the proven causes of two confirmed runs. The innocent faults of the runs themselves must not count here. With
- * `mayShowLate`, a loss may have needed the wider cause in an earlier trial than the one in which it has shown.
+ * `allowsDoubt`, a loss may have needed the wider cause in an earlier trial than the one in which it has shown, and any two ways
+ * to take a majority away are alike.
  */
-function hasWiderCause(wide: FailedRun, narrow: FailedRun, { mayShowLate = false } = {}): boolean {
+function hasWiderCause(wide: FailedRun, narrow: FailedRun, { allowsDoubt = false } = {}): boolean {
   const { signature, cause } = wide.repeats ?? {};
   if (signature === undefined) return false;
 
@@ -107,13 +114,15 @@ function hasWiderCause(wide: FailedRun, narrow: FailedRun, { mayShowLate = false
   const hasShape = reports.some((report) => hasShapeOf(signature, report));
   const looksAlike = hasShape && !areDifferentCrashes(reports, reportsIn(wide));
   if (looksAlike && signature.conditions === undefined) return true;
+  if (looksAlike && allowsDoubt && [wide, narrow].every(hasMinorityAnswer)) return true;
+
   const sharesCrashPoint = isAtCrashPoint(cause) && narrow.repeats?.signature?.site === undefined;
   if (cause === undefined || !(looksAlike || sharesCrashPoint)) return false;
 
   const { within = [], before = [] } = narrow.repeats?.cause ?? {};
   const needed = [...within, ...before];
   const conditions = {
-    within: mayShowLate && looksAlike && signature.isLoss === true ? needed : within,
+    within: allowsDoubt && looksAlike && signature.isLoss === true ? needed : within,
     before: needed,
   };
   return lackingConditions(cause, conditions, looksAlike ? isSameConditionOrFile : undefined).length === 0;
@@ -135,14 +144,14 @@ export function groupFailures<Run extends FailedRun>(failed: readonly Run[]): re
 
   /** For each confirmed run, the one with the widest cause that explains it, which may be that run itself. */
   const subjects = new Map<Run, Run>();
-  const shownLate = new Set<Run>();
+  const joinedWithDoubt = new Set<Run>();
   for (const run of confirmed) {
     const earlier = [...subjects.keys()];
     const certain = earlier.find((other) => hasWiderCause(other, run));
-    const wider = certain ?? earlier.find((other) => hasWiderCause(other, run, { mayShowLate: true }));
+    const wider = certain ?? earlier.find((other) => hasWiderCause(other, run, { allowsDoubt: true }));
 
     subjects.set(run, (wider && subjects.get(wider)) ?? run);
-    if (wider !== certain) shownLate.add(run);
+    if (wider !== certain) joinedWithDoubt.add(run);
   }
 
   const explainingOf = (run: Run): Run | undefined =>
@@ -176,7 +185,7 @@ export function groupFailures<Run extends FailedRun>(failed: readonly Run[]): re
     if (subject !== undefined) doubtfulSubjects.set(run, subject);
   }
 
-  const isDoubtful = (run: Run): boolean => doubtfulSubjects.has(run) || shownLate.has(explainingOf(run) ?? run);
+  const isDoubtful = (run: Run): boolean => doubtfulSubjects.has(run) || joinedWithDoubt.has(explainingOf(run) ?? run);
   const groups = groupBy(failed, (run) => subjectOf(run) ?? doubtfulSubjects.get(run) ?? symptomOf(run));
   return [...groups].flatMap(([key, runs]) => {
     const subject = typeof key === "string" ? (furthestOf(runs) ?? runs[0]) : key;
@@ -219,6 +228,9 @@ function isAmongSuspects(confirmed: FailedRun, run: FailedRun): boolean {
 
   const reports = reportsIn(run);
   if (areDifferentCrashes(reports, reportsIn(confirmed))) return false;
+
+  const looksAlike = reports.some((report) => hasShapeOf(signature, report));
+  if (looksAlike && [confirmed, run].every(hasMinorityAnswer)) return true;
 
   return reports.some((report) => {
     const mayBeSymptom = hasShapeOf(signature, report) || (isDamage(report) && isAtCrashPoint(cause));

@@ -115,6 +115,8 @@ export interface CauseWindow {
   readonly conditions?: Conditions;
   /** What the faults of all `trials` have done. Present beside `conditions` if several trials fit the window. */
   readonly conditionsOfTrials?: readonly string[];
+  /** Set if a node has answered one of the violation's operations while the faults had cut it off from the majority of its replicas. */
+  readonly hasMinorityAnswer?: true;
 }
 
 export interface ModelledObject {

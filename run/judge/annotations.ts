@@ -3,6 +3,7 @@
 import { withWarnings, hasSessions, type FaultSpan, type Verdict } from "../../checker/index.js";
 import type { GroupLayout } from "../../cluster/index.js";
 import type { History } from "../../history/index.js";
+import { kindsWith, lossByKindOf } from "../../nemesis/index.js";
 import { servingIn } from "../prepare/prepare.js";
 import type { PreparedTest } from "../prepare/test.js";
 import { withClientCauses, withLibraryFlaws } from "./client-causes.js";
@@ -12,6 +13,7 @@ import { isBeyondClockTolerance } from "./exemptions.js";
 import { withFileCauses } from "./file-changes.js";
 import { withHeldThreads } from "./held-threads.js";
 import { withKnownBugs } from "./known-bugs.js";
+import { withMinorityAnswers, type MinorityInput } from "./minority-answers.js";
 import { withResumedSessions } from "./resumed-sessions.js";
 import { withSplitBrains, type SplitBrainInput } from "./split-brain.js";
 import { installedExtensions } from "../../common/index.js";
@@ -80,6 +82,8 @@ const annotations: readonly Annotation[] = [
   },
   // The group that holds the key, so that the report tells of the right leader.
   { apply: withGroups },
+  // A node that has answered without a majority.
+  { skipsCanary: true, apply: (verdict, run) => withMinorityAnswers(verdict, minorityInputOf(run)) },
   // What the faults had done by then. The annotations above may have narrowed the window.
   { apply: (verdict, { history, faults }) => withConditions(verdict, history, faults) },
   // An entry in a list of known bugs.
@@ -116,6 +120,14 @@ function splitBrainInputOf({ test, history, groups }: AnnotatedRun): SplitBrainI
   const nodes = answering.filter((server) => groups.some(({ members }) => members.includes(server)));
   const { electionTimeoutMs } = test.system.timing;
   return { history, workload: test.workload, nodes, onlyLeaderServes, electionTimeoutMs };
+}
+
+function minorityInputOf({ test: { system }, history, faults, groups }: AnnotatedRun): MinorityInput {
+  const replicasOf: MinorityInput["replicasOf"] = ({ group = groups[0]?.group }, node) => {
+    const members = groups.find((layout) => layout.group === group)?.members ?? [];
+    return members.filter((member) => system.services?.[member] === system.services?.[node]);
+  };
+  return { history, faults, lossByKind: lossByKindOf(kindsWith(system.faults)), replicasOf };
 }
 
 function withGroups(verdict: Verdict, { test, groups }: AnnotatedRun): Verdict {
