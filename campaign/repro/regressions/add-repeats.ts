@@ -1,7 +1,7 @@
 // Creates a regression of the kind `repeats` from a find on real nodes: the plan that fails most often, its measured
 // rate, and the clean trials that follow from that. `real-regression.ts` performs such a regression.
 //
-// A find that `minos shrink` has measured needs no further run. Any other is repeated until its rate is known. Those
+// A find that a hunt or `minos shrink` has measured needs no further run. Any other is repeated until its rate is known. Those
 // runs are kept in a journal, so the same command goes on after an interruption, or with more time.
 import { dirname } from "node:path";
 import { formatDuration, plural, UsageError } from "../../../common/index.js";
@@ -12,7 +12,7 @@ import { hasFailure, readRepro, type StoredRepro } from "../repro.js";
 import { planFileFor } from "../trials/candidate.js";
 import { readFind, type Find } from "../trials/find.js";
 import { journalIn, shrinkJournalOf } from "../trials/journal.js";
-import { cleanTrialsNeeded, minFailuresForRate, passesFor } from "../trials/measurement.js";
+import { cleanTrialsNeeded, isGoodEnoughToKeep, minFailuresForRate, passesFor } from "../trials/measurement.js";
 import {
   inProcesses,
   measurementIn,
@@ -70,7 +70,8 @@ export async function createRepeatsRegression(repro: StoredRepro, options: Repea
   });
   // If the system has changed since it was shrunk, it may have the fix already. Further runs would then spoil the rate.
   const mayBeFixed = knownBad === null && ofShrinking.some(({ build }) => build !== find.build);
-  if (!mayBeFixed || measurementIn(search).failures < minFailuresForRate) {
+  const measured = measurementIn(search);
+  if (mayBeFixed ? measured.failures < minFailuresForRate : !isGoodEnoughToKeep(measured)) {
     await repeater.reproduce();
     await repeater.measure();
   }

@@ -38,7 +38,7 @@ function requirementsOf(regression: RepeatsRegression): readonly Row[] {
       ? { label: "fails in", text: `${describeRate(measured)}; ${meanwhile}` }
       : { label: "known bad", text: `${knownBad}: ${classes.join(", ")}, in ${describeRate(measured)}` },
     ...(regression.parked === true ? describeExcuse(regression) : []),
-    { label: "fixed after", text: `${plural(clean.trials, "trial")} without the failure, in about ${proofTime}` },
+    { label: "a fix needs", text: `${plural(clean.trials, "trial")} without the failure, in about ${proofTime}` },
   ];
 }
 

@@ -2,7 +2,14 @@
 import { expect, test } from "vitest";
 import { createRandom, type Random } from "../../../common/index.js";
 import { cases } from "../../../test/testing/cases.js";
-import { cleanTrialsNeeded, confidenceAfter, isExactEnough, measurementOf, passesFor } from "./measurement.js";
+import {
+  cleanTrialsNeeded,
+  confidenceAfter,
+  isExactEnough,
+  isGoodEnoughToKeep,
+  measurementOf,
+  passesFor,
+} from "./measurement.js";
 import type { Outcome } from "./outcome.js";
 
 function runOf(end: Outcome["end"], ...trials: readonly (readonly string[])[]): Outcome {
@@ -87,4 +94,13 @@ test.each<readonly [string, Model]>([
   const passed = regressions.filter(() => passesWithBug(model, random));
 
   expect(passed.length / regressions.length).toBeLessThan(0.05);
+});
+
+test.each([
+  ["seven failures in 17 trials are kept", { failures: 7, trials: 17, clusters: 7 }, true],
+  ["four failures in four trials are kept", { failures: 4, trials: 4, clusters: 4 }, true],
+  ["three failures in 20 trials are measured further", { failures: 3, trials: 20, clusters: 4 }, false],
+  ["a find without a failure is measured", { failures: 0, trials: 0, clusters: 0 }, false],
+])("when a regression is added, %s", (_, measured, isKept) => {
+  expect(isGoodEnoughToKeep(measured)).toBe(isKept);
 });

@@ -43,6 +43,8 @@ const errorChance = (1 - fixedConfidence) / 2;
  * failures if each trial fails, and about ten otherwise. A more exact rate would save only a few clean trials.
  */
 const wantedShareOfRate = 0.45;
+/** With this share, the proof of a fix takes about a third longer than with the wanted one. That takes four or five failures. */
+const tolerableShareOfRate = 0.33;
 
 /**
  * An effect is required if at least this share of the measured trials had it. A bite is less likely to be chance, and
@@ -106,10 +108,18 @@ export function lowerBoundsOf({ failures, trials, clusters }: Omit<Measurement, 
   };
 }
 
-export function isExactEnough({ failures, trials }: Omit<Measurement, "effects">): boolean {
+/** The lower bound of the rate, as a share of the measured rate. It is 0 without a failure. */
+function exactnessOf({ failures, trials }: Omit<Measurement, "effects">): number {
   const lowerBound = rateLowerBound({ reproduced: failures, runs: trials }, errorChance);
-  return failures > 0 && lowerBound >= (wantedShareOfRate * failures) / trials;
+  return failures === 0 ? 0 : lowerBound / (failures / trials);
 }
+
+export const isExactEnough = (measurement: Omit<Measurement, "effects">): boolean =>
+  exactnessOf(measurement) >= wantedShareOfRate;
+
+/** Whether a measurement that its budget has cut short can stay as it is, because finishing it would save few clean trials. */
+export const isGoodEnoughToKeep = (measurement: Omit<Measurement, "effects">): boolean =>
+  exactnessOf(measurement) >= tolerableShareOfRate;
 
 /** How many clean trials and clusters show that the failure is gone. Both are Infinity if it never came. */
 export function cleanTrialsNeeded(measurement: Omit<Measurement, "effects">): TrialCounts {
