@@ -224,6 +224,8 @@ export function rolesFileText(
 
   const leftAlone = leftAloneBy(roles).filter((name) => !mocks.includes(name));
   const listOf = (names: readonly string[]): string => names.map(entry).join("");
+  // A service that gets requests and faults has its reason only in the first list.
+  const nodeEntries = nodes.map((name) => (servers.includes(name) ? `    - ${JSON.stringify(name)}\n` : entry(name)));
   // In YAML, a key without entries would be null, and not an empty list.
   const emptyList = leftAlone.length === 0 ? " []" : "";
   const bound = recoveryBound === undefined ? "# recovery_bound: 30s" : `recovery_bound: ${recoveryBound}`;
@@ -232,11 +234,11 @@ export function rolesFileText(
 
   return `# \`minos init\` guessed these roles; correct what is wrong. Minos reads this file after your compose file.
 x-minos:
-  # claims_durability: true # If a power cut must lose no acknowledged write. Without it, deep and hunts cut no power.
-  # election_timeout: 10s # How long the system needs to replace a leader, if that is more than 2s. Faults last longer.
+  # claims_durability: true # Lets Minos cut the power, after which no acknowledged write may be lost.
+  # election_timeout: 10s # How long the system needs to replace a leader, if that is more than 2s.
   # may_exit: [worker] # Services that end by design when something fails. Minos then starts them again.
   ${bound} # How long work may take after a fault. Without it, a missing effect is only overdue, and not lost.
   serve: # These get the client's requests.\n${listOf(servers)}
-  nodes: # These get faults.\n${listOf(nodes)}${outside}
+  nodes: # These get faults.\n${nodeEntries.join("")}${outside}
   exclude:${emptyList} # These are left alone, and may end.\n${listOf(leftAlone)}`;
 }

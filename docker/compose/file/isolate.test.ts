@@ -24,11 +24,11 @@ function copied(binds: Readonly<Record<string, string>>, folder = userFolder()) 
     return { volumes: [{ type: "bind", source: join(folder, path), target: "/in", read_only: mode === "ro" }] };
   });
   const { model, copies } = withPrivateCopies({ name: "shop", services }, folder);
-  const rolesFileText = ({ type, source = "", volume, read_only: isReadOnly }: Mount): string =>
+  const describeMount = ({ type, source = "", volume, read_only: isReadOnly }: Mount): string =>
     `${type === "bind" ? "original" : join(source, volume?.subpath ?? "")}${isReadOnly === true ? ":ro" : ""}`;
   return {
     of: Object.values(copies).map((path) => relative(folder, path)),
-    ...mapValues(model.services, ({ volumes = [] }) => volumes.map(rolesFileText).join()),
+    ...mapValues(model.services, ({ volumes = [] }) => volumes.map(describeMount).join()),
   };
 }
 

@@ -1,7 +1,6 @@
 // A client of an application with effects, for Minos (docs/applications.md). Fill in the two TODOs.
 //
-// Minos plays your provider. compose.minos.yml leads the calls to it, by ${MINOS_SERVICE_URL} in a variable or by x-minos.outside.
-// If the effects are rows or messages instead, add a function `effects` below, which lists the ids of a key that have had one.
+// If the effects are rows or messages, and no calls to a provider, add a function `effects` below, which lists the ids of a key that have had one.
 import { fillIn, serve } from "./minos.mjs";
 
 // TODO: State what the application promises: "exactly-once", "at-least-once" or "at-most-once".
@@ -10,9 +9,12 @@ import { fillIn, serve } from "./minos.mjs";
 const options = { promise: "exactly-once", resubmit: false, ordered: false };
 
 async function submit(_server, _key, _id) {
-  // TODO: Hand the number `id` to the application at server.host, within server.timeoutMs, and without retries.
-  // server.host has no port, so add the one inside the container. The key is a name such as "k0", which can be the account.
-  // Return once it is accepted. Throw the `Refused` of minos.mjs only if it certainly was not.
+  // TODO: Hand the number `id` to the application without retries, and return once it is accepted. For example:
+  //   const signal = AbortSignal.timeout(server.timeoutMs);
+  //   const response = await fetch(`http://${server.host}:8000/payments/${id}`, { method: "POST", signal });
+  //   if (!response.ok) throw new Error(await response.text());
+  // The port is the one inside the container. The key is a name such as "k0", which can be the account.
+  // Any error is safe, and leaves the outcome open. Throw the `Refused` of minos.mjs only if the id was certainly not accepted.
   fillIn("submit()");
 }
 

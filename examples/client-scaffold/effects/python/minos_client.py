@@ -1,7 +1,6 @@
 """A client of an application with effects, for Minos (docs/applications.md). Fill in the two TODOs.
 
-Minos plays your provider. compose.minos.yml leads the calls to it, by ${MINOS_SERVICE_URL} in a variable or by x-minos.outside.
-If the effects are rows or messages instead, add a function "effects" below, which lists the ids of a key that have had one.
+If the effects are rows or messages, and no calls to a provider, add a function "effects" below, which lists the ids of a key that have had one.
 """
 import sys
 
@@ -14,9 +13,10 @@ OPTIONS = {"promise": "exactly-once", "resubmit": False, "ordered": False}
 
 
 def submit(server, key, id):
-    # TODO: Hand the number `id` to the application at server.host, within server.timeout_s, and without retries.
-    # server.host has no port, so add the one inside the container. `key` is a name such as "k0", which can be the account.
-    # Return once it is accepted. Raise minos.Refused only if it certainly was not, as after a refused connection.
+    # TODO: Hand the number `id` to the application without retries, and return once it is accepted. For example:
+    #   urllib.request.urlopen(f"http://{server.host}:8000/payments/{id}", data=b"", timeout=server.timeout_s).read()
+    # The port is the one inside the container. `key` is a name such as "k0", which can be the account.
+    # Any error is safe, and leaves the outcome open. Raise minos.Refused only if the id was certainly not accepted.
     sys.exit("fill in submit() in minos_client.py")
 
 

@@ -2,7 +2,8 @@
 import { fillIn, serve } from "./minos.mjs";
 
 async function connect(_server) {
-  // TODO: Return a connection to server.host. Set server.timeoutMs as the time-out, and turn off retries.
+  // TODO: Return a connection to server.host, at the port inside the container.
+  // Set server.timeoutMs as the time-out, and turn off retries.
   // If an operation takes several requests, turn off reconnects too. `minos check-system` tests both.
   fillIn("connect()");
 }
@@ -13,7 +14,8 @@ async function get(_db, _key) {
 }
 
 async function put(_db, _key, _text) {
-  // TODO: Store text under key. Throw the `Refused` of minos.mjs only if that certainly did not happen.
+  // TODO: Store text under key. Any error is safe, and leaves the outcome open.
+  // Throw the `Refused` of minos.mjs only if the write certainly did not happen.
   fillIn("put()");
 }
 

@@ -6,7 +6,8 @@ import minos
 
 
 def connect(server):
-    # TODO: Return a connection to server.host. Set server.timeout_s as the time-out, and turn off retries.
+    # TODO: Return a connection to server.host, at the port inside the container.
+    # Set server.timeout_s as the time-out, and turn off retries.
     # If an operation takes several requests, turn off reconnects too. `minos check-system` tests both.
     sys.exit("fill in connect() in minos_client.py")
 
@@ -17,7 +18,8 @@ def get(db, key):
 
 
 def put(db, key, text):
-    # TODO: Store text under key. Raise minos.Refused only if that certainly did not happen.
+    # TODO: Store text under key. Any error is safe, and leaves the outcome open.
+    # Raise minos.Refused only if the write certainly did not happen.
     sys.exit("fill in put() in minos_client.py")
 
 

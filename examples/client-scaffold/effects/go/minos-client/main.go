@@ -1,7 +1,6 @@
 // A client of an application with effects, for Minos (docs/applications.md). Fill in the two TODOs.
 //
-// Minos plays your provider. compose.minos.yml leads the calls to it, by ${MINOS_SERVICE_URL} in a variable or by x-minos.outside.
-// If the effects are rows or messages instead, add a function "effects" below, which lists the ids of a key that have had one.
+// If the effects are rows or messages, and no calls to a provider, add a function "effects" below, which lists the ids of a key that have had one.
 package main
 
 // TODO: State what the application promises: "exactly-once", "at-least-once" or "at-most-once".
@@ -14,7 +13,8 @@ var server Server
 func submit(key string, id int) error {
 	// TODO: Hand the id to the application at server.Host, within server.Timeout, and without retries.
 	// server.Host has no port, so add the one inside the container. The key is a name such as "k0", which can be the account.
-	// Return once it is accepted. Wrap errRefused only if it certainly was not, as after a refused connection.
+	// Return nil only once it is accepted, so check the status of an HTTP answer.
+	// Any error is safe, and leaves the outcome open. Wrap errRefused only if the id was certainly not accepted.
 	fillIn("submit")
 	return nil
 }

@@ -2,7 +2,7 @@
 package main
 
 func connect(server Server) error {
-	// TODO: Connect to server.Host, and keep the connection in a variable; close the one before.
+	// TODO: Connect to server.Host, at the port inside the container. Keep the connection in a variable; close the one before.
 	// Set server.Timeout as the time-out, and turn off retries.
 	// If an operation takes several requests, turn off reconnects too. `minos check-system` tests both.
 	fillIn("connect")
@@ -16,7 +16,8 @@ func get(key string) ([]byte, error) {
 }
 
 func put(key string, value []byte) error {
-	// TODO: Store value under key. Wrap errRefused only if that certainly did not happen.
+	// TODO: Store value under key. Any error is safe, and leaves the outcome open.
+	// Wrap errRefused only if the write certainly did not happen.
 	fillIn("put")
 	return nil
 }
