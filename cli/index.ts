@@ -22,7 +22,7 @@ export { faultLines, type FaultSupport } from "./fault-support.js";
 export { findingsOfProbes, machineFindings, type DoctorFlags, type Finding, type Show } from "./findings.js";
 export { Interrupted, interruptible } from "./interrupt.js";
 export { folded, labelled } from "./labelled.js";
-export { durationOption, firstHuntBudget, largestSeed, numberOption } from "./options.js";
+export { durationOption, firstHuntOption, largestSeed, numberOption } from "./options.js";
 export { performBatch, type SummaryAdditions } from "./perform-batch.js";
 export { announce, notesTo, performRun, runAndPrint } from "./perform-run.js";
 export { flagOf, joinRepeated, optionsFrom } from "./run-options.js";

@@ -91,5 +91,5 @@ export const contextOption = (): Option =>
     "The context of your kubeconfig in which manifests run. Minos never takes the current context by itself, and stores none in a plan. (default: the variable MINOS_CONTEXT)",
   );
 
-/** The budget that the guides and the commands suggest for a first hunt. Without one, a hunt takes ten minutes. */
-export const firstHuntBudget = "--budget 5m";
+/** The option that the guides and the commands suggest for a first hunt. Without it, a hunt takes ten minutes whatever it finds. */
+export const firstHuntOption = "--no-keep-going";

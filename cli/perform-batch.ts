@@ -288,7 +288,10 @@ function newReportLines({ header, tally }: BatchRecord, run: number, result: Run
 }
 
 /** Says so if a turn of repeats has confirmed the find in this folder, because the user need not wait any longer. */
-function confirmationLines({ tally }: BatchRecord, directory: string): readonly SummaryLine[] {
+function confirmationLines({ header: { work }, tally }: BatchRecord, directory: string): readonly SummaryLine[] {
+  // A hunt that ends with this find prints its summary next.
+  if (work.kind === "hunt" && !work.keep_going) return [];
+
   const find = summarise(tally, null).finds?.find((found) => found.directory === directory);
   if (find?.confirmed !== true) return [];
   return prose("confirmed", `${headingOfFind(find)}. The hunt goes on, and Ctrl-C ends it with its summary.`);

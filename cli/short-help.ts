@@ -8,7 +8,7 @@ import { helpOfExtension } from "./extension.js";
 const commonOptionsByCommand: Readonly<Record<string, readonly string[]>> = {
   "minos run": ["system", "compose", "client", "workload", "nemesis", "nodes", "time-limit", "seed"],
   "minos check": ["model", "consistency", "initial", "explain"],
-  "minos hunt": ["system", "compose", "kubernetes", "client", "program", "workload", "budget", "resume"],
+  "minos hunt": ["system", "compose", "kubernetes", "client", "program", "budget", "no-keep-going", "resume"],
   "minos init": ["compose", "kubernetes", "test", "language", "client"],
   "minos check-system": ["compose", "kubernetes", "client", "workload", "nodes"],
   "minos report": ["issue", "html", "svg", "png"],

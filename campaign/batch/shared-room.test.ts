@@ -48,3 +48,23 @@ test("a batch that wants no further run keeps no place from the other", () => {
 
   expect(search.allows(1)).toBe(true);
 });
+
+test("a batch that needs the whole machine gets each free place, whatever it has had, and the other waits even while it rests", () => {
+  const clock = { nowMs: 0 };
+  const room = new SharedRoom(fixedParallel(2), () => clock.nowMs);
+  let needsAll = true;
+  const search = room.join(() => 0.75);
+  const repeats = room.join(
+    () => 0.25,
+    () => needsAll,
+  );
+  search.note?.(waitingWith(0));
+  repeats.note?.(waitingWith(1));
+  clock.nowMs = 10_000;
+
+  repeats.note?.({ underWay: 0, booting: 0, wantsMore: false });
+  expect([search.allows(0), repeats.allows(0)]).toEqual([false, true]);
+
+  needsAll = false;
+  expect([search.allows(0), repeats.allows(0)]).toEqual([true, false]);
+});

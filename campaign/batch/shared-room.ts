@@ -12,6 +12,7 @@ import type { BatchLoad, Parallel } from "./parallel.js";
 
 interface Member {
   readonly share: () => number;
+  readonly needsAll: () => boolean;
   load: BatchLoad;
   /** How long all members together would have run if the runs of this one had always been exactly its share. */
   weightedMs: number;
@@ -30,10 +31,11 @@ export class SharedRoom {
 
   /**
    * The limit for one more member, which may make one batch after another. `share` gives the part of the time that the member
-   * now gets while all want more, which is above 0. A member may exceed it as long as no other is waiting.
+   * now gets while all want more, which is above 0. A member may exceed it as long as no other is waiting. While `needsAll` is
+   * true, the other members start no run, even if this one has nothing to start at that moment.
    */
-  join(share: () => number): Parallel {
-    const member: Member = { share, load: { underWay: 0, booting: 0, wantsMore: false }, weightedMs: 0 };
+  join(share: () => number, needsAll = (): boolean => false): Parallel {
+    const member: Member = { share, needsAll, load: { underWay: 0, booting: 0, wantsMore: false }, weightedMs: 0 };
     this.#members.push(member);
 
     const { room } = this;
@@ -51,8 +53,9 @@ export class SharedRoom {
   }
 
   #allows(member: Member): boolean {
-    const goesFirst = (other: Member): boolean => other.load.wantsMore && other.weightedMs < member.weightedMs;
-    if (this.#members.some(goesFirst)) return false;
+    const goesFirst = (other: Member): boolean =>
+      other.needsAll() || (other.load.wantsMore && other.weightedMs < member.weightedMs);
+    if (!member.needsAll() && this.#members.some(goesFirst)) return false;
 
     const totalOf = (count: "underWay" | "booting"): number =>
       this.#members.reduce((sum, { load }) => sum + load[count], 0);

@@ -7,7 +7,8 @@
 //             |---------- run 2 ----------✗|   |------- run 5 -------|------ run 7 ------|
 //   repeats                          |-- find 1, confirmed --|---- find 2 ----|- find 2 -|
 //
-// The search and the repeats share the machine (../batch/shared-room.ts), and `shareOfRepeats` says how.
+// The search and the repeats share the machine (../batch/shared-room.ts), and `shareOfRepeats` says how. Near the end of a hunt
+// without a confirmed find, the repeats get all of it, because one find with its cause is worth more than further symptoms.
 // syzkaller likewise reproduces each crash beside its search.
 import { existsSync } from "node:fs";
 import { relative } from "node:path";
@@ -24,8 +25,8 @@ import { withFailedRepeats, type FailedRunOrRepeat } from "../record/failed-repe
 import { furthestOf, groupFailures } from "../record/group-failures.js";
 import { decisiveFailureOf } from "../record/origin.js";
 import type { BatchRecord } from "../record/record.js";
-import type { Experiments } from "../record/repeats.js";
-import type { Session, SessionObserver, WorkBesideRuns } from "../record/session.js";
+import { hasConfirmedFailure, type Experiments } from "../record/repeats.js";
+import { hasFound, timeIsUp, type Session, type SessionObserver, type WorkBesideRuns } from "../record/session.js";
 import type { Tally } from "../record/tally.js";
 import { readRepro } from "../repro/repro.js";
 import { shrinkRun, type ShrunkRun } from "../repro/shrink-run.js";
@@ -46,6 +47,8 @@ const sharesOfRepeats = { whileFamiliesWait: 0.25, whileMostFail: 0.5, afterward
 const turnPerOverhead = 20;
 /** A turn that is shorter than this many of those times would end before its first run. */
 const minTurnPerOverhead = 2;
+/** The end of a hunt is near once this many of those times are left, and at most half of its budget. That is enough for about ten repeats. */
+const lastStretchPerOverhead = 15;
 /** A find that has not come again gets no second turn while this few runs have shown it. */
 const minRunsForSecondTry = 2;
 const maxTurns = { reproduced: 4, notReproduced: 2, afterError: 2 };
@@ -78,6 +81,9 @@ export class Finisher implements WorkBesideRuns {
   readonly #roomOfRepeats: Parallel;
   /** The repeats that have ended in the turn that is under way. Null between two turns. */
   #repeatsOfTurn: Attempt[] | null = null;
+  /** From this time on, the search starts no further run. It is Infinity unless the first find of the hunt waits for its confirmation. */
+  #searchRestsFromMs = Infinity;
+  readonly #beganMs = performance.now();
 
   constructor(
     private readonly record: BatchRecord,
@@ -87,11 +93,11 @@ export class Finisher implements WorkBesideRuns {
     const shared = new SharedRoom(typeof workers === "number" ? fixedParallel(workers) : workers);
     const share = (): number => shareOfRepeats(record.tally, this.#repeatsOfTurn);
     this.roomOfRuns = shared.join(() => 1 - share());
-    this.#roomOfRepeats = shared.join(share);
+    this.#roomOfRepeats = shared.join(share, () => performance.now() >= this.#searchRestsFromMs);
   }
 
-  /** Gives the open finds their turns until `search` has settled, and then for `extraMs` while any is left. */
-  async performBeside(search: Promise<unknown>, observer: SessionObserver): Promise<void> {
+  /** Gives the open finds their turns until the search has ended, and then for as long as `endOfRepeats` allows while any is left. */
+  async performBeside(search: Promise<string | null>, observer: SessionObserver): Promise<void> {
     const { untilMs, extraMs } = this.options;
     const timeIsOver = new AbortController();
     const signal = AbortSignal.any([observer.signal, timeIsOver.signal]);
@@ -106,22 +112,25 @@ export class Finisher implements WorkBesideRuns {
 
     // The search may have to wait for a place before it notices the end of its time, so the repeats must not wait for it.
     endAt(untilMs + extraMs);
-    const searched = Promise.allSettled([search]).then(() => {
+    const searched = Promise.allSettled([search]).then(([result]) => {
       isSearching = false;
-      endAt(Math.min(endMs, performance.now() + extraMs));
+      const stopped = result.status === "fulfilled" ? result.value : null;
+      endAt(endOfRepeats(this.options, stopped, performance.now()));
     });
 
     /** The folders of the runs that can have no turn any more, mostly because too little time is left. */
     const passedOver = new Set<string>();
     try {
-      while (!signal.aborted && performance.now() < endMs) {
+      while (!signal.aborted && performance.now() < endMs && !hasFound(this.record)) {
         const next = openFindsIn(this.record.tally).find(({ directory }) => !passedOver.has(directory));
+        if (next === undefined) this.#searchRestsFromMs = Infinity;
         if (next === undefined && !isSearching) break;
 
         if (next === undefined) await Promise.race([searched, elapse(pollEveryMs)]);
         else if (!(await this.#takeTurn(next, endMs, { ...observer, signal }))) passedOver.add(next.directory);
       }
     } finally {
+      this.#searchRestsFromMs = Infinity;
       await searched;
       clearTimeout(timer);
     }
@@ -145,6 +154,12 @@ export class Finisher implements WorkBesideRuns {
 
       observer.onRepeats?.(run);
       this.#repeatsOfTurn = [];
+      this.#searchRestsFromMs = restOfSearchFromMs(
+        this.record.tally,
+        { beganMs: this.#beganMs, endMs },
+        find.overheadMs,
+      );
+
       const limits = { budgetMs, signal: observer.signal, room: this.#roomOfRepeats, diskShare: diskSharePerFind };
       const cutOff = { interruptAtMs: endMs, killAtMs: endMs + cleanEndMs };
       // Tuning takes as many runs as it would take to confirm the next find, and only makes a regression quicker.
@@ -172,6 +187,34 @@ export class Finisher implements WorkBesideRuns {
     observer.onRepeated?.(run, directory);
     return true;
   }
+}
+
+/**
+ * When the repeats must end, if the search has ended at `nowMs` for the reason `stopped`. A search stops up to a minute before the
+ * end of its budget, because no further run would fit. Repeats are shorter, and that minute may be all that a find still needs.
+ */
+export function endOfRepeats(
+  { untilMs, extraMs }: Pick<FinisherOptions, "untilMs" | "extraMs">,
+  stopped: string | null,
+  nowMs: number,
+): number {
+  return (stopped === timeIsUp ? untilMs : Math.min(untilMs, nowMs)) + extraMs;
+}
+
+/**
+ * When the search should stop starting runs, so that the repeats can still confirm a first find before `endMs`. That is at once if the hunt
+ * ends with that find, and never if it has one already. `overheadMs` is the time for the boot and the end of a cluster.
+ */
+export function restOfSearchFromMs(
+  tally: Tally,
+  { beganMs, endMs }: { readonly beganMs: number; readonly endMs: number },
+  overheadMs: number,
+): number {
+  const { work } = tally.header;
+  if ([...tally.repeats.values()].some(hasConfirmedFailure)) return Infinity;
+  if (work.kind === "hunt" && !work.keep_going) return beganMs;
+
+  return endMs - Math.min((endMs - beganMs) / 2, lastStretchPerOverhead * overheadMs);
 }
 
 /** `repeatsOfTurn` are those that have ended in the turn that is under way, if there is one. */

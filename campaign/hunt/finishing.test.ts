@@ -12,10 +12,11 @@ import { shortSummary, type SummaryContext } from "../record/short-summary.js";
 import { plainLine } from "../record/summary-line.js";
 import type { BatchRecord } from "../record/record.js";
 import type { OtherFailure, Repeats } from "../record/repeats.js";
+import { openRuns, timeIsUp } from "../record/session.js";
 import { summarise } from "../record/summary.js";
 import { huntWork, newRecord, newResultsFolder, reopened, resultOf } from "../testing/records.js";
 import { failureKeyOf } from "./failure-key.js";
-import { openFindsIn, shareOfRepeats } from "./finisher.js";
+import { endOfRepeats, openFindsIn, restOfSearchFromMs, shareOfRepeats } from "./finisher.js";
 import { withTurn } from "./other-failures.js";
 import "../../system/extension.js";
 
@@ -241,6 +242,38 @@ describe("the finds of a hunt", () => {
       record.repeated(1, { ...confirmedWith(["partition"]), cause });
 
       expect(findsIn(record)).toMatchObject([{ runs: [1, 2], doubtful_runs: [2], cause: { within: ["power-cut"] } }]);
+    });
+  });
+
+  describe("in a confirmed stale read under delays, a node has answered without a majority, so", () => {
+    function huntWithReadAfterPartition(hasMinorityAnswer: boolean): BatchRecord {
+      const readAfter = (fault: string, isMarked: boolean): SeenViolation => {
+        const window = { fromNs: 0, likelyNs: 0, toNs: 1, conditions: conditionsOf([fault]) };
+        return {
+          ...violationAfter([], "stale read"),
+          window: isMarked ? { ...window, hasMinorityAnswer: true } : window,
+        };
+      };
+
+      const record = huntWith(readAfter("link-latency", true), readAfter("partition", hasMinorityAnswer));
+      record.repeated(0, confirmedWith(["link-latency"]));
+      return record;
+    }
+
+    test("another one with such an answer joins it as a doubtful run, even if it is confirmed with a partition", () => {
+      const record = huntWithReadAfterPartition(true);
+      expect(findsIn(record)).toMatchObject([{ runs: [1, 2], doubtful_runs: [2] }]);
+
+      record.repeated(1, confirmedWith(["partition"]));
+
+      expect(findsIn(record)).toMatchObject([{ runs: [1, 2], doubtful_runs: [2] }]);
+    });
+
+    test("one that a majority has answered stays apart, and the user is told to fix the confirmed one first", () => {
+      const record = huntWithReadAfterPartition(false);
+
+      expect(runsOfFinds(record)).toEqual([[1], [2]]);
+      expect(terminalLinesOf(record).join("\n")).toMatch(/may be the same bug.*\nnext +minos ci add \S+$/);
     });
   });
 
@@ -651,4 +684,68 @@ test("the repeats of a find get half of the machine until most of them have miss
   expect(shareAfter()).toBe(0.5);
   expect(shareAfter("failed", "clean")).toBe(0.5);
   expect(shareAfter("failed", "clean", "clean")).toBe(0.25);
+});
+
+describe("the end of the repeats", () => {
+  const fiveMinutes = { untilMs: 300_000, extraMs: 0 };
+
+  test("they get the rest of the budget if it is too short for a further run of the search", () => {
+    expect(endOfRepeats(fiveMinutes, timeIsUp, 250_000)).toBe(300_000);
+  });
+
+  test("they end with a search that has made all its runs, unless the user has given them more time", () => {
+    expect(endOfRepeats(fiveMinutes, null, 50_000)).toBe(50_000);
+    expect(endOfRepeats({ ...fiveMinutes, extraMs: 20_000 }, null, 50_000)).toBe(70_000);
+  });
+});
+
+describe("near the end of a hunt", () => {
+  const restsFromMs = ({ tally }: BatchRecord, endMs: number) =>
+    restOfSearchFromMs(tally, { beganMs: 0, endMs }, 10_000);
+
+  test("the search rests for an unconfirmed find, but for at most half of the budget", () => {
+    const record = huntWith(violationAfter(["kill"]));
+
+    expect(restsFromMs(record, 600_000)).toBe(450_000);
+    expect(restsFromMs(record, 120_000)).toBe(60_000);
+    expect(restsFromMs(record, Infinity)).toBe(Infinity);
+  });
+
+  test("the search goes on if one find is confirmed, although another is not", () => {
+    const record = huntWith(violationAfter(["kill"]), violationAfter(["pause"]));
+
+    record.repeated(0, confirmedWith(["kill"]));
+
+    expect(restsFromMs(record, 600_000)).toBe(Infinity);
+  });
+});
+
+test("unconfirmed finds only suspect their sites, and the advice that they share is printed once", () => {
+  const record = newRecord(newResultsFolder(), huntWork(null, { words: { on: "local" } }));
+  for (const [run, site] of ["at INSERT", "at SELECT"].entries()) {
+    const window = { fromNs: 0, likelyNs: 0, toNs: 1, site };
+    const failure = { violations: [{ ...violationAfter([], "lost effect"), window }], notes: ["Raise the bound."] };
+    record.ended(run, resultOf(1, { ...failure, find: failureKeyOf(failure) }), true);
+  }
+
+  const lines = terminalLinesOf(record).filter((line) => /^(?:cause|note)/.test(line));
+
+  expect(lines.map((line) => line.replaceAll(/ +/g, " "))).toEqual([
+    "cause The bug seems to lie at INSERT.",
+    "note Raise the bound.",
+    "cause The bug seems to lie at SELECT.",
+  ]);
+});
+
+test("a hunt that should not keep going lets its search rest for its first find, and ends once that is confirmed", () => {
+  const record = newRecord(newResultsFolder(), huntWork(null, { words: { on: "local" }, keep_going: false }));
+  const hasMoreRuns = (): boolean => openRuns(record).next().done !== true;
+  record.ended(0, resultOf(1, { violations: [violationAfter(["kill"])] }), true);
+  expect(restOfSearchFromMs(record.tally, { beganMs: 0, endMs: 600_000 }, 10_000)).toBe(0);
+
+  record.repeated(0, inVain);
+  expect(hasMoreRuns()).toBe(true);
+
+  record.repeated(0, confirmedWith(["kill"]));
+  expect(hasMoreRuns()).toBe(false);
 });

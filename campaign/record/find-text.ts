@@ -76,7 +76,7 @@ const stepLines = (steps: readonly string[]): readonly SummaryLine[] =>
 
 /** The site of a find. A confirmed one also has what its faults have hit and its nodes have logged each time. */
 export function causeSentences({ confirmed, cause, site, log_lines: logLines }: Find): readonly string[] {
-  const ofSite = site === undefined ? [] : [`The bug lies ${site}.`];
+  const ofSite = site === undefined ? [] : [`The bug ${confirmed ? "lies" : "seems to lie"} ${site}.`];
   if (!confirmed) return ofSite;
 
   const hits = cause?.within.filter(isHit) ?? [];

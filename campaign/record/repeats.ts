@@ -77,6 +77,11 @@ export const repeatsSchema: v.GenericSchema<Repeats> = v.object({
   ),
 });
 
+/** Whether these repeats have confirmed their failure, or another one that they have met. */
+export const hasConfirmedFailure = (repeats: Repeats | undefined): boolean =>
+  repeats !== undefined &&
+  (repeats.is_confirmed || repeats.other_failures.some((other) => hasConfirmedFailure(other.repeats)));
+
 /** Says how far the experiments have come. */
 export function describeRepeats(repeats: Experiments | undefined): string {
   if (repeats?.is_confirmed === true) return `Confirmed: these steps failed in ${repeats.rate}.`;

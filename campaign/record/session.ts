@@ -2,7 +2,7 @@
 // logs of `record.ts`), makes the other runs, and records them. A first start, a resume, and a worker that makes one
 // shard of a job (`folder.ts`) are all sessions. They differ only in which records are already there.
 //
-// A session stops early when the time is up, when a hunt has found a violation, or when runs keep failing without
+// A session stops early when the time is up, when a hunt has its first bug and should not go on, or when runs keep failing without
 // a verdict, which would waste the rest of the time.
 import { join } from "node:path";
 import { UsageError } from "../../common/index.js";
@@ -12,8 +12,9 @@ import { isStarved, type Parallel } from "../batch/parallel.js";
 import { summaryOfError, type RunSummary } from "../batch/run-summary.js";
 import { longestTimerMs } from "../batch/threads.js";
 import { BatchFolder } from "./folder.js";
-import { cellOf, isCanaryRun, isSimulatedHunt, runsOf, type Header } from "./header.js";
+import { cellOf, isCanaryRun, isRealHunt, isSimulatedHunt, runsOf, type Header } from "./header.js";
 import type { BatchRecord } from "./record.js";
+import { hasConfirmedFailure } from "./repeats.js";
 import type { CodeUnderTest } from "../repro/code-under-test.js";
 
 /** How a campaign or a hunt makes its runs. */
@@ -34,8 +35,8 @@ export interface Runner {
 export interface WorkBesideRuns {
   /** The limit for the session's runs, which leaves room for that work. */
   readonly roomOfRuns: Parallel;
-  /** Works until `runs` has settled, and perhaps a little longer. */
-  performBeside(runs: Promise<unknown>, observer: SessionObserver): Promise<void>;
+  /** Works until `runs` has settled, and perhaps a little longer. `runs` resolves as `performRuns` does. */
+  performBeside(runs: Promise<string | null>, observer: SessionObserver): Promise<void>;
 }
 
 export interface Session extends Pick<BatchOptions<unknown>, "workers" | "executable"> {
@@ -92,9 +93,17 @@ export function assertSameBuild({ work }: Header, build: string | null): void {
   throw new UsageError(why, `start a new ${work.kind} without --resume, or go back to the earlier build`);
 }
 
-/** Whether a hunt should stop, because it has found a violation that is not an accepted known bug. */
-const hasFound = ({ header: { work }, tally }: BatchRecord): boolean =>
-  work.kind === "hunt" && !work.keep_going && tally.counts[exitCodes.violation] > tally.accepted;
+/**
+ * Whether a hunt should stop, because it has its first bug. In simulation, that is any violation but an accepted known bug. On real
+ * nodes, it is a confirmed find.
+ */
+export function hasFound({ header, tally }: BatchRecord): boolean {
+  const { work } = header;
+  if (work.kind !== "hunt" || work.keep_going) return false;
+
+  if (isRealHunt(header)) return [...tally.repeats.values()].some(hasConfirmedFailure);
+  return tally.counts[exitCodes.violation] > tally.accepted;
+}
 
 /**
  * The runs that a session has to make: those without a final result. A worker of a job skips its starved runs, whose
@@ -185,7 +194,7 @@ export async function performRuns(
       const isCanary = isCanaryRun(record.header, run);
       if (!isCanary && performance.now() >= untilMs) stopped ??= timeIsUp;
 
-      const mayStart = !isGivenUp(run) && (stopped === null || isCanary);
+      const mayStart = !isGivenUp(run) && !hasFound(record) && (stopped === null || isCanary);
       if (!mayStart) {
         // The runs of a hunt may be endless, so it ends here. A campaign goes on to its other kinds and its canaries.
         if (isHunt) return;
@@ -219,7 +228,8 @@ export async function performRuns(
 
     const result = (await runner.rescue?.(run, summary)) ?? summary;
     recordResult(run, runner.collect?.(run, result) ?? result);
-    if (hasFound(record) || (isHunt && isGivenUp(run))) break;
+    // The real runs that are still under way may have met another bug, so they go on to their verdicts.
+    if ((isSimulated && hasFound(record)) || (isHunt && isGivenUp(run))) break;
   }
 
   if (signal.aborted) return "interrupted";

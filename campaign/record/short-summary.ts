@@ -43,7 +43,7 @@ export function shortSummary(summary: Summary, context: SummaryContext = {}): re
   const selfTest = conclusionOfSelfTest(summary.canary);
   const finds = [
     selfTest?.findLines ?? [],
-    ...newFindsAmong(summary.finds).map(findLines),
+    ...withoutRepetitions(newFindsAmong(summary.finds)).map(findLines),
     ...violatedRunsOf(summary).map((rows, index) =>
       violationLines(rows, index === 0 ? context.shrunk?.lines : undefined),
     ),
@@ -64,6 +64,15 @@ export function shortSummary(summary: Summary, context: SummaryContext = {}): re
     ...nextLines(summary, context),
   ];
   return [...finds, ending].filter((lines) => lines.length > 0);
+}
+
+/** Several finds often break the same promise, and come with the same advice. A reader needs each of them only once. */
+function withoutRepetitions(finds: readonly Find[]): readonly Find[] {
+  return finds.map((find, index) => {
+    const ifNew = (field: "promise" | "note"): string | undefined =>
+      finds.slice(0, index).some((earlier) => earlier[field] === find[field]) ? undefined : find[field];
+    return { ...find, promise: ifNew("promise"), note: ifNew("note") };
+  });
 }
 
 function describeResult(summary: Summary): string {
@@ -116,9 +125,7 @@ const undecidedLines = (row: SummaryRow): readonly SummaryLine[] => [
 export function nextLines(summary: Summary, context: SummaryContext): readonly SummaryLine[] {
   const { resume } = context;
   const commands = commandsForFinds(summary, context);
-  const whereToBegin = areSeveralAndUnconfirmed(newFindsAmong(summary.finds))
-    ? prose("advice", "No find is confirmed, and they may all be one bug. Shrink the most frequent one first.")
-    : [];
+  const whereToBegin = prose("advice", adviceOnSeveral(newFindsAmong(summary.finds)));
   if (commands.length > 0) return [...verbatim("resume", resume), ...whereToBegin, ...verbatim("next", ...commands)];
 
   // A run that an interrupt or the end of the budget has stopped only needs more time.
@@ -132,10 +139,27 @@ export function nextLines(summary: Summary, context: SummaryContext): readonly S
 const areSeveralAndUnconfirmed = (finds: readonly Find[]): boolean =>
   finds.length > 1 && finds.every(({ confirmed }) => !confirmed);
 
+/** Whether an unconfirmed find has only violations that a confirmed one has too, and no site that would tell them apart. */
+const resemblesConfirmed = ({ confirmed, site, classes }: Find, finds: readonly Find[]): boolean =>
+  !confirmed &&
+  site === undefined &&
+  finds.some((other) => other.confirmed && classes.every((name) => other.classes.includes(name)));
+
+function adviceOnSeveral(finds: readonly Find[]): string | undefined {
+  if (areSeveralAndUnconfirmed(finds))
+    return "No find is confirmed, and they may all be one bug. Shrink the most frequent one first.";
+
+  return finds.some((find) => resemblesConfirmed(find, finds))
+    ? "An unconfirmed find with the violation of a confirmed one may be the same bug. Fix the confirmed one, and hunt again."
+    : undefined;
+}
+
 function commandsForFinds(summary: Summary, { isLatest = false, shrunk }: SummaryContext): readonly string[] {
   const finds = newFindsAmong(summary.finds);
   const defaultFind = isLatest ? defaultFindAmong(finds) : undefined;
-  const suggested = areSeveralAndUnconfirmed(finds) ? finds.slice(0, 1) : finds;
+  const suggested = areSeveralAndUnconfirmed(finds)
+    ? finds.slice(0, 1)
+    : finds.filter((find) => !resemblesConfirmed(find, finds));
   const ofFinds = suggested.map((find) => commandForFind(find, find === defaultFind));
   const [[violated] = []] = violatedRunsOf(summary);
   const ofViolation = shrunk?.next ?? violated?.shrink ?? violated?.again;

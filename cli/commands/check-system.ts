@@ -15,7 +15,7 @@ import { folded } from "../labelled.js";
 import { briefNotesTo, performRun } from "../perform-run.js";
 import type { Terminal } from "../terminal.js";
 import { typedOptions } from "../typed-options.js";
-import { contextOption, firstHuntBudget, resultsOption } from "../options.js";
+import { contextOption, firstHuntOption, resultsOption } from "../options.js";
 import { faultsOf } from "../../nemesis/index.js";
 
 export function registerCheckSystem(command: Command, session: Session): void {
@@ -123,7 +123,7 @@ function nextCommands(system: string | undefined, typed: readonly string[]) {
   const asOption = system === undefined ? [] : [`--system ${quoted(system)}`];
   return {
     again: ["minos check-system", ...asArgument, ...typed].join(" "),
-    hunt: ["minos hunt", firstHuntBudget, ...asOption, ...typed].join(" "),
+    hunt: ["minos hunt", firstHuntOption, ...asOption, ...typed].join(" "),
   };
 }
 

@@ -56,7 +56,15 @@ async function beginRealHunt(flags: HuntFlags) {
   const load = { system: hunt.prepared.plan.system, settings: flags.set };
   // Each run states its own speed, because one that follows up a find has the normal speed whatever the user has given.
   const { speed: _speed, ...ofEveryRun } = runOptions;
-  return { hunt, keep_going: true, words: runOptions, load, load_words: argsOfOptions(ofEveryRun), build: hunt.build };
+  const { keepGoing = true } = flags;
+  return {
+    hunt,
+    keep_going: keepGoing,
+    words: runOptions,
+    load,
+    load_words: argsOfOptions(ofEveryRun),
+    build: hunt.build,
+  };
 }
 
 /** Throws UsageError for the folder of a hunt whose mode this copy of Minos lacks. */

@@ -142,9 +142,10 @@ export function registerHunt(command: Command, session: Session): void {
       ),
     )
     .addOption(flagOf("known_bugs").conflicts("resume"))
+    .option("--keep-going", "Look for further bugs after the first. (default: only on real nodes)")
     .option(
-      "--keep-going",
-      "Continue a simulated hunt after its first violation. A hunt on real nodes always continues.",
+      "--no-keep-going",
+      "End the hunt at its first bug. On real nodes, Minos first confirms that find, and the search rests meanwhile.",
     )
     .option(
       "--shard <i/n>",

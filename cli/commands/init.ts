@@ -90,7 +90,7 @@ export async function performInit(
       const label = index === 0 ? "then" : "";
       terminal.out(`${label.padEnd(8)} ${step}`);
     }
-    if (project.guide !== undefined) terminal.out(`guide    ${join(docs, project.guide)}`);
+    if (project.guide !== undefined) terminal.out(`if stuck ${join(docs, project.guide)}`);
   }
   terminal.out(`agents   ${join(docs, "agents.md")}`);
 

@@ -182,7 +182,7 @@ test("init writes roles that a run accepts, and keeps them the next time", async
   const dryRun = await minos("run", "--dry-run");
   const second = await minos("init", "--kubernetes", "deploy");
 
-  expect(first.out).toContain("minos hunt --budget 5m --context NAME");
+  expect(first.out).toContain("minos hunt --no-keep-going --context NAME");
   expect(readFileSync(join(cwd, "minos.yaml"), "utf8")).toContain("kubernetes: deploy,kubernetes.minos.yaml");
   expect(readFileSync(join(cwd, "kubernetes.minos.yaml"), "utf8")).toContain('nodes: ["etcd"]');
   expect(dryRun.code).toBe(0);

@@ -2,7 +2,7 @@
 // --test or --language, it writes a client for the user to fill in, and for a compose file a workflow for GitHub Actions.
 import { existsSync, statSync } from "node:fs";
 import { join, relative, resolve } from "node:path";
-import { firstHuntBudget, type Setup } from "../../../cli/index.js";
+import { firstHuntOption, type Setup } from "../../../cli/index.js";
 import { isInstalledInImage, packageInfo, UsageError } from "../../../common/index.js";
 import { artifactPatterns, isInstalledFor, quoted, throughNpx } from "../../../run/index.js";
 import { subjects, type ClientChoice, type LanguageName } from "./init-questions.js";
@@ -113,7 +113,7 @@ export function clientSetup(flags: ProjectFlags, path: string, systemFiles: Syst
     value === undefined ? [] : [`--${flag} ${quoted(value)}`],
   );
   const subcommands = client
-    ? [`check-system${inContext}`, `hunt ${firstHuntBudget}${inContext}`]
+    ? [`check-system${inContext}`, `hunt ${firstHuntOption}${inContext}`]
     : [["init --test TEST --language python", ...filesForInit].join(" ")];
   const minos = language && !isInstalledInImage() ? throughNpx : "minos";
   const commands = subcommands.map((subcommand) => `${minos} ${subcommand}`);

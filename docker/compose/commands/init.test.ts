@@ -21,7 +21,7 @@ test.each([
     const { cwd, minos } = folderWith({ "my: stack.yml": composeFile });
     const written = documentOf(await minos("init", "--compose", "my: stack.yml", "--language", language, "--json"));
     expect(written["files"]).toEqual([...own, ".github/workflows/minos.yml", ".gitignore", "minos.yaml"]);
-    expect(written["next"]).toContain("npx --no-install minos hunt --budget 5m");
+    expect(written["next"]).toContain("npx --no-install minos hunt --no-keep-going");
     const read = (file: string): unknown => parse(readFileSync(file, "utf8"));
     expect(read(join(cwd, "minos.yaml"))).toEqual({ compose: "my: stack.yml", client });
     const given = { hunt: "--budget 5m" };
@@ -96,7 +96,7 @@ test.each([
   const { out } = await minos("init", "--test", subject);
 
   expect(readFileSync(join(cwd, "minos_client.py"), "utf8")).toContain(`def ${clientFunction}(`);
-  expect(out).toContain(`guide    ${resolve("docs", guide)}`);
+  expect(out).toContain(`if stuck ${resolve("docs", guide)}`);
 });
 
 test.each([
