@@ -364,7 +364,8 @@ test("a step in which Minos often misses the id is not the site of an id that ha
 describe("a job that has left its queue, but has never reached the worker, is lost at the request that fetches it", () => {
   const lastOfConnection = sends("BRPOP jobs", { server: "queue", connection: 2 });
   const nextPoll: Step = (atMs) => request(atMs, "BRPOP jobs", { server: "queue", connection: 3 });
-  const unansweredPoll: Step = (atMs) => request(atMs, "BRPOP jobs", { server: "queue", answer: undefined });
+  const openPoll = (atMs: number) => request(atMs, "BRPOP jobs", { server: "queue", connection: 2, answer: undefined });
+  const unansweredPoll = [openPoll, nextPoll];
   const enqueueWith = (more: Partial<TracedRequest>) =>
     sends("LPUSH jobs", { caller: "api", server: "queue", ...more });
   const refusedDuplicate = enqueueWith(withAnswer("0"));
@@ -377,22 +378,36 @@ describe("a job that has left its queue, but has never reached the worker, is lo
   test("if such a request has got no answer just then, unless the queue has died and may have lost the job", () => {
     const deathOfQueue: Step = (atMs, id) => ({ ...death(atMs, id), node: "queue" }) as HistoryEvent;
 
-    expect(sitesOf([[insert, enqueue, unansweredPoll]])).toEqual(["at BRPOP jobs"]);
-    expect(sitesOf([[insert, enqueue, unansweredPoll, deathOfQueue]])).toEqual(["before BRPOP jobs"]);
+    expect(sitesOf([[insert, enqueue, ...unansweredPoll]])).toEqual(["at BRPOP jobs"]);
+    expect(sitesOf([[insert, enqueue, ...unansweredPoll, deathOfQueue]])).toEqual(["before BRPOP jobs"]);
     expect(sitesOf([[insert, enqueue, nextPoll]])).toEqual(["before BRPOP jobs"]);
+  });
+
+  test("but not if that request has never arrived, or its worker had died before, or has never asked again", () => {
+    const withheldPoll: Step = (atMs) => ({ ...openPoll(atMs), broken: "request-withheld" });
+
+    expect(sitesOf([[insert, enqueue, withheldPoll, nextPoll]])).toEqual(["before BRPOP jobs"]);
+    expect(sitesOf([[openPoll, death, insert, enqueue, nextPoll]])).toEqual(["before BRPOP jobs"]);
+    expect(sitesOf([[insert, enqueue, openPoll]])).toEqual(["before BRPOP jobs"]);
+  });
+
+  test("also by a worker that no healthy id has passed", () => {
+    const ofStandby = sends("BRPOP jobs", { caller: "worker-2", server: "queue", broken: "answer-lost" });
+
+    expect(sitesOf([[insert, enqueue, ofStandby]])).toEqual(["at BRPOP jobs"]);
   });
 
   test("although the queue has refused a second submit of the id", () => {
     expect(sitesOf([[insert, enqueue, lastOfConnection, nextPoll, refusedDuplicate]])).toEqual(["at BRPOP jobs"]);
-    expect(sitesOf([[insert, enqueue, unansweredPoll, refusedDuplicate]])).toEqual(["at BRPOP jobs"]);
+    expect(sitesOf([[insert, enqueue, ...unansweredPoll, refusedDuplicate]])).toEqual(["at BRPOP jobs"]);
   });
 
   test("although the web server has not learned that the queue had stored the job", () => {
     const lostAnswer = enqueueWith({ broken: "answer-lost" });
     const unanswered = enqueueWith({ answer: undefined });
 
-    expect(sitesOf([[insert, lostAnswer, unansweredPoll]])).toEqual(["at BRPOP jobs"]);
-    expect(sitesOf([[insert, unanswered, unansweredPoll, refusedDuplicate]])).toEqual(["at BRPOP jobs"]);
-    expect(sitesOf([[insert, unanswered, unansweredPoll]])).toEqual(["at LPUSH jobs"]);
+    expect(sitesOf([[insert, lostAnswer, ...unansweredPoll]])).toEqual(["at BRPOP jobs"]);
+    expect(sitesOf([[insert, unanswered, ...unansweredPoll, refusedDuplicate]])).toEqual(["at BRPOP jobs"]);
+    expect(sitesOf([[insert, unanswered, ...unansweredPoll]])).toEqual(["at LPUSH jobs"]);
   });
 });

@@ -81,7 +81,7 @@ interface Traffic {
   readonly usual: readonly UsualStep[];
   readonly exits: ReturnType<typeof nodeEvents>;
   readonly calls: readonly TimedCall[];
-  /** The requests that have named no id and got no answer, although Minos has let them pass. */
+  /** The requests that have named no id and got no answer, although they have reached their server. Their callers have then reconnected. */
   readonly unanswered: readonly TracedRequest[];
 }
 
@@ -92,7 +92,9 @@ interface Traffic {
 function withHandovers(visits: readonly Visit[], usual: readonly UsualStep[]): readonly Visit[] {
   return visits.map((visit, index) => {
     const place = placeOfKind(visit, usual);
-    const handsOver = usual[place]?.outcome === "done" && usual[place + 1]?.callers.has(visit.caller) === false;
+    // A standby worker has made no step of any healthy id, so Minos cannot tell where its part ends.
+    const isOwnStep = usual[place]?.outcome === "done" && usual[place].callers.has(visit.caller);
+    const handsOver = isOwnStep && usual[place + 1]?.callers.has(visit.caller) === false;
     if (!handsOver || isRead(visit.kind) || isCall(visit)) return visit;
 
     const isDuplicate = ({ kind, outcome }: Visit): boolean => kind === visit.kind && outcome === "empty";
@@ -110,7 +112,9 @@ function mayBeTakenUnseen(lacking: UsualStep, { timeNs }: Visit, { unanswered, e
   const isNear = ({ time }: { readonly time: TimeNs }): boolean => Math.abs(time - timeNs) <= usualWorkNs;
   if (isRead(lacking.kind) || exits.some(({ node, time }) => node === lacking.server && time >= timeNs)) return false;
 
-  return unanswered.some((request) => request.kind === lacking.kind && isNear(request));
+  const hadEndedBefore = (request: TracedRequest): boolean =>
+    exits.some(({ node, time }) => node === request.caller && time >= request.time && time < timeNs);
+  return unanswered.some((request) => request.kind === lacking.kind && isNear(request) && !hadEndedBefore(request));
 }
 
 /** Whether the caller of `lastTry` has died in the middle of its usual work on an id. `visits` are all that it has made with that id. */
@@ -239,7 +243,7 @@ function possibleSitesOf(seenVisits: readonly Visit[], traffic: Traffic): readon
 function siteAroundLackingStep(lacking: UsualStep, lastTry: Visit, visits: readonly Visit[], traffic: Traffic): Site {
   const { usual } = traffic;
   const before = { site: `before ${lacking.kind}` };
-  const ofCallers = visits.filter(({ caller }) => lacking.callers.has(caller));
+  const ofCallers = visits.filter(({ caller, kind }) => lacking.callers.has(caller) || kind === lacking.kind);
   if (ofCallers.length === 0) return mayBeTakenUnseen(lacking, lastTry, traffic) ? siteAt(lacking) : before;
 
   // A node may have lost its connection before it had read its last answer.
@@ -343,9 +347,10 @@ export function sitesOfLosses(
   const usual = usualStepsOf(sample.map(wayOf), requests);
   if (usual.every(isCall)) return [];
 
-  const unanswered = requests.filter(
-    ({ ids, answer, broken }) => ids.length === 0 && answer === undefined && broken !== "request-lost",
-  );
+  const unanswered = requests
+    .filter(({ ids, answer }) => ids.length === 0 && answer === undefined)
+    .filter(({ broken }) => broken !== "request-lost" && broken !== "request-withheld")
+    .filter((request) => index.endsConnection(request));
   const traffic = { usual, exits: nodeEvents(events, "exited"), calls: effects.calls, unanswered };
   const located = [...lost].map((submission): LocatedId => {
     const way = wayOf(submission);
