@@ -10,6 +10,8 @@ import {
   cellOf,
   cellTitle,
   classesOf,
+  endsAtFirstBug,
+  hasFound,
   headingOfFind,
   isJob,
   isRealHunt,
@@ -170,7 +172,7 @@ function resumeCommandOf(record: BatchRecord, summary: Summary): string | undefi
   const hasOnlyRunOutOfTime =
     summary.exit_code < exitCodes.usage && summary.valid !== false && summary.suspects.runs === 0;
   const isCutShort = work.runs === null ? isInterrupted || hasOnlyRunOutOfTime : openRuns(record).next().done !== true;
-  if (record.isWorker || !isCutShort) return undefined;
+  if (record.isWorker || !isCutShort || hasFound(record)) return undefined;
 
   // A hunt that has used up its time needs more time to go on.
   const moreTime = summary.hunt !== null && !isInterrupted ? " --budget 10m" : "";
@@ -288,13 +290,15 @@ function newReportLines({ header, tally }: BatchRecord, run: number, result: Run
 }
 
 /** Says so if a turn of repeats has confirmed the find in this folder, because the user need not wait any longer. */
-function confirmationLines({ header: { work }, tally }: BatchRecord, directory: string): readonly SummaryLine[] {
-  // A hunt that ends with this find prints its summary next.
-  if (work.kind === "hunt" && !work.keep_going) return [];
-
+function confirmationLines({ header, tally }: BatchRecord, directory: string): readonly SummaryLine[] {
   const find = summarise(tally, null).finds?.find((found) => found.directory === directory);
   if (find?.confirmed !== true) return [];
-  return prose("confirmed", `${headingOfFind(find)}. The hunt goes on, and Ctrl-C ends it with its summary.`);
+
+  const heading = headingOfFind(find);
+  if (!endsAtFirstBug(header))
+    return prose("confirmed", `${heading}. The hunt goes on, and Ctrl-C ends it with its summary.`);
+  // Without runs under way, the summary comes next.
+  return tally.unended.size === 0 ? [] : prose("confirmed", `${heading}. The hunt waits for its last runs.`);
 }
 
 /**

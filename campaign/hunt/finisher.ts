@@ -7,8 +7,8 @@
 //             |---------- run 2 ----------✗|   |------- run 5 -------|------ run 7 ------|
 //   repeats                          |-- find 1, confirmed --|---- find 2 ----|- find 2 -|
 //
-// The search and the repeats share the machine (../batch/shared-room.ts), and `shareOfRepeats` says how. Near the end of a hunt
-// without a confirmed find, the repeats get all of it, because one find with its cause is worth more than further symptoms.
+// The search and the repeats share the machine (../batch/shared-room.ts), and `shareOfRepeats` says how. In a hunt that ends
+// with its first confirmed find, the repeats get all of it as long as they show the failure (`searchShouldRest`).
 // syzkaller likewise reproduces each crash beside its search.
 import { existsSync } from "node:fs";
 import { relative } from "node:path";
@@ -23,9 +23,10 @@ import { SharedRoom } from "../batch/shared-room.js";
 import { longestTimerMs } from "../batch/threads.js";
 import { withFailedRepeats, type FailedRunOrRepeat } from "../record/failed-repeats.js";
 import { furthestOf, groupFailures } from "../record/group-failures.js";
+import { endsAtFirstBug, type Header } from "../record/header.js";
 import { decisiveFailureOf } from "../record/origin.js";
 import type { BatchRecord } from "../record/record.js";
-import { hasConfirmedFailure, type Experiments } from "../record/repeats.js";
+import type { Experiments } from "../record/repeats.js";
 import { hasFound, timeIsUp, type Session, type SessionObserver, type WorkBesideRuns } from "../record/session.js";
 import type { Tally } from "../record/tally.js";
 import { readRepro } from "../repro/repro.js";
@@ -47,8 +48,8 @@ const sharesOfRepeats = { whileFamiliesWait: 0.25, whileMostFail: 0.5, afterward
 const turnPerOverhead = 20;
 /** A turn that is shorter than this many of those times would end before its first run. */
 const minTurnPerOverhead = 2;
-/** The end of a hunt is near once this many of those times are left, and at most half of its budget. That is enough for about ten repeats. */
-const lastStretchPerOverhead = 15;
+/** The search rests for a find while at least `minFailedShare` of the repeats in its turn have failed, or until `minRepeats` have ended. */
+const restOfSearch = { minRepeats: 3, minFailedShare: 0.25 };
 /** A find that has not come again gets no second turn while this few runs have shown it. */
 const minRunsForSecondTry = 2;
 const maxTurns = { reproduced: 4, notReproduced: 2, afterError: 2 };
@@ -81,9 +82,9 @@ export class Finisher implements WorkBesideRuns {
   readonly #roomOfRepeats: Parallel;
   /** The repeats that have ended in the turn that is under way. Null between two turns. */
   #repeatsOfTurn: Attempt[] | null = null;
-  /** From this time on, the search starts no further run. It is Infinity unless the first find of the hunt waits for its confirmation. */
-  #searchRestsFromMs = Infinity;
-  readonly #beganMs = performance.now();
+  /** The folders of the runs that can have no turn any more, mostly because too little time is left. */
+  readonly #passedOver = new Set<string>();
+  #givesTurns = true;
 
   constructor(
     private readonly record: BatchRecord,
@@ -93,7 +94,14 @@ export class Finisher implements WorkBesideRuns {
     const shared = new SharedRoom(typeof workers === "number" ? fixedParallel(workers) : workers);
     const share = (): number => shareOfRepeats(record.tally, this.#repeatsOfTurn);
     this.roomOfRuns = shared.join(() => 1 - share());
-    this.#roomOfRepeats = shared.join(share, () => performance.now() >= this.#searchRestsFromMs);
+    this.#roomOfRepeats = shared.join(
+      share,
+      () => this.#givesTurns && searchShouldRest(record.tally, this.#repeatsOfTurn) && this.#nextFind !== undefined,
+    );
+  }
+
+  get #nextFind(): OpenFind | undefined {
+    return openFindsIn(this.record.tally).find(({ directory }) => !this.#passedOver.has(directory));
   }
 
   /** Gives the open finds their turns until the search has ended, and then for as long as `endOfRepeats` allows while any is left. */
@@ -114,23 +122,20 @@ export class Finisher implements WorkBesideRuns {
     endAt(untilMs + extraMs);
     const searched = Promise.allSettled([search]).then(([result]) => {
       isSearching = false;
-      const stopped = result.status === "fulfilled" ? result.value : null;
-      endAt(endOfRepeats(this.options, stopped, performance.now()));
+      const stopped = result.status === "fulfilled" ? result.value : "an error";
+      endAt(endOfRepeats(this.record.header, this.options, stopped, performance.now()));
     });
 
-    /** The folders of the runs that can have no turn any more, mostly because too little time is left. */
-    const passedOver = new Set<string>();
     try {
       while (!signal.aborted && performance.now() < endMs && !hasFound(this.record)) {
-        const next = openFindsIn(this.record.tally).find(({ directory }) => !passedOver.has(directory));
-        if (next === undefined) this.#searchRestsFromMs = Infinity;
+        const next = this.#nextFind;
         if (next === undefined && !isSearching) break;
 
         if (next === undefined) await Promise.race([searched, elapse(pollEveryMs)]);
-        else if (!(await this.#takeTurn(next, endMs, { ...observer, signal }))) passedOver.add(next.directory);
+        else if (!(await this.#takeTurn(next, endMs, { ...observer, signal }))) this.#passedOver.add(next.directory);
       }
     } finally {
-      this.#searchRestsFromMs = Infinity;
+      this.#givesTurns = false;
       await searched;
       clearTimeout(timer);
     }
@@ -154,12 +159,6 @@ export class Finisher implements WorkBesideRuns {
 
       observer.onRepeats?.(run);
       this.#repeatsOfTurn = [];
-      this.#searchRestsFromMs = restOfSearchFromMs(
-        this.record.tally,
-        { beganMs: this.#beganMs, endMs },
-        find.overheadMs,
-      );
-
       const limits = { budgetMs, signal: observer.signal, room: this.#roomOfRepeats, diskShare: diskSharePerFind };
       const cutOff = { interruptAtMs: endMs, killAtMs: endMs + cleanEndMs };
       // Tuning takes as many runs as it would take to confirm the next find, and only makes a regression quicker.
@@ -192,29 +191,29 @@ export class Finisher implements WorkBesideRuns {
 /**
  * When the repeats must end, if the search has ended at `nowMs` for the reason `stopped`. A search stops up to a minute before the
  * end of its budget, because no further run would fit. Repeats are shorter, and that minute may be all that a find still needs.
+ * A hunt that ends at its first bug confirms that bug even if the search has made all its runs.
  */
 export function endOfRepeats(
+  header: Header,
   { untilMs, extraMs }: Pick<FinisherOptions, "untilMs" | "extraMs">,
   stopped: string | null,
   nowMs: number,
 ): number {
-  return (stopped === timeIsUp ? untilMs : Math.min(untilMs, nowMs)) + extraMs;
+  const usesWholeBudget = stopped === timeIsUp || (stopped === null && endsAtFirstBug(header));
+  return (usesWholeBudget ? untilMs : Math.min(untilMs, nowMs)) + extraMs;
 }
 
 /**
- * When the search should stop starting runs, so that the repeats can still confirm a first find before `endMs`. That is at once if the hunt
- * ends with that find, and never if it has one already. `overheadMs` is the time for the boot and the end of a cluster.
+ * Whether the search should start no run while a find waits for its confirmation. A failure that seldom comes again must not
+ * hide an easier bug, so the search then goes on. `repeatsOfTurn` are those that have ended in the turn that is under way, if there is one.
  */
-export function restOfSearchFromMs(
-  tally: Tally,
-  { beganMs, endMs }: { readonly beganMs: number; readonly endMs: number },
-  overheadMs: number,
-): number {
-  const { work } = tally.header;
-  if ([...tally.repeats.values()].some(hasConfirmedFailure)) return Infinity;
-  if (work.kind === "hunt" && !work.keep_going) return beganMs;
+export function searchShouldRest({ header }: Tally, repeatsOfTurn: readonly Pick<Attempt, "end">[] | null): boolean {
+  const ended = repeatsOfTurn ?? [];
+  const failed = ended.filter(({ end }) => end === "failed");
+  const isPromising =
+    ended.length < restOfSearch.minRepeats || failed.length >= restOfSearch.minFailedShare * ended.length;
 
-  return endMs - Math.min((endMs - beganMs) / 2, lastStretchPerOverhead * overheadMs);
+  return endsAtFirstBug(header) && isPromising;
 }
 
 /** `repeatsOfTurn` are those that have ended in the turn that is under way, if there is one. */
@@ -337,7 +336,7 @@ function deservesTurn(best: Experiments | undefined, turns: number, runs: number
 }
 
 function experimentsOf(find: Find, shrunk: ShrunkRun, turns: number): Experiments {
-  const { attempts, best, measurement, signature, cause, sideEffects, confirmed } = shrunk;
+  const { attempts, best, measurement, signature, cause, sideEffects, hasMinorityAnswer, confirmed } = shrunk;
   const { effects: _effects, ...measured } = measurement;
   const report = confirmed?.report == null ? null : relative(find.folder, confirmed.report);
 
@@ -351,6 +350,7 @@ function experimentsOf(find: Find, shrunk: ShrunkRun, turns: number): Experiment
     steps: confirmed?.steps ?? [...describeSteps(best, find.limits.kinds)],
     latest: confirmed && { promise: confirmed.promise, message: confirmed.summary, report },
     ...(cause !== undefined && { cause }),
+    ...(hasMinorityAnswer && { has_minority_answer: true }),
     ...(confirmed !== null && { signature, side_effects: [...sideEffects], log_lines: confirmed.log_lines }),
   };
 }

@@ -16,7 +16,7 @@ import { openRuns, timeIsUp } from "../record/session.js";
 import { summarise } from "../record/summary.js";
 import { huntWork, newRecord, newResultsFolder, reopened, resultOf } from "../testing/records.js";
 import { failureKeyOf } from "./failure-key.js";
-import { endOfRepeats, openFindsIn, restOfSearchFromMs, shareOfRepeats } from "./finisher.js";
+import { endOfRepeats, openFindsIn, searchShouldRest, shareOfRepeats } from "./finisher.js";
 import { withTurn } from "./other-failures.js";
 import "../../system/extension.js";
 
@@ -256,7 +256,7 @@ describe("the finds of a hunt", () => {
       };
 
       const record = huntWith(readAfter("link-latency", true), readAfter("partition", hasMinorityAnswer));
-      record.repeated(0, confirmedWith(["link-latency"]));
+      record.repeated(0, { ...confirmedWith(["link-latency"]), has_minority_answer: true });
       return record;
     }
 
@@ -264,9 +264,17 @@ describe("the finds of a hunt", () => {
       const record = huntWithReadAfterPartition(true);
       expect(findsIn(record)).toMatchObject([{ runs: [1, 2], doubtful_runs: [2] }]);
 
-      record.repeated(1, confirmedWith(["partition"]));
+      record.repeated(1, { ...confirmedWith(["partition"]), has_minority_answer: true });
 
       expect(findsIn(record)).toMatchObject([{ runs: [1, 2], doubtful_runs: [2] }]);
+    });
+
+    test("one whose repeats have done without such an answer becomes a find of its own", () => {
+      const record = huntWithReadAfterPartition(true);
+
+      record.repeated(1, confirmedWith(["power-cut"]));
+
+      expect(runsOfFinds(record)).toEqual([[1], [2]]);
     });
 
     test("one that a majority has answered stays apart, and the user is told to fix the confirmed one first", () => {
@@ -686,37 +694,25 @@ test("the repeats of a find get half of the machine until most of them have miss
   expect(shareAfter("failed", "clean", "clean")).toBe(0.25);
 });
 
+const huntThatEndsEarly = (): BatchRecord =>
+  newRecord(newResultsFolder(), huntWork(null, { words: { on: "local" }, keep_going: false }));
+
 describe("the end of the repeats", () => {
   const fiveMinutes = { untilMs: 300_000, extraMs: 0 };
 
   test("they get the rest of the budget if it is too short for a further run of the search", () => {
-    expect(endOfRepeats(fiveMinutes, timeIsUp, 250_000)).toBe(300_000);
+    expect(endOfRepeats(huntWith().header, fiveMinutes, timeIsUp, 250_000)).toBe(300_000);
   });
 
   test("they end with a search that has made all its runs, unless the user has given them more time", () => {
-    expect(endOfRepeats(fiveMinutes, null, 50_000)).toBe(50_000);
-    expect(endOfRepeats({ ...fiveMinutes, extraMs: 20_000 }, null, 50_000)).toBe(70_000);
-  });
-});
+    const { header } = huntWith();
 
-describe("near the end of a hunt", () => {
-  const restsFromMs = ({ tally }: BatchRecord, endMs: number) =>
-    restOfSearchFromMs(tally, { beganMs: 0, endMs }, 10_000);
-
-  test("the search rests for an unconfirmed find, but for at most half of the budget", () => {
-    const record = huntWith(violationAfter(["kill"]));
-
-    expect(restsFromMs(record, 600_000)).toBe(450_000);
-    expect(restsFromMs(record, 120_000)).toBe(60_000);
-    expect(restsFromMs(record, Infinity)).toBe(Infinity);
+    expect(endOfRepeats(header, fiveMinutes, null, 50_000)).toBe(50_000);
+    expect(endOfRepeats(header, { ...fiveMinutes, extraMs: 20_000 }, null, 50_000)).toBe(70_000);
   });
 
-  test("the search goes on if one find is confirmed, although another is not", () => {
-    const record = huntWith(violationAfter(["kill"]), violationAfter(["pause"]));
-
-    record.repeated(0, confirmedWith(["kill"]));
-
-    expect(restsFromMs(record, 600_000)).toBe(Infinity);
+  test("they outlast such a search in a hunt that ends with its first confirmed find", () => {
+    expect(endOfRepeats(huntThatEndsEarly().header, fiveMinutes, null, 50_000)).toBe(300_000);
   });
 });
 
@@ -737,15 +733,31 @@ test("unconfirmed finds only suspect their sites, and the advice that they share
   ]);
 });
 
-test("a hunt that should not keep going lets its search rest for its first find, and ends once that is confirmed", () => {
-  const record = newRecord(newResultsFolder(), huntWork(null, { words: { on: "local" }, keep_going: false }));
-  const hasMoreRuns = (): boolean => openRuns(record).next().done !== true;
-  record.ended(0, resultOf(1, { violations: [violationAfter(["kill"])] }), true);
-  expect(restOfSearchFromMs(record.tally, { beganMs: 0, endMs: 600_000 }, 10_000)).toBe(0);
+describe("a hunt that should not keep going", () => {
+  const failed = { end: "failed" } as const;
+  const clean = { end: "clean" } as const;
 
-  record.repeated(0, inVain);
-  expect(hasMoreRuns()).toBe(true);
+  test("makes further runs after a violation, but none once a find is confirmed", () => {
+    const record = huntThatEndsEarly();
+    const hasMoreRuns = (): boolean => openRuns(record).next().done !== true;
+    record.ended(0, resultOf(1, { violations: [violationAfter(["kill"])] }), true);
 
-  record.repeated(0, confirmedWith(["kill"]));
-  expect(hasMoreRuns()).toBe(false);
+    record.repeated(0, inVain);
+    expect(hasMoreRuns()).toBe(true);
+
+    record.repeated(0, confirmedWith(["kill"]));
+    expect(hasMoreRuns()).toBe(false);
+  });
+
+  test("lets its search rest for a find, unless the repeats mostly miss the failure", () => {
+    const { tally } = huntThatEndsEarly();
+
+    expect(searchShouldRest(tally, null)).toBe(true);
+    expect(searchShouldRest(tally, [failed, clean, clean, clean])).toBe(true);
+    expect(searchShouldRest(tally, [clean, clean, clean])).toBe(false);
+  });
+
+  test("differs in that from a plain hunt, whose search never rests", () => {
+    expect(searchShouldRest(huntWith().tally, [failed])).toBe(false);
+  });
 });

@@ -98,8 +98,15 @@ function isFurtherSymptom(violation: SeenViolation, repeats: Repeats): boolean {
   return sideEffects.includes(fingerprint) || symptoms.some((symptom) => symptom.fingerprint === fingerprint);
 }
 
-const hasMinorityAnswer = (run: FailedRun): boolean =>
-  reportsIn(run).some(({ window }) => window?.hasMinorityAnswer === true);
+/** A run's own partition may have been innocent, so its repeats decide once they have shown the failure. */
+function hasMinorityAnswer(run: FailedRun): boolean {
+  if (run.repeats?.is_reproduced === true) return run.repeats.has_minority_answer === true;
+  return reportsIn(run).some(({ window }) => window?.hasMinorityAnswer === true);
+}
+
+/** A node that takes writes alone has another flaw than one that only serves reads alone, so the classes must be equal too. */
+const haveSameMinorityAnswer = (first: FailedRun, second: FailedRun): boolean =>
+  [first, second].every(hasMinorityAnswer) && decisiveFailureOf(first)?.class === decisiveFailureOf(second)?.class;
 
 /**
  * Compares the proven causes of two confirmed runs. The innocent faults of the runs themselves must not count here. With
@@ -114,7 +121,7 @@ function hasWiderCause(wide: FailedRun, narrow: FailedRun, { allowsDoubt = false
   const hasShape = reports.some((report) => hasShapeOf(signature, report));
   const looksAlike = hasShape && !areDifferentCrashes(reports, reportsIn(wide));
   if (looksAlike && signature.conditions === undefined) return true;
-  if (looksAlike && allowsDoubt && [wide, narrow].every(hasMinorityAnswer)) return true;
+  if (looksAlike && allowsDoubt && haveSameMinorityAnswer(wide, narrow)) return true;
 
   const sharesCrashPoint = isAtCrashPoint(cause) && narrow.repeats?.signature?.site === undefined;
   if (cause === undefined || !(looksAlike || sharesCrashPoint)) return false;
@@ -230,7 +237,7 @@ function isAmongSuspects(confirmed: FailedRun, run: FailedRun): boolean {
   if (areDifferentCrashes(reports, reportsIn(confirmed))) return false;
 
   const looksAlike = reports.some((report) => hasShapeOf(signature, report));
-  if (looksAlike && [confirmed, run].every(hasMinorityAnswer)) return true;
+  if (looksAlike && haveSameMinorityAnswer(confirmed, run)) return true;
 
   return reports.some((report) => {
     const mayBeSymptom = hasShapeOf(signature, report) || (isDamage(report) && isAtCrashPoint(cause));

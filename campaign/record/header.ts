@@ -187,6 +187,9 @@ export const isJob = ({ shards, shard }: Header): boolean => shards !== null && 
 /** Whether the runs are those of a hunt in virtual time: many, brief, and without folders. */
 export const isSimulatedHunt = ({ work }: Header): boolean => work.kind === "hunt" && work.words === undefined;
 
+/** Whether this is a hunt that does not look for further bugs after its first. */
+export const endsAtFirstBug = ({ work }: Header): boolean => work.kind === "hunt" && !work.keep_going;
+
 /** Whether the runs are those of a hunt on real nodes, which draws each by the results of the earlier ones. */
 export const isRealHunt = ({ work }: Header): boolean => work.kind === "hunt" && work.words !== undefined;
 

@@ -12,7 +12,7 @@ import { isStarved, type Parallel } from "../batch/parallel.js";
 import { summaryOfError, type RunSummary } from "../batch/run-summary.js";
 import { longestTimerMs } from "../batch/threads.js";
 import { BatchFolder } from "./folder.js";
-import { cellOf, isCanaryRun, isRealHunt, isSimulatedHunt, runsOf, type Header } from "./header.js";
+import { cellOf, endsAtFirstBug, isCanaryRun, isRealHunt, isSimulatedHunt, runsOf, type Header } from "./header.js";
 import type { BatchRecord } from "./record.js";
 import { hasConfirmedFailure } from "./repeats.js";
 import type { CodeUnderTest } from "../repro/code-under-test.js";
@@ -98,8 +98,7 @@ export function assertSameBuild({ work }: Header, build: string | null): void {
  * nodes, it is a confirmed find.
  */
 export function hasFound({ header, tally }: BatchRecord): boolean {
-  const { work } = header;
-  if (work.kind !== "hunt" || work.keep_going) return false;
+  if (!endsAtFirstBug(header)) return false;
 
   if (isRealHunt(header)) return [...tally.repeats.values()].some(hasConfirmedFailure);
   return tally.counts[exitCodes.violation] > tally.accepted;

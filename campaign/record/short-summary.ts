@@ -7,7 +7,7 @@
 //   next     minos hunt --resume results/hunts/20270102T134933.752Z --budget 10m
 import { adviceOf } from "../../checker/index.js";
 import { fromHere, plural } from "../../common/index.js";
-import { exitCodes, quoted } from "../../run/index.js";
+import { exitCodes, quoted, signatureOf } from "../../run/index.js";
 import { exitLabels, labelOf, suspicionOf } from "../batch/run-summary.js";
 import { conclusionOfSelfTest } from "../self-test.js";
 import {
@@ -139,11 +139,15 @@ export function nextLines(summary: Summary, context: SummaryContext): readonly S
 const areSeveralAndUnconfirmed = (finds: readonly Find[]): boolean =>
   finds.length > 1 && finds.every(({ confirmed }) => !confirmed);
 
-/** Whether an unconfirmed find has only violations that a confirmed one has too, and no site that would tell them apart. */
-const resemblesConfirmed = ({ confirmed, site, classes }: Find, finds: readonly Find[]): boolean =>
-  !confirmed &&
-  site === undefined &&
-  finds.some((other) => other.confirmed && classes.every((name) => other.classes.includes(name)));
+/**
+ * Whether an unconfirmed find has only stale or lost data of a class that a confirmed one has too. Other violations, such as crashes,
+ * have details by which Minos knows that they are different bugs.
+ */
+function resemblesConfirmed({ confirmed, classes }: Find, finds: readonly Find[]): boolean {
+  const isAboutData = classes.every((name) => signatureOf([{ class: name }]).isLoss === true);
+  const hasSameClasses = (other: Find): boolean => classes.every((name) => other.classes.includes(name));
+  return !confirmed && isAboutData && finds.some((other) => other.confirmed && hasSameClasses(other));
+}
 
 function adviceOnSeveral(finds: readonly Find[]): string | undefined {
   if (areSeveralAndUnconfirmed(finds))

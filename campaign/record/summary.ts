@@ -14,6 +14,7 @@ import type { BatchFolder } from "./folder.js";
 import {
   cellFlags,
   cellTitle,
+  endsAtFirstBug,
   isJob,
   isCanaryRun,
   isRealHunt,
@@ -162,10 +163,10 @@ function rowOf(tally: Tally, run: number): SummaryRow {
 function missingShardsOf(tally: Tally): readonly number[] {
   const { header, shard } = tally;
   if (header.shards === null) return [];
-  const { work, shards: of } = header;
+  const { shards: of } = header;
 
   const violations = tally.listed().filter((run) => labelOf(rowOf(tally, run)) === "violation");
-  const endedByViolation = new Set(work.kind === "hunt" && !work.keep_going ? violations.map(shardsOf(header)) : []);
+  const endedByViolation = new Set(endsAtFirstBug(header) ? violations.map(shardsOf(header)) : []);
   const lacksRun = (index: number): boolean => {
     for (const run of runsOf(header, { index, of })) {
       const { last, final } = tally.state(run);

@@ -16,6 +16,7 @@ import { cleanTrialsNeeded, type Measurement } from "./trials/measurement.js";
 import { keysOf, keysOfFaults } from "./trials/parts.js";
 import {
   fewFaults,
+  hasMinorityAnswerIn,
   inProcesses,
   measurementIn,
   measuringAttemptsIn,
@@ -80,6 +81,8 @@ export interface ShrunkRun {
   readonly signature: Signature;
   /** The conditions of all failures of the result. The signature of a crash does without them. */
   readonly cause: Conditions | undefined;
+  /** Whether a node has answered without a majority in each of those failures. */
+  readonly hasMinorityAnswer: boolean;
   /** The fingerprints of the further violations that have come with the failures of the result. */
   readonly sideEffects: readonly string[];
   readonly attempts: readonly Attempt[];
@@ -189,6 +192,7 @@ export function resultOf(search: Search): Omit<ShrunkRun, "confirmed" | "end" | 
     symptoms,
     signature,
     cause: provenCauseOf(search),
+    hasMinorityAnswer: hasMinorityAnswerIn(search),
     sideEffects: sideEffectsIn(search),
     attempts,
   };

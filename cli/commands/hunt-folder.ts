@@ -4,6 +4,7 @@ import {
   BatchFolder,
   BatchRecord,
   folderToResume,
+  hasFound,
   parseShard,
   type HuntWork,
 } from "../../campaign/index.js";
@@ -46,6 +47,10 @@ export async function openHunt<Hunt>(
   const { first_seed: firstSeed, load } = open.work;
   const settings = load.settings === undefined ? "" : `, with ${load.settings}`;
   for (const line of folded("hunting", `from seed ${firstSeed}${settings}`)) terminal.err(line);
+
+  const whyIdle =
+    "This hunt has ended at its first bug, so it makes no further run. Start a new one with --keep-going.";
+  for (const line of hasFound(open.record) ? folded("note", whyIdle) : []) terminal.err(line);
   return open;
 }
 

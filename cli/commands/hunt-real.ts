@@ -51,12 +51,18 @@ const prepareRealHunt = (runOptions: Readonly<Record<string, string>>) =>
 
 /** Prepares a new hunt. Returns it with the fields that its folder stores about its runs. Throws UsageError. */
 async function beginRealHunt(flags: HuntFlags) {
+  const { keepGoing = true } = flags;
+  if (!keepGoing && flags.shard !== undefined)
+    throw new UsageError(
+      "--no-keep-going does not work with --shard on real nodes, because no shard learns of the finds of another",
+      "leave one of the two options out",
+    );
+
   const runOptions = runOptionsOf({ ...flags, rate: flags.rate?.toString() });
   const hunt = await prepareRealHunt(runOptions);
   const load = { system: hunt.prepared.plan.system, settings: flags.set };
   // Each run states its own speed, because one that follows up a find has the normal speed whatever the user has given.
   const { speed: _speed, ...ofEveryRun } = runOptions;
-  const { keepGoing = true } = flags;
   return {
     hunt,
     keep_going: keepGoing,

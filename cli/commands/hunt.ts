@@ -143,10 +143,7 @@ export function registerHunt(command: Command, session: Session): void {
     )
     .addOption(flagOf("known_bugs").conflicts("resume"))
     .option("--keep-going", "Look for further bugs after the first. (default: only on real nodes)")
-    .option(
-      "--no-keep-going",
-      "End the hunt at its first bug. On real nodes, Minos first confirms that find, and the search rests meanwhile.",
-    )
+    .option("--no-keep-going", "End the hunt at its first bug. On real nodes, Minos first confirms that find.")
     .option(
       "--shard <i/n>",
       "Divide the runs into n parts, and run only part i, as in 2/8. This needs --seed and --runs. `minos merge` joins the results of the parts.",

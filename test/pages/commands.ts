@@ -9,7 +9,7 @@ export const notRun: readonly (readonly [command: RegExp, why: string])[] = [
   [/ shrink /, "takes many real runs: shrink test"],
   [/ init --(test|compose) /, "needs the reader's compose file: tests of init"],
   [
-    /^minos (check-system|hunt|hunt --budget \w+|ci|ci add)$/,
+    /^minos (check-system|hunt|hunt --budget \w+|hunt --no-keep-going|ci|ci add)$/,
     "needs the reader's minos.yaml: cli/project-defaults.test.ts, and the first tutorial in the only-docker test",
   ],
   [/ --set BUG=| --compose compose\.yaml/, "needs Docker and images: compose-examples and only-docker tests"],

@@ -71,7 +71,10 @@ export async function createRepeatsRegression(repro: StoredRepro, options: Repea
   // If the system has changed since it was shrunk, it may have the fix already. Further runs would then spoil the rate.
   const mayBeFixed = knownBad === null && ofShrinking.some(({ build }) => build !== find.build);
   const measured = measurementIn(search);
-  if (mayBeFixed ? measured.failures < minFailuresForRate : !isGoodEnoughToKeep(measured)) {
+  const isMeasured = mayBeFixed
+    ? measured.failures >= minFailuresForRate
+    : isGoodEnoughToKeep(measured) && !proofOfFixFor(search).isTooLong;
+  if (!isMeasured) {
     await repeater.reproduce();
     await repeater.measure();
   }
@@ -106,16 +109,25 @@ async function failureOnKnownBad(path: string, plan: Plan, options: RepeatsOptio
   });
 }
 
+/** What it takes to show a fix, at the rate that a search has measured. The search must have measured a failure. */
+function proofOfFixFor(search: Search) {
+  const clean = cleanTrialsNeeded(measurementIn(search));
+  const { candidate, passes: measuredPasses } = search.result;
+  const choice = { candidate, passes: passesFor(clean, measuredPasses) };
+
+  const checkMs = Math.max(clean.clusters, Math.ceil(clean.trials / choice.passes)) * search.durationMsOf(choice);
+  const isTooLong = checkMs > Math.max(maxCheckMs, maxCheckPerOverhead * search.find.overheadMs);
+  return { clean, choice, checkMs, isTooLong };
+}
+
 function draftOf(search: Search, path: string) {
   const { find } = search;
   const { effects, ...measured } = measurementIn(search);
-  const clean = cleanTrialsNeeded(measured);
   if (measured.failures < minFailuresForRate) throw neverFailedError(search, path);
 
-  const { candidate, passes: measuredPasses } = search.result;
-  const choice = { candidate, passes: passesFor(clean, measuredPasses) };
-  const checkMs = Math.max(clean.clusters, Math.ceil(clean.trials / choice.passes)) * search.durationMsOf(choice);
-  if (checkMs > Math.max(maxCheckMs, maxCheckPerOverhead * find.overheadMs)) {
+  const { clean, choice, checkMs, isTooLong } = proofOfFixFor(search);
+  const { candidate } = choice;
+  if (isTooLong) {
     const seen = `${measured.failures} of ${plural(measured.trials, "trial")} of ${path} reproduce its violation`;
     throw new UsageError(
       `${seen}, so confirming a fix would need ${plural(clean.trials, "clean trial")}, which would take about ${formatDuration(checkMs)}`,

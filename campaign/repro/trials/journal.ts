@@ -45,7 +45,12 @@ const entrySchema = v.looseObject({
   seenAfterTrials: v.nullable(count),
   symptom: v.nullable(v.object({ class: v.string(), workload: v.nullable(v.string()) })),
   failure: v.optional(
-    v.object({ message: v.string(), conditions: v.optional(conditionsSchema), isSplitBrain: v.optional(v.boolean()) }),
+    v.object({
+      message: v.string(),
+      conditions: v.optional(conditionsSchema),
+      isSplitBrain: v.optional(v.boolean()),
+      hasMinorityAnswer: v.optional(v.boolean()),
+    }),
   ),
   otherViolations: v.optional(strings),
   requests: v.optional(v.array(v.object({ link: v.string(), kind: v.string() }))),

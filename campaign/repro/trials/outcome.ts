@@ -49,6 +49,7 @@ export interface Outcome {
     readonly message: string;
     readonly conditions?: Conditions | undefined;
     readonly isSplitBrain?: boolean | undefined;
+    readonly hasMinorityAnswer?: boolean | undefined;
   };
   /** The names (`sideEffectNameOf`) of the violations that are not the failure, the worst first. Absent if there are none. */
   readonly otherViolations?: readonly string[];
@@ -113,6 +114,7 @@ const detailsOf = ({ message, window }: SeenViolation, matching: readonly SeenVi
   message,
   conditions: window?.conditions,
   ...(matching.some(({ splitBrain }) => splitBrain !== undefined) && { isSplitBrain: true }),
+  ...(matching.some((violation) => violation.window?.hasMinorityAnswer === true) && { hasMinorityAnswer: true }),
 });
 
 function isTestAtFault(run: RunSummary): boolean {

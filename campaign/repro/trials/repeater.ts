@@ -281,6 +281,12 @@ export const sideEffectsIn = (search: Search): readonly string[] => [
   ...new Set(failuresIn(search).flatMap(({ otherViolations = [] }) => otherViolations)),
 ];
 
+/** Whether a node has answered without a majority in each failure of a search's result (run/judge/minority-answers.ts). */
+export function hasMinorityAnswerIn(search: Search): boolean {
+  const failures = failuresIn(search);
+  return failures.length > 0 && failures.every(({ failure }) => failure?.hasMinorityAnswer === true);
+}
+
 /** The conditions that a search's failure had each time that its result showed it. */
 export const provenCauseOf = (search: Search): Conditions | undefined =>
   commonConditions(failuresIn(search).map(({ failure }) => failure?.conditions));
