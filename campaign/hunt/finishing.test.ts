@@ -245,6 +245,24 @@ describe("the finds of a hunt", () => {
     });
   });
 
+  test("a loss after an orderly stop is a doubtful run of one that needs only a kill, until it is confirmed itself", () => {
+    const record = huntWith(violationAfter(["kill"]), violationAfter(["terminate", "pause"]));
+
+    record.repeated(0, confirmedWith(["kill"]));
+    expect(findsIn(record)).toMatchObject([{ runs: [1, 2], doubtful_runs: [2] }]);
+
+    record.repeated(1, confirmedWith(["terminate"]));
+    expect(runsOfFinds(record)).toEqual([[1], [2]]);
+  });
+
+  test("a loss after an orderly stop stays apart from one that needs a power cut", () => {
+    const record = huntWith(violationAfter(["power-cut", "kill"]), violationAfter(["terminate"]));
+
+    record.repeated(0, confirmedWith(["power-cut", "kill"]));
+
+    expect(runsOfFinds(record)).toEqual([[1], [2]]);
+  });
+
   describe("in a confirmed stale read under delays, a node has answered without a majority, so", () => {
     function huntWithReadAfterPartition(hasMinorityAnswer: boolean): BatchRecord {
       const readAfter = (fault: string, isMarked: boolean): SeenViolation => {

@@ -62,7 +62,7 @@ export interface Find extends RunGroup {
   readonly log_lines: readonly string[];
   /** How often the small plan has failed, or null if the find is not confirmed. */
   readonly measured: Repeats["measured"] | null;
-  /** The numbers of the runs that may have had the cause only by luck, beside other faults, in an earlier trial, or by other faults that took a majority away. Absent if there are none. */
+  /** The numbers of the runs that may have had the cause only by luck, beside other faults, in an earlier trial, or by another fault with the same effect. Absent if there are none. */
   readonly doubtful_runs?: readonly number[];
   /** Set if no run of the search has had the failure, but only a repeat of another find. `runs` then has the repeated run. */
   readonly only_in_repeat?: true;

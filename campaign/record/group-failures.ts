@@ -228,6 +228,19 @@ function suspectsOf({ repeats }: FailedRun, { window }: SeenViolation): Conditio
   return { within: window?.conditionsOfTrials ?? within, before };
 }
 
+/** The conditions after which a node starts again with all that it has written to its files. */
+const plainRestarts = ["kill", "terminate"];
+
+/**
+ * Whether a cause is only one plain restart, and a run has had any such restart. A node that forgets something when it starts does so after
+ * a kill and after an orderly stop alike, and shrinking does not try one in place of the other.
+ */
+function hasHadRestartOf(cause: Conditions, run: FailedRun): boolean {
+  const hasRestart = ({ within }: Conditions): boolean => within.some((name) => plainRestarts.includes(name));
+  const isPlainRestart = sizeOfCause(cause) === 1 && hasRestart(cause);
+  return isPlainRestart && reportsIn(run).some((report) => hasRestart(suspectsOf(run, report)));
+}
+
 /** Whether the cause of a confirmed run may have done the damage that another run has shown. */
 function isAmongSuspects(confirmed: FailedRun, run: FailedRun): boolean {
   const { signature, cause } = confirmed.repeats ?? {};
@@ -237,7 +250,7 @@ function isAmongSuspects(confirmed: FailedRun, run: FailedRun): boolean {
   if (areDifferentCrashes(reports, reportsIn(confirmed))) return false;
 
   const looksAlike = reports.some((report) => hasShapeOf(signature, report));
-  if (looksAlike && haveSameMinorityAnswer(confirmed, run)) return true;
+  if (looksAlike && (haveSameMinorityAnswer(confirmed, run) || hasHadRestartOf(cause, run))) return true;
 
   return reports.some((report) => {
     const mayBeSymptom = hasShapeOf(signature, report) || (isDamage(report) && isAtCrashPoint(cause));
