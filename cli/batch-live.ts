@@ -6,6 +6,7 @@
 import { appendFileSync, writeSync } from "node:fs";
 import { dirname } from "node:path";
 import {
+  endsAtFirstBug,
   figuresLine,
   isRealHunt,
   isSimulatedHunt,
@@ -88,7 +89,8 @@ export class BatchProgress {
     const results = seenCodes.map((code) => `${tally.counts[code]} ${loudLabelOf({ exit_code: code })}`).join(" ");
 
     const leftMs = this.#leftMs(nowMs, (total ?? Infinity) - tally.runs);
-    const estimate = leftMs === Infinity ? "" : `about ${roundedDuration(leftMs)} left`;
+    const qualifier = endsAtFirstBug(tally.header) && isRealHunt(tally.header) ? "at most" : "about";
+    const estimate = leftMs === Infinity ? "" : `${qualifier} ${roundedDuration(leftMs)} left`;
     return [progress, results, estimate].filter(Boolean).join("  ");
   }
 

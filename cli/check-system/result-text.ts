@@ -94,7 +94,7 @@ function conclusionOf({ verdict }: ToldRun, { findings, subject }: JudgedDescrip
     const caution = hasRisk
       ? ' Each line that begins with "risky" may be a cause of the violation, or its result.'
       : "";
-    return `Nothing is certainly wrong with ${subject}.${caution}`;
+    return `Minos found no mistake in ${subject}.${caution}`;
   }
 
   if (wrongCount > 0) return `${wrongThings}. Fix ${subject} first, or verdicts will be unreliable.`;
@@ -103,6 +103,6 @@ function conclusionOf({ verdict }: ToldRun, { findings, subject }: JudgedDescrip
 
   const onSystem = "This short run says little about bugs of the system, which a hunt looks for.";
   return hasRisk
-    ? `Nothing is certainly wrong with ${subject}, but check each line that begins with "risky" before you trust a verdict. ${onSystem}`
+    ? `Minos found no mistake in ${subject}, but check each line that begins with "risky" before you trust a verdict. ${onSystem}`
     : `Minos found nothing wrong with ${subject}. ${onSystem}`;
 }

@@ -206,6 +206,8 @@ function describeDecisive(step: Step, steps: readonly Step[]): string {
 }
 
 const maxInferredDeeds = 2;
+/** These summaries of answers hide their values, and so tell a reader nothing. */
+const vagueAnswers = ["a number", "a value"];
 /** A second effect that comes at least this late gets its time in the story, because the delay points to a lease or a back-off. */
 const minToldDelayNs = 5e9;
 
@@ -241,6 +243,7 @@ function describeSequel(decisive: Step, { steps: allSteps, healthyRest }: Accoun
     const subject = step.from === ends[index - 1]?.from ? "" : `${step.from} `;
     const isNews =
       step.answer !== undefined &&
+      !vagueAnswers.includes(step.answer) &&
       (step.hasFailed === true || step.answer !== original.answer) &&
       step.effect === undefined;
     const again = original === step || step.kind === login ? "" : " again";

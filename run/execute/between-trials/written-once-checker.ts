@@ -17,6 +17,8 @@ export interface Written {
   readonly key: string;
   readonly value: number | string;
   readonly acknowledgedNs: TimeNs;
+  /** The node that has acknowledged the write, if Minos knows it. */
+  readonly node?: string | undefined;
   /** Whether this is one of the first writes after an error of a disk. */
   readonly followsDiskError: boolean;
 }
@@ -127,11 +129,12 @@ export class WrittenOnceChecker {
   }
 }
 
-const notInHistory = "Minos writes such keys beside the workload, so the history does not have their operations.";
+const purposeOfKeys = "Minos writes such keys beside the workload, to see losses.";
 
 function describeMiss({ reader, written, output, callNs, lastNs }: Miss, furtherKeys: number): string {
-  const { key, value, acknowledgedNs } = written;
+  const { key, value, acknowledgedNs, node } = written;
+  const acknowledged = `acknowledged${node === undefined ? "" : ` by ${node}`} at ${seconds(acknowledgedNs)}`;
   const end = lastNs === null ? "A later get returned it" : `Its last get, at ${seconds(lastNs)}, lacked it`;
   const further = furtherKeys === 0 ? "" : ` The same holds for ${plural(furtherKeys, "more key")}.`;
-  return `${reader} lacks ${key}, which was written once and acknowledged at ${seconds(acknowledgedNs)}: a get at ${seconds(callNs)} returned ${show(output)} instead of ${show(value)}. ${end}.${further} ${notInHistory}`;
+  return `${reader} lacks ${key}, which was written once and ${acknowledged}: a get at ${seconds(callNs)} returned ${show(output)} instead of ${show(value)}. ${end}.${further} ${purposeOfKeys}`;
 }

@@ -96,7 +96,7 @@ test("a replica that has skipped writes is found by the next sweep, and named", 
   await run.end();
   expect(run.found()).toMatchObject([{ class: "lost write", fingerprint: "lost write/written-once/get" }]);
   expect(run.found()[0]?.message).toMatch(
-    /^n3 lacks once3, which was written once and acknowledged at 0\.020 s: a get at 0\.050 s returned null instead of 3\. Its last get, at 1\.\d+ s, lacked it\. The same holds for 1 more key\. Minos writes such keys beside the workload/,
+    /^n3 lacks once3, which was written once and acknowledged by n\d at 0\.020 s: a get at 0\.050 s returned null instead of 3\. Its last get, at 1\.\d+ s, lacked it\. The same holds for 1 more key\. Minos writes such keys beside the workload/,
   );
   expect(run.found(true)).toMatchObject([{ class: "stale read" }]);
 });

@@ -204,8 +204,8 @@ export class WrittenOnce {
   }
 
   /** Takes a key whose only write has just been acknowledged. Sweeps read it from now on. */
-  add(key: string, value: Written["value"], followsDiskError = false): void {
-    this.#keys.push({ key, value, acknowledgedNs: this.options.driver.now(), followsDiskError });
+  add(key: string, value: Written["value"], followsDiskError = false, node?: NodeName): void {
+    this.#keys.push({ key, value, acknowledgedNs: this.options.driver.now(), followsDiskError, node });
   }
 
   /** Call this just after an error of a disk. Writes several new keys, and returns how many were acknowledged. */
@@ -372,7 +372,8 @@ export class WrittenOnce {
     const { outcome } = await this.#send(client, "put", key, value);
     if (outcome !== "ok") return false;
 
-    this.add(key, value, followsDiskError);
+    // A client that chooses its node by itself may have written through any node.
+    this.add(key, value, followsDiskError, system.clientsRoute === true ? undefined : client.node);
     if (followsDiskError) this.#keysDueAfterError -= 1;
     return true;
   }

@@ -7,7 +7,8 @@ import sys
 import minos
 
 # TODO: State what the application promises: "exactly-once", "at-least-once" or "at-most-once".
-# Set "resubmit" if it recognises an id that it already has, and "ordered" if the effects of a key keep their order.
+# Set "resubmit" if it recognises an id that it already has. Minos then repeats each submit that got no answer.
+# Set "ordered" if the effects of a key keep their order.
 # To set the provider's answer, add "routes": {"POST /charges": {"answer": {"id": "{{call}}"}}}.
 OPTIONS = {"promise": "exactly-once", "resubmit": False, "ordered": False}
 

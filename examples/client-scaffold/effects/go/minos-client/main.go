@@ -4,7 +4,8 @@
 package main
 
 // TODO: State what the application promises: "exactly-once", "at-least-once" or "at-most-once".
-// Set "resubmit" if it recognises an id that it already has, and "ordered" if the effects of a key keep their order.
+// Set "resubmit" if it recognises an id that it already has. Minos then repeats each submit that got no answer.
+// Set "ordered" if the effects of a key keep their order.
 // To set the provider's answer, add "routes": json.RawMessage(`{"POST /charges": {"answer": {"id": "{{call}}"}}}`).
 var options = map[string]any{"promise": "exactly-once", "resubmit": false, "ordered": false}
 
