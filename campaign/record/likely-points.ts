@@ -13,7 +13,7 @@ import { groupBy } from "../../checker/index.js";
 import { plural } from "../../common/index.js";
 import { errorAtPoint, fileOfBite, pointOfBite } from "../../run/index.js";
 import type { RunSummary } from "../batch/run-summary.js";
-import { chanceOfAtLeast } from "../repro/rates.js";
+import { chanceOfAtLeast } from "../batch/rates.js";
 import { isAtCrashPoint } from "./failed-repeats.js";
 import { decisiveFailureOf } from "./origin.js";
 import type { Experiments } from "./repeats.js";

@@ -1,5 +1,5 @@
 // Counts the attempts of `npm run bench -- rates`, and compares each rate with the last recorded one.
-import { wilson } from "../../campaign/repro/rates.js";
+import { wilson } from "../../campaign/batch/rates.js";
 import type { Attempt } from "../../test/testing/rates.js";
 import { table } from "../table.js";
 

@@ -13,7 +13,7 @@
 // and for what its checks have looked at (run/judge/looks.ts). All three are the effects of a trial.
 import { plural } from "../../../common/index.js";
 import { biteNames, isLookOfCheck } from "../../../run/index.js";
-import { chanceOfMissing, cleanRunsNeeded, rateLowerBound } from "../rates.js";
+import { chanceOfMissing, cleanRunsNeeded, rateLowerBound } from "../../batch/rates.js";
 import type { Outcome } from "./outcome.js";
 
 export interface Measurement {

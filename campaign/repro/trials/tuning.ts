@@ -5,7 +5,7 @@
 // each variation costs minutes, and those that have helped most often come first.
 import { groupsThreshold, thresholdsIn } from "../../../cluster/index.js";
 import { definitionOf, isExactStep, minStepMs, type RecordedFault } from "../../../nemesis/index.js";
-import { chanceOfAtLeast } from "../rates.js";
+import { chanceOfAtLeast } from "../../batch/rates.js";
 import { trialsOf, type Candidate } from "./candidate.js";
 import type { Find } from "./find.js";
 

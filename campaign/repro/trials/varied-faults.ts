@@ -24,7 +24,7 @@ import {
 import { planFileOf } from "../../../plan/index.js";
 import { biteAtPoint, biteAtRequest, biteAtRoute, isBiteAtRequest } from "../../../run/index.js";
 import { lookAtRoute, noRequirements, routesAmong } from "../../../run/index.js";
-import { cleanRunsNeeded } from "../rates.js";
+import { cleanRunsNeeded } from "../../batch/rates.js";
 import { listOf, loopedTrialsOf, type LoopedTrials } from "./loop.js";
 import { countTrials, fixedConfidence, type Measurement, type TrialCounts } from "./measurement.js";
 import type { Outcome } from "./outcome.js";
