@@ -215,7 +215,8 @@ async function performWithProgress(session: Session, observer: SessionObserver, 
     untilMs < Infinity ? `runs for ${formatDuration(Math.max(0, untilMs - performance.now()))}` : "endless runs";
   const atOnce = typeof workers === "number" ? `${workers} at a time` : "as many at a time as the machine can take";
   const amount = `${total === null ? openEnded : plural(total, "run")}${part}${endedBefore}`;
-  printProgress(prose("plan", `${amount}, ${atOnce}`), terminal);
+  const earlyEnd = endsAtFirstBug(header) && isRealHunt(header) ? ", or until a find is confirmed" : "";
+  printProgress(prose("plan", `${amount}${earlyEnd}, ${atOnce}`), terminal);
   const left = total === null ? null : total - tally.runs;
   events({ type: "campaign-started", directory: folder.directory, name: header.work.name, runs: total, left });
 

@@ -83,7 +83,7 @@ export function causeSentences({ confirmed, cause, site, log_lines: logLines }: 
   return [
     ...ofSite,
     ...(hits.length === 0 ? [] : [`Each failure had: ${hits.join("; ")}.`]),
-    ...logLines.map((line) => `Each failure logged: ${line}`),
+    ...logLines.map((line) => `Each failure also logged this, perhaps only because of the fault: ${line}`),
   ];
 }
 

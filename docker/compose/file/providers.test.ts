@@ -55,9 +55,7 @@ test("the YAML for the user names each service as the compose file does, and not
 test("overrides that init has written are told in one line", () => {
   const providers = providerVariablesOf(modelWith({ PAY_URL: "https://pay.example.com" }));
 
-  expect(describeProviders(providers, true)).toEqual([
-    "provider compose.minos.yml leads the calls to pay.example.com (PAY_URL) to Minos",
-  ]);
+  expect(describeProviders(providers, true)).toEqual(["provider Minos will stand in for pay.example.com (PAY_URL)"]);
 });
 
 test("a mail server is told by its bare host, and is led to Minos by x-minos.outside", () => {

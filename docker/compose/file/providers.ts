@@ -120,7 +120,7 @@ export function describeProviders(providers: readonly ProviderVariable[], hasOve
   const subjectOf = (some: readonly ProviderVariable[]): string =>
     `${listOf(some.map(({ host }) => host))} (${listOf(some.map(({ variable }) => variable))})`;
 
-  const ofDone = done.length === 0 ? [] : [`provider compose.minos.yml leads the calls to ${subjectOf(done)} to Minos`];
+  const ofDone = done.length === 0 ? [] : [`provider Minos will stand in for ${subjectOf(done)}`];
   if (left.length === 0) return ofDone;
 
   const entries = left.flatMap(({ outside }) => (outside === null ? [] : JSON.stringify(outside)));
