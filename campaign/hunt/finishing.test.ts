@@ -245,6 +245,18 @@ describe("the finds of a hunt", () => {
     });
   });
 
+  test("a rare loss may be a lucky kill even if it has shown only some trials after that kill", () => {
+    const atRename = ["crash-point", "fault at rename snapshot", "kill"];
+    const conditions = { within: ["pause"], before: ["kill", "pause"] };
+    const window = { fromNs: 0, likelyNs: 0, toNs: 1, conditions, conditionsOfTrials: ["kill", "pause"] };
+    const record = huntWith(violationAfter(atRename), { ...violationAfter([]), window });
+
+    record.repeated(0, confirmedWith(atRename));
+    record.repeated(1, inVain);
+
+    expect(findsIn(record)).toMatchObject([{ runs: [1, 2], doubtful_runs: [2] }]);
+  });
+
   test("a loss after an orderly stop is a doubtful run of one that needs only a kill, until it is confirmed itself", () => {
     const record = huntWith(violationAfter(["kill"]), violationAfter(["terminate", "pause"]));
 

@@ -207,9 +207,10 @@ function haveHitByLuck(runs: readonly FailedRun[], { repeats: ofConfirmed }: Fai
 
   // Luck can stop a node at a call, but it cannot make that call fail. So an error stays a part of the cause.
   const within = cause.within.filter((name) => name !== "crash-point" && !isBiteAtPoint(name));
+  const hasHadRest = (run: FailedRun, report: SeenViolation): boolean =>
+    lackingConditions({ ...cause, within }, suspectsOf(run, report), isSameConditionOrFile).length === 0;
   const mayBeLuck = (run: FailedRun): boolean =>
-    !hasExplanation(run) &&
-    reportsIn(run).some((report) => matches({ ...signature, conditions: { ...cause, within } }, report));
+    !hasExplanation(run) && reportsIn(run).some((report) => hasShapeOf(signature, report) && hasHadRest(run, report));
 
   const repeats = runs.flatMap((run) => run.repeats ?? []);
   const hasCleanRepeat = repeats.some(({ clean_trials: cleanTrials }) => cleanTrials > 0);
