@@ -257,6 +257,19 @@ describe("the finds of a hunt", () => {
     expect(findsIn(record)).toMatchObject([{ runs: [1, 2], doubtful_runs: [2] }]);
   });
 
+  test("a rare loss joins the find whose cause is among its suspects, and not one that it may have hit by luck", () => {
+    const atRename = ["crash-point", "fault at rename snapshot", "kill"];
+    const atSync = ["crash-point", "fault at sync log", "error at sync log", "kill"];
+    const window = { fromNs: 0, likelyNs: 0, toNs: 1, conditions: conditionsOf(["pause"]), conditionsOfTrials: atSync };
+    const record = huntWith(violationAfter(atRename), violationAfter(atSync), { ...violationAfter([]), window });
+
+    record.repeated(0, confirmedWith(atRename));
+    record.repeated(1, confirmedWith(atSync));
+    record.repeated(2, inVain);
+
+    expect(runsOfFinds(record)).toEqual([[1], [2, 3]]);
+  });
+
   test("a loss after an orderly stop is a doubtful run of one that needs only a kill, until it is confirmed itself", () => {
     const record = huntWith(violationAfter(["kill"]), violationAfter(["terminate", "pause"]));
 

@@ -185,7 +185,8 @@ export function groupFailures<Run extends FailedRun>(failed: readonly Run[]): re
     if (subject !== undefined) for (const run of runs) doubtfulSubjects.set(run, subject);
   }
 
-  for (const run of unexplained.filter((candidate) => !doubtfulSubjects.has(candidate))) {
+  // A cause among a run's own suspects explains it better than luck does.
+  for (const run of unexplained) {
     // The narrowest cause is the least likely to be among the suspects by chance.
     const suspected = confirmed.findLast((other) => isAmongSuspects(other, run));
     const subject = suspected && subjects.get(suspected);
