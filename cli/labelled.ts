@@ -54,7 +54,7 @@ export function folded(label: string, text: string): readonly string[] {
 }
 
 /** Matches the beginning of a command without backticks. Nothing marks its end, so the rest of its line stays together. */
-const bareCommand = /(?<!`[^`]*)\bminos (?=[a-z])/;
+const startOfCommand = /(?<!`[^`]*)\bminos (?=[a-z])/;
 /** The further lines of a wrapped one are indented by this much more. */
 const hangingIndent = "  ";
 
@@ -62,7 +62,7 @@ function wrappedLine(line: string, columns: number): string {
   const content = line.trimStart();
   const indent = line.slice(0, line.length - content.length);
 
-  const commandIndex = bareCommand.exec(content)?.index ?? content.length;
+  const commandIndex = startOfCommand.exec(content)?.index ?? content.length;
   const words = content.slice(0, commandIndex).split(breakableSpace);
   const lastWord = `${words.pop() ?? ""}${content.slice(commandIndex)}`;
 

@@ -12,6 +12,7 @@ import type { BatchLoad, Parallel } from "./parallel.js";
 
 interface Member {
   readonly share: () => number;
+  /** Whether this member needs the whole machine now, so that no other member may start a run. */
   readonly needsAll: () => boolean;
   load: BatchLoad;
   /** How long all members together would have run if the runs of this one had always been exactly its share. */

@@ -84,6 +84,7 @@ export class Finisher implements WorkBesideRuns {
   #repeatsOfTurn: Attempt[] | null = null;
   /** The folders of the runs that can have no turn any more, mostly because too little time is left. */
   readonly #passedOver = new Set<string>();
+  /** False once the repeats have ended for good, so that the search never waits for a turn that will not come. */
   #givesTurns = true;
 
   constructor(

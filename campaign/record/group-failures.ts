@@ -22,8 +22,9 @@
 // doubtful run of that find too. The hunt still repeats it, and it becomes a find of its own as soon as it has come again without
 // that cause.
 //
-// Unlike faults may also do the same to a node: they leave it without a majority (run/judge/minority-answers.ts). If it has answered all
-// the same in a confirmed find and in a failure that looks alike, that failure is a doubtful run too.
+// Different faults may also have the same effect. A partition and a long delay both leave a node without a majority
+// (run/judge/minority-answers.ts), and a kill and an orderly stop both restart it. So a failure that looks like a confirmed find is a
+// doubtful run too if a node has answered without a majority in both, or if that find needs only a restart and the failure has had one.
 import { groupBy, type Conditions } from "../../checker/index.js";
 import {
   commonConditions,
@@ -98,7 +99,10 @@ function isFurtherSymptom(violation: SeenViolation, repeats: Repeats): boolean {
   return sideEffects.includes(fingerprint) || symptoms.some((symptom) => symptom.fingerprint === fingerprint);
 }
 
-/** A run's own partition may have been innocent, so its repeats decide once they have shown the failure. */
+/**
+ * Whether a node has answered without a majority in the failure of a run. The partition of the recorded run may have been innocent, so
+ * its repeats decide once they have shown the failure.
+ */
 function hasMinorityAnswer(run: FailedRun): boolean {
   if (run.repeats?.is_reproduced === true) return run.repeats.has_minority_answer === true;
   return reportsIn(run).some(({ window }) => window?.hasMinorityAnswer === true);
@@ -208,10 +212,11 @@ function haveHitByLuck(runs: readonly FailedRun[], { repeats: ofConfirmed }: Fai
 
   // Luck can stop a node at a call, but it cannot make that call fail. So an error stays a part of the cause.
   const within = cause.within.filter((name) => name !== "crash-point" && !isBiteAtPoint(name));
-  const hasHadRest = (run: FailedRun, report: SeenViolation): boolean =>
+  const hasHadOtherConditions = (run: FailedRun, report: SeenViolation): boolean =>
     lackingConditions({ ...cause, within }, suspectsOf(run, report), isSameConditionOrFile).length === 0;
   const mayBeLuck = (run: FailedRun): boolean =>
-    !hasExplanation(run) && reportsIn(run).some((report) => hasShapeOf(signature, report) && hasHadRest(run, report));
+    !hasExplanation(run) &&
+    reportsIn(run).some((report) => hasShapeOf(signature, report) && hasHadOtherConditions(run, report));
 
   const repeats = runs.flatMap((run) => run.repeats ?? []);
   const hasCleanRepeat = repeats.some(({ clean_trials: cleanTrials }) => cleanTrials > 0);

@@ -37,7 +37,7 @@ const experimentsSchema = v.object({
   signature: v.optional(signatureSchema),
   /** What the faults had done before each failure of the smallest plan. Present once the failure has come again. */
   cause: v.optional(v.custom<Conditions>((value) => v.is(conditionsSchema, value))),
-  /** Set if a node has answered without a majority in each of those failures. */
+  /** Set if a node has answered without a majority in each failure of the smallest plan. */
   has_minority_answer: v.optional(v.literal(true)),
   /** The fingerprints of the further violations that have come with the failures of the small plan. */
   side_effects: v.optional(v.array(text)),

@@ -81,7 +81,7 @@ export interface ShrunkRun {
   readonly signature: Signature;
   /** The conditions of all failures of the result. The signature of a crash does without them. */
   readonly cause: Conditions | undefined;
-  /** Whether a node has answered without a majority in each of those failures. */
+  /** Whether a node has answered without a majority in each failure of the result. */
   readonly hasMinorityAnswer: boolean;
   /** The fingerprints of the further violations that have come with the failures of the result. */
   readonly sideEffects: readonly string[];

@@ -32,7 +32,7 @@ export const biteAtKindOfRequest = (kind: string): string => `${requestPrefix}${
 
 export const isBiteAtPoint = (name: string): boolean => name.startsWith(pointPrefix);
 
-/** The crash point of such a bite, as in "sync wal/#.wal". */
+/** The crash point in the name of a bite, such as "sync wal/#.wal" for `fault at sync wal/#.wal`. */
 export const pointOfBite = (name: string): string => name.slice(pointPrefix.length);
 
 /** Matches the ending of a file that will be renamed when it is complete. */

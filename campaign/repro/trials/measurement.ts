@@ -43,7 +43,10 @@ const errorChance = (1 - fixedConfidence) / 2;
  * failures if each trial fails, and about ten otherwise. A more exact rate would save only a few clean trials.
  */
 const wantedShareOfRate = 0.45;
-/** With this share, the proof of a fix takes about a third longer than with the wanted one. That takes four or five failures. */
+/**
+ * `minos ci add` keeps a measurement whose lower bound has reached this share of the measured rate, which takes four or five failures.
+ * The proof of a fix is then about a third longer than with `wantedShareOfRate`.
+ */
 const tolerableShareOfRate = 0.33;
 
 /**

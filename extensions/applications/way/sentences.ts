@@ -206,7 +206,7 @@ function describeDecisive(step: Step, steps: readonly Step[]): string {
 }
 
 const maxInferredDeeds = 2;
-/** These summaries of answers hide their values, and so tell a reader nothing. */
+/** The summaries that the decoder of Redis gives to answers whose values it hides. A story leaves them out, because they tell nothing. */
 const vagueAnswers = ["a number", "a value"];
 /** A second effect that comes at least this late gets its time in the story, because the delay points to a lease or a back-off. */
 const minToldDelayNs = 5e9;

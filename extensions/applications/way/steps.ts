@@ -176,7 +176,10 @@ function listingSteps(effects: Effects, submission: Submission, proof: readonly 
 export const inOrder = (steps: readonly Step[]): readonly Step[] =>
   steps.toSorted((first, second) => first.timeNs - second.timeNs);
 
-/** No fault has hit such a request itself. But Minos sees an answer as it leaves the server, and cannot tell whether it has arrived. */
+/**
+ * The words for a request whose connection has ended at its answer, although no fault has hit that request. Minos sees an answer as it
+ * leaves the server, and so cannot tell whether it has arrived.
+ */
 const endOfConnection: Interference = {
   caption: "The connection ended at this answer",
   clause: "whose answer it may never have read, because the connection ended just then",
