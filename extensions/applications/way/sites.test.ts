@@ -391,6 +391,10 @@ describe("a job that has left its queue, but has never reached the worker, is lo
     expect(sitesOf([[insert, enqueue, openPoll]])).toEqual(["before BRPOP jobs"]);
   });
 
+  test("although the worker has reconnected just before the job came, because the queue may still serve the old connection", () => {
+    expect(sitesOf([[openPoll, nextPoll, insert, enqueue]])).toEqual(["at BRPOP jobs"]);
+  });
+
   test("also by a worker that no healthy id has passed", () => {
     const ofStandby = sends("BRPOP jobs", { caller: "worker-2", server: "queue", broken: "answer-lost" });
 

@@ -106,7 +106,8 @@ function withHandovers(visits: readonly Visit[], usual: readonly UsualStep[]): r
 
 /**
  * Whether a request of the `lacking` step may have taken an id from its queue without Minos seeing that. Such a request names its
- * id only in its answer. If the server has died too, it may just as well have lost the id itself.
+ * id only in its answer. It counts even if its caller has given it up shortly before the id came, because the server may not have
+ * noticed the end of the connection yet. If the server has died too, it may just as well have lost the id itself.
  */
 function mayBeTakenUnseen(lacking: UsualStep, { timeNs }: Visit, { unanswered, exits }: Traffic): boolean {
   const isNear = ({ time }: { readonly time: TimeNs }): boolean => Math.abs(time - timeNs) <= usualWorkNs;
