@@ -1,5 +1,5 @@
 // How many clean trials show that a failure is gone, and whether the stated confidence holds.
-import { expect, test } from "vitest";
+import { describe, expect, test } from "vitest";
 import { createRandom, type Random } from "../../../common/index.js";
 import { cases } from "../../../test/testing/cases.js";
 import {
@@ -62,19 +62,46 @@ function runOn(model: Model, passes: number, random: Random): Outcome {
   return failing < 0 ? runOf("clean", ...trialsOf(passes)) : runOf("failed", ...trialsOf(failing + 1));
 }
 
-/** Measures the bug as `minos ci add` does, and says whether it then passes the trials of `minos ci`. */
-function passesWithBug(model: Model, random: Random): boolean {
-  const measuredPasses = 18;
+const measuredPasses = 18;
+
+/** Measures a bug as `minos ci add` does. */
+function wholeMeasurementOf(model: Model, random: Random): readonly Outcome[] {
   const runs: Outcome[] = [];
   while (!isExactEnough(measurementOf(runs))) runs.push(runOn(model, measuredPasses, random));
+  return runs;
+}
 
+/**
+ * Measures a bug with four runs side by side, in a hunt whose time is over at the first moment at which `minos ci add` would keep the
+ * rate. The runs that are still under way are lost. They are the longer ones, so the failure seems more frequent than it is.
+ */
+function cutShortMeasurementOf(model: Model, random: Random): readonly Outcome[] {
+  const startAfter = (trialCount: number) => {
+    const run = runOn(model, measuredPasses, random);
+    return { run, endsAfterTrials: trialCount + run.trials.length };
+  };
+
+  const underWay = Array.from({ length: 4 }, () => startAfter(0));
+  const ended: Outcome[] = [];
+  while (!isGoodEnoughToKeep(measurementOf(ended))) {
+    const first = underWay.reduce((earliest, next) =>
+      next.endsAfterTrials < earliest.endsAfterTrials ? next : earliest,
+    );
+    ended.push(first.run);
+    underWay[underWay.indexOf(first)] = startAfter(first.endsAfterTrials);
+  }
+  return ended;
+}
+
+/** Whether a bug that these runs have measured passes the trials of `minos ci`. */
+function passesWithBug(model: Model, runs: readonly Outcome[], random: Random): boolean {
   const needed = cleanTrialsNeeded(measurementOf(runs));
   const passes = passesFor(needed, measuredPasses);
   const clusters = Math.max(needed.clusters, Math.ceil(needed.trials / passes));
   return trialsOf(clusters).every(() => runOn(model, passes, random).end === "clean");
 }
 
-test.each<readonly [string, Model]>([
+describe.each<readonly [string, Model]>([
   ["comes in one trial of twelve", () => () => 1 / 12],
   ["comes in every second trial", () => () => 0.5],
   ["comes only in the first trial of a cluster", () => (trial) => (trial === 0 ? 0.4 : 0)],
@@ -86,14 +113,18 @@ test.each<readonly [string, Model]>([
       return () => chance;
     },
   ],
-])("a bug that %s is taken for fixed in fewer than 5 of 100 regressions", (_, model) => {
-  const random = createRandom(1);
+])("a bug that %s is taken for fixed in fewer than 5 of 100 regressions", (_name, model) => {
+  test.each([
+    ["after a whole measurement", wholeMeasurementOf],
+    ["after a measurement that the end of a hunt has cut short", cutShortMeasurementOf],
+  ])("%s", (_, measure) => {
+    const random = createRandom(1);
+    const regressions = trialsOf(cases(200, 60));
 
-  const regressions = trialsOf(cases(200, 60));
+    const passed = regressions.filter(() => passesWithBug(model, measure(model, random), random));
 
-  const passed = regressions.filter(() => passesWithBug(model, random));
-
-  expect(passed.length / regressions.length).toBeLessThan(0.05);
+    expect(passed.length / regressions.length).toBeLessThan(0.05);
+  });
 });
 
 test.each([
