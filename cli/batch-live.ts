@@ -6,7 +6,7 @@
 import { appendFileSync, writeSync } from "node:fs";
 import { dirname } from "node:path";
 import {
-  endsAtFirstBug,
+  endsAtConfirmedFind,
   figuresLine,
   isRealHunt,
   isSimulatedHunt,
@@ -89,7 +89,8 @@ export class BatchProgress {
     const results = seenCodes.map((code) => `${tally.counts[code]} ${loudLabelOf({ exit_code: code })}`).join(" ");
 
     const leftMs = this.#leftMs(nowMs, (total ?? Infinity) - tally.runs);
-    const qualifier = endsAtFirstBug(tally.header) && isRealHunt(tally.header) ? "at most" : "about";
+    // Only the budget is an upper bound. The time for a number of runs is an estimate.
+    const qualifier = total === null && endsAtConfirmedFind(tally.header) ? "at most" : "about";
     const estimate = leftMs === Infinity ? "" : `${qualifier} ${roundedDuration(leftMs)} left`;
     return [progress, results, estimate].filter(Boolean).join("  ");
   }

@@ -10,6 +10,7 @@ import {
   cellOf,
   cellTitle,
   classesOf,
+  endsAtConfirmedFind,
   endsAtFirstBug,
   hasFound,
   headingOfFind,
@@ -215,7 +216,7 @@ async function performWithProgress(session: Session, observer: SessionObserver, 
     untilMs < Infinity ? `runs for ${formatDuration(Math.max(0, untilMs - performance.now()))}` : "endless runs";
   const atOnce = typeof workers === "number" ? `${workers} at a time` : "as many at a time as the machine can take";
   const amount = `${total === null ? openEnded : plural(total, "run")}${part}${endedBefore}`;
-  const earlyEnd = endsAtFirstBug(header) && isRealHunt(header) ? ", or until a find is confirmed" : "";
+  const earlyEnd = endsAtConfirmedFind(header) ? ", or until a find is confirmed" : "";
   printProgress(prose("plan", `${amount}${earlyEnd}, ${atOnce}`), terminal);
   const left = total === null ? null : total - tally.runs;
   events({ type: "campaign-started", directory: folder.directory, name: header.work.name, runs: total, left });

@@ -190,6 +190,9 @@ export const isSimulatedHunt = ({ work }: Header): boolean => work.kind === "hun
 /** Whether this is a hunt that does not look for further bugs after its first. */
 export const endsAtFirstBug = ({ work }: Header): boolean => work.kind === "hunt" && !work.keep_going;
 
+/** Whether a hunt ends once it has confirmed a find, as one on real nodes does with `--no-keep-going`. */
+export const endsAtConfirmedFind = (header: Header): boolean => endsAtFirstBug(header) && isRealHunt(header);
+
 /** Whether the runs are those of a hunt on real nodes, which draws each by the results of the earlier ones. */
 export const isRealHunt = ({ work }: Header): boolean => work.kind === "hunt" && work.words !== undefined;
 
