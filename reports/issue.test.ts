@@ -193,7 +193,7 @@ test("only the issue of a confirmed failure has steps to reproduce it, with thei
       "1. Killed: n1.",
       "2. Paused: n2.",
       "With these steps, the failure came in 4 of 5 trials.",
-      '- Each failure has logged "dropped a tail"',
+      '- Each failure also logged this, perhaps only because of the fault: "dropped a tail"',
     ].join("\n"),
   );
 });

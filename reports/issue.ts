@@ -9,7 +9,7 @@ import type { FoldedEntry } from "./logs/entries.js";
 import { foldedLogOf, repeatsText } from "./logs/excerpt.js";
 import { withoutTimestamp } from "./logs/line.js";
 import { isRecorded } from "./payload.js";
-import { withCode } from "./story/phrases.js";
+import { introductionOfLogLine, withCode } from "./story/phrases.js";
 import { notesOf, sentencesOf, type Story } from "./story/story.js";
 import { kindsOf, nameOf } from "./verdict-labels.js";
 import { outageOf, planPhrases, promiseOf, testedSystemOf, versionsOf } from "./viewer/src/facts.js";
@@ -114,7 +114,7 @@ function describeConfirmation({ confirmation }: Story): readonly string[] {
   return [
     steps.map((step, index) => `${index + 1}. ${escapeMarkdown(step)}`).join("\n"),
     escapeMarkdown(`${steps.length === 0 ? "Without any fault" : "With these steps"}, the failure came in ${rate}.`),
-    markdownList(logLines.map((line) => `Each failure has logged "${line}"`)),
+    markdownList(logLines.map((line) => `${introductionOfLogLine(steps)} "${line}"`)),
   ];
 }
 

@@ -15,3 +15,9 @@ export const shortened = (text: string): string =>
 export function withCode<Part>(sentence: string, code: (text: string) => Part, plain: (text: string) => Part): Part[] {
   return sentence.split(/`([^`]+)`/).map((text, index) => (index % 2 === 1 ? code(text) : plain(text)));
 }
+
+/** The words before a log line that all failures of a confirmed find have had. `steps` are the faults that the find needs. */
+export const introductionOfLogLine = (steps: readonly string[]): string =>
+  steps.length === 0
+    ? "Each failure also logged this:"
+    : "Each failure also logged this, perhaps only because of the fault:";

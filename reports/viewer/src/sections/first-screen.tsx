@@ -5,7 +5,7 @@ import { useState } from "preact/hooks";
 import type { Validity, Violation } from "../../../../checker/index.js";
 import { isRecorded } from "../../../payload.js";
 import type { Confirmation } from "../../../story/confirmation.js";
-import { withCode } from "../../../story/phrases.js";
+import { introductionOfLogLine, withCode } from "../../../story/phrases.js";
 import type { Story } from "../../../story/story.js";
 import { describeFurtherViolations, kindsOf, meaningOf, ownerSentences } from "../../../verdict-labels.js";
 import { signPaths, verdictNames, verdictTitles } from "../../../verdict-labels.js";
@@ -130,7 +130,7 @@ function ConfirmedSteps({ promise, steps, rate, log_lines: logLines }: Confirmat
       )}
       {logLines.map((line) => (
         <p key={line} class="muted">
-          Each failure has logged <code>{line}</code>
+          {introductionOfLogLine(steps)} <code>{line}</code>
         </p>
       ))}
       <h2>What happened in this repeat</h2>
