@@ -280,6 +280,50 @@ describe("the finds of a hunt", () => {
     expect(runsOfFinds(record)).toEqual([[1], [2]]);
   });
 
+  test("a loss after a power cut stays apart from one that needs an orderly stop", () => {
+    const record = huntWith(violationAfter(["terminate"]), violationAfter(["power-cut", "kill"]));
+
+    record.repeated(0, confirmedWith(["terminate"]));
+
+    expect(runsOfFinds(record)).toEqual([[1], [2]]);
+  });
+
+  test("a confirmed run is doubtful if it belongs to a find only through another doubtful run", () => {
+    const causes = [["link-latency"], ["partition"], ["partition", "pause"]];
+    const record = huntWith(...causes.map((faults) => violationAfter(faults)));
+
+    record.repeated(0, { ...confirmedWith(["link-latency"]), has_minority_answer: true });
+    record.repeated(1, { ...confirmedWith(["partition"]), has_minority_answer: true });
+    record.repeated(2, confirmedWith(["partition", "pause"]));
+
+    expect(findsIn(record)).toMatchObject([{ runs: [1, 2, 3], doubtful_runs: [2, 3] }]);
+  });
+
+  test("the terminal names the doubtful runs of a confirmed find", () => {
+    const record = huntWith(violationAfter(["kill"]), violationAfter(["terminate"]));
+
+    record.repeated(0, confirmedWith(["kill"]));
+
+    expect(terminalLinesOf(record)).toContain(
+      "also     It also came in run 2, perhaps with the same cause, although no experiment has shown that.",
+    );
+  });
+
+  test("an unconfirmed split brain keeps its command beside a confirmed plain loss", () => {
+    const leaders = [
+      { node: "n1", writes: 9 },
+      { node: "n2", writes: 9 },
+    ] as const;
+    const splitBrain = { leaders, fromNs: 0, toNs: 1 };
+    const record = huntWith(violationAfter(["kill"]), { ...violationAfter(["partition"]), splitBrain });
+
+    record.repeated(0, confirmedWith(["kill"]));
+
+    const output = terminalLinesOf(record).join("\n");
+    expect(output).toContain("minos shrink");
+    expect(output).not.toContain("may be the same bug");
+  });
+
   test("a loss after an orderly stop stays apart from one that needs a power cut", () => {
     const record = huntWith(violationAfter(["power-cut", "kill"]), violationAfter(["terminate"]));
 

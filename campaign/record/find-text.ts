@@ -10,6 +10,7 @@
 // The card of a find on the page has the rest (find-cards.ts).
 import { groupBy } from "../../checker/index.js";
 import { fromHere, plural } from "../../common/index.js";
+import { introductionOfLogLine } from "../../reports/index.js";
 import { isHit } from "../../run/index.js";
 import { classesOf } from "../batch/run-summary.js";
 import type { Find, SuspectGroup } from "./finds.js";
@@ -62,7 +63,7 @@ export function findLines(find: Find): readonly SummaryLine[] {
     ...prose("cause", causeSentences(find).join(" ")),
     ...prose("note", note),
     ...prose("status", status),
-    ...prose("also", otherClasses.length === 0 ? undefined : `Its runs also had: ${otherClasses.join(", ")}.`),
+    ...prose("also", [...(confirmed ? doubtAboutRuns(find) : []), ...describeOthers(otherClasses)].join(" ")),
     ...reportLine(report),
     ...find.other_failures.flatMap((other) => [
       ...prose("other", `A repeat had another failure: ${other.summary}`),
@@ -75,7 +76,7 @@ const stepLines = (steps: readonly string[]): readonly SummaryLine[] =>
   steps.flatMap((step, index) => prose(`step ${index + 1}`, step));
 
 /** The site of a find. A confirmed one also has what its faults have hit and its nodes have logged each time. */
-export function causeSentences({ confirmed, cause, site, log_lines: logLines }: Find): readonly string[] {
+export function causeSentences({ confirmed, steps, cause, site, log_lines: logLines }: Find): readonly string[] {
   const ofSite = site === undefined ? [] : [`The bug ${confirmed ? "lies" : "seems to lie"} ${site}.`];
   if (!confirmed) return ofSite;
 
@@ -83,7 +84,7 @@ export function causeSentences({ confirmed, cause, site, log_lines: logLines }: 
   return [
     ...ofSite,
     ...(hits.length === 0 ? [] : [`Each failure had: ${hits.join("; ")}.`]),
-    ...logLines.map((line) => `Each failure also logged this, perhaps only because of the fault: ${line}`),
+    ...logLines.map((line) => `${introductionOfLogLine(steps)} ${line}`),
   ];
 }
 
@@ -94,18 +95,25 @@ const otherViolationsOf = ({ other_classes: classes, other_sites: sites = [] }: 
 
 const maxNamedRuns = 5;
 
-/** The sentences on what may be another bug. They name the runs that are not known to have the cause of the find. */
-export function doubtsAbout(find: Find): readonly string[] {
+/** A sentence that names the runs which are not known to have the cause of a find, if there are any. */
+function doubtAboutRuns(find: Find): readonly string[] {
   const runs = find.confirmed ? (find.doubtful_runs ?? []) : find.runs.slice(1);
   const numbers = [...runs.slice(0, maxNamedRuns), ...(runs.length > maxNamedRuns ? ["…"] : [])].join(", ");
   const doubt = find.confirmed
     ? "perhaps with the same cause, although no experiment has shown that"
     : "with the same symptom but perhaps another cause";
-  const others = otherViolationsOf(find);
 
+  return runs.length === 0 ? [] : [`It also came in ${runs.length === 1 ? "run" : "runs"} ${numbers}, ${doubt}.`];
+}
+
+const describeOthers = (violations: readonly string[]): readonly string[] =>
+  violations.length === 0 ? [] : [`Its runs also had: ${violations.join(", ")}.`];
+
+/** The sentences on what may be another bug. */
+export function doubtsAbout(find: Find): readonly string[] {
   return [
-    ...(runs.length === 0 ? [] : [`It also came in ${runs.length === 1 ? "run" : "runs"} ${numbers}, ${doubt}.`]),
-    ...(others.length === 0 ? [] : [`Its runs also had: ${others.join(", ")}.`]),
+    ...doubtAboutRuns(find),
+    ...describeOthers(otherViolationsOf(find)),
     ...find.other_failures.map(({ summary }) => `A repeat had another failure: ${summary}`),
   ];
 }

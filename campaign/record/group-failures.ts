@@ -25,6 +25,7 @@
 // Different faults may also have the same effect. A partition and a long delay both leave a node without a majority
 // (run/judge/minority-answers.ts), and a kill and an orderly stop both restart it. So a failure that looks like a confirmed find is a
 // doubtful run too if a node has answered without a majority in both, or if that find needs only a restart and the failure has had one.
+// The first kind stays with the find whatever faults its repeats need, and the second kind stays until it is confirmed itself.
 import { groupBy, type Conditions } from "../../checker/index.js";
 import {
   commonConditions,
@@ -162,7 +163,8 @@ export function groupFailures<Run extends FailedRun>(failed: readonly Run[]): re
     const wider = certain ?? earlier.find((other) => hasWiderCause(other, run, { allowsDoubt: true }));
 
     subjects.set(run, (wider && subjects.get(wider)) ?? run);
-    if (wider !== certain) joinedWithDoubt.add(run);
+    const isCertain = wider === undefined || (wider === certain && !joinedWithDoubt.has(wider));
+    if (!isCertain) joinedWithDoubt.add(run);
   }
 
   const explainingOf = (run: Run): Run | undefined =>
@@ -243,7 +245,9 @@ const plainRestarts = ["kill", "terminate"];
  * a kill and after an orderly stop alike, and shrinking does not try one in place of the other.
  */
 function hasHadRestartOf(cause: Conditions, run: FailedRun): boolean {
-  const hasRestart = ({ within }: Conditions): boolean => within.some((name) => plainRestarts.includes(name));
+  // The conditions of a power cut also have a kill, although its node may lose what it has written.
+  const hasRestart = ({ within }: Conditions): boolean =>
+    within.some((name) => plainRestarts.includes(name)) && !within.includes("power-cut");
   const isPlainRestart = sizeOfCause(cause) === 1 && hasRestart(cause);
   return isPlainRestart && reportsIn(run).some((report) => hasRestart(suspectsOf(run, report)));
 }

@@ -143,10 +143,11 @@ const areSeveralAndUnconfirmed = (finds: readonly Find[]): boolean =>
  * Whether an unconfirmed find has only stale or lost data of a class that a confirmed one has too. Other violations, such as crashes,
  * have details by which Minos knows that they are different bugs.
  */
-function resemblesConfirmed({ confirmed, classes }: Find, finds: readonly Find[]): boolean {
+function resemblesConfirmed({ confirmed, classes, split_brain: splitBrain }: Find, finds: readonly Find[]): boolean {
   const isAboutData = classes.every((name) => signatureOf([{ class: name }]).isLoss === true);
-  const hasSameClasses = (other: Find): boolean => classes.every((name) => other.classes.includes(name));
-  return !confirmed && isAboutData && finds.some((other) => other.confirmed && hasSameClasses(other));
+  const looksAlike = (other: Find): boolean =>
+    other.split_brain === splitBrain && classes.every((name) => other.classes.includes(name));
+  return !confirmed && isAboutData && finds.some((other) => other.confirmed && looksAlike(other));
 }
 
 function adviceOnSeveral(finds: readonly Find[]): string | undefined {
