@@ -156,7 +156,8 @@ await describeWithDocker("minos jobs kubernetes", () => {
 
     test("a hunt in etcd is valid", async () => {
       const small = "--nodes 3 --workload register --rate 50 --concurrency 6 --keys 2 --time-limit 20s";
-      const job = await submit("hunt", null, `--system etcd --seed 1 --runs 2 ${small}`);
+      // Debian's etcd has a published stale read after a pause of its leader (issue 20418), which other faults would find.
+      const job = await submit("hunt", null, `--system etcd --nemesis restarts --seed 1 --runs 2 ${small}`);
       const { said, ...result } = await job.ended();
       expect(result, said).toMatchObject({ end: "Complete", failedPods: 0, summary: { runs: 2, not_run: 0 } });
     });
