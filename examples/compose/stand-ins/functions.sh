@@ -52,6 +52,9 @@ add_libraries() {
       *) cp -L --parents "$library" "$root" ;;
     esac
   done
+
+  # Without this file, the loader would not find a library outside of its standard folders, such as the libstdc++ of a newer GCC.
+  cp --parents /etc/ld.so.cache "$root"
 }
 
 # add_programs FILE...

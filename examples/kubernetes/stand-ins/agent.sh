@@ -14,8 +14,6 @@ require docker apt-get node perl nsenter iptables-nft
 unpack busybox-static
 begin agent 1000
 add_programs "$(node -p process.execPath)" "$(command -v perl)" "$(command -v nsenter)" "$(command -v iptables-nft)"
-# Without this file, the loader would not find libraries of Node.js that lie outside of its standard folders.
-cp --parents /etc/ld.so.cache "$root"
 for name in iptables-nft-restore ip6tables-nft-restore; do ln -s iptables-nft "$root/usr/local/bin/$name"; done
 # iptables loads these plugins only when a rule needs them.
 cp --parents /usr/lib/*/xtables/lib{xt_{NFQUEUE,hashlimit,standard,tcp,udp},ipt_{REJECT,icmp},ip6t_{REJECT,icmp6}}.so "$root"
