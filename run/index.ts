@@ -70,7 +70,7 @@ export { watchPrefix } from "./execute/watch-prefix.js";
 export { failure, failureOf, suspicionOfError, type Failure } from "./failure.js";
 export { maskLogs, storedLogsOf } from "./stored-runs/mask-logs.js";
 export { artifactPatterns, nodeDataOf } from "./stored-runs/node-data.js";
-export { brokenConnections, describeSuspect, isContinued, isRepeated } from "./judge/broken-connections.js";
+export { brokenConnections, describeSuspect, isContinued, isOnlyLate, isRepeated } from "./judge/broken-connections.js";
 export { parseYaml, readText } from "./user-files.js";
 export { duplicateSignalMs } from "./interrupt.js";
 export { isLookOfCheck, lookAtRoute, routesAmong } from "./judge/looks.js";

@@ -36,3 +36,17 @@ test("a violation after a broken connection is the client's only while no node h
 test("a library that hides a break is reported without a violation too", () => {
   expect(kindsOf(false, [])).toEqual([expect.stringMatching(/^risky: .*retries and reconnects off/)]);
 });
+
+test("a client that has reported a late request honestly is not called wrong, although a violation has met that request", () => {
+  const late = { how: "request-held", answered_late: true, arrived_during: 2 } as const;
+  const detail = { ...evidence, ...late, later_requests: 0, sent_again: false, started_again: false };
+  const events: readonly HistoryEvent[] = [
+    ...smallRun([{ ...smallPut("k", 1, 1), outcome: "info" }, smallPut("k", 2, 3)]),
+    { type: "runner", time: 20e9, what: "broken-connection", detail },
+  ];
+  const violation = { ...systemViolation("lost update", "test", "put", 25e9, "It was lost."), brokenConnection: 0 };
+
+  const findings = [...connectionFindings({ events, verdict: { violations: [violation] } })];
+
+  expect(findings).toMatchObject([{ kind: "risky", message: expect.stringMatching(/^a late request may have led/) }]);
+});

@@ -39,7 +39,14 @@ import {
 } from "../../history/index.js";
 import { isConnectionFault } from "../../nemesis/index.js";
 import { onlyReads, type Workload } from "../../workloads/index.js";
-import { brokenConnections, describeSuspect, isContinued, isRepeated, type SetupAdvice } from "../../run/index.js";
+import {
+  brokenConnections,
+  describeSuspect,
+  isContinued,
+  isOnlyLate,
+  isRepeated,
+  type SetupAdvice,
+} from "../../run/index.js";
 
 export interface Finding {
   /**
@@ -533,12 +540,24 @@ export function* connectionFindings(smokeTest: {
   const firstNodeFault = smokeTest.events.find((event) => event.type === "fault" && !isConnectionFault(event.kind));
   const healthyUntilNs = firstNodeFault?.type === "fault" ? firstNodeFault.time : Infinity;
 
-  for (const violation of smokeTest.verdict.violations) {
+  const suspected = smokeTest.verdict.violations.flatMap((violation) => {
     const suspect = broken.find(({ operation }) => operation === violation.brokenConnection);
-    if (suspect === undefined || (violation.timeNs ?? Infinity) > healthyUntilNs) continue;
-    const { message, advice } = describeSuspect(suspect);
-    yield misleading(`a broken connection alone led to a violation (${violation.class}). ${message}`, advice);
+    const isBeforeNodeFaults = (violation.timeNs ?? Infinity) <= healthyUntilNs;
+    return suspect !== undefined && isBeforeNodeFaults ? { violation, suspect } : [];
+  });
+
+  const ofClient = suspected.find(({ suspect }) => !isOnlyLate(suspect));
+  if (ofClient !== undefined) {
+    const { message, advice } = describeSuspect(ofClient.suspect);
+    yield misleading(`a broken connection alone led to a violation (${ofClient.violation.class}). ${message}`, advice);
     return;
+  }
+
+  const [ofLateRequest] = suspected;
+  if (ofLateRequest !== undefined) {
+    const { message, advice } = describeSuspect(ofLateRequest.suspect);
+    const lead = `a late request may have led to a violation (${ofLateRequest.violation.class}), unless the system also has that without faults`;
+    yield { kind: "risky", message: `${lead}. ${message}`, advice };
   }
 
   // A client that sends a write twice causes a violation only if another client uses the key at that moment, and a

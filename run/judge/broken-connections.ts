@@ -105,6 +105,12 @@ function isHidden(suspect: Suspect): boolean {
   return hit.outcome === "fail" ? hasArrived(suspect) : isRepeated(suspect);
 }
 
+/**
+ * Whether the client has told the truth about a break, and only the time of its late request connects that with a violation. Minos aims
+ * such requests at writes, so they also meet the violations of a system that fails without any fault.
+ */
+export const isOnlyLate = (suspect: Suspect): boolean => suspect.openWrite !== undefined && !isHidden(suspect);
+
 /** The broken connection that most likely caused the violation. Of several that fit equally, the last one is chosen. */
 export function suspectOf(violation: Violation, suspects: readonly Suspect[], history: History): Suspect | undefined {
   const { operations, related = [], writes = [], key, timeNs, window } = violation;
