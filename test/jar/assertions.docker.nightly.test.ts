@@ -4,7 +4,7 @@ import { chmodSync, copyFileSync, cpSync, mkdirSync, mkdtempSync, readFileSync, 
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
-import type { Verdict } from "../../checker/index.js";
+import type { Verdict, Violation } from "../../checker/index.js";
 import { lenientRequirements, minos, temporaryFolder } from "../testing/minos.js";
 import { jarClient, jarFile, jarModule, jarProgram } from "./jar.js";
 
@@ -37,6 +37,12 @@ beforeAll(() => {
 
 afterAll(() => rmSync(programs, { recursive: true }));
 
+/** Only a run notes what its faults had done before a violation, and `minos check` judges the history alone. */
+const withoutConditions = (violation: Violation) => ({
+  ...violation,
+  window: { ...violation.window, conditions: undefined },
+});
+
 /** Runs a plan, and checks that `minos check` of the stored run says the same of its assertions. */
 async function judged(cwd: string, plan: object, args: readonly string[], sdk = oldGo): Promise<Verdict> {
   writeFileSync(join(cwd, "plan.json"), JSON.stringify({ seed: 1, requirements: lenientRequirements, ...plan }));
@@ -46,7 +52,10 @@ async function judged(cwd: string, plan: object, args: readonly string[], sdk = 
   const checked = await minos(["check", "--json", "results/latest"], options);
   const verdict = JSON.parse(ended.out) as Verdict;
   const { results } = JSON.parse(checked.out) as { results: Verdict[] };
-  expect([checked.code, results[0]?.violations], ended.err).toEqual([ended.code, verdict.violations]);
+  expect([checked.code, results[0]?.violations], ended.err).toEqual([
+    ended.code,
+    verdict.violations.map(withoutConditions),
+  ]);
   return verdict;
 }
 
