@@ -25,7 +25,8 @@
 // Different faults may also have the same effect. A partition and a long delay both leave a node without a majority
 // (run/judge/minority-answers.ts), and a kill and an orderly stop both restart it. So a failure that looks like a confirmed find is a
 // doubtful run too if a node has answered without a majority in both, or if that find needs only a restart and the failure has had one.
-// The first kind stays with the find whatever faults its repeats need, and the second kind stays until it is confirmed itself.
+// A run that has joined by such an answer stays with the find as long as its repeats have that answer too, whatever faults they need.
+// A run that has joined by its restart stays only until it is confirmed itself.
 import { groupBy, type Conditions } from "../../checker/index.js";
 import {
   commonConditions,
@@ -163,6 +164,7 @@ export function groupFailures<Run extends FailedRun>(failed: readonly Run[]): re
     const wider = certain ?? earlier.find((other) => hasWiderCause(other, run, { allowsDoubt: true }));
 
     subjects.set(run, (wider && subjects.get(wider)) ?? run);
+    // A run that belongs to a find only through a doubtful run is doubtful too.
     const isCertain = wider === undefined || (wider === certain && !joinedWithDoubt.has(wider));
     if (!isCertain) joinedWithDoubt.add(run);
   }
