@@ -324,6 +324,17 @@ describe("the finds of a hunt", () => {
     expect(output).not.toContain("may be the same bug");
   });
 
+  test("an unconfirmed loss keeps its command beside a confirmed one that the system documents", () => {
+    const documented = { message: "A failover may lose writes.", source: "the manual" };
+    const record = huntWith({ ...violationAfter(["kill"]), documented }, violationAfter(["partition"]));
+
+    record.repeated(0, confirmedWith(["kill"]));
+
+    const output = terminalLinesOf(record).join("\n");
+    expect(output).toContain("minos shrink");
+    expect(output).not.toContain("may be the same bug");
+  });
+
   test("a loss after an orderly stop stays apart from one that needs a power cut", () => {
     const record = huntWith(violationAfter(["power-cut", "kill"]), violationAfter(["terminate"]));
 

@@ -44,6 +44,8 @@ export interface Find extends RunGroup {
   readonly split_brain?: true;
   /** The classes of the further violations in its runs, which may have the same cause or another. */
   readonly other_classes: readonly string[];
+  /** Set if the system's documentation allows its violation. */
+  readonly documented?: true;
   /** Set if all its runs show only known bugs that the user has accepted. */
   readonly accepted?: true;
   /** Whether the hunt has shrunk it to a small plan, and measured how often that fails (`repeats.ts`). */
@@ -95,12 +97,14 @@ export function findsOf(
     const isOpen = directory !== undefined && !isAccepted;
     const confirmed = subject.repeats?.is_confirmed === true;
     const { measured = null, signature, log_lines: logLines = [] } = subject.repeats ?? {};
-    const site = decisiveFailureOf(subject)?.window?.site;
+    const failure = decisiveFailureOf(subject);
+    const site = failure?.window?.site;
     const otherSites = [...new Set(sameRuns.flatMap(sitesIn))].filter((other) => other !== site);
 
     return {
       classes,
-      ...(decisiveFailureOf(subject)?.splitBrain && { split_brain: true }),
+      ...(failure?.splitBrain && { split_brain: true }),
+      ...(failure?.documented && { documented: true }),
       other_classes: [...new Set(sameRuns.flatMap(classesOf))].filter((name) => !classes.includes(name)),
       runs: [...(ofSearch.length > 0 ? ofSearch : [subject]), ...runsAtSpeed].map(({ run }) => run),
       ...(doubtfulRuns.length > 0 && { doubtful_runs: doubtfulRuns.map(({ run }) => run) }),

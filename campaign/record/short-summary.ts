@@ -141,13 +141,15 @@ const areSeveralAndUnconfirmed = (finds: readonly Find[]): boolean =>
 
 /**
  * Whether an unconfirmed find has only stale or lost data of a class that a confirmed one has too. Other violations, such as crashes,
- * have details by which Minos knows that they are different bugs.
+ * have details by which Minos knows that they are different bugs. Nobody will fix a documented weakness, so no find should wait for that.
  */
 function resemblesConfirmed({ confirmed, classes, split_brain: splitBrain }: Find, finds: readonly Find[]): boolean {
   const isAboutData = classes.every((name) => signatureOf([{ class: name }]).isLoss === true);
   const looksAlike = (other: Find): boolean =>
     other.split_brain === splitBrain && classes.every((name) => other.classes.includes(name));
-  return !confirmed && isAboutData && finds.some((other) => other.confirmed && looksAlike(other));
+  const confirmedBugs = finds.filter((other) => other.confirmed && other.documented !== true);
+
+  return !confirmed && isAboutData && confirmedBugs.some(looksAlike);
 }
 
 function adviceOnSeveral(finds: readonly Find[]): string | undefined {
