@@ -7,7 +7,7 @@ import { ClusterError, EndedAtBoot, SystemFailed } from "../../cluster/index.js"
 import type { Installation } from "./manifests/types.js";
 import { isLasting } from "./pods/identities.js";
 import { lineOfEvent } from "./pods/logs.js";
-import { obstacleOf, type Obstacle } from "./pods/obstacles.js";
+import { failedJobAmong, obstacleOf, type Obstacle } from "./pods/obstacles.js";
 import { isReady, nameOf, pathOf, uidOf } from "./pods/pod-facts.js";
 import type { RunningPods } from "./running-pods.js";
 
@@ -105,28 +105,42 @@ export class Boot {
     const stuck = this.#obstacles.findStuck(running.pods(), nowMs);
     if (stuck !== undefined) throw await this.#errorOf(stuck.pod, stuck.obstacle);
 
-    const warnings = running.warnings().slice(-quotedLines).map(lineOfEvent);
-    if (nowMs - this.#beganMs >= limitMs)
-      throw new SystemFailed(
-        `the pods were not ready within ${limitMs / 1000} s: ${reason}`,
-        "the run's folder has the logs and the events; if the system only needs longer, raise x-minos.boot_timeout, and if an operator names its pods otherwise, set x-minos.pods",
-        warnings,
-      );
+    if (nowMs - this.#beganMs >= limitMs) throw await this.#timeoutError(reason);
 
     if (nowMs - this.#lastProgressMs < progressEveryMs) return;
     this.#lastProgressMs = nowMs;
     const refusal = running
       .warnings()
       .findLast((event) => ["FailedCreate", "FailedMount"].includes(event.reason ?? ""));
-    onProgress(`waiting for Kubernetes: ${reason}${refusal === undefined ? "" : ` (${refusal.message})`}`);
+    const detail = refusal === undefined ? "" : ` (${refusal.message})`;
+    const job = failedJobAmong(running.pods());
+    onProgress(`waiting for Kubernetes: ${reason}${detail}${job === null ? "" : `, and ${job.message}`}`);
+  }
+
+  async #timeoutError(reason: string): Promise<ClusterError> {
+    const { running, limitMs } = this.options;
+    const message = `the pods were not ready within ${limitMs / 1000} s: ${reason}`;
+    const hint =
+      "the run's folder has the logs and the events; if the system only needs longer, raise x-minos.boot_timeout, and if an operator names its pods otherwise, set x-minos.pods";
+    const warnings = running.warnings().slice(-quotedLines).map(lineOfEvent);
+
+    const job = failedJobAmong(running.pods());
+    if (job === null) return new SystemFailed(message, hint, warnings);
+
+    const log = await this.#endOfLog(job.pod, job.container);
+    return new SystemFailed(`${message}, and ${job.message}`, hint, [...warnings, ...log]);
   }
 
   async #errorOf(pod: V1Pod, { cause, message, hint, container }: Obstacle): Promise<ClusterError> {
     if (container === undefined) return new ClusterError(message, hint);
 
+    const ErrorClass = cause === "crash" ? EndedAtBoot : SystemFailed;
+    return new ErrorClass(message, hint, await this.#endOfLog(pod, container));
+  }
+
+  async #endOfLog(pod: V1Pod, container: string): Promise<string[]> {
     const path = `${pathOf(pod)}/log?container=${container}&tailLines=${quotedLines}`;
     const log = await this.options.running.namespace.api.stream(path, AbortSignal.timeout(5_000)).then(text, () => "");
-    const ErrorClass = cause === "crash" ? EndedAtBoot : SystemFailed;
-    return new ErrorClass(message, hint, log.trimEnd().split("\n"));
+    return log.trimEnd().split("\n");
   }
 }

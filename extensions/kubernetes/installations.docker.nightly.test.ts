@@ -15,6 +15,11 @@ const deletion = { kind: "delete-pod", how: "delete", target: { by: "random", co
 
 const extra = (container: object) => controllerOf("Deployment", "extra", podWith(container));
 
+const failingCommand = ["node", "-e", "console.log('the volume is too small'); process.exit(3)"];
+const failingJob = objectOf("batch/v1", "Job", "prepare", {
+  spec: { backoffLimit: 0, template: { spec: podWith({ command: failingCommand }, { restartPolicy: "Never" }) } },
+});
+
 const mistakes = [
   {
     name: "a misspelt field",
@@ -40,6 +45,13 @@ const mistakes = [
     objects: [extra({ resources: { requests: { cpu: "9000" } } })],
     code: 2,
     message: /the pod extra-\S+ cannot be placed: .*Insufficient cpu/,
+  },
+  {
+    name: "a node that does not get ready after a failed Job",
+    objects: [failingJob, extra({ readinessProbe: { tcpSocket: { port: 8080 } } })],
+    settings: { nodes: ["web", "extra"], boot_timeout: "45s" },
+    code: 2,
+    message: /extra\S* is not ready, and the Job prepare has failed \(code 3\).*the volume is too small/,
   },
   {
     name: "a missing image of the agent",

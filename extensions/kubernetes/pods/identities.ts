@@ -9,7 +9,7 @@ import type { V1Pod } from "@kubernetes/client-node";
 import type { NodeName } from "../../../cluster/index.js";
 import type { PodOwner } from "../manifests/types.js";
 import { agentLabel } from "../namespace.js";
-import { hasEnded, hasLabels, isTerminating, nameOf, uidOf } from "./pod-facts.js";
+import { hasEnded, hasLabels, isTerminating, jobOf, nameOf, uidOf } from "./pod-facts.js";
 
 const claimsOf = (pod: V1Pod): string =>
   (pod.spec?.volumes ?? []).flatMap((volume) => volume.persistentVolumeClaim?.claimName ?? []).join();
@@ -30,8 +30,7 @@ function mentionOf(kind: string, { metadata }: V1Pod): number {
 export const isAgent = (pod: V1Pod): boolean => pod.metadata?.labels?.[agentLabel] !== undefined;
 
 /** Whether the pod is meant to run for the whole test, and is not one of Minos. */
-export const isLasting = (pod: V1Pod): boolean =>
-  !isAgent(pod) && !hasEnded(pod) && !(pod.metadata?.ownerReferences ?? []).some(({ kind }) => kind === "Job");
+export const isLasting = (pod: V1Pod): boolean => !isAgent(pod) && !hasEnded(pod) && jobOf(pod) === undefined;
 
 export class Identities {
   readonly #current = new Map<NodeName, V1Pod>();

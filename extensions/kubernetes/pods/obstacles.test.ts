@@ -2,7 +2,7 @@
 import { expect, test } from "vitest";
 import { ObstacleWatch } from "../boot.js";
 import { exited, podNamed, running, type PodParts } from "../testing/pods.js";
-import { obstacleOf } from "./obstacles.js";
+import { failedJobAmong, obstacleOf } from "./obstacles.js";
 
 const waiting = (reason: string): PodParts => ({ main: { state: { waiting: { reason, message: "not found" } } } });
 const unschedulable = { type: "PodScheduled", status: "False", reason: "Unschedulable", message: "Insufficient cpu" };
@@ -47,4 +47,30 @@ test("an obstacle that has gone and returned gets its full time again", () => {
   watch.findStuck([podNamed("db")], 10_000);
 
   expect(watch.findStuck([hindered], 20_000)).toBeUndefined();
+});
+
+function tryOfJob(podName: string, job: string, exitCode: number, more: PodParts["status"] = {}) {
+  const ownerReferences = [{ apiVersion: "batch/v1", kind: "Job", name: job, uid: job }];
+  const status = Object.assign({ phase: exitCode === 0 ? "Succeeded" : "Failed" }, more);
+  return podNamed(podName, { metadata: { ownerReferences }, status, main: exited(podName, exitCode) });
+}
+
+test("a Job that keeps failing is named with its latest try, although another Job has succeeded", () => {
+  const latest = tryOfJob("init-b", "init", 127);
+
+  const failed = failedJobAmong([tryOfJob("init-a", "init", 1), latest, tryOfJob("keys-a", "keys", 0)]);
+
+  expect(failed).toEqual({ message: "the Job init has failed (code 127)", pod: latest, container: "main" });
+});
+
+test("a sidecar that the kubelet has killed is not blamed for the failure of its Job", () => {
+  const sidecar = { name: "proxy", image: "", imageID: "", ready: false, restartCount: 0, ...exited("b", 137) };
+
+  const failed = failedJobAmong([tryOfJob("init-a", "init", 1, { initContainerStatuses: [sidecar] })]);
+
+  expect(failed).toMatchObject({ message: "the Job init has failed (code 1)", container: "main" });
+});
+
+test("a Job that has succeeded at its second try is not blamed for its first", () => {
+  expect(failedJobAmong([tryOfJob("init-a", "init", 1), tryOfJob("init-b", "init", 0)])).toBeNull();
 });

@@ -1,7 +1,7 @@
 // Says what keeps a pod from running. Kubernetes retries everything for ever, so without this a misspelt image would
 // show only as a boot that times out after minutes.
 import type { V1Pod } from "@kubernetes/client-node";
-import { endsOf, nameOf, statusesOf } from "./pod-facts.js";
+import { endsOf, jobOf, nameOf, statusesOf } from "./pod-facts.js";
 
 export interface Obstacle {
   readonly cause: "image" | "placement" | "configuration" | "crash";
@@ -61,6 +61,36 @@ export function obstacleOf(pod: V1Pod): Obstacle | null {
         patienceMs: 0,
         container: status.name,
       };
+  }
+  return null;
+}
+
+export interface FailedJob {
+  readonly message: string;
+  /** The pod of the latest try that has failed, and the container whose log may say why. */
+  readonly pod: V1Pod;
+  readonly container: string;
+}
+
+/**
+ * Returns a Job that has failed and has not yet succeeded, or null if there is none. `pods` are in the order of their latest changes.
+ *
+ * An operator may make a node's pod only after a Job has prepared its volume, so such a Job often explains a boot that does not end.
+ * It is no obstacle, because Kubernetes tries it again in a new pod, and the system may also get ready without it.
+ */
+export function failedJobAmong(pods: readonly V1Pod[]): FailedJob | null {
+  const finishedJobs = new Set(pods.filter(({ status }) => status?.phase === "Succeeded").map(jobOf));
+
+  for (const pod of pods.toReversed()) {
+    const job = jobOf(pod);
+    if (job === undefined || finishedJobs.has(job) || pod.status?.phase !== "Failed") continue;
+
+    // A sidecar comes among the init containers, and the kubelet kills it after the others. So the last failure is the one that counts.
+    for (const status of statusesOf(pod).toReversed()) {
+      const exitCode = endsOf(status).at(-1)?.exitCode ?? 0;
+      if (exitCode !== 0)
+        return { message: `the Job ${job} has failed (code ${exitCode})`, pod, container: status.name };
+    }
   }
   return null;
 }

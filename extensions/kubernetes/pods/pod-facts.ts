@@ -14,6 +14,10 @@ export const isTerminating = (pod: V1Pod): boolean => pod.metadata?.deletionTime
 export const graceSOf = (pod: V1Pod): number =>
   Math.min(maxGraceS, pod.spec?.terminationGracePeriodSeconds ?? maxGraceS);
 
+/** The name of the Job that has made the pod, if one has. */
+export const jobOf = (pod: V1Pod): string | undefined =>
+  pod.metadata?.ownerReferences?.find(({ kind }) => kind === "Job")?.name;
+
 /** Whether none of the pod's containers will ever run again. */
 export const hasEnded = (pod: V1Pod): boolean => pod.status?.phase === "Succeeded" || pod.status?.phase === "Failed";
 
