@@ -141,7 +141,9 @@ const areSeveralAndUnconfirmed = (finds: readonly Find[]): boolean =>
 
 /**
  * Whether an unconfirmed find has only stale or lost data of a class that a confirmed one has too. Other violations, such as crashes,
- * have details by which Minos knows that they are different bugs. Nobody will fix a documented weakness, so no find should wait for that.
+ * have details by which Minos knows that they are different bugs.
+ *
+ * The user is told to fix the confirmed find first. A weakness that the system documents will get no fix, so it does not count here.
  */
 function resemblesConfirmed({ confirmed, classes, split_brain: splitBrain }: Find, finds: readonly Find[]): boolean {
   const isAboutData = classes.every((name) => signatureOf([{ class: name }]).isLoss === true);

@@ -79,13 +79,14 @@ export interface FailedJob {
  * It is no obstacle, because Kubernetes tries it again in a new pod, and the system may also get ready without it.
  */
 export function failedJobAmong(pods: readonly V1Pod[]): FailedJob | null {
-  const finishedJobs = new Set(pods.filter(({ status }) => status?.phase === "Succeeded").map(jobOf));
+  const succeededJobs = new Set(pods.filter(({ status }) => status?.phase === "Succeeded").map(jobOf));
 
   for (const pod of pods.toReversed()) {
     const job = jobOf(pod);
-    if (job === undefined || finishedJobs.has(job) || pod.status?.phase !== "Failed") continue;
+    if (job === undefined || succeededJobs.has(job) || pod.status?.phase !== "Failed") continue;
 
-    // A sidecar comes among the init containers, and the kubelet kills it after the others. So the last failure is the one that counts.
+    // The kubelet kills a pod's sidecars once its work has failed, so their exit codes say nothing about the cause.
+    // Sidecars are listed before the containers that they serve, and a search from the end meets them last.
     for (const status of statusesOf(pod).toReversed()) {
       const exitCode = endsOf(status).at(-1)?.exitCode ?? 0;
       if (exitCode !== 0)
