@@ -1,7 +1,7 @@
 // A `Client` that sends each operation to a process of the user's client command, and turns the reply into an outcome.
 // A client command is a client in any language, which Minos runs as a program and talks to in JSON lines (protocol.ts).
 import type { Client, ClientAnswer, ClientHooks, ClientInvocation, ClientRequest } from "../../index.js";
-import { fieldOf, transactInputOf, type JsonValue } from "../../../history/index.js";
+import { fieldOf, noProcess, transactInputOf, type JsonValue } from "../../../history/index.js";
 import { Outputs, stepsOf, type JsonTransactionStep } from "./outputs.js";
 import { timedOut } from "./protocol.js";
 import type { Lease } from "./pool.js";
@@ -55,6 +55,11 @@ export class CommandClient implements Client {
     // The wait for a process may take only half of the operation's time. A request that was sent any later would
     // probably time out, and be indeterminate although the system has done nothing wrong.
     const error = this.lease.isReady ? null : await this.lease.prepare(timeoutMs / 2);
+
+    // If Minos itself has stood still, the wait has ended far later than that limit, and no time may be left at all.
+    const leftMs = timeoutMs - (performance.now() - beganMs);
+    if (leftMs <= 0) return { outcome: "fail", error: `${noProcess}: the operation's time ran out first`, attempts: 0 };
+
     if (invocation.relayed !== undefined) this.lease.carry(invocation.relayed);
     if (!this.lease.isReady) return { outcome: "fail", error: error ?? "the client was closed", attempts: 0 };
 
@@ -63,7 +68,7 @@ export class CommandClient implements Client {
     if (invocation.pause !== undefined) this.lease.pause(invocation.pause);
 
     const check = outputs.expect(request);
-    const limitMs = timeoutMs + slackMs - (performance.now() - beganMs);
+    const limitMs = leftMs + slackMs;
     const line = { f: request.function, key: request.key, input: request.input };
     const lineInSession = sessionToken === undefined ? line : { ...line, session_token: sessionToken };
     hooks.called(this.#connection);

@@ -3,7 +3,7 @@ import { availableParallelism } from "node:os";
 import { join } from "node:path";
 import { describe, expect, test, vi } from "vitest";
 import { nodeName, SystemFailed, type Client } from "../../index.js";
-import { brokenContractIn, type JsonValue } from "../../../history/index.js";
+import { brokenContractIn, noProcess, type JsonValue } from "../../../history/index.js";
 import { isNightly } from "../../../test/testing/cases.js";
 import { eventually, inVirtualTime } from "../../../test/testing/clock.js";
 import { clientsOf, perform, type Script, type Scripted } from "./testing/scripted.js";
@@ -399,4 +399,15 @@ describe("a digest", () => {
   test("is not asked of a client that does not list it", async () => {
     expect(await clientsOf(() => undefined).clients.digest(n1)).toBeUndefined();
   });
+});
+
+test("an operation whose time has run out while Minos stood still is not sent, and so has failed for certain", async () => {
+  const { client, processes } = await serving(() => undefined);
+  const hooks = { called: () => undefined, returned: () => undefined };
+
+  const answer = client.invoke({ function: "put", key: "late", input: 1, timeoutMs: 1_000 }, hooks);
+  vi.advanceTimersByTime(2_000);
+
+  expect(await inVirtualTime(answer)).toMatchObject({ outcome: "fail", error: expect.stringMatching(noProcess) });
+  expect(withKey(processes, "late")).toEqual([]);
 });
