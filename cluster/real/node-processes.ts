@@ -152,7 +152,7 @@ export class NodeProcesses {
   }
 
   /** Adds to a failed process what its place in the node was. */
-  endOf({ pid, parentPid, ...failure }: FailedProcess): Omit<ProcessEnd, "heldUpMs"> {
+  endOf({ pid, parentPid, ...failure }: Omit<FailedProcess, "processorWaitMs">): Omit<ProcessEnd, "heldUpMs"> {
     const isServer = this.#listenerPids.delete(pid) && !this.#listenerPids.has(parentPid);
     return { ...failure, isServer, stage: this.#stageAt(failure.endedMs) };
   }

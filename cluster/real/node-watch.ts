@@ -182,8 +182,8 @@ export class NodeWatch {
     this.#isRemote = member().isRemote === true;
     if (this.#isRemote || pid === null) return;
 
-    this.#stopFollowingExits = exitFeed.tree.follow(pid, this.#lastExitMs, (failure) => {
-      const heldUpMs = faultTimes.heldUpMs(failure.startedMs, failure.endedMs);
+    this.#stopFollowingExits = exitFeed.tree.follow(pid, this.#lastExitMs, ({ processorWaitMs, ...failure }) => {
+      const heldUpMs = faultTimes.heldUpMs(failure.startedMs, failure.endedMs) + processorWaitMs;
       this.log.takeEnd({ ...this.#processes.endOf(failure), heldUpMs });
     });
   }

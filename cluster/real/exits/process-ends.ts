@@ -17,10 +17,10 @@ import { codeOfRustPanic, type LoggedPanic } from "../panics.js";
 import type { FailedProcess } from "./process-tree.js";
 
 /** The end of a process, with its place in the node. Code and signal are both null if Minos could not see them. */
-export interface ProcessEnd extends Omit<FailedProcess, "pid" | "parentPid"> {
+export interface ProcessEnd extends Omit<FailedProcess, "pid" | "parentPid" | "processorWaitMs"> {
   /** The process listened on a port, and did not inherit that from its parent. */
   readonly isServer: boolean;
-  /** For how long Minos' own faults may have held up the process (cluster/fault-times.ts). */
+  /** For how long Minos' own faults (cluster/fault-times.ts) and a busy machine may have held up the process. */
   readonly heldUpMs: number;
   /** Whether the node had not been ready yet, was ready, or was being stopped by Minos. */
   readonly stage: "starting" | "running" | "stopping";
@@ -36,7 +36,7 @@ export type Proof = "nothing" | "warning" | "crash" | { readonly doubt: string }
 export const maxDyingMs = 10_000;
 /** The same limit for a worker and a panic that may have been caught. Workers often end for reasons of their own. */
 const maxDyingOfWorkerMs = 2_000;
-/** A process that lives shorter, apart from the time under faults, is taken for a command, and not for a worker. */
+/** A process that lives shorter, apart from the time for which it was held up, is taken for a command, and not for a worker. */
 const minLifeOfWorkerMs = 1_000;
 
 export const unseenStatus = { doubt: "Minos cannot see how the processes inside this node end" } as const;
@@ -46,7 +46,7 @@ const isUnseen = ({ code, signal }: ProcessEnd): boolean => code === null && sig
 /** Whether the process has existed for longer than a mere command does if nothing holds it up. */
 export const isLongLived = ({ startedMs, endedMs }: ProcessEnd): boolean => endedMs - startedMs >= minLifeOfWorkerMs;
 
-/** The part of a life that no fault explains. */
+/** The part of a life that neither a fault nor a busy machine explains. */
 const ownLifeMsOf = ({ startedMs, endedMs, heldUpMs }: ProcessEnd): number => endedMs - startedMs - heldUpMs;
 
 const livedLikeWorker = (end: ProcessEnd): boolean => ownLifeMsOf(end) >= minLifeOfWorkerMs;

@@ -14,6 +14,8 @@ export interface FailedProcess extends ProcessStatus {
   readonly parentPid: number;
   readonly startedMs: number;
   readonly endedMs: number;
+  /** For how long the process has waited for a processor. The kernel tells that only to root, and otherwise it is 0. */
+  readonly processorWaitMs: number;
   /** Who has sent the SIGABRT of which the process died. */
   readonly abortedBy?: "self" | "other" | "unknown" | undefined;
   /** How soon after the last failure of this program the parent has started it again. Infinity if it had not failed. */
@@ -88,7 +90,11 @@ export class ProcessTree {
       // If another thread than the main one executes a program, the kernel first reports the end of the main thread.
       process.state = "running";
     } else if (rest[0] === "0") process.state = "ended";
-    else this.#fail(process, statusOf(Number(rest[0])), atMs, rest[1] as FailedProcess["abortedBy"]);
+    else {
+      const [status, waitMs = 0, sender] = rest;
+      const details = { processorWaitMs: Number(waitMs), abortedBy: sender as FailedProcess["abortedBy"] };
+      this.#fail(process, { ...statusOf(Number(status)), ...details, endedMs: atMs });
+    }
   }
 
   #fork(pid: number, parentPid: number, startedMs: number): void {
@@ -102,7 +108,7 @@ export class ProcessTree {
       if (process.state !== "running") this.#processes.delete(process.pid);
   }
 
-  #fail(process: Process, status: ExitStatus, endedMs: number, abortedBy: FailedProcess["abortedBy"]): void {
+  #fail(process: Process, exit: ExitStatus & Pick<FailedProcess, "endedMs" | "processorWaitMs" | "abortedBy">): void {
     const { pid, parent, program, startedMs, isFork } = process;
     process.state = "failed";
     if (parent === undefined) return;
@@ -110,7 +116,7 @@ export class ProcessTree {
     // All forks of a server have the same program, so nothing shows that one of them replaces another.
     const previous = isFork ? undefined : parent.failedChildren?.get(program);
     const restartedAfterMs = startedMs - (previous?.endedMs ?? -Infinity);
-    const failure = { ...status, pid, parentPid: parent.pid, program, startedMs, endedMs, abortedBy, restartedAfterMs };
+    const failure = { ...exit, pid, parentPid: parent.pid, program, startedMs, restartedAfterMs };
     parent.failedChildren ??= new Map();
     parent.failedChildren.set(program, failure);
     if (passesOnSignal(process, failure)) return;

@@ -1,19 +1,21 @@
 // Reports how the processes of this machine begin and end, through the kernel's process connector, which Node.js cannot
 // reach. The program only listens, and ends when its input does. ../exit-feed.ts reads its lines:
 //
-//   ready                      The kernel sends its events.
-//   fork PID MS PARENT         MS is the time of the monotonic clock.
-//   exec PID MS PATH           PATH is empty if the process was gone too soon.
-//   exit PID MS STATUS SENDER  STATUS is that of wait(2). SENDER of a SIGABRT is "self", "other" or "unknown".
-//   lost                       The kernel has dropped events.
+//   ready                           The kernel sends its events.
+//   fork PID MS PARENT              MS is the time of the monotonic clock.
+//   exec PID MS PATH                PATH is empty if the process was gone too soon.
+//   exit PID MS STATUS WAIT SENDER  STATUS is that of wait(2). WAIT is the milliseconds spent waiting for a processor.
+//                                   SENDER of a SIGABRT is "self", "other" or "unknown".
+//   lost                            The kernel has dropped events.
 #include "../../interceptor/program/base.h"
 #include "aborts.h"
+#include "waits.h"
 #include <linux/cn_proc.h>
 #include <linux/connector.h>
 #include <linux/netlink.h>
 
-enum { AF_NETLINK = 16, SOCK_DGRAM = 2, SO_RCVBUF = 8, SO_RCVBUFFORCE = 33, STANDARD_INPUT = 0, STANDARD_OUTPUT = 1 };
-enum { QUEUE_BYTES = 8 << 20, MAX_PATH_BYTES = 256, MAX_LINE_BYTES = 2 * MAX_PATH_BYTES, SIGNAL_BITS = 0x7f };
+enum { STANDARD_INPUT = 0, STANDARD_OUTPUT = 1 };
+enum { MAX_PATH_BYTES = 256, MAX_LINE_BYTES = 2 * MAX_PATH_BYTES, SIGNAL_BITS = 0x7f };
 
 typedef struct __attribute__((packed)) {
   struct nlmsghdr header;
@@ -89,12 +91,16 @@ static void report_exec(const struct proc_event *event) {
 
 // Each thread of a failing process has its status. All are reported, because the main thread may have ended earlier.
 static void report_exit(const struct proc_event *event) {
+  collect_waits();
+
   const struct exit_proc_event *exit = &event->event_data.exit;
   bool has_failed = exit->exit_code != 0;
   if (!has_failed && exit->process_pid != exit->process_tgid) return;
 
   begin_line("exit", exit->process_tgid, event);
   append_number(&output, exit->exit_code);
+  append_byte(&output, ' ');
+  append_number(&output, waited_ms_of(exit->process_pid));
   if ((exit->exit_code & SIGNAL_BITS) == SIGABRT) {
     append_byte(&output, ' ');
     append_text(&output, sender_of_abort(exit->process_tgid));
@@ -141,6 +147,7 @@ static void require_events(int kernel) {
 
 void begin(void) {
   watch_aborts();
+  watch_waits();
   int kernel = subscribe();
   require_events(kernel);
   append_text(&output, "ready");
