@@ -32,7 +32,9 @@ describeWithPowerCuts("missing fsyncs of a local store", () => {
   });
 
   test("are not tested if it writes with O_DIRECT and skips one sync in eight", async () => {
-    expect(await outcomeOf([...asLocalProcess("skips_some_syncs"), ...powerCuts])).toEqual(doesNotFlush);
+    // The sync of one request hides the skipped sync of another that overlaps with it, and on a busy machine nearly all overlap.
+    const oneAtATime = ["--nemesis", "power-cut", "--time-limit", "15s", "--concurrency", "1"];
+    expect(await outcomeOf([...asLocalProcess("skips_some_syncs"), ...oneAtATime])).toEqual(doesNotFlush);
   });
 
   test("are not tested if each write syncs only another file", async () => {
