@@ -18,7 +18,9 @@ const pause = {
 };
 
 function runOf(system: System, workload: Workload) {
-  const size = { nodes: 3, seed: 1, load: { keys: 2 }, requirements: lenientRequirements };
+  // On a busy machine, a put takes longer than the default time-out, and only an acknowledged key is ever read.
+  const load = { keys: 2, operationTimeoutMs: 3_000 };
+  const size = { nodes: 3, seed: 1, load, requirements: lenientRequirements };
   return run({ system, on: local(), workload, nemesis: schedule([pause]), ...size }, { results: temporaryFolder() });
 }
 
@@ -32,18 +34,24 @@ test("the store shows each of them through each node, also beside transactions",
 
 test("a system that loses one of them is detected, although the load sees nothing", async () => {
   const system = await store();
+  const outcomesOfLostPut: string[] = [];
   const connect: System["connect"] = async (address, signal) => {
     const client = await system.connect(address, signal);
     return {
-      invoke: (request, hooks) =>
-        client.invoke(
-          request.function === "put" && request.key === "once3" ? { ...request, key: "elsewhere" } : request,
-          hooks,
-        ),
+      async invoke(request, hooks) {
+        if (request.function !== "put" || request.key !== "once3") return client.invoke(request, hooks);
+
+        const answer = await client.invoke({ ...request, key: "elsewhere" }, hooks);
+        outcomesOfLostPut.push(answer.outcome);
+        return answer;
+      },
       close: () => client.close(),
     };
   };
   const { verdict, directory } = await runOf({ ...system, connect }, workloads.register);
+
+  // Without an acknowledgement, nothing has been lost, and "valid" would be the right verdict.
+  expect(outcomesOfLostPut).toEqual(["ok"]);
   expect(verdict.summary).toMatch(/lost write\. n\d lacks once3, which was written once/);
   const checked = await minos(["check", directory.path], { cwd: temporaryFolder() });
   expect(checked.code).toBe(1);
