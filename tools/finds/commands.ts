@@ -5,13 +5,13 @@ import { dirname, join } from "node:path";
 import { createInterface } from "node:readline";
 import type { Target } from "./set-ups.js";
 
-/** Whether this line of a hunt says that a run has ended in a violation. A known bug has another label. */
-export const isRunWithViolation = (line: string): boolean => /^ *\d+ VIOLATION /.test(line);
+/**
+ * Whether this line of a hunt says that a run has ended in a violation. A known bug has another label. The older build with which
+ * fixes.ts compares begins such a line with the bare number of the run.
+ */
+export const isRunWithViolation = (line: string): boolean => /^(?:run)? *\d+ +VIOLATION /.test(line);
 
-/** The folder of the run, if this line of a hunt says how to keep a confirmed find. */
-export const confirmedRunIn = (line: string): string | undefined => /^ {2}keep .* ci add (\S+)/.exec(line)?.[1];
-
-/** The folder of the run, if this line of a hunt names the report of a find. */
+/** The folder of the run, if this line of that older build's hunt names the report of a find. */
 export function reportedRunIn(line: string): string | undefined {
   const report = /^ {2}report (.+)/.exec(line)?.[1];
   return report && dirname(report);

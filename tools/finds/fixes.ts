@@ -5,7 +5,7 @@ import { join, resolve } from "node:path";
 import { Command } from "commander";
 import { packageInfo } from "../../common/index.js";
 import { table } from "../table.js";
-import { Commands, confirmedRunIn, isRunWithViolation, reportedRunIn } from "./commands.js";
+import { Commands, isRunWithViolation, reportedRunIn } from "./commands.js";
 import { orders, type Target } from "./set-ups.js";
 
 interface Subject {
@@ -57,14 +57,17 @@ interface Build {
   readonly confirmsFinds: boolean;
 }
 
-/** Hunts until the first find is as far as this build takes it. Resolves to its run, and the time of the first violation. */
+/**
+ * Hunts until the first find is as far as this build takes it, and resolves to the time of the first violation. `run` has the
+ * folder of that find only for a build that does not confirm it. In the other, `minos ci add` takes the confirmed find by itself.
+ */
 async function huntUntilFind({ confirmsFinds }: Build, minos: Commands) {
   let foundMs: number | undefined;
   let run: string | undefined;
 
-  await minos.hunt([], (line) => {
+  await minos.hunt(confirmsFinds ? ["--no-keep-going"] : [], (line) => {
     if (isRunWithViolation(line)) foundMs ??= performance.now();
-    run = confirmsFinds ? confirmedRunIn(line) : reportedRunIn(line);
+    if (!confirmsFinds) run ??= reportedRunIn(line);
     return run !== undefined;
   });
   return { run, foundMs };
@@ -75,12 +78,13 @@ async function measure(subject: Subject, build: Build): Promise<readonly string[
   const target = subject.prepare(mkdtempSync(join(tmpdir(), "minos-fixes-")));
   const minos = new Commands(build.root, target);
   const { run, foundMs } = await huntUntilFind(build, minos);
-  if (run === undefined || foundMs === undefined) return ["–", "–", "–", "no find was ready"];
+  if (foundMs === undefined) return ["–", "–", "–", "no find was ready"];
 
-  if (!build.confirmsFinds) minos.run("shrink", run, "--allow-code");
+  const folder = run === undefined ? [] : [run];
+  if (!build.confirmsFinds) minos.run("shrink", ...folder, "--allow-code");
   const shrunkMs = performance.now();
 
-  if (minos.run("ci", "add", run, "--allow-code", "--name", "bug") !== 0) return ["–", "–", "–", "ci add has failed"];
+  if (minos.run("ci", "add", ...folder, "--allow-code", "--name", "bug") !== 0) return ["–", "–", "–", "ci add has failed"];
   const addedMs = performance.now();
 
   const planFile = join(target.cwd, "regressions", "bug", "plan.json");

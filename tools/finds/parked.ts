@@ -10,7 +10,7 @@ import { packageInfo } from "../../common/index.js";
 import { exitCodes } from "../../run/index.js";
 import { jarModule, jarProgram } from "../../test/jar/jar.js";
 import { table } from "../table.js";
-import { Commands, confirmedRunIn, isRunWithViolation } from "./commands.js";
+import { Commands, isRunWithViolation } from "./commands.js";
 
 const parkedBug = "ignores-read-error";
 const secondBug = "ignores-snapshot-error";
@@ -33,13 +33,9 @@ function install(variant: string): void {
 }
 
 async function parkFirstFind(): Promise<void> {
-  let run: string | undefined;
-  await minos.hunt([], (line) => {
-    run = confirmedRunIn(line);
-    return run !== undefined;
-  });
+  await minos.hunt(["--no-keep-going"], () => false);
 
-  const isParked = run !== undefined && minos.run("ci", "add", run, "--allow-code", "--park") === exitCodes.valid;
+  const isParked = minos.run("ci", "add", "--allow-code", "--park") === exitCodes.valid;
   if (!isParked) program.error(`the bug ${parkedBug} could not be parked`);
 }
 
