@@ -84,7 +84,8 @@ async function measure(subject: Subject, build: Build): Promise<readonly string[
   if (!build.confirmsFinds) minos.run("shrink", ...folder, "--allow-code");
   const shrunkMs = performance.now();
 
-  if (minos.run("ci", "add", ...folder, "--allow-code", "--name", "bug") !== 0) return ["–", "–", "–", "ci add has failed"];
+  if (minos.run("ci", "add", ...folder, "--allow-code", "--name", "bug") !== 0)
+    return ["–", "–", "–", "ci add has failed"];
   const addedMs = performance.now();
 
   const planFile = join(target.cwd, "regressions", "bug", "plan.json");
