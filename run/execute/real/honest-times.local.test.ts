@@ -58,13 +58,23 @@ function puts(count: number): Generator {
   };
 }
 
+/**
+ * Makes a clock, and two readings between which its origin lies. The gap between them is the tolerance of the tests. A busy machine may
+ * stop this process in that gap for longer than a request takes, which would hide any wrong time. So the narrowest of many tries counts.
+ */
+function clockWithKnownOrigin() {
+  const tries = Array.from({ length: 100 }, () => {
+    const earliestNs = process.hrtime.bigint();
+    const clock = systemClock();
+    const latestNs = process.hrtime.bigint();
+    return { clock, earliestNs, latestNs, gapNs: latestNs - earliestNs };
+  });
+  return tries.reduce((narrowest, other) => (other.gapNs < narrowest.gapNs ? other : narrowest));
+}
+
 /** Returns the operations whose recorded interval misses a part of the server's. */
 async function tooNarrow(protocol: keyof Ports, count: number, change = (hooks: ClientHooks) => hooks) {
-  // The origin of the run's clock lies between these two readings. The first call only compiles the code.
-  systemClock();
-  const earliestNs = process.hrtime.bigint();
-  const clock = systemClock();
-  const latestNs = process.hrtime.bigint();
+  const { clock, earliestNs, latestNs } = clockWithKnownOrigin();
   const concurrency = 60;
   const header = { model: "cas-register", initial: null, keyed: true, plan: "p", run: "r", build: null, startedAt: "" };
   const recorder = new Recorder({ clock, sink: null, header: { ...header, concurrency } });
