@@ -78,7 +78,8 @@ async function measure(subject: Subject, build: Build): Promise<readonly string[
   const target = subject.prepare(mkdtempSync(join(tmpdir(), "minos-fixes-")));
   const minos = new Commands(build.root, target);
   const { run, foundMs } = await huntUntilFind(build, minos);
-  if (foundMs === undefined) return ["–", "–", "–", "no find was ready"];
+  const lacksRunToShrink = !build.confirmsFinds && run === undefined;
+  if (foundMs === undefined || lacksRunToShrink) return ["–", "–", "–", "no find was ready"];
 
   const folder = run === undefined ? [] : [run];
   if (!build.confirmsFinds) minos.run("shrink", ...folder, "--allow-code");
