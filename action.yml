@@ -107,7 +107,7 @@ runs:
           hunt_args+=("${system_args[@]}")
           if [ ${#run_args[@]} -eq ${#system_args[@]} ]; then run_args=(); fi
         fi
-        if [ "$regressions" = regressions ] && [ ! -e regressions ]; then regressions=; fi
+        if [ "$regressions" = regressions ] && [ ! -e regressions ] && [ ! -L regressions ]; then regressions=; fi
 
         if [ -z "$regressions" ] && [ ${#hunt_args[@]} -eq 0 ] && [ ${#run_args[@]} -eq 0 ]; then
           refuse 'nothing names a system to test. Under "with", write "hunt: --budget 5m" if you have a minos.yaml, or "compose: docker-compose.yml" and "client: python client.py", or "plan: plan.yaml" (docs/ci.md)'

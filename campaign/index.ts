@@ -41,7 +41,7 @@ export { resultsOfRun, resultsOfSummary } from "./results/of-runs.js";
 export { resultsOfError, type Results, type Row } from "./results/results.js";
 export { ciRows, rerunCommandOf, resultsOfCi, unknownShareOfCi, whyOf } from "./repro/regressions/ci-report.js";
 export type { CiResult } from "./repro/regressions/ci-report.js";
-export { allowedUnknown, commitHere } from "./repro/regressions/continuous-integration.js";
+export { commitHere } from "./repro/regressions/continuous-integration.js";
 export { reachOf } from "./record/reach.js";
 export { reachSoFar } from "./record/reach-text.js";
 export { realHuntOf, workloadsSupportedBy, type RealHunt } from "./hunt/choices.js";

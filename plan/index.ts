@@ -19,6 +19,7 @@ export {
 } from "./names.js";
 export { parsePlanFile, planFileOf, readPlanFields, readPlanFile } from "./plan-file.js";
 export { listsAmong, parkedFoldersIn, withParkedBugs } from "./parked-bugs.js";
+export { assertRegressionFolder, possibleRegressionsIn } from "./regression-folders.js";
 export { isPatchFile, patchSchema, readPatch, type Patch } from "./patch-file.js";
 export { namesSystem, projectFile, readProjectFile } from "./project-file.js";
 export { assertNotRetired } from "./retired.js";

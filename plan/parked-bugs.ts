@@ -8,7 +8,6 @@ import { orElse } from "../common/index.js";
 import { isSecretName } from "../history/index.js";
 import {
   bugFields,
-  foldersIn,
   knownBugOfRegression,
   readJson,
   type KnownBug,
@@ -18,12 +17,11 @@ import {
 import { unmasked } from "../cluster/index.js";
 import { parseContent } from "./foreign-plan.js";
 import { readPlanFields } from "./plan-file.js";
+import { possibleRegressionsIn, regressionFileIn } from "./regression-folders.js";
 import { withRelativePaths } from "./rerun.js";
 import { sourceOf } from "./sources/index.js";
 
 const parkedSchema = v.object({ title: v.string(), ...bugFields });
-
-const regressionFileIn = (folder: string): string => join(folder, "regression.json");
 
 /** Whether a name in `--known-bugs` is that of a folder of regressions. Any other is that of a list. */
 const isFolderOfRegressions = (name: string): boolean =>
@@ -53,9 +51,7 @@ export function parkedFoldersIn(root: string): readonly string[] {
     return v.is(v.object({ parked: v.literal(true) }), content);
   };
 
-  return foldersIn(root)
-    .map((name) => join(root, name))
-    .filter(saysParked);
+  return possibleRegressionsIn(root).filter(saysParked);
 }
 
 /** The bugs in `root` that were parked for the system of `plan`. */

@@ -1,6 +1,6 @@
 // Runs the GitHub Action's shell step against a stub that produces each exit code. Also checks that
 // the example workflows use only existing inputs and flags.
-import { chmodSync, existsSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
+import { chmodSync, existsSync, readdirSync, readFileSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import { parse } from "yaml";
@@ -123,6 +123,15 @@ test.each(["\n", "\r\n"])("arguments after the line break %j reach the command",
   const args = `--system a${end}--nodes 3${end}`;
   const { out } = runAction({ hunt: args, run: args, minos: `sh${end}${endingAs({}, cwd)}` }, cwd);
   expect(out.match(/^(?:hunt|run) .* --system a --nodes 3 --results results$/gm)).toHaveLength(2);
+});
+
+test("a link to the regressions that leads nowhere is given to `minos ci`, which refuses it", () => {
+  const cwd = temporaryFolder();
+  symlinkSync("gone", join(cwd, "regressions"));
+
+  const { code } = runAction({ ...allParts, regressions: "regressions", minos: endingAs({ ci: 254 }, cwd) }, cwd);
+
+  expect(code).toBe(254);
 });
 
 test.each(["results", "regressions", "budget"])(

@@ -5,6 +5,7 @@ import { join, resolve } from "node:path";
 import { removeFolderOfRuns } from "../../cluster/index.js";
 import { BatchFolder, beganMsOf } from "../record/folder.js";
 import { DamagedFile, foldersIn, orDamage } from "../../run/index.js";
+import { repeatsFolderIn } from "../repro/trials/journal.js";
 
 export interface OldRun {
   readonly path: string;
@@ -36,6 +37,8 @@ export function oldRuns(resultsFolder: string, beforeMs: number) {
     if (name !== "campaigns") visit(join(root, name), name === "hunts" ? hasBatchEnded : hasRunEnded);
   const campaigns = join(root, "campaigns");
   for (const name of foldersIn(campaigns)) visit(join(campaigns, name), hasBatchEnded);
+  const repeats = repeatsFolderIn(root);
+  for (const name of foldersIn(repeats)) visit(join(repeats, name), hasRunEnded);
   return { old: old.toSorted((one, other) => one.startedMs - other.startedMs), unfinished };
 }
 
@@ -57,7 +60,8 @@ export function removeRun({ path }: OldRun): void {
 
 /** Removes `latest` links whose targets are gone. */
 export function removeDeadLinks(resultsFolder: string): void {
-  for (const folder of [resultsFolder, join(resultsFolder, "campaigns"), join(resultsFolder, "hunts")]) {
+  const ofBatches = [join(resultsFolder, "campaigns"), join(resultsFolder, "hunts")];
+  for (const folder of [resultsFolder, repeatsFolderIn(resultsFolder), ...ofBatches]) {
     const link = join(resolve(folder), "latest");
     if (lstatSync(link, { throwIfNoEntry: false })?.isSymbolicLink() === true && !existsSync(link)) unlinkSync(link);
   }

@@ -10,7 +10,6 @@ import type { Command } from "commander";
 import { fromHere, messageOf, UsageError } from "../../common/index.js";
 import {
   rerunCommandOf,
-  allowedUnknown,
   chosenRegressions,
   ciRows,
   commitHere,
@@ -58,7 +57,7 @@ export function registerCi(ci: Command, session: Session): void {
     )
     .option(
       "--allow-unknown <percent>",
-      "The percentage of runs that may end without a verdict before the command fails. (default: 10 for a pull request, otherwise 0)",
+      "The percentage of runs that may end without a verdict before the command fails. (default: 0)",
     )
     .addOption(resultsOption())
     .addOption(contextOption())
@@ -108,8 +107,7 @@ async function performCi(options: CiOptions, terminal: Terminal): Promise<ExitCo
 }
 
 /** Parses --allow-unknown into a share from 0 to 1. */
-function parseAllowedUnknown(text: string | undefined): number {
-  if (text === undefined) return allowedUnknown();
+function parseAllowedUnknown(text = "0"): number {
   const percent = Number(text.replace(/%$/, ""));
   if (text === "" || !(percent >= 0 && percent <= 100))
     throw new UsageError(`--allow-unknown: "${text}" is not a percentage from 0 to 100`);

@@ -18,6 +18,7 @@ import {
 } from "../../../plan/index.js";
 import type { Row } from "../../results/results.js";
 import { noBuildsToCompare, readRepro, type StoredRepro } from "../repro.js";
+import { repeatsFolderIn } from "../trials/journal.js";
 import { withPlanFile, type RepeatObserver } from "../trials/repeater.js";
 import { createPerformanceRegression } from "./performance-regression.js";
 import type { MeasureName } from "./measures.js";
@@ -117,8 +118,9 @@ async function draftOf(repro: StoredRepro, input: DraftInput, measure?: MeasureN
   if (knownBad === null) throw noKnownBad(path);
 
   const plan = withRelativePaths({ ...withKnownBad(repro.plan, null), build: null });
+  const context = { ...input, resultsFolder: repeatsFolderIn(input.resultsFolder) };
   const file = await withPlanFile(plan, (planFile) =>
-    createPerformanceRegression(path, { plan, planFile, knownBad, measure }, input),
+    createPerformanceRegression(path, { plan, planFile, knownBad, measure }, context),
   );
   return { file, run: plan, runFile: "plan.json" };
 }

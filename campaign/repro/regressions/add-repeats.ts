@@ -11,7 +11,7 @@ import { kindOfRun } from "../../batch/account.js";
 import { hasFailure, readRepro, type StoredRepro } from "../repro.js";
 import { planFileFor } from "../trials/candidate.js";
 import { readFind, type Find } from "../trials/find.js";
-import { journalIn, shrinkJournalOf } from "../trials/journal.js";
+import { journalIn, repeatsFolderIn, shrinkJournalOf } from "../trials/journal.js";
 import { cleanTrialsNeeded, isGoodEnoughToKeep, minFailuresForRate, passesFor } from "../trials/measurement.js";
 import {
   inProcesses,
@@ -46,7 +46,8 @@ const maxCheckPerOverhead = 90;
 const triesOnKnownBad = 3;
 
 /** Throws UsageError if the failure is too rare for a regression, or if the current build should pass and does not. */
-export async function createRepeatsRegression(repro: StoredRepro, options: RepeatsOptions): Promise<RegressionDraft> {
+export async function createRepeatsRegression(repro: StoredRepro, given: RepeatsOptions): Promise<RegressionDraft> {
+  const options = { ...given, resultsFolder: repeatsFolderIn(given.resultsFolder) };
   const { knownBad, resultsFolder, executable, signal } = options;
   const plan = withRelativePaths({ ...withKnownBad(repro.plan, null), build: null });
   const failed = hasFailure(repro) ? repro : await failureOnKnownBad(repro.path, plan, options);
@@ -56,7 +57,7 @@ export async function createRepeatsRegression(repro: StoredRepro, options: Repea
   const ofShrinking = shrinkJournalOf(find)
     .withBug()
     .filter(({ stage }) => knownBad === null || stage !== "measuring");
-  const journal = journalIn(resultsFolder, find, `ci add ${knownBad}`);
+  const journal = journalIn(given.resultsFolder, find, `ci add ${knownBad}`);
   const search = new Search(find);
   for (const attempt of [...ofShrinking, ...journal.ofThisBuild()]) search.add(attempt);
 
@@ -143,8 +144,8 @@ function draftOf(search: Search, path: string) {
   const workloads = symptom.workload === null ? candidate.workloads : [symptom.workload];
   const subject = `The ${workloads.length === 1 ? "workload" : "workloads"} ${workloads.join(", ")}`;
   const run = planFileFor(find, choice);
-  const longerFaultMs = find.hasFixedTimes ? undefined : longerFaultMsOf(run);
-  const longerRunMs = longerFaultMs === undefined ? 0 : search.durationMsOf(choice) + longerFaultMs;
+  const longerFaultMs = find.hasFixedTimes ? 0 : longerFaultMsOf(run);
+  const longerRunMs = longerFaultMs === 0 ? 0 : search.durationMsOf(choice) + longerFaultMs;
   const file = {
     ...formatFields,
     kind: "repeats" as const,
@@ -163,7 +164,7 @@ function draftOf(search: Search, path: string) {
     ...(signature.excludesDocumented === false && { documented: true as const }),
     measured,
     effects: [...effects],
-    ...(longerFaultMs !== undefined && { longer_fault_ms: longerFaultMs }),
+    longer_fault_ms: longerFaultMs,
     clean,
   };
   return { file, run, runFile: "plan.json" as const };

@@ -1,4 +1,4 @@
-// Reads the environment of a CI job: its commit, and whether it tests a pull request.
+// Reads the environment of a CI job, which names the commit under test.
 import { execFile } from "node:child_process";
 
 const gitTimeoutMs = 120_000;
@@ -13,14 +13,4 @@ export async function commitHere(): Promise<string | null> {
       resolve(error === null ? hash.trim() : null),
     );
   });
-}
-
-/**
- * The default of `--allow-unknown`: the share of the checks that may end without a verdict. It is a tenth in a pull
- * request, which a busy machine should not block, and 0 elsewhere.
- */
-export function allowedUnknown(): number {
-  const { GITHUB_EVENT_NAME: event = "", CI_MERGE_REQUEST_IID: mergeRequest = "" } = process.env;
-  const isPullRequest = ["pull_request", "pull_request_target", "merge_group"].includes(event) || mergeRequest !== "";
-  return isPullRequest ? 0.1 : 0;
 }

@@ -1,8 +1,8 @@
 // The kinds of regressions: those of each mode, and `performance`, which every mode has.
-import { join } from "node:path";
+import { basename } from "node:path";
 import * as v from "valibot";
 import { UsageError } from "../../../common/index.js";
-import { foldersIn } from "../../../run/index.js";
+import { assertRegressionFolder, possibleRegressionsIn } from "../../../plan/index.js";
 import { modes } from "../../modes.js";
 import { performanceKind } from "./performance-regression.js";
 import { readRegressionFile, type Regression, type RegressionKind, type RegressionLocation } from "./regressions.js";
@@ -22,18 +22,20 @@ export function kindOf({ kind }: Pick<Regression, "kind">): RegressionKind {
 
 /** Reads all regressions, sorted by name. Throws UsageError naming the folder. */
 export function readRegressions(root: string): readonly Regression[] {
-  const names = foldersIn(root).toSorted();
-  if (names.length > maxRegressions)
+  const folders = possibleRegressionsIn(root);
+  if (folders.length > maxRegressions)
     throw new UsageError(
       `${root} holds more than ${maxRegressions} regressions, which is the limit`,
       "remove those that you no longer need",
     );
-  if (names.length === 0)
+  if (folders.length === 0)
     throw new UsageError(
       `the folder "${root}" has no regressions`,
       "a regression is a failed run that you keep (docs/ci.md); find one with a hunt, and keep it with: minos ci add RUN",
     );
-  return names.map((name) => readRegression({ name, folder: join(root, name) }));
+
+  for (const folder of folders) assertRegressionFolder(folder);
+  return folders.map((folder) => readRegression({ name: basename(folder), folder }));
 }
 
 /** Reads the regression in a folder. Throws UsageError, also if its kind belongs to an extension that is missing. */

@@ -32,13 +32,14 @@ interface Behaviour {
 }
 
 const script = `
-  const { readFileSync } = require("node:fs");
+  const { readFileSync, writeFileSync } = require("node:fs");
   const behaviour = JSON.parse(readFileSync(__dirname + "/behaviour.json"));
   const { effects = ["kill", "election"], fingerprint = "one leader", faults = ["kill"], unknown } = behaviour;
   const plan = JSON.parse(readFileSync(process.argv[process.argv.indexOf("--plan") + 1]));
   const passes = (plan.faults ?? plan.nemesis.trials).at(-1)?.times ?? 0;
   const failsIn = (process.argv.includes("M14") ? behaviour.knownBadFailsIn : behaviour.failsIn) ?? Infinity;
   const fails = failsIn <= passes;
+  writeFileSync(__dirname + "/results.txt", process.argv[process.argv.indexOf("--results") + 1]);
 
   const trials = Array.from({ length: Math.min(passes, failsIn) }, (_, index) => ({ trial: index + 1, begin_ns: index, effects }));
   const window = { fromNs: 0, likelyNs: 0, toNs: failsIn, conditions: { within: faults, before: faults } };
@@ -75,6 +76,7 @@ const leaders = {
   fingerprints: ["one leader"],
   measured: { failures: 20, trials: 40, clusters: 20 },
   effects: ["kill", "election"],
+  longer_fault_ms: 0,
   clean: { trials: 6, clusters: 3 },
 };
 
@@ -89,6 +91,15 @@ test("a regression passes only when both its trials and its clusters are complet
     why: "fixed with 95 % confidence: 12 clean trials in 3 clusters; with the bug, 20 of 40 failed",
     runs: 3,
   });
+});
+
+test("a regression that names no length for longer faults gets them too", async () => {
+  const { folder, context } = projectWith({});
+  const { longer_fault_ms: _length, ...withoutLength } = leaders;
+
+  const outcome = await performRepeats({ ...withoutLength, folder }, context);
+
+  expect(outcome).toHaveProperty("why", expect.stringMatching(/; also clean with faults of up to 30 s$/));
 });
 
 test("a regression whose clean trials were lowered by hand claims only the confidence that they give", async () => {
@@ -261,7 +272,7 @@ async function add(behaviour: Behaviour, { knownBad = null as string | null, bud
   ];
   const repro = { path: folder, plan, valid: false, summary: "", violations } as unknown as StoredRepro;
 
-  return { addAgain: () => createRepeatsRegression(repro, { ...context, knownBad, budgetMs }) };
+  return { folder, addAgain: () => createRepeatsRegression(repro, { ...context, knownBad, budgetMs }) };
 }
 
 test("a new regression has its measured rate, what its trials did, and a loop that spreads them over clusters", async () => {
@@ -289,6 +300,14 @@ test("when the time is over, no regression is added, and the same command goes o
 
   await expect(addAgain()).rejects.toThrow("that takes 3 failures, and Minos has counted 0 so far");
   await expect(addAgain()).rejects.toThrow("has counted 1 so far");
+});
+
+test("the repeats of a new regression get a results folder of their own, so that `latest` stays on the failed run", async () => {
+  const { folder, addAgain } = await add({ failsIn: 1 });
+
+  await addAgain();
+
+  expect(readFileSync(join(folder, "results.txt"), "utf8")).toBe(join(folder, "repeats"));
 });
 
 test("a regression with a known-bad build is refused while the current build has the bug too", async () => {

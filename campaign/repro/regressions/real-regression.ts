@@ -107,6 +107,7 @@ export type RepeatsToPerform = Pick<
   | "measured"
   | "effects"
   | "longer_fault_ms"
+  | "max_other_reads"
   | "clean"
 >;
 
@@ -424,6 +425,7 @@ async function performVariedFaults(
     withBug: { ...measured, effects },
     cleanRuns: runs,
     longerFaultMs: regression.longer_fault_ms,
+    maxOtherReads: regression.max_other_reads,
     run,
   });
   if (result.end === "clean") return { kind: "passed", why: [why, ...result.remarks].join("; "), runs: runCount };

@@ -76,8 +76,13 @@ export const repeatsSchema = v.object({
   measured: v.object({ failures: integerFrom(1), trials: integerFrom(1), clusters: integerFrom(1) }),
   /** What a trial must do, and what its checks must look at, in order to count (`../trials/measurement.ts`). */
   effects: v.array(text),
-  /** The system must also be valid if the faults are stretched until the longest lasts this long. */
-  longer_fault_ms: v.exactOptional(integerFrom(1)),
+  /**
+   * The system must also be valid if the faults are stretched until the longest lasts this long. With 0, they are not stretched.
+   * Default: the length that `minos ci add` would choose for the plan.
+   */
+  longer_fault_ms: v.exactOptional(integerFrom(0)),
+  /** If a read of a start has failed, a fix is accepted once this many of the start's other reads were tried. Default: all must be. */
+  max_other_reads: v.exactOptional(integerFrom(0)),
   /** The system must be valid in this many trials, which must be spread over at least so many clusters. */
   clean: v.object({ trials: integerFrom(1), clusters: integerFrom(1) }),
 });

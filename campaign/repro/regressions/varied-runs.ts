@@ -9,6 +9,7 @@
 import { createHash } from "node:crypto";
 import { dirname, join } from "node:path";
 import { makeFolder, writeJson } from "../../../run/index.js";
+import { repeatsFolderIn } from "../trials/journal.js";
 import type { VariedPlan } from "../trials/varied-faults.js";
 import { runOnCluster, type CiContext, type ClusterResult } from "./cluster-runs.js";
 
@@ -52,7 +53,7 @@ export class VariedRuns {
 /** Keeps a varied plan with the results, because the command that repeats its violation names the file. */
 function storePlan({ plan }: VariedPlan, { resultsFolder }: CiContext): string {
   const hash = createHash("sha256").update(JSON.stringify(plan)).digest("hex").slice(0, 16);
-  const planFile = join(resultsFolder, "repeats", `plan-${hash}.json`);
+  const planFile = join(repeatsFolderIn(resultsFolder), `plan-${hash}.json`);
   makeFolder(dirname(planFile));
   writeJson(planFile, plan);
   return planFile;

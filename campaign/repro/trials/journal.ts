@@ -141,8 +141,14 @@ export const shrinkFolderOf = ({ folder }: Pick<Find, "folder">): string => join
 /** The journal of `minos shrink`. The other commands begin with what it has learned. */
 export const shrinkJournalOf = (find: Find): Journal => new Journal(join(shrinkFolderOf(find), "attempts.jsonl"), find);
 
+/**
+ * The folder for the files that belong to repeats. `minos ci add` also makes its runs there, so that the link `latest` of the results
+ * folder stays on the failed run, and the same command can go on after an interruption.
+ */
+export const repeatsFolderIn = (resultsFolder: string): string => join(resultsFolder, "repeats");
+
 /** The journal of another command, which lies in the results folder. `purpose` tells the journals of one find apart. */
 export function journalIn(resultsFolder: string, find: Find, purpose: string): Journal {
   const hash = createHash("sha256").update(`${find.folder} ${purpose}`).digest("hex").slice(0, 16);
-  return new Journal(join(resultsFolder, "repeats", `${hash}.jsonl`), find);
+  return new Journal(join(repeatsFolderIn(resultsFolder), `${hash}.jsonl`), find);
 }

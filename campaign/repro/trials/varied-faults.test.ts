@@ -48,10 +48,11 @@ interface Options {
   readonly effects?: readonly string[];
   readonly cleanRuns?: readonly Outcome[];
   readonly trialsPerFailure?: number;
+  readonly maxOtherReads?: number;
 }
 
 async function vary(plan: PlanFields, system: (fault: Fault) => Outcome, options: Options = {}) {
-  const { effects = [], cleanRuns = [], trialsPerFailure = 1 } = options;
+  const { effects = [], cleanRuns = [], trialsPerFailure = 1, maxOtherReads } = options;
   const tried: Fault[] = [];
   const plans: PlanFields[] = [];
 
@@ -59,7 +60,7 @@ async function vary(plan: PlanFields, system: (fault: Fault) => Outcome, options
     plan,
     withBug: { failures: 5, trials: 5 * trialsPerFailure, clusters: 5, effects },
     cleanRuns,
-    longerFaultMs: longerFaultMsOf(plan),
+    maxOtherReads,
     async run(varied) {
       const [fault] = parseTrials(varied.trials, null).flatMap(stepsOf) as readonly Fault[];
       tried.push(fault ?? {});
@@ -164,10 +165,10 @@ test("a run in which the longer fault has no effect is not clean", async () => {
   expect(result.end).toBe("stopped");
 });
 
-test.each<[string, Fault, number | undefined]>([
+test.each<[string, Fault, number]>([
   ["an outage of a minute gets two", { ...refusal, for_ms: 60_000 }, 120_000],
-  ["a kill of all nodes stays, because nobody is left to retry", { ...killOfN2, target: all }, undefined],
-  ["a wrong clock stays", { kind: "clock-jump", offset_ms: 100, target: all, for_ms: 500 }, undefined],
+  ["a kill of all nodes stays, because nobody is left to retry", { ...killOfN2, target: all }, 0],
+  ["a wrong clock stays", { kind: "clock-jump", offset_ms: 100, target: all, for_ms: 500 }, 0],
 ])("of longer faults, %s", (_, fault, expectedMs) => {
   expect(longerFaultMsOf(planWith(fault))).toBe(expectedMs);
 });
@@ -209,10 +210,37 @@ test("a trial that cannot loop gets longer faults too", async () => {
   expect(result).toMatchObject({ end: "stopped", name: "faults of up to 12 s" });
 });
 
-test("a start with more reads than are tried says so", async () => {
-  const { result } = await vary(planWith(failedRead), startWithReads(50));
+test("a bug at any read of a long start is found, and one at the last read within a few runs", async () => {
+  for (let guilty = 1; guilty < 70; guilty += 1) {
+    const { result } = await vary(planWith(failedRead), startWithReads(70, guilty));
+    expect(result).toMatchObject({ end: "stopped", name: `call ${guilty + 1} at "read log"` });
+  }
 
-  expect(result).toMatchObject({ remarks: expect.arrayContaining([expect.stringContaining("were not tried")]) });
+  const { skips } = await vary(planWith(failedRead), startWithReads(150, 149));
+  expect(skips.length).toBeLessThan(20);
+});
+
+test("a fixed start passes only after each of its reads was tried", async () => {
+  const { result, skips } = await vary(planWith({ ...failedRead, skip: 40 }), startWithReads(90));
+
+  expect(result.end).toBe("clean");
+  expect(skips).toEqual(expect.arrayContaining(Array.from({ length: 90 }, (_, skip) => skip)));
+});
+
+test.each([1_000, Infinity])("a start with %d reads does not pass, and is given up soon", async (count) => {
+  const { result, skips } = await vary(planWith(failedRead), startWithReads(count));
+
+  expect(result).toMatchObject({ end: "ineffective", why: expect.stringContaining("max_other_reads") });
+  expect(skips.length).toBeLessThan(25);
+});
+
+test("a start passes with the number of reads that its regression accepts, and says that more are left", async () => {
+  const { result } = await vary(planWith(failedRead), startWithReads(1_000), { maxOtherReads: 30 });
+
+  expect(result).toMatchObject({
+    end: "clean",
+    remarks: ['also clean at 30 other calls of "read log"', expect.stringContaining("untried"), expect.anything()],
+  });
 });
 
 const heldCharge = ["call to POST /mails", "call to POST /charges", "disturbed call POST /charges"];

@@ -27,6 +27,7 @@ import { lookAtRoute, noRequirements, routesAmong } from "../../../run/index.js"
 import { cleanRunsNeeded } from "../../batch/rates.js";
 import { listOf, loopedTrialsOf, type LoopedTrials } from "./loop.js";
 import { countTrials, fixedConfidence, type Measurement, type TrialCounts } from "./measurement.js";
+import { tryNearCalls, tryReadsOfStart, type TryCall } from "./other-calls.js";
 import type { Outcome } from "./outcome.js";
 
 /** The content of a plan file. */
@@ -51,8 +52,10 @@ export interface VariedFaultsInput<Run extends VariedOutcome> {
   readonly withBug: Measurement;
   /** The runs of the unchanged plan, which had enough clean trials. */
   readonly cleanRuns: readonly Outcome[];
-  /** How long the longest fault lasts in the run with longer faults. Without it, there is no such run. */
-  readonly longerFaultMs: number | undefined;
+  /** How long the longest fault lasts in the run with longer faults. With 0, there is no such run. Default: `longerFaultMsOf`. */
+  readonly longerFaultMs?: number | undefined;
+  /** How many of the other reads of a start are enough. Default: all must be tried. */
+  readonly maxOtherReads?: number | undefined;
   /** Makes one run. Resolves to null if it was interrupted. */
   readonly run: (varied: VariedPlan) => Promise<Run | null>;
 }
@@ -69,10 +72,8 @@ export type VariedFaultsResult<Run> =
   | { readonly end: "stopped"; readonly name: string; readonly last: Run | null }
   | { readonly end: "ineffective"; readonly why: string };
 
-/** A start makes a fixed series of reads, and this many are tried on each side of the recorded one. */
-const maxOtherReadsOfStart = 32;
-/** Most other calls come again and again, in a short cycle such as the header and the body of a record. */
-const maxOtherCalls = 4;
+/** Each read takes a run of its own. So a start with more reads keeps its regression from passing, until the user sets a limit. */
+const affordableReads = 200;
 /** A lasting error fails this many retries, which a program makes only if it never gives up. */
 const failedRetries = 10_000;
 /** A varied plan is given up after this many runs that do not count. */
@@ -89,12 +90,16 @@ export async function tryVariedFaults<Run extends VariedOutcome>(
 
   const remarks: string[] = [];
   const repeating = { ...input, onKnownBug: (remark: string) => void remarks.push(remark) };
+  let ineffective: VariedFaultsResult<Run> | null = null;
   for (const tryWay of [tryOtherCalls, tryLastingErrors, tryOtherRequests, tryLongerFaults]) {
     const result = await tryWay(trials, repeating);
-    if (result.end !== "clean") return result;
-    remarks.push(...result.remarks);
+    if (result.end === "stopped") return result;
+
+    // The further ways may still find the bug, which tells more than that one way is ineffective.
+    if (result.end === "ineffective") ineffective ??= result;
+    else remarks.push(...result.remarks);
   }
-  return { end: "clean", remarks };
+  return ineffective ?? { end: "clean", remarks };
 }
 
 /** Null for a plan without faults, and for an overlapping schedule, whose faults depend on each other's times. */
@@ -174,11 +179,13 @@ function effectAtPoint(trials: LoopedTrials, step: Step, point: string): string 
   return `${isEarlier ? "earlier " : ""}${biteAtPoint(point)}`;
 }
 
-/** Moves each fault at a crash point to the later calls at that point until there is none, and then to the earlier ones. */
+/** Moves each fault at a crash point to the other calls at that point (other-calls.ts). */
 async function tryOtherCalls<Run extends VariedOutcome>(
   trials: LoopedTrials,
   input: Repeating<Run>,
 ): Promise<VariedFaultsResult<Run>> {
+  const { maxOtherReads } = input;
+  const limit = { maxReads: maxOtherReads ?? affordableReads, isAccepted: maxOtherReads !== undefined };
   const wanted = trialsForVariedFault(input.withBug);
   const remarks: string[] = [];
 
@@ -187,25 +194,33 @@ async function tryOtherCalls<Run extends VariedOutcome>(
     if (step.kind !== "crash-point" || !("point" in step) || step.point.includes("*")) continue;
 
     const { point, skip: recordedSkip = 0 } = step;
-    const maxDistance = step.starting === true && isReadPoint(point) ? maxOtherReadsOfStart : maxOtherCalls;
     const goal = { wanted, effects: [effectAtPoint(trials, step, point)], mayMiss: true };
-
     let cleanCalls = 0;
-    let hasUntriedReads = false;
-    for (const direction of [1, -1]) {
-      for (let distance = 1; distance <= maxDistance && recordedSkip + direction * distance >= 0; distance += 1) {
-        const skip = recordedSkip + direction * distance;
-        const moved = withAllSteps(trials, (other) => (other === step ? { ...step, skip } : other));
-        const result = await repeat(variedPlanOf(`call ${skip + 1} at "${point}"`, input.plan, moved), goal, input);
-        if (result === "missed") break;
-        if (result === "known bug") continue;
-        if (result !== "clean") return result;
-        cleanCalls += 1;
-        hasUntriedReads ||= distance === maxOtherReadsOfStart && skip > 0;
-      }
+    let stopped = null as VariedFaultsResult<Run> | null;
+
+    const tryCall: TryCall = async (skip) => {
+      const moved = withAllSteps(trials, (other) => (other === step ? { ...step, skip } : other));
+      const result = await repeat(variedPlanOf(`call ${skip + 1} at "${point}"`, input.plan, moved), goal, input);
+      if (result === "clean") cleanCalls += 1;
+      if (typeof result === "string") return result === "missed" ? "missed" : "struck";
+
+      stopped = result;
+      return "stopped";
+    };
+    const isReadOfStart = step.starting === true && isReadPoint(point);
+    const end = isReadOfStart
+      ? await tryReadsOfStart(recordedSkip, tryCall, limit)
+      : await tryNearCalls(recordedSkip, tryCall);
+    if (stopped !== null) return stopped;
+
+    const tried = `clean at ${plural(cleanCalls, "other call")} of "${point}"`;
+    if (end === "too many" && !limit.isAccepted) {
+      const advice = 'set "max_other_reads" in regression.json to the number of reads that you want tried';
+      const why = `the start was ${tried}, but makes more than ${affordableReads}, and the bug may have moved to any; ${advice}`;
+      return { end: "ineffective", why };
     }
-    if (cleanCalls > 0) remarks.push(`also clean at ${plural(cleanCalls, "other call")} of "${point}"`);
-    if (hasUntriedReads) remarks.push("the start may make further such calls, which were not tried");
+    if (cleanCalls > 0) remarks.push(`also ${tried}`);
+    if (end === "too many") remarks.push('the start makes further such calls, which "max_other_reads" leaves untried');
   }
   return { end: "clean", remarks };
 }
@@ -305,14 +320,14 @@ function endsAllNodes(step: Step, plan: PlanFields): boolean {
 /** The trials of the loop, or else the last one, which is then the suspected trial and cannot come twice in a cluster. */
 const suspectedOf = ({ earlier, loop }: LoopedTrials): readonly Trial[] => loop?.faults ?? earlier.slice(-1);
 
-/** The default of `longerFaultMs`. Undefined if longer faults would show nothing, or could accuse a correct system. */
-export function longerFaultMsOf(plan: PlanFields): number | undefined {
+/** The default of `longerFaultMs`. It is 0 if longer faults would show nothing, or could accuse a correct system. */
+export function longerFaultMsOf(plan: PlanFields): number {
   const trials = variableTrialsOf(plan);
   const looped = trials === null ? [] : suspectedOf(trials);
   // A longer fault of clocks could make them more wrong than the system tolerates.
   const hasClockFault = stepsIn(looped).some(({ kind }) => movesClocks(kind));
   const canBeOutlasted = stepsIn(looped).some((step) => step.for_ms > 1 && !endsAllNodes(step, plan));
-  if (hasClockFault || !canBeOutlasted) return undefined;
+  if (hasClockFault || !canBeOutlasted) return 0;
 
   const { factor, minFactor, minMs, maxMs, maxTotalMs } = lengthening;
   const longestMs = longestMsOf(looped);
@@ -339,7 +354,7 @@ function stretched(trials: readonly Trial[], factor: number): readonly Trial[] {
 }
 
 /** The plan that has the suspected trials once, with longer faults. Null if none would be longer than it is. */
-export function longerPlanOf(plan: PlanFields, longerFaultMs = 0): VariedPlan | null {
+export function longerPlanOf(plan: PlanFields, longerFaultMs = longerFaultMsOf(plan)): VariedPlan | null {
   const trials = variableTrialsOf(plan);
   const suspected = trials === null ? [] : suspectedOf(trials);
   if (trials === null || suspected.length === 0 || longerFaultMs <= longestMsOf(suspected)) return null;
