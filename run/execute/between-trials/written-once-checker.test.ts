@@ -6,7 +6,7 @@ type Read = readonly [atS: number, key: string, isFound: boolean];
 
 /** The time in seconds of the lost write that these reads of one node show. */
 function lossAtS(mayLag: boolean, reads: readonly Read[]): number {
-  const checker = new WrittenOnceChecker(mayLag, null);
+  const checker = new WrittenOnceChecker(mayLag, null, true);
   checker.lostFromNs = 100e9;
   for (const [atS, key, isFound] of reads) {
     const written = { key, value: 7, acknowledgedNs: 0, followsDiskError: false };

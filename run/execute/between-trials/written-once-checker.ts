@@ -6,7 +6,9 @@ import {
   seconds,
   show,
   systemViolation,
+  unknownReason,
   type Result,
+  type UnknownReason,
   type Violation,
 } from "../../../checker/index.js";
 import { plural } from "../../../common/index.js";
@@ -44,10 +46,7 @@ export class WrittenOnceChecker {
   readonly name = "written-once";
   /** If a read that is called at or after this time still lacks a value, the write counts as lost. */
   lostFromNs = Infinity;
-  /**
-   * The keys for which some read has returned the written value. If there is none, the system's `get` and `put` may
-   * mean something else than they do for a register, so no violation is reported.
-   */
+  /** The keys for which some read has returned the written value. */
   readonly shown = new Set<string>();
   /** The misses by reader and key. */
   readonly #misses = new Map<string, Miss>();
@@ -58,6 +57,8 @@ export class WrittenOnceChecker {
     /** Set if the workload does not require linearizable gets, so that a node must only catch up in the end. */
     readonly mayLag: boolean,
     private readonly initialValue: JsonValue,
+    /** Whether the workload itself requires that a `get` returns what a `put` has written. */
+    private readonly isRegister: boolean,
   ) {}
 
   /**
@@ -88,7 +89,7 @@ export class WrittenOnceChecker {
 
   /** Reports one violation for each reader and each class of violation, such as "lost write". */
   check({ isUnsettled = false }: { readonly isUnsettled?: boolean }) {
-    const misses = this.shown.size === 0 ? [] : [...this.#misses.values()];
+    const misses = [...this.#misses.values()];
     const violations: Violation[] = [];
     for (const alike of groupBy(misses, (miss) => `${miss.reader} ${this.#classOf(miss, isUnsettled)}`).values()) {
       // Where a node may lag, its earliest miss was allowed at the time, and would point to the wrong fault. A value
@@ -110,6 +111,11 @@ export class WrittenOnceChecker {
     }
 
     const figures = [{ name: "keys written once and read", value: this.shown.size }];
+    const [first] = violations;
+    // Under another workload, only a key that has come back shows that `get` and `put` mean what Minos takes them for.
+    if (first !== undefined && !this.isRegister && this.shown.size === 0)
+      return { valid: "unknown" as const, violations: [], unknown: [reasonOfOtherMeaning(first)], figures };
+
     const timing: Pick<Result, "isBoundByTime"> = this.mayLag ? { isBoundByTime: true } : {};
     return { valid: violations.length === 0, violations, figures, ...timing };
   }
@@ -128,6 +134,12 @@ export class WrittenOnceChecker {
     return output === null || canonical(output) === canonical(this.initialValue);
   }
 }
+
+const reasonOfOtherMeaning = ({ message }: Violation): UnknownReason => ({
+  ...unknownReason("model-does-not-fit", `no get has returned what a put had written: ${message}`),
+  advice:
+    "if get and put are those of a register, `--workload read-write` confirms the loss; otherwise give these two functions other names",
+});
 
 const purposeOfKeys = "Minos writes such keys beside the workload, to see losses.";
 

@@ -199,11 +199,36 @@ test("no node is named if the clients route", async () => {
   expect(run.found()[0]?.message).toMatch(/^The system lacks once2/);
 });
 
-test("a system whose get never shows such a key is not accused, and not tested", async () => {
-  const run = Object.assign(begin(), { outputOf: () => null });
-  await run.load(16);
+test("a store of registers that loses every such key has lost writes", async () => {
+  const run = begin();
+  run.outputOf = () => null;
+  await run.load(40);
   await run.end();
-  expect([run.found(), run.notTested()]).toEqual([[], ["skipped-writes"]]);
+
+  expect(run.found().map((violation) => violation.class)).toEqual(["lost write", "lost write", "lost write"]);
+});
+
+test("a lost key counts even if its put is the only one that was answered", async () => {
+  const run = begin();
+  run.outcomeOf = (request) => (request.function === "put" && request.key !== "once3" ? "info" : "ok");
+  run.outputOf = () => null;
+  await run.load(40);
+  await run.end();
+
+  expect(run.found()[0]?.message).toContain("lacks once3");
+});
+
+test("under another workload, a get that never shows such a key makes the run unknown", async () => {
+  const run = begin(watch);
+  run.outputOf = () => null;
+  await run.load(40);
+  await run.end();
+
+  expect(run.keys?.checker.check({})).toMatchObject({
+    valid: "unknown",
+    violations: [],
+    unknown: [{ cause: "model-does-not-fit" }],
+  });
 });
 
 test("only real nodes with get and put get such keys, under a workload whose promise is known", () => {

@@ -134,7 +134,7 @@ export function writeOnce(test: PreparedTest, options: WrittenOnceOptions): Writ
 
   if (!isRegister && (mayBeStale || hasOwnMeaning)) return undefined;
   if (mayLag && (mayLose || plan.convergence === "off")) return undefined;
-  return new WrittenOnce(test, new WrittenOnceChecker(mayLag, system.initialValue), options);
+  return new WrittenOnce(test, new WrittenOnceChecker(mayLag, system.initialValue, isRegister), options);
 }
 
 export class WrittenOnce {
