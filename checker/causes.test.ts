@@ -5,6 +5,7 @@ import type { HistoryEvent } from "../history/index.js";
 import { linearizable } from "./built-in.js";
 import { allCauses, unknownReason, type Cause, type StandardCause } from "./common/causes.js";
 import { withoutSymptoms } from "./strength/diagnosis.js";
+import { needsOperator } from "./testing/excuses.js";
 import { declared, endNs, endingBy, failing, faultsEnding, inLoad, judged, noting } from "./testing/changed-runs.js";
 import {
   quietAt,
@@ -65,7 +66,7 @@ const cases: Record<Exclude<StandardCause, "missing-extension">, Case> = {
   "may-be-a-job": [endingBy("may-be-a-job"), /n1 exited/, /x-minos\.exclude/],
   "may-exit-by-design": [endingBy("may-exit-by-design"), /n1 exited/, /x-minos\.may_exit/],
   "recovery-not-promised": [
-    { ...waitedOut(servingNothing), exemptions: { needsOperator: "all its members were down" } },
+    { ...waitedOut(servingNothing), excuses: [needsOperator] },
     /served no request.*"no leader", but all its members were down/,
     /leave that fault out/,
   ],

@@ -1,17 +1,15 @@
 // Keeps Minos from accusing a correct system of something that the test has caused.
 //
 // Some violations prove nothing if the circumstances were bad. A system that "did not recover within 10 s" may have
-// had no processor for nine of them, and a "value from nowhere" may have been garbled by a broken client. Such a
-// violation is *downgraded*: it becomes a reason for an unknown verdict, which names the circumstance.
-import { canonical, type JsonValue } from "../history/index.js";
-import { outsideCauseIn } from "./checkers/crash.js";
-import { nodesBehindOutage } from "./checkers/not-back.js";
-import { unknownReason, type Cause } from "./common/causes.js";
+// had no processor for nine of them, and a "value from nowhere" may have been garbled by a broken client. Each such
+// circumstance is an excuse (history/excuse.ts). A violation that one of them covers is *downgraded*: it becomes a reason
+// for an unknown verdict, which names the circumstance.
+import { canonical, runnerEvents, type Excuse, type JsonValue } from "../history/index.js";
+import { unknownReason } from "./common/causes.js";
+import { causeOfExcuse, excuseFor } from "./common/excuses.js";
 import type { PackedRun } from "./common/packed-run.js";
-import type { CheckerResult, UnknownReason, Violation } from "./common/verdict.js";
-import { oldStateBefore } from "./not-reset.js";
+import { validityOf, type CheckerResult, type UnknownReason, type Violation } from "./common/verdict.js";
 import { answerForAbsentKey } from "./observation/first-reads.js";
-import { replicasStuckAt } from "./recovery/lagging-replicas.js";
 import { starvedBefore } from "./strength/diagnosis.js";
 import type { Measure } from "./strength/measure.js";
 import { isStarved } from "./strength/test-strength.js";
@@ -24,70 +22,88 @@ interface Circumstances {
   readonly isClientBroken: boolean;
 }
 
-/** The violation of a node that hangs while it starts names that node, so only stuck replicas are added to it. */
-const hungStartFingerprint = "unavailable/availability/start";
-
 /** The classes of violations that a client could cause by garbling a value. */
 const wrongValueClasses: ReadonlySet<string> = new Set(["value from nowhere", "garbage", "wrong answer"]);
 
-/** Downgrades the violations of a result if the client or the machine may have caused them. */
+/** The checkers that find the ends of nodes, which are neither late nor wrong data. */
+const checkersOfEnds: ReadonlySet<string> = new Set(["crash", "assertions"]);
+
+/** Downgrades the violations of a result that the client, the machine or an excuse of the run may have caused. */
 export function downgradeIfExcused(original: CheckerResult, circumstances: Circumstances): CheckerResult {
-  const { run, strength, isClientBroken } = circumstances;
-  const result = downgradeAfterOldState(original, run);
-  const hasWrongValue = result.violations.some((violation) => wrongValueClasses.has(violation.class));
-  if (hasWrongValue && isClientBroken)
-    return downgrade(result, "no-observation", "a broken client may have garbled a value");
+  const { run, isClientBroken } = circumstances;
+  if (original.violations.length === 0) return original;
 
-  const absentAnswer = hasWrongValue ? otherAnswerForAbsentKey(run) : undefined;
-  if (absentAnswer !== undefined) return downgradeForInitialValue(result, absentAnswer);
+  const result = downgrade(original, [...(run.excuses ?? []), ...excusesOfSlowness(original, circumstances)]);
+  if (!result.violations.some((violation) => wrongValueClasses.has(violation.class))) return result;
 
-  // The remaining excuses explain only why a system was slow, as in "did not recover in time". A result about wrong
-  // answers keeps its violations.
-  if (result.isBoundByTime !== true) return result;
+  // A checker that has met one garbled value may have derived its other violations from that.
+  if (isClientBroken)
+    return downgrade(result, [
+      { cause: "no-observation", why: "a broken client may have garbled a value", covers: "everything" },
+    ]);
 
-  const outsideCause = outsideCauseIn(run.history.others);
-  if (outsideCause !== undefined) return downgrade(result, outsideCause.cause, outsideCause.why);
+  const absentAnswer = otherAnswerForAbsentKey(run);
+  return absentAnswer === undefined ? result : downgradeForInitialValue(result, absentAnswer);
+}
+
+/** The excuses of the machine and of the client for being late, with the best explanation first. */
+function excusesOfSlowness(result: CheckerResult, { run, strength, isClientBroken }: Circumstances): readonly Excuse[] {
+  if (result.isBoundByTime !== true) return [];
+
+  // Something outside of the system, such as a full disk, may have kept a correct node from serving.
+  const excuses: Omit<Excuse, "covers">[] = runnerEvents(run.history.others, "outside-cause").map(
+    ({ detail }) => detail,
+  );
 
   // Minos itself waited too long for a processor, so the times that it has measured prove nothing.
   if (isStarved(strength))
-    return downgrade(
-      result,
-      "runner-starved",
-      "the machine was too busy, so a group that took long may not be at fault",
-    );
+    excuses.push({
+      cause: "runner-starved",
+      why: "the machine was too busy, so a group that took long may not be at fault",
+    });
 
-  // A starved node is an excuse only if it starved before every violation.
-  const starvations = result.violations.map(({ timeNs }) => starvedBefore(timeNs, run));
-  const [firstStarvation = null] = starvations;
-  if (firstStarvation !== null && !starvations.includes(null))
-    return downgrade(result, "nodes-starved", firstStarvation);
-
-  if (isClientBroken)
-    return downgrade(result, "no-observation", "the client is broken, so its answers say nothing about the group");
-  return withNodesBehindOutage(result, run);
-}
-
-/** Downgrades the violations that follow an incomplete reboot (not-reset.ts). Earlier violations stay. */
-function downgradeAfterOldState(result: CheckerResult, run: PackedRun): CheckerResult {
-  const violations: Violation[] = [];
-  const reasons: UnknownReason[] = [];
-  for (const violation of result.violations) {
-    const excuse = oldStateBefore(violation.timeNs, run.history.others);
-    if (excuse === null) violations.push(violation);
-    else reasons.push(unknownReason("state-not-reset", `${excuse}: ${violation.message}`));
+  // Whether nodes have starved is measured over the time before each violation.
+  for (const { timeNs } of result.violations) {
+    const why = starvedBefore(timeNs, run);
+    if (why !== null)
+      excuses.push({ cause: "nodes-starved", why, from_ns: timeNs ?? undefined, to_ns: timeNs ?? undefined });
   }
 
-  if (reasons.length === 0) return result;
-  const valid = violations.length > 0 ? false : "unknown";
-  return { ...result, valid, violations, unknown: [...result.unknown, ...reasons] };
+  if (isClientBroken)
+    excuses.push({ cause: "no-observation", why: "the client is broken, so its answers say nothing about the group" });
+  return excuses.map((excuse) => ({ ...excuse, covers: "lateness" }));
 }
 
-/** Turns each violation of a result into a reason for an unknown verdict, whose message begins with `excuse`. */
-export function downgrade(result: CheckerResult, cause: Cause, excuse: string): CheckerResult {
-  if (result.violations.length === 0) return result;
+/** The reason that stands for an excused violation. */
+const excusedReason = (violation: Violation, excuse: Excuse): UnknownReason =>
+  unknownReason(causeOfExcuse(excuse), `${excuse.why}: ${violation.message}`);
 
-  const reasons = result.violations.map(({ message }) => unknownReason(cause, `${excuse}: ${message}`));
-  return { ...result, valid: "unknown", violations: [], unknown: [...result.unknown, ...reasons] };
+/** Turns each violation that one of the excuses covers into a reason for an unknown verdict. */
+export function downgrade(result: CheckerResult, excuses: readonly Excuse[], reasonOf = excusedReason): CheckerResult {
+  const needsOfResult = result.isBoundByTime === true ? "lateness" : "wrong-data";
+  const needs = checkersOfEnds.has(result.checker) ? "everything" : needsOfResult;
+
+  return withReasonsFor(result, (violation) => {
+    const excuse = excuseFor(excuses, { needs, timeNs: violation.timeNs, key: violation.key });
+    return excuse && reasonOf(violation, excuse);
+  });
+}
+
+/** Replaces each violation for which `reasonOf` has a reason. */
+export function withReasonsFor(
+  result: CheckerResult,
+  reasonOf: (violation: Violation) => UnknownReason | undefined,
+): CheckerResult {
+  const violations: Violation[] = [];
+  const unknown = [...result.unknown];
+  for (const violation of result.violations) {
+    const reason = reasonOf(violation);
+    if (reason === undefined) violations.push(violation);
+    else unknown.push(reason);
+  }
+
+  if (violations.length === result.violations.length) return result;
+  return { ...result, valid: validityOf(violations, unknown), violations, unknown };
 }
 
 /**
@@ -107,22 +123,4 @@ function downgradeForInitialValue(result: CheckerResult, absentAnswer: JsonValue
     advice: `let the client answer null for an absent key, or set \`initialValue: ${value}\` in the system's module`,
   };
   return { ...result, valid: "unknown", violations: [], unknown: [...result.unknown, reason] };
-}
-
-/**
- * A replica that is stuck, or a node that did not come back after a restart, often explains a missed time bound. So the
- * first violation names such nodes.
- */
-function withNodesBehindOutage(result: CheckerResult, run: PackedRun): CheckerResult {
-  const [first, ...rest] = result.violations;
-  if (first === undefined) return result;
-
-  // Only an outage is explained by a stuck replica. The other results that depend on time name their replicas themselves.
-  const outageNs = first.checker === "availability" ? first.timeNs : null;
-  const isHungStart = first.fingerprint === hungStartFingerprint;
-  const description = isHungStart
-    ? replicasStuckAt(outageNs ?? 0, run)
-    : (nodesBehindOutage(run, outageNs)?.description ?? null);
-  if (description === null) return result;
-  return { ...result, violations: [{ ...first, message: `${first.message} Node ${description}.` }, ...rest] };
 }

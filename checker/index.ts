@@ -134,6 +134,7 @@ export {
   type Cause,
   type Owner,
 } from "./common/causes.js";
+export { excuseFor, isNodeExcused, recordedExcuses, type Misbehaviour } from "./common/excuses.js";
 export { withCommonestError } from "./common/errors.js";
 export { withoutSymptoms } from "./strength/diagnosis.js";
 export { unwrittenValuesIn } from "./observation/unwritten-values.js";

@@ -24,6 +24,7 @@ import {
 } from "../history/index.js";
 import { assertionChecker, assertionsIn } from "./checkers/assertions.js";
 import { checkCrashes } from "./checkers/crash.js";
+import { withNodesBehindOutage } from "./checkers/not-back.js";
 import { endsUnsettled, whyNotSettled } from "./checkers/not-settled.js";
 import { checkStats } from "./checkers/stats.js";
 import type { DecidedLogs } from "./checkers/decided-logs.js";
@@ -32,6 +33,7 @@ import { all, withDeadline, resultsOf, type Checker } from "./common/checker.js"
 import { Deadline } from "./common/deadline.js";
 import { countErrors, withCommonestError } from "./common/errors.js";
 import { promisedConsistencyIn } from "./common/events.js";
+import { recordedExcuses } from "./common/excuses.js";
 import { faultSpans } from "./common/faults.js";
 import type { Observed } from "./common/judge-input.js";
 import { finishedRun, type PackedRun } from "./common/packed-run.js";
@@ -56,6 +58,7 @@ import { byClock } from "./explain/describe-violation.js";
 import { CauseWindows } from "./explain/window.js";
 import { withRecorded } from "./findings.js";
 import { interruptionsOf } from "./interruptions.js";
+import { excusesOfOldState } from "./not-reset.js";
 import { nothingAnswered } from "./observation/observation.js";
 import { stallCheckers, type ProgressSubject } from "./recovery/progress.js";
 import { decidedLogsOf, replicaCheckers } from "./replica-checkers.js";
@@ -119,7 +122,12 @@ export function judge(input: JudgeInput): Verdict {
   const consistency = observed.consistency ?? promisedConsistencyIn(history.others);
   const facts = withoutRefusingNodes({ ...observed, consistency, history, faults: faultSpans(history.others) });
   const logs = decidedLogsOf(facts);
-  const run: PackedRun = { ...facts, logs, isUnsettled: endsUnsettled(history) };
+  const excuses = [
+    ...excusesOfOldState(history.others),
+    ...(observed.excuses ?? []),
+    ...recordedExcuses(history.others),
+  ];
+  const run: PackedRun = { ...facts, logs, excuses, isUnsettled: endsUnsettled(history) };
   const isRun = run.mode === "run";
   // A run may have checkers that its user wrote. So the run's data is frozen, which keeps one checker from changing the
   // data that the next one gets.
@@ -174,6 +182,7 @@ export function judge(input: JudgeInput): Verdict {
   // Step 3: do not accuse the system of what the machine, the client or the speed has caused.
   const freshResults = [...safetyResults.map(withoutMeasures), ...strengthResults, ...vacuityResults]
     .map((result) => downgradeIfExcused(result, { run, strength, isClientBroken: clientProblem !== null }))
+    .map((result) => withNodesBehindOutage(result, run))
     .map((result) => byClock(result, history, run.clock))
     .map((result) => downgradeAtSpeed(result, history.others))
     .map((result) => withWorkloadsNamed(result, history));

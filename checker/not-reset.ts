@@ -3,7 +3,7 @@
 // A correct program may trust its unsynced files if the boot id, the boot time or its shared memory are still the old
 // ones, because only a reboot loses such files. Minos resets all three (cluster/real/boot/machine.ts). Where that has
 // failed, the node was shown a state that no real machine has, so a later loss or crash proves nothing.
-import { runnerEvents, type HistoryEvent, type NotReset } from "../history/index.js";
+import { runnerEvents, type Excuse, type HistoryEvent, type NotReset } from "../history/index.js";
 
 const stateNames: Readonly<Record<NotReset["state"], string>> = {
   "boot-id": "the boot id",
@@ -11,18 +11,16 @@ const stateNames: Readonly<Record<NotReset["state"], string>> = {
   "shared-memory": "the shared memory",
 };
 
-/**
- * Describes the old state that a node may have read before this time, or returns null if there is none. A violation
- * without a time may have come about at any moment.
- */
-export function oldStateBefore(timeNs: number | null, events: readonly HistoryEvent[]): string | null {
-  const earlier = runnerEvents(events, "not-reset")
-    .filter(({ time, detail }) => time - detail.cut_ms_ago * 1e6 <= (timeNs ?? Infinity))
-    .map(({ detail }) => detail);
-
-  // What a node was seen to read is the better explanation.
-  const notReset = earlier.find(({ access }) => access === "read") ?? earlier[0];
-  return notReset === undefined ? null : describe(notReset);
+/** The excuses for old state. What a node was seen to read is the better explanation, and so comes first. */
+export function excusesOfOldState(events: readonly HistoryEvent[]): readonly Excuse[] {
+  return runnerEvents(events, "not-reset")
+    .toSorted((left, right) => Number(right.detail.access === "read") - Number(left.detail.access === "read"))
+    .map(({ time, detail }) => ({
+      cause: "state-not-reset",
+      why: describe(detail),
+      covers: "everything",
+      from_ns: time - detail.cut_ms_ago * 1e6,
+    }));
 }
 
 function describe({ node, state, path, access, why }: NotReset): string {

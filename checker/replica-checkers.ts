@@ -66,5 +66,6 @@ function recoveryCheckers(run: PackedRun): Checker[] {
 function checkWritesAreLogged(run: PackedRun, logs: DecidedLogs): CheckerResult {
   const result = checkAcknowledged(run.history, logs);
   if (run.isUnsettled !== true) return result;
-  return downgrade(result, "not-settled", "not seen again, but the system had not settled");
+  const why = "not seen again, but the system had not settled";
+  return downgrade(result, [{ cause: "not-settled", why, covers: "wrong-data" }]);
 }

@@ -12,17 +12,20 @@
 // The promise is the system's `maxSpeed`. Without it, even a lost write may come from a clock that Minos cannot see,
 // such as that of a client which stamps its writes. The checkers of leases and of crashes sort their own violations
 // with `needsNormalSpeed`, because only they can tell which ones depend on time.
-import { nodeEvents, speedIn, type HistoryEvent, type RunSpeed } from "../history/index.js";
+import { nodeEvents, speedIn, type Excuse, type HistoryEvent, type RunSpeed } from "../history/index.js";
 import { causeOf, ownerOf, rowOfCause, unknownReason, type Cause } from "./common/causes.js";
 import type { PackedRun } from "./common/packed-run.js";
 import type { CheckerResult, JudgedSpeed, UnknownReason, Violation } from "./common/verdict.js";
+import { downgrade } from "./downgrade.js";
 import { starvedNodes } from "./strength/diagnosis.js";
 
 const cause = "needs-normal-speed";
 
+const whyAt = ({ factor }: RunSpeed): string => `at speed ${factor}, this need not be the system's fault`;
+
 /** The reason that stands for a violation or a suspicion which the speed may have caused. */
 export function needsNormalSpeed(
-  { factor }: RunSpeed,
+  speed: RunSpeed,
   {
     class: name,
     message,
@@ -31,7 +34,7 @@ export function needsNormalSpeed(
   }: Pick<Violation, "class" | "message" | "timeNs"> & { fingerprint?: string },
   { dependsOnTime = true } = {},
 ): UnknownReason {
-  const reason = unknownReason(cause, `at speed ${factor}, this need not be the system's fault: ${message}`);
+  const reason = unknownReason(cause, `${whyAt(speed)}: ${message}`);
   return {
     ...reason,
     withheld: { class: name, timeNs, dependsOnTime, ...(fingerprint !== undefined && { fingerprint }) },
@@ -41,15 +44,15 @@ export function needsNormalSpeed(
 /** Turns the violations of a result into reasons for an unknown verdict, if the run's speed may have caused them. */
 export function downgradeAtSpeed(result: CheckerResult, events: readonly HistoryEvent[]): CheckerResult {
   const speed = speedIn(events);
-  if (speed === undefined || result.violations.length === 0) return result;
-  if (speed.isPromised && result.isBoundByTime !== true) return result;
+  if (speed === undefined) return result;
 
+  const excuse: Excuse = { cause, why: whyAt(speed), covers: speed.isPromised ? "lateness" : "everything" };
+  const dependsOnTime = result.isBoundByTime === true;
   const advice = `${rowOfCause(cause).advice}; a promise of speed covers only a system with its own client and a built-in checker (docs/faults.md#promise-a-highest-speed)`;
-  const reasons = result.violations.map((violation) => ({
-    ...needsNormalSpeed(speed, violation, { dependsOnTime: result.isBoundByTime === true }),
-    ...(result.isBoundByTime === true ? {} : { advice }),
+  return downgrade(result, [excuse], (violation) => ({
+    ...needsNormalSpeed(speed, violation, { dependsOnTime }),
+    ...(!dependsOnTime && { advice }),
   }));
-  return { ...result, valid: "unknown", violations: [], unknown: [...result.unknown, ...reasons] };
 }
 
 /**

@@ -16,6 +16,7 @@ import {
   type PowerCutRecord,
   type ThreadHold,
 } from "./evidence.js";
+import { excuseScopes } from "./excuse.js";
 import {
   assertionStates,
   type NodeDetails,
@@ -250,6 +251,15 @@ export const runnerDetailShapes: ShapesOf<RunnerDetails> = {
   "process-failed": object<RunnerDetails["process-failed"]>({ node: isString, process: processShape }),
   "exits-unseen": object<RunnerDetails["exits-unseen"]>({ node: isString, why: isString }),
   "server-replaced": object<RunnerDetails["server-replaced"]>({ node: isString, program: isString }),
+  excuse: object<RunnerDetails["excuse"]>({
+    cause: isString,
+    why: isString,
+    covers: oneOf(excuseScopes),
+    from_ns: optional(isNumber),
+    to_ns: optional(isNumber),
+    nodes: optional(listOf(isString)),
+    keys: optional(listOf(isPresent)),
+  }),
   stalled: object<RunnerDetails["stalled"]>({
     of: isString,
     node: optional(isString),

@@ -79,6 +79,7 @@ export * from "./transact.js";
 export * from "./speed.js";
 export * from "./workload-history.js";
 export * from "./workload-keys.js";
+export type { Excuse } from "./excuse.js";
 export type { Bound, Stall } from "./progress.js";
 export { timeOfStop } from "./stops.js";
 export * from "./requests.js";

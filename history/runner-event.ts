@@ -2,6 +2,7 @@
 // the checkers need later, such as the links that carried traffic. The field `what` decides which `detail` an event
 // has.
 import type { FlushCounts, NotReset, PowerCutRecord } from "./evidence.js";
+import type { Excuse } from "./excuse.js";
 import type { OutsideCause, ProcessStatus } from "./node-event.js";
 import type { JsonValue, TimeNs } from "./operation.js";
 import type { Checkpoint, Stall } from "./progress.js";
@@ -136,6 +137,8 @@ export interface RunnerDetails {
   readonly "cluster-error": string;
   /** Something outside of the system, such as a full disk, may have kept correct nodes from serving. */
   readonly "outside-cause": OutsideCause;
+  /** A monitor has needed this excuse, so a trial within its period does not show that a bug is gone. */
+  readonly excuse: Excuse;
 
   /**
    * The runner's event loop stood still for this long. A last event, marked `worst`, has the longest lag of the run.

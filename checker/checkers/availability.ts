@@ -13,6 +13,7 @@ import type { JsonValue, TimeNs } from "../../history/index.js";
 import { unknownReason } from "../common/causes.js";
 import { commonestError, withCommonestError } from "../common/errors.js";
 import { dueNs, startOfPhase } from "../common/events.js";
+import { excuseFor } from "../common/excuses.js";
 import { secondsOf } from "../explain/moments.js";
 import type { PackedRun } from "../common/packed-run.js";
 import {
@@ -137,7 +138,7 @@ function whyBoundWasNotTested(recovery: Recovery, { history, boundMs }: Availabi
  * or a node needed about as long for its restart as for its first boot.
  */
 function judgeMissedBound(recovery: Recovery, run: RecoveringRun): Violation | UnknownReason {
-  const { history, boundMs, exemptions } = run;
+  const { history, boundMs, excuses = [] } = run;
   const { group, subject, quietSinceNs, isRequest, requests, deadlineNs, firstAnswerNs } = recovery;
   const [healedAt = "", answeredAt = ""] = secondsOf(quietSinceNs, firstAnswerNs ?? quietSinceNs);
   const silence = firstAnswerNs === null ? "served no request" : `served no request until ${answeredAt}`;
@@ -145,8 +146,11 @@ function judgeMissedBound(recovery: Recovery, run: RecoveringRun): Violation | U
     isRequest(index) && history.callNs(index) < (firstAnswerNs ?? Infinity);
   const errors = withCommonestError(history.where(isUnserved));
 
-  if (exemptions?.needsOperator !== undefined)
-    return unknownReason("recovery-not-promised", `${subject} ${silence}${errors}, but ${exemptions.needsOperator}`);
+  // A doubt, or the excuse of a single node, does not explain why a whole group serves nothing.
+  const disclaimers = excuses.filter(({ cause }) => cause === "recovery-not-promised");
+  const excuse = excuseFor(disclaimers, { needs: "recovery", timeNs: deadlineNs });
+  if (excuse !== undefined)
+    return unknownReason("recovery-not-promised", `${subject} ${silence}${errors}, but ${excuse.why}`);
   if (lackedProcess(commonestError(history.where(isUnserved))?.reason ?? ""))
     return unknownReason("client-broke-contract", `${subject} ${silence}, but it may not have received any${errors}`);
   if (firstAnswerNs !== null && isExplainedByStart(group, firstAnswerNs, run)) {

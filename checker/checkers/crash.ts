@@ -16,8 +16,9 @@ import {
   type OutsideCause,
 } from "../../history/index.js";
 import { seconds } from "../explain/moments.js";
-import { causeOf, unknownReason, type Cause } from "../common/causes.js";
+import { unknownReason, type Cause } from "../common/causes.js";
 import { startOfPhase } from "../common/events.js";
+import { causeOfExcuse } from "../common/excuses.js";
 import { firstOfEach } from "../common/values.js";
 import {
   resultOf,
@@ -220,19 +221,12 @@ function warnOfReplacedServers(events: readonly HistoryEvent[]): readonly string
   ];
 }
 
-/** What may have kept a correct node from serving although no fault asked for it, such as a full disk. */
-export function outsideCauseIn(events: readonly HistoryEvent[]): KnownOutsideCause | undefined {
-  const [first] = runnerEvents(events, "outside-cause");
-  return first && withKnownCause(first.detail);
-}
-
 type KnownOutsideCause = OutsideCause & { readonly cause: Cause };
 
-/** A file may name any cause. One that Minos does not know counts as a failure of the infrastructure. */
-function withKnownCause(stored: OutsideCause): KnownOutsideCause {
-  const why = shorten(stored.why);
-  return { cause: causeOf({ code: "infrastructure", cause: stored.cause as Cause }), why };
-}
+const withKnownCause = (stored: OutsideCause): KnownOutsideCause => ({
+  cause: causeOfExcuse(stored),
+  why: shorten(stored.why),
+});
 
 /** The line of the node's log that most likely says why it ended. Empty if the log has no lines. */
 const logLineOf = (event: NodeEnd): string => shorten(lastWordsOf(event)?.line);

@@ -5,6 +5,7 @@ import type { NodeEvent, TimeNs } from "../../history/index.js";
 import { withCommonestError } from "../common/errors.js";
 import type { PackedRun } from "../common/packed-run.js";
 import { groupBy } from "../common/values.js";
+import type { CheckerResult } from "../common/verdict.js";
 import { seconds } from "../explain/moments.js";
 import { replicasStuckAt } from "../recovery/lagging-replicas.js";
 
@@ -27,6 +28,27 @@ export function nodesBehindOutage(run: PackedRun, atNs: TimeNs | null): NodesBeh
 
   const descriptions = [stuck, notBack].filter((description) => description !== null);
   return descriptions.length === 0 ? null : { description: descriptions.join("; "), isAnyNotBack: notBack !== null };
+}
+
+/** The violation of a node that hangs while it starts names that node, so only stuck replicas are added to it. */
+const hungStartFingerprint = "unavailable/availability/start";
+
+/**
+ * A replica that is stuck, or a node that did not come back after a restart, often explains a missed time bound. So the
+ * first violation names such nodes.
+ */
+export function withNodesBehindOutage(result: CheckerResult, run: PackedRun): CheckerResult {
+  const [first, ...rest] = result.violations;
+  if (first === undefined || result.isBoundByTime !== true) return result;
+
+  // Only an outage is explained by a stuck replica. The other results that depend on time name their replicas themselves.
+  const outageNs = first.checker === "availability" ? first.timeNs : null;
+  const isHungStart = first.fingerprint === hungStartFingerprint;
+  const description = isHungStart
+    ? replicasStuckAt(outageNs ?? 0, run)
+    : (nodesBehindOutage(run, outageNs)?.description ?? null);
+  if (description === null) return result;
+  return { ...result, violations: [{ ...first, message: `${first.message} Node ${description}.` }, ...rest] };
 }
 
 /** Names each node that was started again and has not served since, in one sentence. Null if there is none. */

@@ -1,6 +1,7 @@
 // The types of everything that is known about a run. `judge` gets an `Observed`, and hands each checker a `Recorded`,
 // which adds what it has derived from the events.
 import type {
+  Excuse,
   HistoryDocument,
   HistoryEvent,
   HistoryFormat,
@@ -144,8 +145,8 @@ export interface Observed {
   readonly isBoundAssumed?: boolean;
   /** In a run, how long the first boot of the cluster took. A restart is compared with it. Default: 0. */
   readonly firstBootMs?: number;
-  /** In a run, in how far the system need not recover from the faults that it has had. */
-  readonly exemptions?: RecoveryExemptions;
+  /** In a run, the excuses that its faults give the system. The judge adds those that the history records. */
+  readonly excuses?: readonly Excuse[];
   /** In a run, whether the workload ends by reading every key through every node. Default true. */
   readonly finalReads?: boolean;
   /** In a run, whether followers refuse reads. One final read of each key is then enough. */
@@ -172,20 +173,6 @@ export interface WorkloadFacts extends Pick<
   "keys" | "setup" | "signatures" | "requirements" | "waivedRequirements" | "corruptions"
 > {
   readonly name: string;
-}
-
-/** The reasons why a correct system may not recover by itself. Each text is a clause for a message. */
-export interface RecoveryExemptions {
-  /** The nodes that need not serve, because a fault has damaged their disks or removed them from their group. */
-  readonly nodes?: readonly string[];
-  /** Why the system says that it needs an operator. No outage is a violation then. */
-  readonly needsOperator?: string | undefined;
-  /** Why a node may refuse some requests until it is restarted. */
-  readonly needsRestart?: string | undefined;
-  /** Why the peers of `nodes` may be held up. A replica in another group has no such excuse. */
-  readonly doubtOfPeers?: string | undefined;
-  /** What else may keep a correct system from recovering in full. */
-  readonly doubt?: string | undefined;
 }
 
 /** What a workload knows at the start of a run. */

@@ -13,7 +13,7 @@
 import { lackedProcess, type NodeEvent, type TimeNs } from "../../history/index.js";
 import { dueNs } from "../common/events.js";
 import { seconds } from "../explain/moments.js";
-import { latestStartsAndExits } from "./progress.js";
+import { isOutOfService, latestStartsAndExits } from "./progress.js";
 import { describeTries, whyRefusalsMayBeUsual } from "./symptom.js";
 import type { RecoveringRun, Symptom } from "./symptom.js";
 
@@ -25,12 +25,12 @@ const minTries = 5;
 
 /** Finds the nodes that hang. The members of `skippedGroups` are left out. */
 export function findHungStarts(run: RecoveringRun, skippedGroups: ReadonlySet<number>): readonly Symptom[] {
-  const { groups, nodes = [], exemptions } = run;
+  const { groups, nodes = [] } = run;
   // A spare that is outside of every group has no duties.
   const inService = new Set([...nodes, ...groups.flatMap(({ members }) => members)]);
   const skipped = groups.filter(({ group }) => skippedGroups.has(group)).flatMap(({ members }) => members);
   const isJudged = (node: string): boolean =>
-    inService.has(node) && !skipped.includes(node) && exemptions?.nodes?.includes(node) !== true;
+    inService.has(node) && !skipped.includes(node) && !isOutOfService(node, run);
 
   const starts = [...latestStartsAndExits(run.history).values()].filter(({ what }) => what === "started");
   return starts.filter(({ node }) => isJudged(node)).flatMap((start) => symptomOfStart(start, run) ?? []);

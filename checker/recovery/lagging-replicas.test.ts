@@ -2,6 +2,7 @@
 import { describe, expect, test } from "vitest";
 import type { RunnerDetails } from "../../history/index.js";
 import type { StatusSample } from "../common/judge-input.js";
+import { damageOf, fullDiskOf, needsOperator, wrongClock } from "../testing/excuses.js";
 import { judgeRecoveringRun, type RecoveringRunOptions } from "../testing/recovering-run.js";
 import { runnerEvent } from "../testing/small-run.js";
 
@@ -40,8 +41,8 @@ describe("a replica that lags under load", () => {
 
   test.for<[string, Partial<RecoveringRunOptions>, string]>([
     ["the node had no processor", { furtherEvents: starved }, "nodes-starved"],
-    ["the system may need an operator", { exemptions: { needsOperator: "so" } }, "recovery-not-promised"],
-    ["another node is damaged", { exemptions: { doubt: "a fault has damaged n3" } }, "stopped-working"],
+    ["the system may need an operator", { excuses: [needsOperator] }, "recovery-not-promised"],
+    ["another node is damaged", { excuses: [damageOf("n3")] }, "stopped-working"],
   ])("is unknown if %s", ([, options, cause]) => {
     expect(judgeLag({}, options)).toMatchObject({ valid: "unknown", unknown: [{ cause }] });
   });
@@ -88,7 +89,7 @@ test("the excuse of a stuck replica does not hide a stuck replica of another gro
     {},
     {
       groups,
-      exemptions: { nodes: ["n4"], doubtOfPeers: "so" },
+      excuses: [damageOf("n4")],
       furtherEvents: [runnerEvent(10e9, "lagging-replica", { ...stuck, node: "n5", group: 1 })],
     },
   );
@@ -101,15 +102,11 @@ describe("a stuck replica gets the same verdict between trials as at the end", (
 
   test.for<[string, Partial<RecoveringRunOptions>, string]>([
     ["without an excuse", {}, "unavailable/catch-up/replica"],
-    ["if the system may need an operator", { exemptions: { needsOperator: "so" } }, "recovery-not-promised"],
-    ["after a full disk", { exemptions: { needsRestart: "the disk of n2 was full" } }, "recovery-not-promised"],
-    ["after a wrong clock", { exemptions: { doubt: "a clock was off" } }, "stopped-working"],
-    ["after damage to a peer", { exemptions: { nodes: ["n3"], doubtOfPeers: "so" } }, "stopped-working"],
-    [
-      "after damage in another group",
-      { exemptions: { nodes: ["n4"], doubtOfPeers: "so" } },
-      "unavailable/catch-up/replica",
-    ],
+    ["if the system may need an operator", { excuses: [needsOperator] }, "recovery-not-promised"],
+    ["after a full disk", { excuses: [fullDiskOf("n2")] }, "recovery-not-promised"],
+    ["after a wrong clock", { excuses: [wrongClock] }, "stopped-working"],
+    ["after damage to a peer", { excuses: [damageOf("n3")] }, "stopped-working"],
+    ["after damage in another group", { excuses: [damageOf("n4")] }, "unavailable/catch-up/replica"],
     ["if nobody has stated the bound", { isBoundAssumed: true }, "overdue"],
   ])("%s", ([, options, finding]) => {
     const findingOf = (evidence: Partial<RecoveringRunOptions>) => {

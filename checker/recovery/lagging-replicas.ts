@@ -16,7 +16,7 @@ import type { PackedRun } from "../common/packed-run.js";
 import { resultOf, systemViolation, withWarnings } from "../common/verdict.js";
 import type { CheckerResult, Violation } from "../common/verdict.js";
 import { seconds } from "../explain/moments.js";
-import { judgeStall, resultOfStalls } from "./progress.js";
+import { isOutOfService, judgeStall, resultOfStalls } from "./progress.js";
 
 type LaggingReplica = RunnerDetails["lagging-replica"];
 
@@ -26,7 +26,7 @@ export const stuckReplica = (node: string, timeNs: TimeNs, message: string): Vio
   replica: node,
 });
 
-/** The violation that a lagging replica is, unless something exempts it. Null if it deserves only a warning. */
+/** The violation that a lagging replica is, unless something excuses it. Null if it deserves only a warning. */
 export function violationOfLaggingReplica(
   replica: LaggingReplica,
   timeNs: TimeNs,
@@ -86,11 +86,11 @@ interface Standing {
  * that has stood still for longest comes first. Null if there is none.
  */
 export function replicasStuckAt(atNs: TimeNs, run: PackedRun): string | null {
-  const { groups = [], recoveryBoundMs = Infinity, exemptions } = run;
+  const { groups = [], recoveryBoundMs = Infinity } = run;
   const latestNs = atNs - (recoveryBoundMs / 2) * 1e6;
 
   const stuck = groups.flatMap((layout) => {
-    const standings = standingsAt(atNs, layout, run).filter(({ node }) => exemptions?.nodes?.includes(node) !== true);
+    const standings = standingsAt(atNs, layout, run).filter(({ node }) => !isOutOfService(node, run));
     const [ahead] = standings.toSorted((left, right) => right.position - left.position);
     if (ahead === undefined) return [];
 

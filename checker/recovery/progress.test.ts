@@ -1,6 +1,7 @@
 // What a recorded stall means, for a subject that the judge knows only from its row.
 import { expect, test } from "vitest";
 import type { Stall } from "../../history/index.js";
+import { damageOf, fullDiskOf, needsOperator, wrongClock } from "../testing/excuses.js";
 import { judgeRecoveringRun, type RecoveringRunOptions } from "../testing/recovering-run.js";
 import { runnerEvent } from "../testing/small-run.js";
 import type { ProgressSubject, StallDescription } from "./progress.js";
@@ -43,10 +44,10 @@ test("a stall that breaks no promise is only suspected, and gets the advice of i
 });
 
 test.for<[string, Partial<RecoveringRunOptions>, string]>([
-  ["the system may need an operator", { exemptions: { needsOperator: "so" } }, "recovery-not-promised"],
-  ["a disk was full", { exemptions: { needsRestart: "so" } }, "recovery-not-promised"],
-  ["a node is damaged", { exemptions: { nodes: ["n3"], doubtOfPeers: "so" } }, "stopped-working"],
-  ["a clock was wrong", { exemptions: { doubt: "so" } }, "stopped-working"],
+  ["the system may need an operator", { excuses: [needsOperator] }, "recovery-not-promised"],
+  ["a disk was full", { excuses: [fullDiskOf("n2")] }, "recovery-not-promised"],
+  ["a node is damaged", { excuses: [damageOf("n3")] }, "stopped-working"],
+  ["a clock was wrong", { excuses: [wrongClock] }, "stopped-working"],
   ["its subject doubts the evidence", { awaits: [compaction({ doubt: "so" })] }, "stopped-working"],
   ["the judge lacks its subject", { awaits: [] }, "overdue"],
 ])("a stall is unknown if %s", ([, options, cause]) => {

@@ -1,6 +1,6 @@
 // The one judge of progress (run/README.md#one-rule-for-progress).
 //
-// Whatever has not recovered gets one of four meanings here, so that the same exemptions hold for all of it:
+// Whatever has not recovered gets one of four meanings here, so that the same excuses hold for all of it:
 //
 //   the system has not promised to recover from these faults   ►  unknown, and the test's set-up must change
 //   something else may explain it, or it was tried too little  ►  unknown, for a reason in the system
@@ -10,8 +10,9 @@
 // A busy machine excuses such a violation later, like every missed time bound (../downgrade.ts).
 import { formatDuration } from "../../common/index.js";
 import { runnerEvents, type History, type NodeEvent, type RunnerEvent } from "../../history/index.js";
-import { unknownReason, type Cause } from "../common/causes.js";
+import { rowOfCause, unknownReason, type Cause } from "../common/causes.js";
 import type { Checker } from "../common/checker.js";
+import { causeOfExcuse, excuseFor, isNodeExcused } from "../common/excuses.js";
 import type { PackedRun } from "../common/packed-run.js";
 import { overdueReason, resultOf, systemViolation } from "../common/verdict.js";
 import type { CheckerResult, UnknownReason, Violation } from "../common/verdict.js";
@@ -21,7 +22,7 @@ import { seconds } from "../explain/moments.js";
 export interface SuspectedStall {
   /** What was seen, as a sentence without its capital letter and its full stop. */
   readonly seen: string;
-  /** What the stall is if nothing exempts it. */
+  /** What the stall is if nothing excuses it. */
   readonly violation: Violation;
   /** Why the evidence alone is not certain enough for a violation. */
   readonly doubt?: string | null | undefined;
@@ -29,18 +30,24 @@ export interface SuspectedStall {
   readonly unpromised?: { readonly advice?: string } | undefined;
   /** The node, if the stall concerns only that node's copies. */
   readonly replica?: string | undefined;
-  /** Whether a node hangs while it starts. Such a node has had the restart that a full disk may call for. */
+  /** Whether a node hangs while it starts. */
   readonly isOfStart?: boolean;
 }
 
 export function judgeStall(stall: SuspectedStall, run: PackedRun): Violation | UnknownReason {
   const { seen, violation, unpromised, isOfStart = false } = stall;
-  const { needsOperator, needsRestart, doubt: doubtOfRun } = run.exemptions ?? {};
+  const nodes = nodesBehind(stall, run);
+  const excuse = excuseFor(run.excuses ?? [], {
+    needs: "recovery",
+    timeNs: violation.timeNs,
+    nodes,
+    key: violation.key,
+  });
+  // An excuse whose cause lies in the system is only a doubt, which leaves the run a suspect.
+  if (excuse !== undefined && rowOfCause(causeOfExcuse(excuse)).owner !== "system")
+    return unknownReason(causeOfExcuse(excuse), `${seen}, but ${excuse.why}`);
 
-  const exemption = needsOperator ?? (isOfStart ? undefined : needsRestart);
-  if (exemption !== undefined) return unknownReason("recovery-not-promised", `${seen}, but ${exemption}`);
-
-  const doubt = stall.doubt ?? whyPeersMayHoldUp(run, stall.replica) ?? doubtOfRun ?? whyNodeIsMissing(run);
+  const doubt = stall.doubt ?? excuse?.why ?? whyNodeIsMissing(run);
   const cause: Cause = isOfStart ? "node-not-back" : "stopped-working";
   if (doubt !== null) return unknownReason(cause, `${seen}, which is no certain violation, because ${doubt}`);
 
@@ -58,14 +65,15 @@ export function resultOfStalls(
   return { ...resultOf(checker, violations, details, reasons), isBoundByTime: true };
 }
 
-/** A damaged or removed node may hold up anything that clients ask for, but only the replicas of its own groups. */
-function whyPeersMayHoldUp({ exemptions = {}, groups = [] }: PackedRun, replica?: string): string | undefined {
-  const { nodes = [], doubtOfPeers } = exemptions;
-  if (replica === undefined) return doubtOfPeers;
-
-  const peers = groups.flatMap(({ members }) => (members.includes(replica) ? members : []));
-  return [replica, ...peers].some((node) => nodes.includes(node)) ? doubtOfPeers : undefined;
+/** Any node may hold up what clients ask for, but only its own groups can hold up a replica. */
+function nodesBehind({ replica }: SuspectedStall, { excuses = [], groups = [] }: PackedRun): readonly string[] {
+  if (replica === undefined) return excuses.flatMap(({ nodes = [] }) => nodes);
+  return [replica, ...groups.flatMap(({ members }) => (members.includes(replica) ? members : []))];
 }
+
+/** Whether a node need not serve or catch up at all, because a fault has damaged it or removed it from its group. */
+export const isOutOfService = (node: string, { excuses = [] }: PackedRun): boolean =>
+  isNodeExcused(excuses, node, "everything");
 
 /** The latest start or exit of each node that has had one. */
 export function latestStartsAndExits({ others }: History): ReadonlyMap<string, NodeEvent> {

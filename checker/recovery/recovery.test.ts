@@ -5,6 +5,7 @@ import { noProcess, type FaultEvent } from "../../history/index.js";
 import { nodeEvent } from "../../history/testing/node-events.js";
 import { cases } from "../../test/testing/cases.js";
 import type { Effect } from "../common/effect.js";
+import { damageOf, fullDiskOf, needsOperator } from "../testing/excuses.js";
 import { judgeRecoveringRun, restartNs } from "../testing/recovering-run.js";
 import type { MadeRequest, RecoveringRunOptions } from "../testing/recovering-run.js";
 import { earlyTrial, runnerEvent } from "../testing/small-run.js";
@@ -201,7 +202,7 @@ describe("reads", () => {
   test.for<[string, RecoveringRunOptions]>([
     ["a cache that warms up", refusing((request) => !isWrite(request) && request.age < 4)],
     ["a follower that refuses reads by design", { ...silentNode, onlyLeaderServes: true }],
-    ["a damaged node", { ...unreadableKey, exemptions: { nodes: ["n1"] } }],
+    ["a damaged node", { ...unreadableKey, excuses: [damageOf("n1")] }],
     ["a client whose reads never worked", { errorOf: (request) => (isWrite(request) ? null : "cannot parse") }],
     ["a key without an acknowledged write", { errorOf: ({ key }) => (key === "k1" ? "not found" : null) }],
   ])("%s is not accused", ([, options]) => {
@@ -319,7 +320,7 @@ describe("starts", () => {
   test.for<[string, RecoveringRunOptions]>([
     ["a node that replays its log slowly", { ...refusing(({ node, age }) => node === "n1" && age < 8), readyAt: 8 }],
     ["a node that serves although its status says otherwise", { errorOf: () => null, readyAt: Infinity }],
-    ["a damaged or removed node", { ...hangingNode, exemptions: { nodes: ["n1"] } }],
+    ["a damaged or removed node", { ...hangingNode, excuses: [damageOf("n1")] }],
     ["a node whose client never worked", { errorOf: ({ node }) => (node === "n1" ? "wrong address" : null) }],
   ])("%s is not accused", ([, options]) => {
     expect(findingsIn(options)).toEqual([]);
@@ -332,12 +333,12 @@ describe.for([
   ["a hanging node", hangingNode, "node-not-back"],
 ] as const)("%s is no violation", ([, options, cause]) => {
   test("if the system may need an operator", () => {
-    const verdict = judgeRecoveringRun({ ...options, exemptions: { needsOperator: "it lost its majority" } });
+    const verdict = judgeRecoveringRun({ ...options, excuses: [needsOperator] });
     expect([verdict.valid, verdict.unknown[0]?.cause]).toEqual(["unknown", "recovery-not-promised"]);
   });
 
   test("if another node is damaged", () => {
-    expect(findingsIn({ ...options, exemptions: { doubt: "n3 is damaged" } })).toEqual([`unknown: ${cause}`]);
+    expect(findingsIn({ ...options, excuses: [damageOf("n3")] })).toEqual([`unknown: ${cause}`]);
   });
 
   test("if another node was killed from outside", () => {
@@ -355,9 +356,10 @@ describe.for([
 });
 
 test("a full disk excuses a read-only node, but not one that hangs after its restart", () => {
-  const exemptions = { needsRestart: "the disk of n2 was full" };
-  expect(findingsIn({ ...readOnly, exemptions })).toEqual(["unknown: recovery-not-promised"]);
-  expect(findingsIn({ ...hangingNode, exemptions })).toEqual(["violation: start"]);
+  const untilRestart = { ...fullDiskOf("n1"), to_ns: restartNs };
+
+  expect(findingsIn({ ...readOnly, excuses: [fullDiskOf("n2")] })).toEqual(["unknown: recovery-not-promised"]);
+  expect(findingsIn({ ...hangingNode, excuses: [untilRestart] })).toEqual(["violation: start"]);
 });
 
 describe("a fault that may still be on after the final heal", () => {

@@ -1,7 +1,7 @@
 // Describes a part of the system that no longer serves its clients.
 //
 // The files beside this one only find *symptoms*, such as a key whose writes keep failing. A symptom is the violation
-// `unavailable`, unless the judge of progress exempts it (progress.ts).
+// `unavailable`, unless the judge of progress excuses it (progress.ts).
 import { plural } from "../../common/index.js";
 import { kindOfReason, some, type History, type JsonValue, type Operation, type TimeNs } from "../../history/index.js";
 import { withCommonestError } from "../common/errors.js";

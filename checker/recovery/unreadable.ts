@@ -16,6 +16,7 @@ import { lackedProcess, nodeEvents, runnerEvents, transactionFunction } from "..
 import { isRefusedCas, keysOf, keysWritten } from "../common/access.js";
 import { withCommonestError } from "../common/errors.js";
 import { canonical, firstOfEach, getOrCreate, groupBy } from "../common/values.js";
+import { isOutOfService } from "./progress.js";
 import { firstTryNs, outlastsBound, Streaks, type Streak } from "./streaks.js";
 import { describeKeys, firstFaultNs, symptomOfStreaks, type RecoveringRun, type Symptom } from "./symptom.js";
 
@@ -94,8 +95,8 @@ function describeProblem(node: string | null, keys: readonly JsonValue[]): strin
   return `${subject} served other requests, but no read of the written ${describeKeys(keys)}`;
 }
 
-const mustAnswer = (node: string, { nodes, exemptions }: RecoveringRun): boolean =>
-  nodes?.includes(node) !== false && exemptions?.nodes?.includes(node) !== true;
+const mustAnswer = (node: string, run: RecoveringRun): boolean =>
+  run.nodes?.includes(node) !== false && !isOutOfService(node, run);
 
 const idOfFunction = ({ node, function: name }: Omit<Read, "key">): string => `${node} ${name}`;
 

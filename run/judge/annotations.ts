@@ -4,12 +4,12 @@ import { withWarnings, hasSessions, type FaultSpan, type Verdict } from "../../c
 import type { GroupLayout } from "../../cluster/index.js";
 import type { History } from "../../history/index.js";
 import { kindsWith, lossByKindOf } from "../../nemesis/index.js";
+import { isBeyondClockTolerance } from "../excuses.js";
 import { servingIn } from "../prepare/prepare.js";
 import type { PreparedTest } from "../prepare/test.js";
 import { withClientCauses, withLibraryFlaws } from "./client-causes.js";
 import { withConditions } from "./conditions.js";
 import { withDocumentation } from "./documented.js";
-import { isBeyondClockTolerance } from "./exemptions.js";
 import { withFileCauses } from "./file-changes.js";
 import { withHeldThreads } from "./held-threads.js";
 import { withKnownBugs } from "./known-bugs.js";

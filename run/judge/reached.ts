@@ -2,11 +2,12 @@
 //
 // A hunt claims that a workload has met a family of faults. That claim needs two facts from the same run: a fault of the
 // family's trial was seen to take effect, and the workload's checker came to a verdict with enough strength.
-import { faultSpans, groupBy, type Verdict } from "../../checker/index.js";
+import { faultSpans, groupBy, recordedExcuses, type Verdict } from "../../checker/index.js";
 import {
   runnerEvents,
   trialAt,
   trialsOf,
+  type Excuse,
   type History,
   type RequestBreakage,
   type SeenRequestKind,
@@ -35,6 +36,8 @@ export interface Reached {
     readonly looks?: readonly string[];
     /** Set if an overloaded machine has cost the trial much of its load. It then does not show that a bug is gone. */
     readonly shed_load?: true;
+    /** Why the trial has needed an excuse (history/excuse.ts), if it has. It then does not show that a bug is gone. */
+    readonly excuse?: string;
   }[];
   /** What the checks of the whole run have looked at (looks.ts). */
   readonly looks?: readonly string[];
@@ -88,7 +91,10 @@ export function reachedBy(judged: LookInput & { readonly verdict: Verdict }, wor
 
   const shedTrials = runnerEvents(events, "shed-load").map(({ detail }) => detail.trial);
   const uncheckedTrials = skippedChecks.filter((check) => check.isRequired === true).map(({ trial }) => trial);
-  const trials = begun.map(({ trial, family, beginNs, confirmedKinds }) => ({
+  const excuses = recordedExcuses(events);
+  const excuseOf = (index: number) =>
+    excuseWithin(excuses, begun[index]?.beginNs ?? 0, begun[index + 1]?.beginNs ?? Infinity);
+  const trials = begun.map(({ trial, family, beginNs, confirmedKinds }, index) => ({
     trial,
     family,
     begin_ns: beginNs,
@@ -96,6 +102,7 @@ export function reachedBy(judged: LookInput & { readonly verdict: Verdict }, wor
     effects: [...new Set([...confirmedKinds, ...consequencesIn(trial)])],
     looks: looksAfterTrial(judged, trial),
     ...(shedTrials.includes(trial) && { shed_load: true as const }),
+    ...excuseOf(index),
   }));
 
   const ofWorkloads = verdict.workloads ?? [{ name: workloadName, valid: verdict.valid }];
@@ -112,6 +119,12 @@ export function reachedBy(judged: LookInput & { readonly verdict: Verdict }, wor
     transitions: countTransitions(events),
     ...totals,
   };
+}
+
+/** Names the first excuse that holds at some moment between the beginning of one trial and that of the next. */
+function excuseWithin(excuses: readonly Excuse[], beginNs: TimeNs, nextNs: TimeNs): { readonly excuse?: string } {
+  const needed = excuses.find(({ from_ns: fromNs = 0, to_ns: toNs = Infinity }) => fromNs < nextNs && toNs >= beginNs);
+  return needed === undefined ? {} : { excuse: redacted(needed.why) };
 }
 
 function faultKindsIn({ others }: History): readonly TriedKind[] {

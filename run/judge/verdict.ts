@@ -8,6 +8,7 @@ import type { Checker, FaultSpan, JudgeInput, NotTested, Verdict, WorkloadFacts 
 import { runnerEvents, workloadHistories, type History } from "../../history/index.js";
 import { damageChecker, kindsWith, lossByKindOf, trialsIn } from "../../nemesis/index.js";
 import { functionsOfRun, partsOf, signaturesOf } from "../../workloads/index.js";
+import { excusesOfFaults } from "../excuses.js";
 import { judgedStatuses } from "../judged-statuses.js";
 import { servingIn, workloadOptionsOf } from "../prepare/prepare.js";
 import { requirementsOfWhole, requirementsOfWorkload } from "../prepare/requirements.js";
@@ -18,7 +19,6 @@ import { annotate } from "./annotations.js";
 import { notTestedIfBypassed } from "./broken-connections.js";
 import { effectiveFaults } from "./documented.js";
 import { boundOf } from "../prepare/plan.js";
-import { exemptionsOf } from "./exemptions.js";
 import { fileChangesChecker } from "./file-changes.js";
 import { notTestedUnlessHeld } from "./held-threads.js";
 import { withAdvice } from "./not-tested/advice.js";
@@ -48,7 +48,7 @@ export function verdictOf(
           recoveryBoundMs: plan.recovery_bound_ms,
           isBoundAssumed: boundOf(plan).is_bound_assumed === true,
           firstBootMs: record.bootMs,
-          exemptions: exemptionsOf({
+          excuses: excusesOfFaults({
             system,
             groups: record.groups,
             events,

@@ -10,11 +10,12 @@
 //
 // A trial counts only if it has done what the measured ones did. If the leader is no longer replaced, for example, a
 // clean trial says nothing about a bug in the election. The same holds for the bites of its faults (run/judge/bites.ts),
-// and for what its checks have looked at (run/judge/looks.ts). All three are the effects of a trial.
+// and for what its checks have looked at (run/judge/looks.ts). All three are the effects of a trial. Nor does a trial
+// count if it has needed an excuse (history/excuse.ts), which may have covered the bug.
 import { plural } from "../../../common/index.js";
 import { biteNames, isLookOfCheck } from "../../../run/index.js";
 import { chanceOfMissing, cleanRunsNeeded, rateLowerBound } from "../../batch/rates.js";
-import type { Outcome } from "./outcome.js";
+import { excusePrefix, type Outcome } from "./outcome.js";
 
 export interface Measurement {
   /** Each failure ends its cluster, so this counts both the trials and the clusters that have failed. */
@@ -61,8 +62,11 @@ function minShareOf(effect: string): number {
 /** Whether a run has come to a verdict about the failure. */
 const isConclusive = ({ end }: Outcome): boolean => end === "failed" || end === "clean";
 
+const isExcuse = (effect: string): boolean => effect.startsWith(excusePrefix);
+
+/** What a trial has done does not count if it has needed an excuse. */
 const hasEffects = (trial: readonly string[], effects: readonly string[]): boolean =>
-  effects.every((effect) => trial.includes(effect));
+  effects.every((effect) => trial.includes(effect) && !trial.some(isExcuse));
 
 /**
  * Counts runs of one candidate. Only the first `passes` trials of each count, because that is the length of the plan
@@ -74,7 +78,7 @@ export function measurementOf(outcomes: readonly Outcome[], passes = Infinity): 
     return { ...outcome, end: "clean", trials: outcome.trials.slice(0, passes) };
   });
 
-  const trials = runs.flatMap((run) => run.trials);
+  const trials = runs.flatMap((run) => run.trials).filter((trial) => !trial.some(isExcuse));
   const shareOf = (effect: string): number => trials.filter((trial) => trial.includes(effect)).length / trials.length;
   // An effect without which the failure has come cannot be one that it needs.
   const failing = runs.flatMap(({ end, trials: ofRun }) => (end === "failed" ? ofRun.slice(-1) : []));
@@ -84,7 +88,7 @@ export function measurementOf(outcomes: readonly Outcome[], passes = Infinity): 
   return { failures: failing.length, ...countTrials(runs, effects), effects };
 }
 
-/** Counts the trials that have had all these effects, and the clusters with such a trial. */
+/** Counts the trials that have had all these effects, and the clusters with such a trial. An empty list counts all trials. */
 export function countTrials(outcomes: readonly Outcome[], effects: readonly string[]): TrialCounts {
   const counts = outcomes
     .filter(isConclusive)
@@ -97,10 +101,15 @@ export function countTrials(outcomes: readonly Outcome[], effects: readonly stri
 
 /** Names the effects that the most trials have lacked, as in `only 1 of 12 trials had "election"`. */
 export function describeLacking(outcomes: readonly Outcome[], effects: readonly string[]): string {
+  const trials = outcomes.filter(isConclusive).flatMap((outcome) => outcome.trials);
+  const excuses = trials.flatMap((trial) => trial.find(isExcuse) ?? []);
+  if (2 * excuses.length > trials.length)
+    return `${excuses.length} of ${plural(trials.length, "trial")} had to be ${excuses[0]}`;
+
   const counts = effects.map((effect) => ({ effect, count: countTrials(outcomes, [effect]).trials }));
   const lowest = Math.min(...counts.map(({ count }) => count));
   const lacking = counts.filter(({ count }) => count === lowest).map(({ effect }) => `"${effect}"`);
-  return `only ${lowest} of ${plural(countTrials(outcomes, []).trials, "trial")} had ${lacking.join(" and ")}`;
+  return `only ${lowest} of ${plural(trials.length, "trial")} had ${lacking.join(" and ")}`;
 }
 
 /** The lower bounds of the failure's rates, each of which is wrong with the probability `chance`. */

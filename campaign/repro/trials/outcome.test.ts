@@ -1,6 +1,7 @@
 // To which trial a failure is attributed. The plan has one earlier trial and a loop, and a trial begins every 10 s.
 import { expect, test } from "vitest";
 import type { RunSummary, SeenViolation } from "../../batch/run-summary.js";
+import { countTrials, describeLacking } from "./measurement.js";
 import { outcomeOf } from "./outcome.js";
 
 const trialWith = (kind: string) => ({
@@ -38,6 +39,27 @@ test("each pass of a valid run is a trial, which also lists what the earlier tri
 
   expect(end).toBe("clean");
   expect(trials).toEqual(Array.from({ length: 5 }, () => ["earlier kill", "pause"]));
+});
+
+/** The run, in which each trial from the fourth on has needed an excuse. */
+function withExcuses(run: RunSummary): RunSummary {
+  const trials = run.reached?.trials.map((trial) =>
+    trial.trial < 4 ? trial : { ...trial, excuse: "b1 was given up" },
+  );
+  return { ...run, reached: { trials } } as never;
+}
+
+test("a trial that has needed an excuse does not count for a fix", () => {
+  const outcomes = [outcomeOf(withExcuses(runWith()), faults, signature)];
+
+  expect(countTrials(outcomes, ["pause"]).trials).toBe(2);
+  expect(describeLacking(outcomes, ["pause"])).toBe("3 of 5 trials had to be excused, because b1 was given up");
+});
+
+test("a trial with the failure counts although it has needed an excuse", () => {
+  const outcomes = [outcomeOf(withExcuses(runWith(violationAt(45))), faults, signature)];
+
+  expect(countTrials(outcomes, ["pause"]).trials).toBe(3);
 });
 
 test("damage that shows again and again is one failure, in the trial in which it first showed", () => {

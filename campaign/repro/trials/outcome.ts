@@ -93,6 +93,8 @@ export function outcomeOf(run: RunSummary, trials: readonly JsonValue[], signatu
 
   const { looks = [], requests } = run.reached ?? {};
   const passes = run.valid === undefined ? [] : effectsByPass(begunBy(damagedByMs(decisive)), loop);
+  // A failure counts even if its trial has needed an excuse for something else.
+  if (failure !== undefined) passes.push((passes.pop() ?? []).filter((effect) => !effect.startsWith(excusePrefix)));
 
   return {
     end: failure === undefined ? endWithoutFailure(run) : "failed",
@@ -129,16 +131,20 @@ function endWithoutFailure(run: RunSummary): Outcome["end"] {
   return valid ? "clean" : "other";
 }
 
+/** Begins the entry among the effects of a trial that says why it has needed an excuse. Such a trial is not clean. */
+export const excusePrefix = "excused, because ";
+
 /** The effects of each pass that has begun. A run that has not reached its loop has still made one try. */
-function effectsByPass(begun: Reached["trials"], { firstTrial, trialsPerPass }: Loop): readonly (readonly string[])[] {
+function effectsByPass(begun: Reached["trials"], { firstTrial, trialsPerPass }: Loop): (readonly string[])[] {
   const earlierEffects = begun
     .filter(({ trial }) => trial < firstTrial)
     .flatMap(({ effects = [] }) => effects.map((effect) => `earlier ${effect}`));
 
   const passes = new Map([[0, earlierEffects]]);
-  for (const { trial, effects = [], looks = [] } of begun.filter(({ trial: number }) => number >= firstTrial)) {
+  for (const { trial, effects = [], looks = [], excuse } of begun.filter(({ trial: number }) => number >= firstTrial)) {
     const pass = Math.floor((trial - firstTrial) / trialsPerPass);
-    passes.set(pass, [...(passes.get(pass) ?? earlierEffects), ...effects, ...looks]);
+    const excuses = excuse === undefined ? [] : [`${excusePrefix}${excuse}`];
+    passes.set(pass, [...(passes.get(pass) ?? earlierEffects), ...effects, ...looks, ...excuses]);
   }
   return [...passes.values()].map((effects) => [...new Set(effects)]);
 }

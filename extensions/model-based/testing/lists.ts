@@ -105,8 +105,10 @@ export function beginRun(
     onViolation: (violation: Violation) => world.seenLive.push(violation),
   } as unknown as CheckContext);
 
+  let faultIndex = -1;
   function fault(kind: string, stage: FaultStage): void {
-    record({ type: "fault", fault: 0, stage, kind, spec: { kind }, targets: ["n2"], evidence: {} });
+    if (stage === "requested") faultIndex += 1;
+    record({ type: "fault", fault: faultIndex, stage, kind, spec: { kind }, targets: ["n2"], evidence: {} });
   }
 
   return Object.assign(world, {

@@ -1,8 +1,10 @@
 // Follows the history, and knows what the faults so far have left behind. The checks need that for two reasons: they
 // must not accuse a node of what a fault has done to it, and they look hardest after a restart.
+import { isNodeExcused, recordedExcuses } from "../../../checker/index.js";
 import type { GroupLayout, NodeName, System } from "../../../cluster/index.js";
-import type { FaultEvent, HistoryEvent } from "../../../history/index.js";
-import { damagesDisks, faultOf, faultOfKind, tiersOf } from "../../../nemesis/index.js";
+import type { Excuse, FaultEvent, HistoryEvent } from "../../../history/index.js";
+import { faultOf, faultOfKind, tiersOf } from "../../../nemesis/index.js";
+import { excusesOfNodes } from "../../excuses.js";
 
 /** What has happened to the nodes in some period. */
 export interface NodeChanges {
@@ -15,14 +17,19 @@ export interface NodeChanges {
 
 const noChanges = (): NodeChanges => ({ started: new Set(), wasGroupDown: false, hasNewLeader: false });
 
+const mayChangeExcuses = (event: HistoryEvent): boolean =>
+  event.type === "fault" ||
+  (event.type === "node" && event.what === "started") ||
+  (event.type === "runner" && event.what === "excuse");
+
 export class Aftermath {
   /** The faults that were requested, and have not been seen to end. */
   readonly #openFaults = new Set<number>();
   readonly #down = new Set<string>();
-  /** The nodes whose files a fault has damaged or wiped. They need not serve, and their data may be wrong. */
-  readonly #damaged = new Set<string>();
-  /** The nodes whose disk was full, and that have not started since. They may refuse to store anything. */
-  readonly #hadFullDisk = new Set<string>();
+  /** The events from which the excuses follow. */
+  readonly #events: HistoryEvent[] = [];
+  /** Null if an event has come since the excuses were worked out. */
+  #excuses: readonly Excuse[] | null = null;
   /** The version of each node that an upgrade has replaced. */
   readonly #versions = new Map<string, string>();
   #changes = noChanges();
@@ -37,13 +44,16 @@ export class Aftermath {
   ) {}
 
   see(event: HistoryEvent): void {
+    if (mayChangeExcuses(event)) {
+      this.#events.push(event);
+      this.#excuses = null;
+    }
     if (event.type === "fault") this.#seeFault(event);
     if (event.type !== "node") return;
 
     if (event.what === "leader-change") this.#changes.hasNewLeader = true;
     if (event.what === "started") {
       this.#down.delete(event.node);
-      this.#hadFullDisk.delete(event.node);
       this.#changes.started.add(event.node);
     }
     if (event.what === "exited") {
@@ -62,7 +72,7 @@ export class Aftermath {
   }
 
   #seeFault(event: FaultEvent): void {
-    const { fault, stage, kind, targets } = event;
+    const { fault, stage, targets } = event;
     if (stage === "requested") this.#openFaults.add(fault);
     if (stage === "confirmed-off" || stage === "void") this.#openFaults.delete(fault);
 
@@ -72,11 +82,13 @@ export class Aftermath {
     if (isLasting && stage === "heal-requested") this.#openFaults.add(fault);
 
     const upgrade = faultOfKind(event, "upgrade-node");
-    for (const node of targets) {
-      if (upgrade !== undefined) this.#versions.set(node, upgrade.to);
-      if (stage === "requested" && damagesDisks(kind)) this.#damaged.add(node);
-      if (stage === "heal-requested" && kind === "disk-full" && !this.isVirtual) this.#hadFullDisk.add(node);
-    }
+    if (upgrade !== undefined) for (const node of targets) this.#versions.set(node, upgrade.to);
+  }
+
+  /** The excuses of single nodes so far, and those that monitors have recorded. The judge gets the same ones. */
+  get excuses(): readonly Excuse[] {
+    this.#excuses ??= [...excusesOfNodes(this.#events, this.isVirtual), ...recordedExcuses(this.#events)];
+    return this.#excuses;
   }
 
   /**
@@ -93,11 +105,11 @@ export class Aftermath {
 
   /** The groups with only the members that run on intact files. */
   readonly intactGroups = (): readonly GroupLayout[] =>
-    withMembers(this.groups(), (node) => !this.#damaged.has(node) && !this.#down.has(node));
+    withMembers(this.groups(), (node) => !this.#down.has(node) && !isNodeExcused(this.excuses, node, "wrong-data"));
 
   /** The groups with only the members that must keep up with the others. */
   readonly groupsThatMustCatchUp = (): readonly GroupLayout[] =>
-    withMembers(this.intactGroups(), (node) => !this.#hadFullDisk.has(node));
+    withMembers(this.intactGroups(), (node) => !isNodeExcused(this.excuses, node, "recovery"));
 
   /**
    * The servers that must answer their clients now. A server that is none of the cluster's `nodes`, such as a proxy, may

@@ -102,7 +102,8 @@ async function afterTrial(errorOf: ErrorOf, circumstances: Circumstances = {}) {
   await delay(10);
   nowMs = healMs;
   const stages: readonly FaultStage[] = ["requested", "confirmed-on", "heal-requested", "confirmed-off"];
-  for (const stage of stages) record({ type: "fault", fault: 0, stage, kind, spec: { kind }, targets: ["n3"] });
+  for (const stage of stages)
+    record({ type: "fault", fault: 0, stage, kind, spec: { kind }, targets: ["n3"], evidence: {} });
 
   await checks.afterSequence(signal);
   await load.untilServed(signal);
