@@ -102,9 +102,6 @@ const folder = mkdtempSync(join(tmpdir(), "minos-without-"));
 /** Every copy has this path, so that vitest finds the sources that it has transformed for the one before. */
 const root = join(folder, "minos");
 
-// Some tests read data from the folder beside the repository.
-if (existsSync("../shared")) symlinkSync(resolve("../shared"), join(folder, "shared"));
-
 /** Copies the repository without these extensions to `root`. */
 function copyWithout(names: ReadonlySet<string>): void {
   mkdirSync(root);

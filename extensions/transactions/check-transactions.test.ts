@@ -1,5 +1,5 @@
 // The public entry for transactions: the forms of a history, budgets, abort and progress.
-import { existsSync, readFileSync } from "node:fs";
+import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import { MalformedHistory } from "../../history/index.js";
@@ -112,11 +112,9 @@ test.each([
   for (const result of results) expect(result).toMatchObject({ valid, unknown });
 });
 
-const folder = join(import.meta.dirname, "../../../shared/transactions");
-if (!existsSync(folder))
-  console.warn(`NOTICE: ${folder} is missing: the transactions with known verdicts are not judged`);
+const folder = join(import.meta.dirname, "../../test/histories/transactions");
 
-test.skipIf(!existsSync(folder))("the recorded histories get their known verdicts", async () => {
+test("the recorded histories get their known verdicts", async () => {
   const [header = [], ...rows] = readFileSync(join(folder, "expected.tsv"), "utf8")
     .trim()
     .split("\n")

@@ -1,23 +1,23 @@
-import { existsSync, readFileSync } from "node:fs";
+import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import { folderWith, perform } from "../../../cli/testing/perform.js";
 import { unwrapped } from "../../../test/testing/unwrapped.js";
 
-const shared = join(import.meta.dirname, "../../../../shared/transactions");
+const known = join(import.meta.dirname, "../../../test/histories/transactions");
 const docs = join(import.meta.dirname, "../../../docs");
 const example = join(docs, "../examples/histories/write-skew.edn");
 const answers = ["true", "false", "unknown"];
 
-test.skipIf(!existsSync(shared))("the shared histories get their known class, levels and exit codes", async () => {
-  const [head = [], ...rows] = readFileSync(join(shared, "expected.tsv"), "utf8")
+test("the small histories get their known class, levels and exit codes", async () => {
+  const [head = [], ...rows] = readFileSync(join(known, "expected.tsv"), "utf8")
     .trim()
     .split("\n")
     .map((row) => row.split("\t"));
   const levels = head.slice(1, -1);
   expect(rows).not.toEqual([]);
   for (const [name = "", ...expected] of rows) {
-    const check = (...args: readonly string[]) => perform(["check", join(shared, name), ...args]);
+    const check = (...args: readonly string[]) => perform(["check", join(known, name), ...args]);
     const { out, code } = await check("--json");
     const found = JSON.parse(out) as { readonly levels?: Record<string, boolean | string>; readonly class: string };
     expect.soft([...levels.map((level) => String(found.levels?.[level])), found.class], name).toEqual(expected);

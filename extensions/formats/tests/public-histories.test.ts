@@ -1,7 +1,6 @@
-// Recorded histories of public projects with known verdicts: 52 Jepsen logs of etcd and four
-// key-value histories. They are not part of the repository; where their folder is missing this is
-// skipped with one visible line.
-import { existsSync, readFileSync } from "node:fs";
+// Porcupine's recorded histories with known verdicts: 52 Jepsen logs of etcd and four key-value histories.
+// They are not part of the repository, and test/README.md says how to provide them.
+import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, test } from "vitest";
 import { MalformedHistory } from "../../../history/index.js";
@@ -10,10 +9,10 @@ import { checkLinearizability } from "../../../checker/linearizability/lineariza
 import type { EngineName } from "../../../checker/engines/engine.js";
 import { cases, isNightly } from "../../../test/testing/cases.js";
 
-const folder = join(import.meta.dirname, "../../../../shared/histories");
+const folder = process.env.MINOS_RECORDED_HISTORIES ?? "";
 const linearizable = new Set([2, 5, 7, 18, 25, 31, 38, 45, 48, 49, 51]);
-const present = existsSync(folder);
-if (!present) console.warn(`NOTICE: ${folder} is missing: the recorded histories with known verdicts are not judged`);
+const present = folder !== "";
+if (!present) console.warn("NOTICE: MINOS_RECORDED_HISTORIES is not set, so Porcupine's histories are not judged");
 
 function judge(path: string, engine?: EngineName) {
   const document = readHistory(readFileSync(join(folder, path), "utf8"));
@@ -26,7 +25,7 @@ function judge(path: string, engine?: EngineName) {
   });
 }
 
-describe.skipIf(!present)("recorded histories", () => {
+describe.skipIf(!present)("the histories in MINOS_RECORDED_HISTORIES", () => {
   const numbers = Array.from({ length: 52 }, (_, index) => index);
   test.each(numbers)("etcd log %i is judged as its project judges it, and certified", (number) => {
     const name = `jepsen-etcd/etcd_${String(number).padStart(3, "0")}.log`;
