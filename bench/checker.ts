@@ -6,7 +6,7 @@
 //   --timeout S      limit of one check by Porcupine (default 30 s); its memory limit is 4 GiB
 //   --hopeless N     seeds that Porcupine gets in rows that it cannot answer (default 2)
 //   --largest N      operations of the largest history (default 10000000)
-//   --runs DIR       the stored runs to judge (default store)
+//   --runs DIR       the stored runs to judge (default results)
 //   --only A,B       sections: recorded, stored, generated, large
 //   --write          replace these sections of bench/RESULTS.md
 //
@@ -18,11 +18,11 @@ import { parseArgs, promisify } from "node:util";
 import type { ChildTask, LargeAnswer } from "./checker-child.js";
 import { registerHistory, type RegisterHistoryOptions } from "./checker-histories.js";
 import { Porcupine, type PeerHistory, type PeerResult } from "./checker-peer.js";
-import { etcdNames, haveRecorded, kvNames, recordedHistory } from "./checker-recorded.js";
+import { etcdNames, kvNames, recordedFolder, recordedHistory } from "./checker-recorded.js";
 import { judgeStoredRuns } from "./checker-stored.js";
 import { median, requireAgreement, runOurs } from "./checker-subject.js";
 import { progress, shown, sum, table, times } from "./checker-text.js";
-import { machine, writePart, type Ratio } from "./results.js";
+import { machine, writePart } from "./results.js";
 
 const { values: flags } = parseArgs({
   options: {
@@ -45,7 +45,6 @@ const seeds = Array.from({ length: Number(flags.histories) }, (_, seed) => seed)
 const timeoutMs = Number(flags.timeout) * 1_000;
 const largest = Number(flags.largest);
 const own = { repeat, warmUp, timeoutMs: 60_000 };
-const peerRatios: Ratio[] = [];
 
 async function inChild<Answer>(task: ChildTask, heapMb = 4096): Promise<Answer> {
   const path = join(import.meta.dirname, "checker-child.ts");
@@ -78,8 +77,8 @@ async function measureRecorded(names: readonly string[], porcupine: Porcupine | 
 }
 
 async function recordedSection(porcupine: Porcupine | null): Promise<readonly string[]> {
-  if (!haveRecorded) {
-    console.error("NOTICE: the recorded histories are not on this machine and are not measured");
+  if (recordedFolder === undefined) {
+    console.error("NOTICE: MINOS_RECORDED_HISTORIES is not set, so the recorded histories are not measured");
     return [];
   }
   const rows: string[][] = [];
@@ -103,14 +102,6 @@ async function recordedSection(porcupine: Porcupine | null): Promise<readonly st
     rows.push(row(`the log with the lowest ratio (${etcdNames[min] ?? ""})`, ours[min] ?? 0, theirs[min] ?? 0));
     const slower = ratios.filter((ratio) => ratio < 1).length;
     rows.push(["logs slower than Porcupine", String(slower), "", ""]);
-    const work = "[linearizability](#recorded-histories) of 52 etcd logs";
-    const peer = "Porcupine";
-    peerRatios.push(
-      { work: `${work}: the first check`, peer, reading: "no", speedUp: (theirsCold ?? Number.NaN) / sum(cold) },
-      { work: `${work}: warm`, peer, reading: "no", speedUp: sum(theirs) / sum(ours) },
-      { work: `${work}: the median log, warm`, peer, reading: "no", speedUp: median(ratios) },
-      { work: `${work}: our worst log, warm`, peer, reading: "no", speedUp: Math.min(...ratios) },
-    );
   }
   progress("kv histories");
   const kv = await measureRecorded(kvNames, porcupine);
@@ -286,7 +277,7 @@ try {
     const command = `Command: \`npm run bench -- checker --only ${name} --repeat ${repeat}\`.`;
     const text = [...lines, `${command} Machine: ${machine()}, ${porcupine?.version ?? "no Porcupine"}.`].join("\n");
     console.log(`${text}\n`);
-    if (flags.write) await writePart(`checker-${name}`, text, peerRatios.splice(0));
+    if (flags.write) await writePart(`checker-${name}`, text);
   }
 } finally {
   porcupine?.remove();

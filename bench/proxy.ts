@@ -17,7 +17,7 @@ import { messageOf } from "../common/index.js";
 import { leasePorts } from "../cluster/local/index.js";
 import { startProxyServer } from "../cluster/toxiproxy/index.js";
 import type { RunningProxyServer } from "../cluster/toxiproxy/index.js";
-import { machine, quantile, writePart, type Ratio } from "./results.js";
+import { machine, quantile, writePart } from "./results.js";
 
 const { values: flags } = parseArgs({
   options: {
@@ -159,21 +159,11 @@ async function main(): Promise<void> {
     }
     const table = render(subjects);
     console.log(table);
-    if (flags.write) await writePart("proxy", table, ratiosOf(subjects));
+    if (flags.write) await writePart("proxy", table);
   } finally {
     for (const server of servers) await server.stop();
     peer.stdin.end();
   }
-}
-
-function ratiosOf([, ours, theirs]: readonly Subject[]): readonly Ratio[] {
-  if (ours === undefined || theirs === undefined) return [];
-  const work = "[the built-in proxy](#what-a-proxy-costs)";
-  const peer = "Toxiproxy";
-  return [
-    { work: `${work}: a round trip`, peer, speedUp: median(theirs.p50s) / median(ours.p50s) },
-    { work: `${work}: a bulk transfer`, peer, speedUp: median(ours.rates) / median(theirs.rates) },
-  ];
 }
 
 function render(subjects: readonly Subject[]): string {

@@ -4,60 +4,27 @@ import { readFile, writeFile } from "node:fs/promises";
 import { cpus, release } from "node:os";
 import { packageInfo } from "../common/index.js";
 
-/** One row of the table of peers. Minos and the peer did the same work in the same run. */
-export interface Ratio {
-  /** Names the row, so a later measurement of this work replaces it. */
-  readonly work: string;
-  readonly peer: string;
-  /** Whether the times include the reading of the history. Absent if the work has no file. */
-  readonly reading?: "yes" | "no" | "only for Minos";
-  /** The peer's time divided by that of Minos. Above 1, Minos is faster. */
-  readonly speedUp: number;
-}
-
-function withPart(page: string, name: string, change: (text: string) => string): string {
+/** Returns the page with this text between the markers of the part. A part that the page lacks is added at its end. */
+export function withPart(page: string, name: string, text: string): string {
   const open = `<!-- bench:${name} -->`;
   const close = `<!-- /bench:${name} -->`;
   const from = page.indexOf(open);
   const to = page.indexOf(close);
-  const part = (text: string): string => `${open}\n${change(text).trim()}\n${close}`;
-  if (from < 0 || to < from) return `${page.trimEnd()}\n\n${part("")}\n`;
-  return page.slice(0, from) + part(page.slice(from + open.length, to)) + page.slice(to + close.length);
+  const part = `${open}\n${text.trim()}\n${close}`;
+
+  if (from < 0 || to < from) return `${page.trimEnd()}\n\n${part}\n`;
+  return page.slice(0, from) + part + page.slice(to + close.length);
 }
 
-/** The page with these rows in its table of peers. The other rows keep their commit and date. Whole commands come first. */
-export function withRatios(page: string, ratios: readonly Ratio[], commit: string, date: string): string {
-  return withPart(page, "peers", (text) => {
-    const rows = new Map(
-      text
-        .trim()
-        .split("\n")
-        .map((line) => [line.split("|")[1]?.trim(), line]),
-    );
-    for (const { work, peer, reading = "–", speedUp } of ratios)
-      rows.set(
-        work,
-        `| ${work} | ${peer} | ${reading} | ${Number(speedUp.toPrecision(2))} × | \`${commit}\` | ${date} |`,
-      );
-    const [head = "", rule = "", ...body] = rows.values();
-    const isPartial = (row: string): number => Number(!row.includes(" | yes | "));
-    return [head, rule, ...body.sort((one, other) => isPartial(one) - isPartial(other))].join("\n");
-  });
-}
-
-/** The commit of this checkout, which every recorded figure names. */
+/** The commit of this checkout. Data files keep it with each result, and pages never show it. */
 export function currentCommit(): string {
   return execFileSync("git", ["rev-parse", "--short", "HEAD"], { cwd: packageInfo().root, encoding: "utf8" }).trim();
 }
 
-/** Replaces the part of this name, or adds it at the end. Its ratios go into the table of peers. */
-export async function writePart(name: string, text: string, ratios: readonly Ratio[] = []): Promise<void> {
-  const { root } = packageInfo();
-  const path = `${root}/bench/RESULTS.md`;
-  const commit = currentCommit();
-  const part = `${text.trim()}\n\nThese figures were measured on commit \`${commit}\`.`;
-  const page = withPart(await readFile(path, "utf8"), name, () => part);
-  await writeFile(path, withRatios(page, ratios, commit, new Date().toISOString().slice(0, 10)));
+/** Replaces the part of this name in bench/RESULTS.md, or adds it at the end. */
+export async function writePart(name: string, text: string): Promise<void> {
+  const path = `${packageInfo().root}/bench/RESULTS.md`;
+  await writeFile(path, withPart(await readFile(path, "utf8"), name, text));
 }
 
 /** A quantile of the values. A share of 0.5 gives the median. */

@@ -21,7 +21,7 @@ import { DirectCluster } from "./direct-cluster.js";
 import { EtcdCluster, etcdVersion } from "./etcd-cluster.js";
 import { loadEtcd } from "./etcd-load.js";
 import { loadOf, warmUp, type LoadOptions, type LoadResult } from "./load.js";
-import { machine, writePart, type Ratio } from "./results.js";
+import { machine, writePart } from "./results.js";
 import { leaderAddress, withStore } from "./store-cluster.js";
 import { loadStore } from "./store-load.js";
 import { measureLongRun } from "./store-long-run.js";
@@ -177,18 +177,13 @@ function speedUpOver(other: string, rows: readonly Row[], cell: LoadOptions): nu
   return rate("store") / rate(other);
 }
 
-const ratiosToEtcd = (rows: readonly Row[]): readonly Ratio[] =>
-  cells.map((cell) => ({
-    work: `[the included store](#the-store): ${cell.outstanding} outstanding, ${cell.reads * 100} % gets`,
-    peer: "etcd",
-    speedUp: speedUpOver("etcd", rows, cell),
-  }));
+const others = flags.before === undefined ? ["etcd"] : ["etcd", "store before"];
 
 /** The store's rate over that of the others, cell by cell. */
 function ratios(rows: readonly Row[]): readonly string[] {
   return cells.map((cell) => {
-    const over = (subject: string): string => speedUpOver(subject, rows, cell).toFixed(2).replace("NaN", "–");
-    return `| ${nameOf(cell)} | ${over("etcd")} | ${over("store before")} |`;
+    const speedUps = others.map((subject) => speedUpOver(subject, rows, cell).toFixed(2).replace("NaN", "–"));
+    return `| ${nameOf(cell)} | ${speedUps.join(" | ")} |`;
   });
 }
 
@@ -208,13 +203,16 @@ function report(beside: readonly Row[], proxied: readonly Row[], longRun: readon
     "|---|--:|--:|--:|--:|--:|--:|--:|--:|",
     ...[...beside, ...proxied].map(tableLine),
     "",
-    "| gets | outstanding | store ÷ etcd | store ÷ store before |",
-    "|--:|--:|--:|--:|",
+    `| gets | outstanding | ${others.map((subject) => `store ÷ ${subject}`).join(" | ")} |`,
+    `|--:|--:|${"--:|".repeat(others.length)}`,
     ...ratios(beside),
     ...longRun,
   ];
   return `${lines.join("\n")}\n`;
 }
+
+if (flags.write && flags.before !== undefined)
+  throw new Error("a comparison with another build belongs in a commit message, so --before excludes --write");
 
 const beside = await measureBeside();
 const proxied = flags["no-proxies"] ? [] : await measureThroughProxies();
@@ -222,4 +220,4 @@ const millions = Number(flags.millions);
 const longRun = millions === 0 ? [] : await measureLongRun(build, millions, cellOf(500, 0));
 const text = report(beside, proxied, longRun);
 console.log(text);
-if (flags.write) await writePart("store", text, flags["no-etcd"] ? [] : ratiosToEtcd(beside));
+if (flags.write) await writePart("store", text);

@@ -13,7 +13,7 @@ import type { IsolationLevel } from "../checker/index.js";
 import { defaultShape, writeTransactions } from "./transaction-histories.js";
 import { progress, table, times } from "./checker-text.js";
 import { check, costOf, generated, megabytes, seconds, type Subject } from "./commands/measure.js";
-import { machine, quantile, writePart, type Ratio } from "./results.js";
+import { machine, quantile, writePart } from "./results.js";
 
 const { values: flags } = parseArgs({
   options: {
@@ -24,7 +24,6 @@ const { values: flags } = parseArgs({
   },
 });
 const folder = flags.files ?? mkdtempSync(join(tmpdir(), "minos-bench-"));
-const ratios: Ratio[] = [];
 
 /** Calls the built library several times, and prints the same lines as the command for Elle. */
 const libraryCalls = `
@@ -87,11 +86,6 @@ function lists(): readonly string[] {
     const own = ours(file, "strict-serializable");
     if (count === 100_000 && flags.elle !== undefined) {
       const { first, warm, peakMb } = repeatedCalls(["sh", "-c", `${flags.elle} "$0"`, file]);
-      const work = "[100,000 transactions](#transactions) of lists";
-      ratios.push(
-        { work: `${work}: the first check`, peer: "Elle", reading: "only for Minos", speedUp: first / own.first },
-        { work: `${work}: warm`, peer: "Elle", reading: "only for Minos", speedUp: warm / own.warm },
-      );
       elle =
         `Elle checks the 100,000 transactions in ${seconds(first)} at first and ${seconds(warm)} warm, without reading, and its process takes ${megabytes(peakMb)}. ` +
         `Warm Elle takes ${times(warm / own.cpuSeconds)} the time of the command, ${times(warm / own.first)} that of the first call, and ${times(warm / own.warm)} that of a warm call.`;
@@ -129,7 +123,7 @@ try {
     ...tables,
   ].join("\n");
   console.log(text);
-  if (flags.write) await writePart("transactions", text, ratios);
+  if (flags.write) await writePart("transactions", text);
 } finally {
   if (flags.files === undefined) rmSync(folder, { recursive: true });
 }

@@ -1,5 +1,4 @@
 // Each workload finds its mutant in a simulated run with the standard faults.
-// bench/MUTANTS.md compares all workloads over eight seeds.
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";

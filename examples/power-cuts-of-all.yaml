@@ -1,4 +1,4 @@
-# 50 power cuts of all nodes, which write snapshots most of the time. bench/FINDS.md has a result.
+# 50 power cuts of all nodes, which write snapshots most of the time.
 #   minos run --plan examples/power-cuts-of-all.yaml
 name: power-cuts-of-all
 nodes: 3

@@ -19,8 +19,7 @@ import { compositionSchemaText, faultSchemaText, trialSchemaText } from "./fault
 import { faultKindsDocument, faultsDocument } from "./faults-document.js";
 import { filled } from "./filled.js";
 import { capitalized, wrapped } from "./prose.js";
-import { realRateCells, realRatesFile, realRatesHead, type RealRates } from "./real-rates.js";
-import { cellsOf, describeConditions, scoreboardFile, tableHead, type Scoreboard } from "./scoreboard.js";
+import { describeBoard, scoreboardFile, type Scoreboard } from "./scoreboard.js";
 import { faultsJson } from "./systems/faults.js";
 import { readmeOf, resultsPage, systemsPage } from "./systems/pages.js";
 import { workloadsDocument } from "./workloads-document.js";
@@ -58,7 +57,7 @@ function strengthDocument(): string {
   return filled("docs/verdict.md", { requirements: listOf(false), "requirements of presets": listOf(true) });
 }
 
-/** The rest of this schema is written by hand. */
+/** The rest of this schema is not generated. */
 function verdictSchemaText(): string {
   const ids = measureIds()
     .map((id) => `\n            "${id}"`)
@@ -67,29 +66,9 @@ function verdictSchemaText(): string {
   return text.replace(/("measure": \{.*?"enum": \[)[^\]]*/s, `$1${ids}\n          `);
 }
 
-/** The next `npm run mutants -- --write` makes this untrue. */
-const outdatedBoard =
-  "This table is older than M92, M93 and two schedules of the hunt. With these schedules, 8 of 8 hunts found M31, and 8 of 8 found M91.";
-
-function scoreboardSection(): string {
+function mutantsPage(): string {
   const board = JSON.parse(readFileSync(scoreboardFile, "utf8")) as Scoreboard;
-  return `\`npm run mutants -- --write\` measures this table:
-
-${describeConditions(board)}
-
-${table(tableHead, board.rows.map(cellsOf))}${board.rows.some(({ id }) => id === "M92") ? "" : `\n\n${outdatedBoard}`}`;
-}
-
-function realRatesSection(): string {
-  const rates = JSON.parse(readFileSync(realRatesFile, "utf8")) as RealRates;
-  return `This table shows how often a bug shows on real processes, with the default plan and the seeds ${rates.rows[0]?.seeds ?? ""}.
-An unknown run counts as one without a violation. The interval is that of Wilson (1927).
-
-- ${rates.machine}
-- ${rates.note}
-- made by \`tools/real-rates.ts\` from the summaries of campaigns
-
-${table(realRatesHead, realRateCells(rates))}`;
+  return filled("bench/MUTANTS.md", { scoreboard: describeBoard(board, [...mutants.keys()]) });
 }
 
 function mutantsReadme(): string {
@@ -123,7 +102,7 @@ export const generatedDocs: Readonly<Record<string, () => string>> = {
   "docs/workloads.md": () => workloadsDocument(allWorkloads().values()),
   "docs/systems.md": systemsPage,
   "bench/SYSTEMS.md": resultsPage,
-  "bench/MUTANTS.md": () => filled("bench/MUTANTS.md", { scoreboard: scoreboardSection(), real: realRatesSection() }),
+  "bench/MUTANTS.md": mutantsPage,
   "system/store/mutants/README.md": mutantsReadme,
   "bench/YARDSTICK.md": yardstickPage,
   "README.md": readmeWithFinds,

@@ -22,7 +22,7 @@ export const launchables: Readonly<Record<string, Readonly<Record<string, Launch
     compose: { file: "bench/compose.ts", description: "the start of the compose examples", needsBuild: true },
     consistency: { file: "bench/consistency.ts", description: "each model of get and put, beside linearizability" },
     sequential: { file: "bench/sequential.ts", description: "up to which size sequential consistency is decided" },
-    harness: { file: "bench/harness.ts", description: "Minos itself, beside an earlier build", needsBuild: true },
+    harness: { file: "bench/harness.ts", description: "what Minos itself costs", needsBuild: true },
     "hunt-speed": {
       file: "tools/yardstick/hunt-speed.ts",
       description: "the elections and catch-ups in the logs of stored runs",

@@ -14,6 +14,7 @@ import { createTerminal } from "../cli/terminal.js";
 import { movedPages, pagesIn } from "../site/moved.js";
 import { anchorOf } from "../site/pages.js";
 import { temporaryFolder } from "../test/testing/minos.js";
+import { ownCommitsIn } from "./own-commits.js";
 import "../extensions/list.js";
 
 const pages = ["README.md", ...pagesIn("docs").map((name) => `docs/${name}`)];
@@ -182,6 +183,13 @@ test.each(files.filter((path) => path.endsWith(".md")))("%s: every link leads to
     return exists(target, anchor) ? [] : [link];
   });
   expect(lost).toEqual([]);
+});
+
+test("no page names a commit of Minos, and that of another project is written as owner/repository@hash", () => {
+  const named = files
+    .filter((path) => path.endsWith(".md"))
+    .flatMap((page) => ownCommitsIn(textOf(page)).map((hash) => `${page}: ${hash}`));
+  expect(named).toEqual([]);
 });
 
 test.each(allPages)("%s: every file and folder of the source that it names exists", (page) => {

@@ -1,6 +1,6 @@
 // Tests how the runs of campaigns become rates.
 import { expect, test } from "vitest";
-import { realRateCells, realRates, renewedRates } from "./real-rates.js";
+import { realRateCells, realRates } from "./real-rates.js";
 
 const run = (mutant: string | null, seed: number, valid: boolean | "unknown", ...classes: readonly string[]) => ({
   settings: mutant === null ? null : `bug=${mutant}`,
@@ -20,21 +20,10 @@ test("the last campaign of each bug counts, in the order of the catalog", () => 
 });
 
 test("each bug but the controls has a row, with a reason if it has no runs", () => {
-  const cells = realRateCells({ machine: "", note: "", rows: realRates([earlier, later]) });
+  const cells = realRateCells(realRates([earlier, later]));
   const rows = new Map(cells.map((row) => [row[0], row.slice(2)]));
   expect(rows.get("`M01`")).toEqual(["1 of 2 (1 unknown)", "50 %, 9 % to 91 %", "stale read 1"]);
   expect(rows.get("`M22`")?.at(-1)).toMatch(/^needs the simulated disk: /);
   expect(rows.get("`M14`")?.at(-1)).toBe("not measured");
   expect(rows.has("`C1`")).toBe(false);
-});
-
-test("new rates replace old ones, and all machines are named", () => {
-  const known = { machine: "one", note: "old", rows: realRates([earlier]) };
-  const renewed = renewedRates(known, { machine: "other", note: "", rows: realRates([later]) });
-  expect(renewed).toMatchObject({ machine: "one and other", note: "old" });
-  expect(renewed.rows.map(({ id, seeds }) => [id, seeds])).toEqual([
-    ["M01", "3..4"],
-    ["M03", "1..2"],
-  ]);
-  expect(renewedRates(renewed, { machine: "other", note: "new", rows: [] })).toEqual({ ...renewed, note: "new" });
 });

@@ -1,18 +1,17 @@
-// Tabulates for bench/MUTANTS.md how often each mutant's bug is reproduced on real clusters.
+// Prints how often each mutant's bug is reproduced on real clusters, as a table in Markdown.
 //   minos campaign --mutant M01,M02 --seed 1..20 --on local
-//   npx tsx tools/real-rates.ts results/campaigns/register/*/summary.json [--write] [--note TEXT]
+//   npx tsx tools/real-rates.ts results/campaigns/register/*/summary.json
 // A summary names the bug of a run only if it is in the matrix, so list a single bug in a campaign file.
-// If several summaries have a bug, the last one counts. `--write` updates the stored rates of these
-// bugs and keeps the others.
-import { readFileSync, writeFileSync } from "node:fs";
+// If several summaries have a bug, the last one counts. An unknown run counts as one without a violation,
+// and the interval is that of Wilson (1927).
+import { readFileSync } from "node:fs";
 import { cpus } from "node:os";
 import { resolve } from "node:path";
 import { parseArgs } from "node:util";
 import { wilson } from "../campaign/index.js";
 import { mutants } from "../system/store/mutants/index.js";
 import { expectedOf } from "../system/store/mutants/testing/expected.js";
-
-export const realRatesFile = "system/store/mutants/real-rates.json";
+import { table } from "./table.js";
 
 export interface RealRate {
   readonly id: string;
@@ -22,12 +21,6 @@ export interface RealRate {
   readonly seeds: string;
   /** First violation of each run, with the number of runs. */
   readonly classes: Readonly<Record<string, number>>;
-}
-
-export interface RealRates {
-  readonly machine: string;
-  readonly note: string;
-  readonly rows: readonly RealRate[];
 }
 
 interface SummaryRun {
@@ -45,16 +38,6 @@ export function realRates(summaries: readonly (readonly SummaryRun[])[]): readon
       .findLast(({ length }) => length > 0);
     return own === undefined ? [] : [rateOf(id, own)];
   });
-}
-
-/** Merges new rates into the stored ones, replacing those of the same bugs. */
-export function renewedRates(known: RealRates, { machine, note, rows }: RealRates): RealRates {
-  const all = [...known.rows.filter(({ id }) => !rows.some((row) => row.id === id)), ...rows];
-  return {
-    machine: known.machine.split(" and ").includes(machine) ? known.machine : `${known.machine} and ${machine}`,
-    note: note === "" ? known.note : note,
-    rows: [...mutants.keys()].flatMap((id) => all.filter((row) => row.id === id)),
-  };
 }
 
 function rateOf(id: string, runs: readonly SummaryRun[]): RealRate {
@@ -75,10 +58,10 @@ function rateOf(id: string, runs: readonly SummaryRun[]): RealRate {
   };
 }
 
-export const realRatesHead = ["id", "kind", "reproduced", "rate, 95 % interval", "first violation (runs)"];
+const head = ["id", "kind", "reproduced", "rate, 95 % interval", "first violation (runs)"];
 
 /** A row for each mutant but the controls: its rate, or why real machines cannot show it. */
-export function realRateCells({ rows }: RealRates): readonly (readonly string[])[] {
+export function realRateCells(rows: readonly RealRate[]): readonly (readonly string[])[] {
   return [...mutants.values()].flatMap(({ id, kind }) => {
     if (kind === "control") return [];
     const row = rows.find((candidate) => candidate.id === id);
@@ -107,10 +90,7 @@ export const machineName = (): string =>
   `${cpus().length} × ${cpus()[0]?.model.trim() ?? "processor"}, Node ${process.versions.node}`;
 
 function main(): void {
-  const { values, positionals } = parseArgs({
-    allowPositionals: true,
-    options: { write: { type: "boolean", default: false }, note: { type: "string", default: "" } },
-  });
+  const { positionals } = parseArgs({ allowPositionals: true });
   if (positionals.length === 0) throw new Error("name the summary.json of a campaign, or several");
   const summaries = positionals.map((path) => {
     const { results, runs } = JSON.parse(readFileSync(path, "utf8")) as {
@@ -120,11 +100,7 @@ function main(): void {
     if (results.length < runs) throw new Error(`${path} does not list all its runs; make a smaller campaign`);
     return results;
   });
-  const rates: RealRates = { machine: machineName(), note: values.note, rows: realRates(summaries) };
-  for (const cells of realRateCells(rates)) console.log(cells.join("  "));
-  if (!values.write) return;
-  const known = JSON.parse(readFileSync(realRatesFile, "utf8")) as RealRates;
-  writeFileSync(realRatesFile, `${JSON.stringify(renewedRates(known, rates), null, 1)}\n`);
+  console.log(table(head, realRateCells(realRates(summaries))));
 }
 
 const invoked = process.argv[1];

@@ -3,6 +3,7 @@ import { isDeepStrictEqual } from "node:util";
 import { distributionOf } from "../campaign/index.js";
 import type { JudgedSimulation } from "../extensions/simulation/run/simulate-and-judge.js";
 import type { Mutant } from "../system/store/mutants/index.js";
+import { table } from "./table.js";
 
 /** Where the latest full scoreboard is kept; `bench/MUTANTS.md` shows it. */
 export const scoreboardFile = "system/store/mutants/scoreboard.json";
@@ -179,17 +180,25 @@ export function cellsOf(row: Row): readonly string[] {
   ];
 }
 
-/** Lists the conditions for readers of the table. */
-export function describeConditions({ conditions: of, date, machine }: Scoreboard): string {
+/** Writes the scoreboard for bench/MUTANTS.md, with one row for each bug. `allIds` are those of the whole catalog. */
+export function describeBoard({ conditions, machine, rows }: Scoreboard, allIds: readonly string[]): string {
+  const threads = conditions.threads === 1 ? "one thread" : `${conditions.threads} threads`;
+  const unmeasured = allIds.filter((id) => !rows.some((row) => row.id === id));
+  const shownColumns = 5;
+
   return [
-    `- ${of.hunts} hunts for each bug, all from different seeds, on ${of.threads === 1 ? "one thread" : `${of.threads} threads`}`,
-    `- in each run ${of.run_s} simulated seconds with ${of.rate_per_s} operations per second`,
-    `- at most ${of.must_limit_s} s for a *must*, and ${of.should_limit_s} s for a *should*; ${of.control_seeds} seeds for a control`,
-    "- *core-s*: processor time until the bug was found, with the start of all threads",
-    of.shrink_s === 0
-      ? "- *shrunk*: not measured"
-      : `- *shrunk*: the first failing run, before and after at most ${of.shrink_s} s of shrinking`,
-    `- measured on ${date}, ${machine}, build \`${of.build.slice(0, 12)}\``,
+    `Command: \`npm run mutants -- --write\`. Machine: ${machine}.`,
+    "",
+    `- Each bug gets ${conditions.hunts} hunts from different seeds on ${threads}, and each control gets ${conditions.control_seeds} seeds.`,
+    `- A run has ${conditions.run_s} simulated seconds with ${conditions.rate_per_s} operations a second.`,
+    `- A hunt lasts at most ${conditions.must_limit_s} s for a *must*, and ${conditions.should_limit_s} s for a *should*.`,
+    "- *core-s* is the processor time until the bug was found, with the start of all threads.",
+    ...(unmeasured.length === 0 ? [] : [`- These mutants have not been measured: ${unmeasured.join(", ")}.`]),
+    "",
+    table(
+      tableHead.slice(0, shownColumns),
+      rows.map((row) => cellsOf(row).slice(0, shownColumns)),
+    ),
   ].join("\n");
 }
 

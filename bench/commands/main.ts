@@ -30,11 +30,11 @@ for (const name of positionals.length > 0 ? positionals : parts.keys())
   try {
     const part = parts.get(name);
     if (part === undefined) throw new Error(`there is no such part; choose from ${[...parts.keys()].join(", ")}`);
-    const { title, text, ratios } = part({ folder, awdit: flags.awdit, shrink: Number(flags.shrink) });
+    const { title, text } = part({ folder, awdit: flags.awdit, shrink: Number(flags.shrink) });
     const where = `Part \`${name}\`. Machine: ${machine()}, load average ${(loadavg()[0] ?? 0).toFixed(1)}.`;
     const section = [`### ${title}`, "", where, "", ...text].join("\n");
     console.log(section);
-    if (flags.write) await writePart(`commands-${name}`, section, ratios);
+    if (flags.write) await writePart(`commands-${name}`, section);
   } catch (error) {
     // The other parts are still worth their minutes.
     console.error(`${name} was not measured: ${messageOf(error)}`);

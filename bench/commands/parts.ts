@@ -4,7 +4,6 @@ import { join } from "node:path";
 import { Porcupine } from "../checker-peer.js";
 import { table } from "../checker-text.js";
 import { modelOfObject, writeObjectHistory } from "../object-histories.js";
-import type { Ratio } from "../results.js";
 import { defaultShape, writeTransactions } from "../transaction-histories.js";
 import { check, costOf, fastest, generated, megabytes, minos, seconds, shownCost, type Cost } from "./measure.js";
 import { registerShape, writeRegisters, type RegisterFormat } from "./register-files.js";
@@ -20,7 +19,6 @@ export interface Settings {
 export interface Section {
   readonly title: string;
   readonly text: readonly string[];
-  readonly ratios: readonly Ratio[];
 }
 
 const million = 1_000_000;
@@ -29,7 +27,6 @@ const roundsFor = (count: number): number => (count < million ? 5 : 2);
 const counted = (count: number): string => count.toLocaleString("en");
 const sizeOf = (file: string): string => megabytes(statSync(file).size / 1e6);
 const times = (ratio: number): string => `${ratio.toFixed(2)} ×`;
-const aim = (text: string, isMet: boolean): string => `${text}: ${isMet ? "met" : "**missed**"}`;
 
 function registerFile({ folder }: Settings, format: RegisterFormat, count: number): string {
   const name = `register-${count}.${format === "edn" ? format : `${format}.jsonl`}`;
@@ -54,14 +51,14 @@ function start(): Section {
   ]);
   const rows = ours.map(({ wallSeconds }, at) => {
     const ratio = wallSeconds / node.wallSeconds;
-    return [`\`minos ${commands[at]}\``, seconds(wallSeconds), times(ratio), at < 2 ? aim("3 ×", ratio <= 3) : "–"];
+    return [`\`minos ${commands[at]}\``, seconds(wallSeconds), times(ratio)];
   });
   const text = [
     `\`node -e 0\` takes ${seconds(node.wallSeconds)}.`,
     "",
-    ...table(["command", "time", "÷ Node.js", "aim"], rows),
+    ...table(["command", "time", "÷ Node.js"], rows),
   ];
-  return { title: "The start", text, ratios: [] };
+  return { title: "The start", text };
 }
 
 function registers(settings: Settings): Section {
@@ -69,7 +66,6 @@ function registers(settings: Settings): Section {
   if (porcupine === null) throw new Error("the part about registers needs Porcupine");
   const formats = ["edn", "json", "minos"] as const;
   const rows: string[][] = [];
-  const ratios: Ratio[] = [];
   try {
     for (const size of [100_000, million]) {
       const count = size / settings.shrink;
@@ -80,17 +76,14 @@ function registers(settings: Settings): Section {
         ...files.map((file) => check(file)),
       ]);
       const cells = (file: string, cost: Cost) => [sizeOf(file), shownCost(cost), seconds(cost.cpuSeconds)];
-      rows.push([`${counted(count)}, Porcupine`, ...cells(theirFile, theirs), "–", "–", "–"]);
+      rows.push([`${counted(count)}, Porcupine`, ...cells(theirFile, theirs), "–", "–"]);
       for (const [at, format] of formats.entries()) {
         const file = files[at] ?? "";
         const cost = ours[at] ?? theirs;
         const time = cost.wallSeconds / theirs.wallSeconds;
         const memory = cost.peakMb / theirs.peakMb;
-        const met = size < million ? aim("1.5 ×", time <= 1.5) : aim("1 × and 0.5 ×", time < 1 && memory <= 0.5);
         costsOfRegisters.set(file, cost);
-        rows.push([`${counted(count)}, ${names[format]}`, ...cells(file, cost), times(time), times(memory), met]);
-        const work = `[${counted(count)} operations](#registers-beside-porcupine) of registers, from ${names[format]}`;
-        ratios.push({ work, peer: "Porcupine", reading: "yes", speedUp: 1 / time });
+        rows.push([`${counted(count)}, ${names[format]}`, ...cells(file, cost), times(time), times(memory)]);
       }
     }
   } finally {
@@ -99,9 +92,9 @@ function registers(settings: Settings): Section {
   const text = [
     `${registerShape.clients} clients read and write ${registerShape.keys} keys, with unique values. The peer is ${porcupine.version}, with a partition by key and on all processors. Its file has one line for each operation, and the others have two.`,
     "",
-    ...table(["operations", "file", "command", "processor", "time ÷ Porcupine", "memory ÷ Porcupine", "aim"], rows),
+    ...table(["operations", "file", "command", "processor", "time ÷ Porcupine", "memory ÷ Porcupine"], rows),
   ];
-  return { title: "Registers, beside Porcupine", text, ratios };
+  return { title: "Registers, beside Porcupine", text };
 }
 
 /** A short simulated run gets a long history. Without its verdict, `minos report` must judge it again. */
@@ -117,8 +110,8 @@ function storedRun(settings: Settings): readonly (readonly string[])[] {
     const [checked, reported] = fastest(1, [check(run), minos(/report\.html/, "report", run)]);
     const what = `${counted(count)} in a stored run`;
     return [
-      [`${what}: \`minos check\``, sizeOf(file), shownCost(checked), "–", "–"],
-      [`${what}: \`minos report\``, sizeOf(file), shownCost(reported), "–", "–"],
+      [`${what}: \`minos check\``, sizeOf(file), shownCost(checked)],
+      [`${what}: \`minos report\``, sizeOf(file), shownCost(reported)],
     ];
   } finally {
     rmSync(results, { recursive: true });
@@ -127,21 +120,15 @@ function storedRun(settings: Settings): readonly (readonly string[])[] {
 
 function long(settings: Settings): Section {
   const count = (10 * million) / settings.shrink;
-  const one = millionRegisters(settings, "edn");
   const file = registerFile(settings, "edn", count);
   const [ten] = fastest(1, [check(file)]);
-  const ratio = ten.wallSeconds / one.wallSeconds;
-  const met = aim("12 × and 2500 MB", ratio <= 12 && ten.peakMb <= 2500);
-  const rows = [
-    [`${counted(count)} from ${names.edn}`, sizeOf(file), shownCost(ten), times(ratio), met],
-    ...storedRun(settings),
-  ];
+  const rows = [[`${counted(count)} from ${names.edn}`, sizeOf(file), shownCost(ten)], ...storedRun(settings)];
   const text = [
-    `These are the same registers, with the default limits. A tenth of the first file takes ${shownCost(one)}.`,
+    "These are the same registers, with the default limits.",
     "",
-    ...table(["operations", "file", "command", "time ÷ a tenth", "aim"], rows),
+    ...table(["operations", "file", "command"], rows),
   ];
-  return { title: "Long histories", text, ratios: [] };
+  return { title: "Long histories", text };
 }
 
 function objects(settings: Settings): Section {
@@ -154,21 +141,19 @@ function objects(settings: Settings): Section {
       const base = millionRegisters(settings, format);
       const time = cost.wallSeconds / base.wallSeconds;
       const memory = cost.peakMb / base.peakMb;
-      const met = aim("2 ×", time <= 2 && memory <= 2);
-      return [`${kind}, ${names[format]}`, sizeOf(file), shownCost(cost), times(time), times(memory), met];
+      return [`${kind}, ${names[format]}`, sizeOf(file), shownCost(cost), times(time), times(memory)];
     }),
   );
   const text = [
     `Each history has ${counted(count)} operations, and is compared with as many of registers in the same format.`,
     "",
-    ...table(["history", "file", "command", "time ÷ registers", "memory ÷ registers", "aim"], rows),
+    ...table(["history", "file", "command", "time ÷ registers", "memory ÷ registers"], rows),
   ];
-  return { title: "Sets, logs and banks", text, ratios: [] };
+  return { title: "Sets, logs and banks", text };
 }
 
 function transactions({ folder, awdit, shrink }: Settings): Section {
   if (awdit === undefined) throw new Error("the part about transactions needs --awdit PATH");
-  const ratios: Ratio[] = [];
   const rows = [100_000, million].flatMap((size) =>
     ["read-committed", "read-atomic", "causal"].map((level) => {
       const count = size / shrink;
@@ -180,19 +165,16 @@ function transactions({ folder, awdit, shrink }: Settings): Section {
         check(file, "--consistency", level),
       ]);
       const speedUp = theirs.wallSeconds / ours.wallSeconds;
-      const work = `[${counted(count)} transactions](#transactions-beside-awdit) of registers: ${level}`;
-      ratios.push({ work, peer: "AWDIT", reading: "yes", speedUp });
-      const met = size < million ? "–" : aim("1.5 ×", speedUp >= 1.5);
-      return [`${counted(count)}, ${level}`, shownCost(ours), shownCost(theirs), times(speedUp), met];
+      return [`${counted(count)}, ${level}`, shownCost(ours), shownCost(theirs), times(speedUp)];
     }),
   );
   const { clients, maxSteps, keys, writesPerKey } = defaultShape;
   const text = [
     `Both read the same file in Plume's text: ${clients} clients, 1 to ${maxSteps} steps, half of them reads, ${keys} keys at a time, ${writesPerKey} writes to each key. Minos also verifies the order that it finds.`,
     "",
-    ...table(["transactions", "Minos", "AWDIT", "speed of Minos", "aim"], rows),
+    ...table(["transactions", "Minos", "AWDIT", "speed of Minos"], rows),
   ];
-  return { title: "Transactions, beside AWDIT", text, ratios };
+  return { title: "Transactions, beside AWDIT", text };
 }
 
 export const parts: ReadonlyMap<string, (settings: Settings) => Section> = new Map(

@@ -15,8 +15,6 @@ export default {
   name: "instant",
   version: "1",
   buildHash: null,
-  // Only older builds read it.
-  model: "cas-register",
   initialValue: null,
   functions: ["get", "put", "cas"],
   peerAddressing: "per-observer",

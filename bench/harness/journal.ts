@@ -3,7 +3,6 @@ import { appendFileSync, existsSync, mkdirSync, readFileSync } from "node:fs";
 import { dirname } from "node:path";
 import type { MeasuredRun } from "./one-run.js";
 import type { PlainLoad } from "./plain-load.js";
-import type { Build } from "./rows.js";
 
 interface Place {
   readonly row: string;
@@ -12,8 +11,8 @@ interface Place {
   readonly isQuick: boolean;
 }
 
-export type RunEntry = Place & { readonly build: Build; readonly commit: string } & MeasuredRun;
-export type PlainEntry = Place & { readonly build: "plain" } & PlainLoad;
+export type RunEntry = Place & { readonly kind: "run" } & MeasuredRun;
+export type PlainEntry = Place & { readonly kind: "plain" } & PlainLoad;
 type Entry = RunEntry | PlainEntry;
 
 export class Journal {
@@ -29,8 +28,8 @@ export class Journal {
     this.#entries = lines.map((line) => JSON.parse(line) as Entry).filter((entry) => entry.isQuick === isQuick);
   }
 
-  has(row: string, build: Entry["build"], turn: number): boolean {
-    return this.#entries.some((entry) => entry.row === row && entry.build === build && entry.turn === turn);
+  has(row: string, kind: Entry["kind"], turn: number): boolean {
+    return this.#entries.some((entry) => entry.row === row && entry.kind === kind && entry.turn === turn);
   }
 
   add(entry: Entry): void {
@@ -38,14 +37,11 @@ export class Journal {
     this.#entries.push(entry);
   }
 
-  /** The runs of a build, in one row or in all. */
-  runs(build: Build, row?: string): readonly RunEntry[] {
-    return this.#entries.filter(
-      (entry): entry is RunEntry => entry.build === build && (row ?? entry.row) === entry.row,
-    );
+  runs(row: string): readonly RunEntry[] {
+    return this.#entries.filter((entry): entry is RunEntry => entry.kind === "run" && entry.row === row);
   }
 
   plainLoads(row: string): readonly PlainEntry[] {
-    return this.#entries.filter((entry): entry is PlainEntry => entry.build === "plain" && entry.row === row);
+    return this.#entries.filter((entry): entry is PlainEntry => entry.kind === "plain" && entry.row === row);
   }
 }

@@ -51,11 +51,7 @@ export async function measureRun(
   const resultsFolder = mkdtempSync(join(tmpdir(), "minos-harness-"));
   try {
     const main = join(checkout, "dist/cli/main.js");
-    // Builds from before the table of options have another name for this flag.
-    const results = [
-      existsSync(join(checkout, "run/prepare/options/table.ts")) ? "--results" : "--store",
-      resultsFolder,
-    ];
+    const results = ["--results", resultsFolder];
     const usageFile = join(resultsFolder, "usage.json");
     const atExit = new URL(`at-exit.mjs?to=${encodeURIComponent(usageFile)}`, import.meta.url);
     const busyS = machineBusyS();

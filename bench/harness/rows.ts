@@ -1,49 +1,41 @@
 // The runs of the benchmark. Each names all that a change of the defaults could move.
 import { join } from "node:path";
 
-export const builds = ["before", "now"] as const;
-export type Build = (typeof builds)[number];
-
 const argsOf = (text: string): readonly string[] => text.split(" ");
 
-/** Runs at a fixed rate. `share` is the most processor time that meets the target, as a share of that before. */
+/** Runs at a fixed rate. */
 export const processorRows = {
-  cpu: { title: "the default run", args: argsOf("--seed 1"), share: 1 / 4 },
+  cpu: { title: "the default run", args: argsOf("--seed 1") },
   "cpu-etcd": {
     title: "etcd at 100 operations a second",
     args: argsOf("--system etcd --seed 1 --rate 100 --concurrency 15 --keys 16 --time-limit 55s"),
-    share: 1 / 5,
   },
-  "cpu-docker": { title: "the default run on docker", args: argsOf("--on docker --seed 1"), share: 1 / 2 },
+  "cpu-docker": { title: "the default run on docker", args: argsOf("--on docker --seed 1") },
 };
 
-/** Runs without faults, as fast as they go. The older build has no `--rate max`, and gets `rateBefore`. */
+/** Runs without faults, as fast as they go. */
 export const rateRows = {
-  store: { title: "the store", args: argsOf("--nodes 3 --concurrency 120 --keys 256"), rateBefore: 50_000 },
-  etcd: { title: "etcd", args: argsOf("--system etcd --concurrency 60 --keys 64"), rateBefore: 10_000 },
+  store: { title: "the store", args: argsOf("--nodes 3 --concurrency 120 --keys 256") },
+  etcd: { title: "etcd", args: argsOf("--system etcd --concurrency 60 --keys 64") },
   instant: {
     title: "a client that answers at once",
     args: ["--system", join(import.meta.dirname, "instant-system.mjs")],
-    rateBefore: 100_000,
   },
-  redis: { title: "Redis", args: argsOf("--system redis --concurrency 60 --keys 48"), rateBefore: 10_000 },
+  redis: { title: "Redis", args: argsOf("--system redis --concurrency 60 --keys 48") },
   postgresql: {
     title: "PostgreSQL",
     args: argsOf("--system postgresql --concurrency 8 --keys 4"),
-    rateBefore: 10_000,
   },
 };
 export type RateRow = keyof typeof rateRows;
 
-/** They have no target, run once, and only on request. */
+/** These rows run once, and only on request. */
 export const extraRows = ["redis", "postgresql"] as const;
 export const allRows = [...Object.keys(processorRows), ...Object.keys(rateRows), "long", "rare"];
 
 /** The first seconds go to the compilers of the runner and the nodes. */
 export const rateLoadS = 20;
 export const longOperations = 5_000_000;
-/** The older build cannot read a history above 511 MiB, which is 1.8 million operations. So it gets fewer. */
-export const longOperationsOf = { before: 500_000, now: longOperations };
 /** The load of the run whose memory the long one is compared with. */
 export const shortLoadS = 1;
 export const rareLoadS = 120;
@@ -58,11 +50,7 @@ export const rareLoadS = 120;
 export const rareBug = join(import.meta.dirname, "rare-bug.json");
 
 /** The options of a run as fast as it goes. */
-export function flatOut(row: RateRow, build: Build, loadS: number, seed = 1): readonly string[] {
-  const { args, rateBefore } = rateRows[row];
-  const rate = build === "now" ? "max" : rateBefore;
-  return [
-    ...args,
-    ...argsOf(`--nemesis none --seed ${seed} --rate ${rate} --time-limit ${Math.round(loadS * 1000)}ms`),
-  ];
+export function flatOut(row: RateRow, loadS: number, seed = 1): readonly string[] {
+  const { args } = rateRows[row];
+  return [...args, ...argsOf(`--nemesis none --seed ${seed} --rate max --time-limit ${Math.round(loadS * 1000)}ms`)];
 }

@@ -1,7 +1,7 @@
 // What the parts of `npm run bench -- programs` share.
 import { execFileSync, spawnSync } from "node:child_process";
 import { readFileSync } from "node:fs";
-import { join, resolve } from "node:path";
+import { join } from "node:path";
 import { packageInfo } from "../../common/index.js";
 
 export interface Bench {
@@ -39,9 +39,9 @@ export const minos = (...args: readonly (string | number)[]) =>
     maxBuffer: 2 ** 28,
   });
 
-/** Runs a checkout's `minos`, and throws at another exit code. The time includes its start and its nodes. */
-export function timed(args: readonly (string | number)[], exitCodes: readonly number[], checkout = root) {
-  const command = [process.execPath, resolve(checkout, "dist/cli/main.js"), ...args.map(String)];
+/** Runs the built `minos`, and throws at another exit code. The time includes its start and its nodes. */
+export function timed(args: readonly (string | number)[], exitCodes: readonly number[]) {
+  const command = [process.execPath, join(root, "dist/cli/main.js"), ...args.map(String)];
   const options = { encoding: "utf8", maxBuffer: 2 ** 28, env: { ...process.env, LC_ALL: "C" } } as const;
   const { status, stdout, stderr } = spawnSync("bash", ["-c", 'time -p "$@"', "bash", ...command], options);
   const [, user, system] = /user (\S+)\nsys (\S+)\n$/.exec(stderr) ?? [];

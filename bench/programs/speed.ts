@@ -1,6 +1,4 @@
-// Simulated seconds for each processor second, beside real time. The arguments after the part's name are
-// the built checkout that makes the runs in real time, and its commit. Default: this checkout.
-import { packageInfo } from "../../common/index.js";
+// Measures the simulated seconds for each processor second, beside real time.
 import { raftMutant, table, timed, type Part } from "./part.js";
 
 const loadS = 20;
@@ -13,15 +11,12 @@ const hunts = [
 
 export const speed: Part = {
   title: "The speed of virtual time",
-  async measure({ folder, args, once }) {
-    const { root } = packageInfo();
-    const [before = root, commit] = args;
-    if (before !== root && commit === undefined) throw new Error(`name the commit too: speed ${before} COMMIT`);
+  async measure({ folder, once }) {
     const program = ["-w", "lin-kv", "--program", raftMutant("none", folder), "--results", folder];
     const real = { name: `${realSeeds.length} runs in real time`, seconds: realSeeds.length * loadS, processorS: 0 };
     for (const seed of realSeeds) {
       const asked = [...`maelstrom --seed ${seed} ${shape}`.split(" "), ...program];
-      real.processorS += await once(`real ${seed}`, () => timed(asked, [0], before).processorS);
+      real.processorS += await once(`real ${seed}`, () => timed(asked, [0]).processorS);
     }
     const rows = [real];
     for (const [name, options] of hunts) {
@@ -39,7 +34,6 @@ export const speed: Part = {
       ...[row.seconds, row.processorS, speedOf(row), speedOf(row) / speedOf(real)].map((value) => value.toFixed(1)),
     ]);
     const head = ["the correct Raft node", "seconds tested", "processor seconds", "their ratio", "times real time"];
-    const build = before === root ? "this build" : `commit \`${commit}\``;
-    return `Real time is \`minos maelstrom ${shape}\` of ${build}. Each figure includes the start of its command.\n\n${table(head, cells)}`;
+    return `Real time is \`minos maelstrom ${shape}\`. Each figure includes the start of its command.\n\n${table(head, cells)}`;
   },
 };

@@ -1,4 +1,7 @@
 // Decides which runs of a hunt on real nodes have ended in the same failure, and so form one find.
+//
+// Unusual log lines are no part of the key, except for the report of a crash. Few bugs log the same line in each failure, and
+// most such lines tell of the fault, such as a reset connection. They would split a bug that several faults provoke.
 import { causeOf } from "../../checker/index.js";
 import { knownBugsIn, signatureOf } from "../../run/index.js";
 import { suspicionOf, type RunSummary } from "../batch/run-summary.js";

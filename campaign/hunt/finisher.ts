@@ -38,7 +38,7 @@ import type { Attempt } from "../repro/trials/search.js";
 import { otherFailuresIn, withTurn } from "./other-failures.js";
 
 /**
- * The share of the machine's time that the repeats get. With half of it from the start, hunts missed bugs in releases that have
+ * The share of the machine's time that the repeats get. With half of it from the start, a hunt would miss bugs in releases that have
  * several, because a rare failure takes any number of repeats. One that comes in most repeats needs only about seven, so it
  * can have a larger share. Once each family has had a trial, the search mostly meets the same failures again. And while
  * every run ends in one and the same failure, it learns nothing.

@@ -2,7 +2,8 @@
 //
 // A higher speed fills the time in which a cluster would wait, but so do other clusters. At normal speed, the nodes need no
 // tracer and keep their own time-outs, and a stall counts as a violation. So a run is faster only if few clusters may run at a
-// time, and the processors would mostly be idle (bench/HUNTS.md has the measurements).
+// time, and the processors would mostly be idle. At a higher speed, a stall is no violation, and the run that
+// follows it up at normal speed seldom shows it again.
 //
 // On a machine that is too slow for a speed, leaders fall without a fault and runs end unknown. So such a run lowers the
 // speed by one, from its size upwards, and a run that had time to spare raises it again.

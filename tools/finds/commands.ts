@@ -1,21 +1,12 @@
 // Runs the commands of Minos on a target, as the benchmarks of this folder need them. All output goes to stderr.
 import { spawn, spawnSync } from "node:child_process";
 import { once } from "node:events";
-import { dirname, join } from "node:path";
+import { join } from "node:path";
 import { createInterface } from "node:readline";
 import type { Target } from "./set-ups.js";
 
-/**
- * Whether this line of a hunt says that a run has ended in a violation. A known bug has another label. The older build with which
- * fixes.ts compares begins such a line with the bare number of the run.
- */
-export const isRunWithViolation = (line: string): boolean => /^(?:run)? *\d+ +VIOLATION /.test(line);
-
-/** The folder of the run, if this line of that older build's hunt names the report of a find. */
-export function reportedRunIn(line: string): string | undefined {
-  const report = /^ {2}report (.+)/.exec(line)?.[1];
-  return report && dirname(report);
-}
+/** Whether this line of a hunt says that a run has ended in a violation. A known bug has another label. */
+export const isRunWithViolation = (line: string): boolean => /^run *\d+ +VIOLATION /.test(line);
 
 export class Commands {
   /** `root` is a built checkout of Minos. */

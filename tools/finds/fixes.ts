@@ -1,11 +1,11 @@
 // `npm run bench -- fixes`: measures the time from the first violation of a hunt to a green `minos ci` on the fixed code.
 import { cpSync, mkdtempSync, readFileSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
-import { join, resolve } from "node:path";
+import { join } from "node:path";
 import { Command } from "commander";
 import { packageInfo } from "../../common/index.js";
 import { table } from "../table.js";
-import { Commands, isRunWithViolation, reportedRunIn } from "./commands.js";
+import { Commands, isRunWithViolation } from "./commands.js";
 import { orders, type Target } from "./set-ups.js";
 
 interface Subject {
@@ -42,51 +42,30 @@ const subjects: Readonly<Record<string, Subject>> = {
 const program = new Command("npm run bench -- fixes")
   .description("measure the time from the first violation of a hunt to a green `minos ci` on the fixed code")
   .argument("[subjects...]", `some of ${Object.keys(subjects).join(", ")} (default: all)`)
-  .option(
-    "--before <folder>",
-    "a built checkout of a commit whose hunts do not shrink, which takes turns with this one",
-  )
   .option("--rounds <count>", "how often each is measured", "3")
   .parse();
-const options = program.opts<{ before?: string; rounds: string }>();
+const options = program.opts<{ rounds: string }>();
 
-interface Build {
-  readonly name: string;
-  readonly root: string;
-  /** Whether its hunts confirm their finds. Otherwise the user ends the hunt, and calls `minos shrink`. */
-  readonly confirmsFinds: boolean;
-}
-
-/**
- * Hunts until the first find is as far as this build takes it, and resolves to the time of the first violation. `run` has the
- * folder of that find only for a build that does not confirm it. In the other, `minos ci add` takes the confirmed find by itself.
- */
-async function huntUntilFind({ confirmsFinds }: Build, minos: Commands) {
+/** Hunts until a find is confirmed, and resolves to the time of the first violation. */
+async function huntUntilFind(minos: Commands): Promise<number | undefined> {
   let foundMs: number | undefined;
-  let run: string | undefined;
 
-  await minos.hunt(confirmsFinds ? ["--no-keep-going"] : [], (line) => {
+  await minos.hunt(["--no-keep-going"], (line) => {
     if (isRunWithViolation(line)) foundMs ??= performance.now();
-    if (!confirmsFinds) run ??= reportedRunIn(line);
-    return run !== undefined;
+    return false;
   });
-  return { run, foundMs };
+  return foundMs;
 }
 
 /** The seconds of each step, and their sum. */
-async function measure(subject: Subject, build: Build): Promise<readonly string[]> {
+async function measure(subject: Subject): Promise<readonly string[]> {
   const target = subject.prepare(mkdtempSync(join(tmpdir(), "minos-fixes-")));
-  const minos = new Commands(build.root, target);
-  const { run, foundMs } = await huntUntilFind(build, minos);
-  const lacksRunToShrink = !build.confirmsFinds && run === undefined;
-  if (foundMs === undefined || lacksRunToShrink) return ["–", "–", "–", "no find was ready"];
-
-  const folder = run === undefined ? [] : [run];
-  if (!build.confirmsFinds) minos.run("shrink", ...folder, "--allow-code");
+  const minos = new Commands(packageInfo().root, target);
+  const foundMs = await huntUntilFind(minos);
+  if (foundMs === undefined) return ["–", "–", "–", "no find was ready"];
   const shrunkMs = performance.now();
 
-  if (minos.run("ci", "add", ...folder, "--allow-code", "--name", "bug") !== 0)
-    return ["–", "–", "–", "ci add has failed"];
+  if (minos.run("ci", "add", "--allow-code", "--name", "bug") !== 0) return ["–", "–", "–", "ci add has failed"];
   const addedMs = performance.now();
 
   const planFile = join(target.cwd, "regressions", "bug", "plan.json");
@@ -99,16 +78,10 @@ async function measure(subject: Subject, build: Build): Promise<readonly string[
   return exitCode === 0 ? cells : [...cells.slice(0, -1), `ci has ended with ${exitCode}`];
 }
 
-const builds: readonly Build[] = [
-  { name: "this build", root: packageInfo().root, confirmsFinds: true },
-  ...(options.before === undefined ? [] : [{ name: "before", root: resolve(options.before), confirmsFinds: false }]),
-];
 const rows: string[][] = [];
 
 for (const name of program.args.length === 0 ? Object.keys(subjects) : program.args) {
   const subject = subjects[name] ?? program.error(`there is no subject "${name}"`);
-  for (let round = 0; round < Number(options.rounds); round += 1) {
-    for (const build of builds) rows.push([name, build.name, ...(await measure(subject, build))]);
-  }
+  for (let round = 0; round < Number(options.rounds); round += 1) rows.push([name, ...(await measure(subject))]);
 }
-console.log(table(["subject", "build", "until shrunk", "ci add", "ci", "in all"], rows));
+console.log(table(["subject", "until shrunk", "ci add", "ci", "in all"], rows));

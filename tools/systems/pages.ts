@@ -1,4 +1,4 @@
-// Fills the tables of docs/systems.md, bench/SYSTEMS.md and each system's README. People write the text around them.
+// Fills the tables of docs/systems.md, bench/SYSTEMS.md and each system's README. The text around them is not generated.
 import type { CatalogueEntry } from "../../system/index.js";
 import { filled } from "../filled.js";
 import { table } from "../table.js";
@@ -67,18 +67,13 @@ export const systemsPage = (): string => filled("docs/systems.md", { faults: fau
 export function resultsPage(): string {
   const results = readResults();
   const of = (name: Subject["table"]) => results.filter((one) => one.table === name);
-  const unknown = results.flatMap((one) =>
-    one.run?.valid === "unknown" ? [[commandOf(one), String(one.seed), one.run.message ?? ""]] : [],
-  );
-  const dates = results.map(({ date }) => date).toSorted();
   const machines = results.map(({ machine }) => machine);
   return filled("bench/SYSTEMS.md", {
-    measured: `Measured on ${distinct(dates)} (${distinct(machines)}).`,
+    measured: `The machines were: ${[...new Set(machines)].join("; ")}.`,
     runs: runsTable(of("runs")),
     docker: runsTable(of("docker")),
     upgrades: runsTable(of("upgrades")),
     long: runsTable(of("long")),
     power: powerTable(of("power")),
-    unknown: unknown.length === 0 ? "No run was unknown." : table(["run", "seed", "reason"], unknown),
   });
 }

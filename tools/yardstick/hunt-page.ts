@@ -2,7 +2,7 @@
 import { table } from "../table.js";
 import { huntRows, type HuntRow } from "./hunt-rows.js";
 import type { HuntResult } from "./hunts.js";
-import { buildOf, buildsOf, type Circumstances } from "./results.js";
+import { buildOf, type Circumstances } from "./results.js";
 
 type Counts = HuntResult["finds"];
 
@@ -45,7 +45,7 @@ export function huntScore(results: readonly HuntResult[]): string {
   const foundAtOnce = found.filter(({ hunts, finds }) => hunts[0] === finds[0]);
 
   return (
-    `In their latest measurement, hunts of five minutes without a hint found ${found.length} of ${tried.length} published bugs, ` +
+    `Hunts of five minutes without a hint found ${found.length} of ${tried.length} published bugs, ` +
     `and ${foundAtOnce.length} of them in the first hunt.`
   );
 }
@@ -62,24 +62,19 @@ function ofBugs(which: HuntRow["table"], results: readonly HuntResult[]): readon
     finds.map((one) => `${one.foundAfterS} s${markOf(one)}`).join(", ") || "–",
     String(sum(hunts.map(({ runs }) => runs))),
     String(unknownIn(hunts)),
-    counted(hunts.map((one) => one.finds)),
-    buildsOf(hunts),
+    String(sum(hunts.flatMap((hunt) => Object.values(hunt.finds)))),
   ]);
   const missed = rows.flatMap(({ name, bug, finds }) =>
     finds.length > 0
       ? []
       : `- ${name} was not found. ${bug?.missing ?? "We have not established what the search lacks."}`,
   );
-  const symptoms = huntRows.flatMap(({ name, table: own, bug }) =>
-    own === which && bug !== undefined ? [[name, bug.symptom.description]] : [],
-  );
   return [
     ...tableOrNothing(
-      ["bug", "options of `minos hunt`", "found in hunts", "after", "runs", "unknown", "other finds", "commit"],
+      ["bug", "options of `minos hunt`", "found in hunts", "after", "runs", "unknown", "other finds"],
       cells,
     ),
     ...(missed.length === 0 ? [] : [missed.join("\n")]),
-    table(["bug", "the symptom that counts as a find"], symptoms),
   ];
 }
 
@@ -92,7 +87,6 @@ function ofSystems(results: readonly HuntResult[]): readonly string[] {
     String(sum(hunts.map(({ valid }) => valid))),
     counted(hunts.map(({ unknown }) => unknown)),
     counted(hunts.map(({ finds }) => finds)),
-    buildsOf(hunts),
   ]);
   if (cells.length === 0) return [];
   const all = newest.flatMap(({ hunts }) => hunts);
@@ -101,7 +95,7 @@ function ofSystems(results: readonly HuntResult[]): readonly string[] {
     "Each system has the newest version that we could run, and the settings that promise most. " +
       `Of their ${sum(all.map(({ runs }) => runs))} runs, ${unknownIn(all)} are unknown. ` +
       "[FINDS.md](FINDS.md) describes the violations.",
-    table(["options of `minos hunt`", "minutes", "runs", "valid", "unknown", "violations", "commit"], cells),
+    table(["options of `minos hunt`", "minutes", "runs", "valid", "unknown", "violations"], cells),
   ];
 }
 
@@ -109,15 +103,14 @@ export function huntSections(results: readonly HuntResult[]): string {
   return [
     "## Published bugs that hunts find",
     `${huntScore(results)} That count covers this section and the next.`,
-    `**We knew these bugs when we built the search, and we changed it several times after it had missed one of them.** So they do not show how
-often it finds others. The preset \`deep\` is a warning: it found all 11 bugs that it was built for, but only 1 of 8 others.`,
+    `**We knew these bugs when we built the search, and we tuned it on them.** So they do not show how
+often it finds others. The preset \`deep\` is a warning: of 8 bugs that it was not built for, it found only 1.`,
     `Each hunt has a fresh results folder and no hint, and lasts up to five minutes. The yardstick ends it when a run shows the
 bug's symptom. Times count from the start of the command; † marks one that shared the machine with another measurement. We keep no seeds of hunts.`,
-    `Each row has all hunts of the last build that tried it. One or two hunts give no rate, and a bug that was found here may be missed next time.
-\`tools/yardstick/hunts.jsonl\` also has hunts of earlier builds.`,
+    `Each row has all hunts of its latest measurement. One or two hunts give no rate, and a bug that was found here may be missed next time.`,
     ...ofBugs("hunted", results),
     "## The bugs of `deep`, in plain hunts",
-    "Nobody should have to know the preset `deep`, or the right workload, to find these bugs. A bug without a result here has not been hunted yet.",
+    "Nobody should have to know the preset `deep`, or the right workload, to find these bugs.",
     ...ofBugs("hunted-deep", results),
     "## Bugs in two libraries for Raft",
     `We have found no public report of these bugs, and we knew both when we built the search. The stale read of Apache Ratis 3.3.0 was first found by reading

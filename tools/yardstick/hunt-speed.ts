@@ -82,7 +82,7 @@ function minutesOf(runs: readonly RunDirectory[]): number {
   return (endedMs - beganMs) / 60_000;
 }
 
-/** Reads only this field, because the plan of an earlier build may have a form that this build refuses. */
+/** Reads only this field, so that the logs count even if the rest of the plan cannot be loaded. */
 const systemOf = ({ planFile }: RunDirectory): string =>
   (JSON.parse(readFileSync(planFile, "utf8")) as { readonly system: string }).system;
 

@@ -45,7 +45,7 @@ const hunts = [
 
 test("a hunt finds a bug only by its symptom, and the page names each bug that was missed", () => {
   const page = yardstickPage([], hunts);
-  expect(page).toContain("3.5.16` | 1 of 2 | 90 s | 4 | 1 | 2 crash |");
+  expect(page).toContain("3.5.16` | 1 of 2 | 90 s | 4 | 1 | 2 |");
   expect(page.match(/^- \S+ was not found/gm)).toEqual(["- nats-6944 was not found"]);
 });
 
@@ -57,17 +57,13 @@ test("runs that end early do not complete half an hour", () => {
 
 const find = { ...run, isTheBug: true };
 
-test("a row says whether its commit was measured, or has only recorded the result", () => {
+test("the page does not name the build of a result", () => {
   const page = yardstickPage(
-    [],
-    [
-      { ...huntOf("etcd-20418", [find]), commit: "aaa" },
-      { ...huntOf("etcd-17529", [find]), recordedIn: "bbb" },
-    ],
+    [{ ...violated, commit: "build-a" }],
+    [{ ...huntOf("etcd-17529", [find]), recordedIn: "build-b" }],
   );
 
-  expect(page).toContain("| `aaa` |");
-  expect(page).toContain("| recorded in `bbb` |");
+  expect(page).not.toMatch(/build-[ab]/);
 });
 
 test("README counts every hunt of a bug's last build, and no find of an earlier one", () => {

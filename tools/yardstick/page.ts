@@ -3,8 +3,9 @@ import { groupBy } from "../../checker/index.js";
 import { filled } from "../filled.js";
 import { table } from "../table.js";
 import { huntScore, huntSections, markOf } from "./hunt-page.js";
+import { huntRows } from "./hunt-rows.js";
 import { readHunts } from "./hunts.js";
-import { buildsOf, isFind, readResults, type Result } from "./results.js";
+import { isFind, readResults, type Result } from "./results.js";
 import { controlOf, optionsOf, rows, type Row } from "./rows.js";
 
 function verdictsOf(results: readonly Result[]): string {
@@ -36,6 +37,18 @@ export function readmeWithFinds(results = readHunts()): string {
   return filled("README.md", { yardstick: `${opening}\n${huntScore(results)}` });
 }
 
+/** A bug that both hunts and `deep` look for has one symptom, and so one row. */
+function symptomsTable(): string {
+  const cells = [...rows, ...huntRows].flatMap(({ name, bug }) =>
+    bug === undefined ? [] : [{ name, symptom: bug.symptom.description }],
+  );
+  const distinct = cells.filter((cell) => cells.find(({ symptom }) => symptom === cell.symptom) === cell);
+  return table(
+    ["bug", "symptom"],
+    distinct.map(({ name, symptom }) => [name, symptom]),
+  );
+}
+
 export function yardstickPage(results = readResults(), hunts = readHunts()): string {
   const of = (row: Row): readonly Result[] => runsOf(row, results);
   const summary = (row: Row): string => verdictsOf(of(row)) || "–";
@@ -47,37 +60,21 @@ export function yardstickPage(results = readResults(), hunts = readHunts()): str
     return [
       `[${row.name}](${report})`,
       `\`${optionsOf(row)}\``,
+      `${row.bug.withinS / 60} min`,
       runs.map((run) => describeRun(row, run)).join(", then ") || "–",
-      buildsOf(runs),
-      control === undefined ? "none known" : `${fixedSetting ?? fixed}: ${summary(control)}`,
+      control === undefined ? "none known" : (fixedSetting ?? fixed ?? ""),
     ];
   });
   const counts = (which: Row["table"]): string =>
     table(
-      [
-        "row",
-        "options of `minos run`",
-        "verdicts",
-        "minutes under faults",
-        "confirmed faults",
-        "of them at a point",
-        "operations",
-        "commit",
-      ],
+      ["options of `minos run`", "verdicts", "minutes under faults", "confirmed faults", "operations"],
       rows
         .filter((row) => row.table === which)
         .map((row) => {
-          const sum = (name: "underFaultsS" | "faults" | "strikes" | "operations"): number =>
+          const sum = (name: "underFaultsS" | "faults" | "operations"): number =>
             of(row).reduce((all, one) => all + one[name], 0);
-          const figures = [sum("faults"), sum("strikes"), sum("operations")].map((one) => one.toLocaleString("en"));
-          return [
-            row.name,
-            `\`${optionsOf(row)}\``,
-            summary(row),
-            (sum("underFaultsS") / 60).toFixed(1),
-            ...figures,
-            buildsOf(of(row)),
-          ];
+          const figures = [sum("faults"), sum("operations")].map((one) => one.toLocaleString("en"));
+          return [`\`${optionsOf(row)}\``, summary(row), (sum("underFaultsS") / 60).toFixed(1), ...figures];
         }),
     );
   const where = [...new Set([...results, ...hunts].map(({ machine }) => machine))].join("; ");
@@ -92,7 +89,7 @@ npm run yardstick -- etcd-14370
 
 Without a row, the command measures all that is missing. \`--again\` checks that this build still finds a bug of \`deep\`.
 If another bug of that version ends its first run, the second goes on after violations, and its time is that of its last fault.
-\`minos systems NAME --install VERSION\` installs a version (etcd 3.4.23 is the package of Debian 12), and [the index](README.md#how-to-read-a-figure) explains how we name commits.
+\`minos systems NAME --install VERSION\` installs a version (etcd 3.4.23 is the package of Debian 12).
 
 ${huntSections(hunts)}
 
@@ -101,14 +98,7 @@ ${huntSections(hunts)}
 We knew these bugs when we designed the preset, so they do not show how often it finds others. Each
 run draws its own seed. Times count from the start of the load.
 
-${table(["bug", "options of `minos run`", "its latest runs", "commit", "fixed version"], finds)}
-
-A violation counts as a find only if it has the bug's symptom:
-
-${table(
-  ["bug", "symptom", "within"],
-  bugs.map(({ name, bug }) => [name, bug.symptom.description, `${bug.withinS / 60} min`]),
-)}
+${table(["bug", "options of `minos run`", "limit", "its latest runs", "fixed version"], finds)}
 
 ## Fixed versions
 
@@ -122,8 +112,6 @@ ${counts("store")}
 
 ## The newest versions under \`deep\`
 
-The row etcd-3.7.4-watch above also belongs here.
-
 ${counts("long")}
 
 ## Membership changes
@@ -131,6 +119,12 @@ ${counts("long")}
 Each run replaces the leader, shrinks the group to one member, and injects a fault during a change.
 
 ${counts("members")}
+
+## What counts as a find
+
+A violation counts as a find only if it has the bug's symptom:
+
+${symptomsTable()}
 
 ${where === "" ? "Nothing is measured yet" : `The machines were: ${where}`}. This page is made by \`npm run yardstick\`.
 `;

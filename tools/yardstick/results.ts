@@ -36,23 +36,17 @@ export interface Outcome {
 export interface Circumstances {
   readonly date: string;
   readonly machine: string;
-  /** The most yardsticks that ran beside this one, and the machine's mean load average. Older results lack both. */
+  /** The most yardsticks that ran beside this one, and the machine's mean load average, if they were noted. */
   readonly beside?: number;
   readonly load?: number;
   /** The commit that was checked out when the measurement began. */
   readonly commit?: string;
-  /** The commit that added an older result, whose own commit nobody noted. */
+  /** The commit that added the result, if its own commit is not known. */
   readonly recordedIn?: string;
 }
 
-/** Names the build of a result for a table, and does not pass off the commit that recorded it as the one that ran. */
-export function buildOf({ commit, recordedIn }: Circumstances): string {
-  if (commit !== undefined) return `\`${commit}\``;
-  return recordedIn === undefined ? "not known" : `recorded in \`${recordedIn}\``;
-}
-
-export const buildsOf = (results: readonly Circumstances[]): string =>
-  [...new Set(results.map(buildOf))].join("; ") || "–";
+/** Tells results of different builds apart. Only the data files name builds, and no page does. */
+export const buildOf = ({ commit, recordedIn }: Circumstances): string | undefined => commit ?? recordedIn;
 
 export interface Result extends Outcome, Circumstances {
   readonly row: string;

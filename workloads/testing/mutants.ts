@@ -1,5 +1,5 @@
-// Realistic bugs that each suit one workload, as patches for `--mutant FILE`. bench/MUTANTS.md has
-// the measurements, and `campaign/workload-bugs.nightly.test.ts` tests them.
+// Realistic bugs that each suit one workload, as patches for `--mutant FILE`.
+// `campaign/workload-bugs.nightly.test.ts` tests them.
 
 export interface WorkloadMutant {
   /** The workload that finds it. */

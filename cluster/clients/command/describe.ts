@@ -189,7 +189,7 @@ export async function describeClient(command: string, options: DescribeOptions =
 }
 
 /**
- * A rule gets the outcome of each operation, and `info` was once spelt `unknown` there. A rule that still compares with that
+ * A rule gets the outcome of each operation, and version 1 of the protocol spells `info` as `unknown`. A rule that compares with that
  * word would take an indeterminate write for a failed one, and so accuse a correct system or overlook a bug. Minos cannot
  * see which word a rule uses, so a client with a rule must declare the version of the protocol.
  */

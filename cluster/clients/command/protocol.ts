@@ -43,7 +43,7 @@ export const maxLineLength = 16 * 2 ** 20;
 const maxShown = 120;
 /** How many characters of the reason of a `fail` or `info` the history keeps. */
 const maxReasonLength = 300;
-/** The fields that carry an outcome. `unknown` is the former spelling of `info`, which older clients still write. */
+/** The fields that carry an outcome. `unknown` is the name of `info` in version 1 of the protocol. */
 const outcomes = ["ok", "fail", "info", "unknown"] as const;
 
 /** Control characters, line separators, and the marks that change the direction of text. */
