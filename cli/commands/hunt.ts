@@ -56,7 +56,7 @@ const fixedAtStart = [
 const helpInHunt: Readonly<Record<string, string>> = {
   on: "Where the nodes run: simulation, local or docker. (default: simulation if the system can be simulated, otherwise as for `minos run`)",
   speed:
-    "Make the system run this many times as fast, with shorter time-outs or a faster clock. (default: the highest speed that is safe and that this machine keeps up with)",
+    "Make the system run this many times as fast, with shorter time-outs or a faster clock. (default: 1, or a higher speed if at most three clusters may run at a time)",
 };
 
 export function registerHunt(command: Command, session: Session): void {
