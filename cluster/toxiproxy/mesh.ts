@@ -164,9 +164,14 @@ export class LinkMesh<Node extends string = string> {
     return this.change(links, (state) => ({ ...state, cut: null, shape: null }));
   }
 
-  /** Sets the delay, the bandwidth and the like of the links, in place of their earlier shape. */
+  /**
+   * Sets the delay, the bandwidth and the like of the links, in place of their earlier shape.
+   *
+   * A stalled link is left alone. To add or remove a toxic, Toxiproxy interrupts the one before it, and an interrupted
+   * stall passes on the bytes that it holds. Nothing is lost by that, because the heal that ends a stall ends a shape too.
+   */
   async shape(links: readonly Link<Node>[], shape: LinkShape): Promise<Recreated> {
-    return this.change(links, (state) => ({ ...state, shape }));
+    return this.change(links, (state) => (state.cut === "stall" ? state : { ...state, shape }));
   }
 
   /** Holds the next bytes of the links on their connections, or with null delivers them. Toxiproxy cannot do this. */

@@ -125,6 +125,23 @@ export function meshCases(
       late.near.socket.destroy();
     });
 
+    test("a stalled link passes no byte while shapes come and go, and delivers them all when it is healed", async () => {
+      const stalled = [link("n1>n2")];
+      const { near, far } = wire("n1>n2");
+      await mesh.cut(stalled, "stall");
+      near.send("held");
+      await until("the proxy has the bytes", async () => (await observe("n1>n2")).offeredBytes === 4);
+
+      await mesh.shape(stalled, { latencyMs: 1 });
+      await mesh.shape(stalled, { bandwidthKbPerS: 100 });
+      await mesh.shape(stalled, {});
+      await pause(100);
+      expect(far.text).toBe("");
+
+      await mesh.heal(stalled);
+      await far.receives("held");
+    });
+
     /** One more connection beside the one that is kept. */
     const open2 = (text: string): Promise<Wire> => peer(link(text).to).wire(mesh.linkAddress(link(text)));
 
