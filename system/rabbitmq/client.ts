@@ -27,11 +27,19 @@ export function rabbitMqClient(address: Address): Client {
 
 export async function declareQueue(address: Address, replicas: number, signal: AbortSignal): Promise<void> {
   const connection = await open(address, signal);
-  const settings = { "x-queue-type": "quorum", "x-quorum-initial-group-size": replicas };
+  const { version } = connection.channel.connection.serverProperties;
+  const settings = { "x-queue-type": "quorum", "x-quorum-initial-group-size": replicas, ...noDeliveryLimit(version) };
   await connection.channel
     .assertQueue(queueName, { durable: true, arguments: settings })
     .finally(() => connection.close());
 }
+
+/**
+ * Since 4.0, a quorum queue drops a message after 20 deliveries without an `ack`, which a run would call a loss. Earlier
+ * releases have no such limit, and refuse the value that turns it off.
+ * See https://www.rabbitmq.com/docs/quorum-queues#poison-message-handling.
+ */
+const noDeliveryLimit = (version: string) => (Number.parseInt(version, 10) >= 4 ? { "x-delivery-limit": -1 } : {});
 
 export const loginAt = ({ host, port }: Address) => ({ hostname: host, port, username: "guest", password });
 

@@ -51,6 +51,16 @@ async function expectHeldMessageToCount(scene: ErrorScene): Promise<void> {
   });
 }
 
+/** RabbitMQ 4 would drop a message after 20 deliveries without an `ack`, and a run would call that a loss. */
+async function expectMessageToOutlastBrokenDequeues(scene: ErrorScene): Promise<void> {
+  await atLeader(scene, (channel) => channel.purgeQueue(queueName));
+  await scene.bench.operateUntilOk(scene.leader, "enqueue", queueName, "often delivered");
+
+  const isDelivered = async (): Promise<boolean> =>
+    (await atLeader(scene, (channel) => channel.get(queueName))) !== false;
+  for (let delivery = 1; delivery <= 25; delivery++) await until(`delivery ${delivery}`, isDelivered, patiently);
+}
+
 await describeErrors(
   entry,
   {
@@ -75,6 +85,7 @@ await describeErrors(
       keepsCluster: true,
       async provoke(scene) {
         await expectHeldMessageToCount(scene);
+        await expectMessageToOutlastBrokenDequeues(scene);
         await atLeader(scene, (channel) => channel.deleteQueue(queueName));
         await scene.write(scene.leader);
         await declareQueue(scene.cluster.clientAddress(scene.leader), 3, AbortSignal.timeout(patiently.withinMs));
