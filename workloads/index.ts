@@ -21,6 +21,7 @@ export { arrivalsOf, burstOption, pickerOf, shapeOptions } from "./load-shape.js
 export { flag, oneOf, share, valueOf, wholeNumber, type OptionDeclaration } from "./options.js";
 export {
   functionsOfRun,
+  functionsToCall,
   hasWrites,
   keysChanged,
   mayWrite,

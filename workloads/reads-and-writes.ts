@@ -18,6 +18,12 @@ export function functionsOfRun(workload: Functions, setup: WorkloadSetup | undef
   return { ...workload, reads: workload.reads.filter((name) => called.includes(name)) };
 }
 
+/** The functions that a run is meant to call: those that the workload needs, and the optional ones that the client has. */
+export function functionsToCall(workload: Functions, system: Pick<Functions, "functions">): readonly string[] {
+  const optional = [...(workload.signatures?.keys() ?? [])].filter((name) => system.functions.includes(name));
+  return [...new Set([...workload.functions, ...optional])];
+}
+
 /**
  * The reads that the load of a run may call, if its workload declares them. A rule's `settled` changes nothing either,
  * but is asked only at the end, so whoever waited for it during the load would wait in vain.

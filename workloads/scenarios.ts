@@ -97,7 +97,7 @@ function scenarioWorkload(scenario: Scenario): Workload {
     name,
     description,
     checker: overRegisters({ name, check: scenario.check ?? ((run) => judgeChains(name, chains, run)) }),
-    functions: ["get", "put", "cas"],
+    functions: [...new Set(["get", ...chains.flat().map((step) => step.function)])],
     ownOptions: [],
     prefers: { keys: keys.length, nodes: 6 },
     // A scenario never gets random faults. Unless it brings its own, it runs without any.

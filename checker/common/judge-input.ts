@@ -125,6 +125,8 @@ export interface Observed {
   readonly clientsRoute?: boolean;
   /** In a run whose clients choose their nodes, all nodes that they may reach. */
   readonly routesTo?: readonly string[];
+  /** In a run, the functions that the workload is meant to call. */
+  readonly functions?: readonly string[];
   /** In a run, what the workload and the client declare about each function. */
   readonly signatures?: { readonly [name: string]: JudgedSignature };
   /** In a run, all keys. Each needs a completed write, a completed read and its final reads. */
@@ -170,7 +172,7 @@ export interface Observed {
 /** What is known of one of the workloads of a run. The header of the history has the rest. */
 export interface WorkloadFacts extends Pick<
   Observed,
-  "keys" | "setup" | "signatures" | "requirements" | "waivedRequirements" | "corruptions"
+  "keys" | "setup" | "functions" | "signatures" | "requirements" | "waivedRequirements" | "corruptions"
 > {
   readonly name: string;
 }

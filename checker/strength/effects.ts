@@ -22,15 +22,15 @@ const defaultEnoughCalls = 20;
 
 const clockRateIn = ({ others }: History): number => clockRateOf(speedIn(others));
 
-type Input = Pick<PackedRun, "history" | "setup" | "signatures">;
+type Input = Pick<PackedRun, "history" | "setup" | "functions" | "signatures">;
 
 /**
  * Finds the functions that had no effect. Such a function makes the verdict unknown if it had enough chances, or if a
  * user's workload has declared it and it never succeeded. Any other function without an effect only gets a warning.
  */
-export function functionsWithoutEffect({ history, setup, signatures = {} }: Input) {
+export function functionsWithoutEffect({ history, setup, functions = [], signatures = {} }: Input) {
   const declared = setup?.declared?.functions ?? [];
-  const names = new Set(declared);
+  const names = new Set([...declared, ...functions]);
   for (let index = 0; index < history.length; index++) names.add(history.function(index));
 
   const unknown: UnknownReason[] = [];
@@ -49,6 +49,7 @@ export function functionsWithoutEffect({ history, setup, signatures = {} }: Inpu
     const lacksRequiredAnswer = !hasSucceeded && declared.includes(name);
     if (lacksRequiredAnswer || hadEnoughChances(history.where(isCall), effect, history))
       unknown.push(unknownReason(calls === 0 ? "too-short" : "function-fails", problem, "vacuous"));
+    else if (calls === 0) warnings.push(`${name} was not tested: it was never sent`);
     else warnings.push(`${name} was not tested: ${problem}, but it had too few chances to tell whether it works`);
   }
   return { unknown, warnings };

@@ -7,7 +7,7 @@ import { answersOfDownNodes, judge, showsWhomClientsReach, hasSessions } from ".
 import type { Checker, FaultSpan, JudgeInput, NotTested, Verdict, WorkloadFacts } from "../../checker/index.js";
 import { runnerEvents, workloadHistories, type History } from "../../history/index.js";
 import { damageChecker, kindsWith, lossByKindOf, trialsIn } from "../../nemesis/index.js";
-import { functionsOfRun, partsOf, signaturesOf } from "../../workloads/index.js";
+import { functionsOfRun, functionsToCall, partsOf, signaturesOf } from "../../workloads/index.js";
 import { excusesOfFaults } from "../excuses.js";
 import { judgedStatuses } from "../judged-statuses.js";
 import { servingIn, workloadOptionsOf } from "../prepare/prepare.js";
@@ -85,6 +85,7 @@ export function verdictOf(
     ...clientPathsOf(test),
     keys: record.workload?.keys ?? [],
     setup: record.workload?.setup,
+    functions: functionsToCall(workload, system),
     workloads: workload.parts && factsOfWorkloads(record, test),
     groups: record.groups,
     services: system.services,
@@ -120,7 +121,8 @@ function factsOfWorkloads(record: RunRecord, test: PreparedTest): readonly Workl
     const needsCorruptions =
       (required.requirements.exposing_read_share ?? required.requirements.exposing_reads_near_faults) !== undefined;
     const corruptions = needsCorruptions ? {} : { corruptions: { count: 0 } };
-    return { name: workload.name, keys: running.keys(), setup, signatures, ...required, ...corruptions };
+    const functions = functionsToCall(workload, test.system);
+    return { name: workload.name, keys: running.keys(), setup, functions, signatures, ...required, ...corruptions };
   });
 }
 

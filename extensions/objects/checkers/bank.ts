@@ -30,6 +30,7 @@ import {
   type Recorded,
   type Violation,
 } from "../../../checker/index.js";
+import { warningsOfBalances } from "./separate-nodes.js";
 
 /** What a bank began with. */
 interface Opening {
@@ -178,7 +179,10 @@ function checkBanks(run: Recorded, mayOverdraw: boolean): CheckerResult {
   const violations = banks.flatMap((bank) => [...bank.violations.values()]);
   const andNoDebt = mayOverdraw ? "" : " and no negative balance";
   const message = `${reads - wrong} of ${reads} reads show the total of their bank${andNoDebt}.`;
-  const warnings = isObserved && unobserved > 0 ? [warning] : [];
+  const warnings = [
+    ...(isObserved && unobserved > 0 ? [warning] : []),
+    ...keys.flatMap(({ operations }) => warningsOfBalances(operations)).slice(0, 1),
+  ];
   return { ...resultOf("bank", violations, { reads, wrong }, wrong > 0 ? [] : unknown), message, warnings };
 }
 

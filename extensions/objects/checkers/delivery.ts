@@ -31,6 +31,7 @@ import {
 import { find, filter, type JsonValue, type Operation, type ReadonlyList } from "../../../history/index.js";
 import { copiesOf, messagesOf, wronglyTaken, type Message } from "../engines/messages.js";
 import { validateQueueOperation } from "../models/queue.js";
+import { MessageRoutes } from "./separate-nodes.js";
 
 /** A queue gets at most this many violations for phantoms, and a loss lists at most this many messages. */
 const maxShown = 5;
@@ -62,12 +63,16 @@ export function checkDelivery(
   const unknown: UnknownReason[] = [];
   const keys: KeyResult[] = [];
   const counts: MessageCounts = { acknowledged: 0, undelivered: 0, redelivered: 0, recovered: 0, phantom: 0 };
+  const routes = new MessageRoutes();
   for (const { key, operations: queueOperations } of keysIn(operations)) {
     const beganMs = performance.now();
     const messages = messagesOf(queueOperations, initial);
     const phantoms = [...wronglyTaken(messages, queueOperations)].filter(({ kind }) => kind === "phantom");
     counts.phantom += phantoms.length;
-    for (const message of messages) countMessage(message, counts);
+    for (const message of messages) {
+      countMessage(message, counts);
+      routes.add(message);
+    }
 
     const mistakes = phantoms.slice(0, maxShown);
     const queueReasons: UnknownReason[] = [];
@@ -91,7 +96,7 @@ export function checkDelivery(
   }
 
   const message = `Messages: ${counts.acknowledged} acknowledged, ${counts.undelivered} of them never delivered; ${counts.redelivered} redelivered; ${counts.recovered} delivered after an indeterminate enqueue.`;
-  return { ...resultOf("delivery", violations, counts, unknown), message, keys };
+  return { ...resultOf("delivery", violations, counts, unknown), message, keys, warnings: routes.warnings() };
 }
 
 function countMessage(message: Message, counts: MessageCounts): void {
