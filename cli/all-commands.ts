@@ -2,6 +2,7 @@
 // `minos` fast. main.ts uses this file for every command but `check`, which has only-check.ts.
 import "../extensions/install.js";
 import type { Commands, Register } from "./cli.js";
+import { addNotesOnEarlierFiles } from "./earlier-files.js";
 import { commandsOfExtensions, partsOfCommands } from "./extension.js";
 import { addProjectDefaults, commandsWithProjectDefaults } from "./project-defaults.js";
 
@@ -36,7 +37,7 @@ async function withParts(name: string, load: () => Promise<Register>): Promise<R
   const additions = partsOfCommands().flatMap((parts) => parts.load?.(name) ?? []);
   const ofProject = commandsWithProjectDefaults.includes(name) ? [addProjectDefaults] : [];
   const [own, ...added] = await Promise.all([load(), ...additions]);
-  const registers = [own, ...ofProject, ...added];
+  const registers = [own, addNotesOnEarlierFiles, ...ofProject, ...added];
 
   return (command, session) => {
     for (const register of registers) register(command, session);

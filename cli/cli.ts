@@ -10,7 +10,6 @@ import { addExamples } from "./examples.js";
 import { printError } from "./print-error.js";
 import { addShortHelp } from "./short-help.js";
 import { createTerminal, jsonHelp, type CommandTerminal } from "./terminal.js";
-import { assertNotRetired } from "../plan/index.js";
 import { commandsOfExtensions } from "./extension.js";
 
 /** The terminal of a command, and its exit code. The code stays 0 unless the command sets it. */
@@ -48,15 +47,6 @@ function ownArguments(args: readonly string[]): readonly string[] {
 /** Looks for --json in the raw arguments, so that it also works when they do not parse. */
 export const wantsJson = (args: readonly string[]): boolean => ownArguments(args).includes("--json");
 
-/** Throws UsageError if the arguments name a command or an option that was removed. */
-function assertNothingRetired(args: readonly string[]): void {
-  const name = args.find((arg) => !arg.startsWith("-") && arg !== "help");
-  if (name !== undefined) assertNotRetired(`minos ${name}`);
-
-  const flags = ownArguments(args).filter((arg) => arg.startsWith("--"));
-  for (const flag of flags) assertNotRetired(flag.replace(/=.*/s, ""));
-}
-
 /** Runs one command. With --json it prints exactly one document, however the command ends. */
 export async function runCli(
   commands: Commands,
@@ -66,7 +56,6 @@ export async function runCli(
   const session: Session = { terminal, exitCode: exitCodes.valid };
 
   try {
-    assertNothingRetired(args);
     const program = programOf(commands, session);
     await program.parseAsync(["node", "minos", ...withHelpAsOption(program, args)]);
     return session.exitCode;

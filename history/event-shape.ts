@@ -12,6 +12,7 @@ import {
   type InvokeEvent,
   type PhaseEvent,
 } from "./event.js";
+import { convertedEvent } from "./earlier-events.js";
 import { faultEvidenceShape, nodeDetailShapes, runnerDetailShapes } from "./evidence-shape.js";
 import { offsetOfField } from "./json-exact.js";
 import { MalformedHistory, ownHistoryHint } from "./malformed.js";
@@ -205,7 +206,7 @@ function isRecordOfRun(fields: Fields): boolean {
 
 /** Checks a line after the header, and returns it as an event. Throws MalformedHistory. */
 export function checkEvent(value: unknown, place: ShapePlace, { version }: Pick<HeaderEvent, "version">): Timed {
-  const fields = fieldsOf(value, place);
+  const fields = convertedEvent(fieldsOf(value, place));
   const type = fields["type"];
   if (type === "header") throw malformed("a second header", place);
   if (typeof type !== "string" || !Object.hasOwn(eventShapes, type)) {
@@ -224,7 +225,7 @@ export function checkEvent(value: unknown, place: ShapePlace, { version }: Pick<
   assertShape(fields, eventShapes[type as Timed["type"]], subject, place);
   const contradiction = contradictionIn(fields);
   if (contradiction !== null) throw malformed(`${subject}: ${contradiction}`, place);
-  return value as Timed;
+  return fields as unknown as Timed;
 }
 
 /** What is wrong with an event that a caller of the library has built in memory, or null if it has the right shape. */

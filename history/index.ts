@@ -3,6 +3,7 @@
 export { asWritten, canonical, isSameJson } from "./canonical.js";
 export * from "./document.js";
 export { drainPlaceOf, type DrainPlace } from "./drain-place.js";
+export { withCurrentCauses } from "./earlier-events.js";
 export * from "./event.js";
 export { problemOfEvent, type Timed } from "./event-shape.js";
 export * from "./evidence.js";

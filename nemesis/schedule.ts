@@ -100,10 +100,8 @@ export function parseSchedule(written: WrittenSchedule, kinds: FaultKinds | null
   const { triggers, scenes } = triggersAndScenesOf(written);
   if (type === "overlapping") return { name, type, options, faults: parseFaults(faults, kinds) };
 
-  if (triggers.length + scenes.length > 0 || (written.type === undefined && name === huntNemesisName))
-    throw new Error(
-      'nemesis: the faults of a simulated hunt, and any with triggers or scenes, form no trials, so add "type": "overlapping"',
-    );
+  if (triggers.length + scenes.length > 0)
+    throw new Error('nemesis: faults with triggers or scenes form no trials, so add "type": "overlapping"');
   return { name, type, options, trials: parseTrials(trials ?? faults, kinds) };
 }
 

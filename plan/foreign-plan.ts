@@ -11,6 +11,7 @@ import { bugOf } from "./bug-setting.js";
 import { UsageError, isWithin, orElse, orUsageError } from "../common/index.js";
 import {
   assertNotOutdated,
+  convertedPlan,
   defaultResultsFolder,
   listOption,
   parseOperations,
@@ -125,8 +126,8 @@ export function parseContent<T>(schema: v.GenericSchema<unknown, T>, value: unkn
 /** Checks a complete plan before it runs again. Throws UsageError naming the file and the field. */
 export function checkedPlan(value: unknown, path: string): Plan {
   assertNotOutdated(value, path, planVersion);
-  parseContent(planSchema, value, path);
-  const plan = value as Plan;
+  const plan = convertedPlan(value) as Plan;
+  parseContent(planSchema, plan, path);
 
   const { nemesis, workload } = plan;
   // The options are checked like those of a plan file. But a hunt, which makes many short runs, stores shorter time

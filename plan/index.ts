@@ -22,7 +22,6 @@ export { listsAmong, parkedFoldersIn, withParkedBugs } from "./parked-bugs.js";
 export { assertRegressionFolder, possibleRegressionsIn } from "./regression-folders.js";
 export { isPatchFile, patchSchema, readPatch, type Patch } from "./patch-file.js";
 export { namesSystem, projectFile, readProjectFile } from "./project-file.js";
-export { assertNotRetired } from "./retired.js";
 export {
   flagsOfKnownBad,
   knownBadOf,

@@ -6,6 +6,7 @@ import { parseTrials, type FaultKinds } from "../nemesis/index.js";
 import { UsageError, orUsageError } from "../common/index.js";
 import {
   assertNotOutdated,
+  convertedPlan,
   optionNamed,
   parseYaml,
   planVersion,
@@ -17,7 +18,6 @@ import {
 } from "../run/index.js";
 import { requirementNames } from "../checker/index.js";
 import type { PlanFile } from "./request.js";
-import { assertNotRetired } from "./retired.js";
 
 type Fields = Readonly<Record<string, unknown>>;
 
@@ -77,13 +77,14 @@ const planFileSchema = objectWithOnly({
 });
 
 /**
- * Validates a plan file, and returns its fields as they are written. Throws UsageError naming the file and the field.
+ * Validates a plan file, and returns its fields as they are written, or converted if an earlier build has stored them.
+ * Throws UsageError naming the file and the field.
  */
 export function readPlanFields(path: string): Fields {
   const text = readText(path, `the plan ${path}`);
   const value = parseYaml(text, path);
   planFileOf(value, path);
-  return value as Fields;
+  return convertedPlan(value) as Fields;
 }
 
 /** Reads a plan file. Throws UsageError naming the file and the field. */
@@ -95,9 +96,8 @@ export const parsePlanFile = (text: string, path: string): PlanFile => planFileO
 /** Like `parsePlanFile`, for a value that is already parsed. */
 export function planFileOf(value: unknown, path: string): PlanFile {
   assertNotOutdated(value, path, planVersion);
-  for (const field of Object.keys(value ?? {})) assertNotRetired(`--${flagOf(field)}`, `${path}: `);
 
-  const result = v.safeParse(planFileSchema, value, { abortEarly: true });
+  const result = v.safeParse(planFileSchema, convertedPlan(value), { abortEarly: true });
   if (!result.success) throw errorOfIssue(result.issues[0], path);
   const { workload, nemesis, requirements, checker, extensions } = result.output;
 

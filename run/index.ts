@@ -59,6 +59,7 @@ export {
   readStoredText,
 } from "./stored-runs/damage.js";
 export { mergedLogs, operationTime, type LogEntry, type LogQuery } from "./stored-runs/node-logs.js";
+export * from "./stored-runs/earlier-plans.js";
 export * from "./stored-runs/run-files.js";
 export * from "./stored-runs/results-folder.js";
 export type { CompleteTest, Load, PreparedTest, Test } from "./prepare/test.js";

@@ -9,7 +9,7 @@ import { join } from "node:path";
 import { isDeepStrictEqual } from "node:util";
 import * as v from "valibot";
 import { unknownCodes } from "../../checker/index.js";
-import { maskedValue, maxBytesOf, transitionKinds } from "../../history/index.js";
+import { maskedValue, maxBytesOf, transitionKinds, withCurrentCauses } from "../../history/index.js";
 import {
   installedSelfTest,
   DamagedFile,
@@ -134,7 +134,7 @@ function* linesOf(path: string, damaged: string[]): Generator<Line> {
   const damagedLines: number[] = [];
   for (const [index, line] of content.split("\n").slice(0, -1).entries()) {
     const { success, output } = v.safeParse(v.pipe(text, v.parseJson()), line);
-    if (success && v.is(lineSchema, output)) yield output as Line;
+    if (success && v.is(lineSchema, output)) yield withCurrentCauses(output as Line);
     else damagedLines.push(index + 1);
   }
 

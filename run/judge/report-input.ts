@@ -85,5 +85,9 @@ export function readTrace(directory: RunDirectory): TraceDocument | null {
   const isReadable =
     format === "minos-trace" && version === 1 && !events.some((event) => !v.is(traceEventSchema, event));
   if (!isReadable) throw new DamagedFile(directory.traceFile, "is not a readable trace");
-  return { header: header as TraceHeader, events: events as readonly TraceEvent[] };
+  return { header: header as TraceHeader, events: (events as readonly TraceEvent[]).map(withGroup) };
 }
+
+/** The first traces come from a store with a single group, and so their states name none. */
+const withGroup = (event: TraceEvent): TraceEvent =>
+  event.what === "state" ? { ...event, state: { ...event.state, group: event.state?.group ?? 0 } } : event;

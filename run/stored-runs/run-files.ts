@@ -5,10 +5,11 @@ import { closeSync, existsSync, openSync, readSync } from "node:fs";
 import * as v from "valibot";
 import { describeMeasure, strengthOf, verdictVersion, type Verdict } from "../../checker/index.js";
 import { syncToDisk, writeAtomically } from "../../common/index.js";
-import { maskedValue } from "../../history/index.js";
+import { maskedValue, withCurrentCauses } from "../../history/index.js";
 import { storedOptionSchemas } from "../prepare/options/options.js";
 import type { Plan } from "../prepare/plan.js";
 import { DamagedFile, orDamage, readStored, withStoredFile } from "./damage.js";
+import { convertedPlan, planVersion } from "./earlier-plans.js";
 import type { RunDirectory } from "./results-folder.js";
 import { messageOf } from "../../common/index.js";
 import { parseSchedule } from "../../nemesis/index.js";
@@ -16,9 +17,6 @@ import { parseSchedule } from "../../nemesis/index.js";
 const text = v.string();
 const number = v.number();
 const nameAndOptions = { name: text, options: v.looseObject({}) };
-
-/** The format version of a stored plan. */
-export const planVersion = 2;
 
 /** A complete plan, in a run's folder or in a replay file. docs/schemas/plan.schema.json comes from it. */
 export const planSchema = v.object({
@@ -86,7 +84,7 @@ const verdictSchema = v.pipe(
 
 /** Reads and checks a run's `plan.json`. Throws DamagedFile. */
 export function readStoredPlan({ planFile }: RunDirectory): Plan {
-  const plan = readStored(planFile, planSchema, planVersion) as Plan;
+  const plan = convertedPlan(readStored(planFile, planSchema, planVersion)) as Plan;
   try {
     return { ...plan, nemesis: parseSchedule(plan.nemesis, null) };
   } catch (error) {
@@ -137,7 +135,7 @@ function* interleave(pieces: readonly string[], values: readonly unknown[]): Gen
 
 /** Reads and checks a run's `verdict.json`. Throws DamagedFile, also if the history has changed since it was judged. */
 export function readStoredVerdict({ historyFile, verdictFile }: RunDirectory): Verdict {
-  const verdict = readStored(verdictFile, verdictSchema, verdictVersion) as Verdict;
+  const verdict = withCurrentCauses(readStored(verdictFile, verdictSchema, verdictVersion) as Verdict);
   if (verdict.historySha256 === undefined) {
     const warning = "verdict.json has no hash of its history, so Minos cannot tell whether the history has changed";
     return { ...verdict, warnings: [...verdict.warnings, warning] };

@@ -10,6 +10,7 @@ import type { JsonValue } from "../../../history/index.js";
 import { readPlanFields, readPlanFile, sourceOf } from "../../../plan/index.js";
 import {
   canBeParked,
+  describeDroppedParts,
   hasShapeOf,
   isSameConditionOrFile,
   lackingConditions,
@@ -223,10 +224,11 @@ function describeProgress({ counted, beganMs }: Series, wanted: TrialCounts): st
 /** Runs the trials on the current build, and then on the known-bad build until that shows the bug. */
 export async function performRepeats(regression: RepeatsToPerform, context: CiContext): Promise<Outcome> {
   const { folder, known_bad: knownBad } = regression;
-  if (regression.parked === true) return performParked(regression, context);
+  if (regression.parked === true) return unlessDisarmed(await performParked(regression, context), regression);
 
   const current = await performOnCurrentBuild(regression, context);
-  if (current.kind !== "passed" || knownBad === undefined) return current;
+  if (knownBad === undefined) return unlessDisarmed(current, regression);
+  if (current.kind !== "passed") return current;
 
   const { clean, classes, fingerprints = classes } = regression;
   const wanted = { trials: factorForKnownBad * clean.trials, clusters: factorForKnownBad * clean.clusters };
@@ -251,6 +253,15 @@ export async function performRepeats(regression: RepeatsToPerform, context: CiCo
     kind: "ineffective",
     why: `its known-bad build ${knownBad} has no ${failure} in ${tried}`,
   };
+}
+
+/** Clean trials prove no fix if the plan has lost a part in its conversion, because the bug may have needed that part. */
+function unlessDisarmed(outcome: Outcome, { folder }: RepeatsToPerform): Outcome {
+  const dropped = describeDroppedParts(join(folder, "plan.json"));
+  if (dropped === null || (outcome.kind !== "passed" && outcome.kind !== "fixed")) return outcome;
+
+  const advice = "remove that from the plan, and check that the regression is red with a build that has the bug";
+  return { kind: "ineffective", why: `its trials were clean, but ${dropped}; ${advice}` };
 }
 
 /**

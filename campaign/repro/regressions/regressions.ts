@@ -12,6 +12,7 @@ import { unknownName, UsageError, orElse } from "../../../common/index.js";
 import { bugFields, quoted, readJson, writeJson } from "../../../run/index.js";
 import { isPath, readPlanFields, withContext } from "../../../plan/index.js";
 import type { Row } from "../../results/results.js";
+import { convertedRegression } from "./earlier-regressions.js";
 import { measureNames } from "./measures.js";
 import type { RepeatObserver } from "../trials/repeater.js";
 import type { Outcome } from "./check.js";
@@ -147,7 +148,7 @@ export function chosenRegressions(regressions: readonly Regression[], only: stri
 /** Reads the `regression.json` of a folder by a schema. Throws a UsageError that names the file and the field. */
 export function readRegressionFile<File>(schema: v.GenericSchema<unknown, File>, location: RegressionLocation) {
   const path = join(location.folder, "regression.json");
-  const parsed = v.safeParse(schema, readJson(path));
+  const parsed = v.safeParse(schema, convertedRegression(readJson(path)));
   if (parsed.success) return { ...parsed.output, ...location };
 
   const [issue] = parsed.issues;

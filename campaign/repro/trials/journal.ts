@@ -8,7 +8,7 @@ import { dirname, join } from "node:path";
 import * as v from "valibot";
 import { orUsageError, UsageError } from "../../../common/index.js";
 import { parseContent } from "../../../plan/index.js";
-import { conditionsSchema, readStoredText } from "../../../run/index.js";
+import { conditionsSchema, convertedThresholds, droppedPartsOf, readStoredText } from "../../../run/index.js";
 import { parseRecordedFault } from "../injected-faults.js";
 import type { Find } from "./find.js";
 import { ends } from "./outcome.js";
@@ -97,7 +97,7 @@ export class Journal {
         );
       return entry;
     });
-    return entries.filter(({ classes }) => classes.join() === this.find.signature.classes.join());
+    return entries.filter(({ classes }) => classes.join() === this.find.signature.classes.join()).flatMap(converted);
   }
 
   /** The runs that were made with the build that would run now. A search can go on from these. */
@@ -125,6 +125,13 @@ export class Journal {
       appendFileSync(this.file, `\n${JSON.stringify(entry)}`);
     });
   }
+}
+
+/** A run of an earlier build that had a threshold which Minos has dropped says nothing about the runs without it. */
+function converted(entry: Entry): readonly Entry[] {
+  const { thresholds } = entry.candidate;
+  if (droppedPartsOf({ thresholds }).length > 0) return [];
+  return [{ ...entry, candidate: { ...entry.candidate, thresholds: convertedThresholds(thresholds) } }];
 }
 
 function parsedOrNothing(line: string): readonly unknown[] {

@@ -32,10 +32,11 @@ import {
 } from "../../../run/index.js";
 import { historyHash } from "../run/simulate-and-judge.js";
 import { classesOf, loadSchema, type EndedRun, type StoredRepro } from "../../../campaign/index.js";
+import { convertedReplay } from "./earlier-replays.js";
 import type { System } from "../../../cluster/index.js";
 
 /** The format version of a replay file. */
-const replayVersion = 2;
+export const replayVersion = 2;
 
 /** The fields of a replay file besides its format and its plan. "A program" is one that speaks Maelstrom's protocol. */
 const resultFields = v.object({
@@ -69,7 +70,7 @@ export interface ReplayFile extends fields.Frozen<v.InferOutput<typeof resultFie
  * so call `assertNoCode` before running a file that is not trusted.
  */
 export function readReplayFile(path: string): ReplayFile {
-  const file = readJson(path) as Partial<ReplayFile> | null;
+  const file = convertedReplay(readJson(path)) as Partial<ReplayFile> | null;
   if (file?.format === "minos-replay") assertNotOutdated(file, path, replayVersion);
   const hasFormat = file?.format === "minos-replay" && file.version === replayVersion;
   if (!hasFormat || file.plan === undefined)

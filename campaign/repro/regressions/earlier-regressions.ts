@@ -1,0 +1,40 @@
+// Converts the `regression.json` that earlier builds have written into one of today's kinds. The file itself stays as it
+// is, and the plan beside it is converted by its own reader (run/stored-runs/earlier-plans.ts).
+import * as v from "valibot";
+
+/** The first regressions were all simulated schedules, and named no kind. */
+const withoutKindSchema = v.looseObject({ kind: v.optional(v.undefined()), events: v.looseObject({}) });
+
+/** A regression on real nodes that counted whole runs, and not trials. */
+const countedRunsSchema = v.looseObject({
+  kind: v.literal("repeats"),
+  measured: v.object({ shown: v.number(), runs: v.number() }),
+  clean_repeats: v.number(),
+});
+
+/** A regression on real nodes whose known-bad build had failed with at least two of its seeds. */
+const seedsSchema = v.looseObject({ kind: v.literal("campaign"), seeds: v.array(v.number()) });
+const minFailingSeeds = 2;
+
+/**
+ * The fields of a regression of the kind `repeats`, from counts of runs. Each run has a cluster of its own and at least
+ * one trial, so these numbers require as many clean runs as before.
+ */
+const repeatsOf = (failures: number, runs: number, cleanRuns: number) => ({
+  kind: "repeats",
+  measured: { failures, trials: runs, clusters: runs },
+  effects: [],
+  clean: { trials: cleanRuns, clusters: cleanRuns },
+});
+
+/** The regression as this build would have written it. Anything that is not understood is left to the schema of its kind. */
+export function convertedRegression(stored: unknown): unknown {
+  if (v.is(withoutKindSchema, stored)) return { ...stored, kind: "schedule" };
+
+  if (v.is(countedRunsSchema, stored))
+    return { ...stored, ...repeatsOf(stored.measured.shown, stored.measured.runs, stored.clean_repeats) };
+
+  if (!v.is(seedsSchema, stored)) return stored;
+  const runs = stored.seeds.length;
+  return { ...stored, ...repeatsOf(Math.min(minFailingSeeds, runs), runs, runs) };
+}
