@@ -31,8 +31,10 @@ export { cachedImageLabels, imageLabelsOf, label, labelsOf, nameOf, newIdentity,
 export { engineLog } from "./limits.js";
 export { ContainerLog, linesBeforeExit } from "./log.js";
 export { createLoopDisks } from "./loop-disks.js";
+export { inFreeBlock, isOverlap } from "./networks.js";
 export { packetToolFiles } from "./packet-rules.js";
 export { removeCluster } from "./remove.js";
 export { runCommandInside, startInside, startInteractive } from "./run-inside.js";
+export { formatAddress, formatSubnet, parseSubnet } from "./subnets.js";
 export { volumeOf } from "./volumes.js";
 export { NodeDisk } from "./node-disk.js";

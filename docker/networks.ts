@@ -33,19 +33,33 @@ export async function createNetworks(
     return callEngine(action, (abortSignal) => docker.createNetwork({ ...options, abortSignal }), { signal });
   };
 
-  const blocks = freeBlocks(addressPool, await takenSubnets(docker), randomInt(2 ** 24), maxTries);
-  // Why the latest block could not be used, for the error at the end.
-  let refusal = "all are taken";
-  for (const block of blocks) {
+  return inFreeBlock(docker, async (block) => {
     const layout = layOut(block, nodes);
     try {
       await allOrFirstError([create(layout.front), ...layout.nodes.map((node) => create(node, node.name))]);
       return layout;
     } catch (error) {
       await removeNetworks(docker, identity.cluster);
-      // Another run, or a route that Minos cannot see, may have taken the block. The engine has no error code for this,
-      // so its message is matched. If the block is taken, the next one is tried.
-      if (!(error instanceof EngineError) || !/overlap|Pool/i.test(error.reason)) throw error;
+      throw error;
+    }
+  });
+}
+
+/** Whether the engine has refused a network because its addresses are taken. The engine has no error code for this. */
+export const isOverlap = (error: unknown): error is EngineError =>
+  error instanceof EngineError && /overlap|Pool/i.test(error.reason);
+
+/** Calls `create` with free blocks of addresses, until the engine accepts one. */
+export async function inFreeBlock<T>(docker: Docker, create: (block: Subnet) => Promise<T>): Promise<T> {
+  const blocks = freeBlocks(addressPool, await takenSubnets(docker), randomInt(2 ** 24), maxTries);
+  // Why the latest block could not be used, for the error at the end.
+  let refusal = "all are taken";
+  for (const block of blocks) {
+    try {
+      return await create(block);
+    } catch (error) {
+      // Another run, or a route that Minos cannot see, may have taken the block.
+      if (!isOverlap(error)) throw error;
       refusal = error.reason;
     }
   }

@@ -206,11 +206,12 @@ export function countsOf(listing: string, link: DirectedLink): Omit<PacketCounts
   return { offeredPackets: Number(offered), droppedPackets: Number(dropped) };
 }
 
-const pluginNames = ["standard", "tcp", "udp", "statistic", "NFQUEUE", "DNAT"].map((name) => `libxt_${name}.so`);
+const basicPlugins = ["standard", "tcp", "udp", "statistic", "NFQUEUE", "DNAT"].map((name) => `libxt_${name}.so`);
 const pluginFolders = ["/usr/lib/x86_64-linux-gnu/xtables", "/usr/lib/aarch64-linux-gnu/xtables", "/usr/lib64/xtables"];
 
-/** Lists the files of this machine's iptables, for an image. Throws ClusterError if they are missing. */
-export function packetToolFiles(): readonly string[] {
+/** Lists the files of this machine's iptables, with any further plugins. Throws ClusterError if they are missing. */
+export function packetToolFiles(furtherPlugins: readonly string[] = []): readonly string[] {
+  const pluginNames = [...basicPlugins, ...furtherPlugins];
   const name = "iptables-nft";
   if (findProgram(name) === null)
     throw new ClusterError(`there is no ${name} on this machine; install the package iptables`);

@@ -1,9 +1,9 @@
 // The cluster that consists of the services of a compose file.
 //
 // A node is a service that gets faults. The boot makes a copy of the user's compose project with names that belong to
-// this run alone (file/derive.ts), lets Compose start it (start.ts), and connects to the packet filter of each node
-// (links/). Once the system serves, Minos turns the nodes' restart policies off. From then on, it injects faults
-// through the Docker engine and the filters, and learns of exits from the engine's events.
+// this run alone (file/derive.ts), closes its way out (seal/), lets Compose start it (start.ts), and connects to the
+// packet filter of each node (links/). Once the system serves, Minos turns the nodes' restart policies off. From then
+// on, it injects faults through the Docker engine and the filters, and learns of exits from the engine's events.
 import { mkdirSync } from "node:fs";
 import { totalmem } from "node:os";
 import { resolve } from "node:path";
@@ -32,7 +32,7 @@ import { behindBoots, oldMemoryOf } from "./boots.js";
 import { startIn, argsOf } from "./client-service.js";
 import { withFilledCopies } from "./copies.js";
 import { dataMountsOf, disksOf } from "./file/data.js";
-import { deriveProject, filterContainerOf, servicesWithFilter, servicesWithLinks } from "./file/derive.js";
+import { deriveProject, filterContainerOf, servicesWithFilterProgram, servicesWithLinks } from "./file/derive.js";
 import { firstPortOf, graceMsOf, restartPolicyOf, type Model } from "./file/model.js";
 import type { Project } from "./file/project.js";
 import { hasReplicatedPeers } from "./file/replicas.js";
@@ -49,6 +49,9 @@ import { resetAfterExit, resetAfterPowerCut, type FilterOf } from "./network-res
 import { OutsideRedirects } from "./outside-redirects.js";
 import { namesOutsideService, withOutsideService } from "./outside-service.js";
 import { relaysTo } from "./relays.js";
+import { withRefusals } from "./seal/failed-boot.js";
+import { endByRefusal, refusalChecker } from "./seal/refused-connection.js";
+import { Seal } from "./seal/seal.js";
 import { unsupportedReasonsOf, rejectFileAccess } from "./unsupported.js";
 import { ServiceNode } from "./service-node.js";
 import { endedAtBoot, hostOf, type StartedProject } from "./start.js";
@@ -81,9 +84,11 @@ export class ComposeCluster extends RealCluster<ServiceNode, FilteredLinks> {
   override readonly versions: ServiceVersions;
   readonly serviceConnections: Diversions;
   readonly hasReplicatedPeers: boolean;
+  readonly checker = refusalChecker;
   readonly #captures: Captures;
   readonly #identity: RunIdentity;
   readonly #redirects: OutsideRedirects;
+  readonly #seal: Seal;
   /** Resolves when the services run. Rejects if the teardown comes first. */
   readonly running: Deferred<{ readonly docker: Docker; readonly started: StartedProject }>;
   /**
@@ -154,6 +159,7 @@ export class ComposeCluster extends RealCluster<ServiceNode, FilteredLinks> {
     );
 
     this.#redirects = new OutsideRedirects(options.project, outsideServiceOf(this), this.#filterOf);
+    this.#seal = new Seal(options.project, (event) => this.emit(event));
     this.running = running;
     this.#relays = relays;
     this.#identity = newIdentity(options.runId);
@@ -182,7 +188,7 @@ export class ComposeCluster extends RealCluster<ServiceNode, FilteredLinks> {
       if (this.options.prepare?.includes("hold-threads") && !signal.aborted)
         this.emit({ type: "output", line: tracingHint });
       const { reason } = this.#bootAbort.signal as { readonly reason: unknown };
-      throw reason instanceof ClusterError ? reason : error;
+      throw withRefusals(reason instanceof ClusterError ? reason : error, this.#seal.refusals());
     } finally {
       signal.removeEventListener("abort", interrupt);
     }
@@ -218,8 +224,9 @@ export class ComposeCluster extends RealCluster<ServiceNode, FilteredLinks> {
 
     const clientCommand = client === undefined ? null : argsOf(client);
     // The project is completed in three steps. `unfilled` has the run's names and the filters, but its volumes for
-    // private copies of the user's folders are still empty. `filled` has those copies, and the addresses of the outside
-    // service. `derived` also has the wrappers: the programs that watch the system calls of nodes (interceptors.ts), and that boot them (boots.ts).
+    // private copies of the user's folders are still empty. `filled` has those copies, the addresses of the outside
+    // service, and the seal. `derived` also has the wrappers: the programs that watch the system calls of nodes
+    // (interceptors.ts), and that boot them (boots.ts).
     const unfilled = deriveProject({
       project,
       identity,
@@ -233,7 +240,11 @@ export class ComposeCluster extends RealCluster<ServiceNode, FilteredLinks> {
     const copied = await withFilledCopies(unfilled, project, run, { signal, onProgress });
     const outsideService = outsideServiceOf(this);
     const names = Object.keys(project.model.services);
-    const filled = outsideService === undefined ? copied : await withOutsideService(copied, names, outsideService, run);
+    const { model: unsealed, listeners } =
+      outsideService === undefined
+        ? { model: copied, listeners: [] }
+        : await withOutsideService(copied, names, outsideService, run);
+    const filled = await this.#seal.apply(unsealed, { ...run, image, listeners, signal });
     const withWrappers = async (model: Model) => {
       const options = { docker, identity, project, signal, onProgress };
       const intercepted = await behindInterceptors(model, (node) => this.interceptors.of(node), options);
@@ -253,7 +264,16 @@ export class ComposeCluster extends RealCluster<ServiceNode, FilteredLinks> {
 
     const directory = resolve(this.options.directory);
     const { bootTimeoutMs } = system.timing;
-    const start = { ...run, project, derived, directory, bootTimeoutMs, signal, onProgress };
+    const start = {
+      ...run,
+      project,
+      derived,
+      directory,
+      bootTimeoutMs,
+      signal,
+      onProgress,
+      onSealed: this.#seal.watch,
+    };
     const started = await this.#redirects.startProject(start);
     for (const name of started.services.keys()) this.#hosts.set(name, hostOf(name, started, project.roles.client));
     this.#watched = watchedServices(started, project.roles.client);
@@ -305,7 +325,7 @@ export class ComposeCluster extends RealCluster<ServiceNode, FilteredLinks> {
 
   /** Connects to a service's filter at the first call. The filter's container must run by then. */
   readonly #filterOf: FilterOf = (service) => {
-    const name = servicesWithFilter(this.options.project).find((candidate) => candidate === service);
+    const name = servicesWithFilterProgram(this.options.project).find((candidate) => candidate === service);
     if (name === undefined) return undefined;
 
     const docker = requireBooted(this.#docker, "an engine");
@@ -444,6 +464,7 @@ export class ComposeCluster extends RealCluster<ServiceNode, FilteredLinks> {
       mayExit: roles.mayExit.includes(node) || super.exitsByDesignOf(node).mayExit === true,
       restartPolicy: restartPolicyOf(service),
       isDeclaredServer: roles.servers.includes(node) || firstPortOf(service) !== 0 || hasCheck,
+      obstacleNamedIn: (message) => endByRefusal(message, this.#seal.refusalsOf(node)),
     };
   }
 
@@ -526,6 +547,7 @@ export class ComposeCluster extends RealCluster<ServiceNode, FilteredLinks> {
   }
 
   override teardown(): ReturnType<RealCluster<ServiceNode, FilteredLinks>["teardown"]> {
+    this.#seal.close();
     this.running.reject(new ClusterError("the services of the compose file are not running"));
     return super.teardown();
   }
@@ -533,6 +555,7 @@ export class ComposeCluster extends RealCluster<ServiceNode, FilteredLinks> {
   protected async remove(): Promise<readonly string[]> {
     for (const member of this.realNodes.values()) member.expectEnd();
     this.#events?.close();
+    this.#seal.close();
     this.serviceConnections.close();
     this.#captures.close();
     // A connection that is still being opened is closed as soon as it is there.

@@ -17,6 +17,9 @@ export * from "./packet-filter/filter.js";
 export * from "./packet-filter/filter-program.js";
 export * from "./packet-filter/filtered-links.js";
 export * from "./roles/index.js";
+export * from "./seal/allowed-hosts.js";
+export * from "./seal/failed-boot.js";
+export * from "./seal/refused-connection.js";
 
 const load = () => import("./on-demand.js");
 

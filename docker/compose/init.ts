@@ -140,7 +140,10 @@ async function observe(
     await cluster.boot(signal);
     await elapse(watchMs, null, { signal }).catch(() => Promise.reject(new BootInterrupted()));
     const { started } = await cluster.running.promise;
-    const stateOf = (name: string) => inspectContainer(docker.getContainer(started.services.get(name)?.Id ?? ""), name);
+    const stateOf = (name: string) =>
+      inspectContainer(docker.getContainer(started.services.get(name)?.Id ?? ""), name)
+        // The addresses of a service are those of its filter.
+        .then((state) => ({ ...state, NetworkSettings: (started.filters.get(name) ?? state).NetworkSettings }));
     const states = await Promise.all(nodes.map(async (name) => [name, await stateOf(name)] as const));
     return observationsOf(Object.fromEntries(states), (await cluster.clients?.serving?.(nodes)) ?? []);
   };

@@ -73,14 +73,21 @@ export class OutsideRedirects {
   async #redirectAll({ services, filters }: StartedProject, options: StartOptions): Promise<void> {
     const { outside, serviceNames } = this.project.roles;
     const mocks = await allOrFirstError(
-      outside.mocks.map((name) => untilListening(name, requireBooted(services.get(name), name).Id, options)),
+      outside.mocks.map((name) =>
+        untilListening(
+          name,
+          requireBooted(services.get(name), name).Id,
+          requireBooted(filters.get(name), name),
+          options,
+        ),
+      ),
     );
 
     const dialledBy = (caller: string): readonly Dialled[] => {
       const networks = Object.keys(filters.get(caller)?.NetworkSettings.Networks ?? {});
-      const ofMocks = mocks.flatMap(({ name, ports, addresses }) =>
+      const ofMocks = mocks.flatMap(({ name, ports }) =>
         networks.flatMap((network) => {
-          const host = addresses[network]?.IPAddress;
+          const host = filters.get(name)?.NetworkSettings.Networks[network]?.IPAddress;
           const service = serviceNames[name] ?? name;
           if (host === undefined) return [];
           return ports.map((port) => ({ network, host, port, entrance: { caller, service, mock: { host, port } } }));
@@ -126,15 +133,22 @@ function withOnly(model: Model, names: readonly string[]): Model {
 const maxExposedPorts = 8;
 
 /** Waits for the first open port of a mock, which may lack a health check. Its ports include those that it exposes. */
-async function untilListening(name: string, id: string, { docker, bootTimeoutMs, signal }: StartOptions) {
+async function untilListening(
+  name: string,
+  id: string,
+  filter: Docker.ContainerInspectInfo,
+  { docker, bootTimeoutMs, signal }: StartOptions,
+) {
   const giveUpMs = performance.now() + bootTimeoutMs;
 
   for (;;) {
-    const { State, Config, NetworkSettings } = await inspectContainer(docker.getContainer(id), name);
+    const { State, Config } = await inspectContainer(docker.getContainer(id), name);
     const open = State.Pid === 0 ? [] : openPorts(State.Pid);
-    const exposed = Object.keys(Config.ExposedPorts ?? {}).flatMap((port) => /^(\d+)\/tcp$/.exec(port)?.[1] ?? []);
+    // The filter has the ports that the file exposes, and the mock those of its image.
+    const exposedPorts = { ...filter.Config.ExposedPorts, ...Config.ExposedPorts };
+    const exposed = Object.keys(exposedPorts).flatMap((port) => /^(\d+)\/tcp$/.exec(port)?.[1] ?? []);
     const ports = exposed.length > maxExposedPorts ? open : [...open, ...exposed.map(Number)];
-    if (open.length > 0) return { name, ports, addresses: NetworkSettings.Networks };
+    if (open.length > 0) return { name, ports };
 
     if (State.Status === "exited" || performance.now() > giveUpMs)
       throw new SystemFailed(

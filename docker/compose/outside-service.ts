@@ -10,6 +10,7 @@ import { label, type RunInEngine } from "../index.js";
 import { callersOfOutside } from "./file/derive.js";
 import { serviceUrlPlaceholder, type Model, type Service } from "./file/model.js";
 import type { Project } from "./file/project.js";
+import type { Destination } from "./seal/firewall-rules.js";
 
 /** Whether the compose file has `x-minos.outside`, or passes the address of the outside service on. */
 export const namesOutsideService = (project: Project): boolean =>
@@ -17,6 +18,7 @@ export const namesOutsideService = (project: Project): boolean =>
 
 /**
  * Opens the outside service for the services with these names, and returns the project with their addresses.
+ * `listeners` are those addresses, which the seal must leave open.
  * Throws ClusterError if containers have no way to this machine.
  */
 export async function withOutsideService(
@@ -24,19 +26,21 @@ export async function withOutsideService(
   names: readonly string[],
   outsideService: OutsideService,
   run: RunInEngine,
-): Promise<Model> {
+): Promise<{ readonly model: Model; readonly listeners: readonly Destination[] }> {
   // Containers reach the default network's gateway from any network that is not internal. Unlike the gateways of the run's
   // own networks, it is known before they are created.
   const host = await gatewayOf(run.docker, "bridge");
   outsideService.isOwnAddress = ownAddressTest(run, host);
 
   const services = { ...model.services };
+  const listeners: Destination[] = [];
   for (const name of names) {
     const url = await outsideService.admit(name, host);
+    listeners.push({ address: host, port: Number(new URL(url).port) });
     const service = JSON.parse(JSON.stringify(services[name]).replaceAll(serviceUrlPlaceholder, url)) as Service;
     services[name] = { ...service, environment: { ...service.environment, [serviceUrlVariable]: url } };
   }
-  return { ...model, services };
+  return { model: { ...model, services }, listeners };
 }
 
 /** This machine's address in a network of the engine. */

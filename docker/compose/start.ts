@@ -16,10 +16,12 @@ import {
   SystemFailed,
 } from "../../cluster/index.js";
 import { callEngine, ContainerLog, inspectContainer, label, type RunInEngine } from "../index.js";
+import { filterNameOf, isFilter as isFilterService } from "./file/derive.js";
 import type { Model } from "./file/model.js";
 import { allAwaited, keyOf, nextWave } from "./file/order.js";
 import { maxQuotedLines, type Project } from "./file/project.js";
 import { healthCommandOf, healthEveryMs, whyUnhealthy } from "./health.js";
+import { isSealed } from "./seal/filter-entry.js";
 
 export interface StartOptions extends RunInEngine {
   readonly project: Project;
@@ -33,6 +35,8 @@ export interface StartOptions extends RunInEngine {
   readonly signal: AbortSignal;
   /** Shows a line about the progress to the user. */
   readonly onProgress: (line: string) => void;
+  /** Hears of each filter whose firewall is in place, before its service starts. */
+  readonly onSealed: (service: string, filter: Docker.ContainerInspectInfo) => void;
 }
 
 /** The containers of a project that is ready, by the names of their services. */
@@ -88,7 +92,11 @@ async function startInOrder(start: StartOptions): Promise<void> {
     }
 
     const fresh = wave.filter((name) => start.alreadyStarted?.includes(name) !== true);
-    if (fresh.length > 0) await composeUp(start, fresh);
+    const { filters = [], services = [] } = Object.groupBy(fresh, (name) =>
+      isFilterService(derived.services[name]) ? "filters" : "services",
+    );
+    if (filters.length > 0) await startFilters(start, filters);
+    if (services.length > 0) await composeUp(start, services);
     for (const name of wave) started.add(name);
 
     const found = await containersOf(start);
@@ -103,6 +111,16 @@ async function startInOrder(start: StartOptions): Promise<void> {
       waits.set(keyOf(awaited), wait);
     }
   }
+}
+
+/** Starts filters, and waits for their firewalls. A service that started sooner could reach the outside meanwhile. */
+async function startFilters(start: StartOptions, filters: readonly string[]): Promise<void> {
+  await composeUp(start, filters);
+
+  const containers = await containersOf(start);
+  const awaited = containers.filter(({ name, isFilter }) => isFilter && filters.includes(filterNameOf(name)));
+  if (awaited.length < filters.length) throw new ClusterError("Docker Compose has not created every packet filter");
+  await Promise.all(awaited.map(async (found) => start.onSealed(found.name, await waitUntil(start, found, "ready"))));
 }
 
 async function composeUp(start: StartOptions, services: readonly string[]): Promise<void> {
@@ -171,7 +189,9 @@ function waitUntil(
       if (Status === "exited") throw await failureOf(start, found, ExitCode);
 
       if (Status === "restarting") obstacle = `it ends again and again (code ${ExitCode})`;
-      else if (Status === "running" && goal === "ready") {
+      else if (Status === "running" && found.isFilter) {
+        if (await isSealed(container)) return inspection;
+      } else if (Status === "running" && goal === "ready") {
         const command = healthCommandOf(inspection);
         // Without a health check, `command` is null, and a running container is ready.
         const unhealthyReason =
@@ -205,7 +225,7 @@ async function failureOf(
 
   if (isFilter)
     return new ClusterError(
-      `the packet filter of ${name}, through which Minos injects network faults, did not start`,
+      `the packet filter of ${name}, through which Minos seals its network and injects faults, did not start`,
       "`minos doctor` says what this machine lacks",
       tail,
     );
@@ -240,9 +260,7 @@ async function explainFailedStart(start: StartOptions, errors: readonly string[]
   }
 
   const last = errors.at(-1) ?? "it gave no reason";
-  const hint = /pool overlaps/i.test(last)
-    ? "the file fixes a subnet, so only one project or run can use it at a time"
-    : `its whole output is in ${join(start.directory, "compose.log")}`;
+  const hint = `its whole output is in ${join(start.directory, "compose.log")}`;
   const notes = errors.filter((line) => /error|denied|unknown|no such/i.test(line) && !line.includes(last));
   return new ClusterError(
     `Docker Compose could not start ${start.project.file}: ${last}`,

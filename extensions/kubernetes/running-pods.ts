@@ -5,7 +5,7 @@ import type { CoreV1Event, KubernetesObject, V1EndpointSlice, V1Node } from "@ku
 import type { V1Pod, V1Secret, V1Service } from "@kubernetes/client-node";
 import type { ClusterEvent, LogFollower, NodeName, Traffic } from "../../cluster/index.js";
 import { allOrFirstError } from "../../common/index.js";
-import { describeRefusal, refusedConnection, type RefusedConnection } from "./firewall/refused-connection.js";
+import { describeRefusal, refusedConnection, type RefusedConnection } from "../../docker/compose/index.js";
 import { Agents } from "./agent/agents.js";
 import { gateName } from "./agent/program/protocol.js";
 import type { Watched } from "./api.js";

@@ -1,9 +1,9 @@
 // Derives the compose project that one run starts from the project that the user's compose files describe.
 //
 // The derived project has its own names and labels for containers, networks and volumes. So it collides neither with
-// other runs, nor with the containers that the user may have started from the same files. Each node (a service that
-// gets faults) also gets a "filter": a small container that runs cluster/scripts/filter.pl to cut and delay the node's
-// links. The filter owns the network namespace, and the node joins it:
+// other runs, nor with the containers that the user may have started from the same files. Each service also gets a
+// "filter": a small container that holds its firewall (../seal/). For a node (a service that gets faults), the filter also
+// runs cluster/scripts/filter.pl to cut and delay its links. The filter owns the network namespace, and the service joins it:
 //
 //   the user's file:   db (networks, aliases, ports)
 //   derived:           db-minos-filter (networks, aliases, ports)  <--  db (network_mode: service:db-minos-filter)
@@ -11,7 +11,7 @@
 // The filter keeps running when the node is killed, so the node keeps its address, its names and its links' faults.
 // The filter resets the rest of the namespace after each exit of the node (../network-reset.ts).
 import { assertionsInside, assertionsVariable, nodeName, type NodeName } from "../../../cluster/index.js";
-import { engineLog, labelsOf, volumeOf, type RunIdentity } from "../../index.js";
+import { engineLog, label, labelsOf, volumeOf, type RunIdentity } from "../../index.js";
 import { disksOf } from "./data.js";
 import {
   escapeDollars,
@@ -22,7 +22,6 @@ import {
   type Resource,
   type Service,
 } from "./model.js";
-import type { PlayedHost } from "./outside.js";
 import type { Project } from "./project.js";
 
 export interface DerivationOptions {
@@ -56,6 +55,9 @@ const logging = { driver: engineLog.Type, options: engineLog.Config };
 /** Names the filter of a service in the project of a run. */
 export const filterNameOf = (name: string): string => `${name}-minos-filter`;
 
+/** Whether a service of the derived project is a filter. */
+export const isFilter = ({ labels }: Service = {}): boolean => labels?.[label.role] === "filter";
+
 /**
  * Names an object of the run in the Docker engine. Unlike `nameOf`, this leaves out the id of the run, to keep the name
  * short. The engine answers a reverse DNS lookup with the names of a container and of its network, so each of these
@@ -85,8 +87,12 @@ export function callersOfOutside({ model, roles }: DerivationOptions["project"])
   return names.filter((name) => !mocks.includes(name) && model.services[name]?.network_mode === undefined);
 }
 
-/** Returns the services that get a filter. */
-export const servicesWithFilter = (project: DerivationOptions["project"]): readonly NodeName[] => [
+/** Whether a service gets a filter. One with a `network_mode` has no network, or the namespace of something else. */
+const hasFilter = (service: Service | undefined): boolean =>
+  service !== undefined && service.network_mode === undefined;
+
+/** Returns the services whose filter runs the program that disturbs and redirects packets. */
+export const servicesWithFilterProgram = (project: DerivationOptions["project"]): readonly NodeName[] => [
   ...new Set([...servicesWithLinks(project), ...callersOfOutside(project)]),
 ];
 
@@ -107,11 +113,10 @@ const privateResource =
 export function deriveProject(derivation: DerivationOptions): Model {
   const { project, identity, hasLoopDisks } = derivation;
   const { model, roles } = project;
-  const filtered = servicesWithFilter(project);
 
   const services = Object.entries(model.services).flatMap(([name, original]) => {
     const service = deriveService(name, original, derivation);
-    if (!filtered.some((node) => node === name)) return [[name, service] as const];
+    if (!hasFilter(original)) return [[name, service] as const];
     return [
       [name, behindFilter(name, service)] as const,
       [filterNameOf(name), filterServiceFor(name, service, derivation)] as const,
@@ -198,7 +203,6 @@ function deriveService(name: string, service: Service, derivation: DerivationOpt
   const { project, identity, clientCommand } = derivation;
   const node = project.roles.nodes.find((candidate) => candidate === name);
   const namespaceOwner = namespaceOwnerOf(service);
-  const isOwnerFiltered = servicesWithFilter(project).some((candidate) => candidate === namespaceOwner);
 
   return {
     // Published ports are dropped. Other runs, or containers that the user has started from the same file, may already
@@ -210,8 +214,8 @@ function deriveService(name: string, service: Service, derivation: DerivationOpt
     // A terminal would merge stdout and stderr, so it is turned off. Some files ask for one only to keep a shell from
     // exiting, and an open stdin has the same effect.
     ...(service["tty"] === true ? { tty: false, stdin_open: true } : {}),
-    // A service that shares the network namespace of a node must join the node's filter, which owns that namespace.
-    ...(namespaceOwner !== undefined && isOwnerFiltered
+    // A service that shares the network namespace of another must join that one's filter, which owns that namespace.
+    ...(namespaceOwner !== undefined && hasFilter(project.model.services[namespaceOwner])
       ? { network_mode: `service:${filterNameOf(namespaceOwner)}` }
       : {}),
     ...(node === undefined ? {} : nodeFields(node, service, derivation)),
@@ -231,25 +235,17 @@ const behindFilter = (name: string, service: Service): Service => ({
   sysctls: sysctlsOf(service, false),
 });
 
-/** Returns the `extra_hosts` of a service, in which the hosts that Minos plays replace entries of the same name. */
-function extraHostsWith(played: readonly PlayedHost[], service: Service): readonly string[] {
-  // Depending on its version, Compose prints a list or a map.
-  const stated = (service["extra_hosts"] ?? []) as string[] | Record<string, string>;
-  const entries = Array.isArray(stated) ? stated : Object.entries(stated).map((entry) => entry.join(":"));
-
-  const kept = entries.filter((entry) => played.every(({ hostname }) => hostname !== entry.split(/[:=]/)[0]));
-  return [...kept, ...new Set(played.map(({ hostname, host }) => `${hostname}:${host}`))];
-}
+/** The command of a filter that only keeps its network namespace. It waits for an input that never comes. */
+const idleCommand = ["/bin/sh", "-c", "read -r line"];
 
 /** Returns the service that runs the filter of the service `name`, and takes over its network settings. */
 function filterServiceFor(name: string, service: Service, { project, identity, filter }: DerivationOptions): Service {
-  const { played } = project.roles.outside;
+  const runsProgram = servicesWithFilterProgram(project).some((candidate) => candidate === name);
   return {
     ...Object.fromEntries(Object.entries(service).filter(([field]) => networkFields.includes(field))),
-    ...(played.length > 0 && { extra_hosts: extraHostsWith(played, service) }),
     image: filter.image,
     pull_policy: "never",
-    entrypoint: filter.command.map(escapeDollars),
+    entrypoint: runsProgram ? filter.command.map(escapeDollars) : idleCommand,
     container_name: filterContainerOf(identity, name),
     labels: labelsOf(identity, "filter", name),
     logging: { ...logging, options: { ...logging.options, "max-size": "1m" } },
@@ -258,7 +254,7 @@ function filterServiceFor(name: string, service: Service, { project, identity, f
     cap_drop: ["ALL"],
     cap_add: ["NET_ADMIN", "NET_RAW"],
     // These two settings let a service write to /proc/sys. Its filter then needs the same right, to undo such writes.
-    ...(service.privileged === true && { privileged: true }),
+    ...(runsProgram && service.privileged === true && { privileged: true }),
     security_opt: [
       "no-new-privileges",
       ...(service.security_opt ?? []).filter((option) => /^systempaths\b/.test(option)),

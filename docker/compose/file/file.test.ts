@@ -239,11 +239,12 @@ test("a service is not removed from its group if Minos cannot bring it back", ()
 describe("x-minos.outside", () => {
   const modelWith = (own: object) => modelOf({ app: {}, cron: {}, bank: {} }, { "x-minos": own });
 
-  test("a mock gets no faults and no filter, and a caller without faults gets a filter", () => {
+  test("the filter of a caller without faults runs the program that redirects, and that of a mock does not", () => {
     const { services } = derived(modelWith({ outside: ["bank", "smtp://mail.example"], exclude: ["cron"] }));
 
-    expect(Object.keys(services)).toEqual(["app", "app-minos-filter", "cron", "cron-minos-filter", "bank"]);
-    expect(services["cron-minos-filter"]?.["extra_hosts"]).toEqual(["mail.example:192.0.2.1"]);
+    expect(services["cron-minos-filter"]?.entrypoint).toEqual(["$$x"]);
+    expect(services["bank-minos-filter"]?.entrypoint).not.toEqual(["$$x"]);
+    expect(services["bank"]?.network_mode).toBe("service:bank-minos-filter");
   });
 
   test.each([

@@ -11,6 +11,7 @@ import { either, unknownName, UsageError } from "../../../common/index.js";
 import { ClusterError } from "../../../cluster/index.js";
 import { serviceUrlVariable } from "../../../extensions/applications/outside-service/service.js";
 import { callEngine, cachedImageLabels, connectEngine, repository } from "../../index.js";
+import { describeMentionedHosts } from "../seal/mentioned-hosts.js";
 import { withVolumesOfImages } from "./data.js";
 import { projectFilesOf } from "./files.js";
 import type { ObservedServices } from "./service-facts.js";
@@ -131,6 +132,7 @@ export async function readProject(
     ...Object.entries(inactive).map(([name, advice]) => `${name} does not start, because of its profile; ${advice}`),
     ...replacementNotes,
     ...Object.values(copies).map(describeCopy),
+    ...describeMentionedHosts(model, roles),
   ];
   const call: Project["call"] = (args, derived, progress) =>
     program.call({
@@ -150,7 +152,7 @@ export async function readProject(
     files,
     notes,
     copies,
-    isolatesRuns: sharesNothing(model, roles.allowed),
+    isolatesRuns: sharesNothing(model, roles.allowed) && roles.allowedHosts.length === 0,
     version: program.version,
     call,
     model,

@@ -6,6 +6,7 @@
 import { unknownName, UsageError, parseDuration } from "../../../common/index.js";
 import { nodeName, nodeNamePattern, type NodeName, type System } from "../../../cluster/index.js";
 import { allowedBy, promisesOf, statedReason, targetsAmong, type Promises, type RoleChoice } from "../roles/index.js";
+import { allowedHostsOf, hostConsentForm, isHostConsent, type AllowedHost } from "../seal/allowed-hosts.js";
 import { extensionHint, extensionOf, type Extension } from "./extension.js";
 import { guessRoles } from "./guess.js";
 import { jobsOf, replicasOf, unescapeDollars, withSingleContainers, type Model } from "./model.js";
@@ -39,6 +40,8 @@ export interface Roles extends Promises {
   readonly mayExit: readonly NodeName[];
   /** The resources of this machine that the user allows the project to use. */
   readonly allowed: readonly Allowance[];
+  /** The hosts outside the project that its containers may reach. */
+  readonly allowedHosts: readonly AllowedHost[];
   /** `x-minos.clock_offset` and `clock_drift`: how far clocks may be off before the system may give wrong answers. */
   readonly clockTolerance: System["clockTolerance"];
   /** `x-minos.max_speed`. See `System.maxSpeed`. */
@@ -206,7 +209,8 @@ function settingsOf(
     // Compose prints each `$` doubled.
     ...promisesOf({ ...extension, crash_patterns: extension.crash_patterns?.map(unescapeDollars) }, file),
     mayExit: resolve(extension.may_exit, originOf("may_exit")) ?? [],
-    allowed: allowedBy(extension, choice, allowances, file),
+    allowed: allowancesOf(extension, choice, file),
+    allowedHosts: allowedHostsOf(extension, choice, file),
     clockTolerance: offset === undefined && drift === undefined ? undefined : { offsetMs, drift },
     maxSpeed: extension.max_speed,
     claimsDurability: extension.claims_durability,
@@ -215,4 +219,14 @@ function settingsOf(
     tiers,
     thresholds: extension.thresholds ?? {},
   };
+}
+
+/** Returns the consents that name no host. */
+function allowancesOf(extension: Extension, choice: ServiceChoice, file: string): readonly Allowance[] {
+  const withoutHosts = (values: readonly string[] = []) => values.filter((value) => !isHostConsent(value));
+  const stated = { ...extension, allow: withoutHosts(extension.allow) };
+
+  // The form of a host is listed only so that the error for an unknown value shows it.
+  const names = allowedBy(stated, { allow: withoutHosts(choice.allow) }, [...allowances, hostConsentForm], file);
+  return names.flatMap((name) => allowances.filter((allowance) => allowance === name));
 }

@@ -7,6 +7,7 @@ import { ClusterError, findProgram } from "../../../cluster/index.js";
 import { callEngine, packetToolFiles, type Images } from "../../index.js";
 import { filterOver, type Filter } from "../packet-filter/filter.js";
 import { filterPrograms, isFilterable } from "../packet-filter/filter-program.js";
+import { sealPlugins, sealPrograms } from "../seal/filter-entry.js";
 import { packageInfo } from "../../../common/index.js";
 
 /** The program that holds single connections behind a filter (late-segments.ts). */
@@ -23,7 +24,13 @@ export async function filterImage(images: Images): Promise<string> {
   const missing = filterPrograms.filter((name) => findProgram(name) === null);
   if (missing.length > 0)
     throw new ClusterError(`this machine lacks ${missing.join(" and ")}`, "on Debian, install perl-base and iptables");
-  return images.withOnly("filter", ["perl", captureProgram(), lateProgram(), ...packetToolFiles()]);
+  return images.withOnly("filter", [
+    "perl",
+    captureProgram(),
+    lateProgram(),
+    ...sealPrograms,
+    ...packetToolFiles(sealPlugins),
+  ]);
 }
 
 export async function attachFilter(docker: Docker, container: Docker.Container, service: string): Promise<Filter> {

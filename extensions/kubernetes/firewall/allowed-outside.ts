@@ -4,7 +4,7 @@ import type { V1EndpointSlice, V1Pod, V1Service } from "@kubernetes/client-node"
 import type { Agent } from "../agent/agents.js";
 import type { Destination } from "../agent/program/protocol.js";
 import type { Api } from "../api.js";
-import { ipVersionOf } from "../manifests/allowed-hosts.js";
+import { ipVersionOf } from "../../../docker/compose/index.js";
 import type { AllowedHost, Installation } from "../manifests/types.js";
 import { isPodOfOperator, selectorOfOperator } from "../pods/operator.js";
 import { hasLabels } from "../pods/pod-facts.js";

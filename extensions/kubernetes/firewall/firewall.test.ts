@@ -5,7 +5,7 @@ import { expect, onTestFinished, test, vi } from "vitest";
 import { UsageError } from "../../../common/index.js";
 import { inVirtualTime } from "../../../test/testing/clock.js";
 import { patchFor } from "../agent/program/admission.js";
-import { parseRecords } from "../agent/program/firewall-rules.js";
+import { parseRecords } from "../../../docker/compose/seal/firewall-rules.js";
 import { gateName } from "../agent/program/protocol.js";
 import { ApiError } from "../api.js";
 import { selfSignedCertificate } from "./certificate.js";

@@ -17,7 +17,7 @@ import { setTimeout as elapse } from "node:timers/promises";
 import type { V1EndpointSlice, V1Pod, V1Service } from "@kubernetes/client-node";
 import { ClusterError } from "../../../cluster/index.js";
 import { allOrFirstError, messageOf, unlessAborted, UsageError } from "../../../common/index.js";
-import type { RefusedConnection } from "./refused-connection.js";
+import type { RefusedConnection } from "../../../docker/compose/index.js";
 import type { Agent, Agents } from "../agent/agents.js";
 import { gateName, type FirewallState } from "../agent/program/protocol.js";
 import { ApiError } from "../api.js";

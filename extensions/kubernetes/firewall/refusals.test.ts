@@ -7,10 +7,11 @@ import {
   endByRefusal,
   refusalChecker,
   refusedConnection,
+  withRefusals,
   type RefusedConnection,
-} from "./refused-connection.js";
+} from "../../../docker/compose/index.js";
 import type { Agent } from "../agent/agents.js";
-import { Refusals, withRefusals } from "./refusals.js";
+import { Refusals } from "./refusals.js";
 
 const refused: RefusedConnection = {
   from: "web-1",

@@ -1,9 +1,7 @@
 // Collects the connections that the firewalls have refused, and gives their addresses the names that the user knows.
-import { SystemFailed } from "../../../cluster/index.js";
-import { adviceOnRefusals, describeRefusals, refusalNamedIn, type RefusedConnection } from "./refused-connection.js";
+import { consentFor, type RefusedConnection } from "../../../docker/compose/index.js";
 import type { Agent } from "../agent/agents.js";
 import type { Destination, Refusal } from "../agent/program/protocol.js";
-import { consentFor } from "../manifests/allowed-hosts.js";
 
 /** A pod that scans a range of addresses must not fill the history. */
 const maxRefusals = 200;
@@ -39,16 +37,4 @@ export class Refusals {
     const mentioned = this.mentionedHosts.find((_, index) => addresses[index]?.includes(address));
     return mentioned ?? resolver.ask("nameAt", address);
   }
-}
-
-/** Adds the refusals to the error of a system that has not booted. */
-export function withRefusals(error: unknown, refusals: readonly RefusedConnection[]): unknown {
-  if (!(error instanceof SystemFailed) || refusals.length === 0) return error;
-
-  const message = `${error.message}; ${describeRefusals(refusals)}`;
-  const hint = [adviceOnRefusals(refusals), ...(error.hint === null ? [] : [error.hint])].join("; otherwise ");
-
-  // A death during the boot makes the system a suspect, unless its own log blames a refusal.
-  const isExplained = refusalNamedIn(error.logTail.join("\n"), refusals) !== undefined;
-  return isExplained ? new SystemFailed(message, hint, error.logTail) : Object.assign(error, { message, hint });
 }

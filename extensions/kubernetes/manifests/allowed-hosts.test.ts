@@ -1,6 +1,6 @@
 // Shows which values of `--allow` name a host that the pods may reach.
 import { expect, test } from "vitest";
-import { consentFor } from "./allowed-hosts.js";
+import { consentFor } from "../../../docker/compose/index.js";
 import { read, store } from "./testing/objects.js";
 
 test.each([

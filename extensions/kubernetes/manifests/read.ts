@@ -4,7 +4,8 @@
 //                                                          └─► facts.ts ─► roles.ts              the nodes and the servers
 import { createHash } from "node:crypto";
 import { describeRoles, promisesOf, type Promises, type RoleChoice } from "../../../docker/compose/index.js";
-import { consentsOf, covers, describeHost } from "./allowed-hosts.js";
+import { covers, describeHost } from "../../../docker/compose/index.js";
+import { consentsOf } from "./allowed-hosts.js";
 import { mayHavePods } from "./custom-resources.js";
 import { readDocuments } from "./documents.js";
 import { extensionOf, type Extension } from "./extension.js";

@@ -1,5 +1,6 @@
 // What Minos knows of a user's manifests before it has spoken to a cluster.
 import type { NodeName } from "../../../cluster/index.js";
+import type { AllowedHost } from "../../../docker/compose/index.js";
 
 export type Labels = Readonly<Record<string, string>>;
 
@@ -36,13 +37,7 @@ export const consents = ["cluster-objects", "host-access", "operator", "machines
 /** The two further forms let a run have a kind or an annotation whose effects Minos does not know. */
 export type Consent = (typeof consents)[number] | `kind:${string}` | `annotation:${string}`;
 
-/** A host outside the run that the user lets the pods reach. */
-export interface AllowedHost {
-  /** A name, an address, or a range such as `10.1.0.0/16`. */
-  readonly host: string;
-  /** Null stands for all ports. */
-  readonly port: number | null;
-}
+export type { AllowedHost };
 
 /** The Deployment or StatefulSet of an operator. */
 export interface OperatorName {

@@ -6,7 +6,7 @@ import { setMaxListeners } from "node:events";
 import type { CoreV1Event, V1Pod } from "@kubernetes/client-node";
 import { serviceLog, StreamedLog } from "../../../cluster/index.js";
 import { isTrailer, within } from "../../../common/index.js";
-import { describeRefusal, type RefusedConnection } from "../firewall/refused-connection.js";
+import { describeRefusalWithConsent, type RefusedConnection } from "../../../docker/compose/index.js";
 import { ContainerOutput, type LineChoice, type OutputSource } from "./container-output.js";
 import { containerWith, nameOf, runningIdOf } from "./pod-facts.js";
 
@@ -72,7 +72,7 @@ export class PodLogs {
   }
 
   addRefusal(refused: RefusedConnection): void {
-    const line = `Warning: ${describeRefusal(refused)}; --allow ${refused.consent} would let it through`;
+    const line = `Warning: ${describeRefusalWithConsent(refused)}`;
     if (!this.#closing.signal.aborted) this.#logNamed("refused-connections").note(line);
   }
 

@@ -6,8 +6,14 @@ import { once } from "node:events";
 import { existsSync, readFileSync, readlinkSync, writeFileSync } from "node:fs";
 import { networkInterfaces } from "node:os";
 import { promisify } from "node:util";
-import { closedRules, parseRecords, reachRules, recordedProtocols, recordsFile } from "./firewall-rules.js";
-import type { IpVersion } from "./firewall-rules.js";
+import {
+  closedRules,
+  parseRecords,
+  reachRules,
+  recordedProtocols,
+  recordsFile,
+} from "../../../../docker/compose/seal/firewall-rules.js";
+import type { IpVersion } from "../../../../docker/compose/seal/firewall-rules.js";
 import { commandLimitMs, inNetwork, reaches } from "./networks.js";
 import { processesOf } from "./processes.js";
 import { admissionPort, gateFile, type FirewallState, type Reach, type Refusal } from "./protocol.js";

@@ -3,6 +3,9 @@
 // A query gets one line of JSON, and then its stream ends. A fault gets such a line when it is in force, and lasts as long
 // as its stream. So there is no request that ends a fault and that could be forgotten or lost: when Minos goes away, all
 // its streams end.
+import type { Destination, Reach, Refusal } from "../../../../docker/compose/seal/firewall-rules.js";
+
+export type { Destination, Reach, Refusal };
 
 /** The agent listens on this port of its pod's loopback address, which only a port-forward reaches. */
 export const agentPort = 7070;
@@ -43,26 +46,6 @@ export interface DropRules {
   readonly matches: readonly (readonly string[])[];
   /** The packets among them that pass all the same. */
   readonly exceptions: readonly (readonly string[])[];
-}
-
-export interface Destination {
-  /** An address, or a range such as `10.1.0.0/16`. */
-  readonly address: string;
-  /** Null stands for all ports and all protocols. */
-  readonly port: number | null;
-}
-
-/** What the firewall of a pod lets through. It refuses and records all else. */
-export interface Reach {
-  readonly open: readonly Destination[];
-  /** The addresses of pods that are gone. Packets to them are lost, because a refusal would tell a peer of the death. */
-  readonly silent: readonly string[];
-}
-
-export interface Refusal {
-  readonly address: string;
-  readonly port: number;
-  readonly protocol: "tcp" | "udp";
 }
 
 export interface FirewallState {

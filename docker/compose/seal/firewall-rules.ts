@@ -1,9 +1,30 @@
-// Writes the rules of a pod's firewall for iptables-restore, and reads what the kernel has recorded of its refusals.
+// Writes the rules of a firewall for iptables-restore, and reads what the kernel has recorded of its refusals. A firewall
+// lives in the network namespace of one service or pod. The agent for Kubernetes bundles this file, so it imports nothing
+// else of Minos.
 //
-// The rules look only at the first packet of a TCP connection, so a pod can answer whoever calls it, such as its kubelet.
-// They need no connection tracking, which could lose packets that a fault has delayed.
+// The rules look only at the first packet of a TCP connection, so a service can answer whoever calls it, such as a client
+// or a kubelet. They need no connection tracking for that, which could lose packets that a fault has delayed.
 import { SocketAddress } from "node:net";
-import type { Destination, Reach, Refusal } from "./protocol.js";
+
+export interface Destination {
+  /** An address, or a range such as `10.1.0.0/16`. */
+  readonly address: string;
+  /** Null stands for all ports and all protocols. */
+  readonly port: number | null;
+}
+
+/** What a firewall lets through. It refuses and records all else. */
+export interface Reach {
+  readonly open: readonly Destination[];
+  /** The addresses of pods that are gone. Packets to them are lost, because a refusal would tell a peer of the death. */
+  readonly silent: readonly string[];
+}
+
+export interface Refusal {
+  readonly address: string;
+  readonly port: number;
+  readonly protocol: "tcp" | "udp";
+}
 
 export type IpVersion = 4 | 6;
 
@@ -18,19 +39,19 @@ export const recordedProtocols = ["tcp", "udp"] as const;
 const maxRecords = 256;
 const recordsLastMs = 7 * 24 * 3_600_000;
 
-const versionOf = (address: string): IpVersion => (address.includes(":") ? 6 : 4);
+export const versionOf = (address: string): IpVersion => (address.includes(":") ? 6 : 4);
 const inputOf = (lines: readonly string[]): string => ["*filter", ...lines, "COMMIT", ""].join("\n");
 
 /** The match `hashlimit` limits nothing here. It is the one that lists addresses with their ports in a file. */
 const recordingRule = (protocol: Refusal["protocol"]): string =>
   `-A ${refusalChain} -p ${protocol} -m hashlimit --hashlimit-name minos-${protocol} --hashlimit-mode dstip,dstport ` +
-  `--hashlimit-upto 1/sec --hashlimit-htable-max ${maxRecords} --hashlimit-htable-expire ${recordsLastMs}`;
+  `--hashlimit-upto 1/sec --hashlimit-htable-size ${maxRecords} --hashlimit-htable-max ${maxRecords} --hashlimit-htable-expire ${recordsLastMs}`;
 
 /** The file below /proc/PID/net that has the records. It exists for as long as the rules do. */
 export const recordsFile = (version: IpVersion, protocol: Refusal["protocol"]): string =>
   `${version === 4 ? "ipt" : "ip6t"}_hashlimit/minos-${protocol}`;
 
-/** The rules of a new firewall, which lets the pod reach nothing but itself. */
+/** The rules of a new firewall, which lets the namespace reach nothing but itself. */
 export function closedRules(version: IpVersion): string {
   const loopback = version === 4 ? "127.0.0.0/8" : "::1";
   const controlMessages = version === 4 ? "-p icmp ! --icmp-type" : "-p ipv6-icmp ! --icmpv6-type";
@@ -55,8 +76,17 @@ function matchesOf({ address, port }: Destination): readonly string[] {
   return recordedProtocols.map((protocol) => `-d ${address} -p ${protocol} --dport ${port}`);
 }
 
-/** The rules that replace what a firewall lets through. The kernel applies them in one step. */
-export function reachRules(version: IpVersion, { open, silent }: Reach): string {
+/** A rule for the packets that a match of iptables selects, such as `-d 10.0.0.1`. */
+export interface Rule {
+  readonly match: string;
+  readonly passes: boolean;
+}
+
+/**
+ * The rules that replace what a firewall lets through. The kernel applies them in one step. Of the `further` rules, the
+ * first that matches decides about a packet to a destination that is not open.
+ */
+export function reachRules(version: IpVersion, { open, silent }: Reach, further: readonly Rule[] = []): string {
   const openMatches = open.filter(({ address }) => versionOf(address) === version).flatMap(matchesOf);
   const silentAddresses = silent.filter((address) => versionOf(address) === version);
 
@@ -64,6 +94,7 @@ export function reachRules(version: IpVersion, { open, silent }: Reach): string 
     `:${reachChain} - [0:0]`,
     ...openMatches.map((match) => `-A ${reachChain} ${match} -j RETURN`),
     ...silentAddresses.map((address) => `-A ${reachChain} -d ${address} ${lose}`),
+    ...further.map(({ match, passes }) => `-A ${reachChain} ${match} ${passes ? "-j RETURN" : `-g ${refusalChain}`}`),
     `-A ${reachChain} -g ${refusalChain}`,
   ]);
 }

@@ -1,15 +1,16 @@
-// The record of a connection that the firewall of a pod has refused, the words for it, and what it means for a verdict.
+// The record of a connection that a firewall has refused, the words for it, and what it means for a verdict.
 import { composeResults, defineCause, resultOf, withWarnings, listsOf, type Checker } from "../../../checker/index.js";
 import type { UnknownEnd } from "../../../cluster/index.js";
 import { defineEvent, escapeRegExp, isInteger, isString, object, oneOf, orNull } from "../../../history/index.js";
+import { describeHost } from "./allowed-hosts.js";
 
 export type RefusedConnection = {
-  /** The node that has tried to connect, or the name of a pod that is no node. */
+  /** The node that has tried to connect, or the name of a service or pod that is no node. */
   readonly from: string;
   /** The name of the destination, or its address if it has no known name. */
   readonly host: string;
   readonly address: string;
-  /** Null if the connection went through a Service that states no port. */
+  /** Null if the port is not known, as for a Service of Kubernetes that states none. */
   readonly port: number | null;
   readonly protocol: "tcp" | "udp";
   /** The value of `--allow` that would let the connection through. */
@@ -32,35 +33,36 @@ export const refusedConnection = defineEvent<RefusedConnection>({
 export const connectionRefused = defineCause("connection-refused", {
   owner: "setup",
   code: "infrastructure",
-  meaning: "A node on Kubernetes ended because Minos had kept it from reaching a host outside the run.",
-  advice: "add that host's service to the manifests, or let the test use it with `--allow host:NAME:PORT`",
+  meaning: "A node ended because Minos had kept it from reaching a host outside the run.",
+  advice:
+    "add that host's service to the compose file or the manifests, or let the test use it with `--allow host:NAME:PORT`",
   comesBefore: "cut-short",
 });
 
-const maxNamed = 3;
-
-function destinationOf({ host, port }: RefusedConnection): string {
-  const name = host.includes(":") ? `[${host}]` : host;
-  return port === null ? name : `${name}:${port}`;
-}
+/** The history names any further hosts. */
+const maxNamed = 20;
 
 /** For example "Minos refused a connection from web-1 to db.example.com:5432 (TCP, at 192.0.2.7)". */
 export function describeRefusal(refused: RefusedConnection): string {
   const { from, host, address, protocol } = refused;
   const details = [protocol.toUpperCase(), ...(host === address ? [] : [`at ${address}`])];
-  return `Minos refused a connection from ${from} to ${destinationOf(refused)} (${details.join(", ")})`;
+  return `Minos refused a connection from ${from} to ${describeHost(refused)} (${details.join(", ")})`;
 }
 
-/** A brief clause for all refusals of a run. It names no pod, so that it is the same in each run of a hunt. */
+export const describeRefusalWithConsent = (refused: RefusedConnection): string =>
+  `${describeRefusal(refused)}; --allow ${refused.consent} would let it through`;
+
+/** A brief clause for all refusals of a run. It names no caller, so that it is the same in each run of a hunt. */
 export function describeRefusals(refusals: readonly RefusedConnection[]): string {
-  const destinations = [...new Set(refusals.map(destinationOf))].toSorted();
+  const destinations = [...new Set(refusals.map(describeHost))].toSorted();
   const more = destinations.length > maxNamed ? ` and ${destinations.length - maxNamed} more` : "";
   return `Minos refused connections to ${destinations.slice(0, maxNamed).join(", ")}${more} outside the run`;
 }
 
 export function adviceOnRefusals(refusals: readonly RefusedConnection[]): string {
   const consents = [...new Set(refusals.map(({ consent }) => consent))].toSorted().slice(0, maxNamed);
-  return `if the system needs them, add them to the manifests, or let the test use them with --allow ${consents.join(",")}`;
+  const line = `allow: [${consents.map((consent) => `"${consent}"`).join(", ")}]`;
+  return `if the system needs them and the test may really use them, add the line ${line} to x-minos, or pass --allow ${consents.join(",")}`;
 }
 
 /** The refusal whose destination this part of a log names, if any. A longer name that contains it does not count. */

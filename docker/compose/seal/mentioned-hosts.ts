@@ -1,0 +1,60 @@
+// Finds the hosts outside a project at which its variables point, so that the user hears of them before anything starts.
+// A host that this search misses is closed all the same.
+import { isIP } from "node:net";
+import { isSecretName } from "../../../history/index.js";
+import type { Model } from "../file/model.js";
+import type { Roles } from "../file/roles.js";
+import { extraHostsOf, isOutsideName, namesOfServices } from "./address-book.js";
+import { covers, describeHost, type AllowedHost } from "./allowed-hosts.js";
+
+/** Captures the hosts of a URL, after any login. Some drivers take several, with commas between them. */
+const hostsOfUrl = /:\/\/(?:\S*@)?([^\s/?#;@]+)/g;
+/** Captures a host in a connection string such as `host=db.example port=5432` or `Server=db.example;User=app`. */
+const hostOfSetting = /(?:^|[\s;])(?:host|server)=([^\s;]+)/gi;
+const nameOfAddress = /(?:^|_|PG)(?:HOST|HOSTNAME|SERVER|ENDPOINT|ADDR|ADDRESS|BROKER|URL|URI)(?:E?S)?$/i;
+/** Matches the names of variables that tell a service its own address, or who may call it. */
+const nameOfOwnAddress = /(?:^|_)(?:ALLOWED|TRUSTED|ORIGINS?|PUBLIC|ADVERTISED?|BIND|LISTEN|VIRTUAL)(?:_|$)/i;
+const hostAndPort = /^([\w-]+(?:\.[\w-]+)+)(?::(\d{1,5}))?$/;
+
+function hostsIn(variable: string, value: string): readonly AllowedHost[] {
+  if (nameOfOwnAddress.test(variable)) return [];
+
+  const lists = [...value.matchAll(hostsOfUrl), ...value.matchAll(hostOfSetting)].map(([, list = ""]) => list);
+  if (nameOfAddress.test(variable) && !isSecretName(variable) && lists.length === 0) lists.push(value);
+
+  return lists
+    .flatMap((list) => list.split(/, ?/))
+    .flatMap((item) => {
+      const [, host, port] = hostAndPort.exec(item) ?? [];
+      return host === undefined ? [] : { host: host.toLowerCase(), port: port === undefined ? null : Number(port) };
+    });
+}
+
+/** Returns the notes on the hosts that are closed, and on those that the user has opened. */
+export function describeMentionedHosts(
+  model: Model,
+  { allowedHosts, outside }: Pick<Roles, "allowedHosts" | "outside">,
+): readonly string[] {
+  const services = Object.values(model.services);
+  const subnets = Object.values(model.networks ?? {}).flatMap((network) => network?.ipam?.config ?? []);
+  const ownRanges = ["0.0.0.0", "127.0.0.0/8", ...subnets.map((range) => String(range["subnet"]))];
+  const isOwnAddress = (host: string) =>
+    ownRanges.some((range) => covers({ host: range, port: null }, { host, port: null }));
+
+  const ownEntries = services.flatMap(extraHostsOf).filter(({ address }) => isOwnAddress(address));
+  const played = outside.played.map(({ hostname }) => hostname);
+  const ownNames = new Set([...namesOfServices(model), ...ownEntries.map(({ name }) => name), ...played]);
+
+  const closed = services
+    .flatMap(({ environment = {} }) => Object.entries(environment))
+    .flatMap(([variable, value]) => (typeof value === "string" ? hostsIn(variable, value) : []))
+    .filter(({ host }) => (isIP(host) === 0 ? isOutsideName(host, ownNames) : !isOwnAddress(host)))
+    .filter((host) => !allowedHosts.some((consent) => covers(consent, host)));
+
+  const noteOn = (hosts: readonly AllowedHost[], text: string): readonly string[] =>
+    hosts.length === 0 ? [] : [`${text}: ${[...new Set(hosts.map(describeHost))].join(", ")}`];
+  return [
+    ...noteOn(closed, "outside the run, so the services cannot reach them without --allow host:NAME[:PORT]"),
+    ...noteOn(allowedHosts, "outside the run, and open to the services"),
+  ];
+}

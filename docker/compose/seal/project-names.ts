@@ -1,0 +1,110 @@
+// Settles, before the start, what each name outside the project means to its containers, and which addresses are open.
+//
+// An allowed name is looked up once, on this machine, and keeps those addresses for the whole run. So the firewalls never
+// need to change, and do not depend on Minos.
+import { lookup } from "node:dns/promises";
+import { BlockList, isIP } from "node:net";
+import type { Model, Service } from "../file/model.js";
+import type { PlayedHost } from "../file/outside.js";
+import { AddressBook, extraHostsOf, namesOfServices, type HostEntry } from "./address-book.js";
+import { covers, ipVersionOf, type AllowedHost } from "./allowed-hosts.js";
+import type { Destination } from "./firewall-rules.js";
+import type { Range } from "./networks.js";
+import { nameServerAddress } from "./project-rules.js";
+
+export interface NameOptions {
+  readonly allowedHosts: readonly AllowedHost[];
+  readonly played: readonly PlayedHost[];
+  readonly ranges: readonly Range[];
+  /** Returns the address for which `host-gateway` stands. */
+  readonly findHostGateway: () => Promise<string>;
+  /** Returns the addresses of an allowed name. Default: those that this machine finds. */
+  readonly lookUp?: (name: string) => Promise<readonly string[]>;
+}
+
+export interface ProjectNames {
+  readonly book: AddressBook;
+  /** The addresses of the allowed hosts. */
+  readonly open: readonly Destination[];
+  /** The allowed names for which this machine finds no address. */
+  readonly unknown: readonly string[];
+  /** Returns the fields `dns`, `dns_search` and `extra_hosts` that a service has inside the seal. */
+  fieldsOf(service: Service): Service;
+}
+
+const hostGateway = "host-gateway";
+
+async function lookUpHere(name: string): Promise<readonly string[]> {
+  const found = await lookup(name, { all: true, family: 4 }).catch(() => []);
+  return found.map(({ address }) => address);
+}
+
+export async function settleNames(model: Model, options: NameOptions): Promise<ProjectNames> {
+  const { allowedHosts, played, lookUp = lookUpHere } = options;
+  const book = new AddressBook(namesOfServices(model));
+  const isInside = insideTest(options.ranges);
+  const isAllowed = (host: string): boolean => allowedHosts.some((consent) => covers(consent, { host, port: null }));
+
+  const stated = Object.values(model.services).flatMap(extraHostsOf);
+  const needsGateway = allowedHosts.length > 0 && stated.some(({ address }) => address === hostGateway);
+  const gateway = needsGateway ? await options.findHostGateway() : hostGateway;
+  const realAddressOf = ({ address }: HostEntry): string => (address === hostGateway ? gateway : address);
+
+  // The entries of `extra_hosts` come before DNS, as they do in a container.
+  const addressesOf = async (host: string): Promise<readonly string[]> => {
+    if (ipVersionOf(host) !== 0) return [host];
+
+    const entries = stated.filter(({ name }) => name === host);
+    const addresses = entries.length > 0 ? [...new Set(entries.map(realAddressOf))] : await lookUp(host);
+    book.set(host, addresses);
+    return addresses;
+  };
+  const consents = await Promise.all(
+    allowedHosts.map(async (consent) => ({ ...consent, addresses: await addressesOf(consent.host) })),
+  );
+
+  const playedEntries = played.map(({ hostname, host }) => ({ name: hostname, address: host }));
+  for (const { name, address } of playedEntries) book.set(name, [address]);
+
+  // With these entries, an allowed name works even if this machine's firewall keeps the containers from the name server.
+  const allowedEntries = consents
+    .filter(({ host }) => ipVersionOf(host) === 0 && ![...stated, ...playedEntries].some(({ name }) => name === host))
+    .flatMap(({ host, addresses }) => addresses.map((address) => ({ name: host, address })));
+
+  const sealedEntriesOf = (entry: HostEntry): readonly HostEntry[] => {
+    const { name } = entry;
+    const address = realAddressOf(entry);
+    if (playedEntries.some((other) => other.name === name)) return [];
+    if (isInside(address) || isAllowed(name) || isAllowed(address)) return [{ name, address }];
+    return book.addressesOf(name).map((standIn) => ({ name, address: standIn }));
+  };
+
+  return {
+    book,
+    open: consents.flatMap(({ addresses, port }) => addresses.map((address) => ({ address, port }))),
+    unknown: consents.filter(({ addresses }) => addresses.length === 0).map(({ host }) => host),
+    fieldsOf(service) {
+      const entries = [...extraHostsOf(service).flatMap(sealedEntriesOf), ...playedEntries, ...allowedEntries];
+      // The engine would ask a server on the loopback address from this machine's own network.
+      const isUsable = (server: string) => !/^127\.|^::1$/.test(server) && (isInside(server) || isAllowed(server));
+      const servers = [(service["dns"] ?? []) as string | string[]].flat().filter(isUsable);
+      return {
+        extra_hosts: [...new Set(entries.map(({ name, address }) => `${name}:${address}`))],
+        dns: servers.length > 0 ? servers : [nameServerAddress],
+        // With this machine's search domains, the name of a missing service would look like that of a host outside.
+        dns_search: service["dns_search"] ?? ["."],
+      };
+    },
+  };
+}
+
+/** Returns the function that tells whether an address is one of a container itself, or of another in the project. */
+function insideTest(ranges: readonly Range[]): (address: string) => boolean {
+  const familyOf = (address: string) => (isIP(address) === 6 ? "ipv6" : "ipv4");
+  const inside = new BlockList();
+  for (const subnet of ["0.0.0.0/32", "127.0.0.0/8", "::/127", ...ranges.map((range) => range.subnet)]) {
+    const [base = "", length] = subnet.split("/");
+    inside.addSubnet(base, Number(length), familyOf(base));
+  }
+  return (address) => inside.check(address, familyOf(address)) && ranges.every(({ gateway }) => gateway !== address);
+}
