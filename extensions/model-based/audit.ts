@@ -8,21 +8,33 @@
 // A replica may lag, so its answers never rule a state out. They are judged last, because damage that the leader shows
 // too is a wrong answer, and not a divergence.
 import type { NodeName } from "../../cluster/index.js";
-import { canonical, isSameJson } from "../../history/index.js";
+import { canonical } from "../../history/index.js";
 import { awaitProgress, type Debt } from "../../run/index.js";
 import { auditRequests, operationsOfKind } from "./draws.js";
 import type { JournalEntry } from "./events.js";
-import type { ObjectRequest } from "./model.js";
+import type { ObjectRequest, Problem } from "./model.js";
+import type { Answer } from "./possible-states.js";
 import { calling, operationOf } from "./step.js";
 import { countIn } from "./tally.js";
 import type { TrackedObject } from "./tracked-object.js";
-import { patienceMs, pausesMs, untilAnswered, type CalmPeriod } from "./until-answered.js";
+import { patienceMs, pausesMs, problemOfSilence, untilAnswered, untilNodeAnswers } from "./until-answered.js";
+import type { CalmPeriod } from "./until-answered.js";
+
+/** What has kept an audit from being complete. */
+export interface Gap {
+  /** A clause that can follow "because". */
+  readonly because: string;
+  /** Present if a replica has not given its right answer. */
+  readonly ofReplica?: Problem;
+  /** Set if an answer has come, and the model has not relied on it. */
+  readonly isUnreliable?: true;
+}
 
 /**
- * Returns what has kept the audit from being complete, as a clause after "because", or null if nothing has. An incomplete
- * audit is repeated, because a system may serve long before its deposed leader has become a replica again.
+ * Returns null if the audit is complete. An incomplete one is repeated, because a system may serve long before its deposed
+ * leader has become a replica again.
  */
-export async function audit(object: TrackedObject, period: CalmPeriod): Promise<string | null> {
+export async function audit(object: TrackedObject, period: CalmPeriod): Promise<Gap | null> {
   const { clock, repeatAuditsForMs, signal } = period;
   let gap = await auditOnce(object, period);
 
@@ -36,11 +48,12 @@ export async function audit(object: TrackedObject, period: CalmPeriod): Promise<
   return gap;
 }
 
-async function auditOnce(object: TrackedObject, period: CalmPeriod): Promise<string | null> {
-  const whyEnded = (): string | null => {
-    if (object.whyOver !== null) return `an object was given up (${object.whyOver})`;
-    return period.signal.aborted ? "the time for it was too short" : null;
+async function auditOnce(object: TrackedObject, period: CalmPeriod): Promise<Gap | null> {
+  const whyEnded = (): Gap | null => {
+    if (object.whyOver !== null) return { because: `an object was given up (${object.whyOver})` };
+    return period.signal.aborted ? { because: "the time for it was too short" } : null;
   };
+  const { lateWriteCount } = object;
 
   if (!object.isOver) await sendWrites(object, period);
   if (whyEnded() !== null) return whyEnded();
@@ -56,7 +69,10 @@ async function auditOnce(object: TrackedObject, period: CalmPeriod): Promise<str
   const nodes = wasStateKnown ? behind.map(({ name }) => name) : period.nodes;
   const gapOfReplicas = await judgeReplicas(object, period, nodes);
 
-  const gap = whyEnded() ?? gapOfReads ?? gapOfReplicas;
+  // The nodes that have answered before a late write was seen must show that write too.
+  if (object.lateWriteCount > lateWriteCount && whyEnded() === null) return auditOnce(object, period);
+
+  const gap = whyEnded() ?? gapOfReplicas ?? gapOfReads;
   if (gap === null) object.markAudited();
   return gap;
 }
@@ -73,29 +89,34 @@ async function sendWrites(object: TrackedObject, period: CalmPeriod): Promise<vo
 }
 
 /** Returns which read has not been judged, or null if all have. */
-async function sendReads(object: TrackedObject, period: CalmPeriod): Promise<string | null> {
+async function sendReads(object: TrackedObject, period: CalmPeriod): Promise<Gap | null> {
   const { model } = object.site;
   let nodes = period.eachNodeServes ? period.nodes : period.nodes.slice(0, 1);
-  let gap: string | null = null;
+  let gap: Gap | null = null;
   let hasRead = false;
 
   for (const read of operationsOfKind(model, "read")) {
     for (const request of auditRequests(object, read)) {
       for (const node of nodes) {
-        const answer = await untilAnswered(object, request, node, period);
-        if (answer === null) return gap;
+        const ofAny = await untilAnswered(object, request, node, period);
+        if (ofAny === null) return gap;
+
+        const isOwed = ofAny.node !== node && period.eachNodeServes;
+        const answer = (isOwed ? await untilNodeAnswers(object, request, node, period) : null) ?? ofAny;
+        if (object.isOver) return gap;
 
         hasRead = true;
-        if (answer.outcome === "unreliable") gap = `the model did not rely on an answer to ${request.function}`;
+        if (answer.outcome === "unreliable")
+          gap = { because: `the model did not rely on an answer to ${request.function}`, isUnreliable: true };
         if (answer.node === node) continue;
 
         // Another node has had to answer, so the further reads do not wait for this one.
         nodes = period.nodes.filter((other) => other === answer.node || (other !== node && nodes.includes(other)));
-        if (period.eachNodeServes) gap = `a node did not answer ${request.function}`;
+        if (period.eachNodeServes) gap = { because: `a node did not answer ${request.function}` };
       }
     }
   }
-  return hasRead ? gap : `the model ${model.name} has asked for no read`;
+  return hasRead ? gap : { because: `the model ${model.name} has asked for no read` };
 }
 
 /** A node whose replica has not agreed with the model. */
@@ -122,8 +143,7 @@ async function awaitReplicas(
       const read = await object.send(request, node);
       if (read.outcome !== "ok") return [{ name: node, read }];
 
-      const isRight = object.possible.expected(request, read.seen).some((output) => isSameJson(output, read.seen));
-      if (!isRight) return [{ name: node, read, position: canonical(read.seen) }];
+      if (!object.possible.allows(request, read.seen)) return [{ name: node, read, position: canonical(read.seen) }];
 
       countIn(tally.judged, request.function);
       open.delete(request);
@@ -159,20 +179,23 @@ async function judgeReplicas(
   object: TrackedObject,
   period: CalmPeriod,
   nodes: readonly NodeName[],
-): Promise<string | null> {
+): Promise<Gap | null> {
   const { model } = object.site;
   const { boundMs } = period;
 
   const staysWrong = ({ read, standsStill }: OpenReplica): boolean => standsStill === true && read.outcome === "ok";
+  // If a replica shows a late write, the others may be those that lag, and their answers cannot tell.
   const hidesItsLag = ({ read }: OpenReplica): boolean =>
-    read.outcome === "ok" && operationOf(model, read).hasCaughtUp === undefined;
+    read.outcome === "ok" &&
+    (operationOf(model, read).hasCaughtUp === undefined || object.possible.isExplainedByLateWrite(read, read.seen));
   const hasCaughtUp = ({ read }: OpenReplica): boolean =>
     calling(`\`hasCaughtUp\` of ${read.function}`, () =>
       object.possible.states.every((state) => operationOf(model, read).hasCaughtUp?.(read.seen, state) === true),
     );
 
   let open = await awaitReplicas(object, { ...period, nodes }, { boundMs: patienceMs, maxBounds });
-  await reportReplicas(object, open.filter(staysWrong).filter(hasCaughtUp), "replica divergence", period);
+  const diverged = open.filter((replica) => staysWrong(replica) && hasCaughtUp(replica) && !hidesItsLag(replica));
+  await reportReplicas(object, diverged, "replica divergence", period);
 
   // If an answer does not tell whether its replica lags, only the recovery bound does.
   if (!object.isOver && boundMs !== null && open.some(hidesItsLag)) {
@@ -180,26 +203,61 @@ async function judgeReplicas(
     await reportReplicas(object, open.filter(staysWrong).filter(hidesItsLag), "stuck replica", period);
   }
 
-  const [first] = open;
-  if (first === undefined) return null;
-  return first.read.outcome === "ok" ? "a replica lagged" : `a replica did not answer ${first.read.function}`;
+  const read = open[0]?.read;
+  if (read === undefined) return null;
+  if (read.outcome === "ok")
+    return { because: "a replica lagged", ofReplica: problemOfReplica(object, read, "stuck replica") };
+  if (read.outcome === "unreliable")
+    return { because: `the model did not rely on an answer to ${read.function}`, isUnreliable: true };
+  return { because: `a replica did not answer ${read.function}`, ofReplica: problemOfSilence(read) };
+}
+
+type KindOfWrongReplica = "replica divergence" | "stuck replica";
+
+function problemOfReplica(object: TrackedObject, read: JournalEntry, kind: KindOfWrongReplica): Problem {
+  const { function: name, input, node, seen } = read;
+  return { kind, function: name, input, node, seen, expected: object.possible.expected(read, seen) };
 }
 
 async function reportReplicas(
   object: TrackedObject,
   replicas: readonly OpenReplica[],
-  kind: "replica divergence" | "stuck replica",
+  kind: KindOfWrongReplica,
   period: CalmPeriod,
 ): Promise<void> {
   if (replicas.length === 0) return;
+  const { journal, lateWriteCount } = object;
 
   // The object itself may have changed during the wait, as through a late write. Its replicas are not to blame then.
+  const readsFrom = journal.length;
   await sendReads(object, period);
-  if (object.isOver || period.signal.aborted) return;
+  const reads = journal.slice(readsFrom).filter(({ outcome }) => outcome === "ok");
+  if (object.isOver) return;
 
   for (const { read } of replicas) {
-    const { function: name, input, node, seen } = read;
-    object.journal.push(read);
-    object.report({ kind, function: name, input, node, seen, expected: object.possible.expected(read, seen) });
+    if (period.signal.aborted || object.lateWriteCount > lateWriteCount) return;
+
+    // A late write would reach all replicas, so it explains none that differs from the reads or from its peers.
+    const answers = [...reads, ...(await rightAnswersOfPeers(object, read, period))].map(answerOf);
+    journal.push(read);
+    object.report(problemOfReplica(object, read, kind), answers);
   }
+}
+
+const answerOf = ({ function: name, input, seen }: JournalEntry): Answer => ({
+  request: { function: name, input },
+  seen,
+});
+
+/** Sends a replica's read to the other nodes, and returns the answers that agree with the model. */
+async function rightAnswersOfPeers(
+  object: TrackedObject,
+  read: JournalEntry,
+  { nodes }: CalmPeriod,
+): Promise<readonly JournalEntry[]> {
+  const { request } = answerOf(read);
+  const peers = nodes.filter((node) => node !== read.node);
+
+  const answers = await Promise.all(peers.map((node) => object.send(request, node)));
+  return answers.filter(({ outcome, seen }) => outcome === "ok" && object.possible.allows(request, seen));
 }

@@ -13,7 +13,8 @@ export const modelMistake = defineCause("object-model-mistake", {
 export const notAudited = defineCause("objects-not-audited", {
   owner: "setup",
   code: "vacuous",
-  meaning: "No object of a model was ever read completely, through each node and on each replica.",
+  meaning:
+    "The objects of a model were not read completely, through each node and on each replica. Either that never happened, or the model did not rely on the answers at the end of the run.",
   advice: "check that the client answers each read of the model, and that the model does not excuse every answer",
   isMistakeInDescription: true,
 });

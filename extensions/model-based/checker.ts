@@ -5,7 +5,7 @@ import { plural } from "../../common/index.js";
 import { modelMistake, notAudited } from "./causes.js";
 import { objectProblem } from "./events.js";
 import type { ObjectModel } from "./model.js";
-import type { ModelTally } from "./tally.js";
+import { lateWrite, type ModelTally } from "./tally.js";
 import { checkerName, isStall, violationOf } from "./violations.js";
 
 type Tallied = readonly [ObjectModel, ModelTally];
@@ -38,25 +38,55 @@ function whyUnknown([{ name }, tally]: Tallied, hasProblem: boolean): UnknownRea
   // A run that has ended early says why, and its objects have had no chance.
   if (tally.gapsAtEnd === null || hasProblem) return null;
 
-  if (tally.completeAudits === 0)
-    return unknownReason(notAudited.name, `no audit of the model ${name} was complete, because ${tally.gapsAtEnd[0]}`);
+  if (tally.completeAudits === 0) {
+    const because = tally.gapsAtEnd[0]?.because;
+    return unknownReason(notAudited.name, `no audit of the model ${name} was complete, because ${because}`);
+  }
+
+  // An earlier audit says nothing about the faults that came after it.
+  const owed = tally.gapsAtEnd.filter(({ isOwed }) => isOwed);
+  const replica = owed.find(({ ofReplica }) => ofReplica !== undefined);
+  const incomplete = `the last audit of the model ${name} stayed incomplete for the recovery bound, because`;
+  if (replica !== undefined)
+    return unknownReason("stopped-working", `${incomplete} ${replica.because} on ${replica.ofReplica?.node}`);
+
+  const unreliable = owed.find(({ isUnreliable }) => isUnreliable === true);
+  if (unreliable !== undefined) return unknownReason(notAudited.name, `${incomplete} ${unreliable.because}`);
   if (tally.wouldNoticeLoss) return null;
 
   const message = `nothing could contradict the model ${name}: it would have accepted each read without the write before it`;
   return unknownReason(modelMistake.name, message);
 }
 
-function* warningsAbout([{ name, avoids = [] }, tally]: Tallied): Generator<string> {
+/** Each operation gets a warning of its own, because a hunt shows those that most of its runs have. */
+function* warningsAboutOperations([{ name, operations }, tally]: Tallied): Generator<string> {
+  const unjudged = Object.keys(operations).filter((operation) => !tally.judged.has(operation));
+  const resting = unjudged.filter((operation) => !tally.sent.has(operation) && operations[operation]?.weight === 0);
+  // A run that has ended early has had no chance to send them all.
+  const hasEnded = tally.gapsAtEnd !== null;
+
+  for (const operation of unjudged) {
+    const why = tally.lastErrors.get(operation) ?? "the model could rely on none";
+    if (tally.sent.has(operation)) yield `no answer to ${operation} of the model ${name} was judged: ${why}`;
+    else if (hasEnded && !resting.includes(operation))
+      yield `the model ${name} never sent ${operation}, so that operation is not tested`;
+  }
+  if (hasEnded && resting.length > 0)
+    yield `the model ${name} never sent these operations with the weight 0: ${resting.join(", ")}`;
+}
+
+function* warningsAbout(tallied: Tallied): Generator<string> {
+  const [{ name, avoids = [] }, tally] = tallied;
   for (const bug of avoids) yield `the model ${name} stays away from a known bug: ${bug}`;
 
   for (const [reason, count] of tally.givenUp)
     yield `Minos gave up ${plural(count, "object")} of the model ${name}, because ${reason}`;
+  if (tally.lateWrites > 0) yield `in the model ${name}, ${lateWrite}`;
 
-  for (const [operation, error] of tally.lastErrors)
-    if (!tally.judged.has(operation)) yield `no answer to ${operation} of the model ${name} was judged: ${error}`;
+  yield* warningsAboutOperations(tallied);
 
-  for (const gap of new Set(tally.gapsAtEnd))
-    yield `the last audit of the model ${name} was incomplete, because ${gap}`;
+  for (const because of new Set(tally.gapsAtEnd?.map((gap) => gap.because)))
+    yield `the last audit of the model ${name} was incomplete, because ${because}`;
 }
 
 const warningsOf = (tallied: Tallied): readonly string[] => [...warningsAbout(tallied)];

@@ -20,6 +20,11 @@ export interface ObjectModel<State = unknown> {
    * lists the reason. Default: nothing is excused.
    */
   excuse?(problem: Problem, object: ObjectView<State>): string | null;
+  /**
+   * The reasons of `excuse` that are limitations of the system by design, such as the loss of data in memory at a restart. Any
+   * other excuse may cover a bug, so its trial does not count for the fix of a regression.
+   */
+  readonly limitations?: readonly string[];
   /** The known bugs of the system that the draws stay away from, each with its versions. The verdict lists them. */
   readonly avoids?: readonly string[];
 }

@@ -8,6 +8,7 @@ import { reached } from "./looks.js";
 import type { ModelOperation, ObjectModel } from "./model.js";
 import { panel } from "./panel.js";
 import { beginRun, boundMs, listOperations, type Flaw, type List } from "./testing/lists.js";
+import { describeProblem } from "./violations.js";
 
 const withOperation = (name: keyof typeof listOperations, changes: Partial<ModelOperation<List>>) => ({
   operations: { ...listOperations, [name]: { ...listOperations[name], ...changes } },
@@ -208,6 +209,39 @@ describe("a replica", () => {
     expect(await run.trial()).toBe("done");
   });
 
+  const silentCopyOfN2: Flaw = (request, node) =>
+    request.function === "copy" && node === "n2" ? { outcome: "fail", error: "closed" } : undefined;
+
+  test.for([
+    ["no longer answers", silentCopyOfN2],
+    ["says that it lags", copyOfN2(() => [])],
+  ] as const)("that %s until the end makes the run a suspect, in spite of an earlier audit", async ([, flaw]) => {
+    const run = await afterGoodTrial(flaw, showsCatchUp);
+
+    expect(await run.end()).toMatchObject({ valid: "unknown", unknown: [{ cause: "stopped-working" }] });
+  });
+
+  test("that lags at the end has the whole recovery bound to catch up", async () => {
+    const run = await afterGoodTrial(
+      copyOfN2(() => []),
+      showsCatchUp,
+    );
+    setTimeout(() => {
+      run.flaw = () => undefined;
+    }, boundMs + 3_000);
+
+    expect(await run.end()).toMatchObject({ valid: true, warnings: [] });
+  });
+
+  test("that stays silent at the end may be excused by the model", async () => {
+    const run = await afterGoodTrial(silentCopyOfN2, { excuse: () => "it has moved" });
+
+    expect(await run.end()).toMatchObject({
+      valid: true,
+      warnings: expect.arrayContaining([expect.stringMatching(/moved/)]),
+    });
+  });
+
   test("that never answers leaves the run unknown", async () => {
     const run = beginRun();
     run.flaw = (request) => (request.function === "copy" ? { outcome: "fail", error: "no such function" } : undefined);
@@ -216,7 +250,143 @@ describe("a replica", () => {
   });
 });
 
+describe("a write that got no answer, and shows only after the next audit,", () => {
+  /** Leaves one write unanswered and without effect, and lets two audits pass. Returns the run, and the item of that write. */
+  async function afterSettledWrite(changes: Partial<ObjectModel<List>> = {}) {
+    let item = 0;
+    const run = await afterGoodTrial((request) => {
+      if (request.function !== "add" || item !== 0) return undefined;
+      item = Number(request.input);
+      return { outcome: "info", error: "timeout" };
+    }, changes);
+    await run.trial();
+    await run.trial();
+    return { run, item };
+  }
+
+  test("is accepted if all nodes show it, and its object is judged further", async () => {
+    const { run, item } = await afterSettledWrite();
+    run.lists.get("list-0")?.push(item);
+
+    expect(await run.trial()).toBe("done");
+    expect(run.excuses()).toMatchObject([{ keys: ["list-0"] }]);
+
+    run.flaw = readsLackFirst;
+    await run.trial();
+    expect(run.problems()[0]).toMatchObject({ object: "list-0", kind: "wrong answer" });
+  });
+
+  test("is accepted if only the replica reads can show it, and all replicas do", async () => {
+    const blind = withOperation("list", { step: (list) => ({ output: list[0] ?? null }) });
+    const firstOnly: Flaw = (request, _node, list) =>
+      request.function === "list" ? { outcome: "ok", output: list[0] ?? null } : undefined;
+    const run = beginRun(blind);
+    let item = 0;
+    run.flaw = (request, node, list) => {
+      if (request.function !== "add" || list.length !== 1 || item !== 0) return firstOnly(request, node, list);
+      item = Number(request.input);
+      return { outcome: "info", error: "timeout" };
+    };
+    for (let count = 0; count < 3; count += 1) await run.trial();
+    // Without a read that rules it out, the write may already count as possible at an earlier place, but not at the end.
+    run.lists.get("list-0")?.push(item);
+
+    expect(await run.trial()).toBe("done");
+    expect(run.problems()).toEqual([]);
+    expect(run.excuses()).toHaveLength(1);
+  });
+
+  test.for([
+    ["cannot tell whether it lags", {}],
+    ["has caught up", withOperation("copy", { hasCaughtUp: () => true })],
+  ] as const)("does not explain a replica that alone has it, and %s", async ([, changes]) => {
+    const { run, item } = await afterSettledWrite(changes);
+    run.flaw = copyOfN2((list) => [...list, item]);
+
+    expect(await run.trial()).toBe("stalled");
+    expect(run.problems()).toMatchObject([{ kind: "stuck replica", node: "n2" }]);
+  });
+
+  test("does not explain a read that shows it only through the last node", async () => {
+    const { run, item } = await afterSettledWrite();
+    run.flaw = (request, node, list) =>
+      request.function === "list" && node === "n3" ? { outcome: "ok", output: [...list, item] } : undefined;
+
+    expect((await run.end())?.valid).toBe(false);
+  });
+});
+
+describe("an excuse", () => {
+  test("holds for the trials since the object's last complete audit", async () => {
+    const run = await afterGoodTrial(readsLackFirst, { excuse: () => "a kill may lose data" });
+
+    await run.trial();
+
+    const [, second] = run.events.filter((event) => event.type === "runner" && event.what === "trial-begin");
+    expect(run.excuses()).toMatchObject([{ why: "a kill may lose data", keys: ["list-0"], from_ns: second?.time }]);
+  });
+
+  test("is not recorded for a limitation that the model declares", async () => {
+    const run = await afterGoodTrial(readsLackFirst, { excuse: () => "in memory", limitations: ["in memory"] });
+
+    await run.trial();
+
+    expect(run.excuses()).toEqual([]);
+    expect((await run.end())?.warnings).toContainEqual(expect.stringMatching(/gave up .* because in memory/));
+  });
+
+  test("is recorded if the model relies on no read after some fault, and the run is then unknown", async () => {
+    const run = beginRun(withOperation("list", { isReliable: (_, { faultsOfRun }) => !faultsOfRun.has("pause") }));
+    await run.trial();
+    await run.trial("pause");
+
+    expect(await run.end()).toMatchObject({ valid: "unknown", unknown: [{ cause: "objects-not-audited" }] });
+    expect(run.excuses()).toHaveLength(1);
+  });
+});
+
+test("the verdict names each operation that was never sent", async () => {
+  const undrawn: ModelOperation<List> = { ...listOperations.add, draw: () => undefined, audit: () => [] };
+  const run = beginRun({ operations: { ...listOperations, undrawn, resting: { ...undrawn, weight: 0 } } });
+  await run.trial();
+
+  expect((await run.end())?.warnings).toEqual([
+    "the model list never sent undrawn, so that operation is not tested",
+    "the model list never sent these operations with the weight 0: resting",
+  ]);
+});
+
 describe("an operation without an answer", () => {
+  const refusedByN2: Flaw = (request, node) =>
+    request.function === "list" && node === "n2" ? { outcome: "fail", error: "checksum mismatch" } : undefined;
+
+  test("stalls the run if only one node keeps refusing it", async () => {
+    const run = await afterGoodTrial(refusedByN2);
+
+    expect(await run.trial()).toBe("stalled");
+    expect(run.problems().map(describeProblem)).toEqual([expect.stringContaining("no answer to list through n2")]);
+  });
+
+  test("is no problem if that node answers within the bound", async () => {
+    const run = await afterGoodTrial(refusedByN2);
+    setTimeout(() => {
+      run.flaw = () => undefined;
+    }, boundMs);
+
+    expect(await run.trial()).toBe("done");
+  });
+
+  test("is no problem if that node leaves its group meanwhile", async () => {
+    const run = await afterGoodTrial(refusedByN2);
+    setTimeout(() => {
+      run.groups = [{ group: 0, members: nodeNames(3).filter((node) => node !== "n2") }];
+    }, boundMs);
+
+    await run.trial();
+
+    expect(run.problems()).toEqual([]);
+  });
+
   test("stalls the run if it stays so between the faults", async () => {
     const run = await afterGoodTrial(ignoresWrites);
 
@@ -262,18 +432,21 @@ describe("an operation without an answer", () => {
   });
 });
 
-test("a regression requires again the operation that has shown its bug", async () => {
+test("a regression requires again the operation that has shown its bug, and the writes before it", async () => {
   const failing = await afterGoodTrial(readsLackFirst);
   await failing.end();
   const valid = beginRun();
   await valid.end();
 
-  expect(reached({ others: failing.events }).looks).toEqual(["check of the operation list.list"]);
+  expect(reached({ others: failing.events }).looks).toEqual([
+    "check of the operation list.list",
+    "check of the operation list.add",
+  ]);
   expect(reached({ others: valid.events }).looks).toContain("check of the operation list.list");
   expect(reached({ others: valid.events }).functions).toContain("list");
 });
 
-test("a trial still counts if one object was given up, and the others were audited", async () => {
+test("a trial still counts for a hunt if one object was given up, and the others were audited", async () => {
   const isOfFirst: Flaw = (request, ...rest) =>
     request.key === "list-0" ? readsLackFirst(request, ...rest) : undefined;
   const run = await afterGoodTrial(isOfFirst, { objects: 2, excuse: () => "it is in memory" });

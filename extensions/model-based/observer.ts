@@ -3,11 +3,12 @@
 import { affectedNodes, type Checker, type ProgressSubject } from "../../checker/index.js";
 import { servingOf, type NodeName, type Serving } from "../../cluster/index.js";
 import { createRandom } from "../../common/index.js";
-import { runnerEvents, type HistoryEvent } from "../../history/index.js";
+import { runnerEvents, type HistoryEvent, type TimeNs } from "../../history/index.js";
 import type { TimeForChecks } from "../../nemesis/index.js";
 import { boundOf, signalOfWait } from "../../run/index.js";
 import type { Check, CheckContext, CheckOutcome, FinalReads, LoadContext } from "../../run/index.js";
 import type { Observer, RunContext } from "../../run/index.js";
+import { notAudited } from "./causes.js";
 import { modelChecker, notSimulatedChecker } from "./checker.js";
 import { WriterClients } from "./clients.js";
 import { objectProblem, operationsJudged, type ObjectProblem } from "./events.js";
@@ -38,7 +39,7 @@ export function observe(run: RunContext): Observer | null {
  */
 function gapOfModel(audits: readonly AuditResult[]): string | null {
   const living = audits.filter(({ isOver }) => !isOver);
-  return (living.length > 0 ? living : audits).find(({ gap }) => gap !== null)?.gap ?? null;
+  return (living.length > 0 ? living : audits).find(({ gap }) => gap !== null)?.gap?.because ?? null;
 }
 
 class ModelObserver implements Observer {
@@ -51,6 +52,7 @@ class ModelObserver implements Observer {
   readonly #loadOver = new AbortController();
   /** The fingerprints of the violations that no earlier run has had. */
   readonly #firstFinds = new Set<string>();
+  readonly #trialBeginsNs: TimeNs[] = [];
   #load: LoadContext | null = null;
   /** Null in a run without trials. */
   #checks: CheckContext | null = null;
@@ -92,6 +94,7 @@ class ModelObserver implements Observer {
         reachableNodes: () => this.#reachableNodes(),
         onlyLeaderServes: this.#serving.onlyLeaderServes,
         onProblem: (problem) => (isStall(problem) ? this.#recordStall(problem) : this.#recordViolation(problem)),
+        onExcuse: (key, why, sinceNs) => this.#recordExcuse(key, why, sinceNs),
       });
     });
   }
@@ -106,6 +109,7 @@ class ModelObserver implements Observer {
   }
 
   see(event: HistoryEvent): void {
+    if (event.type === "runner" && event.what === "trial-begin") this.#trialBeginsNs.push(event.time);
     if (this.#faultsSeen.see(event)) for (const program of this.#programs) program.disturb();
 
     if (event.type === "fault") this.#burst(maxOperations.ofBurst, affectedNodes(event));
@@ -132,9 +136,16 @@ class ModelObserver implements Observer {
     const hasFailed = this.run.recording.endedByViolation || runnerEvents(history.others, "not-settled").length > 0;
     const period = this.#calmPeriod(interrupted);
 
-    const audits = await this.#auditAll(hasFailed ? { ...period, boundMs: null, repeatAuditsForMs: 0 } : period);
-    for (const [index, { site }] of this.#programs.entries())
-      site.tally.gapsAtEnd = (site.tally.gapsAtEnd ?? []).concat(audits[index]?.gap ?? []);
+    // No later audit can make up for this one, so it is repeated for the whole bound.
+    const boundMs = hasFailed ? null : period.boundMs;
+    const repeatAuditsForMs = boundMs === null || this.#hasStalled ? 0 : Math.max(boundMs, period.repeatAuditsForMs);
+    const audits = await this.#auditAll({ ...period, boundMs, repeatAuditsForMs }, { isLast: true });
+
+    for (const [index, { site }] of this.#programs.entries()) {
+      const { gap = null, isOver } = audits[index] ?? {};
+      const isOwed = boundMs !== null && isOver === false && !interrupted.aborted;
+      site.tally.gapsAtEnd = [...(site.tally.gapsAtEnd ?? []), ...(gap === null ? [] : [{ ...gap, isOwed }])];
+    }
 
     const judged = this.#programs.flatMap(({ site: { model, tally } }) =>
       [...tally.judged.keys()].map((name) => shapeOf({ model: model.name, function: name })),
@@ -169,9 +180,9 @@ class ModelObserver implements Observer {
     return gap === undefined ? "done" : { skippedBecause: gap };
   }
 
-  async #auditAll(period: CalmPeriod): Promise<readonly AuditResult[]> {
-    if (period.nodes.length === 0) return this.#programs.map(() => ({ gap: "no intact node was left", isOver: false }));
-    return Promise.all(this.#programs.map((program) => program.audit(period)));
+  async #auditAll(period: CalmPeriod, options = { isLast: false }): Promise<readonly AuditResult[]> {
+    if (period.nodes.length > 0) return Promise.all(this.#programs.map((program) => program.audit(period, options)));
+    return this.#programs.map(() => ({ gap: { because: "no intact node was left" }, isOver: false }));
   }
 
   #calmPeriod(signal: AbortSignal): CalmPeriod {
@@ -237,6 +248,19 @@ class ModelObserver implements Observer {
     sharedStates?.add([fingerprint]);
     // A violation is reported at once only so that it can end the load.
     if (!this.#loadOver.signal.aborted) this.#checks?.onViolation(violation);
+  }
+
+  /** The trials in the period of an excuse do not show that a bug is gone. */
+  #recordExcuse(key: string, why: string, sinceNs: TimeNs): void {
+    const { recording } = this.run;
+    // The trial whose audit was complete at that time has needed no excuse.
+    const fromNs = this.#trialBeginsNs.find((beginNs) => beginNs > sinceNs) ?? sinceNs;
+    const excuse = { cause: notAudited.name, why, covers: "wrong-data", keys: [key] } as const;
+    recording.record({
+      type: "runner",
+      what: "excuse",
+      detail: { ...excuse, from_ns: fromNs, to_ns: recording.nowNs() },
+    });
   }
 
   #recordStall(problem: ObjectProblem): void {

@@ -9,8 +9,9 @@
 //   list    [1 2 3]        [1 2 3]
 //
 // The states would multiply with each trial, so an audit settles the pending writes: they have happened by then, or
-// never will. No system promises that. So before an answer counts as wrong, `isExplainedByLateWrite` goes through the
-// object's past again, and keeps the writes of each audit pending in turn.
+// never will. No system promises that. So before an answer counts as wrong, `acceptLateWrites` goes through the
+// object's past again, and keeps the writes of each audit pending in turn. If that explains the answer, the late write has
+// happened, and all further answers must show it too.
 import type { JsonValue } from "../../cluster/index.js";
 import { orElse } from "../../common/index.js";
 import { canonical, isSameJson } from "../../history/index.js";
@@ -23,8 +24,13 @@ interface Possibility {
   readonly left: readonly ObjectRequest[];
 }
 
+export interface Answer {
+  readonly request: ObjectRequest;
+  readonly seen: JsonValue;
+}
+
 type Happening =
-  | { readonly type: "answered"; readonly request: ObjectRequest; readonly seen: JsonValue }
+  | ({ readonly type: "answered" } & Answer)
   | { readonly type: "unanswered"; readonly request: ObjectRequest }
   | { readonly type: "settled"; readonly requests: readonly ObjectRequest[] };
 
@@ -50,6 +56,8 @@ function hasAll(requests: readonly ObjectRequest[], others: readonly ObjectReque
 export class PossibleStates {
   #possibilities: readonly Possibility[];
   readonly #past: Happening[] = [];
+  /** The settled writes that may have taken effect late, as an answer has shown. No replay of the past settles them. */
+  #late: readonly ObjectRequest[] = [];
 
   constructor(
     private readonly model: ObjectModel,
@@ -71,6 +79,10 @@ export class PossibleStates {
   expected(request: ObjectRequest, seen: JsonValue): readonly JsonValue[] {
     const results = this.states.flatMap((state) => resultsOfStep(this.model, state, request, seen));
     return [...new Map(results.map(({ output }) => [canonical(output), output])).values()];
+  }
+
+  allows(request: ObjectRequest, seen: JsonValue): boolean {
+    return this.expected(request, seen).some((output) => isSameJson(output, seen));
   }
 
   /** Keeps the states that explain the answer. If none does, this changes nothing, and returns false. */
@@ -98,7 +110,25 @@ export class PossibleStates {
     this.#changePending((left) => left.filter((request) => kept.includes(request)));
   }
 
-  /** Whether the answer would be right if writes that one audit has settled had taken effect after it. */
+  /**
+   * Accepts a series of answers if they are all right, in their order, once the writes that one audit has settled may have
+   * taken effect after it. Otherwise this changes nothing, and returns false.
+   */
+  acceptLateWrites(answers: readonly Answer[]): boolean {
+    const settled = this.#past.flatMap((happening) => (happening.type === "settled" ? [happening.requests] : []));
+    const explanations = settled
+      .filter((late) => late.length > 0)
+      .map((late) => ({ late, replayed: this.#replayedKeeping(late) }))
+      .filter(({ replayed }) => answers.every(({ request, seen }) => replayed.accept(request, seen)));
+    if (explanations.length === 0) return false;
+
+    this.#late = [...new Set([...this.#late, ...explanations.flatMap(({ late }) => late)])];
+    this.#past.push(...answers.map((answer) => ({ type: "answered" as const, ...answer })));
+    this.#possibilities = this.#reachableFrom(explanations.flatMap(({ replayed }) => replayed.#possibilities));
+    return true;
+  }
+
+  /** Whether `acceptLateWrites` would accept this answer by itself. */
   isExplainedByLateWrite(request: ObjectRequest, seen: JsonValue): boolean {
     const audits = this.#past.filter((happening) => happening.type === "settled");
     return audits.some(({ requests }) => requests.length > 0 && this.#replayedKeeping(requests).accept(request, seen));
@@ -111,14 +141,13 @@ export class PossibleStates {
   writesUndoneBy(request: ObjectRequest, seen: JsonValue): number | null {
     const replayed = new PossibleStates(this.model, maxPossibilitiesOfReplay);
     // The request was not drawn for the earlier states, so the model may throw there without having a mistake.
-    const isRight = (): boolean =>
-      orElse([], () => replayed.expected(request, seen)).some((answer) => isSameJson(answer, seen));
+    const isRight = (): boolean => orElse(false, () => replayed.allows(request, seen));
 
     const wasRightBeforeWrite: boolean[] = [];
     for (const happening of this.#past) {
       const isWrite = happening.type === "answered" && operationOf(this.model, happening.request).kind === "write";
       if (isWrite) wasRightBeforeWrite.push(isRight());
-      replayed.#repeat(happening, []);
+      replayed.#repeat(happening, this.#late);
     }
 
     const rightCount = wasRightBeforeWrite.filter(Boolean).length;
@@ -128,7 +157,8 @@ export class PossibleStates {
 
   #replayedKeeping(late: readonly ObjectRequest[]): PossibleStates {
     const replayed = new PossibleStates(this.model, maxPossibilitiesOfReplay);
-    for (const happening of this.#past) replayed.#repeat(happening, late);
+    const kept = [...this.#late, ...late];
+    for (const happening of this.#past) replayed.#repeat(happening, kept);
     return replayed;
   }
 

@@ -7,7 +7,7 @@
 // The long series brings the object into a new state, which the next trial's faults then meet.
 import type { NodeName } from "../../cluster/index.js";
 import { messageOf } from "../../common/index.js";
-import { audit } from "./audit.js";
+import { audit, type Gap } from "./audit.js";
 import { drawProbe, drawRequest, drawWeights, type Weights } from "./draws.js";
 import { TooManyStates } from "./possible-states.js";
 import { TrackedObject, type ObjectSite } from "./tracked-object.js";
@@ -35,8 +35,8 @@ const chanceOfConcernedNode = 0.6;
 const longWaitMs = 500;
 
 export interface AuditResult {
-  /** What has kept the audit from being complete, as a clause after "because", or null if nothing has. */
-  readonly gap: string | null;
+  /** Null if the audit was complete. */
+  readonly gap: Gap | null;
   /** Whether the object has contradicted its model, or was given up. */
   readonly isOver: boolean;
 }
@@ -75,9 +75,18 @@ export class Program {
     });
   }
 
-  async audit(period: CalmPeriod): Promise<AuditResult> {
+  /** After the last audit of a run, no other can make up for a gap. */
+  async audit(period: CalmPeriod, { isLast = false } = {}): Promise<AuditResult> {
     const { model, random, tally } = this.site;
-    const gap = await this.#alone(() => audit(this.#currentObject(), period));
+    const gap = await this.#alone(async () => {
+      const object = this.#currentObject();
+      const found = await audit(object, period);
+      if (found === null || !isLast || object.isOver) return found;
+
+      const isExcused = found.ofReplica !== undefined && object.isExcused(found.ofReplica);
+      if (!isExcused) object.noteExcuse(found.because);
+      return found;
+    });
 
     const isOld = gap === null && (this.#object?.journal.length ?? 0) > maxOperationsOfObject;
     const isOver = this.#object?.isOver === true;
@@ -87,7 +96,8 @@ export class Program {
     }
     if (random.chance(chanceOfNewWeights)) this.#weights = drawWeights(model, random);
 
-    return { gap: gap === undefined ? (tally.mistake ?? "too many states of an object were possible") : gap, isOver };
+    if (gap !== undefined) return { gap, isOver };
+    return { gap: { because: tally.mistake ?? "too many states of an object were possible" }, isOver };
   }
 
   /** Sends a series of operations, each of which must be answered. */

@@ -27,6 +27,16 @@ test("further models do not replace those that a system has", () => {
   expect(modelsIn(second).map(({ name }) => name)).toEqual(["list", "other"]);
 });
 
+test("a function of the settings gets the models on each system that it makes, also if it is asynchronous", async () => {
+  const create = ({ name }: { readonly name: string }) => ({ name, functions: Object.keys(listOperations) });
+
+  const made = withObjectModels(create, [listModel])({ name: "now" });
+  const promised = await withObjectModels(async (name: string) => create({ name }), [listModel])("later");
+
+  expect([made.name, promised.name]).toEqual(["now", "later"]);
+  expect([made, promised].map(modelsIn)).toEqual([[listModel], [listModel]]);
+});
+
 test("the option model_writes lets the other writes of its model rest, and leaves other models alone", () => {
   const wider = { ...listModel, operations: { add, append: add, list } };
 

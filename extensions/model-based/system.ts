@@ -31,7 +31,7 @@ const modelSchema = fields({
   operations: v.record(v.string(), operationSchema),
   connect: v.optional(method),
   excuse: v.optional(method),
-  avoids: v.optional(v.array(v.string())),
+  ...v.entriesFromList(["limitations", "avoids"], v.optional(v.array(v.string()))),
 });
 
 function assertModels(models: readonly ObjectModel[]): void {
@@ -55,7 +55,7 @@ function assertModels(models: readonly ObjectModel[]): void {
  * Returns the system with models of its objects (docs/object-models.md). Each run on real nodes then sends random programs to
  * a few such objects beside its workload, and compares every answer and every replica with the model.
  *
- * Throws UsageError if a model lacks a field, or has an unknown one.
+ * If `system` is a function of the settings, or a promise, so is the result. Throws UsageError if a model lacks a field, or has an unknown one.
  *
  * @example
  * ```ts
@@ -74,6 +74,15 @@ function assertModels(models: readonly ObjectModel[]): void {
  */
 export function withObjectModels<Described extends object>(system: Described, models: ObjectModels): Described {
   if (typeof models !== "function") assertModels(models);
+
+  return attach(system, models) as Described;
+}
+
+function attach(system: unknown, models: ObjectModels): unknown {
+  if (typeof system === "function") return (...settings: readonly unknown[]) => attach(system(...settings), models);
+  if (system instanceof Promise) return system.then((described) => attach(described, models));
+  if (typeof system !== "object" || system === null)
+    throw new UsageError("withObjectModels(): the first argument is not a system", "see docs/system-module.md");
 
   // A system may have models already, as the built-in ones do.
   return { ...plainCopyOf(system), objectModels: [...attachedTo(system), models] };

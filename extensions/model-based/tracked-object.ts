@@ -7,9 +7,9 @@ import { isSameJson, type TimeNs } from "../../history/index.js";
 import type { JournalEntry, ObjectProblem } from "./events.js";
 import type { Disturbance, FaultsSeen } from "./faults-seen.js";
 import type { DrawContext, ObjectModel, ObjectRequest, ObjectView, Problem } from "./model.js";
-import { PossibleStates } from "./possible-states.js";
+import { PossibleStates, type Answer } from "./possible-states.js";
 import { calling, frozenJson, operationOf, resultsOfStep } from "./step.js";
-import { countIn, type ModelTally } from "./tally.js";
+import { countIn, lateWrite, type ModelTally } from "./tally.js";
 
 /** What an object needs of its run. */
 export interface ObjectSite {
@@ -21,18 +21,20 @@ export interface ObjectSite {
   /** Sends one request. It never rejects, and each node takes one request at a time. */
   readonly invoke: (node: NodeName, request: ClientRequest) => Promise<ClientReply>;
   readonly onProblem: (problem: ObjectProblem) => void;
+  /** Is told that an object may have been wrong since that time, although Minos reports no problem. */
+  readonly onExcuse: (key: string, why: string, sinceNs: TimeNs) => void;
 }
 
 /** A problem is stored with this many of the latest operations, and of the answers that the model allows. */
 const maxStored = { operations: 2_000, answers: 8 };
-
-const lateWrite = "a write that got no answer may have taken effect after the next audit";
 
 export class TrackedObject {
   readonly possible: PossibleStates;
   readonly journal: JournalEntry[] = [];
   /** Why the object takes no further operation, or null while it does. */
   whyOver: string | null = null;
+  /** How often only a late write has explained an answer. */
+  lateWriteCount = 0;
   #drawCount = 0;
   #isCalm: boolean;
   #disturbance: Disturbance;
@@ -112,6 +114,7 @@ export class TrackedObject {
     const { model, tally, nowNs, invoke } = this.site;
     const call = { time_ns: nowNs(), node, ...request };
 
+    tally.sent.add(request.function);
     const { outcome, output, error } = await invoke(node, { key: this.key, ...request });
     if (outcome !== "ok") {
       tally.lastErrors.set(request.function, error ?? outcome);
@@ -162,12 +165,20 @@ export class TrackedObject {
     return reason !== null;
   }
 
-  /** Ends the object, and records the problem unless the model excuses it, or a late write explains it. */
-  report(problem: Problem): void {
+  /**
+   * Ends the object, and records the problem unless the model excuses it. If a late write explains both the problem and the
+   * answers that the object has given `since`, there is no problem, and the object goes on with that write.
+   */
+  report(problem: Problem & Pick<ObjectProblem, "is_of_one_node">, since: readonly Answer[] = []): void {
     if (this.isExcused(problem)) return;
 
-    const hasAnswer = problem.kind !== "unanswered operation";
-    if (hasAnswer && this.possible.isExplainedByLateWrite(problem, problem.seen)) return this.giveUp(lateWrite);
+    const answer = { request: { function: problem.function, input: problem.input }, seen: problem.seen };
+    if (problem.kind !== "unanswered operation" && this.possible.acceptLateWrites([answer, ...since])) {
+      this.lateWriteCount += 1;
+      this.site.tally.lateWrites += 1;
+      this.noteExcuse(lateWrite);
+      return;
+    }
 
     const undoneWrites = this.#writesUndoneByFault(problem);
     this.whyOver = "it has contradicted its model";
@@ -205,5 +216,12 @@ export class TrackedObject {
 
     this.whyOver = reason;
     countIn(this.site.tally.givenUp, reason);
+    // A limitation has already applied when a regression was measured, so it hides no bug that was seen in spite of it.
+    if (this.site.model.limitations?.includes(reason) !== true) this.noteExcuse(reason);
+  }
+
+  /** Notes that nothing since the last complete audit shows this object to be right. */
+  noteExcuse(why: string): void {
+    this.site.onExcuse(this.key, why, this.#audited.timeNs);
   }
 }

@@ -4,7 +4,7 @@ import type { NodeName } from "../../cluster/index.js";
 import { brokenContractIn, lackedProcess } from "../../history/index.js";
 import { awaitProgress, condition, type WaitClock } from "../../run/index.js";
 import { drawProbe } from "./draws.js";
-import type { JournalEntry } from "./events.js";
+import type { JournalEntry, ObjectProblem } from "./events.js";
 import type { ObjectRequest, Problem } from "./model.js";
 import { operationOf } from "./step.js";
 import type { TrackedObject } from "./tracked-object.js";
@@ -32,7 +32,7 @@ export const pausesMs = { first: 20, longest: 500 };
 
 export const isAnswered = ({ outcome }: JournalEntry): boolean => outcome === "ok" || outcome === "unreliable";
 
-function problemOfSilence({ function: name, input, node, seen }: JournalEntry): Problem {
+export function problemOfSilence({ function: name, input, node, seen }: JournalEntry): Problem {
   return { kind: "unanswered operation", function: name, input, node, seen, expected: [] };
 }
 
@@ -78,12 +78,40 @@ export async function untilAnswered(
   return null;
 }
 
+/**
+ * Repeats a read that another node has answered, because each node owes its own answer within the bound. Returns the answer, or
+ * null if there is none.
+ */
+export async function untilNodeAnswers(
+  object: TrackedObject,
+  read: ObjectRequest,
+  node: NodeName,
+  { boundMs, mustStillServe, clock, signal }: CalmPeriod,
+): Promise<JournalEntry | null> {
+  if (boundMs === null) return null;
+  let latest = null as JournalEntry | null;
+
+  const isDone = async (): Promise<boolean> => {
+    latest = await object.perform(read, node);
+    return isAnswered(latest) || !mustStillServe(node);
+  };
+
+  const outcome = await awaitProgress(condition(isDone, { boundMs, pausesMs }), clock, signal);
+  if (outcome === "aborted" || latest === null || object.isOver) return null;
+  if (outcome !== "done") reportSilence(object, latest, { is_of_one_node: true });
+  return isAnswered(latest) ? latest : null;
+}
+
 /** Throws if the client may be to blame. A function that has never been answered may not work at all. */
-function reportSilence(object: TrackedObject, latest: JournalEntry): void {
+function reportSilence(
+  object: TrackedObject,
+  latest: JournalEntry,
+  scope: Pick<ObjectProblem, "is_of_one_node"> = {},
+): void {
   const error = typeof latest.seen === "string" ? latest.seen : "";
   const isOfClient = brokenContractIn(error) !== null || lackedProcess(error);
   if (isOfClient || !object.site.tally.answered.has(latest.function))
     throw new Error(`the client could not perform ${latest.function}: ${error}`);
 
-  object.report(problemOfSilence(latest));
+  object.report({ ...problemOfSilence(latest), ...scope });
 }

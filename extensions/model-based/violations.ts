@@ -18,8 +18,10 @@ export const shapeOf = (problem: Pick<ObjectProblem, "model" | "function">): str
 export function describeProblem(problem: ObjectProblem): string {
   const { kind, object, node, input, seen, expected } = problem;
   const call = input === null ? problem.function : `${problem.function} ${shown(input)}`;
-  if (kind === "unanswered operation")
-    return `the object ${object} gave no answer to ${call} through any node (the last error was ${shown(seen)})`;
+  if (kind === "unanswered operation") {
+    const asked = problem.is_of_one_node === true ? node : "any node";
+    return `the object ${object} gave no answer to ${call} through ${asked} (the last error was ${shown(seen)})`;
+  }
 
   const difference = describeDifference(seen, expected);
   if (kind === "wrong answer") return `the object ${object} answered ${call} wrongly through ${node}: ${difference}`;

@@ -31,6 +31,9 @@ const assertionPrefix = "assertion ";
 export const isLookOfCheck = (look: string): boolean =>
   look.startsWith(checkPrefix) || look.startsWith(assertionPrefix);
 
+/** The name of the look at the answers to one operation of a model of objects, which is given as `MODEL.FUNCTION`. */
+export const lookAtOperation = (operation: string): string => `${checkPrefix}of the operation ${operation}`;
+
 const routePrefix = "call to ";
 
 /** The name of the look at the calls that an application has made to this route of the outside service. */

@@ -24,78 +24,19 @@ import {
 } from "../../../run/index.js";
 import { isDeath } from "../../../checker/index.js";
 import type { RunSummary, SeenViolation } from "../../batch/run-summary.js";
-import {
-  confidenceAfter,
-  countTrials,
-  describeLacking,
-  fixedConfidence,
-  type TrialCounts,
-} from "../trials/measurement.js";
+import { confidenceAfter, describeLacking, fixedConfidence, type TrialCounts } from "../trials/measurement.js";
 import { kindOfEnd, outcomeOf, type Outcome as TrialsOfRun } from "../trials/outcome.js";
-import {
-  effectsToRequire,
-  longerPlanOf,
-  tryVariedFaults,
-  type VariedOutcome,
-  type VariedPlan,
-} from "../trials/varied-faults.js";
+import { longerPlanOf, tryVariedFaults, type VariedPlan } from "../trials/varied-faults.js";
 import { reasonOf, type Outcome } from "./check.js";
 import { runOnClusters, type CiContext, type ClusterResult } from "./cluster-runs.js";
 import { knownBadBuildOf, type RepeatsRegression } from "./regressions.js";
+import { Series, type EndedRun } from "./series.js";
 import { VariedRuns } from "./varied-runs.js";
 import { addUp, countKinds, kindOfRun } from "../../batch/account.js";
 import { roomForRepeats } from "../../batch/machine-room.js";
 
-/** A check gives up once the runs without a verdict are this many, and outnumber those with one. */
-const maxUnknownRuns = 3;
 /** The known-bad build gets this many times the clean trials. With only those, it would pass in up to 5 % of checks. */
 const factorForKnownBad = 3;
-/** A check gives up if fewer than `minShare` of its trials count, once it has made `minTrials` in two clusters. */
-const idleTrials = { minShare: 1 / 3, minTrials: 6, minClusters: 2 };
-
-type EndedRun = VariedOutcome & { readonly outcome: Outcome; readonly result: RunSummary };
-
-/** What the runs of one build have shown. */
-class Series {
-  readonly runs: EndedRun[] = [];
-
-  readonly beganMs = performance.now();
-
-  constructor(private readonly recordedEffects: readonly string[]) {}
-
-  get effects(): readonly string[] {
-    return effectsToRequire(this.recordedEffects, this.runs);
-  }
-
-  /** The trials that have done all that the regression requires of them. */
-  get counted(): TrialCounts {
-    return countTrials(this.runs, this.effects);
-  }
-
-  get made(): TrialCounts {
-    return countTrials(this.runs, []);
-  }
-
-  get unknownRuns(): number {
-    return this.runs.length - this.made.clusters;
-  }
-
-  has({ trials, clusters }: TrialCounts): boolean {
-    return this.counted.trials >= trials && this.counted.clusters >= clusters;
-  }
-
-  /** Whether most trials no longer do what they did when the regression was added. */
-  get isIdle(): boolean {
-    const { made, counted } = this;
-    const hasEvidence = made.trials >= idleTrials.minTrials && made.clusters >= idleTrials.minClusters;
-    return hasEvidence && counted.trials < idleTrials.minShare * made.trials;
-  }
-
-  get isHopeless(): boolean {
-    const hasError = this.runs.at(-1)?.outcome.kind === "crashed";
-    return hasError || this.isIdle || this.unknownRuns >= Math.max(maxUnknownRuns, this.made.clusters + 1);
-  }
-}
 
 /** What `performRepeats` needs of a regression. While one is being added, its folder is a temporary one. */
 export type RepeatsToPerform = Pick<
@@ -125,29 +66,29 @@ async function runSeries(regression: RepeatsToPerform, options: SeriesOptions, c
   const { name, folder, effects } = regression;
   const { knownBad, wanted, endsSeries } = options;
   const planFile = join(folder, "plan.json");
-  const { faults } = readPlanFile(planFile);
+  const { faults, options: planned } = readPlanFile(planFile);
 
-  const series = new Series(effects);
+  const series = new Series({ effects, modelWrites: planned.model_writes?.split(",") ?? [], wanted });
   const isOver = (): boolean => series.isHopeless || series.runs.some(endsSeries);
   let underWay = 0;
 
   /** Yields as many runs as the series still needs, should each be clean and have its even share of the trials. */
   function* neededRuns() {
     const trialsPerRun = wanted.trials / wanted.clusters;
-    while (!series.has({ trials: wanted.trials - underWay * trialsPerRun, clusters: wanted.clusters - underWay })) {
+    while (!series.isCompleteWith({ trials: underWay * trialsPerRun, clusters: underWay })) {
       underWay += 1;
       yield { planFile, knownBad };
     }
   }
   const showProgress = (): void => {
-    const progress = knownBad === null ? describeProgress(series, wanted) : "waiting for the known-bad build to fail";
+    const progress = knownBad === null ? describeProgress(series) : "waiting for the known-bad build to fail";
     context.onProgress?.(`${name}: ${progress}`);
   };
 
   // If the system cannot be loaded, the first run says why, and the other regressions still get their turn.
   const workers = await roomForRepeats(faults ?? [], context.resultsFolder, readPlanFields(planFile)).catch(() => 1);
   const hasRoom = (): boolean => typeof workers !== "number" && workers.limit > underWay + 1;
-  while (!series.has(wanted) && !isOver() && !context.signal.aborted) {
+  while (!series.isComplete && !isOver() && !context.signal.aborted) {
     showProgress();
     for await (const run of runOnClusters(neededRuns(), context, workers)) {
       underWay -= 1;
@@ -156,7 +97,7 @@ async function runSeries(regression: RepeatsToPerform, options: SeriesOptions, c
       series.runs.push(endedRunOf(run, faults ?? [], regression));
       if (isOver()) break;
       if (run.valid === true && hasRoom()) options.onRoom?.();
-      if (!series.has(wanted)) showProgress();
+      if (!series.isComplete) showProgress();
     }
   }
   return series;
@@ -212,7 +153,7 @@ function describeOtherBug(violation: SeenViolation | undefined, signature: Signa
   return `it looks like the regression's own bug, but came without what that bug needs: ${lacking.join(", ")}`;
 }
 
-function describeProgress({ counted, beganMs }: Series, wanted: TrialCounts): string {
+function describeProgress({ counted, wanted, beganMs }: Series): string {
   const text = `${counted.trials} of ${wanted.trials} clean trials, ${counted.clusters} of ${plural(wanted.clusters, "cluster")}`;
   const doneShare = Math.min(counted.trials / wanted.trials, counted.clusters / wanted.clusters);
   if (doneShare === 0) return text;
@@ -295,7 +236,7 @@ async function performParked(regression: RepeatsToPerform, context: CiContext): 
     return { kind: "parked", why: `it still fails as expected, in trial ${made.trials}`, runs: runs.length };
   }
 
-  if (!isClean(series, wanted, context)) return outcomeOfUncleanSeries(regression, series, wanted, context);
+  if (!isClean(series, context)) return outcomeOfUncleanSeries(regression, series, context);
 
   const passed = `${plural(counted.trials, "clean trial")} in ${plural(counted.clusters, "cluster")}`;
   const advice = `remove "parked" from ${join(folder, "regression.json")}, so that this regression keeps it fixed`;
@@ -309,12 +250,12 @@ const doubtfulDeathIn = ({ unknown = [] }: RunSummary) =>
 const rulesOutFix = ({ outcome }: EndedRun): boolean => ["violated", "suspect"].includes(outcome.kind);
 
 /** Whether a series has all the clean trials that are wanted, and no run that may have hidden a violation. */
-function isClean(series: Series, wanted: TrialCounts, { signal }: CiContext): boolean {
+function isClean(series: Series, { signal }: CiContext): boolean {
   const { runs } = series;
   if (runs.at(-1)?.outcome.kind === "crashed") return false;
 
   const kinds = countKinds(runs.map(({ end }) => kindOfEnd[end]));
-  return addUp(kinds, { hasEnoughClean: series.has(wanted), isCutShort: signal.aborted }) === true;
+  return addUp(kinds, { hasEnoughClean: series.isComplete, isCutShort: signal.aborted }) === true;
 }
 
 /** Repeats the plan until enough trials were clean, or a run has a violation. A run without a verdict is made again. */
@@ -361,8 +302,8 @@ async function outcomeOfSeries(
   variedRuns: VariedRuns,
   context: CiContext,
 ): Promise<Outcome> {
-  const { clean: wanted, measured } = regression;
-  if (!isClean(series, wanted, context)) return outcomeOfUncleanSeries(regression, series, wanted, context);
+  const { measured } = regression;
+  if (!isClean(series, context)) return outcomeOfUncleanSeries(regression, series, context);
 
   const { counted, runs } = series;
   const replaced = series.unknownRuns === 0 ? "" : `, besides ${plural(series.unknownRuns, "inconclusive run")}`;
@@ -370,18 +311,15 @@ async function outcomeOfSeries(
   const withBug = `with the bug, ${measured.failures} of ${measured.trials} failed`;
   // A user may have lowered `clean` to save time, so the confidence follows from the trials that were made.
   const confidence = Math.min(fixedConfidence, confidenceAfter(counted, measured));
-  const why = `fixed with ${Math.floor(confidence * 100)} % confidence: ${passed}${replaced}; ${withBug}`;
+  const [excuse] = series.excuses;
+  const excused = excuse === undefined ? "" : `; further trials were excused, because ${excuse}`;
+  const why = `fixed with ${Math.floor(confidence * 100)} % confidence: ${passed}${replaced}; ${withBug}${excused}`;
   return performVariedFaults(regression, { why, runs }, variedRuns, context);
 }
 
 /** Says why a series on the current build has not got its clean trials. */
-function outcomeOfUncleanSeries(
-  { folder }: RepeatsToPerform,
-  series: Series,
-  wanted: TrialCounts,
-  context: CiContext,
-): Outcome {
-  const { counted, runs } = series;
+function outcomeOfUncleanSeries({ folder }: RepeatsToPerform, series: Series, context: CiContext): Outcome {
+  const { counted, wanted, runs, excuses } = series;
   const last = runs.at(-1)?.outcome ?? { kind: "skipped", why: "interrupted" };
   if (last.kind === "violated") {
     const trial = runs.reduce((sum, { trials }) => sum + trials.length, 0);
@@ -391,8 +329,15 @@ function outcomeOfUncleanSeries(
   }
   if (last.kind === "crashed" || last.kind === "suspect" || last.kind === "skipped") return last;
 
+  if (series.needsTooManyExcuses) {
+    const advice =
+      "remove that excuse, or declare it as a limitation if it cannot cover this bug (docs/ci.md#when-a-regression-stops-working)";
+    const excused = `${plural(excuses.length, "run")} had trials that were excused, because ${excuses[0]}`;
+    return { kind: "ineffective", why: `its trials could no longer show the bug: ${excused}; ${advice}` };
+  }
   if (series.isIdle) {
-    const advice = `give the check back what it needs, or change the fault in ${join(folder, "plan.json")} until it bites; if the change is intended, remove that from "effects" in ${join(folder, "regression.json")}`;
+    const ofModel = series.hasUnseenWrites ? ', or from "model_writes" in the plan' : "";
+    const advice = `give the check back what it needs, or change the fault in ${join(folder, "plan.json")} until it bites; if the change is intended, remove that from "effects" in ${join(folder, "regression.json")}${ofModel}`;
     return {
       kind: "ineffective",
       why: `its trials could no longer show the bug: ${describeLacking(runs, series.effects)}; ${advice}`,

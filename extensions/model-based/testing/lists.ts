@@ -2,7 +2,7 @@
 // moves only while Minos waits.
 import type { Violation } from "../../../checker/index.js";
 import { nodeNames, type ClientAnswer, type ClientRequest, type JsonValue } from "../../../cluster/index.js";
-import type { FaultStage, HistoryEvent, OtherRecord } from "../../../history/index.js";
+import { runnerEvents, type FaultStage, type HistoryEvent, type OtherRecord } from "../../../history/index.js";
 import { Aftermath } from "../../../run/execute/between-trials/aftermath.js";
 import type { CheckContext, FinalReads, LoadContext, RunContext } from "../../../run/index.js";
 import { inVirtualTime } from "../../../test/testing/clock.js";
@@ -38,7 +38,7 @@ function delay(ms: number, signal: AbortSignal): Promise<void> {
 
 export function beginRun(
   changes: Partial<ObjectModel<List>> = {},
-  { onlyLeaderServes = false, electionTimeoutMs = 0 } = {},
+  { onlyLeaderServes = false, electionTimeoutMs = 0, seed = 1 } = {},
 ) {
   const lists = new Map<JsonValue, number[]>();
   const events: HistoryEvent[] = [];
@@ -82,14 +82,14 @@ export function beginRun(
   }
 
   const described = {
-    functions: Object.keys(listOperations),
+    functions: Object.keys(changes.operations ?? listOperations),
     connect,
     onlyLeaderServes,
     timing: { electionTimeoutMs },
   };
   const system = withObjectModels(described, [{ ...listModel, ...changes }]);
   const observer = observe({
-    test: { system, on: {}, plan: { seed: 1, operation_timeout_ms: 1_000, recovery_bound_ms: boundMs } },
+    test: { system, on: {}, plan: { seed, operation_timeout_ms: 1_000, recovery_bound_ms: boundMs } },
     cluster: { nodes, clientAddress: (node: string) => node },
     runtime: { nowMs: () => performance.now(), delay },
     sharedStates: {
@@ -115,12 +115,16 @@ export function beginRun(
     events,
     observer,
     fault,
+    lists,
+    excuses: () => runnerEvents(events, "excuse").map(({ detail }) => detail),
     problems: () => objectProblem.in(events).map(({ detail }) => detail),
     beginLoad: () => observer?.beforeLoad?.({ changes: world, withheld: { isOn: false } } as unknown as LoadContext),
     wait: (ms: number) => inVirtualTime(delay(ms, signal)),
 
     /** Injects and heals a fault of n2, and returns the outcome of the check that follows. */
     async trial(kind = "kill") {
+      await inVirtualTime(delay(1, signal));
+      record({ type: "runner", what: "trial-begin", detail: { trial: 1, family: kind } });
       for (const stage of ["requested", "confirmed-on", "heal-requested", "confirmed-off"] as const) fault(kind, stage);
 
       const time = new AbortController().signal;

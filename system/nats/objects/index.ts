@@ -3,7 +3,7 @@ import { isOlder, type Thresholds } from "../../../cluster/index.js";
 import type { ObjectModel } from "../../../extensions/model-based/index.js";
 import { objectsThreshold } from "../../common/objects.js";
 import type { NatsSettings } from "../settings.js";
-import { avoidedBugs, excuseOf } from "./allowances.js";
+import { avoidedBugs, excuseOf, limitations } from "./allowances.js";
 import { objectClient } from "./client.js";
 import { consumerOperations } from "./consumers.js";
 import { expiryOperations, type ExpiringState } from "./expiry.js";
@@ -39,6 +39,7 @@ export function natsModels(
     },
     connect: objectClient,
     excuse: (problem, object) => excuseOf(problem, object, settings),
+    limitations: Object.values(limitations),
     avoids: provokesKnownBugs ? [] : [avoidedBugs.limitUndone, avoidedBugs.staleFirst],
   };
   const expiring: ObjectModel<ExpiringState> = {
@@ -48,6 +49,7 @@ export function natsModels(
     operations: expiryOperations(options),
     connect: objectClient,
     excuse: (problem, object) => excuseOf(problem, object, settings),
+    limitations: Object.values(limitations),
     avoids: provokesKnownBugs ? [] : [avoidedBugs.neverExpires],
   };
   return [stream, expiring];

@@ -17,6 +17,12 @@ import type { Answer, Keyspace, Primary } from "./state.js";
 export const pendingEntryBug =
   "without aof-use-rdb-preamble, Redis 7.0.15 and 8.8.0 forget at a restart that a deleted entry of a stream is pending";
 
+/** The reasons for which the models give an object up. */
+export const limitations = {
+  damagedFile: "the append-only file of Redis has no checksum against damage",
+  unsynced: "without appendfsync always, a power cut may lose writes from the middle of the append-only file",
+} as const;
+
 type Durability = Pick<RedisSettings, "appendfsync">;
 
 const orderlyStops = ["terminate"];
@@ -57,10 +63,9 @@ export function isReliable({ marker, server }: Answer, object: ObjectView<Keyspa
 }
 
 export function excuseOf({ faults, faultsOfRun }: ObjectView, { appendfsync }: Durability): string | null {
-  if ([...faultsOfRun].some(damagesDisks)) return "the append-only file of Redis has no checksum against damage";
+  if ([...faultsOfRun].some(damagesDisks)) return limitations.damagedFile;
 
   // A rewrite begins a new file before the old one is synced.
-  if (faults.has("power-cut") && appendfsync !== "always")
-    return "without appendfsync always, a power cut may lose writes from the middle of the append-only file";
+  if (faults.has("power-cut") && appendfsync !== "always") return limitations.unsynced;
   return null;
 }

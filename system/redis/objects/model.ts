@@ -4,7 +4,7 @@ import type { JsonValue, Thresholds } from "../../../cluster/index.js";
 import type { DrawContext, ModelOperation, ObjectModel, StepResult } from "../../../extensions/model-based/index.js";
 import { objectsThreshold } from "../../common/objects.js";
 import type { RedisSettings } from "../index.js";
-import { excuseOf, isReliable, pendingEntryBug } from "./allowances.js";
+import { excuseOf, isReliable, limitations, pendingEntryBug } from "./allowances.js";
 import { keyspaceClient } from "./client.js";
 import { drawCommand, outcomesOf, type FamilyName } from "./commands/index.js";
 import { endEntry, isSameMarker, lastWriteOf, markerAfter } from "./marker.js";
@@ -195,6 +195,7 @@ function modelOf(layout: Layout, run: Run): ObjectModel<Keyspace> {
     operations,
     connect: (address) => keyspaceClient(address, layout.databases, operations),
     excuse: (_problem, object) => excuseOf(object, run),
+    limitations: Object.values(limitations),
     avoids: run.logsCommands ? [pendingEntryBug] : [],
   };
 }

@@ -22,7 +22,7 @@ async function resultOfModel(version: string, fields: object) {
   return checkers.find(({ checker }) => checker === "object models");
 }
 
-/** Any further warning would tell of an operation that was never answered, or of an object that was given up. */
+/** Any further warning would tell of an operation that was never sent or answered, or of an object that was given up. */
 const agreement = { valid: true, warnings: [expect.stringContaining("stays away from a known bug")] };
 
 await describeInstalled(entry, "the model of a tree", () => {

@@ -111,17 +111,23 @@ const operations: Readonly<Record<string, Operation>> = {
   },
 };
 
+/** The reasons for which the models give an object up. */
+const limitations = {
+  unsynced: "with forceSync=no, a power cut may lose data",
+  damagedFile: "ZooKeeper does not promise to notice a damaged file",
+  movedClock: "a TTL counts from the time of day of the leader that wrote the znode, and a fault has moved a clock",
+} as const;
+
 type Settings = Pick<ZooKeeperSettings, "forceSync">;
 
 function excuseOf(problem: Problem, { states, faultsOfRun }: ObjectView<Tree>, { forceSync }: Settings): string | null {
   const faults = [...faultsOfRun];
-  if (forceSync === "no" && faultsOfRun.has("power-cut")) return "with forceSync=no, a power cut may lose data";
-  if (faults.some(damagesDisks)) return "ZooKeeper does not promise to notice a damaged file";
+  if (forceSync === "no" && faultsOfRun.has("power-cut")) return limitations.unsynced;
+  if (faults.some(damagesDisks)) return limitations.damagedFile;
 
   const waitsInVain = problem.kind === "unanswered operation" && problem.function === "await-removals";
   const mayWaitForTtl = states.some(({ znodes }) => znodes.some(({ path }) => transientModeOf(path) === "expiring"));
-  if (waitsInVain && mayWaitForTtl && faults.some(movesClocks))
-    return "a TTL counts from the time of day of the leader that wrote the znode, and a fault has moved a clock";
+  if (waitsInVain && mayWaitForTtl && faults.some(movesClocks)) return limitations.movedClock;
   return null;
 }
 
@@ -137,6 +143,7 @@ export function zooKeeperModels(thresholds: Thresholds, settings: Settings): rea
     operations,
     connect: (address) => treeClient(address, memories),
     excuse: (problem, object) => excuseOf(problem, object, settings),
+    limitations: Object.values(limitations),
     avoids: ["ZooKeeper 3.9.6 may delete a persistent znode that has just replaced an empty container"],
   };
   return [tree];
