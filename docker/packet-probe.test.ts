@@ -1,5 +1,5 @@
 // Shows what is concluded from the numbers that come out of the container: a rule counts as working
-// only when what it dropped and what arrived are all that was sent. The numbers are given by hand;
+// only when what it dropped and what arrived are all that was sent. The numbers are made up;
 // packet-probe.docker.nightly.test.ts has real ones.
 import { expect, test } from "vitest";
 import { judgePackets } from "./packet-probe.js";

@@ -7,7 +7,7 @@
 # code for exactly that.
 # What happens: when the member closed the old database, it wrote the snapshot's index into it. So that
 # file now looks up to date, the snapshot is skipped, and linearizable reads lack the keys in between.
-# The script keeps the old file by a hard link, and undoes the rename by hand. It changes no byte.
+# The script keeps the old file by a hard link, and undoes the rename itself. It changes no byte.
 # Seen: "keys at the members: 41 41 1"
 source "$(dirname "$0")/common.sh"
 

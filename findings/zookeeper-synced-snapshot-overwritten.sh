@@ -6,7 +6,7 @@
 # What happens: if its next transaction makes a periodic snapshot due, that one has the same zxid, and so the same name. The
 # follower truncates the synced file, and writes it again without a sync. If a power cut then leaves it empty, the follower
 # starts from an older snapshot, replays its log across the gap, and serves without the znodes in between.
-# The script makes a snapshot due by `snapSizeLimitInKb`, and empties the unsynced file by hand.
+# The script makes a snapshot due by `snapSizeLimitInKb`, and empties the unsynced file itself.
 # Seen: "calls on the snapshot: fsync rename O_TRUNC", and "children at the servers: 0 600 600"
 source "$(dirname "$0")/common.sh"
 

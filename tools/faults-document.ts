@@ -1,5 +1,5 @@
-// Fills the lists and tables of docs/faults.md and docs/fault-kinds.md from the definitions of faults. People write the
-// text around them.
+// Fills the lists and tables of docs/faults.md and docs/fault-kinds.md from the definitions of faults. The text around
+// them is not generated.
 import { readFileSync } from "node:fs";
 import { stringify } from "yaml";
 import { compositions } from "../nemesis/compositions.js";

@@ -1,4 +1,4 @@
-// For pages in which people write the text, and a tool writes some parts.
+// For pages of which a tool writes only some parts.
 import { readFileSync } from "node:fs";
 
 /** Replaces what stands between `<!-- NAME -->` and the next `<!-- end -->`. */

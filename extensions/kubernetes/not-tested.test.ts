@@ -1,4 +1,4 @@
-// Checks which faults of pods are witnesses, on small records that are written by hand.
+// Checks which faults of pods are witnesses, on small made-up records.
 import { expect, test } from "vitest";
 import { nodeEvent } from "../../history/testing/node-events.js";
 import { limitsOf, unable } from "../../nemesis/testing/schedule-limits.js";

@@ -1,4 +1,4 @@
-// Tests the space-time diagram in a browser, with a hand-written trace. Skipped without Chromium.
+// Tests the space-time diagram in a browser, with a made-up trace. Skipped without Chromium.
 import { expect, test } from "vitest";
 import { describeInBrowser } from "../../reports/testing/browser-suite.js";
 import type { OpenOptions } from "../../reports/testing/browser.js";

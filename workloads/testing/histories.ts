@@ -1,4 +1,4 @@
-// Builds histories by hand. By default calls are 10 ns apart, and each returns after 5 ns.
+// Builds small histories for tests. By default calls are 10 ns apart, and each returns after 5 ns.
 import type { JsonValue, Operation, Outcome } from "../../history/index.js";
 
 export interface Row {

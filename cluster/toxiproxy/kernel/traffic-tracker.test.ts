@@ -1,4 +1,4 @@
-// The tracker's rules one by one, on samples written by hand: n1 and n2 both dial n3, so that
+// The tracker's rules one by one, on made-up samples: n1 and n2 both dial n3, so that
 // nothing but their bytes tells the two dialled sockets apart. A sample is the accepted sockets a1,
 // a2 and the dialled d1, d2, each [upstream, downstream].
 import { expect, test } from "vitest";

@@ -1,4 +1,4 @@
-// Tests the judges of counter, unique-ids, mutex and monotonic on hand-written histories.
+// Tests the judges of counter, unique-ids, mutex and monotonic on made-up histories.
 import { describe, expect, test } from "vitest";
 import { resultsOf } from "../../../checker/index.js";
 import { ownResult } from "../../../workloads/testing/own-result.js";

@@ -1,4 +1,4 @@
-// Tests each rule of consensus with a hand-written trace that breaks it and one that keeps it.
+// Tests each rule of consensus with a made-up trace that breaks it and one that keeps it.
 // `extensions/simulation/run/trace.property.nightly.test.ts` tests the rules on the store and its bugs.
 import { describe, expect, test } from "vitest";
 import type { TraceDocument } from "../../../cluster/index.js";

@@ -1,4 +1,4 @@
-// Writes small records of runs by hand, and checks which entries get a witness, and when a run has tested nothing.
+// Makes up small records of runs, and checks which entries get a witness, and when a run has tested nothing.
 import { describe, expect, test } from "vitest";
 import { nodeName } from "../../../cluster/index.js";
 import type { FileChange, JsonValue } from "../../../history/index.js";

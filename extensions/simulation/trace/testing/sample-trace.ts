@@ -1,4 +1,4 @@
-// Hand-written traces for tests: three nodes in one group, with only the events that a rule needs.
+// Made-up traces for tests: three nodes in one group, with only the events that a rule needs.
 import type { TracedCommand, TracedChange, TraceDocument, TraceEvent } from "../../../../cluster/index.js";
 
 /** Milliseconds, so that a test reads like its causal trace. */

@@ -1,4 +1,4 @@
-// Small records of runs, written by hand as a list of steps such as `[put, powerCut(), get]`.
+// Small records of runs, written as a list of steps such as `[put, powerCut(), get]`.
 //
 // The first step happens at 100 ms, and each further one 100 ms later. An operation takes 1 ms. A fault is requested at
 // the time of its step, confirmed 10 ms later, healed from 30 ms on, and over at 50 ms.
