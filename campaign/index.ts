@@ -129,3 +129,4 @@ export { campaignSelfTest, conclusionOfSelfTest, type CampaignSelfTest, type Not
 // Only extensions use the following, outside of this folder.
 export { injectedFaults } from "./repro/injected-faults.js";
 export type { CiContext } from "./repro/regressions/cluster-runs.js";
+export { systemsOf } from "./record/tested-systems.js";

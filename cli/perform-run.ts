@@ -27,6 +27,7 @@ import {
   controlLine,
   rerunLine,
   sourceOf,
+  systemLabelOf,
   type PreparedRun,
   assertTerminates,
 } from "../plan/index.js";
@@ -151,6 +152,7 @@ export async function runAndPrint(
 
   const end = {
     verdict,
+    system: systemLabelOf(prepared.plan),
     storyParts: result.storyParts,
     faults: faultSpans(readJsonLines(directory.faultsFile) as readonly HistoryEvent[]),
     directory: fromHere(directory.path),
@@ -165,6 +167,7 @@ export async function runAndPrint(
   for (const line of endOfRun(end, terminal.colors)) terminal.out(line);
   terminal.document({
     ...resultDocument(result, prepared.plan.seed),
+    system: end.system,
     ...(failuresOf(verdict).length > 0 && !end.isSimulated && { shrink: end.shrink }),
     machine: result.machine,
     figures: figuresOf(verdict),

@@ -3,6 +3,7 @@ import { mkdirSync } from "node:fs";
 import { join } from "node:path";
 import { Command } from "commander";
 import { expect, onTestFinished, test, vi } from "vitest";
+import { packageInfo } from "../common/index.js";
 import { batchVariable, exitCodes } from "../run/index.js";
 import { loadCommands } from "./all-commands.js";
 import { createTerminal } from "./terminal.js";
@@ -90,7 +91,75 @@ test("in a folder below the project, a bare command does not test the included s
   const { code, err } = await perform(["hunt"], join(cwd, "app"));
 
   expect(code).toBe(exitCodes.usage);
-  expect(err).toContain("one above it has");
+  expect(err).toContain("there is ../minos.yaml");
+});
+
+const composeText = "services:\n  db: { image: db }\n";
+const manifestText = "apiVersion: apps/v1\nkind: StatefulSet\n";
+const signs: readonly (readonly [name: string, text: string])[] = [
+  ...["minos.yml", "Minos.yaml", ".minos.yaml", "minos.json", "minos.config.yaml", "minos.yaml.txt", ".minosrc"].map(
+    (name) => [name, "system: etcd"] as const,
+  ),
+  ["mnios.yaml", project["minos.yaml"]],
+  ["compose.yaml", composeText],
+  ["stack.yml", composeText],
+  ["docker/docker-compose.dev.yml", composeText],
+  ["compose.minos.yml", "x-minos: {}"],
+  ["db.yaml", manifestText],
+  ["k8s/db.yaml", manifestText],
+];
+
+test.each(signs)(
+  "beside %s, and in a folder below, no command tests the included store by default",
+  async (name, text) => {
+    const { cwd } = folderWith({ [name]: text, "src/main.py": "", "night.yaml": "matrix: { seed: 1..2 }" });
+
+    for (const folder of [cwd, join(cwd, "src")])
+      for (const command of ["run", "hunt", "campaign", "check-system"]) {
+        const { code, err } = await perform([command], folder);
+        expect({ code, err }).toEqual({ code: exitCodes.usage, err: expect.stringContaining(name) });
+      }
+    expect((await perform(["campaign", "night.yaml", "--dry-run"], cwd)).code).toBe(exitCodes.usage);
+  },
+);
+
+test.each(["--system store", "--mutant M14"])("beside a compose file, %s names the included store", async (option) => {
+  const options = await optionsOf({ "compose.yaml": composeText }, "run", ...option.split(" "));
+
+  expect(options["system"]).toBe("store");
+});
+
+test("a repository is no part of the project above it, and files of other tools are no project", async () => {
+  const others = { "clone/.git": "", "clone/.travis.yml": composeText, "clone/minos.log": "x", "clone/minos.json": "" };
+  const { cwd } = folderWith({ "compose.yaml": composeText, ...others });
+
+  const { code, err } = await perform(["hunt", "--dry-run"], join(cwd, "clone"));
+
+  expect(code, err).toBe(exitCodes.valid);
+});
+
+test("a clone of Minos tests the included store", async () => {
+  const { code, err } = await perform(["campaign", "--dry-run"], packageInfo().root);
+
+  expect(code, err).toBe(exitCodes.valid);
+});
+
+test.each([
+  [{ "minos.yml": "consistency: regular" }, ["--compose", "c.yml"], "rename it to minos.yaml"],
+  [{ ...project, "minos.yml": "consistency: regular" }, [], "move its content into minos.yaml"],
+])("a misnamed project file is refused even if the system is known", async (files, args, advice) => {
+  const { code, err } = await folderWith(files).minos("run", ...args);
+
+  expect(code).toBe(exitCodes.usage);
+  expect(err).toContain(advice);
+});
+
+test("a run names its system on the terminal and in its JSON", async () => {
+  const { minos } = folderWith({});
+  const args = "run --on simulation --nodes 3 --nemesis none --time-limit 1s --seed 1".split(" ");
+
+  expect((await minos(...args)).out).toMatch(/^system +the included store$/m);
+  expect(JSON.parse((await minos(...args, "--json")).out)).toMatchObject({ system: "the included store" });
 });
 
 test("in a project, a campaign file without a system does not test the included store", async () => {

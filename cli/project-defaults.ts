@@ -2,12 +2,19 @@
 //
 // The values are set before the command's action and before the hooks of extensions, as if the user had typed them. So no
 // other code needs to know of the file, and each command that Minos prints or stores names its system in full.
-import { existsSync } from "node:fs";
-import { dirname, join } from "node:path";
+import { basename, resolve } from "node:path";
 import type { Command } from "commander";
-import { orUsageError, upwards, UsageError } from "../common/index.js";
-import { namesSystem, projectFile, readPlanFile, readProjectFile } from "../plan/index.js";
-import { batchVariable, optionNamed, quoted, type OptionName, type OptionValues } from "../run/index.js";
+import { orUsageError, UsageError } from "../common/index.js";
+import {
+  misnamedFile,
+  namesSystem,
+  nearMissesOf,
+  projectFile,
+  readPlanFile,
+  readProjectFile,
+  signOfProject,
+} from "../plan/index.js";
+import { batchVariable, optionNamed, type OptionName, type OptionValues } from "../run/index.js";
 import type { Register } from "./cli.js";
 import { flagOf, isStoredPlan } from "./run-options.js";
 import type { Terminal } from "./terminal.js";
@@ -35,25 +42,51 @@ export const addProjectDefaults: Register = (command, { terminal }) => {
   });
 };
 
-/** Throws UsageError if the project file is wrong, or lies in a folder above this one. */
+/** Throws UsageError if the project file is wrong or misnamed, or if the command would test the included store by accident. */
 function defaultsFor(command: Command, terminal: Terminal): OptionValues {
-  const { plan, mutant } = command.opts<Flags>();
-  if (!existsSync(projectFile)) {
-    if (!namesSystem(command.opts())) assertNoProjectAbove(command);
-    return {};
-  }
+  const { plan } = command.opts<Flags>();
+  assertNoMisnamedFile(command);
 
-  const project = readProjectFile() ?? {};
+  const project = readProjectFile();
+  if (project === null) return defaultsWithoutFile(command);
+
   const otherSubject = otherSubjectOf(command, project);
-  if (otherSubject === undefined) {
-    const ofPlan = plan === undefined ? {} : readPlanFile(plan).options;
-    return Object.fromEntries(Object.entries(project).filter(([name]) => !(name in ofPlan)));
+  if (otherSubject !== undefined) {
+    terminal.err(`${projectFile} is not used, because you have given ${otherSubject}`);
+    return defaultsForOtherSubject(command);
   }
 
-  terminal.err(`${projectFile} is not used, because you have given ${otherSubject}`);
-  // In a project, nobody means the included store by leaving the system out, as a campaign file may do.
+  const ofPlan = plan === undefined ? {} : readPlanFile(plan).options;
+  return Object.fromEntries(Object.entries(project).filter(([name]) => !(name in ofPlan)));
+}
+
+function defaultsWithoutFile(command: Command): OptionValues {
+  if (namesSystem(command.opts())) return {};
+
+  const sign = signOfProject();
+  if (sign === undefined) return {};
+  if (otherSubjectOf(command, {}) !== undefined) return defaultsForOtherSubject(command);
+
+  // `minos doctor` tests nothing, and helps before there is a project file. It only must not miss one.
+  if (command.name() === "doctor" && basename(sign.path) !== projectFile) return {};
+  throw new UsageError(
+    `no system to test was given, and this folder has no ${projectFile}, but there is ${sign.path}`,
+    `${sign.advice}; to test the included store, add --system store`,
+  );
+}
+
+/** In a project, nobody means the included store by leaving the system out, as a campaign file may do. */
+function defaultsForOtherSubject(command: Command): OptionValues {
   command.setOptionValue("requireSystem", true);
-  return mutant === undefined ? {} : { system: "store" };
+  return command.opts<Flags>().mutant === undefined ? {} : { system: "store" };
+}
+
+/** Throws UsageError for a near miss of the project file's name, if the command would use a file with the right name. */
+function assertNoMisnamedFile(command: Command): void {
+  const { plan = "" } = command.opts<Flags>();
+  const misnamed = nearMissesOf(projectFile).find((path) => resolve(path) !== resolve(plan));
+  if (misnamed !== undefined && otherSubjectOf(command, { compose: "", kubernetes: "" }) === undefined)
+    throw misnamedFile(misnamed, projectFile);
 }
 
 /** The option or the argument by which the user has asked for another test than that of the project, if any. */
@@ -67,17 +100,6 @@ function otherSubjectOf(command: Command, project: OptionValues): string | undef
   const isGiven = (name: string): boolean => command.getOptionValue(name) !== undefined;
   const option = ["system", "program", "mutant", ...otherFiles].find(isGiven);
   return option === undefined ? command.args[0] : `--${option}`;
-}
-
-/** The paths in a project file begin in its own folder. From below it, a bare command would test the included store. */
-function assertNoProjectAbove(command: Command): void {
-  const folder = [...upwards(dirname(process.cwd()))].find((above) => existsSync(join(above, projectFile)));
-  if (folder === undefined || otherSubjectOf(command, {}) !== undefined) return;
-
-  throw new UsageError(
-    `this folder has no ${projectFile}, but one above it has`,
-    `run the command in ${quoted(folder)}, or add --system store to test the included store`,
-  );
 }
 
 /** Gives an option this value, unless the user has typed another. Returns false if the command has no such option. */

@@ -22,6 +22,8 @@ import { headLines, violationTitle } from "./verdict-text.js";
 
 export interface EndOfRun {
   readonly verdict: Verdict;
+  /** What was tested. */
+  readonly system: string;
   /** The story of the first violation. */
   readonly storyParts: StoryParts;
   readonly faults: readonly FaultSpan[];
@@ -45,7 +47,7 @@ export interface EndOfRun {
 
 /** Formats the closing lines. Paths and commands are not wrapped, so that they can be copied. */
 export function endOfRun(end: EndOfRun, colors: Terminal["colors"]): readonly string[] {
-  const { verdict, report, again } = end;
+  const { verdict, system, report, again } = end;
   const hasFailure = verdict.valid === false || (verdict.valid !== true && failuresOf(verdict).length > 0);
 
   let lines: readonly string[];
@@ -56,7 +58,14 @@ export function endOfRun(end: EndOfRun, colors: Terminal["colors"]): readonly st
   // The story of a violation has the speed, and figures would only distract from it.
   const details = verdict.valid === false ? warningLines(verdict) : [...speedLines(verdict), ...checkerLines(verdict)];
   const commands = hasFailure ? commandsAfterViolation(end) : [];
-  return [...lines, ...details, labelled("report", report), labelled("rerun", again), ...commands];
+  return [
+    ...lines,
+    ...details,
+    ...folded("system", system),
+    labelled("report", report),
+    labelled("rerun", again),
+    ...commands,
+  ];
 }
 
 function speedLines({ speed }: Verdict): readonly string[] {

@@ -72,7 +72,7 @@ export function addRunOptions(command: Command, except: readonly OptionName[] = 
   command
     .option(
       "--require-system",
-      "Fail if neither the options nor the plan name a system. Without this option, Minos would test the included store.",
+      "Fail if neither the options nor the plan name a system. Without this option, Minos tests the included store, unless it is started in a project.",
     )
     .addOption(resultsOption())
     .option(

@@ -7,6 +7,7 @@
 // unknown if its client answers something else than the default `initialValue: null` for absent keys.
 //
 // `functions`, `status` and `timing.electionTimeoutMs` have no default, because a wrong guess would go unnoticed.
+import { orElse } from "../common/index.js";
 import { DescriptionError } from "./cluster.js";
 import type { Launch, LaunchDescription, NodeContext } from "./launch.js";
 import { sparesOf } from "./membership.js";
@@ -46,8 +47,21 @@ export function completeSystem(description: SystemDescription): System {
   return fields.groupOfKey == null ? asOneGroup(system) : system;
 }
 
+/** Three nodes, unless the system refuses those and accepts another size. */
+function defaultSizeOf(system: System): number {
+  // A `refuses` that throws is reported when the run is prepared.
+  const accepts = (nodes: number): boolean => orElse(false, () => system.refuses(nodes, nodes) === null);
+  return [defaultNodeCount, 1, 2, 4, 5, 6, 7].find(accepts) ?? defaultNodeCount;
+}
+
 /**
- * Adapts a system whose nodes all form one replication group. The result has three nodes by default, refuses a plan
+ * Whether a system says that it has one node. More copies of it would know nothing of each other, and fail every check.
+ * So only its user may choose another size.
+ */
+export const hasOneNode = ({ defaults }: Pick<System, "defaults">): boolean => defaults?.nodes === 1;
+
+/**
+ * Adapts a system whose nodes all form one replication group. The result has a default size, refuses a plan
  * with several groups, and lets `status` return a `ShortStatus`.
  */
 function asOneGroup(system: System): System {
@@ -66,7 +80,7 @@ function asOneGroup(system: System): System {
   // A field that is not a function is left unwrapped, so that the validation in run/prepare/ can report the mistake.
   return {
     ...system,
-    defaults: { nodes: defaultNodeCount, ...system.defaults },
+    defaults: { nodes: system.defaults?.nodes ?? defaultSizeOf(system), ...system.defaults },
     refuses: typeof refuses === "function" ? refusesSeveralGroups : system.refuses,
     status: typeof status === "function" ? fullStatus : system.status,
   };

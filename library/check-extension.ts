@@ -30,6 +30,7 @@ const extensionMembers: Readonly<Record<keyof Extension, true>> = {
   backends: true,
   formats: true,
   sourceOf: true,
+  signIn: true,
   detectors: true,
   modelsOfWorkloads: true,
   ofEvents: true,

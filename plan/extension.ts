@@ -3,6 +3,7 @@ import type { Checker } from "../checker/index.js";
 import type { SystemChoice, SystemSource } from "../run/index.js";
 import type { Backend, System } from "../cluster/index.js";
 import type { FileFormats } from "./recorded/file-formats.js";
+import type { SignOfProject } from "./signs-of-project.js";
 import type { Detector } from "./recorded/detector.js";
 
 /** The options of the command line for all backends. Each backend takes those that it knows. */
@@ -41,6 +42,8 @@ export interface PlanExtension {
   readonly formats?: FileFormats;
   /** The source of the chosen system, or null unless that system belongs to this extension. */
   readonly sourceOf?: (choice: SystemChoice) => SystemSource | null;
+  /** Finds a file in this folder that starts a system of the extension, so that nobody means the included store there. */
+  readonly signIn?: (folder: string) => SignOfProject | undefined;
   /** Recognise the histories of its models in files that state no model. */
   readonly detectors?: readonly Detector[];
   /** The model of each of its workloads, where the two names differ. */

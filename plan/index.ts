@@ -21,6 +21,8 @@ export { parsePlanFile, planFileOf, readPlanFields, readPlanFile } from "./plan-
 export { listsAmong, parkedFoldersIn, withParkedBugs } from "./parked-bugs.js";
 export { assertRegressionFolder, possibleRegressionsIn } from "./regression-folders.js";
 export { isPatchFile, patchSchema, readPatch, type Patch } from "./patch-file.js";
+export { misnamedFile, nearMissesOf } from "./near-misses.js";
+export { signOfProject, yamlFileIn, type SignOfProject } from "./signs-of-project.js";
 export { namesSystem, projectFile, readProjectFile } from "./project-file.js";
 export {
   flagsOfKnownBad,

@@ -1,7 +1,7 @@
 // Loads systems under test. A loaded system holds functions, so it cannot be sent to a worker thread. The worker gets a
 // `Build`, which is plain data, and loads the system itself.
 import type { System } from "../cluster/index.js";
-import type { ReportSubject } from "../reports/index.js";
+import { systemOfPlan, type ReportSubject } from "../reports/index.js";
 import { type Plan, type SystemWithParts, type SystemChoice } from "../run/index.js";
 import { sourceOf } from "./sources/index.js";
 
@@ -23,6 +23,18 @@ export const buildOf = (choice: Build): Build => ({
 /** Loads the system that a build names, for the backend `on`. Throws UsageError. */
 export const loadBuild = (build: Build, on: Plan["on"]): Promise<SystemWithParts> =>
   sourceOf({ ...buildOf(build), on }).load();
+
+/** What a result calls the system that it is about, such as `compose.yaml` or `the included store (bug=M14)`. */
+export function systemLabelOf(choice: SystemChoice & Pick<Plan, "upgrade_to">): string {
+  const { name, label = name } = sourceOf(choice);
+  const { system_version: version, upgrade_to: upgrade, settings } = choice;
+  return systemOfPlan({
+    system: label,
+    ...(version != null && { system_version: version }),
+    ...(upgrade != null && { upgrade_to: upgrade }),
+    ...(settings != null && { settings }),
+  });
+}
 
 /** What a report must know about the system of a plan. */
 export function reportSubjectOf(plan: Plan): ReportSubject {

@@ -175,7 +175,10 @@ export function kindsOf({ valid, violations, unknown }: Verdict): readonly strin
  * What was tested, such as `etcd 3.5.9 (reads=serializable)`. If the user has supplied a client program, `client` is
  * the command line of that program.
  */
-export function systemOfPlan(plan: ReportPlan, client?: string): string {
+export function systemOfPlan(
+  plan: Pick<ReportPlan, "system" | "system_version" | "upgrade_to" | "settings">,
+  client?: string,
+): string {
   const { system, system_version: version, upgrade_to: upgrade, settings } = plan;
   const words = [system];
   if (version != null) words.push(version);

@@ -3,7 +3,7 @@
 // prepared once here, so one that the system refuses is dropped before it can cost a run. `rotation.ts` then takes
 // them in turn.
 import { defaultIsolation, isolationLevelNamed, implies } from "../../checker/index.js";
-import { overheadMsOn, type System } from "../../cluster/index.js";
+import { hasOneNode, overheadMsOn, type System } from "../../cluster/index.js";
 import {
   exploredFamilies,
   familiesOf as familiesOfTrial,
@@ -282,7 +282,7 @@ const weightOfDefaultSize = 7;
 
 /** The sizes with their weights, beginning with the system's default. */
 function sizesFor(prepared: PreparedTest, options: OptionValues): readonly (readonly [Size, weight: number])[] {
-  if (options.nodes !== undefined || sourceOf(options).fixesNodes) return [[{}, 1]];
+  if (options.nodes !== undefined || sourceOf(options).fixesNodes || hasOneNode(prepared.system)) return [[{}, 1]];
   const { plan } = prepared;
 
   const sizeOf = (nodes: number): Size => {

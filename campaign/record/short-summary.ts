@@ -59,6 +59,7 @@ export function shortSummary(summary: Summary, context: SummaryContext = {}): re
     ...(selfTest?.lines ?? []),
     ...(context.remarks ?? []),
     ...pointerToWarnings(summary),
+    ...prose("system", ...summary.systems),
     ...prose("tried", describeEffort(summary)),
     ...reportLine(context.page, "summary"),
     ...nextLines(summary, context),

@@ -44,7 +44,7 @@ export function summaryPage(summary: Summary, directory: string, context: PageCo
   const next = cards.length > 0 && summary.valid !== true ? [] : nextLines(summary, { resume });
 
   return campaignPage({
-    name: summary.name,
+    name: `${summary.name} in ${summary.systems.join(", ")}`,
     valid: summary.valid,
     heading: headingOf(summary),
     headline: `${describeSummary(summary)}. Tried: ${describeEffort(summary)}.`,

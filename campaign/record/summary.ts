@@ -30,6 +30,7 @@ import type { Repeats } from "./repeats.js";
 import { timeIsUp } from "./session.js";
 import { allShards, shardSize, type Shard } from "./shards.js";
 import { canBeTested } from "./system-traits.js";
+import { systemsOf } from "./tested-systems.js";
 import type { HuntFigures, SizeDistributions, Tally } from "./tally.js";
 
 /** The named fields of `RunSummary`, all optional, without its index signature. */
@@ -73,6 +74,8 @@ export interface Summary {
   readonly version: number;
   readonly kind: "campaign" | "hunt";
   readonly name: string;
+  /** What was tested. A campaign may have several systems. */
+  readonly systems: readonly string[];
   /** The shard that is summarised, or null for all runs. */
   readonly shard: Shard | null;
   readonly valid: Validity;
@@ -264,6 +267,7 @@ export function summarise(tally: Tally, stopped: string | null): Summary {
     version: 3,
     kind: work.kind,
     name: work.name,
+    systems: systemsOf(header),
     shard,
     valid: validityOf(exitCode),
     exit_code: exitCode,

@@ -96,6 +96,7 @@ export function resultsOfSummary(summary: Summary, file: string | null): Results
     exitCode,
     lines: [
       head,
+      ...summary.systems.map((system) => `system: ${system}`),
       ...listed.flatMap(({ name, why, more }) => [`${name}: ${why}`, ...more.map((line) => `  ${line}`)]),
       ...notes,
     ],

@@ -43,9 +43,10 @@ export function smokeTestOf(system: System, flags: OptionValues, options: SmokeT
   // The time without a fault before and after each fault of nodes.
   const gapMs = 4 * electionTimeoutMs;
 
-  // Three nodes are enough here, unless the system cannot have that size, as when a compose file fixes it.
+  // Three nodes are enough here, unless the system has fewer or cannot have that size, as when a compose file fixes it.
   const hasFixedSize = sourceOf(flags).fixesNodes || system.refuses(3, 3) !== null;
-  const nodes = hasFixedSize ? (system.defaults?.nodes ?? 3) : 3;
+  const ownSize = system.defaults?.nodes ?? 3;
+  const nodes = hasFixedSize ? ownSize : Math.min(ownSize, 3);
   const on = backendNamed(flags.on ?? "auto", system);
   const group = nodesOn(on, flags.replication ?? flags.nodes ?? nodes);
   const allNodes = nodesOn(on, flags.nodes ?? nodes);

@@ -28,7 +28,10 @@ export function registerCheckSystem(command: Command, session: Session): void {
       "--on <backend>",
       "Where the nodes run: local or docker. A compose file always runs in its own containers. (default: local)",
     )
-    .option("--nodes <n>", "The number of nodes. (default: 3, if the system allows that)")
+    .option(
+      "--nodes <n>",
+      "The number of nodes. (default: 3, unless the system has fewer, or allows only another size)",
+    )
     .option("--replication <n>", "The number of nodes that hold copies of the same keys. (default: all nodes)")
     .option(
       "--workload <name>",

@@ -6,6 +6,7 @@ import {
   folderToResume,
   hasFound,
   parseShard,
+  systemsOf,
   type HuntWork,
 } from "../../campaign/index.js";
 import { folded } from "../labelled.js";
@@ -34,7 +35,7 @@ export interface OpenHunt<Hunt> {
   readonly leftMs: number;
 }
 
-/** Prepares the hunt, opens its folder, and prints its first seed. */
+/** Prepares the hunt, opens its folder, and prints its first seed and its system. */
 export async function openHunt<Hunt>(
   flags: HuntFlags,
   preparation: HuntPreparation<Hunt>,
@@ -44,9 +45,8 @@ export async function openHunt<Hunt>(
     ? beginHunt(flags, preparation)
     : resumeHunt(flags, flags.resume, preparation));
 
-  const { first_seed: firstSeed, load } = open.work;
-  const settings = load.settings === undefined ? "" : `, with ${load.settings}`;
-  for (const line of folded("hunting", `from seed ${firstSeed}${settings}`)) terminal.err(line);
+  const subject = `from seed ${open.work.first_seed}, in ${systemsOf(open.record.header).join()}`;
+  for (const line of folded("hunting", subject)) terminal.err(line);
 
   const whyIdle =
     "This hunt has ended at its first bug, so it makes no further run. Start a new one with --keep-going.";

@@ -7,7 +7,7 @@ import { dirname, join } from "node:path";
 import { isMap, parseDocument } from "yaml";
 import { UsageError, writeAtomically } from "../../common/index.js";
 import { redacted } from "../../history/index.js";
-import { projectFile } from "../../plan/index.js";
+import { misnamedFile, nearMissesOf, projectFile } from "../../plan/index.js";
 import { makeFolder, readText, type OptionName } from "../../run/index.js";
 
 /** A field without a value is left out. */
@@ -19,10 +19,13 @@ const heading = `# What the commands of Minos test when you start them in this f
 
 /**
  * Returns the function that writes these fields to the project file in `folder`, and that returns the lines to print.
- * Throws UsageError if a file of that name is no project file.
+ * Throws UsageError if a file of that name is no project file, or if there is a near miss of the name.
  */
 export function planProjectFile(folder: string, fields: ProjectFields): () => readonly string[] {
   const path = join(folder, projectFile);
+  const [misnamed] = nearMissesOf(path);
+  if (misnamed !== undefined) throw misnamedFile(misnamed, path);
+
   const isNew = !existsSync(path);
   const document = parseDocument(isNew ? "" : readText(path, path));
 

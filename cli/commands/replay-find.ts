@@ -13,7 +13,7 @@ import {
   type StoredRepro,
 } from "../../campaign/index.js";
 import { fromHere, formatDuration, plural } from "../../common/index.js";
-import { commandOnFile, assertNoCode } from "../../plan/index.js";
+import { commandOnFile, assertNoCode, systemLabelOf } from "../../plan/index.js";
 import { exitCodeOf, exitCodes, type ExitCode, type Plan } from "../../run/index.js";
 import { interruptible } from "../interrupt.js";
 import { folded, labelled } from "../labelled.js";
@@ -87,6 +87,7 @@ export function replayedLines(replayed: Replayed, find: Pick<Find, "folder" | "p
   return [
     ...lines,
     ...(withBug === null ? [] : folded("with the bug", `it has failed in ${describeRate(withBug)}`)),
+    ...folded("system", systemLabelOf(find.plan)),
     ...folded("stats", `${plural(attempts.length, "run")}, together ${formatDuration(tookMs)}${notCounted}${ending}`),
     ...(violated?.report == null ? [] : [labelled("report", fromHere(violated.report))]),
     ...(next === undefined ? [] : [labelled("next", next)]),
@@ -146,6 +147,7 @@ function documentOf(replayed: Replayed, find: Find, exitCode: ExitCode): object 
   const { violated, counted, withBug, confidence, attempts, end } = replayed;
   return {
     run: find.folder,
+    system: systemLabelOf(find.plan),
     end,
     reproduced: violated?.end === "failed",
     fixed: exitCode === exitCodes.valid,

@@ -20,7 +20,7 @@ import { typedOptions } from "../typed-options.js";
 
 export function registerRun(command: Command, session: Session): void {
   command.description(
-    "Test a system once. Minos starts its nodes, sends requests while it injects faults, checks the answers, and writes a report.\n\nWithout --system, --compose, --kubernetes or --program, Minos tests the key-value store that comes with it.",
+    "Test a system once. Minos starts its nodes, sends requests while it injects faults, checks the answers, and writes a report.\n\nWithout --system, --compose, --kubernetes or --program, Minos tests the system of minos.yaml. Outside a project, it tests the key-value store that comes with it.",
   );
   addRunOptions(command)
     .option(

@@ -51,6 +51,7 @@ export function deployedSource(choice: SystemChoice, deployment: Deployment): Sy
     }),
     needs: [...deployment.needs, ...clientOrNamed.needs],
     file: paths[0],
+    label: paths.join(),
     title,
     describe(plan) {
       const showsTitle = client !== undefined || isVariant(plan);

@@ -4,12 +4,19 @@
 // Such a job is split into shards. The engine starts workers, each of which runs `minos campaign` or `minos hunt` on
 // one shard, and `minos merge` joins their results. This command starts nothing. But it checks the workers' arguments,
 // so that a mistake shows here and not on a hundred machines.
-import { existsSync } from "node:fs";
 import { Argument, type Command } from "commander";
 import { UnsupportedFault } from "../../cluster/index.js";
 import { engineNames, jobOf, textFor, type EngineName, type JobRequest } from "./engines.js";
 import { readCampaign, realHuntOf } from "../../campaign/index.js";
-import { givenOptions, needsOf, prepareRun, sourceOf, type PlanRequest, projectFile } from "../../plan/index.js";
+import {
+  givenOptions,
+  needsOf,
+  prepareRun,
+  sourceOf,
+  type PlanRequest,
+  projectFile,
+  signOfProject,
+} from "../../plan/index.js";
 import { UsageError } from "../../common/index.js";
 import {
   durationOption,
@@ -121,12 +128,12 @@ function parseWorkerArguments(session: Session, name: "hunt" | "campaign", args:
     );
 
   // Most workers have no copy of the project file, and would test the included store in place of the project.
-  if (existsSync(projectFile) && command.getOptionValue("mutant") === undefined) {
+  if (signOfProject() !== undefined && command.getOptionValue("mutant") === undefined) {
     command.setOptionValue("requireSystem", true);
     const isNamed = ["system", "program", "compose", "kubernetes"].some((flag) => command.getOptionValue(flag));
     if (name === "hunt" && !isNamed)
       throw new UsageError(
-        `the workers of a job do not get ${projectFile}`,
+        `no system to test was given, and the workers of a job do not get ${projectFile}`,
         "name the system after --, as in: -- --system etcd",
       );
   }

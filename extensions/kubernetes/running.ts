@@ -7,7 +7,7 @@ import { families } from "./faults/families.js";
 import { killOperator } from "./faults/kill-operator.js";
 import { deletePod, rollingRestart } from "./faults/replacements.js";
 import { notTested } from "./not-tested.js";
-import { kubernetesSource } from "./source.js";
+import { kubernetesSource, signOfManifests } from "./source.js";
 
 const faults = [deletePod, rollingRestart, cutOff, isolateMachine, killOperator] as const;
 
@@ -19,6 +19,7 @@ declare module "../../nemesis/index.js" {
 
 export const running = {
   sourceOf: kubernetesSource,
+  signIn: signOfManifests,
   capabilities,
   faults,
   families,

@@ -1,8 +1,16 @@
 // The `SystemSource` (`run/prepare/source.ts`) for `--kubernetes PATH`. The pods of the manifests are the nodes.
 import { kubernetes, kubernetesName, manifestInputs, manifestsOf, namedContext } from "./index.js";
-import type { SystemChoice, SystemSource } from "../../run/index.js";
+import { yamlFileIn, type SignOfProject } from "../../plan/index.js";
+import { quoted, type SystemChoice, type SystemSource } from "../../run/index.js";
 import { kubernetesAdvice } from "./advice.js";
 import { deployedSource, roleOptionsOf } from "../../docker/compose/index.js";
+
+/** Finds a manifest, a chart or a kustomization in a folder. */
+export function signOfManifests(folder: string): SignOfProject | undefined {
+  const path = yamlFileIn(folder, /^apiVersion:/m);
+  const advice = `to test that system, run \`minos init --kubernetes ${quoted(folder)}\``;
+  return path === undefined ? undefined : { path, advice };
+}
 
 /** Returns null unless the choice names manifests: files or folders, with commas between them. */
 export function kubernetesSource(choice: SystemChoice): SystemSource | null {

@@ -63,6 +63,7 @@ export const meansRunningSystem = ({ system = runningName }: SystemChoice): bool
 /** The source of a system that already runs, and that Minos knows only through the command `client`. */
 export const runningSource = (client: string, choice: SystemChoice): SystemSource => ({
   ...clientSource(client, choice),
+  label: `the running system behind the client "${client}"`,
   load: () => loadRunningSystem(client, choice),
   assertNemesis(nemesis) {
     if (nemesis === "none") return;

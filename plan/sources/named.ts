@@ -62,7 +62,8 @@ export function namedSource(choice: SystemChoice): SystemSource {
   };
 
   const known = namedSystems().get(name);
-  if (known?.isIncluded) return { ...common, needs: [], load: withoutVersions(() => known.load(choice)) };
+  if (known?.isIncluded)
+    return { ...common, label: `the included ${name}`, needs: [], load: withoutVersions(() => known.load(choice)) };
   if (known !== undefined) return { ...common, load: () => known.load(choice) };
   if (!isPath(name)) return { ...common, load: () => Promise.reject(unknownSystem(name)) };
 

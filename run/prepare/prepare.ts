@@ -11,6 +11,7 @@ import {
   completeSystem,
   groupsPerNodeSet,
   nodeSetCountOf,
+  hasOneNode,
   nodesOn,
   servingOf,
   sparesOf,
@@ -380,7 +381,7 @@ export function orRefusal<T>(read: () => T, page = "faults", place = ""): T {
 
 /** The number of a test's nodes. */
 const nodeCountOf = ({ system, workload, nodes }: Pick<CompleteTest, "system" | "workload" | "nodes">): number =>
-  nodes ?? workload.prefers?.nodes ?? system.defaults?.nodes ?? optionTable.nodes.default;
+  nodes ?? (hasOneNode(system) ? 1 : (workload.prefers?.nodes ?? system.defaults?.nodes ?? optionTable.nodes.default));
 
 /** How many of a test's nodes and other servers get clients. */
 export const serverCountOf = (test: Pick<CompleteTest, "system" | "workload" | "nodes">): number =>

@@ -119,6 +119,8 @@ export interface SystemSource {
 
   /** The file that describes the system. */
   readonly file?: string | undefined;
+  /** What a result calls the system, without its version and its settings. Absent: `name`. */
+  readonly label?: string;
   /** The name of the system in a report, such as `etcd 3.5.9 (reads=serializable)`. Absent: that of the plan. */
   title?(plan: Plan): string;
   /** What a run of the plan tests, as the first part of its first line on the terminal. */

@@ -16,6 +16,8 @@ export interface Check {
   readonly name: string;
   /** One sentence about what the check tests. */
   readonly title: string;
+  /** What is tested, if the check has a stored plan. */
+  readonly system?: string | undefined;
   /** The file beside which GitHub shows an annotation about the check, if there is one. */
   readonly file: string | null;
   /**

@@ -100,11 +100,20 @@ export const ciRows = (results: readonly CiResult[], allowed = 0): readonly Row[
 export const ciLines = (results: readonly CiResult[], allowed = 0): readonly string[] =>
   ciRows(results, allowed).map(({ label, text }) => `${label.padEnd(10)} ${text}`);
 
+/** The systems that the regressions test, each once. */
+const systemsOfCi = (results: readonly CheckResult[]): readonly string[] => [
+  ...new Set(results.flatMap(({ check }) => check.system ?? [])),
+];
+
 const verbatim = (label: string, text: string): Row => ({ label, text, isVerbatim: true });
 
 function rowsOf(results: readonly CiResult[], allowed: number): readonly Row[] {
   const [worst, ...others] = inOrder(results);
-  const counts = [{ label: "ran", text: countsOf(results) }, ...unknownRows(unknownShareOfCi(results, allowed))];
+  const counts = [
+    ...systemsOfCi(results).map((text) => ({ label: "system", text })),
+    { label: "ran", text: countsOf(results) },
+    ...unknownRows(unknownShareOfCi(results, allowed)),
+  ];
   if (worst === undefined || exitCodeOfCi(results, allowed) === exitCodes.valid) {
     const details = inOrder(results).flatMap((result) => detailRows(result));
     return [...passedRows(results, counts), ...details, verbatim("next", "minos hunt")];

@@ -1,10 +1,17 @@
 // Lists the checks of `minos ci`. Each regression is one check, and the mode of its runs may add further ones.
 import { dirname, join } from "node:path";
+import { orElse } from "../../../common/index.js";
+import { systemLabelOf } from "../../../plan/index.js";
+import { readRepro } from "../repro.js";
 import { withParkedBugsIn, type CiContext } from "./cluster-runs.js";
 import type { Regression } from "./regressions.js";
 import type { Check, Part } from "./check.js";
 import { modes } from "../../modes.js";
 import { kindOf } from "./kinds.js";
+
+/** The settings are left out, because each regression may have its own. */
+const systemOfRegression = (folder: string): string =>
+  systemLabelOf({ ...readRepro(folder).plan, settings: undefined });
 
 export function regressionCheck(regression: Regression, context: CiContext): Check {
   const { name, title, folder, took_ms: needMs } = regression;
@@ -12,6 +19,8 @@ export function regressionCheck(regression: Regression, context: CiContext): Che
     part: "regressions",
     name,
     title,
+    // A plan that cannot be read is reported when the check runs.
+    system: orElse(undefined, () => systemOfRegression(folder)),
     file: join(folder, "regression.json"),
     needMs,
     lacksKnownBad: !("known_bad" in regression),

@@ -29,6 +29,23 @@ test.each([
   expect(projectFilesOf(given.map((name) => join(folder, name))).map((path) => basename(path))).toEqual(expected);
 });
 
+test.each([
+  "compose.minos.yaml",
+  "Compose.Minos.yml",
+  ".compose.minos.yml",
+  "minos.compose.yml",
+  "compose-minos.yml",
+  "docker-compose.minos.yml",
+  "cluster.minos.yml",
+])("%s is refused by its name, unless the user has named it", (name) => {
+  const folder = temporaryFolder();
+  const files = [join(folder, "cluster.yml"), join(folder, name)];
+  writeFileSync(join(folder, name), "x-minos: { claims_durability: true }");
+
+  expect(() => projectFilesOf(files.slice(0, 1))).toThrow(`would ignore ${join(folder, name)}`);
+  expect(projectFilesOf(files)).toEqual(files);
+});
+
 test("COMPOSE_FILE of the environment begins at the working directory", () => {
   vi.stubEnv("COMPOSE_FILE", "deploy/a.yml:deploy/b.yml");
   onTestFinished(() => void vi.unstubAllEnvs());

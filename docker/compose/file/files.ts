@@ -4,6 +4,7 @@ import { existsSync } from "node:fs";
 import { basename, dirname, join, relative, resolve } from "node:path";
 import { readText } from "../../../cluster/index.js";
 import { parseEnvFile } from "../../../common/index.js";
+import { misnamedFile, nearMissesOf } from "../../../plan/index.js";
 
 /** Returns the path of compose.minos.yml beside a compose file. `minos init` writes `x-minos` there. */
 export const minosFileOf = (file: string): string => join(dirname(file), "compose.minos.yml");
@@ -37,14 +38,31 @@ function filesOfVariable(folder: string): readonly string[] {
 export const composeFileIn = (folder: string): string | undefined =>
   filesOfVariable(folder).join() || defaultNames.map((name) => join(folder, name)).find(existsSync);
 
-/** Expands the files that the user has named to all files of the project, in the order in which Compose merges them. */
+/**
+ * Expands the files that the user has named to all files of the project, in the order in which Compose merges them.
+ * Throws UsageError if that would leave out a file that must be meant as compose.minos.yml.
+ */
 export function projectFilesOf([file = "", ...further]: readonly string[]): readonly string[] {
   // With several files, Compose adds no others, as with its option `--file`.
   const files = further.length > 0 ? [file, ...further] : withImpliedFiles(file);
   if (existsSync(minosFileOf(file))) files.push(minosFileOf(file));
 
   const absolutePaths = files.map((path) => resolve(path));
+  const ignored = lookalikesOfMinosFile(file).find((path) => !absolutePaths.includes(resolve(path)));
+  if (ignored !== undefined) throw misnamedFile(ignored, minosFileOf(file));
+
   return files.filter((path, index) => absolutePaths.indexOf(resolve(path)) === index);
+}
+
+/** The files that look like the compose.minos.yml of this compose file, but have another name or lie in another folder. */
+function lookalikesOfMinosFile(file: string): readonly string[] {
+  const namedAfterFile = file.replace(/(?:\.ya?ml)?$/, ".minos.yml");
+  // The file in the working folder belongs to the compose file there, if there is one.
+  const misplaced = composeFileIn(".") === undefined && !existsSync(minosFileOf(file)) ? [minosFileOf("")] : [];
+  return [minosFileOf(file), namedAfterFile, ...misplaced].flatMap((path) => [
+    ...(existsSync(path) ? [path] : []),
+    ...nearMissesOf(path),
+  ]);
 }
 
 /** Returns a single file together with the others of `COMPOSE_FILE`, or else with its override file. */

@@ -10,7 +10,7 @@
 //   late-answers   a leader gets the answers of its followers only after another leader was elected
 //   splits         the group is split into new halves again and again
 //   flaky-links    the leader's links are slow, and its connections break during their handshakes
-import { sparesOf, type DeterministicSystem, type System } from "../../../cluster/index.js";
+import { hasOneNode, sparesOf, type DeterministicSystem, type System } from "../../../cluster/index.js";
 import { createRandom, type Random, UsageError } from "../../../common/index.js";
 import { huntNemesis, outlineOfHunt, type HuntShape } from "../nemesis/nemesis.js";
 import { assertFunctionsSupported, consistencyOf, noRequirements, type Plan } from "../../../run/index.js";
@@ -63,6 +63,12 @@ const sizes = [
 const groupOfSeven = { nodes: 7, replication: 7 } as const;
 type Size = Pick<Plan, "nodes" | "replication">;
 
+/** The size of a system that has none of those. */
+function ownSizeOf({ defaults }: HuntBase["system"]): Size {
+  const { nodes = 3, replication = nodes } = defaults ?? {};
+  return { nodes, replication: Math.min(replication, nodes) };
+}
+
 /** A seed keeps the hunt's plain rate if its load factor would give it more operations than this. */
 const maxOperations = 50_000;
 
@@ -105,8 +111,9 @@ function drawShape(seed: number, random: Random, base: HuntBase): Shape {
   const settings = settingsOf(seed, base, loadFactor);
   // How far clocks may be off without breaking the system's leases. It is null if these settings use no leases.
   const boundMs = deterministic.leaseOf?.(pairsOf(settings).join(","))?.clockBoundMs ?? null;
-  const fits = (size: Size): boolean => system.refuses(size.nodes + sparesOf(system), size.replication) === null;
-  const fitting = sizes.filter(fits);
+  const fits = (size: Size): boolean =>
+    !hasOneNode(system) && system.refuses(size.nodes + sparesOf(system), size.replication) === null;
+  const fitting: readonly Size[] = sizes.some(fits) ? sizes.filter(fits) : [ownSizeOf(system)];
   // Most directed faults use the smallest size that the system accepts, because an operation is simulated fastest
   // there. The list has at most one entry, so `pick` has no real choice.
   const smallest = (): Size => random.pick(fitting.slice(0, 1));

@@ -4,9 +4,8 @@
 //
 // In this file, the `load` of a hunt means the user's options that hold for all of its runs, such as the system, the
 // workload and the rate (`loadSchema` in `campaign/record/header.ts`).
-import { existsSync } from "node:fs";
 import { SystemFailed, type System } from "../../../cluster/index.js";
-import { inRealTime, listsAmong, loadBuild, projectFile, sourceOf, type Build } from "../../../plan/index.js";
+import { inRealTime, listsAmong, loadBuild, signOfProject, sourceOf, type Build } from "../../../plan/index.js";
 import { UsageError } from "../../../common/index.js";
 import { knownBugsOf, type Plan, type SystemWithParts } from "../../../run/index.js";
 import { assertHasVerdict, needsWatchdog, type TryRun } from "./guard.js";
@@ -111,8 +110,8 @@ export function argsOfLoad(load: HuntWork["load"], defaultSystem: string): reado
   const timeLimitMs = load.timeLimitMs === defaults?.timeLimitMs ? undefined : load.timeLimitMs;
 
   const options = {
-    // In a project, a hunt without --system would test the project's own.
-    system: system === defaultSystem && !existsSync(projectFile) ? null : system,
+    // In a project, a hunt without --system would test the project's own, or be refused.
+    system: system === defaultSystem && signOfProject() === undefined ? null : system,
     ...source.options,
     workload,
     consistency,

@@ -52,6 +52,7 @@ import {
   patchFileOf,
   sourceOf,
   storedTest,
+  systemLabelOf,
 } from "../../../plan/index.js";
 import { historyHash, simulateAndJudge } from "../run/simulate-and-judge.js";
 import {
@@ -228,12 +229,16 @@ async function simulateReplay(replay: Replay, flags: ReplayFlags, terminal: Term
   // nothing but warnings that the run has tested too little, so that verdict is not printed.
   if (!triesVariations || exitCode !== exitCodes.valid) printVerdict(verdict, terminal);
   if (!triesVariations) for (const line of lines) terminal.out(line);
+  // A hunt draws a dozen settings for each run, which the report lists.
+  const label = systemLabelOf({ ...plan, settings: undefined });
+  for (const line of folded("system", label)) terminal.out(line);
   terminal.out(labelled("report", fromHere(directory.reportFile)));
   terminal.out(labelled("next", next ?? `minos trace ${quoted(fromHere(directory.path))}`));
 
   terminal.document({
     valid: verdict.valid,
     summary: verdict.summary,
+    system: label,
     seed: printed.plan.seed,
     settings: file.plan.settings ?? null,
     build: system.buildHash,
@@ -350,8 +355,10 @@ async function replayOnRealCluster(
       (rate.unknown > 0 ? `, ${rate.unknown} unknown` : ""),
   );
 
+  const label = systemLabelOf({ ...plan, settings: undefined });
+  for (const line of folded("system", label)) terminal.out(line);
   for (const { report, valid } of runs) if (valid === false) terminal.out(labelled("report", fromHere(report)));
-  terminal.document({ replay: path, on, classes, ...rate, runs });
+  terminal.document({ replay: path, system: label, on, classes, ...rate, runs });
   const valid = addUp(countKinds(kinds), { hasEnoughClean: tally.clean > 0, isCutShort: runs.length < repeats });
   return exitCodeOf({ valid });
 }
