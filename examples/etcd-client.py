@@ -4,6 +4,10 @@ from base64 import b64decode, b64encode
 
 def encode(text): return b64encode(text.encode()).decode()
 
+def decode(stored):
+    try: return json.loads(stored.decode())
+    except ValueError: return f"no JSON: {stored!r}"  # An error would hide a damaged value from Minos.
+
 def post(path, body):
     try:
         db.request("POST", "/v3/kv/" + path, json.dumps(body))
@@ -26,7 +30,7 @@ def perform(request):
     pair = lambda value: {"key": key, "value": encode(json.dumps(value))}
     if f == "get":
         found = post("range", {"key": key}).get("kvs")
-        return json.loads(b64decode(found[0]["value"])) if found else None
+        return decode(b64decode(found[0].get("value", ""))) if found else None
     if f == "put":
         post("put", pair(given))
         return None

@@ -85,9 +85,16 @@ export function knownTimeOut(evidence: string): KnownError {
  *     errors: [{ name: "no leader", pattern: /^503/, outcome: "fail", evidence: "The node refuses before it writes." }],
  *     open: async () => ({
  *       async perform(request, signal) {
- *         const response = await fetch(`http://${host}:${port}/`, { method: "POST", body: JSON.stringify(request), signal });
+ *         const body = JSON.stringify(request);
+ *         const response = await fetch(`http://${host}:${port}/`, { method: "POST", body, redirect: "manual", signal });
  *         if (!response.ok) throw new Error(`${response.status}`);
- *         return (await response.json()) as JsonValue;
+ *         const text = await response.text();
+ *         try {
+ *           return JSON.parse(text) as JsonValue;
+ *         } catch {
+ *           // An error would hide a damaged value from the checker.
+ *           return `no JSON: ${text}`;
+ *         }
  *       },
  *       close() {},
  *     }),

@@ -3,6 +3,15 @@
 import { request } from "node:http";
 import { fileURLToPath } from "node:url";
 
+/** Passes an empty or damaged answer on as a value that nobody has written. An error would hide it from the checker. */
+function decode(text) {
+  try {
+    return JSON.parse(text);
+  } catch {
+    return `no JSON: ${JSON.stringify(text)}`;
+  }
+}
+
 /** A client of one node. It sends one operation at a time and reports an honest outcome. */
 class ShelfClient {
   #address;
@@ -32,7 +41,7 @@ class ShelfClient {
           if (answer.statusCode === 503) return end("fail", null, text);
           if (answer.statusCode !== 200) return failed(text);
           hooks.returned();
-          end("ok", JSON.parse(text), null);
+          end("ok", decode(text), null);
         });
       });
       this.#asked = asked;
@@ -53,7 +62,7 @@ class ShelfClient {
 }
 
 async function statusOf(admin, signal) {
-  const answer = await fetch(`http://${admin.host}:${admin.port}/`, { signal });
+  const answer = await fetch(`http://${admin.host}:${admin.port}/`, { redirect: "error", signal });
   const { primary, changes } = await answer.json();
   return { leader: primary, decidedIndex: changes };
 }

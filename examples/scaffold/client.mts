@@ -55,7 +55,7 @@ export class ToyClient implements Client {
         answer.on("end", () => {
           if (answer.statusCode !== 200) return reject(new Error(`answered ${answer.statusCode}: ${text}`));
           returned();
-          resolve(JSON.parse(text) as JsonValue);
+          resolve(decode(text));
         });
       });
       this.#destroy = () => void asked.destroy(new Error("closed, or timed out"));
@@ -71,5 +71,14 @@ export class ToyClient implements Client {
 
   close(): void {
     this.#destroy();
+  }
+}
+
+/** Passes an empty or damaged answer on as a value that nobody has written. An error would hide it from the checker. */
+function decode(text: string): JsonValue {
+  try {
+    return JSON.parse(text) as JsonValue;
+  } catch {
+    return `no JSON: ${JSON.stringify(text)}`;
   }
 }

@@ -6,7 +6,7 @@ import { handOver } from "./workload.mjs";
 
 /** Asks a port that no fault touches. TODO: your system's health or status call. */
 async function status({ host, port }: Address, signal: AbortSignal): Promise<ShortStatus> {
-  const answer = await fetch(`http://${host}:${port}/`, { signal });
+  const answer = await fetch(`http://${host}:${port}/`, { redirect: "error", signal });
   const { home } = (await answer.json()) as { home: ShortStatus["leader"] };
   // Faults that aim at a leader hit `leader`. You may add `ballot` (term or epoch), `decidedIndex`
   // and `logHash`. Minos checks each of them, so leave out what your system does not have.

@@ -42,6 +42,8 @@ func perform(r request) (result any, err error) {
 	case "open":
 		// Go sends a request again only if it is a GET or nothing of it has left, so a write happens at most once.
 		client := &http.Client{Timeout: r.TimeoutMs * time.Millisecond}
+		// After a redirect, a refused connection could be that of a second request.
+		client.CheckRedirect = func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }
 		consul, err = api.NewClient(&api.Config{Address: r.Nodes[r.Node] + ":8500", HttpClient: client})
 		return nil, err
 	case "status":
@@ -56,7 +58,7 @@ func perform(r request) (result any, err error) {
 		if pair == nil {
 			return nil, err
 		}
-		return json.RawMessage(pair.Value), nil
+		return valueOf(pair), nil
 	case "put":
 		_, err = consul.KV().Put(&api.KVPair{Key: r.Key, Value: r.Input}, nil)
 		return nil, err
@@ -64,6 +66,14 @@ func perform(r request) (result any, err error) {
 		return compareAndSet(r)
 	}
 	return nil, fmt.Errorf("no function %q", r.F)
+}
+
+// valueOf passes an empty or damaged value on as one that nobody has written. An error would hide it from Minos.
+func valueOf(pair *api.KVPair) any {
+	if json.Valid(pair.Value) {
+		return json.RawMessage(pair.Value)
+	}
+	return fmt.Sprintf("no JSON: %q", pair.Value)
 }
 
 // Consul compares indexes, not values. So read the value, and write only if its index still holds.
@@ -78,7 +88,7 @@ func compareAndSet(r request) (any, error) {
 			return object{"status": "not-found"}, err
 		}
 		if string(pair.Value) != string(change.Expected) {
-			return object{"status": "mismatch", "observed": json.RawMessage(pair.Value)}, nil
+			return object{"status": "mismatch", "observed": valueOf(pair)}, nil
 		}
 		pair.Value = change.New
 		if isSet, _, err := consul.KV().CAS(pair, nil); isSet || err != nil {

@@ -5,12 +5,29 @@ import json
 import sys
 import time
 from urllib.error import HTTPError
-from urllib.request import ProxyHandler, Request, build_opener
+from urllib.request import HTTPRedirectHandler, ProxyHandler, Request, build_opener
 
 # Garage's admin actions, each with its call and its body.
 ACTIONS = {"snapshot": ("CreateMetadataSnapshot", {}), "repair": ("LaunchRepairOperation", {"repairType": "tables"})}
-send = build_opener(ProxyHandler({})).open
 host = timeout = access = None
+
+
+class NoRedirects(HTTPRedirectHandler):
+    """After a redirect, a refused connection could be that of a second request."""
+
+    def redirect_request(self, *_):
+        return None
+
+
+send = build_opener(ProxyHandler({}), NoRedirects).open
+
+
+def decode(text):
+    """Passes an empty or damaged value on as one that nobody has written. An error would hide it from Minos."""
+    try:
+        return json.loads(text.decode())
+    except ValueError:
+        return f"no JSON: {text!r}"
 
 
 def admin(call, body=None):
@@ -42,7 +59,7 @@ def perform(f, key=None, input=None, node=None, nodes=None, timeout_ms=None, **_
         access = admin("GetKeyInfo?search=minos&showSecretKey=true")
     elif f == "get":
         try:
-            return json.loads(s3("GET", key))
+            return decode(s3("GET", key))
         except HTTPError as error:
             if b"NoSuchKey" not in error.read():
                 raise

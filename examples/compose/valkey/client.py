@@ -8,6 +8,14 @@ from valkey.exceptions import ClusterDownError, ConnectionError
 cluster = None
 
 
+def decode(text):
+    """Passes an empty or damaged value on as one that nobody has written. An error would hide it from Minos."""
+    try:
+        return json.loads(text.decode())
+    except ValueError:
+        return f"no JSON: {text!r}"
+
+
 def perform(f, key=None, input=None, nodes=None, timeout_ms=None, **_):
     global cluster
     if f == "describe":
@@ -20,7 +28,8 @@ def perform(f, key=None, input=None, nodes=None, timeout_ms=None, **_):
             cluster_error_retry_attempts=0,
         )
     elif f == "get":
-        return json.loads(cluster.get(key) or "null")
+        stored = cluster.get(key)
+        return None if stored is None else decode(stored)
     elif f == "put":
         cluster.set(key, json.dumps(input))
     elif f == "cas":
@@ -28,7 +37,7 @@ def perform(f, key=None, input=None, nodes=None, timeout_ms=None, **_):
         old = cluster.execute_command("SET", key, json.dumps(input["new"]), "IFEQ", expected, "GET", get=True)
         if old is None:
             return {"status": "not-found"}
-        return {"status": "ok"} if old.decode() == expected else {"status": "mismatch", "observed": json.loads(old)}
+        return {"status": "ok"} if old == expected.encode() else {"status": "mismatch", "observed": decode(old)}
     else:
         raise ValueError(f"no function {f}")
 

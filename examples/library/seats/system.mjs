@@ -11,6 +11,15 @@ async function socketTo(address, signal) {
   return socket;
 }
 
+/** Passes an empty or damaged answer on as a value that nobody has written. An error would hide it from the checker. */
+function decode(text) {
+  try {
+    return JSON.parse(text);
+  } catch {
+    return `no JSON: ${JSON.stringify(text)}`;
+  }
+}
+
 async function open(address, signal) {
   const socket = await socketTo(address, signal);
   const lines = createInterface({ input: socket })[Symbol.asyncIterator]();
@@ -19,7 +28,7 @@ async function open(address, signal) {
       socket.write(`${JSON.stringify({ function: name, key, input })}\n`);
       const { done, value } = await lines.next();
       if (done) throw new Error("the connection has ended");
-      return JSON.parse(value);
+      return decode(value);
     },
     close: () => socket.destroy(),
   };

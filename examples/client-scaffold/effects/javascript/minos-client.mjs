@@ -10,10 +10,12 @@ import { fillIn, serve } from "./minos.mjs";
 const options = { promise: "exactly-once", resubmit: false, ordered: false };
 
 async function submit(_server, _key, _id) {
-  // TODO: Hand the number `id` to the application without retries, and return once it is accepted. For example:
+  // TODO: Hand the number `id` to the application without retries or redirects, and return once it is accepted. For example:
   //   const signal = AbortSignal.timeout(server.timeoutMs);
-  //   const response = await fetch(`http://${server.host}:8000/payments/${id}`, { method: "POST", signal });
-  //   if (!response.ok) throw new Error(await response.text());
+  //   const url = `http://${server.host}:8000/payments/${id}`;
+  //   const response = await fetch(url, { method: "POST", redirect: "manual", signal });
+  //   const text = await response.text();
+  //   if (!response.ok) throw new Error(`${response.status} ${text}`);
   // The port is the one inside the container. The key is a name such as "k0", which can be the account.
   // Any error is safe, and leaves the outcome open. Throw the `Refused` of minos.mjs only if the id was certainly not accepted.
   fillIn("submit()");

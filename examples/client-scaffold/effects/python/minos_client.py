@@ -14,8 +14,8 @@ OPTIONS = {"promise": "exactly-once", "resubmit": False, "ordered": False}
 
 
 def submit(server, key, id):
-    # TODO: Hand the number `id` to the application without retries, and return once it is accepted. For example:
-    #   urllib.request.urlopen(f"http://{server.host}:8000/payments/{id}", data=b"", timeout=server.timeout_s).read()
+    # TODO: Hand the number `id` to the application without retries or redirects, and return once it is accepted. For example:
+    #   minos.fetch(server, 8000, "POST", f"/payments/{id}")
     # The port is the one inside the container. `key` is a name such as "k0", which can be the account.
     # Any error is safe, and leaves the outcome open. Raise minos.Refused only if the id was certainly not accepted.
     sys.exit("fill in submit() in minos_client.py")

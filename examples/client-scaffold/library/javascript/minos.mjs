@@ -9,9 +9,28 @@ import { createInterface } from "node:readline";
 export class Refused extends Error {}
 
 /**
+ * Turns stored JSON into its value. Only null and undefined mean an absent key.
+ * An empty or damaged text becomes a value that nobody has written. An error would hide it from Minos, as a failed read.
+ */
+export function decode(stored) {
+  if (typeof stored !== "string" && !(stored instanceof Uint8Array)) return stored ?? null;
+
+  const text = typeof stored === "string" ? stored.toWellFormed() : Buffer.from(stored).toString();
+  try {
+    return JSON.parse(text, (_name, value) => {
+      if (value === Infinity || value === -Infinity) throw new RangeError("the number is too large");
+      return value;
+    });
+  } catch {
+    return `no JSON: ${JSON.stringify(text)}`;
+  }
+}
+
+/**
  * Answers the requests of Minos until its input ends. Each of these functions may be async:
  *
- * - `connect(server)` returns a connection. `server` has `host`, `hostname` (for TLS), `port`, `hosts` and `timeoutMs`.
+ * - `connect(server)` returns a new connection. `server` has `host`, `hostname` (for TLS), `port`, `hosts` and `timeoutMs`.
+ * - `close(connection)` closes it after an error. By default, that calls its `destroy`, `disconnect`, `close` or `end`.
  * - `functions` maps each name to a function `(connection, key, input)`, which returns its output.
  * - `draw(choice)` returns `{ f, input }`, and perhaps a `key`. `choice` has `random(n)`, which gives a whole number
  *   below n, and `count`, `key`, `keys` and `completed`.
@@ -20,12 +39,12 @@ export class Refused extends Error {}
  *
  * Any other field goes into the answer to `describe`, such as `reads: ["bookings"]`.
  */
-export async function serve({ connect, functions, draw, settled, judge, ...description }) {
+export async function serve({ connect, close = closeByMethod, functions, draw, settled, judge, ...description }) {
   const taken = ["describe", "open", "draw", "settled", "judge"].find((name) => name in functions);
   if (taken !== undefined) exitWith(`"${taken}" is a request of Minos. Give your operation another name`);
 
   const rule = Object.entries({ draw, settled, judge }).flatMap(([name, part]) => (part ? [name] : []));
-  const session = new Session(connect);
+  const session = new Session(connect, close);
 
   function perform(request) {
     const { f, key, input } = request;
@@ -65,10 +84,17 @@ function requireJson(_name, value) {
   return value;
 }
 
+/** Libraries have different names for this method. Those that come first do not wait for the server. */
+function closeByMethod(connection) {
+  const method = ["destroy", "disconnect", "close", "end"].find((name) => typeof connection[name] === "function");
+  return method && connection[method]();
+}
+
 /** Keeps one connection, and replaces it after an error. A late reply must not pass for the next one. */
 class Session {
-  constructor(connect) {
+  constructor(connect, close) {
     this.connect = connect;
+    this.close = close;
   }
 
   open({ node, nodes, hostnames = {}, ports, timeout_ms: timeoutMs }) {
@@ -79,7 +105,7 @@ class Session {
       hosts: Object.values(nodes),
       timeoutMs,
     };
-    this.connection = undefined;
+    this.drop();
     return this.call(() => null);
   }
 
@@ -94,9 +120,17 @@ class Session {
       return await use(this.connection);
     } catch (error) {
       // Without a host, the library chooses its nodes, and so connects again by itself.
-      if (this.server.host !== undefined) this.connection = undefined;
+      if (this.server.host !== undefined) this.drop();
       throw error;
     }
+  }
+
+  /** A connection that stayed open would keep its locks, and its place at the server. */
+  drop() {
+    const { connection } = this;
+    this.connection = undefined;
+    // Nothing waits for the close, because the server may be cut off.
+    if (connection != null) Promise.try(this.close, connection).catch(() => undefined);
   }
 }
 

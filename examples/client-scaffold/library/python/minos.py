@@ -4,6 +4,8 @@ import os
 import random
 import sys
 import traceback
+from contextlib import closing, suppress
+from http.client import HTTPConnection
 from types import SimpleNamespace
 
 
@@ -14,10 +16,41 @@ class Refused(Exception):
     """
 
 
+def decode(text):
+    """Turns stored JSON into its value. Only None means an absent key.
+
+    An empty or damaged text becomes a value that nobody has written. An error would hide it from Minos, as a failed read.
+    """
+    if not isinstance(text, (str, bytes, bytearray, memoryview)):
+        return text
+    text = text if isinstance(text, str) else bytes(text)
+    try:
+        value = json.loads(text if isinstance(text, str) else text.decode())
+        json.dumps(value, allow_nan=False)
+        return value
+    except ValueError:
+        return f"no JSON: {text!r}"
+
+
+def fetch(server, port, method, path, body=None, headers=None):
+    """Sends one HTTP request, and returns the body of its answer. Any status but 2xx is an error.
+
+    Unlike urlopen, this follows no redirect. So ConnectionRefusedError means that this request was never sent.
+    """
+    with closing(HTTPConnection(server.host, port, timeout=server.timeout_s)) as connection:
+        connection.request(method, path, body, headers or {})
+        response = connection.getresponse()
+        content = response.read()
+    if not 200 <= response.status < 300:
+        raise OSError(f"{method} {path} was answered with {response.status}: {content[:200]!r}")
+    return content
+
+
 def serve(connect, functions, draw=None, settled=None, judge=None, **description):
     """Answers the requests of Minos until its input ends.
 
-    connect(server)           returns a connection. server has host, hostname (for TLS), port, hosts and timeout_s.
+    connect(server)           returns a new connection. server has host, hostname (for TLS), port, hosts and timeout_s.
+                              After an error, serve calls the connection's close(), and connects again.
     functions                 maps each name to a function(connection, key, input), which returns its output.
     draw(choice)              returns (name, input) or (name, input, key). choice has random, count, key, keys, completed.
     settled(connection)       returns whether the system has finished its work in the background.
@@ -80,7 +113,7 @@ class _Session:
             hosts=list(hosts.values()),
             timeout_s=request["timeout_ms"] / 1000,
         )
-        self.connection = None
+        self.drop()
         self.call(lambda connection: None)
 
     def call(self, function):
@@ -94,8 +127,14 @@ class _Session:
         except Exception:
             # Without a host, the library chooses its nodes, and so connects again by itself.
             if self.server.host is not None:
-                self.connection = None
+                self.drop()
             raise
+
+    def drop(self):
+        """A connection that stayed open would keep its locks, and its place at the server."""
+        connection, self.connection = self.connection, None
+        with suppress(Exception):
+            connection.close()
 
 
 def _drawn(draw, prompt):

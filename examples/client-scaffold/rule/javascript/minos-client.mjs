@@ -2,7 +2,7 @@
 import { fillIn, serve } from "./minos.mjs";
 
 async function connect(_server) {
-  // TODO: Return a connection to server.host. Set server.timeoutMs as its time-out, and turn off retries.
+  // TODO: Return a new connection to server.host. Set server.timeoutMs as its time-out, and turn off retries and redirects.
   fillIn("connect()");
 }
 

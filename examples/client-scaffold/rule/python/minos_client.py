@@ -5,7 +5,7 @@ import minos
 
 
 def connect(server):
-    # TODO: Return a connection to server.host. Set server.timeout_s as its time-out, and turn off retries.
+    # TODO: Return a new connection to server.host. Set server.timeout_s as its time-out, and turn off retries and redirects.
     sys.exit("fill in connect() in minos_client.py")
 
 

@@ -1,15 +1,15 @@
 // A client of a store, for Minos (docs/own-system.md). Fill in the three TODOs.
-import { fillIn, serve } from "./minos.mjs";
+import { decode, fillIn, serve } from "./minos.mjs";
 
 async function connect(_server) {
-  // TODO: Return a connection to server.host, at the port inside the container.
-  // Set server.timeoutMs as the time-out, and turn off retries.
+  // TODO: Return a new connection to server.host, at the port inside the container.
+  // Set server.timeoutMs as the time-out, and turn off retries and redirects.
   // If an operation takes several requests, turn off reconnects too. `minos check-system` tests both.
   fillIn("connect()");
 }
 
 async function get(_db, _key) {
-  // TODO: Return the text that is stored under key, or null.
+  // TODO: Return the text that is stored under key, even if it is empty. Return null only if the key is absent.
   fillIn("get()");
 }
 
@@ -22,7 +22,7 @@ async function put(_db, _key, _text) {
 await serve({
   connect,
   functions: {
-    get: async (db, key) => JSON.parse((await get(db, key)) ?? "null"),
+    get: async (db, key) => decode(await get(db, key)),
     put: async (db, key, value) => {
       await put(db, key, JSON.stringify(value));
     },

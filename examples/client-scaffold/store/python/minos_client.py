@@ -6,14 +6,14 @@ import minos
 
 
 def connect(server):
-    # TODO: Return a connection to server.host, at the port inside the container.
-    # Set server.timeout_s as the time-out, and turn off retries.
+    # TODO: Return a new connection to server.host, at the port inside the container.
+    # Set server.timeout_s as the time-out, and turn off retries and redirects.
     # If an operation takes several requests, turn off reconnects too. `minos check-system` tests both.
     sys.exit("fill in connect() in minos_client.py")
 
 
 def get(db, key):
-    # TODO: Return the text that is stored under key, or None.
+    # TODO: Return the text that is stored under key, even if it is empty. Return None only if the key is absent.
     sys.exit("fill in get() in minos_client.py")
 
 
@@ -26,7 +26,7 @@ def put(db, key, text):
 minos.serve(
     connect=connect,
     functions={
-        "get": lambda db, key, _: json.loads(get(db, key) or "null"),
+        "get": lambda db, key, _: minos.decode(get(db, key)),
         "put": lambda db, key, value: put(db, key, json.dumps(value)),
         # You can add more functions here, such as cas, setup or status. docs/clients.md describes them.
     },

@@ -17,14 +17,15 @@ type Ticket struct {
 }
 
 var office string
-var web http.Client
+var web *http.Client
 
 func connect(server Server) error {
 	office = "http://" + server.Host + ":8000"
-	web.Timeout = server.Timeout
-	web.CloseIdleConnections()
+	web = server.HTTPClient()
 	return nil
 }
+
+func disconnect() { web.CloseIdleConnections() }
 
 func call(method, path string, body JSON) (JSON, error) {
 	request, err := http.NewRequest(method, office+path, bytes.NewReader(body))
@@ -49,11 +50,13 @@ func call(method, path string, body JSON) (JSON, error) {
 }
 
 func book(show string, ticket JSON) (any, error) {
-	return call("POST", "/shows/"+show+"/sales", ticket)
+	isSold, err := call("POST", "/shows/"+show+"/sales", ticket)
+	return asOutput(isSold), err
 }
 
 func tickets(show string, _ JSON) (any, error) {
-	return call("GET", "/shows/"+show+"/tickets", nil)
+	list, err := call("GET", "/shows/"+show+"/tickets", nil)
+	return asOutput(list), err
 }
 
 func settled() (bool, error) {
@@ -99,6 +102,7 @@ func judge(history []Operation, check Check) {
 func main() {
 	serve(Client{
 		Connect:   connect,
+		Close:     disconnect,
 		Functions: Functions{"book": book, "tickets": tickets},
 		Reads:     []string{"tickets"},
 		Draw:      draw,

@@ -7,10 +7,12 @@ import (
 	"fmt"
 	"log"
 	"math/rand"
+	"net/http"
 	"os"
 	"runtime/debug"
 	"sort"
 	"time"
+	"unicode/utf8"
 )
 
 // Wrap errRefused only if the operation certainly did not happen. After any other error, it may have happened ("info").
@@ -20,7 +22,9 @@ var errRefused = errors.New("refused")
 // Client has your part of the client. Only Connect and Functions are required.
 type Client struct {
 	// Connect runs before the first operation, and again after each error. It keeps its connection in a variable.
-	Connect   func(server Server) error
+	Connect func(server Server) error
+	// Close runs after each error, so that the connection does not keep its locks and its place at the server.
+	Close     func()
 	Functions Functions
 	// Reads names the functions that change nothing. The first is also called for each key at the end of a run.
 	Reads []string
@@ -56,6 +60,25 @@ func decode[T any](text JSON) (value T) {
 		panic(fmt.Sprintf("%s is no %T: %v", text, value, err))
 	}
 	return value
+}
+
+// asOutput turns stored JSON into an output. Only nil means an absent key.
+// An empty or damaged text becomes a value that nobody has written. An error would hide it from Minos, as a failed read.
+func asOutput(text []byte) any {
+	var value any
+	if text == nil || (utf8.Valid(text) && json.Unmarshal(text, &value) == nil) {
+		return JSON(text)
+	}
+	return fmt.Sprintf("no JSON: %q", text)
+}
+
+// HTTPClient has the time-out of Minos, and follows no redirect. Otherwise a refused connection could be that of a
+// second request, after the first has taken effect.
+func (server Server) HTTPClient() *http.Client {
+	return &http.Client{
+		Timeout:       server.Timeout,
+		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
+	}
 }
 
 // Operation is one entry of the history. Outcome is "ok", "fail" or "info", and only an "ok" has an Output.
@@ -159,7 +182,8 @@ func (s *session) perform(r request) (output any, err error) {
 	case "judge":
 		return s.judge(decode[[]Operation](r.Input)), nil
 	case "open":
-		s.server, s.isConnected = serverOf(r), false
+		s.drop()
+		s.server = serverOf(r)
 		return s.call(func() (any, error) { return nil, nil })
 	case "settled":
 		return s.call(func() (any, error) { return s.Settled() })
@@ -208,12 +232,23 @@ func (s *session) call(function func() (any, error)) (any, error) {
 		if err := s.Connect(s.server); err != nil {
 			return nil, fmt.Errorf("%w, not sent: %v", errRefused, err)
 		}
+		s.isConnected = true
 	}
 
 	output, err := function()
 	// Without a host, the library chooses its nodes, and so connects again by itself.
-	s.isConnected = err == nil || s.server.Host == ""
+	if err != nil && s.server.Host != "" {
+		s.drop()
+	}
 	return output, err
+}
+
+func (s *session) drop() {
+	wasConnected := s.isConnected
+	s.isConnected = false
+	if wasConnected && s.Close != nil {
+		s.Close()
+	}
 }
 
 func (s *session) judge(history []Operation) map[string]any {

@@ -12,9 +12,9 @@ var options = map[string]any{"promise": "exactly-once", "resubmit": false, "orde
 var server Server
 
 func submit(key string, id int) error {
-	// TODO: Hand the id to the application at server.Host, within server.Timeout, and without retries.
+	// TODO: Hand the id to the application at server.Host, without retries or redirects, as server.HTTPClient() does.
 	// server.Host has no port, so add the one inside the container. The key is a name such as "k0", which can be the account.
-	// Return nil only once it is accepted, so check the status of an HTTP answer.
+	// Return nil only once it is accepted, so check the status of an HTTP answer, and close its body.
 	// Any error is safe, and leaves the outcome open. Wrap errRefused only if the id was certainly not accepted.
 	fillIn("submit")
 	return nil

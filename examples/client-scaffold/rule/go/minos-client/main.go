@@ -4,10 +4,14 @@ package main
 import "fmt"
 
 func connect(server Server) error {
-	// TODO: Connect to server.Host, and keep the connection in a variable; close the one before.
-	// Set server.Timeout as its time-out, and turn off retries.
+	// TODO: Connect to server.Host, and keep the connection in a variable.
+	// Set server.Timeout as its time-out, and turn off retries and redirects, as server.HTTPClient() does.
 	fillIn("connect")
 	return nil
+}
+
+func disconnect() {
+	// TODO: Close the connection. This runs after each error, and connect then runs again.
 }
 
 func book(key string, input JSON) (any, error) {
@@ -41,5 +45,5 @@ func judge(history []Operation, check Check) {
 func main() {
 	// TODO: To notice lost data, add a function that reads what a key holds, and name it in Reads: []string{"tickets"}.
 	// Minos calls it after faults and at the end of the run, and judge sees its answers.
-	serve(Client{Connect: connect, Functions: Functions{"book": book}, Draw: draw, Judge: judge})
+	serve(Client{Connect: connect, Close: disconnect, Functions: Functions{"book": book}, Draw: draw, Judge: judge})
 }
