@@ -28,6 +28,9 @@ inputs:
   results:
     description: The results folder, where runs and reports go. Upload it without the nodes' own files, as examples/workflows/pull-request.yml does.
     default: results
+  working-directory:
+    description: The folder of your minos.yaml, from the root of the repository. The paths of the other inputs begin there.
+    default: .
   minos:
     description: The command.
     default: npx --no-install minos
@@ -57,6 +60,7 @@ runs:
         MINOS_ACTION_HUNT: ${{ inputs.hunt }}
         MINOS_ACTION_RUN: ${{ inputs.run }}
         MINOS_ACTION_RESULTS: ${{ inputs.results }}
+        MINOS_ACTION_FOLDER: ${{ inputs.working-directory }}
         MINOS_ACTION_COMMAND: ${{ inputs.minos }}
       run: |
         # What the action does: regressions, a search in simulation, real runs; each that is asked for, whatever the one before found. Its exit
@@ -71,13 +75,15 @@ runs:
           exit 254
         }
 
+        folder=${MINOS_ACTION_FOLDER:-.}
         results=${MINOS_ACTION_RESULTS:-results}
         regressions=${MINOS_ACTION_REGRESSIONS:-}
         budget=${MINOS_ACTION_BUDGET:-}
         # A line break would begin another output or a command of GitHub's.
-        if [[ $results$regressions$budget == *[[:cntrl:]]* ]]; then
-          refuse "write each of the inputs results, regressions and budget on one line, without a line break at its end"
+        if [[ $folder$results$regressions$budget == *[[:cntrl:]]* ]]; then
+          refuse "write each of the inputs working-directory, results, regressions and budget on one line, without a line break at its end"
         fi
+        CDPATH= cd -- "$folder" || refuse "the input working-directory names no folder"
         reports=$results/reports
         mkdir -p -- "$reports"
         rm -f -- "$reports"/{ci,hunt,run,campaign}.{junit.xml,sarif}
@@ -170,6 +176,8 @@ runs:
           perform "$part" --require-system "${run_args[@]}"
         fi
 
+        # Later steps begin at the root of the repository.
+        if [[ $folder != . && $reports != /* ]]; then reports=${folder%/}/$reports; fi
         if [ -n "${GITHUB_OUTPUT:-}" ]; then
           { echo "exit-code=$worst"; echo "junit=$reports/*.junit.xml"; echo "sarif=$reports"; } >>"$GITHUB_OUTPUT"
         fi

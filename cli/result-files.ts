@@ -1,27 +1,32 @@
 // Publishes the results of a command to the tools of CI: the files of --junit and --sarif, and on GitHub Actions also
 // annotations and the job summary. Every command that tests something uses this.
-import { appendFileSync } from "node:fs";
+import { appendFileSync, existsSync } from "node:fs";
 import { dirname, relative, sep } from "node:path";
 import type { Command } from "commander";
 import { annotationsOf, jobSummaryOf, junitOf, resultsOfError, sarifOf, type Results } from "../campaign/index.js";
-import { packageInfo, orUsageError } from "../common/index.js";
+import { packageInfo, orUsageError, repositoryRootOf } from "../common/index.js";
+import { projectFile } from "../plan/index.js";
 import { exitCodes, makeFolder, writeJson, writeText } from "../run/index.js";
 import { outputOption } from "./options.js";
 import type { CommandTerminal } from "./terminal.js";
 
-/** A path relative to the current folder, with forward slashes, as SARIF and GitHub expect it. */
-const toUri = (path: string): string => relative(process.cwd(), path).split(sep).join("/");
+/** A path from the root of the repository, with forward slashes, as SARIF and GitHub expect it. */
+function toUri(path: string): string {
+  const root = repositoryRootOf(process.cwd()) ?? process.cwd();
+  return relative(root, path).split(sep).join("/");
+}
 
 /** Adds --junit and --sarif to a command, and publishes whatever it passes to `terminal.results`, or else its error. */
 export function addResultOptions(command: Command, terminal: CommandTerminal): Command {
   const name = command.name();
 
   const writeFiles = (results: Results): void => {
-    const { junit, sarif } = command.opts<{ readonly junit?: string; readonly sarif?: string }>();
+    const { junit, sarif, plan = projectFile } = command.opts<Partial<Record<"junit" | "sarif" | "plan", string>>>();
+    const defaultFile = [plan, projectFile, "package.json"].find(existsSync);
     const write = (): void => {
       for (const path of [junit, sarif]) if (path !== undefined) makeFolder(dirname(path));
       if (junit !== undefined) writeText(junit, junitOf(name, results));
-      if (sarif !== undefined) writeJson(sarif, sarifOf(name, results, packageInfo().version, toUri));
+      if (sarif !== undefined) writeJson(sarif, sarifOf(name, results, packageInfo().version, toUri, defaultFile));
     };
     orUsageError("the results cannot be written", write, "check the paths that you gave to --junit and --sarif");
   };

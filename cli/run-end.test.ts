@@ -51,14 +51,14 @@ function said(verdict: Partial<Verdict>, more: Partial<EndOfRun> = {}): readonly
 test.each([
   ["many kinds of faults", faults],
   ["no fault", []],
-])("a valid run with %s says it in at most eleven lines of 80 columns", (_, injected) => {
+])("a valid run with %s says it in at most twelve lines of 80 columns", (_, injected) => {
   const left = notTested.filter(({ id }) => injected.length === 0 || !/paused|clock/.test(id));
   const lines = said({ notTested: left }, { faults: injected });
   expect(lines.length).toBeLessThanOrEqual(12);
   expect(Math.max(...lines.map((line) => line.length))).toBeLessThanOrEqual(80);
 });
 
-test("a valid run prints its verdict, load, three pieces of advice, report and rerun command", () => {
+test("a valid run prints its verdict, load, three pieces of advice, system, report and rerun command", () => {
   const counts = { operations: 12, ok: 10, fail: 1, info: 1 };
   expect(
     said({ counts, checkers: [], strength: [measureRun("confirmed_faults", 3, null)] }, { faults: faults.slice(0, 3) }),
@@ -69,6 +69,7 @@ test("a valid run prints its verdict, load, three pieces of advice, report and r
     "             paused leaders: --nemesis paused",
     "             clock skew: --nemesis clock",
     "             The report lists all that this verdict says nothing about.",
+    "system       compose.yaml",
     "report       results/latest/report.html",
     "rerun        minos run --seed 3",
   ]);
@@ -77,7 +78,7 @@ test("a valid run prints its verdict, load, three pieces of advice, report and r
 test("a valid run shows no entry without advice, and no advice twice", () => {
   const entries = [{ id: "timing-bugs", message: "" }, entry("disk errors"), entry("disk hangs")];
   const lines = said({ notTested: entries }, { faults: [] });
-  expect(lines.slice(-4, -2)).toEqual([
+  expect(lines.slice(-5, -3)).toEqual([
     "not tested   disk errors: --nemesis disk",
     "             The report lists all that this verdict says nothing about.",
   ]);
@@ -119,6 +120,7 @@ test("a violation tells what broke, then the faults, and ends with the report an
     "             that value 2.00 s before.",
     "faults       Minos paused n1 for 3.00 s.",
     "note         The run has one more violation: stale read.",
+    "system       compose.yaml",
     "report       results/latest/report.html",
     "rerun        minos run --seed 3",
     "inspect      minos logs results/latest --around violation",

@@ -16,6 +16,7 @@ export * from "./package-root.js";
 export * from "./plural.js";
 export * from "./process-place.js";
 export * from "./random.js";
+export * from "./repository-root.js";
 export * from "./script-text.js";
 export * from "./usage-error.js";
 export * from "./worker-file.js";

@@ -8,7 +8,7 @@ import { existsSync, realpathSync } from "node:fs";
 import { homedir, tmpdir } from "node:os";
 import { dirname, join, relative } from "node:path";
 import { namesIn } from "../cluster/index.js";
-import { installedExtensions, orElse, upwards } from "../common/index.js";
+import { installedExtensions, orElse, repositoryRootOf, upwards } from "../common/index.js";
 import { quoted, readText } from "../run/index.js";
 import type { PlanExtension } from "./extension.js";
 import { nearMissesOf } from "./near-misses.js";
@@ -50,6 +50,7 @@ export function signOfProject(): SignOfProject | undefined {
 /** The working folder and those above it that may belong to the same project, as paths from the working folder. */
 function foldersOfProject(): readonly string[] {
   const shared = [homedir(), tmpdir(), "/tmp"].map((path) => orElse(path, () => realpathSync(path)));
+  const root = repositoryRootOf(process.cwd());
   const folders: string[] = [];
 
   for (const folder of upwards(process.cwd())) {
@@ -57,7 +58,7 @@ function foldersOfProject(): readonly string[] {
     if (isShared && folders.length > 0) break;
 
     folders.push(relative("", folder));
-    if (existsSync(join(folder, ".git"))) break;
+    if (folder === root) break;
   }
   return folders;
 }

@@ -1,6 +1,6 @@
 // Runs the GitHub Action's shell step against a stub that produces each exit code. Also checks that
 // the example workflows use only existing inputs and flags.
-import { chmodSync, existsSync, readdirSync, readFileSync, symlinkSync, writeFileSync } from "node:fs";
+import { chmodSync, existsSync, mkdirSync, readdirSync, readFileSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import { parse } from "yaml";
@@ -51,6 +51,19 @@ test.each([
 test.each(Object.entries(allParts))("%s that ends with 0 and no results is an error", (input, args) => {
   const { code, out } = runAction({ [input]: args, minos: "true" }, temporaryFolder());
   expect([code, out]).toEqual([254, expect.stringContaining("nothing was tested")]);
+});
+
+test("the parts run in the working directory, and the outputs begin at the root", () => {
+  const cwd = temporaryFolder();
+  mkdirSync(join(cwd, "backend"));
+  writeFileSync(join(cwd, "backend/minos.yaml"), "system: store");
+  const inputs = { hunt: "--budget 1m", minos: endingAs({}, cwd) };
+
+  const { code, output } = runAction({ ...inputs, "working-directory": "backend" }, cwd);
+
+  expect([code, output]).toEqual([0, expect.stringContaining("sarif=backend/results/reports\n")]);
+  expect(existsSync(join(cwd, "backend/results/reports/hunt.junit.xml"))).toBe(true);
+  expect(runAction({ ...inputs, "working-directory": "absent" }, cwd).code).toBe(254);
 });
 
 test("inputs are never executed, and a system's output cannot start a workflow command", () => {

@@ -39,7 +39,8 @@ const go: Scaffold = {
   language: "go",
   source: "minos-client/main.go",
   command: "go -C minos-client run .",
-  state: 'import "errors"\nvar stored, tries = map[string][]byte{"zeros": {0, 0, 0}, "empty": {}, "huge": []byte("1e999")}, 0',
+  state:
+    'import "errors"\nvar stored, tries = map[string][]byte{"zeros": {0, 0, 0}, "empty": {}, "huge": []byte("1e999")}, 0',
   bodies: [
     'if tries++; tries == 2 { return errors.New("down") }',
     "if true { return stored[key], nil }",
@@ -51,7 +52,8 @@ const javascript: Scaffold = {
   language: "javascript",
   source: "minos-client.mjs",
   command: "node minos-client.mjs",
-  state: 'let tries = 0; const stored = { zeros: Buffer.alloc(3), empty: "", huge: "1e999", end: () => console.log("closed") };',
+  state:
+    'let tries = 0; const stored = { zeros: Buffer.alloc(3), empty: "", huge: "1e999", end: () => console.log("closed") };',
   bodies: [
     'if (++tries === 2) throw new Error("down"); return stored;',
     "return _db[_key];",
@@ -91,26 +93,29 @@ test.each(scaffolds)("the client in $language names what to fill in, and answers
   expect(answers).toEqual([described]);
 });
 
-test.each(scaffolds)("the client in $language fails only what it has not sent, closes what it drops, and passes damage on", (scaffold) => {
-  const bodies = [...scaffold.bodies];
-  const { answers, stderr } = talk(scaffold, (text) =>
-    text
-      .replaceAll(/(?:sys\.exit|fillIn)\(".*/g, () => bodies.shift() ?? "")
-      .replace(/^(?:def|func|async function) connect/m, (head) => `${scaffold.state}\n${head}`)
-      .replace("func disconnect() {", '$& println("closed")'),
-  );
-  expect(answers, stderr).toEqual([
-    described,
-    { id: 1, ok: null },
-    { id: 2, ok: null },
-    { id: 3, info: expect.any(String) as unknown },
-    { id: 4, fail: expect.stringContaining("not sent") as unknown },
-    { id: 5, ok: null },
-    { id: 6, ok: 3 },
-    ...damagedKeys.map((_, index) => ({ id: 7 + index, ok: expect.stringMatching(/^no JSON: /) as unknown })),
-  ]);
-  expect(stderr).toBe("closed\n");
-});
+test.each(scaffolds)(
+  "the client in $language fails only what it has not sent, closes what it drops, and passes damage on",
+  (scaffold) => {
+    const bodies = [...scaffold.bodies];
+    const { answers, stderr } = talk(scaffold, (text) =>
+      text
+        .replaceAll(/(?:sys\.exit|fillIn)\(".*/g, () => bodies.shift() ?? "")
+        .replace(/^(?:def|func|async function) connect/m, (head) => `${scaffold.state}\n${head}`)
+        .replace("func disconnect() {", '$& println("closed")'),
+    );
+    expect(answers, stderr).toEqual([
+      described,
+      { id: 1, ok: null },
+      { id: 2, ok: null },
+      { id: 3, info: expect.any(String) as unknown },
+      { id: 4, fail: expect.stringContaining("not sent") as unknown },
+      { id: 5, ok: null },
+      { id: 6, ok: 3 },
+      ...damagedKeys.map((_, index) => ({ id: 7 + index, ok: expect.stringMatching(/^no JSON: /) as unknown })),
+    ]);
+    expect(stderr).toBe("closed\n");
+  },
+);
 
 /** The template for effects, with the `submit` of the tutorial. */
 function clientOfTutorial(): string {
@@ -137,7 +142,9 @@ test.each([
   writeFileSync(join(cwd, "client.py"), source.replaceAll("8000", String((server.address() as AddressInfo).port)));
   const operation = { f, key: "k", input: 1 };
   const { stdin, stdout } = spawn("python3", ["client.py"], { cwd });
-  stdin.end([requests[1], operation, operation].map((request) => `${JSON.stringify({ id: 1, ...request })}\n`).join(""));
+  stdin.end(
+    [requests[1], operation, operation].map((request) => `${JSON.stringify({ id: 1, ...request })}\n`).join(""),
+  );
 
   const answers = (await readAll(stdout)).trim().split("\n");
   expect(answers.map((line): unknown => JSON.parse(line))).toEqual([

@@ -10,7 +10,7 @@ jobs:
     outputs:
       names: ${{ steps.list.outputs.names }}
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
       - id: list
         run: |
           names=$(jq -cn '$ARGS.positional' --args base releases system docker/compose extensions/*/)
@@ -24,21 +24,21 @@ jobs:
     runs-on: ubuntu-24.04
     timeout-minutes: 180
     steps:
-      - uses: actions/checkout@v4
-      - uses: actions/setup-node@v4
+      - uses: actions/checkout@v7
+      - uses: actions/setup-node@v7
         with:
           node-version: 26 # the newest long-term release; test/node-versions.test.ts keeps the other files in step
-      - uses: actions/setup-go@v5
+      - uses: actions/setup-go@v7
         with:
           go-version: "1.27"
-      - uses: actions/setup-python@v5
+      - uses: actions/setup-python@v7
         with:
           python-version: "3.15"
-      - uses: actions/setup-java@v4
+      - uses: actions/setup-java@v6
         with:
           distribution: temurin
           java-version: 25
-      - uses: mamba-org/setup-micromamba@v2
+      - uses: mamba-org/setup-micromamba@v3
       - run: bash docker/prepare.sh --browser --systems --kubernetes
       - run: npm ci
       - run: npx --no-install minos systems kafka --install
@@ -51,8 +51,8 @@ jobs:
   binaries:
     runs-on: ubuntu-24.04
     steps:
-      - uses: actions/checkout@v4
-      - uses: mamba-org/setup-micromamba@v2
+      - uses: actions/checkout@v7
+      - uses: mamba-org/setup-micromamba@v3
       - run: micromamba create --yes --prefix "$RUNNER_TEMP/gcc" --override-channels --channel conda-forge --file docker/c-compilers.txt
       - run: echo "$RUNNER_TEMP/gcc/bin" >>"$GITHUB_PATH"
       - run: sha256sum interceptor-* >/tmp/committed && sh build.sh && sha256sum --check /tmp/committed

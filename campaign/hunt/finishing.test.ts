@@ -546,6 +546,7 @@ describe("the finds of a hunt", () => {
       "cause    Each failure had: broken request COMMIT.",
       "status   Confirmed: these steps failed in 5 of 5 trials.",
       `report   ${directory}/shrink/report.html`,
+      "system   the included store",
       expect.stringMatching(/^tried {4}1 run, /),
       `next     minos ci add ${directory}`,
     ]);

@@ -522,6 +522,7 @@ describe("the summary", () => {
       "found    stale read in run 1",
       "story    why",
       "status   Not confirmed, so the faults in its story may be innocent. Minos has not tried to repeat it yet.",
+      "system   the included store",
       "tried    1 run, 3 trials in 0 ms; every fault family",
       expect.stringMatching(/^next {5}minos shrink .*runs\/one$/),
     ]);
@@ -599,6 +600,7 @@ describe("the end of a summary", () => {
     expect(summary().exit_code).toBe(0);
     expect(terminalLinesOf(summary(), { page: "/hunt/summary.html", resume: "minos hunt --resume latest" })).toEqual([
       "result   no violation in 1 run: 1 valid",
+      "system   the included store",
       "tried    1 run, 1 trial in 0 ms; 2 of 3 fault families untried",
       "summary  /hunt/summary.html",
       "next     minos hunt --resume latest",

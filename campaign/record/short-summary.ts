@@ -2,6 +2,7 @@
 // why the exit code is what it is, how much was tried, and what to do next. All else is on the page and in summary.json.
 //
 //   result   no violation in 8 runs: 8 valid
+//   system   compose.yaml
 //   tried    8 runs, 40 trials in 10 min; 6 of 29 fault families untried
 //   summary  results/hunts/20270102T134933.752Z/summary.html
 //   next     minos hunt --resume results/hunts/20270102T134933.752Z --budget 10m

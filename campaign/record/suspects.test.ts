@@ -80,6 +80,7 @@ test("a hunt groups its suspects by cause, says how to repeat them, and gives no
     "result   unknown after 8 runs: 4 valid, 3 suspect, 1 unknown (1 starved)",
     "unknown  the system may have a bug in 3 runs, so this hunt does not pass",
     "         Fix it, or accept it with `causes` in a list of known bugs (docs/hunt.md#known-bugs).",
+    "system   the included store",
     expect.stringMatching(/^tried {4}8 simulated runs/),
     "next     minos hunt --seed 11 --runs 1 --set bug=M31",
     "         minos hunt --seed 12 --runs 1 --set bug=M31",

@@ -1,5 +1,6 @@
 // Writes the results of a command as JUnit XML and as SARIF, the formats that CI systems and code scanning read.
 // A message may quote any answer of the system under test, so all texts are escaped.
+import { projectFile } from "../../plan/index.js";
 import { exitCodes } from "../../run/index.js";
 import { casesOf, needsAnnotation, type Case, type Results } from "./results.js";
 
@@ -51,8 +52,22 @@ export function junitOf(command: string, results: Results): string {
   return ['<?xml version="1.0" encoding="UTF-8"?>', "<testsuites>", ...suite, "</testsuites>", ""].join("\n");
 }
 
-/** SARIF 2.1.0 for the cases that did not pass. `toUri` makes paths repository-relative. */
-export function sarifOf(command: string, results: Results, version: string, toUri: (path: string) => string): unknown {
+function locationOf(path: string) {
+  const uri = path.split("/").map(encodeURIComponent).join("/");
+  return { physicalLocation: { artifactLocation: { uri }, region: { startLine: 1 } } };
+}
+
+/**
+ * SARIF 2.1.0 for the cases that did not pass. `toUri` makes paths repository-relative. GitHub rejects the whole file if
+ * one result has no location, so a case without a file is shown at `defaultFile`.
+ */
+export function sarifOf(
+  command: string,
+  results: Results,
+  version: string,
+  toUri: (path: string) => string,
+  defaultFile = projectFile,
+): unknown {
   const { exitCode } = results;
   const failed = casesOf(results).filter(needsAnnotation);
   const hasVerdict = exitCode === exitCodes.valid || exitCode === exitCodes.violation;
@@ -76,7 +91,7 @@ export function sarifOf(command: string, results: Results, version: string, toUr
           // Code scanning fails a pull request for an error. If the command as a whole has passed, only warn.
           level: exitCode === exitCodes.valid ? "warning" : "error",
           message: { text: [`${name}: ${why}`, ...more].join("\n") },
-          locations: file === null ? [] : [{ physicalLocation: { artifactLocation: { uri: encodeURI(toUri(file)) } } }],
+          locations: [locationOf(toUri(file ?? defaultFile))],
           ...(fingerprint === undefined ? {} : { partialFingerprints: { "minos/v1": `${name}/${fingerprint}` } }),
         })),
       },

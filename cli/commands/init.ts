@@ -1,15 +1,24 @@
-// minos init: writes the files for a first test of the user's own system, and never overwrites one.
+// minos init: writes the files for a first test of the user's own system, all or none, and never overwrites one.
 //
 // The command writes a module that describes a toy server, which the user then replaces with the real system. An
 // extension that finds its own sort of system, such as a compose file, plans another `Setup` and has that written.
-import { existsSync, readFileSync, statSync, writeFileSync } from "node:fs";
+import { existsSync, readFileSync, statSync } from "node:fs";
 import { basename, dirname, join, relative, resolve } from "node:path";
 import type { Command } from "commander";
-import { entriesBelow, isInstalledInImage, isWithin, packageInfo, UsageError } from "../../common/index.js";
+import {
+  entriesBelow,
+  isInstalledInImage,
+  isWithin,
+  orUsageError,
+  packageInfo,
+  UsageError,
+  writeAtomically,
+} from "../../common/index.js";
 import { projectFile } from "../../plan/index.js";
 import { isInstalledFor, makeFolder, quoted, throughNpx } from "../../run/index.js";
 import type { Session } from "../cli.js";
 import type { Terminal } from "../terminal.js";
+import { allOrNone, contentOf, isTaken } from "./init-files.js";
 import { planProjectFile, type ProjectFields } from "./init-project-file.js";
 
 /** What `minos init` writes, and what it tells the user to do next. */
@@ -30,7 +39,9 @@ export interface Setup {
     readonly guide: string | undefined;
     /** The written file that has TODOs, if any. */
     readonly source: string | undefined;
-    /** Finds the roles of the system's parts, and returns the lines to print. It is called before any file is written. */
+    /** The file that `findRoles` writes, if any. */
+    readonly rolesFile?: string;
+    /** Finds the roles of the system's parts, and returns the lines to print. It is called before any other file is written. */
     findRoles(writesFiles: boolean): Promise<readonly string[]>;
   };
 }
@@ -58,24 +69,36 @@ export async function performInit(
   const { project, tests } = setup;
   const templates = setup.templates.flatMap((folder) => [...readTemplates(folder)]);
   const files = new Map([...templates, ...setup.written]);
-  const existing = [...files.keys()].filter((file) => existsSync(join(directory, file)));
-  if (existing.length > 0) {
+  // A file with the same content may be left from an `init` that was killed.
+  const missing = [...files].filter(([file, content]) => contentOf(join(directory, file)) !== content);
+  const assertNoneExists = (): void => {
+    const existing = missing.map(([file]) => file).filter((file) => isTaken(join(directory, file)));
+    if (existing.length === 0) return;
+
     const message = `${path} has ${existing.join(", ")} already; nothing was written`;
     throw new UsageError(message, "move these files away, or name another folder, as in: minos init my-test");
-  }
+  };
+  assertNoneExists();
 
   const writeProjectFile = setup.defaults && planProjectFile(path, setup.defaults);
-  const roles = (await project?.findRoles(files.size > 0)) ?? null;
-  for (const line of roles ?? []) terminal.out(line);
+  const writeFiles = (): readonly string[] => {
+    for (const [file, content] of missing) {
+      makeFolder(dirname(join(directory, file)));
+      writeAtomically(join(directory, file), content);
+    }
+    return [...missing.map(([file]) => `wrote    ${join(path, file)}`), ...(writeProjectFile?.() ?? [])];
+  };
 
-  for (const [file, content] of files) {
-    const target = join(directory, file);
-    makeFolder(dirname(target));
-    // The flag "wx" refuses to overwrite a file, even one that was created since the check above.
-    writeFileSync(target, content, { flag: "wx" });
-    terminal.out(`wrote    ${join(path, file)}`);
-  }
-  for (const line of writeProjectFile?.() ?? []) terminal.out(line);
+  const roles = await allOrNone(project?.rolesFile === undefined ? [] : [resolve(project.rolesFile)], async () => {
+    const found = (await project?.findRoles(files.size > 0)) ?? null;
+    // The search for roles takes a while, in which the user may have created one of the files.
+    assertNoneExists();
+
+    const paths = [...missing.map(([file]) => file), projectFile].map((file) => join(directory, file));
+    const written = await allOrNone(paths, async () => orUsageError("nothing was written", writeFiles));
+    for (const line of [...(found ?? []), ...written]) terminal.out(line);
+    return found;
+  });
 
   const relativeDirectory = relative(process.cwd(), directory);
   const steps = relativeDirectory === "" ? setup.steps : [`cd ${quoted(relativeDirectory)}`, ...setup.steps];

@@ -30,9 +30,13 @@ await describeWithCompose("the roles of a compose file", () => {
     expect(await dry()).toMatchObject(expected);
     const file = join(cwd, "compose.minos.yml");
     expect(readFileSync(file, "utf8")).toContain('- "console" # named like a dashboard');
-    writeFileSync(file, "x-minos: {}");
+    writeFileSync(file, "services: { console: { volumes: !reset [] } }");
+    expect((await minos(["init"], { cwd })).out).toContain("added    the roles to compose.minos.yml");
+    expect(readFileSync(file, "utf8")).toMatch(/volumes: !reset \[\][^]*- "console" # named like a dashboard/);
+    const stated = "x-minos: { nodes: [db1] }";
+    writeFileSync(file, stated);
     expect((await minos(["init"], { cwd })).code).toBe(0);
-    expect([readFileSync(file, "utf8"), existsSync(join(cwd, "results"))]).toEqual(["x-minos: {}", false]);
+    expect([readFileSync(file, "utf8"), existsSync(join(cwd, "results"))]).toEqual([stated, false]);
   });
 
   test("for a test of effects, init leads the provider of replicas to Minos, in a file that Compose accepts", async () => {

@@ -2,17 +2,20 @@
 //
 // If it can, it boots the project once and observes which services end, listen, connect to each other and answer the
 // client. That is better evidence than the file alone. Each role is written with its reason, for the user to check.
-import { existsSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { existsSync, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as elapse } from "node:timers/promises";
 import type Docker from "dockerode";
 import { allTcpSockets, BootInterrupted, ClusterError, hideCommand, nodeName } from "../../cluster/index.js";
 import { systemOfClient, type DescribedClient } from "../../cluster/clients/command/index.js";
+import { writeAtomically } from "../../common/index.js";
+import { readText } from "../../run/index.js";
 import { describeRoles } from "./roles/index.js";
 import { callEngine, connectEngine, EngineError, inspectContainer } from "../index.js";
 import { ComposeCluster } from "./cluster.js";
 import { isOnLoopback } from "./relays.js";
+import { withAdded } from "./file/add-to-file.js";
 import { minosFileOf } from "./file/files.js";
 import { extensionOf } from "./file/extension.js";
 import { mocksAmong } from "./file/guess.js";
@@ -37,7 +40,7 @@ interface RolesOptions extends ComposeOptions {
 }
 
 /**
- * Writes the roles, unless the user has stated them already, and returns the lines to show to the user.
+ * Writes the roles or adds them to the user's file, unless the user has stated them already, and returns the lines to show to the user.
  * Rejects as `compose` does.
  */
 export async function writeRoles(
@@ -62,13 +65,10 @@ export async function writeRoles(
       ]
     : [];
   const leftToUser = [...toAdd, ...describeProviders(providers), ...boundLines];
-  if (existsSync(path))
-    return [
-      ...describeRoles(project.roles),
-      `kept     ${path}; delete it to let Minos guess the roles again`,
-      ...leftToUser,
-    ];
-  if (hasStatedRoles) return [...describeRoles(project.roles), "kept     your x-minos", ...leftToUser];
+  if (hasStatedRoles) {
+    const kept = "kept     the roles in your x-minos; remove them to let Minos guess again";
+    return [...describeRoles(project.roles), kept, ...leftToUser];
+  }
 
   const described = await describeProjectClient(project, client ?? "", {});
   const observations = await observe(project, described, progress.signal, progress).catch((error: unknown) => {
@@ -83,11 +83,16 @@ export async function writeRoles(
   const mocks = needsMocks ? mocksAmong(project.model, leftAloneBy(roles), observations) : [];
   const overrides = testsEffects === true ? overridesOf(providers) : "";
   const ofProviders = overrides === "" ? "" : `\n${commentOnOverrides}\n${overrides}`;
-  writeFileSync(path, rolesFileText(roles, observations, recoveryBound, mocks) + ofProviders, { flag: "wx" });
+
+  const isNew = !existsSync(path);
+  const ofRoles = rolesFileText(roles, observations, recoveryBound, mocks);
+  const { text, isComplete } = withAdded(isNew ? "" : readText(path), ofRoles + ofProviders);
+  writeAtomically(path, text);
 
   const mockLines = mocks.map((name) => `outside  Minos will record and disturb the calls to ${name}`);
-  const providerLines = describeProviders(providers, overrides !== "");
-  return [...describeRoles(roles), ...mockLines, ...providerLines, ...boundLines, `wrote    ${path}`];
+  const providerLines = describeProviders(providers, overrides !== "" && isComplete);
+  const written = isNew ? `wrote    ${path}` : `added    the roles to ${path}`;
+  return [...describeRoles(roles), ...mockLines, ...providerLines, ...boundLines, written];
 }
 
 /**
@@ -166,7 +171,7 @@ async function assertImageExists(docker: Docker, image: string): Promise<void> {
     if (!(error instanceof EngineError) || error.status !== 404) throw error;
     throw new ClusterError(
       `the image ${image} is not on this machine`,
-      "for a better guess, run `docker compose pull`, delete compose.minos.yml, and run `minos init` again",
+      "for a better guess, run `docker compose pull`, remove the roles from compose.minos.yml, and run `minos init` again",
     );
   }
 }

@@ -12,13 +12,13 @@ export const githubLimits = { shards: 256, jobMs: 6 * 3_600_000 } as const;
  */
 const location = { id: "$GITHUB_RUN_ID", resultsFolder: "results" };
 
-const setUpSteps = `      - uses: actions/checkout@v4
-      - uses: actions/setup-node@v4
+const setUpSteps = `      - uses: actions/checkout@v7
+      - uses: actions/setup-node@v7
         with: { node-version: 26, cache: npm }
       - run: npm ci`;
 
 const uploadStep = (name: string): string => `      - if: always()
-        uses: actions/upload-artifact@v4
+        uses: actions/upload-artifact@v7
         with:
           name: ${name}
           # The nodes' own files cannot be masked, so they are left out.
@@ -69,7 +69,7 @@ ${uploadStep("minos-shard-${{ matrix.shard }}")}
     timeout-minutes: ${(2 * mergeMs) / 60_000}
     steps:
 ${setUpSteps}
-      - uses: actions/download-artifact@v4
+      - uses: actions/download-artifact@v8
         with: { pattern: minos-shard-*, merge-multiple: true, path: results }
       # Its exit code is the verdict. A missing shard is never "valid".
       - env:

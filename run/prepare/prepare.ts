@@ -361,7 +361,8 @@ function defaultNemesis(
   // The preset `standard` injects no faults into a group that needs each of its members for a majority. So such a group
   // gets single kinds of faults. A single node has no links, and its pause would only block all clients.
   const kindsForSmallGroup = nodes === 1 ? "kill" : "kill,pause,partition";
-  const fallback = nodes < 3 && electsLeaders === true ? kindsForSmallGroup : "standard";
+  const isTooSmall = nodes === 1 ? electsLeaders !== false : nodes < 3 && electsLeaders === true;
+  const fallback = isTooSmall ? kindsForSmallGroup : "standard";
   // A workload prefers faults of its clients' connections, which a system that already runs cannot have.
   const preferred = unsupportedFaults?.["break-connections"] === undefined ? prefers?.nemesis : undefined;
   const name = workloadFaults?.length === 0 ? "none" : (preferred ?? defaults?.nemesis ?? fallback);

@@ -4,8 +4,9 @@ import { existsSync, statSync } from "node:fs";
 import { join, relative, resolve } from "node:path";
 import { firstHuntOption, type Setup } from "../../../cli/index.js";
 import { isInstalledInImage, packageInfo, UsageError } from "../../../common/index.js";
-import { artifactPatterns, isInstalledFor, quoted, throughNpx } from "../../../run/index.js";
+import { isInstalledFor, quoted, throughNpx } from "../../../run/index.js";
 import { subjects, type ClientChoice, type LanguageName } from "./init-questions.js";
+import { workflowFor, type SetUpSteps } from "./init-workflow.js";
 
 interface Language {
   /** The source file of the client, which has the TODOs. */
@@ -16,8 +17,8 @@ interface Language {
   readonly generated: readonly string[];
   /** The command that starts the client. */
   readonly client: string;
-  /** The lines of the workflow's steps that make the client ready. */
-  readonly setUp: readonly string[];
+  /** The workflow's steps that make the client ready. */
+  readonly setUp: SetUpSteps;
 }
 
 const goBuild = "go -C minos-client build -o client .";
@@ -29,15 +30,20 @@ const languages = {
     build: [goBuild],
     generated: ["/minos-client/client"],
     client: "minos-client/client",
-    setUp: ["- uses: actions/setup-go@v5", "  with:", "    go-version-file: minos-client/go.mod", `- run: ${goBuild}`],
+    setUp: (inProject) => [
+      "- uses: actions/setup-go@v7",
+      "  with:",
+      `    go-version-file: ${inProject("minos-client/go.mod")}`,
+      `- run: ${goBuild}`,
+    ],
   },
   python: {
     source: "minos_client.py",
     build: [],
     generated: ["__pycache__/"],
     client: "python3 minos_client.py",
-    setUp: [
-      "- uses: actions/setup-python@v5",
+    setUp: () => [
+      "- uses: actions/setup-python@v7",
       "  with:",
       '    python-version: "3.15"',
       "# TODO: Install what the client imports.",
@@ -45,7 +51,13 @@ const languages = {
     ],
   },
   // The workflow installs Node.js and the project's packages anyway.
-  javascript: { source: "minos-client.mjs", build: [], generated: [], client: "node minos-client.mjs", setUp: [] },
+  javascript: {
+    source: "minos-client.mjs",
+    build: [],
+    generated: [],
+    client: "node minos-client.mjs",
+    setUp: () => [],
+  },
 } as const satisfies Record<LanguageName, Language>;
 
 export interface ProjectFlags extends ClientChoice {
@@ -67,7 +79,7 @@ export function composeSetup(compose: string, flags: ProjectFlags, path: string)
     options: { compose: relativeFiles, profile: flags.profile },
     runsInImageOnMac: true,
   });
-  const workflow = language ? [[join(".github", "workflows", "minos.yml"), workflowOf(language)] as const] : [];
+  const workflow = language ? [workflowFor(resolve(path), language.setUp)] : [];
 
   return {
     ...setup,
@@ -160,33 +172,3 @@ function installSteps(directory: string): readonly string[] {
     `npm install --save-dev --ignore-scripts ${archive}`,
   ];
 }
-
-/** The text of a workflow for GitHub Actions that tests the compose file. */
-const workflowOf = ({
-  setUp,
-}: Language): string => `# Repeats the regressions, and hunts for new bugs in the system of minos.yaml.
-name: minos
-on: pull_request
-permissions:
-  contents: read
-jobs:
-  minos:
-    runs-on: ubuntu-24.04
-    timeout-minutes: 20
-    steps:
-      - uses: actions/checkout@v4
-      - uses: actions/setup-node@v4
-        with:
-          node-version: 26
-${["- run: npm ci", ...setUp].map((line) => `      ${line}`).join("\n")}
-      - uses: ./node_modules/minos-suite
-        with:
-          hunt: --budget 5m
-      - if: always()
-        uses: actions/upload-artifact@v4
-        with:
-          name: minos-results
-          # The nodes' own files cannot be masked, so they are left out.
-          path: |
-${artifactPatterns.map((pattern) => `            ${pattern}`).join("\n")}
-`;

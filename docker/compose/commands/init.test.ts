@@ -1,9 +1,9 @@
 // For a compose file, `minos init` writes a client and a workflow, names the next steps, and overwrites nothing.
-import { appendFileSync, readdirSync, readFileSync } from "node:fs";
+import { appendFileSync, readdirSync, readFileSync, rmSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { parse } from "yaml";
-import { folderWith } from "../../../cli/testing/perform.js";
+import { folderWith, perform } from "../../../cli/testing/perform.js";
 import * as common from "../../../common/index.js";
 import { documentOf } from "../../../test/testing/minos.js";
 import { composeSetup } from "./init-project.js";
@@ -33,6 +33,51 @@ test.each([
     expect(read("action.yml")).toMatchObject({ inputs: { compose: {}, client: {}, hunt: {} } });
   },
 );
+
+test("in a subfolder of a repository, the workflow goes to the root, and all its paths lead to that folder", async () => {
+  const { cwd } = folderWith({ ".git": "", "apps/shop/compose.yml": composeFile });
+
+  const { out } = await perform(["init", "--language", "go"], join(cwd, "apps/shop"));
+
+  expect(out).toContain("wrote    ../../.github/workflows/minos-apps-shop.yml");
+  const workflow: unknown = parse(readFileSync(join(cwd, ".github/workflows/minos-apps-shop.yml"), "utf8"));
+  expect(workflow).toMatchObject({
+    jobs: {
+      minos: {
+        defaults: { run: { "working-directory": "apps/shop" } },
+        steps: [
+          {},
+          {},
+          { run: "npm ci" },
+          { with: { "go-version-file": "apps/shop/minos-client/go.mod" } },
+          {},
+          { uses: "./apps/shop/node_modules/minos-suite", with: { "working-directory": "apps/shop" } },
+          { with: { path: expect.stringMatching(/^apps\/shop\/results\n!apps\/shop\/results\//) as unknown } },
+        ],
+      },
+    },
+  });
+});
+
+test("if one file cannot be written, init leaves none, and a second init writes all", async () => {
+  const { cwd, minos } = folderWith({ "compose.yml": composeFile, ".github": "a file in the way" });
+
+  expect((await minos("init", "--language", "go")).code).toBe(254);
+  expect(readdirSync(cwd).toSorted()).toEqual([".github", "compose.yml"]);
+
+  rmSync(join(cwd, ".github"));
+  expect((await minos("init", "--language", "go")).code).toBe(0);
+});
+
+test("after an init that was killed, a second one writes the files that are missing", async () => {
+  const { cwd, minos } = folderWith({ "compose.yml": composeFile });
+  await minos("init", "--test", "store");
+  rmSync(join(cwd, "minos.py"));
+
+  const { out } = await minos("init", "--test", "store");
+
+  expect(out.match(/^wrote.*/gm)).toEqual(["wrote    minos.py"]);
+});
 
 test("a second init adds the client to minos.yaml, and keeps what the user has written there", async () => {
   const { cwd, minos } = folderWith({ "compose.yml": composeFile });

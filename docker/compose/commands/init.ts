@@ -15,6 +15,7 @@ import {
 import { ClusterError } from "../../../cluster/index.js";
 import { UsageError } from "../../../common/index.js";
 import { failureOf } from "../../../run/index.js";
+import { minosFileOf } from "../file/files.js";
 import { composeFileIn, writeRoles } from "../index.js";
 import { documentFromImage, imageFor } from "./hand-over.js";
 import { composeSetup, type ProjectFlags } from "./init-project.js";
@@ -74,7 +75,12 @@ export async function initProject(path: string, flags: ProjectFlags, terminal: T
     const { options, guide, source, ...setup } = composeSetup(file, await withAnswers(flags, terminal), path);
     return {
       ...setup,
-      project: { guide, source, findRoles: (writesFiles) => findRoles(options, writesFiles, terminal) },
+      project: {
+        guide,
+        source,
+        rolesFile: minosFileOf(options.file[0] ?? ""),
+        findRoles: (writesFiles) => findRoles(options, writesFiles, terminal),
+      },
     };
   });
 }

@@ -166,6 +166,18 @@ test("the replicas behind a load balancer are named as possible servers if they 
   );
 });
 
+test("of two services with a port, the one that shares its image with the worker gets the clients", () => {
+  const inFront = { ...published, ...after("db") };
+  const services = {
+    events: { image: "forum-events", ...inFront },
+    web: runs("bin/serve", inFront),
+    jobs: runs("bin/jobs", after("db")),
+    db: { image: "postgres" },
+  };
+
+  expect(rolesIn(services).servers).toEqual(["web"]);
+});
+
 test("a boot overrules the names, and the written file gives the same roles without it", () => {
   const quiet: ObservedService = { hasEnded: false, ports: [], dials: [], volumes: [], answersClient: false };
   const zk = { ...quiet, answersClient: true, ports: ["1"], dials: ["db1"], volumes: ["/data"] };

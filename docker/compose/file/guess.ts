@@ -211,6 +211,11 @@ function chooseServers(services: readonly ServiceFacts[], reasons: Map<string, s
   );
   prefer(({ peers }) => peers.length > 1, "replicas of one program", "not replicated");
   prefer(countReachable, "in front of the most services", "behind other services");
+  // An application runs its workers from its own image, while a side service, such as one for push messages, has another.
+  const sharesImageWithWorker = ({ image, peers, takesRequests }: ServiceFacts): boolean =>
+    takesRequests &&
+    services.some((other) => other.image === image && !peers.includes(other.name) && !other.takesRequests);
+  prefer(sharesImageWithWorker, "shares its image with a worker", "another image than the workers'");
   prefer(
     ({ peers }, [first]) => peers.includes(first?.name ?? ""),
     "first by name",

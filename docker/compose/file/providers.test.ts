@@ -65,6 +65,27 @@ test("a mail server is told by its bare host, and is led to Minos by x-minos.out
 });
 
 test.each([
+  ["MAIL_HOST", "MAIL_PORT"],
+  ["SMTP_SERVER", "SMTP_SERVER_PORT"],
+  ["mail__options__host", "mail__options__port"],
+])("the port of %s is taken from %s", (host, port) => {
+  const providers = providerVariablesOf(modelWith({ [host]: "smtp.example.com", [port]: "587", PORT: "80" }));
+
+  expect(providers[0]?.outside).toBe("smtp://smtp.example.com:587");
+});
+
+test.each(["SITE_URL", "APP_URL", "url", "EXTERNAL_BASE_URL", "BLOG_URL", "GHOST__server__ROOT_URL"])(
+  "%s is the application's own address, and its host is no provider in any variable",
+  (variable) => {
+    const own = "https://blog.example.org";
+    const environment = { [variable]: own, FEED_URL: `${own}/feed`, PUSH_BASE_URL: "https://push.example.net" };
+    const model = { name: "p", services: { blog: { image: "ghost:6", ports: [{ target: 80 }], environment } } };
+
+    expect(providerVariablesOf(model).map((provider) => provider.variable)).toEqual(["PUSH_BASE_URL"]);
+  },
+);
+
+test.each([
   ["a service of the project", { API_URL: "http://api:8000" }],
   ["an alias of a service", { DB_HOST: "db.shop.internal" }],
   ["the address on which a service listens", { HOST: "0.0.0.0" }],

@@ -1,12 +1,13 @@
 // Finds the variables of a compose file that seem to name an outside provider, such as a payment service.
 //
-// A test of effects sees nothing until those calls go to Minos, and meanwhile a hunt would send thousands of requests
-// to the real provider. So `minos init` overrides these variables in compose.minos.yml, or prints the YAML that does.
+// A test of effects sees nothing until those calls go to Minos. So `minos init` overrides these variables in
+// compose.minos.yml, or prints the YAML that does.
 import { isIP } from "node:net";
 import { stringify } from "yaml";
 import { orElse } from "../../../common/index.js";
 import { redacted } from "../../../history/index.js";
-import { serviceUrlPlaceholder, type Model } from "./model.js";
+import { bareImageOf } from "../roles/index.js";
+import { serviceUrlPlaceholder, type Model, type Service } from "./model.js";
 
 /** One variable of one service. It holds no part of the address that may be a secret. */
 export interface ProviderVariable extends Address {
@@ -31,30 +32,51 @@ export function providerVariablesOf(
   model: Model,
   serviceNames: Readonly<Record<string, string>> = {},
 ): readonly ProviderVariable[] {
-  const ownHosts = hostsOf(model);
-  const found: ProviderVariable[] = [];
+  const services = Object.entries(model.services);
+  const addresses = services.flatMap(([name, service]) => {
+    const { environment = {} } = service;
+    const serviceName = serviceNames[name] ?? name;
+    return Object.keys(environment).flatMap((variable) => {
+      const address = addressIn(variable, environment);
+      if (address === null) return [];
+      return { service: serviceName, variable, ...address, isOwn: namesOwnAddress(variable, serviceName, service) };
+    });
+  });
 
-  for (const [name, { environment = {} }] of Object.entries(model.services)) {
-    const service = serviceNames[name] ?? name;
-    for (const [variable, value] of Object.entries(environment)) {
-      const address = typeof value === "string" ? addressIn(variable, value) : null;
-      if (address !== null && isOutside(address.host, ownHosts)) found.push({ service, variable, ...address });
-    }
-  }
-  return found;
+  // Once a variable has shown that a host is the application's own, that holds for all other variables too.
+  const ownHosts = new Set([...hostsOf(model), ...addresses.filter(({ isOwn }) => isOwn).map(({ host }) => host)]);
+  return addresses.filter(({ variable, host }) => !nameOfNoProvider.test(variable) && isOutside(host, ownHosts));
 }
 
-/** Matches the names of variables whose value may be a bare host, as in `SMTP_HOST: smtp.example.com`. */
-const nameOfHost = /(?:^|_)(?:HOST|HOSTNAME|SERVER|ENDPOINT)$/i;
+/** Matches the last word of a variable whose value may be a bare host, as in `SMTP_HOST: smtp.example.com`. */
+const nameOfHost = /(?<=^|_)(?:HOST|HOSTNAME|SERVER|ENDPOINT|ADDR|ADDRESS)$/i;
 /**
- * Matches the names of variables whose address is no provider: that of the service itself, of a proxy, or of a collector
- * of errors and traces. A collector hears of an id many times, and each time would count as an effect.
+ * Matches the names of variables whose address is no provider: that of a proxy, one to which only a browser goes, or
+ * that of a collector of errors and traces. A collector hears of an id many times, and each time would count as an effect.
  */
 const nameOfNoProvider =
-  /(?:^|_)(?:PROXY|ORIGINS?|PUBLIC|ADVERTISED?|SENTRY|OTEL|OTLP|TELEMETRY|TRACING|METRICS)(?:_|$)/i;
+  /(?:^|_)(?:PROXY|ORIGINS?|PUBLIC|ADVERTISED?|CALLBACK|REDIRECT|RETURN|SENTRY|OTEL|OTLP|TELEMETRY|TRACING|METRICS)(?:_|$)/i;
 
-function addressIn(variable: string, value: string): Address | null {
-  if (nameOfNoProvider.test(variable)) return null;
+/** Matches a word that says nothing of whose address a variable holds, or by which an application means itself. */
+const wordOfOwnAddress =
+  /^(?:urls?|uri|host|hostname|domain|addr|address|base|root|server|site|app|application|web|website|frontend|external|public|canonical|virtual|own|self|home|default)$/;
+
+const wordsOf = (text: string): readonly string[] => text.toLowerCase().match(/[a-z0-9]+/g) ?? [];
+
+/**
+ * Whether a variable holds the address under which users reach the application, as `SITE_URL` does. The name of a provider's
+ * variable has a word for that provider. A service that users reach may also put its own name there, as in `BLOG_URL`.
+ */
+function namesOwnAddress(variable: string, name: string, { image, ports = [] }: Service): boolean {
+  const ownWords = ports.length > 0 ? [wordsOf(name), wordsOf(bareImageOf(image))] : [];
+  const telling = wordsOf(variable).filter((word) => !wordOfOwnAddress.test(word));
+  // `api` is a common name of a service, but `API_URL` is more often the address of another one.
+  return telling.length === 0 || ownWords.some((words) => words.join() === telling.join() && words.join() !== "api");
+}
+
+function addressIn(variable: string, environment: Readonly<Record<string, unknown>>): Address | null {
+  const value = environment[variable];
+  if (typeof value !== "string") return null;
 
   const scheme = /^(https?|smtps?):\/\//i.exec(value)?.[1];
   if (scheme === undefined && (!nameOfHost.test(variable) || !/^[\w.-]+(?::\d+)?$/.test(value))) return null;
@@ -63,9 +85,21 @@ function addressIn(variable: string, value: string): Address | null {
   if (url === null) return null;
 
   const host = url.hostname;
-  if (/smtp|mail/i.test(scheme ?? variable)) return { host, outside: `smtp://${host}:${url.port || "PORT"}`, path: "" };
-  if (scheme === undefined) return { host, outside: `http://${host}:${url.port || "PORT"}`, path: "" };
+  const port = url.port || portBeside(variable, environment) || "PORT";
+  if (/smtp|mail/i.test(scheme ?? variable)) return { host, outside: `smtp://${host}:${port}`, path: "" };
+  if (scheme === undefined) return { host, outside: `http://${host}:${port}`, path: "" };
   return { host, outside: null, path: pathOf(variable, value, url) };
+}
+
+/** The port in the variable that belongs to that of a host, as `MAIL_PORT` and `MAIL_HOST_PORT` do to `MAIL_HOST`. */
+function portBeside(variable: string, environment: Readonly<Record<string, unknown>>): string | undefined {
+  const names = [`${variable}_PORT`, variable.replace(/[^_]+$/, "PORT")].map((name) => name.toUpperCase());
+  // A bare `PORT` is the one on which the service itself listens.
+  const isOfHost = (name: string): boolean => name !== "PORT" && names.includes(name.toUpperCase());
+  const values = Object.keys(environment)
+    .filter(isOfHost)
+    .map((name) => String(environment[name]));
+  return values.find((value) => /^\d+$/.test(value));
 }
 
 /** Matches a path of short words and versions, such as `/api/v1/labels`. A token is longer, or has digits or capitals. */

@@ -60,7 +60,8 @@ test("a regression passes while the system passes and its known-bad build fails"
   const result = await performed(m13());
   expect(result.outcome).toEqual({ kind: "passed", why: "M13 is still detected" });
   expect(exitCodeOfCi([result])).toBe(0);
-  expect(ciLines([result])).toHaveLength(5);
+  expect(ciLines([result])).toHaveLength(6);
+  expect(ciLines([result])).toContain("system     the included store");
   expect(annotationsOf(resultsOfCi([result]), same)).toEqual([]);
 });
 

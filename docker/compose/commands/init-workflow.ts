@@ -1,0 +1,61 @@
+// The workflow for GitHub Actions that `minos init` writes. GitHub reads workflows only at the root of a repository, and
+// begins each of their paths there. So the workflow of a project in a subfolder lies outside that project, and names it.
+import { existsSync } from "node:fs";
+import { join, posix, relative, sep } from "node:path";
+import { stringify } from "yaml";
+import { isWithin, repositoryRootOf, upwards } from "../../../common/index.js";
+import { artifactPatterns } from "../../../run/index.js";
+
+/** Returns the lines of the steps that make a client ready. `inProject` gives a file's path from the repository's root. */
+export type SetUpSteps = (inProject: (path: string) => string) => readonly string[];
+
+const scalar = (text: string): string => stringify(text, { lineWidth: 0 }).trimEnd();
+
+/** The path of the workflow from the project's folder `directory`, and its text. */
+export function workflowFor(directory: string, setUp: SetUpSteps): readonly [path: string, text: string] {
+  const root = repositoryRootOf(directory) ?? directory;
+  const fromRoot = (path: string): string => relative(root, path).split(sep).join("/") || ".";
+  const folder = fromRoot(directory);
+  const inProject = (path: string): string => posix.join(folder, path);
+
+  // The packages of a repository may be installed once for all of its folders.
+  const hasMinos = (above: string): boolean =>
+    isWithin(above, root) && existsSync(join(above, "node_modules", "minos-suite"));
+  const packageFolder = fromRoot(upwards(directory).find(hasMinos) ?? directory);
+
+  // Each project of a repository gets a workflow of its own.
+  const name = folder === "." ? "minos" : `minos-${folder.replaceAll(/[^\p{L}\p{N}_-]+/gu, "-")}`;
+  const folderField = (path: string, indent: number): string =>
+    path === "." ? "" : `\n${" ".repeat(indent)}working-directory: ${scalar(path)}`;
+  const defaults = folder === "." ? "" : `\n    defaults:\n      run:${folderField(folder, 8)}`;
+  const install = packageFolder === folder ? "" : `\n        working-directory: ${scalar(packageFolder)}`;
+  const uploaded = artifactPatterns.map((pattern) => pattern.replace(/[^!].*/, inProject));
+
+  const text = `# Repeats the regressions, and hunts for new bugs in the system of minos.yaml.
+name: ${name}
+on: pull_request
+permissions:
+  contents: read
+jobs:
+  minos:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 20${defaults}
+    steps:
+      - uses: actions/checkout@v7
+      - uses: actions/setup-node@v7
+        with:
+          node-version: 26
+${[`- run: npm ci${install}`, ...setUp((path) => scalar(inProject(path)))].map((line) => `      ${line}`).join("\n")}
+      - uses: ${scalar(`./${posix.join(packageFolder, "node_modules/minos-suite")}`)}
+        with:${folderField(folder, 10)}
+          hunt: --budget 5m
+      - if: always()
+        uses: actions/upload-artifact@v7
+        with:
+          name: minos-results
+          # The nodes' own files cannot be masked, so they are left out.
+          path: |
+${uploaded.map((pattern) => `            ${pattern}`).join("\n")}
+`;
+  return [relative(directory, join(root, ".github", "workflows", `${name}.yml`)), text];
+}
