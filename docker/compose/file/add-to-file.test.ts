@@ -5,7 +5,7 @@ import { withAdded } from "./add-to-file.js";
 const found = "x-minos:\n  nodes:\n    - db # a database\nservices:\n  shop:\n    environment:\n      PAY_URL: minos\n";
 
 test("a file that only takes a mount away gets the roles, and keeps its tag and its comments", () => {
-  const own = "# mine\nservices:\n  collector:\n    volumes: !reset []\n";
+  const own = "# mine\nservices:\n  collector:\n    volumes: !reset []\n    mode: 0440\n    tty: true\n    user:\n";
 
   const { text, isComplete } = withAdded(own, found);
 

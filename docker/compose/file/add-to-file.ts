@@ -2,6 +2,12 @@
 // All that the user has written stays, with its comments and with tags such as `!reset`.
 import { isMap, isScalar, parseDocument, type YAMLMap } from "yaml";
 
+/** Each scalar stays as it was written. Otherwise the mode `0440` would become the number 440. */
+const asText = { schema: "failsafe", logLevel: "silent" } as const;
+
+const isEmpty = (node: unknown): boolean =>
+  node == null || (isScalar(node) && node.tag === undefined && node.type === "PLAIN" && !node.value);
+
 /** Gives `own` the entries that it lacks, at any depth. Returns false if one of its own entries was in the way. */
 function addMissing(own: YAMLMap, added: YAMLMap): boolean {
   let isComplete = true;
@@ -11,7 +17,7 @@ function addMissing(own: YAMLMap, added: YAMLMap): boolean {
 
     if (isMap(existing) && isMap(pair.value) && existing.tag !== "!reset") {
       isComplete = addMissing(existing, pair.value) && isComplete;
-    } else if (existing == null || (isScalar(existing) && existing.value === null && existing.tag === undefined)) {
+    } else if (isEmpty(existing)) {
       own.delete(key);
       own.add(pair);
       // The added entries have comments, for which a map in braces has no room.
@@ -26,8 +32,8 @@ function addMissing(own: YAMLMap, added: YAMLMap): boolean {
 
 /** Merges two texts of YAML maps. `isComplete` is false if the first has kept a value that the second would have set. */
 export function withAdded(ownText: string, addedText: string): { readonly text: string; readonly isComplete: boolean } {
-  const own = parseDocument(ownText, { logLevel: "silent" });
-  const { contents: added } = parseDocument(addedText);
+  const own = parseDocument(ownText, asText);
+  const { contents: added } = parseDocument(addedText, asText);
   if (!isMap(added)) return { text: ownText, isComplete: true };
   // The file is empty, or has only comments.
   if (!isMap(own.contents)) return { text: [ownText, addedText].filter(Boolean).join("\n"), isComplete: true };

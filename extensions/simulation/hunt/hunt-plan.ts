@@ -184,7 +184,8 @@ export function huntPlan(seed: number, base: HuntBase): Plan {
 
   const { settings: drawnSettings, boundMs, directed, size, ...load } = drawShape(seed, random, base);
   const shape = { groups: size.nodes / size.replication, directed, boundMs };
-  const { spares, pairs } = withSpares(drawnSettings, outlineOfHunt(seed, shape, base).wantedSpares, base);
+  const wantedSpares = hasOneNode(system) ? null : outlineOfHunt(seed, shape, base).wantedSpares;
+  const { spares, pairs } = withSpares(drawnSettings, wantedSpares, base);
   const nodes = size.nodes + spares;
   const settings = pairs.join(",");
 
