@@ -68,3 +68,12 @@ test("a patch that changes nothing in the simulated code is not simulated", asyn
   await expect(refused).rejects.toThrow(UsageError);
   await expect(refused).rejects.toThrow("changes nothing in the simulated code");
 });
+
+test("a system that says that it has one node gets one in each run", async () => {
+  const system = { ...(await systemNamed("store")), defaults: { nodes: 1 } };
+  const base = { system, deterministic: await deterministicOf(system), ...defaultLoad };
+
+  const sizes = Array.from({ length: 40 }, (_, seed) => huntPlan(seed, base).nodes);
+
+  expect(new Set(sizes)).toEqual(new Set([1]));
+});
