@@ -312,7 +312,7 @@ async function outcomeOfSeries(
   // A user may have lowered `clean` to save time, so the confidence follows from the trials that were made.
   const confidence = Math.min(fixedConfidence, confidenceAfter(counted, measured));
   const [excuse] = series.excuses;
-  const excused = excuse === undefined ? "" : `; further trials were excused, because ${excuse}`;
+  const excused = excuse === undefined ? "" : `; further trials were ${excuse}`;
   const why = `fixed with ${Math.floor(confidence * 100)} % confidence: ${passed}${replaced}; ${withBug}${excused}`;
   return performVariedFaults(regression, { why, runs }, variedRuns, context);
 }
@@ -332,7 +332,7 @@ function outcomeOfUncleanSeries({ folder }: RepeatsToPerform, series: Series, co
   if (series.needsTooManyExcuses) {
     const advice =
       "remove that excuse, or declare it as a limitation if it cannot cover this bug (docs/ci.md#when-a-regression-stops-working)";
-    const excused = `${plural(excuses.length, "run")} had trials that were excused, because ${excuses[0]}`;
+    const excused = `${plural(excuses.length, "run")} had trials that were ${excuses[0]}`;
     return { kind: "ineffective", why: `its trials could no longer show the bug: ${excused}; ${advice}` };
   }
   if (series.isIdle) {

@@ -1,12 +1,7 @@
 // Keeps the account of the runs that a regression makes on one build: which of their trials count, and whether more are needed.
-//
-// An excuse (history/excuse.ts) is often needed only when the system has misbehaved. So an excused trial may be just the one that
-// had the bug, and it is not enough to leave it out: if half of the trials fail, the other half would soon prove a fix. Instead,
-// each run with an excuse raises the clean trials by their first number. A bug that is still there then needs excuses faster
-// than the series gets its trials.
 import { lookAtOperation } from "../../../run/index.js";
 import type { RunSummary } from "../../batch/run-summary.js";
-import { countTrials, type TrialCounts } from "../trials/measurement.js";
+import { countTrials, excusesIn, factorForExcuses, type TrialCounts } from "../trials/measurement.js";
 import { effectsToRequire, type VariedOutcome } from "../trials/varied-faults.js";
 import type { Outcome } from "./check.js";
 
@@ -52,17 +47,13 @@ export class Series {
     return looks.filter((look) => !this.runs.some(({ trials }) => trials.some((trial) => trial.includes(look))));
   }
 
-  /** One reason for each valid run that has needed an excuse. */
   get excuses(): readonly string[] {
-    const valid = this.runs.filter(({ end }) => end === "clean");
-    return valid.flatMap(
-      ({ result }) => result.reached?.trials.find(({ excuse }) => excuse !== undefined)?.excuse ?? [],
-    );
+    return excusesIn(this.runs);
   }
 
   get wanted(): TrialCounts {
     const { trials, clusters } = this.goal.wanted;
-    const factor = 1 + this.excuses.length;
+    const factor = factorForExcuses(this.runs);
     return { trials: factor * trials, clusters: factor * clusters };
   }
 

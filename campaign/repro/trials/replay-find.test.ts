@@ -58,6 +58,23 @@ test("after a fix, the replay of a shrunk find ends as soon as it is 95 % sure",
   expect(replayedLines(replayed, find)[0]).toMatch(/^FIXED/);
 });
 
+test("a replay does not call a bug fixed if every other run has needed an excuse", async () => {
+  const runFixed = runsWith(fixed, 1);
+  let runCount = 0;
+  const excusing: RunPlan = async (plan) => {
+    const run = await runFixed(plan);
+    runCount += 1;
+    if (run?.reached === undefined || runCount % 2 === 1) return run;
+
+    const trials = run.reached.trials.map((trial) => ({ ...trial, excuse: "a kill may lose data" }));
+    return { ...run, reached: { ...run.reached, trials } };
+  };
+
+  const replayed = await replay({ ...(await shrunkFind()), build: "with an excuse" }, excusing);
+
+  expect(replayed.valid).toBe("unknown");
+});
+
 test("a replay does not call a bug fixed that longer faults still show", async () => {
   const isLonger = (plan: object): boolean => "faults" in plan;
   const failure = { valid: false, violations: [{ class: "stale read", checker: "", fingerprint: "", message: "" }] };

@@ -18,6 +18,7 @@ import {
   cleanTrialsNeeded,
   confidenceAfter,
   countTrials,
+  factorForExcuses,
   fixedConfidence,
   measurementOf,
   passesFor,
@@ -77,8 +78,12 @@ export async function replayFind(find: Find, options: ReplayOptions): Promise<Re
 
   const attempts: Attempt[] = [...continued];
   const countedSoFar = (): TrialCounts => countTrials(attempts, effectsToRequire(known?.effects ?? [], attempts));
+  const confidenceOf = ({ trials, clusters }: TrialCounts, withBug: Measurement): number => {
+    const factor = factorForExcuses(attempts);
+    return confidenceAfter({ trials: trials / factor, clusters: clusters / factor }, withBug);
+  };
   const confidenceSoFar = (): number | null =>
-    known === null || known.failures === 0 ? null : confidenceAfter(countedSoFar(), known);
+    known === null || known.failures === 0 ? null : confidenceOf(countedSoFar(), known);
 
   // Where the rate is known, each cluster gets only as many passes as a regression would give it.
   const knownPasses = known === null || known.failures === 0 ? passes : passesFor(cleanTrialsNeeded(known), passes);
@@ -92,7 +97,7 @@ export async function replayFind(find: Find, options: ReplayOptions): Promise<Re
       trials: underWay.reduce((sum, run) => sum + run.passes, trials),
       clusters: clusters + underWay.length,
     };
-    if (known.failures > 0 && confidenceAfter(hoped, known) >= fixedConfidence) return null;
+    if (known.failures > 0 && confidenceOf(hoped, known) >= fixedConfidence) return null;
     return { candidate, passes: Math.min(knownPasses, search.resultWithin(leftMs).passes), stage: "repeating" };
   };
 
@@ -170,7 +175,7 @@ async function replayVariedFaults(find: Find, replay: CleanReplay, options: Repl
     return null;
   };
 
-  const longerFaultMs = find.hasFixedTimes ? undefined : longerFaultMsOf(plan);
+  const longerFaultMs = find.hasFixedTimes ? 0 : longerFaultMsOf(plan);
   const result = await tryVariedFaults({ plan, withBug: known, cleanRuns: attempts, longerFaultMs, run });
   if (result.end === "clean") return { runs, doubt: null };
   if (result.end === "ineffective") return { runs, doubt: result.why };

@@ -215,7 +215,7 @@ async function tryOtherCalls<Run extends VariedOutcome>(
 
     const tried = `clean at ${plural(cleanCalls, "other call")} of "${point}"`;
     if (end === "too many" && !limit.isAccepted) {
-      const advice = 'set "max_other_reads" in regression.json to the number of reads that you want tried';
+      const advice = 'in a regression, set "max_other_reads" to the number of reads that you want tried';
       const why = `the start was ${tried}, but makes more than ${affordableReads}, and the bug may have moved to any; ${advice}`;
       return { end: "ineffective", why };
     }
