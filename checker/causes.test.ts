@@ -62,6 +62,27 @@ const cases: Record<Exclude<StandardCause, "missing-extension">, Case> = {
     /n1 read the boot id, which Minos could not reset \(no mount\)/,
     /let Minos reset that state/,
   ],
+  "may-rely-on-old-file": [
+    {
+      events: [
+        ...wholeRun({ operations: 240, bug: "stale-reads" }).events,
+        noting(
+          "not-reset",
+          {
+            node: "n1",
+            state: "shared-memory",
+            path: "/run/a/mark",
+            access: "unobservable",
+            why: "shared",
+            cut_ms_ago: 1e9,
+          },
+          2 * endNs,
+        ),
+      ],
+    },
+    /n1 may have read the shared memory \/run\/a\/mark/,
+    /in its data directory/,
+  ],
   "may-be-caught": [endingBy("may-be-caught"), /n1 exited/, /crash_patterns/],
   "may-be-a-job": [endingBy("may-be-a-job"), /n1 exited/, /x-minos\.exclude/],
   "may-exit-by-design": [endingBy("may-exit-by-design"), /n1 exited/, /x-minos\.may_exit/],

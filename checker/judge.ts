@@ -8,7 +8,8 @@
 // 2. It asks whether the run could have shown a bug at all. The check of test strength compares measures, such as the
 //    number of completed operations, with the plan's requirements. The check of vacuity finds what the run skipped
 //    altogether, such as a fault that never began. Both live in strength/, and can only make a verdict unknown.
-// 3. It downgrades the violations that need not be the system's fault to unknown (downgrade.ts, speed.ts).
+// 3. It downgrades the violations that need not be the system's fault to unknown (downgrade.ts, speed.ts), and
+//    those that break no stated promise (recovery/unstated-bound.ts).
 // 4. It combines the results. A violation outranks unknown, and unknown outranks valid. The worst violation, or the
 //    deepest cause of an unknown verdict, becomes the summary (verdict-text.ts).
 //
@@ -61,6 +62,7 @@ import { interruptionsOf } from "./interruptions.js";
 import { excusesOfOldState } from "./not-reset.js";
 import { nothingAnswered } from "./observation/observation.js";
 import { stallCheckers, type ProgressSubject } from "./recovery/progress.js";
+import { overdueUnlessStated } from "./recovery/unstated-bound.js";
 import { decidedLogsOf, replicaCheckers } from "./replica-checkers.js";
 import { downgradeAtSpeed, judgedSpeed, withoutSuspicionAtSpeed } from "./speed.js";
 import { brokenClient, diagnose, hasAnswer } from "./strength/diagnosis.js";
@@ -185,7 +187,8 @@ export function judge(input: JudgeInput): Verdict {
     .map((result) => withNodesBehindOutage(result, run))
     .map((result) => byClock(result, history, run.clock))
     .map((result) => downgradeAtSpeed(result, history.others))
-    .map((result) => withWorkloadsNamed(result, history));
+    .map((result) => withWorkloadsNamed(result, history))
+    .map((result) => overdueUnlessStated(result, run));
 
   // Step 4: combine the results.
   const results = withRecorded(freshResults, recorded);

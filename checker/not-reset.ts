@@ -16,12 +16,15 @@ export function excusesOfOldState(events: readonly HistoryEvent[]): readonly Exc
   return runnerEvents(events, "not-reset")
     .toSorted((left, right) => Number(right.detail.access === "read") - Number(left.detail.access === "read"))
     .map(({ time, detail }) => ({
-      cause: "state-not-reset",
+      cause: mayBeUnrelated(detail) ? "may-rely-on-old-file" : "state-not-reset",
       why: describe(detail),
       covers: "everything",
       from_ns: time - detail.cut_ms_ago * 1e6,
     }));
 }
+
+/** Many programs leave a file in a tmpfs and never look at it again, so the run stays a suspect. */
+const mayBeUnrelated = ({ path, access }: NotReset): boolean => path !== undefined && access === "unobservable";
 
 function describe({ node, state, path, access, why }: NotReset): string {
   const name = path === undefined ? stateNames[state] : `${stateNames[state]} ${path}`;

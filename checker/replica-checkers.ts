@@ -49,7 +49,8 @@ function recoveryCheckers(run: PackedRun): Checker[] {
   if (groupOfKey !== undefined) {
     const input = { ...run, groups, groupOfKey, boundMs };
     // A busy machine excuses a missed time bound (see downgrade.ts).
-    checkers.push({ name: "availability", check: () => ({ ...checkAvailability(input), isBoundByTime: true }) });
+    const timing = { isBoundByTime: true, restsOnRecoveryBound: true } as const;
+    checkers.push({ name: "availability", check: () => ({ ...checkAvailability(input), ...timing }) });
   }
   if (statuses !== undefined) {
     const quietSinceNs = startOfPhase(history.others, "quiet");

@@ -97,6 +97,7 @@ export {
   describeSymptoms,
   hasShapeOf,
   matches,
+  nameOfCrash,
   namesItsBug,
   sideEffectNameOf,
   narrowedToCrash,

@@ -94,7 +94,7 @@ export type Untested = Omit<NotTested, "message">;
 /** A violation without its proof, which is the list of operations and other evidence behind it, and can be large. */
 export type SeenViolation = Pick<
   Violation,
-  "class" | "checker" | "fingerprint" | "message" | "documented" | "known" | "logLine" | "splitBrain"
+  "class" | "checker" | "fingerprint" | "message" | "documented" | "known" | "logLine" | "crashSite" | "splitBrain"
 > &
   Partial<Pick<Violation, "timeNs" | "window" | "trial" | "workload" | "name" | "wasFoundBefore">>;
 

@@ -38,8 +38,14 @@ export function otherFailuresIn(
 }
 
 function inBrief(violation: SeenViolation): SeenViolation {
-  const { window, logLine, timeNs = null } = violation;
-  return { ...withoutProof(violation), timeNs, ...(window && { window }), ...(logLine && { logLine }) };
+  const { window, logLine, crashSite, timeNs = null } = violation;
+  return {
+    ...withoutProof(violation),
+    timeNs,
+    ...(window && { window }),
+    ...(logLine && { logLine }),
+    ...(crashSite && { crashSite }),
+  };
 }
 
 export interface Turn {

@@ -1,6 +1,6 @@
 // One crash may be reported by several violations: one for each line of its panic, and one for the node's exit. Minos reads
 // the log and sees the exit independently, so their order differs between runs, and no single line stands for the bug.
-import { kindOfCrash } from "../../common/index.js";
+import { nameOfCrash } from "../../run/index.js";
 import type { SeenViolation } from "../batch/run-summary.js";
 
 /** The reports of one crash lie within this time. */
@@ -29,9 +29,9 @@ export function areDifferentCrashes(first: readonly SeenViolation[], second: rea
   return hasOwnLine(first, second) && hasOwnLine(second, first);
 }
 
-/** The kinds of the log lines with which these violations have reported a crash. */
+/** The kinds of the log lines with which these violations have reported a crash, each with its place in the code. */
 export const kindsOfLinesIn = (reports: readonly SeenViolation[]): readonly string[] =>
-  reports.flatMap(({ logLine }) => (logLine === undefined ? [] : kindOfCrash(logLine)));
+  reports.flatMap((report) => nameOfCrash(report) ?? []);
 
 /** The message of a crash begins with its node, as in "Node n2 exited". */
 const subjectOf = ({ message }: SeenViolation): string => message.split(" ", 2).join(" ");

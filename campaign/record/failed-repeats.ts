@@ -42,7 +42,8 @@ export function isFindOfItsOwn(other: OtherFailure, repeats: Repeats): boolean {
   if (failure.window?.site !== undefined) return true;
   if (cause !== undefined && lackingConditions(cause, failure.window?.conditions).length > 0) return true;
 
-  return !isAtCrashPoint(cause) && namesItsBug(narrowedToCrash(signatureOf([failure]), [failure]));
+  const signature = narrowedToCrash(signatureOf([failure]), [failure]);
+  return !isAtCrashPoint(cause) && (signature.crash !== undefined || namesItsBug(signature));
 }
 
 /** The failed runs of a search, followed by those of their repeats that count as failed runs too. */

@@ -29,6 +29,7 @@ import { findHungStarts, isExplainedByStart } from "../recovery/hung-start.js";
 import { findStalledWrites } from "../recovery/stalled-writes.js";
 import { describeGroup, judgeSymptom, maxListedOperations, type RecoveringRun } from "../recovery/symptom.js";
 import { findUnreadable, warnOfOverwrittenErrors } from "../recovery/unreadable.js";
+import { clauseOfBound } from "../recovery/unstated-bound.js";
 
 /** A run, of which only the history, the groups and the recovery bound are required. */
 export type AvailabilityInput = Pick<RecoveringRun, "history" | "groups" | "groupOfKey" | "boundMs"> &
@@ -138,7 +139,7 @@ function whyBoundWasNotTested(recovery: Recovery, { history, boundMs }: Availabi
  * or a node needed about as long for its restart as for its first boot.
  */
 function judgeMissedBound(recovery: Recovery, run: RecoveringRun): Violation | UnknownReason {
-  const { history, boundMs, excuses = [] } = run;
+  const { history, excuses = [] } = run;
   const { group, subject, quietSinceNs, isRequest, requests, deadlineNs, firstAnswerNs } = recovery;
   const [healedAt = "", answeredAt = ""] = secondsOf(quietSinceNs, firstAnswerNs ?? quietSinceNs);
   const silence = firstAnswerNs === null ? "served no request" : `served no request until ${answeredAt}`;
@@ -163,7 +164,7 @@ function judgeMissedBound(recovery: Recovery, run: RecoveringRun): Violation | U
     if (isRequest(index)) operations.push(index);
 
   const capitalised = subject.charAt(0).toUpperCase() + subject.slice(1);
-  const message = `${capitalised} ${silence}, although all faults were healed by ${healedAt} and it must recover within ${boundMs / 1000} s (${plural(requests, "operation")} tried${errors}).`;
+  const message = `${capitalised} ${silence}, although all faults were healed by ${healedAt} and ${clauseOfBound(run)} (${plural(requests, "operation")} tried${errors}).`;
   return { ...systemViolation("unavailable", "availability", "group", deadlineNs, message), operations };
 }
 

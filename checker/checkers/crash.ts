@@ -4,7 +4,7 @@
 // the answer. An end that something else may have caused, such as a full disk, has a `detail.unknown`,
 // and makes the verdict unknown. Any other is a violation of the class "crash". caught-panics.ts judges the panics that
 // ended no process. In a run that is faster than normal, an end that a delay may explain is unknown too (../speed.ts).
-import { isChatter, kindOfCrash, lastWordsIn } from "../../common/index.js";
+import { crashSiteIn, isChatter, kindOfCrash, lastWordsIn } from "../../common/index.js";
 import {
   describeProcessEnd,
   runnerEvents,
@@ -90,7 +90,11 @@ function crashViolation(event: NodeEnd, history: History): Violation {
   }
 
   if (logLine === "" || isSilentExit(event, history)) return systemViolation("crash", "crash", what, time, message);
-  return { ...systemViolation("crash", "crash", `${what} ${kindOfCrash(logLine)}`, time, message), logLine };
+
+  const words = lastWordsOf(event);
+  const crashSite = words && crashSiteIn(words);
+  const violation = systemViolation("crash", "crash", `${what} ${kindOfCrash(logLine)}`, time, message);
+  return { ...violation, logLine, ...(crashSite !== undefined && { crashSite }) };
 }
 
 /** Whether a process inside the node has ended without a panic, so that the event has no line of the log to quote. */

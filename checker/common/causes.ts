@@ -139,6 +139,15 @@ const standardCauses = {
     advice:
       "read the node's log at that time; if a line means a crash, add a pattern for it to `x-minos.crash_patterns`, or to `crashPatterns` in a module; if the process gives up by design, list its node in `x-minos.may_exit`, or set `mayExit`",
   },
+  "may-rely-on-old-file": {
+    owner: "system",
+    code: "infrastructure",
+    meaning:
+      "What looks like a violation followed a power cut, after which a file of the node was still in a tmpfs. A real " +
+      "reboot removes that file, and Minos cannot see whether the node has relied on it.",
+    advice:
+      "let the node keep its lock files, PID files and sockets in its data directory; if a violation needs no power cut, `--nemesis kill` shows it too",
+  },
   "may-exit-by-design": {
     owner: "system",
     code: "node-ended",
@@ -167,7 +176,8 @@ const standardCauses = {
     owner: "system",
     code: "not-settled",
     meaning:
-      "Work, an election or a replica made no progress for as long as Minos waited without any fault. " +
+      "The system did not serve again, or its work, an election or a replica made no progress, for as long as Minos " +
+      "waited without any fault. " +
       "That breaks no bound that you have stated, so it may only be late. The report tells its story, and `minos " +
       "shrink` and `minos ci add` accept the run.",
     advice:

@@ -62,7 +62,7 @@ function toStorable<Value>(value: Value): Value {
 }
 
 /** The fields of a user's result that are copied into the verdict without being completed. */
-const displayFields = ["message", "warnings", "figures", "table", "isBoundByTime", "details"];
+const displayFields = ["message", "warnings", "figures", "table", "isBoundByTime", "restsOnRecoveryBound", "details"];
 /** All fields that a user's result may have. */
 const resultFields = ["valid", "violations", "unknown", "parts", ...displayFields];
 

@@ -221,12 +221,14 @@ export interface Violation {
    * runs) passes in spite of the violation only if that entry is accepted (docs/hunt.md#known-bugs).
    */
   readonly known?: { readonly title: string; readonly link: string; readonly isAccepted: boolean };
-  /** For a replica that stays behind: its node. The clients need not notice that, so no operation names it. */
+  /** For a replica that stays behind, or that lacks a key which was written once: its node, which no operation names. */
   readonly replica?: string;
   /** Set if a hunt in the same results folder has had this fingerprint. The violation then ranks below any new one. */
   readonly wasFoundBefore?: true;
   /** For a crash: the line of the node's log that most likely says why. Absent if the node gave no reason. */
   readonly logLine?: string;
+  /** For a crash with a stack trace: its place in the user's code (common/crash-site.ts). */
+  readonly crashSite?: string;
   /** The trial that fits best among those of `window` (docs/faults.md#trials). */
   readonly trial?: TrialMark;
   /** When the violation became certain. The report jumps to this time. */
@@ -384,6 +386,8 @@ export interface Result {
   };
   /** Set this if the violations say that the system was too slow. They count as unknown if the machine was too busy. */
   readonly isBoundByTime?: true;
+  /** Set this too if that time is the recovery bound. The violations are then only suspected unless somebody has stated it. */
+  readonly restsOnRecoveryBound?: true;
   /** Anything else that `verdict.json` shall keep. */
   readonly details?: JsonValue;
   /** The results that `all` has combined. */

@@ -389,3 +389,30 @@ describe("a fault that may still be on after the final heal", () => {
     expect(ownerAfter("my-fault")).toBe("machine: cut-short");
   });
 });
+
+describe("under a bound that nobody has stated", () => {
+  const servingNothing: RecoveringRunOptions = { errorOf: ({ age }) => (age >= 0 ? "still recovering" : null) };
+
+  test.for([
+    ["a system that serves nothing", servingNothing],
+    ["a read-only system", readOnly],
+    ["an unreadable key", unreadableKey],
+    ["a hanging node", hangingNode],
+  ] as const)("%s is the suspect overdue, with the violation that it would be", ([, options]) => {
+    const [violation] = judgeRecoveringRun(options).violations;
+
+    const verdict = judgeRecoveringRun({ ...options, isBoundAssumed: true });
+
+    expect(verdict).toMatchObject({ valid: "unknown", owner: "system" });
+    expect(verdict.unknown[0]).toMatchObject({ cause: "overdue", suspected: { fingerprint: violation?.fingerprint } });
+    expect(verdict.summary).not.toContain("must recover");
+  });
+
+  test("a busy machine still explains an outage", () => {
+    const furtherEvents = [1, 2, 3, 4, 5, 6].map((seconds) =>
+      runnerEvent(restartNs + seconds * 1e9, "node-starved", { node: "n1", waited_ms: 900, ran_ms: 1 }),
+    );
+
+    expect(judgeRecoveringRun({ ...servingNothing, furtherEvents, isBoundAssumed: true }).owner).toBe("machine");
+  });
+});

@@ -12,6 +12,7 @@ import { warmUpOf } from "../common/warm-up.js";
 import { seconds } from "../explain/moments.js";
 import { judgeStall } from "./progress.js";
 import { firstTryNs, type RecoveryWindow, type Streak } from "./streaks.js";
+import { clauseOfBound } from "./unstated-bound.js";
 
 /** A run that has reached its quiet phase, and whose system must recover. */
 export interface RecoveringRun extends PackedRun, RecoveryWindow {
@@ -35,11 +36,11 @@ export interface Symptom {
 
 export const maxListedOperations = 20;
 
-/** Failing requests are evidence of their own, so a symptom is a violation even under a bound that is only assumed. */
+/** Whether anybody has stated the bound is asked later, once the machine has had its excuses (unstated-bound.ts). */
 export function judgeSymptom(symptom: Symptom, run: RecoveringRun): Violation | UnknownReason {
   const { shape, seen, key, tries, deadlineNs, doubt } = symptom;
   const sentence = seen.charAt(0).toUpperCase() + seen.slice(1);
-  const message = `${sentence}. All faults were healed, and it must recover within ${run.boundMs / 1000} s.`;
+  const message = `${sentence}. All faults were healed, and ${clauseOfBound(run)}.`;
   const outage = systemViolation("unavailable", "availability", shape, deadlineNs, message);
   const violation = { ...outage, key, operations: tries.slice(0, maxListedOperations) };
 

@@ -140,9 +140,10 @@ function withDecisiveFirst(reasons: readonly UnknownReason[], run: PackedRun): r
 
   // An upgrade ends when the node names its new version, so a wrong version is enough to keep that fault from ending.
   const hasOldVersion = reasons.some((reason) => causeOf(reason) === "old-version");
-  const suspicion = reasons.find(
-    (reason) => ownerOf(reason) === "system" && !(hasOldVersion && causeOf(reason) === "fault-not-ended"),
-  );
+  // An outage that lacks only a stated bound says more than the waits that it has made fail, and can be repeated.
+  const suspicion =
+    reasons.find(({ suspected }) => suspected?.checker === "availability") ??
+    reasons.find((reason) => ownerOf(reason) === "system" && !(hasOldVersion && causeOf(reason) === "fault-not-ended"));
   if (suspicion === undefined) return reasons;
 
   const isClientToBlame = run.interruptedByClient === true || brokenClient(run.history) !== null;

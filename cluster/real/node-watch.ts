@@ -15,6 +15,7 @@ import { LoggedAssertions } from "./logged-assertions.js";
 import { assertionsFileIn, followAssertions, type AssertionFollower } from "./assertion-file.js";
 import { lacksRoom } from "./disk-room.js";
 import type { ExitFeed } from "./exits/exit-feed.js";
+import { UnseenWaits } from "./exits/unseen-waits.js";
 import { LogFollower, poll } from "./log-follower.js";
 import { logFile, LogTimes, logTimesFile, steadyUnixMs } from "./log-times.js";
 import { lacksMemory } from "./memory-room.js";
@@ -73,6 +74,8 @@ export class NodeWatch {
   #fullDisk: string | undefined;
   /** When the machine was last seen to be short of memory. */
   #lackedMemoryAtMs = -Infinity;
+  /** Null for root, to whom the kernel tells the wait of each process. */
+  readonly #unseenWaits = process.getuid?.() === 0 ? null : new UnseenWaits();
   #stopPolling = (): void => undefined;
   #stopFollowingExits = (): void => undefined;
   /** A time before the start of the node's current or next life. */
@@ -184,7 +187,8 @@ export class NodeWatch {
 
     this.#stopFollowingExits = exitFeed.tree.follow(pid, this.#lastExitMs, ({ processorWaitMs, ...failure }) => {
       const heldUpMs = faultTimes.heldUpMs(failure.startedMs, failure.endedMs) + processorWaitMs;
-      this.log.takeEnd({ ...this.#processes.endOf(failure), heldUpMs });
+      const maxUnseenWaitMs = this.#unseenWaits?.maxSince(failure.startedMs) ?? 0;
+      this.log.takeEnd({ ...this.#processes.endOf(failure), heldUpMs, maxUnseenWaitMs });
     });
   }
 
@@ -209,6 +213,7 @@ export class NodeWatch {
   }
 
   #poll(): void {
+    this.#unseenWaits?.sample();
     const nowMs = steadyUnixMs();
     const due = this.#due;
     if (nowMs >= due.disksMs) {

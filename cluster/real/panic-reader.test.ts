@@ -70,6 +70,13 @@ test("a short command may answer with an error code, also beside a caught except
   expect(outcomeOf(caught, [command])).toBe("warning");
 });
 
+test("a worker that ends long after a traceback at the top of a script is doubtful, unless the traceback is of a fork", () => {
+  const laterEnd = endOf(1, { endedMs: steadyUnixMs() + 3_000 });
+
+  expect(outcomeOf(uncaught, [laterEnd])).toBe("doubtful");
+  expect(outcomeOf(uncaught.replace("<module>", "_bootstrap"), [laterEnd])).toBe("crash");
+});
+
 const refusal = uncaught.replace("KeyError: 3", "RuntimeError: there is no new configuration");
 
 test.for<[string, string, Partial<ProcessEnd>, string]>([
@@ -78,7 +85,9 @@ test.for<[string, string, Partial<ProcessEnd>, string]>([
   ["such a command may be polled", refusal, { heldUpMs: 1_500, restartedAfterMs: 600 }, "warning"],
   ["a mistake of such a command is still doubtful", uncaught, { heldUpMs: 1_500 }, "doubtful"],
   ["a process with a second of its own is a worker", refusal, { heldUpMs: 700 }, "crash"],
-  ["so is one that is restarted at once", refusal, { heldUpMs: 1_500, restartedAfterMs: 50 }, "crash"],
+  ["it is doubtful if a wait that Minos cannot see may explain that", refusal, { maxUnseenWaitMs: 1_500 }, "doubtful"],
+  ["a short unseen wait explains nothing", refusal, { maxUnseenWaitMs: 200 }, "crash"],
+  ["a process that is restarted at once is a worker", refusal, { heldUpMs: 1_500, restartedAfterMs: 50 }, "crash"],
   ["a server is no command, however long it was held up", refusal, { heldUpMs: 1_800, isServer: true }, "crash"],
 ])("%s", ([, log, more, outcome]) => {
   const end = endOf(1, { startedMs: steadyUnixMs() - 1_800, ...more });

@@ -39,12 +39,18 @@ const alwaysUncaught = (): Handling => "uncaught";
  * of a module, or of a forked worker. A CalledProcessError is logged by the parent of the process that has failed.
  */
 function handlingOfTraceback(text: string): Handling {
-  const firstFunction = /File ".*", line \d+, in (\S+)/.exec(text)?.[1];
+  const firstFunction = firstFunctionIn(text);
   if (firstFunction === undefined || text.includes("CalledProcessError")) return "unclear";
   return ["<module>", "_run_module_as_main", "_bootstrap", "spawn_worker"].includes(firstFunction)
     ? "uncaught"
     : "caught";
 }
+
+const firstFunctionIn = (traceback: string): string | undefined => /File ".*", line \d+, in (\S+)/.exec(traceback)?.[1];
+
+/** A script that catches an exception at its top level prints the same traceback as one that ends with it. */
+export const mayBeCaughtAtTopLevel = (lines: readonly string[]): boolean =>
+  firstFunctionIn(lines.join("\n")) === "<module>";
 
 /** Python prints the wrapped exceptions above the last traceback. */
 const wrappedInPython = (match: RegExpExecArray): readonly string[] =>

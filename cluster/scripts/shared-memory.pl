@@ -13,7 +13,7 @@
 # "old" file after a cut. It watches the mounts of this namespace, so it sees no other program.
 #
 # A program can also test whether a name exists without opening it, as it does with a lock that is a folder. Nothing
-# reports that. So the new names in the two usual places of such marks, /run and /run/lock, are listed at each cut.
+# reports that. So each cut lists the files that the node has left in a tmpfs, and the new names in /run and /run/lock.
 
 # Constants of Linux, from linux/sched.h, linux/fanotify.h and open(2).
 my $CLONE_NEWIPC = 0x08000000;
@@ -195,7 +195,7 @@ sub paths_of_marks {
 # Notes the marks that outlast this cut. fanotify tells which plain files the node has written, but not who has made a
 # folder, a link or a socket, so each new one of those counts.
 sub note_marks {
-  for my $path (grep !$was_there{$_}, paths_of_marks()) {
+  for my $path (grep !$was_there{$_} && index($_, ($shm_path // "/dev/shm") . "/") != 0, paths_of_marks(), keys %is_old) {
     lstat $path or next;
     $mark_after_cut{$path} //= $memory_cuts if $is_old{$path} || !-f _;
   }

@@ -20,7 +20,7 @@ function conditionsAfter(
     trial: { trial: 2, family: "listed" },
     window: { fromNs: 0, likelyNs: 2 * secondNs, toNs: 2.5 * secondNs, requests },
   };
-  const verdict = { violations: [violation] } as unknown as Verdict;
+  const verdict = { violations: [violation], unknown: [] } as unknown as Verdict;
 
   return withConditions(verdict, { others } as unknown as History, faults).violations[0]?.window?.conditions;
 }
@@ -60,7 +60,7 @@ test("a window with several trials lists what all of those have done, and nothin
     trial: trials[1],
     window: { fromNs: 2 * secondNs, likelyNs: 3 * secondNs, toNs: 4 * secondNs, trials },
   };
-  const verdict = { violations: [violation] } as unknown as Verdict;
+  const verdict = { violations: [violation], unknown: [] } as unknown as Verdict;
 
   const { violations } = withConditions(verdict, { others: [] } as unknown as History, faults);
 

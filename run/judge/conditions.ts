@@ -10,7 +10,7 @@
 //   before    the same, and partition
 //
 // Repeats of a shrunk plan then show which conditions a bug has every time (cause.ts).
-import type { Conditions, FaultSpan, Verdict, Violation } from "../../checker/index.js";
+import { failuresOf, type Conditions, type FaultSpan, type Verdict, type Violation } from "../../checker/index.js";
 import type { History } from "../../history/index.js";
 import { damagesDisks } from "../../nemesis/index.js";
 import { biteAtKindOfRequest, biteAtPoint, errorAtPoint, hitPointsIn, type HitPoint } from "./bites.js";
@@ -36,9 +36,9 @@ function unconfirmedWithDamageIn({ others }: History): readonly CountedFault[] {
   });
 }
 
-/** Adds the conditions to the window of each violation. `faults` are those of `effectiveFaults`. */
+/** Adds the conditions to the window of each violation, and of each that is only suspected. `faults` are those of `effectiveFaults`. */
 export function withConditions(verdict: Verdict, history: History, faults: readonly FaultSpan[]): Verdict {
-  if (verdict.violations.length === 0) return verdict;
+  if (failuresOf(verdict).length === 0) return verdict;
 
   // A fault that damages a disk also stops its node, but a loss after it must not pass for one that a mere kill causes.
   const damaging = new Set(faults.filter(({ kind }) => damagesDisks(kind)).map(({ fault }) => fault));
@@ -52,7 +52,7 @@ export function withConditions(verdict: Verdict, history: History, faults: reado
       ...points.filter((hit) => hit.fault === fault).flatMap(namesOfHit),
     ]);
 
-  const violations = verdict.violations.map((violation): Violation => {
+  function conditioned(violation: Violation): Violation {
     const { window } = violation;
     if (window === undefined) return violation;
 
@@ -70,6 +70,10 @@ export function withConditions(verdict: Verdict, history: History, faults: reado
     const ofTrials = begun.filter((fault) => trials.some(({ trial }) => trial === fault.trial));
     const wider = trials.length > 1 && { conditionsOfTrials: [...new Set(namesOf(ofTrials))] };
     return { ...violation, window: { ...window, conditions, ...wider } };
-  });
-  return { ...verdict, violations };
+  }
+
+  const unknown = verdict.unknown.map((reason) =>
+    reason.suspected === undefined ? reason : { ...reason, suspected: conditioned(reason.suspected) },
+  );
+  return { ...verdict, violations: verdict.violations.map(conditioned), unknown };
 }

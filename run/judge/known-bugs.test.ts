@@ -23,7 +23,13 @@ const bugsOf = (fields: object, tested = testOf("toy", "3.9.6")) =>
   knownBugsOf(tested, fileOf(JSON.stringify([{ ...entry, ...fields }])));
 
 const violation = (name: string, atS: number, checker = name, shape = "") =>
-  ({ class: name, checker, timeNs: atS * 1e9, fingerprint: `${name}/${checker}/${shape}` }) as Violation;
+  ({
+    class: name,
+    checker,
+    timeNs: atS * 1e9,
+    fingerprint: `${name}/${checker}/${shape}`,
+    operations: [],
+  }) as unknown as Violation;
 const event = (node: string, what: string, atS: number, detail: JsonValue = null) =>
   ({ type: "node", node, what, time: atS * 1e9, expected: what === "started", detail }) as HistoryEvent;
 const exit = (node: string, atS: number, line: string) => event(node, "exited", atS, { log_tail: [line, "bye"] });
@@ -312,4 +318,45 @@ test.each([
 test("a file that is missing, or is no list, is refused", () => {
   expect(() => knownBugsOf(testOf("toy", "1"), "none.yaml")).toThrow("the list of known bugs none.yaml cannot be read");
   expect(() => knownBugsOf(testOf("toy", "1"), fileOf("title: x"))).toThrow("expected a list of bugs");
+});
+
+describe("wrong data", () => {
+  const ofLoss = { classes: ["lost write"] };
+  const lossThrough = { ...violation("lost write", 30), operations: [0] };
+
+  test("is known by a line of the node that shows it", () => {
+    expect(accepted(ofLoss, [lossThrough], [...callsTo("n1", "ok", 29)], [25])).toEqual([true]);
+  });
+
+  test("is only possibly the bug whose line another node has logged", () => {
+    const ofKeyWrittenOnce = { ...violation("lost write", 30, "written-once"), replica: "n2" };
+
+    const { violations } = judged(ofLoss, [lossThrough, ofKeyWrittenOnce], [...callsTo("n2", "ok", 29)], [25]);
+
+    const possibly = { title: "possibly gap", link, isAccepted: false };
+    expect(violations.map(({ known }) => known)).toEqual([possibly, possibly]);
+  });
+
+  test("is not known by a line of an earlier life", () => {
+    const events = [exit("n1", 26, "bye"), event("n1", "started", 27), ...callsTo("n1", "ok", 29)];
+
+    expect(accepted(ofLoss, [lossThrough], events, [25])).toEqual([false]);
+  });
+
+  test("is known by the line of another node if the entry says so", () => {
+    const spreading = { ...ofLoss, from_any_node: true };
+
+    expect(accepted(spreading, [lossThrough], [...callsTo("n2", "ok", 29)], [25])).toEqual([true]);
+  });
+});
+
+test("an entry explains an outage that is only suspected, because nobody has stated the bound", () => {
+  const bugs = bugsOf({ classes: ["unavailable"] }).map((bug) => ({ ...bug, logged: [{ node: "n1", timeNs: 25e9 }] }));
+  const knownAt = (atS: number) => {
+    const unknown = [{ ...unknownReason("overdue", "late"), suspected: violation("unavailable", atS) }];
+    const verdict = { valid: "unknown", summary: "Unknown.", violations: [], unknown } as unknown as Verdict;
+    return withKnownBugs(verdict, bugs, History.of([])).unknown[0]?.known?.isAccepted;
+  };
+
+  expect([knownAt(30), knownAt(60)]).toEqual([true, undefined]);
 });

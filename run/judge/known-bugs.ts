@@ -9,12 +9,13 @@
 // A parked regression is a known bug too, and its sign is the cause that its repeats have shown (parked-bugs.ts).
 //
 // A crash or an outage needs more than a line nearby, because a node may survive a known error and then fail over another.
-// known-signs.ts has the rules for those two. Damage to data outlives a node and shows through any, so it has no such rule.
+// known-signs.ts has the rules for those two. The sign of wrong data must come from the node that shows it, in the same life,
+// unless the entry says that its damage spreads.
 import { causeOf, isDeath, type Verdict, type Violation } from "../../checker/index.js";
 import { EndedAtBoot, isReportOfDeath, lastWordsOfLog } from "../../cluster/index.js";
 import type { History, HistoryEvent, NodeEvent } from "../../history/index.js";
 import { bugOfSuspicion, withKnownCause } from "./known-causes.js";
-import { hasEndedWith, hasLineOf, isEnd, Outage, readLagNs, type NodeEnd } from "./known-signs.js";
+import { hasEndedWith, hasLineOf, isEnd, isOfNodeThatShows, Outage, readLagNs, type NodeEnd } from "./known-signs.js";
 import { violationsOfBug } from "./parked-bugs.js";
 import { linesOf } from "../stored-runs/node-logs.js";
 import { storedNodes, type RunDirectory } from "../stored-runs/results-folder.js";
@@ -43,10 +44,25 @@ export async function withLoggedTimes(
   return bugsWithTimes;
 }
 
-/** Adds to each violation the first bug that explains it, or else the first without a sign that names its class. */
+/** Adds to each violation the first bug that explains it, or else the first that possibly does. */
 export function withKnownBugs(verdict: Verdict, bugs: readonly KnownBug[], history: History): Verdict {
-  if (verdict.valid === "unknown") return withKnownCause(verdict, bugs, history);
+  if (verdict.valid !== "unknown") return withKnownViolations(verdict, bugs, history);
+  return withKnownSuspects(verdict, bugs, history) ?? withKnownCause(verdict, bugs, history);
+}
 
+/** Marks a run that only lacks a stated bound for its violations, if known bugs explain them all. Otherwise returns null. */
+function withKnownSuspects(verdict: Verdict, bugs: readonly KnownBug[], history: History): Verdict | null {
+  const [decisive, ...others] = verdict.unknown;
+  if (decisive?.suspected === undefined) return null;
+
+  const suspects = verdict.unknown.flatMap(({ suspected }) => suspected ?? []);
+  const { violations, summary } = withKnownViolations({ ...verdict, violations: suspects }, bugs, history);
+  const known = violations[0]?.known;
+  if (known === undefined || !violations.every((violation) => violation.known?.isAccepted === true)) return null;
+  return { ...verdict, unknown: [{ ...decisive, known }, ...others], summary };
+}
+
+function withKnownViolations(verdict: Verdict, bugs: readonly KnownBug[], history: History): Verdict {
   // A violation hides the run's suspicions. So it is accepted only if the list also explains each doubtful death.
   const death = verdict.unknown.find(
     (reason) =>
@@ -59,6 +75,9 @@ export function withKnownBugs(verdict: Verdict, bugs: readonly KnownBug[], histo
       : violationsOfBug(bug.parked, verdict.violations),
   );
   const bugsWithoutSign = bugs.filter(({ log, assertion }) => log === undefined && assertion === undefined);
+  const explainedFromAnyNode = bugs.map((bug) =>
+    violationsExplainedBy({ ...bug, from_any_node: "true" }, verdict.violations, history),
+  );
 
   const violations = verdict.violations.map((violation) => {
     const explaining = bugs.filter((_, index) => explainedByBug[index]?.includes(violation));
@@ -68,7 +87,9 @@ export function withKnownBugs(verdict: Verdict, bugs: readonly KnownBug[], histo
       return { ...violation, known: { title: certain.title, link: certain.link, isAccepted } };
     }
 
-    const possible = bugsWithoutSign.find(({ classes }) => classes.includes(violation.class));
+    const possible =
+      bugs.find((_, index) => explainedFromAnyNode[index]?.includes(violation)) ??
+      bugsWithoutSign.find(({ classes }) => classes.includes(violation.class));
     if (possible === undefined) return violation;
     return { ...violation, known: { title: `possibly ${possible.title}`, link: possible.link, isAccepted: false } };
   });
@@ -105,13 +126,18 @@ function violationsExplainedBy(
     ({ fingerprint }) => assertion !== undefined && fingerprint === `assertion/assertions/${assertion}`,
   );
   const loggedNs = logged.map(({ timeNs }) => timeNs);
+  const signs = signsOf(bug, history);
   const signsNs = [...loggedNs, ...timesOf(failedAssertions)];
 
-  const caused = violations.filter(({ class: name, checker, timeNs, replica }) => {
+  const caused = violations.filter((violation) => {
+    const { class: name, checker, timeNs, replica } = violation;
     if (!classes.includes(name) || timeNs === null) return false;
     if (checker === "crash") return explainsCrash(bug, timeNs, history);
     if (name === "unavailable") return explainsOutage(bug, timeNs, history, replica);
-    return signsNs.some((signNs) => timeNs - withinNs <= signNs && signNs <= timeNs + readLagNs);
+
+    const isRecent = (signNs: number): boolean => timeNs - withinNs <= signNs && signNs <= timeNs + readLagNs;
+    if (bug.from_any_node === "true") return signsNs.some(isRecent);
+    return signs.some((sign) => isRecent(sign.timeNs) && isOfNodeThatShows(sign, violation, history));
   });
 
   // If the bug's line also came during the boot, or long before any violation, then a healthy system writes that line
@@ -145,13 +171,16 @@ function areAllDown(crashesNs: readonly number[], { timeNs }: Violation, events:
   return lastStartOrExit.size > 0 && [...lastStartOrExit.values()].every(isCrash);
 }
 
-function explainsOutage(bug: KnownBug, atNs: number, history: History, replica?: string): boolean {
-  const { logged = [], withinNs } = bug;
+/** The bug's lines, and the failures of its assertion. */
+function signsOf(bug: KnownBug, history: History): readonly Sign[] {
   const assertions = history.others
     .filter((event) => event.type === "node")
     .filter((event) => !event.expected && isFailedAssertionOf(bug, event));
-  const signs = [...logged, ...assertions.map(({ node, time }) => ({ node, timeNs: time }))];
-  const recentSigns = signs.filter(({ timeNs }) => timeNs >= atNs - withinNs);
+  return [...(bug.logged ?? []), ...assertions.map(({ node, time }) => ({ node, timeNs: time }))];
+}
+
+function explainsOutage(bug: KnownBug, atNs: number, history: History, replica?: string): boolean {
+  const recentSigns = signsOf(bug, history).filter(({ timeNs }) => timeNs >= atNs - bug.withinNs);
   if (recentSigns.length === 0) return false;
 
   return new Outage(history, atNs, replica).hasSigns(bug, recentSigns);

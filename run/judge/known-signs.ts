@@ -7,10 +7,10 @@
 // So the sign must come from the node that fails, in the life in which it fails. For an end, it must be a part of the
 // last exception (common/last-exception.ts). For an outage, no other exception may have followed it, and an error must
 // be among the last that the clients got.
-import { groupBy, hasSurvivedLastWords, lastWordsOf } from "../../checker/index.js";
+import { groupBy, hasSurvivedLastWords, lastWordsOf, type Violation } from "../../checker/index.js";
 import { isAboutLostConnection, showsMistake } from "../../cluster/index.js";
 import { isChatter, lastExceptionIn } from "../../common/index.js";
-import { kindOfReason, type History, type NodeEvent, type TimeNs } from "../../history/index.js";
+import { kindOfReason, nodeEvents, type History, type NodeEvent, type TimeNs } from "../../history/index.js";
 import type { KnownBug, Sign } from "../prepare/known-bugs.js";
 
 export type NodeEnd = NodeEvent<"exited" | "panic">;
@@ -31,6 +31,21 @@ export function hasLineOf({ line }: KnownBug, words: Parameters<typeof lastExcep
 export function hasEndedWith(bug: KnownBug, end: NodeEnd, history: History): boolean {
   const words = lastWordsOf(end);
   return words !== undefined && hasLineOf(bug, words) && !hasSurvivedLastWords(end, history);
+}
+
+/**
+ * Whether a sign comes from the node that shows the wrong data, in the life in which it does. If the clients choose their
+ * nodes themselves, Minos does not know that node. A violation without an operation, such as a divergence, shows in any node.
+ */
+export function isOfNodeThatShows(sign: Sign, violation: Violation, history: History): boolean {
+  const { replica, culprit, operations, timeNs, checker } = violation;
+  const operation = culprit ?? operations.at(-1);
+  const node = replica ?? (operation === undefined ? undefined : history.node(operation));
+  const mayBeAnyNode = node === undefined && checker !== "written-once";
+  if (node !== sign.node && !mayBeAnyNode) return false;
+
+  const exits = nodeEvents(history.others, "exited").filter((exit) => exit.node === sign.node);
+  return !exits.some(({ time }) => sign.timeNs < time && time < (timeNs ?? Infinity));
 }
 
 /** Whether an exception that the node has survived is another one than the bug's, whose sign came at `signNs`. */

@@ -1,11 +1,12 @@
 // Which violations a parked bug excuses, and above all which it does not. The verdicts are made up.
 import { expect, test } from "vitest";
 import { systemViolation, type ModelledObject, type Verdict, type Violation } from "../../checker/index.js";
+import { kindOfCrash } from "../../common/index.js";
 import { History } from "../../history/index.js";
 import type { BugOfRegression } from "../prepare/bug-of-regression.js";
 import { knownBugOfRegression } from "../prepare/known-bugs.js";
 import { withKnownBugs } from "./known-bugs.js";
-import { classesOfSignature, sideEffectNameOf, signatureOf } from "./signature.js";
+import { classesOfSignature, narrowedToCrash, sideEffectNameOf, signatureOf, withCause } from "./signature.js";
 
 function violationAfter(faults: readonly string[], name: Violation["class"] = "lost write"): Violation {
   const window = { fromNs: 0, likelyNs: 0, toNs: 1, conditions: { within: faults, before: faults } };
@@ -105,4 +106,39 @@ test("a bug with a site excuses it under any faults, and another site only besid
     false,
   ]);
   expect(excused([ofBatch], bug)).toEqual([false]);
+});
+
+const keyErrorAfter = (faults: readonly string[], crashSite?: string): Violation => ({
+  ...violationAfter(faults, "crash"),
+  logLine: "KeyError: 'segment'",
+  ...(crashSite !== undefined && { crashSite }),
+});
+
+/** What `minos ci add` stores of a crash whose repeats all came after a kill. */
+function parkedCrash(violation: Violation): BugOfRegression {
+  const shape = narrowedToCrash(signatureOf([violation]), [violation]);
+  const { crash = "", conditions } = withCause(shape, { within: ["kill"], before: [] });
+  return { classes: ["crash"], crash, ...(conditions && { cause: { within: [...conditions.within], before: [] } }) };
+}
+
+test("a parked crash excuses a crash at its place after any fault, and none at another place", () => {
+  const bug = parkedCrash(keyErrorAfter(["kill"], "replay in log.py 000000"));
+
+  expect(excused([keyErrorAfter(["pause"], "replay in log.py 000000")], bug)).toEqual([true]);
+  expect(excused([keyErrorAfter(["kill"], "expire in log.py 000000")], bug)).toEqual([false]);
+  expect(excused([keyErrorAfter(["kill"])], bug)).toEqual([false]);
+});
+
+test("a parked crash without a place keeps its cause", () => {
+  const bug = parkedCrash(keyErrorAfter(["kill"]));
+
+  expect(excused([keyErrorAfter(["kill"])], bug)).toEqual([true]);
+  expect(excused([keyErrorAfter(["pause"])], bug)).toEqual([false]);
+});
+
+test("a stored crash with neither a place nor a cause excuses only after the faults of its trials", () => {
+  const bug = { classes: ["crash"], crash: kindOfCrash("KeyError: 'segment'"), effects: ["kill", "answer to get"] };
+
+  expect(excused([keyErrorAfter(["kill"], "replay in log.py 000000")], bug)).toEqual([true]);
+  expect(excused([keyErrorAfter(["pause"], "expire in log.py 000000")], bug)).toEqual([false]);
 });

@@ -2,6 +2,7 @@
 //
 // A parked bug is a known bug (known-bugs.ts) whose sign is its cause. Whatever is excused here makes no CI red, so each
 // doubt is decided against the excuse.
+import { builtInKinds } from "../../nemesis/index.js";
 import type { BugOfRegression } from "../prepare/bug-of-regression.js";
 import {
   areClassesOfLoss,
@@ -28,9 +29,24 @@ export function signatureOfRegression(regression: BugOfRegression): Signature {
   };
 }
 
+/**
+ * Which violations a bug excuses while it is parked. A stored crash may have neither a place nor a cause, and would then
+ * excuse each crash that reads alike. The faults of its failing trials stand for its cause.
+ */
+function signatureOfParked(bug: BugOfRegression): Signature {
+  const signature = signatureOfRegression(bug);
+  const { crash, cause, effects } = bug;
+  if (crash === undefined || cause !== undefined || effects === undefined || namesItsBug(signature)) return signature;
+
+  const faults = effects.map((effect) => effect.replace(/^earlier /, "")).filter((kind) => builtInKinds().has(kind));
+  return { ...signature, conditions: { within: [], before: faults } };
+}
+
 /** Whether a regression knows more of its bug than the class. A class alone would excuse many other bugs too. */
-export const canBeParked = (bug: BugOfRegression): boolean =>
-  bug.cause !== undefined || namesItsBug(signatureOfRegression(bug));
+export function canBeParked(bug: BugOfRegression): boolean {
+  const signature = signatureOfParked(bug);
+  return signature.conditions !== undefined || namesItsBug(signature);
+}
 
 /** The violations of a run that a parked bug explains: those that fit its cause, and what has come with them in its repeats. */
 export function violationsOfBug<Seen extends Symptom & { readonly fingerprint: string }>(
@@ -39,16 +55,18 @@ export function violationsOfBug<Seen extends Symptom & { readonly fingerprint: s
 ): readonly Seen[] {
   if (!canBeParked(bug)) return [];
 
-  const signature = signatureOfRegression(bug);
+  const signature = signatureOfParked(bug);
   const { side_effects: sideEffects = [], documented = false } = bug;
   // A weakness that the system documents must not stand for a bug that it does not.
   const isOwn = (violation: Seen): boolean =>
     matches(signature, violation) && (!documented || violation.documented !== undefined);
   const isNewSplitBrain = ({ splitBrain }: Seen): boolean => splitBrain !== undefined && bug.split_brain === false;
+  // A crash may be listed without its place.
+  const isListed = (violation: Seen): boolean =>
+    sideEffects.includes(sideEffectNameOf(violation)) ||
+    (violation.crashSite !== undefined && sideEffects.includes(violation.fingerprint));
   const isSideEffect = (violation: Seen): boolean =>
-    sideEffects.includes(sideEffectNameOf(violation)) &&
-    !hasShapeOf(signature, violation) &&
-    !isNewSplitBrain(violation);
+    isListed(violation) && !hasShapeOf(signature, violation) && !isNewSplitBrain(violation);
 
   return violations.some(isOwn) ? violations.filter((violation) => isOwn(violation) || isSideEffect(violation)) : [];
 }

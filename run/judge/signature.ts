@@ -13,7 +13,15 @@ export type Symptom = Pick<Violation, "class"> &
   Partial<
     Pick<
       Violation,
-      "checker" | "fingerprint" | "documented" | "evidence" | "logLine" | "splitBrain" | "window" | "wasFoundBefore"
+      | "checker"
+      | "fingerprint"
+      | "documented"
+      | "evidence"
+      | "logLine"
+      | "crashSite"
+      | "splitBrain"
+      | "window"
+      | "wasFoundBefore"
     >
   >;
 
@@ -26,7 +34,7 @@ export interface Signature {
   readonly excludesDocumented?: boolean;
   /** Narrows the failure to these fingerprints, whatever their classes are. */
   readonly fingerprints?: readonly string[] | undefined;
-  /** Narrows a crash to those that the same kind of log line reports (`kindOfCrash`). */
+  /** Narrows a crash to those with this name (`nameOfCrash`). A name without a place fits a crash at any place. */
   readonly crash?: string | undefined;
   /** A wrong answer or a diverged replica counts if its object has this model (docs/object-models.md). With `isLoss`, lost data counts anywhere. */
   readonly model?: string | undefined;
@@ -139,12 +147,20 @@ export function signatureOf(violations: readonly Symptom[], askedClasses?: reado
   };
 }
 
-/** All crashes have the same class. One that another log line reports is another bug, which a search must not follow. */
+/** Stands between the kind of a crash and its place, in the name of a crash. */
+const beforeSite = " at ";
+
+/** The kind of a crash's log line, and its place if it has one, as in "KeyError 5d41a0 at replay in log.py 0b12c4". */
+export function nameOfCrash({ logLine, crashSite }: Pick<Symptom, "logLine" | "crashSite">): string | undefined {
+  if (logLine === undefined) return undefined;
+  return crashSite === undefined ? kindOfCrash(logLine) : `${kindOfCrash(logLine)}${beforeSite}${crashSite}`;
+}
+
+/** All crashes have the same class. One with another log line or place is another bug, which a search must not follow. */
 export function narrowedToCrash(signature: Signature, violations: readonly Symptom[]): Signature {
   const worst = violations.find((violation) => matches(signature, violation));
-  return worst?.class === "crash" && worst.logLine !== undefined
-    ? { ...signature, crash: kindOfCrash(worst.logLine) }
-    : signature;
+  const crash = worst?.class === "crash" ? nameOfCrash(worst) : undefined;
+  return crash === undefined ? signature : { ...signature, crash };
 }
 
 /** Whether a violation is the failure that the signature describes. */
@@ -177,7 +193,8 @@ export function hasShapeOf(signature: Signature, violation: Symptom): boolean {
   if (site !== undefined && site !== violation.window?.site) return false;
   if (fingerprints !== undefined) return fingerprints.some((fingerprint) => fingerprint === violation.fingerprint);
   if (excludesDocumented && violation.documented !== undefined) return false;
-  if (crash !== undefined && crash !== kindOfCrash(violation.logLine ?? "")) return false;
+  if (crash !== undefined && crash !== nameOfCrash(violation) && crash !== kindOfCrash(violation.logLine ?? ""))
+    return false;
   if (checker !== undefined) return violation.checker === checker;
   if (isLoss && mayBeLoss(violation)) return true;
   if (model !== undefined && isWrongState(violation.class)) return model === violation.window?.object?.model;
@@ -186,9 +203,12 @@ export function hasShapeOf(signature: Signature, violation: Symptom): boolean {
   return isSplitBrain === true || classes.includes(violation.class);
 }
 
-/** A failed assertion, a crash with its log line, and a violation with a site name their bug, whatever faults have led to them. */
-export const namesItsBug = ({ crash, site, fingerprints, classes }: Signature): boolean =>
-  crash !== undefined || site !== undefined || (fingerprints !== undefined && classes.includes("assertion"));
+/**
+ * A failed assertion, a crash with its place, and a violation with a site name their bug, whatever faults have led to them.
+ * A log line alone does not, because every KeyError and every nil pointer reads alike.
+ */
+export const namesItsBug = ({ crash = "", site, fingerprints, classes }: Signature): boolean =>
+  crash.includes(beforeSite) || site !== undefined || (fingerprints !== undefined && classes.includes("assertion"));
 
 /**
  * Adds to a signature the conditions that its failure needs. Without any, nothing ties a loss under another class to this
@@ -199,9 +219,15 @@ export function withCause({ requests: _requests, ...shape }: Signature, conditio
   return { ...shape, conditions, ...(sizeOfCause(conditions) === 0 && { isLoss: false }) };
 }
 
-/** The name under which a bug lists a violation that has come with it. All lost ids have one fingerprint, so their sites count too. */
-export const sideEffectNameOf = ({ fingerprint, window }: Pick<Violation, "fingerprint" | "window">): string =>
-  window?.site === undefined ? fingerprint : `${fingerprint} ${window.site}`;
+/** The name under which a bug lists a violation that has come with it. Two lost ids or two crashes may share a fingerprint, so their sites count too. */
+export function sideEffectNameOf({
+  fingerprint,
+  window,
+  crashSite,
+}: Pick<Violation, "fingerprint" | "window" | "crashSite">): string {
+  const site = window?.site ?? crashSite;
+  return site === undefined ? fingerprint : `${fingerprint} ${site}`;
+}
 
 /** Whether these classes are those of a failure that may be lost data, as `classesOfSignature` lists them. */
 export const areClassesOfLoss = (classes: readonly string[]): boolean =>

@@ -46,7 +46,8 @@ export function verdictOf(
       ? {}
       : {
           recoveryBoundMs: plan.recovery_bound_ms,
-          isBoundAssumed: boundOf(plan).is_bound_assumed === true,
+          // A server's own bound says nothing about the work of an application on top of it, but it holds for the server.
+          isBoundAssumed: boundOf(plan).is_bound_assumed === true && system.defaults?.recovery_bound_ms === undefined,
           firstBootMs: record.bootMs,
           excuses: excusesOfFaults({
             system,

@@ -13,7 +13,7 @@ export const bugFields = {
   fingerprints: v.exactOptional(strings),
   /** Whether the bug comes with a split brain. If this is absent, a split brain makes no difference. */
   split_brain: v.exactOptional(v.boolean()),
-  /** The kind of the log line with which the bug crashes a node (`kindOfCrash`). */
+  /** The kind of the log line with which the bug crashes a node, and its place in the code if it has one (`nameOfCrash`). */
   crash: v.exactOptional(text),
   /** The model of the objects that show the bug. */
   model: v.exactOptional(text),
@@ -21,6 +21,8 @@ export const bugFields = {
   site: v.exactOptional(text),
   /** What the faults had done before each failure (../judge/cause.ts). A violation without all of that is another bug. */
   cause: v.exactOptional(conditionsSchema),
+  /** What each failing trial has done, such as the kinds of its faults. */
+  effects: v.exactOptional(v.array(v.string())),
   /** The fingerprints and sites of the further violations that came with the bug, such as an outage after its crash. */
   side_effects: v.exactOptional(strings),
   /** The system's documentation allows the bug's violation. */

@@ -41,6 +41,8 @@ const entrySchema = v.strictObject(
     causes: v.optional(v.array(causeInSystem, expectedList), []),
     error: v.optional(lineOfText),
     within: v.optional(lineOfText, "10s"),
+    /** Whether the sign may come from another node than the one that shows the damage, or from an earlier life of that one. */
+    from_any_node: v.exactOptional(v.picklist(["true", "false"], "expected true or false")),
   },
   ({ expected }) => (expected === "never" ? "no such field" : "it is missing"),
 );

@@ -19,7 +19,7 @@ export interface Plan extends PlanOptions {
    */
   readonly requirements_not_asked?: { readonly [requirement: string]: string };
   /**
-   * Equal to `recovery_bound_ms` if that is only a default for an application, and nobody has promised it. What misses
+   * Equal to `recovery_bound_ms` if that is only a default of Minos, and nobody has promised it. What misses
    * such a bound is a suspect, and no violation.
    */
   readonly assumed_recovery_bound_ms?: number;

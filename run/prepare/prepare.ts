@@ -226,20 +226,20 @@ function runNameOf({ name }: Workload): string {
 }
 
 /**
- * Whether nobody has said how long the test's application may take, or a system that only assumes a bound. The bound of
- * a third party's server says nothing about the application on top of it.
+ * Whether nobody has said how long the test's system may take to recover. The bound of a third party's server says nothing
+ * about the application on top of it, or about a backend that assumes a bound of its own.
  */
 function isBoundAssumed({ system, workload, load }: CompleteTest): boolean {
+  if (load?.recoveryBoundMs !== undefined) return false;
+  if (system.defaults?.recovery_bound_ms === undefined) return true;
+
   const hasApplication =
     system.clientCommand !== undefined ||
     workload.functions.includes("submit") ||
     workload.awaitsTicks === true ||
     workload.leaseMsOf !== undefined;
-  const mayBeAssumed = hasApplication || system.defaults?.assumed_recovery_bound_ms !== undefined;
-  if (!mayBeAssumed || load?.recoveryBoundMs !== undefined) return false;
-
   const isThirdParty = system.buildHash === null && system.version !== "";
-  return isThirdParty || system.defaults?.recovery_bound_ms === undefined;
+  return isThirdParty && (hasApplication || system.defaults.assumed_recovery_bound_ms !== undefined);
 }
 
 /** Writes the plan. A field that has its default is left out, and the order of the fields is that of plan files. */

@@ -7,6 +7,7 @@
   log: "Detected orphaned stream *, will cleanup"
   classes: [lost write, unavailable]
   within: 2m
+  from_any_node: true
 
 - title: "NATS 7556: a server with a corrupt snapshot deletes a stream as orphaned"
   link: https://github.com/nats-io/nats-server/issues/7556
@@ -15,3 +16,4 @@
   log: "Detected orphaned stream *, will cleanup"
   classes: [lost write, unavailable]
   within: 2m
+  from_any_node: true

@@ -64,6 +64,8 @@ export async function storeSystem(
       loadAfterReturnMs: electionTimeoutMs,
       ...(lease === null ? {} : { leaseMs: lease.waitMs }),
     },
+    // Minos would run a system that has `defaults` as one group of all nodes, unless they name a replication degree.
+    defaults: { replication: 3, recovery_bound_ms: 10_000 },
     crashPatterns: [/^FATAL /],
     filesToCollect: ["node.json"],
     rejectsWipedNodes: true,

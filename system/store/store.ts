@@ -69,9 +69,8 @@ export async function store({ settings, ...unknownOptions }: StoreOptions = {}):
   return {
     ...patched,
     ...userChoices,
-    // If the bug needs a certain workload, that becomes the default. Minos would run a system that has `defaults` as
-    // one group of all nodes, unless they name a replication degree, so they name the usual one.
-    ...(workload === undefined ? {} : { defaults: { workload, replication: 3 } }),
+    // If the bug needs a certain workload, that becomes the default.
+    ...(workload === undefined ? {} : { defaults: { ...patched.defaults, workload } }),
     deterministic: async () => {
       // If the patch is in code that only real nodes run, a simulation would wrongly call the bug harmless. So refuse
       // to simulate if the simulated code is the same as without the patch.

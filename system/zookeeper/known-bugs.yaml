@@ -38,3 +38,4 @@
   log: "ERROR ZKDatabase - Committed proposal cached out of order"
   classes: [lost write, stale read, resurrected write, replica divergence, wrong answer, unavailable, assertion]
   within: 3m
+  from_any_node: true

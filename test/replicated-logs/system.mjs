@@ -33,7 +33,11 @@ export default ({ logs, token }) => ({
   electsLeaders: false,
   claimsDurability: false,
   timing: { electionTimeoutMs: 500, loadAfterReturnMs: 1_000 },
-  defaults: { workload: "read-write", consistency: logs === "one" ? "causal" : "sequential-per-key" },
+  defaults: {
+    workload: "read-write",
+    consistency: logs === "one" ? "causal" : "sequential-per-key",
+    recovery_bound_ms: 10_000,
+  },
   launch({ node, nodes, listen, addressOf, dataDirectory }) {
     const peers = Object.fromEntries(nodes.map((peer) => [peer, peer === node ? listen.peer : addressOf(peer)]));
     const configuration = { node, peers, listen: Object.values(listen), dataDirectory, logs, token };

@@ -31,7 +31,7 @@ const withOwnLocks = [
   "slave",
   "sh",
   "-c",
-  'mount -n -t tmpfs locks /run/lock && exec "$0" "$@"',
+  'mount -n -t tmpfs locks /run/lock && mkdir /run/lock/marks && exec "$0" "$@"',
 ];
 
 /** The options that start a store as a compose service with these further fields. */
@@ -85,6 +85,13 @@ describeWithPowerCuts("the boot of a local node", () => {
 
     expect(result, result.summary).toMatchObject({ valid: "unknown", violations: [] });
     expect(result.unknown[0]?.message).toContain(`n1 may have read the shared memory ${mark}`);
+  });
+
+  test("a loss is a suspect if the store has left a file deeper in a tmpfs, although it never opens that again", async () => {
+    const result = await runSmallStore([...asLocalProcess("unopened_mark"), ...oneCut()], withOwnLocks);
+
+    expect(result, result.summary).toMatchObject({ valid: "unknown", violations: [] });
+    expect(result.unknown[0]?.cause).toBe("may-rely-on-old-file");
   });
 
   test("a server that tests the pid in its PID file starts again, however late its old process is reaped", async () => {

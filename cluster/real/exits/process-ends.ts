@@ -13,7 +13,7 @@
 // gone. `judgeEnd` (cluster/crashes.ts) then looks for an excuse, as for any end.
 import { fatalSignalOf } from "../../crashes.js";
 import { wrapperName } from "../node-programs.js";
-import { codeOfRustPanic, type LoggedPanic } from "../panics.js";
+import { codeOfRustPanic, mayBeCaughtAtTopLevel, type LoggedPanic } from "../panics.js";
 import type { FailedProcess } from "./process-tree.js";
 
 /** The end of a process, with its place in the node. Code and signal are both null if Minos could not see them. */
@@ -22,12 +22,14 @@ export interface ProcessEnd extends Omit<FailedProcess, "pid" | "parentPid" | "p
   readonly isServer: boolean;
   /** For how long Minos' own faults (cluster/fault-times.ts) and a busy machine may have held up the process. */
   readonly heldUpMs: number;
+  /** For how much longer it may have waited for a processor, if Minos could not measure that (unseen-waits.ts). */
+  readonly maxUnseenWaitMs?: number;
   /** Whether the node had not been ready yet, was ready, or was being stopped by Minos. */
   readonly stage: "starting" | "running" | "stopping";
 }
 
 /** A panic, with the time at which Minos read it. */
-export type Lead = LoggedPanic & { readonly atMs: number };
+export type Lead = LoggedPanic & { readonly atMs: number; readonly lines: readonly string[] };
 
 /** What an end proves. A `doubt` is a clause that says why the end need not be a crash. */
 export type Proof = "nothing" | "warning" | "crash" | { readonly doubt: string };
@@ -36,10 +38,16 @@ export type Proof = "nothing" | "warning" | "crash" | { readonly doubt: string }
 export const maxDyingMs = 10_000;
 /** The same limit for a worker and a panic that may have been caught. Workers often end for reasons of their own. */
 const maxDyingOfWorkerMs = 2_000;
+/** Python ends at once after an exception that nobody has caught. */
+const maxDyingOfScriptMs = 500;
 /** A process that lives shorter, apart from the time for which it was held up, is taken for a command, and not for a worker. */
 const minLifeOfWorkerMs = 1_000;
 
 export const unseenStatus = { doubt: "Minos cannot see how the processes inside this node end" } as const;
+
+const starvedCommand = {
+  doubt: "it may be a short command that a busy machine has held up, which Minos can measure only as root",
+} as const;
 
 const isUnseen = ({ code, signal }: ProcessEnd): boolean => code === null && signal === null;
 
@@ -117,7 +125,13 @@ function weighCodeWithPanic(end: ProcessEnd, lead: Lead): Proof {
   if (end.isServer || (hasCodeOfPanic && isUncaught)) return "crash";
 
   const ofAnother = { doubt: "another process may have logged that panic, and survived it" };
-  if (livedLikeWorker(end) || wasRestarted(end)) return hasCodeOfPanic || isUncaught ? "crash" : ofAnother;
+  if (livedLikeWorker(end) || wasRestarted(end)) {
+    const mayBeOfAnother = mayBeCaughtAtTopLevel(lead.lines) && end.endedMs - lead.atMs > maxDyingOfScriptMs;
+    if ((!hasCodeOfPanic && !isUncaught) || mayBeOfAnother) return ofAnother;
+
+    const withLongestWait = { ...end, heldUpMs: end.heldUpMs + (end.maxUnseenWaitMs ?? 0) };
+    return livedLikeWorker(withLongestWait) || wasRestarted(withLongestWait) ? "crash" : starvedCommand;
+  }
 
   // A command such as a probe may answer "no" with an exception.
   if (!isUncaught) return "nothing";

@@ -77,7 +77,7 @@ export function checkOffsetLog(run: Recorded): CheckerResult {
     ...(warnings.length === 0 ? {} : { warnings }),
     // If no answers contradict each other, a violation only says that a message did not appear in time. `isBoundByTime`
     // makes such a violation an unknown result if the machine was too busy.
-    ...(isConsistent && logs.violations.length > 0 ? { isBoundByTime: true } : {}),
+    ...(isConsistent && logs.violations.length > 0 ? { isBoundByTime: true, restsOnRecoveryBound: true } : {}),
   };
 }
 

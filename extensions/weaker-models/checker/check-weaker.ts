@@ -235,6 +235,6 @@ function combineKeys(promise: WeakerModel, results: readonly CheckerResult[]): C
   return {
     ...resultOf(checkerName, notConverged, undefined, unknown),
     ...(warnings.length > 0 && { warnings }),
-    ...(notConverged.length > 0 ? { isBoundByTime: true } : { message }),
+    ...(notConverged.length > 0 ? { isBoundByTime: true, restsOnRecoveryBound: true } : { message }),
   };
 }

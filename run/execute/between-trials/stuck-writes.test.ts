@@ -7,18 +7,22 @@ import { stuckWritesCheck } from "./stuck-writes.js";
 const boundMs = 4_000;
 const dueMs = 2_000;
 
-/** Returns the check's outcome, and how long it has postponed the next trial. */
-async function beforeLaterTrial(fails: (key: string, nowMs: number) => boolean) {
+/**
+ * Returns the check's outcome, and how long it has postponed the next trial. With `shortTrials`, so many trials follow each
+ * other from 1 s on, and leave the load time for one write of each key. A restart follows the last of them.
+ */
+async function beforeLaterTrial(fails: (key: string, nowMs: number, isRestarted: boolean) => boolean, shortTrials = 0) {
   const { signal } = new AbortController();
   const history = new History();
   let nowMs = 0;
+  let isRestarted = false;
 
   async function delay(ms: number): Promise<void> {
     for (const untilMs = nowMs + ms; nowMs < untilMs; nowMs += 10) {
       const key = `k${(nowMs / 10) % 4}`;
       const common = { process: 0, function: "put", key, time: nowMs * 1e6 };
       history.append({ ...common, type: "invoke", thread: 0, node: "n1", input: nowMs, phase: "load" });
-      if (fails(key, nowMs)) history.append({ ...common, type: "fail", output: null, error: "locked" });
+      if (fails(key, nowMs, isRestarted)) history.append({ ...common, type: "fail", output: null, error: "locked" });
       else history.append({ ...common, type: "ok", output: null });
     }
   }
@@ -36,6 +40,14 @@ async function beforeLaterTrial(fails: (key: string, nowMs: number) => boolean) 
   } as unknown as CheckContext);
 
   await delay(1_000);
+  for (let trial = 0; trial < shortTrials; trial++) {
+    await hooks?.whenServed?.(signal);
+    await delay(40);
+    const outage = await hooks?.beforeLaterTrial?.(signal);
+    if (outage !== undefined) return { outage, waitedMs: nowMs - dueMs };
+  }
+
+  isRestarted = shortTrials > 0;
   await hooks?.whenServed?.(signal);
   await delay(dueMs - nowMs);
   const outage = await hooks?.beforeLaterTrial?.(signal);
@@ -44,6 +56,15 @@ async function beforeLaterTrial(fails: (key: string, nowMs: number) => boolean) 
 
 test("a key that accepts no write for the bound is an outage", async () => {
   const { outage } = await beforeLaterTrial((key, nowMs) => key === "k3" && nowMs > 500);
+
+  expect(outage).toEqual({ notWriting: [{ group: 0, key: "k3" }] });
+});
+
+test("the failures of a key add up over short trials, although a later one would free it", async () => {
+  const { outage } = await beforeLaterTrial(
+    (key, nowMs, isRestarted) => key === "k3" && nowMs > 1_000 && !isRestarted,
+    10,
+  );
 
   expect(outage).toEqual({ notWriting: [{ group: 0, key: "k3" }] });
 });

@@ -5,8 +5,8 @@
 //
 //   writes of k3   ok  ok │ fault │ x  x  x  x  x │ the next fault is due, and waits ··· the bound ···
 //
-// This check sends no writes of its own, and so costs a healthy system nothing. It sees only what the load has tried
-// since the system served.
+// This check sends no writes of its own, and so costs a healthy system nothing. Between two short trials, the load
+// may try a key only once or twice. So the failures of a key add up if it had already failed when the trial before began.
 import { WriteStalls } from "../../../checker/index.js";
 import type { JsonValue, TimeNs } from "../../../history/index.js";
 import type { CheckContext, Outage, Check } from "./check.js";
@@ -18,6 +18,8 @@ export function stuckWritesCheck(context: CheckContext): Check | null {
 
   /** When the system has served, unless a fault has come since. */
   let servedNs: TimeNs | null = null;
+  /** When the check last let a trial begin. */
+  let passedNs: TimeNs = -Infinity;
   return {
     name: "stuck-writes",
     task: "wait until each key had accepted a write",
@@ -27,7 +29,13 @@ export function stuckWritesCheck(context: CheckContext): Check | null {
     async whenServed() {
       servedNs = recording.nowNs();
     },
-    beforeLaterTrial: async (signal) => (servedNs === null ? undefined : untilWritable(context, servedNs, signal)),
+    async beforeLaterTrial(signal) {
+      if (servedNs === null) return undefined;
+
+      const outage = await untilWritable(context, { servedNs, passedNs }, signal);
+      passedNs = recording.nowNs();
+      return outage;
+    },
   };
 }
 
@@ -43,7 +51,7 @@ const pollMs = 50;
 
 async function untilWritable(
   context: CheckContext,
-  servedNs: TimeNs,
+  { servedNs, passedNs }: { readonly servedNs: TimeNs; readonly passedNs: TimeNs },
   signal: AbortSignal,
 ): Promise<Outage | undefined> {
   const { plan, system, history, runtime, recording, watch, writes, requestBurst } = context;
@@ -58,7 +66,12 @@ async function untilWritable(
   const patienceMs = plan.operation_timeout_ms + nextTryWithinMs;
   const giveUpMs = runtime.nowMs() + maxBounds * boundMs;
   while (!signal.aborted && runtime.nowMs() < giveUpMs) {
-    const lasting = stalls.suspects().filter(({ hadWorked, tries }) => hadWorked && tries.length >= minTries);
+    const lasting = stalls
+      .suspects()
+      .filter(
+        ({ hadWorked, beganNs, failures, tries }) =>
+          hadWorked && (beganNs <= passedNs ? failures : tries.length) >= minTries,
+      );
     const proved = lasting.filter((stall) => stalls.isProved(stall));
     if (proved.length > 0) return { notWriting: proved.map(({ subject }) => subject) };
     if (lasting.length === 0 || !stalls.isUndecided(recording.nowNs(), patienceMs)) return undefined;

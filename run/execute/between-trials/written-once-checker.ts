@@ -25,10 +25,13 @@ export interface Written {
   readonly followsDiskError: boolean;
 }
 
+/** Stands for the node that has answered, if the clients choose their nodes themselves. */
+export const anyReader = "The system";
+
 /** An answered read. */
 interface Read {
   readonly written: Written;
-  /** The node that answered, or "The system" if the clients choose their nodes themselves. */
+  /** The node that answered, or `anyReader`. */
   readonly reader: string;
   readonly callNs: TimeNs;
   readonly output: JsonValue;
@@ -107,6 +110,7 @@ export class WrittenOnceChecker {
       violations.push({
         ...systemViolation(name, this.name, "get", callNs, describeMiss(first, alike.length - 1)),
         window,
+        ...(first.reader !== anyReader && { replica: first.reader }),
       });
     }
 
@@ -116,7 +120,11 @@ export class WrittenOnceChecker {
     if (first !== undefined && !this.isRegister && this.shown.size === 0)
       return { valid: "unknown" as const, violations: [], unknown: [reasonOfOtherMeaning(first)], figures };
 
-    const timing: Pick<Result, "isBoundByTime"> = this.mayLag ? { isBoundByTime: true } : {};
+    // A node that may lag has the recovery bound to get a value, but no bound excuses a value that nobody has written.
+    const isOnlyLate = this.mayLag && violations.every((violation) => violation.class === "lost write");
+    const timing: Pick<Result, "isBoundByTime" | "restsOnRecoveryBound"> = isOnlyLate
+      ? { isBoundByTime: true, restsOnRecoveryBound: true }
+      : {};
     return { valid: violations.length === 0, violations, figures, ...timing };
   }
 

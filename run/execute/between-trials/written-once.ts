@@ -18,7 +18,7 @@ import { keysChanged, partsOf } from "../../../workloads/index.js";
 import { servingIn } from "../../prepare/prepare.js";
 import type { PreparedTest } from "../../prepare/test.js";
 import type { WrittenOnceCoverage } from "../../run-record.js";
-import { WrittenOnceChecker, type Written } from "./written-once-checker.js";
+import { anyReader, WrittenOnceChecker, type Written } from "./written-once-checker.js";
 
 export interface WrittenOnceOptions {
   readonly driver: Pick<Driver, "now" | "invoke" | "retire">;
@@ -383,7 +383,7 @@ export class WrittenOnce {
     const { driver, onViolation } = this.options;
     const { clientsRoute, onlyLeaderServes } = servingIn(this.test);
     const callNs = driver.now();
-    const reader = clientsRoute ? "The system" : client.node;
+    const reader = clientsRoute ? anyReader : client.node;
     client.readingSinceNs = callNs;
     const { outcome, output, error } = await this.#send(client, "get", written.key, null);
     client.readingSinceNs = undefined;

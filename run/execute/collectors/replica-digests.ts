@@ -70,7 +70,9 @@ export async function compareAtEnd(input: ComparisonInput): Promise<Checker | un
   const violations = differences.map((difference) => violationOfDifference(difference, history.endNs));
   // Without a position, a replica that a busy machine has slowed down looks like one that differs. So such a result is
   // marked as depending on time.
-  const timing = differences.every(({ position }) => position === null) ? ({ isBoundByTime: true } as const) : {};
+  const timing = differences.every(({ position }) => position === null)
+    ? ({ isBoundByTime: true, restsOnRecoveryBound: true } as const)
+    : {};
   const name = digestCheckerName;
   return { name, check: () => ({ ...resultOf(name, violations, undefined, unknown), ...timing, warnings }) };
 }
