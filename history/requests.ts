@@ -26,8 +26,8 @@ export type RequestBreakage = (typeof requestBreakages)[number];
 export const requestMoments = ["request", "answer"] as const;
 export type RequestMoment = (typeof requestMoments)[number];
 
-/** Why Minos cannot name the requests of a connection: it is encrypted, or its protocol is unknown. */
-export const unreadableReasons = ["encrypted", "unknown"] as const;
+/** Why Minos cannot name the requests of a connection: it is encrypted, its protocol is unknown, or Minos has lost its place in it. */
+export const unreadableReasons = ["encrypted", "unknown", "lost-place"] as const;
 export type Unreadable = (typeof unreadableReasons)[number];
 
 /** A link has carried a kind of request, or an answer to it, for the first time in the run. */

@@ -66,6 +66,8 @@ function unreadableLinks(requests: readonly ReachedRequest[]): readonly string[]
   const consequence = "so Minos can hit its requests only by their order, and cannot say which ones it has missed";
   const lines = requests.flatMap(({ link, unreadable }) => {
     if (unreadable === "encrypted") return `${link} is encrypted, ${consequence}; turn TLS off for the test`;
+    if (unreadable === "lost-place")
+      return `${link} has a connection in which the reader lost its place, ${consequence}`;
     return unreadable === "unknown" ? `${link} has a protocol that Minos cannot read, ${consequence}` : [];
   });
   return [...new Set(lines)];

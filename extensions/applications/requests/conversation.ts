@@ -2,12 +2,16 @@
 //
 // The bytes come from a capture of packets, or from the relay of a fault. The relay also learns where each request and
 // each answer lies in the bytes that it has just read, so it can break the connection at exactly that place.
+//
+// A conversation has *lost its place* if its decoder says so, if an answer comes for which no request waits, or if a limit keeps it
+// from following. It then names the requests only by their order (protocols/unreadable.ts). So no later break counts as a hit of
+// a kind that it may have missed, and the verdict lists the link as not tested.
 import type { Unreadable } from "../../../history/index.js";
 import type { DirectedLink } from "../../../cluster/index.js";
 import type { FrameContent } from "./ids.js";
 import type { Sighting } from "./kinds.js";
 import { protocolOf } from "./protocols/index.js";
-import { beginsTls, type Decoder, type Frame, type Message, type Side } from "./protocols/protocol.js";
+import { beginsTls, LostPlace, type Decoder, type Frame, type Message, type Side } from "./protocols/protocol.js";
 import { insertsInOrder } from "./protocols/sql.js";
 import { UnreadableDecoder } from "./protocols/unreadable.js";
 import type { RequestTrace } from "./trace.js";
@@ -15,7 +19,7 @@ import type { TracedRequest } from "./events.js";
 
 /** A longer frame probably means that the decoder has lost its place. */
 const maxFrameBytes = 8 * 1024 * 1024;
-const maxUnanswered = 1_000;
+const maxUnanswered = 10_000;
 /** A batch that has piled up during an outage names many ids at once. A long answer mostly lists them for the client, which says little. */
 const maxIds: Readonly<Record<Side, number>> = { caller: 2_000, server: 200 };
 /** Keys are looked for only in the first frames of a message. An answer may have one more for each id of its request, as that to a batch insert has. */
@@ -123,18 +127,40 @@ export class Conversation {
 
   #nextFrame(side: Side, timeMs: number): Frame | null {
     const { bytes } = this.#unread[side];
+    let reason: Unreadable = beginsTls(bytes) ? "encrypted" : "unknown";
     try {
       const frame = this.#decoder?.[side](bytes, timeMs);
       if (frame === null && bytes.length < maxFrameBytes) return null;
       if (frame != null && frame.length > 0) return frame;
-    } catch {
-      // A decoder throws if it cannot go on, and the one for unreadable connections takes over below.
+      if (frame === null) reason = "lost-place";
+    } catch (error) {
+      if (error instanceof LostPlace) reason = "lost-place";
     }
+    return this.#stopNaming(reason)[side](bytes, timeMs);
+  }
 
+  /** Returns the decoder that takes over. */
+  #stopNaming(reason: Unreadable): Decoder {
     this.giveUpUnanswered();
-    this.#unreadable = beginsTls(bytes) ? "encrypted" : "unknown";
-    this.#decoder = new UnreadableDecoder(this.#unreadable);
-    return this.#decoder[side](bytes, timeMs);
+    this.#transaction = null;
+    this.#unreadable = reason;
+    this.#decoder = new UnreadableDecoder(reason);
+    return this.#decoder;
+  }
+
+  /** Whether the answers from this message on could be paired with the wrong requests. */
+  #isOutOfStep(message: Message): boolean {
+    if (this.#unreadable !== undefined || (message.type !== "request" && message.type !== "answer")) return false;
+    if (message.correlation !== undefined) return false;
+    if (message.type === "request") return this.#unanswered.length >= maxUnanswered;
+
+    // In a connection that was joined late, the request may have come earlier.
+    return this.#unanswered.length === 0 && !this.isJoinedLate;
+  }
+
+  #addData({ ids }: Content): void {
+    const request = this.#unanswered[0]?.request;
+    if (request !== undefined) request.ids = union(request.ids, ids);
   }
 
   /** Handles a complete message. `pass` sees its request before that is recorded. */
@@ -145,6 +171,8 @@ export class Conversation {
     pass: (sighting: Sighting, request: OpenRequest) => void,
   ): void {
     if (message.type === "ignored") return;
+    if (message.type === "data") return this.#addData(content);
+    if (this.#isOutOfStep(message)) return void this.#stopNaming("lost-place");
     if (this.isIdle) this.#idsOfKeys.clear();
 
     const request =

@@ -32,7 +32,7 @@ class Application {
     const bind = frame("B", "\0\0", int16(0), ...valueList(parameters), int16(0));
     this.#database.read("caller", Buffer.concat([parse, bind, frame("S")]));
     const dataRows = rows.map((row) => frame("D", ...valueList(row)));
-    this.#database.read("server", Buffer.concat([...dataRows, frame("Z", "I")]));
+    this.#database.read("server", Buffer.concat([frame("1"), frame("2"), ...dataRows, frame("Z", "I")]));
     return this.#recorded.requests.at(-1)?.ids;
   }
 

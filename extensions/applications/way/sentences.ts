@@ -164,7 +164,7 @@ function describeSubmits({ id, submits, accepted }: Submission): string {
 }
 
 /** Matches the kinds that Minos gives to requests that it cannot read. Unlike a statement, they do not hint at their server. */
-const unreadableKind = /^(?:further )?(?:unknown|encrypted) (?:request|message)\b/;
+const unreadableKind = /^(?:further )?(?:unknown|encrypted|unnamed) (?:request|message)\b/;
 
 function actionOf(step: Step, maxLength?: number): string {
   if (step.type === "call") return `called ${quoted(step, maxLength)}`;

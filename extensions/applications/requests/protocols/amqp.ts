@@ -2,6 +2,7 @@
 import {
   ignored,
   login,
+  LostPlace,
   nameWithoutValues,
   type Decoder,
   type Frame,
@@ -12,6 +13,7 @@ import {
 
 const greeting = Buffer.from([...Buffer.from("AMQP"), 0, 0, 9, 1]);
 const frameTypes = { method: 1, header: 2, body: 3 };
+const frameEnd = 0xce;
 
 /** The methods, by their class and their number, that the server answers with the next number. */
 const answeredMethods: Readonly<Record<string, string>> = {
@@ -93,6 +95,7 @@ function readerOf(side: Side): Decoder[Side] {
 
     const length = 8 + bytes.readUInt32BE(3);
     if (bytes.length < length) return null;
+    if (bytes[length - 1] !== frameEnd) throw new LostPlace("this is no frame of AMQP");
     return { length, message: messageOf(bytes.readUInt8(0), bytes.readUInt16BE(1), bytes.subarray(7, length - 1)) };
   };
 }

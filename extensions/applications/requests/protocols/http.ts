@@ -1,7 +1,9 @@
 // HTTP/1 (RFC 9112). A kind is a method and a route, such as "POST /orders/?/items".
+import { textOf } from "../../outside-service/request.js";
 import {
   ignored,
   lineAt,
+  LostPlace,
   nameWithoutValues,
   type Decoder,
   type Frame,
@@ -19,33 +21,52 @@ function headOf(bytes: Buffer): string | null {
 
 const isChunked = (head: string): boolean => /chunked/i.test(headerOf(head, "transfer-encoding") ?? "");
 
+interface Chunk {
+  readonly data: Buffer;
+  readonly end: number;
+  readonly isLast: boolean;
+}
+
 /** Reads the chunk of a body that begins at `start`. Returns null if it is not complete. */
-function chunkAt(bytes: Buffer, start: number): { readonly end: number; readonly isLast: boolean } | null {
+function chunkAt(bytes: Buffer, start: number): Chunk | null {
   const line = lineAt(bytes, start);
   if (line === null) return null;
 
   const size = Number.parseInt(line.text, 16);
-  if (!(size >= 0)) throw new Error("this is no chunk of HTTP");
-  if (size > 0) return line.end + size + 2 > bytes.length ? null : { end: line.end + size + 2, isLast: false };
+  if (!(size >= 0)) throw new LostPlace("this is no chunk of HTTP");
+
+  const data = bytes.subarray(line.end, line.end + size);
+  if (size > 0) return line.end + size + 2 > bytes.length ? null : { data, end: line.end + size + 2, isLast: false };
 
   const trailersEnd = bytes.indexOf("\r\n\r\n", line.end - 2);
-  return trailersEnd < 0 ? null : { end: trailersEnd + 4, isLast: true };
+  return trailersEnd < 0 ? null : { data, end: trailersEnd + 4, isLast: true };
 }
 
-/** The length of a message with its body, or null if the body is not complete. */
-function lengthOf(head: string, bytes: Buffer): number | null {
+/** The body of a message without its framing, and where the message ends. Null if the body is not complete. */
+function bodyOf(head: string, bytes: Buffer): { readonly data: Buffer; readonly end: number } | null {
   if (!isChunked(head)) {
-    const length = head.length + Number(headerOf(head, "content-length") ?? 0);
-    return length > bytes.length ? null : length;
+    const end = head.length + Number(headerOf(head, "content-length") ?? 0);
+    return end > bytes.length ? null : { data: bytes.subarray(head.length, end), end };
   }
 
+  const parts: Buffer[] = [];
   let chunk = chunkAt(bytes, head.length);
-  while (chunk?.isLast === false) chunk = chunkAt(bytes, chunk.end);
-  return chunk?.end ?? null;
+  for (; chunk?.isLast === false; chunk = chunkAt(bytes, chunk.end)) parts.push(chunk.data);
+  return chunk && { data: Buffer.concat(parts), end: chunk.end };
 }
 
-/** A body that says "nothing", such as `[]` or `null`, is no longer than this. */
-const maxEmptyBodyLength = 5;
+/** A body that says "nothing" is no longer than this, even if it is compressed. */
+const maxEmptyBodyBytes = 128;
+/** Matches a text of JSON without any value, such as `[]` or `{"jobs": [], "next": null}`, and a short word such as `OK`. */
+const emptyBody = /^(?:(?:[\s[\]{},]|"[^"]*"\s*:|""|null|false|0)*|\w{1,4}\s?)$/;
+
+function saysNothing(head: string, body: Buffer): boolean {
+  if (body.length > maxEmptyBodyBytes) return false;
+
+  const text = body.length === 0 ? "" : textOf(body, headerOf(head, "content-encoding"));
+  return text !== null && emptyBody.test(text);
+}
+
 /** A body whose chunks keep coming for this long is a stream of events, as that of a watch is. */
 const minStreamMs = 500;
 
@@ -58,18 +79,19 @@ class HttpDecoder implements Decoder {
 
   caller(bytes: Buffer): Frame | null {
     const head = headOf(bytes);
-    const length = head === null ? null : lengthOf(head, bytes);
-    if (head === null || length === null) return null;
+    const body = head === null ? null : bodyOf(head, bytes);
+    if (head === null || body === null) return null;
 
     const [, method, path = ""] = /^([A-Z]+) ([^? ]*)/.exec(head) ?? [];
-    if (method === undefined) throw new Error("this is no request of HTTP");
+    if (method === undefined) throw new LostPlace("this is no request of HTTP");
+    if (method === "CONNECT") throw new Error("the connection is a tunnel from here on");
 
     // The services of AWS, such as SQS, have one path, and name the action elsewhere.
-    const formField = /(?:^|&)Action=(\w+)/.exec(bytes.toString("latin1", head.length, length))?.[1];
+    const formField = /(?:^|&)Action=(\w+)/.exec(body.data.toString("latin1"))?.[1];
     const action = headerOf(head, "x-amz-target") ?? formField ?? "";
     const kind = `${method} ${nameWithoutValues(path)} ${action}`.trim();
     this.#unanswered.push(kind);
-    return { length, message: { type: "request", kind } };
+    return { length: body.end, message: { type: "request", kind } };
   }
 
   server(bytes: Buffer, timeMs: number): Frame | null {
@@ -77,8 +99,9 @@ class HttpDecoder implements Decoder {
     const head = headOf(bytes);
     if (head === null) return null;
 
-    const status = Number(head.split(" ", 2)[1]?.slice(0, 3));
-    if (status === 101 || Number.isNaN(status)) throw new Error("the connection speaks another protocol from here on");
+    const status = Number(/^HTTP\/1\.\d (\d{3})/.exec(head)?.[1]);
+    if (Number.isNaN(status)) throw new LostPlace("this is no answer of HTTP");
+    if (status === 101) throw new Error("the connection speaks another protocol from here on");
     if (status < 200) return { length: head.length };
 
     const [kind = ""] = this.#unanswered;
@@ -89,8 +112,8 @@ class HttpDecoder implements Decoder {
       headerOf(head, "content-type")?.startsWith("text/event-stream") === true;
     const hasLength = headerOf(head, "content-length") !== undefined;
     const isStream = hasBody && !hasLength && (hasEvents || !isChunked(head));
-    const length = hasBody && !isStream ? lengthOf(head, bytes) : head.length;
-    if (length === null) return null;
+    const body = hasBody && !isStream ? bodyOf(head, bytes) : { data: Buffer.alloc(0), end: head.length };
+    if (body === null) return null;
 
     this.#unanswered.shift();
     this.#answerBeganMs = null;
@@ -99,8 +122,8 @@ class HttpDecoder implements Decoder {
         message: hasEvents ? { type: "push", kind: `event of ${kind}` } : ignored,
         isChunked: isChunked(head),
       };
-    const hasData = status < 300 && length > head.length + maxEmptyBodyLength;
-    return { length, message: { type: "answer", summary: String(status), hasData } };
+    const hasData = status < 300 && !saysNothing(head, body.data);
+    return { length: body.end, message: { type: "answer", summary: String(status), hasData } };
   }
 
   #partOfStream(bytes: Buffer, stream: { readonly message: Message; readonly isChunked: boolean }): Frame | null {

@@ -1,58 +1,87 @@
 // The protocol of MySQL and MariaDB (the chapter "Client/Server Protocol" of their manuals).
 //
-// Each packet has a length and a sequence number. A command has the number 0, and its answer begins with 1.
+// Each packet has a length and a sequence number. A command has the number 0, and its answer begins with 1. That number has
+// only one byte, so it cannot tell where an answer begins. The decoder counts the packets, and uses the numbers as a check.
 import { plural } from "../../../../common/index.js";
-import { beginsTls, ignored, login, type Decoder, type Frame, type Message, type Protocol } from "./protocol.js";
+import {
+  beginsTls,
+  ignored,
+  login,
+  LostPlace,
+  type Decoder,
+  type Frame,
+  type Message,
+  type Protocol,
+} from "./protocol.js";
 import { preparation, SqlSession, statementWithoutValues, unknownStatement, type Dialect } from "./sql.js";
 
 const capabilities = { compress: 0x20, tls: 0x800, noEof: 0x100_0000, queryAttributes: 0x800_0000 };
 const statuses = { inTransaction: 0x1, moreResults: 0x8, hasCursor: 0x40, noEscapes: 0x200 };
-const headers = { ok: 0, end: 0xfe, error: 0xff };
-const commands = { query: 0x03, ping: 0x0e, prepare: 0x16, execute: 0x17, close: 0x19, executeBulk: 0xfa };
+const headers = { ok: 0, localFile: 0xfb, end: 0xfe, error: 0xff };
+const commands = {
+  query: 0x03,
+  fieldList: 0x04,
+  statistics: 0x09,
+  ping: 0x0e,
+  changeUser: 0x11,
+  prepare: 0x16,
+  execute: 0x17,
+  close: 0x19,
+  fetch: 0x1c,
+  executeBulk: 0xfa,
+};
+/** These commands ask for the binary log, by position or by GTID. */
+const replicationCommands: ReadonlySet<number> = new Set([0x12, 0x1e]);
+/** MariaDB reports the progress of a long statement as an error with this code. */
+const progressCode = 0xffff;
 /** The server answers neither QUIT, nor a part of a long value, nor the closing of a statement. */
 const unansweredCommands: ReadonlySet<number> = new Set([0x01, 0x18, commands.close]);
 /** MariaDB lets a caller execute its latest statement under this id, before it knows the real one. */
 const latestStatementId = 0xffff_ffff;
 
+interface Unanswered {
+  readonly command: number;
+  /** The statement that the command prepares, or null. */
+  readonly prepared: string | null;
+}
+
 class MysqlDecoder implements Decoder {
   readonly #session = new SqlSession();
   readonly #prepared = new Map<number, string>();
-  /** For each unanswered command, the statement that it prepares, or null. */
-  readonly #unanswered: (string | null)[] = [];
+  readonly #unanswered: Unanswered[] = [];
+  #capabilitiesOfServer: number | null = null;
   #capabilities: number | null = null;
   #isLoggedIn = false;
   #status = 0;
   /** The key that the latest packet of the server has reported for a new row, or 0. */
   #insertedId = 0;
-  /** The set of rows that the server is sending. An older caller gets an end marker after the columns too. */
-  #result: { rows: number; endMarkersLeft: number } | null = null;
+  /** The number that the next packet of an answer must have. */
+  #nextSequence = 1;
+  /** How many rows all results of the present answer have had or changed. */
+  #rows = 0;
+  /** This is above 0 while the server sends a set of rows. An older caller gets an end marker after the columns too. */
+  #endMarkersLeft = 0;
+  /** How many packets the answer to a preparation still has, which describe its parameters and its columns. */
+  #definitionsLeft = 0;
+  /** Whether the caller is sending the file of `LOAD DATA LOCAL`, which ends with an empty packet. */
+  #isUploading = false;
 
   caller(bytes: Buffer): Frame | null {
     if (this.#has("tls") && beginsTls(bytes)) throw new Error("the connection is encrypted from here on");
     if (this.#has("compress") && this.#isLoggedIn) throw new Error("the connection is compressed");
 
     return packetOf(bytes, (body, sequence) => {
+      if (this.#isUploading) return this.#continueUpload(body, sequence);
       if (this.#capabilities !== null) return sequence === 0 ? this.#requestOf(body) : ignored;
 
-      this.#capabilities = body.readUInt32LE(0);
+      this.#capabilities = body.readUInt32LE(0) & (this.#capabilitiesOfServer ?? 0);
       return this.#has("tls") ? ignored : { type: "request", kind: login };
     });
   }
 
   server(bytes: Buffer): Frame | null {
     this.#insertedId = 0;
-    const frame = packetOf(bytes, (body, sequence) => {
-      if (body[0] === headers.error) return this.#endAnswer(`error ${body.readUInt16LE(1)}`);
-      if (!this.#isLoggedIn) {
-        this.#isLoggedIn = body[0] === headers.ok;
-        if (this.#isLoggedIn) this.#status = body.readUInt16LE(3);
-        return this.#isLoggedIn ? { type: "answer", summary: "ok", hasData: false } : ignored;
-      }
-
-      if (this.#result !== null) return this.#continueResult(this.#result, body);
-      const beginsResult = sequence === 1 || (this.#status & statuses.moreResults) !== 0;
-      return beginsResult ? this.#beginResult(body) : ignored;
-    });
+    const frame = packetOf(bytes, (body, sequence) => this.#answerOf(body, sequence));
     return frame === null || this.#insertedId === 0 ? frame : { ...frame, values: [String(this.#insertedId)] };
   }
 
@@ -68,11 +97,14 @@ class MysqlDecoder implements Decoder {
     const command = body.readUInt8(0);
     if (command === commands.close) this.#prepared.delete(body.readUInt32LE(1));
     if (unansweredCommands.has(command)) return ignored;
+    if (replicationCommands.has(command))
+      throw new Error("the connection speaks the protocol of replication from here on");
+    if (command === commands.changeUser) this.#isLoggedIn = false;
 
     const prepared =
       command === commands.prepare ? statementWithoutValues(body.toString("utf8", 1), this.#dialect) : null;
     if (prepared !== null) this.#prepared.set(latestStatementId, prepared);
-    this.#unanswered.push(prepared);
+    this.#unanswered.push({ command, prepared });
     return { type: "request", kind: this.#kindOf(command, body) };
   }
 
@@ -94,16 +126,56 @@ class MysqlDecoder implements Decoder {
     }
   }
 
-  #beginResult(body: Buffer): Message | undefined {
-    const [prepared = null] = this.#unanswered;
+  #continueUpload(body: Buffer, sequence: number): Message | undefined {
+    this.#nextSequence = (sequence + 1) % 256;
+    this.#isUploading = body.length > 0;
+    return this.#isUploading ? undefined : { type: "data" };
+  }
+
+  #answerOf(body: Buffer, sequence: number): Message | undefined {
+    if (this.#capabilitiesOfServer === null) {
+      this.#capabilitiesOfServer = capabilitiesIn(body);
+      return ignored;
+    }
+    if (!this.#isLoggedIn) return this.#continueLogin(body);
+
+    // A server that closes an idle connection may say why.
+    const [asked] = this.#unanswered;
+    const errorCode = body[0] === headers.error ? body.readUInt16LE(1) : null;
+    if (errorCode !== null && errorCode !== progressCode)
+      return asked === undefined ? ignored : this.#endAnswer(`error ${errorCode}`);
+
+    if (asked === undefined || sequence !== this.#nextSequence) throw new LostPlace("this packet was not expected");
+    this.#nextSequence = (sequence + 1) % 256;
+    if (errorCode !== null) return undefined;
+
+    if (this.#definitionsLeft > 0) return this.#awaitDefinitions(this.#definitionsLeft - 1);
+    // The answers to these commands are bare rows, without the head of a result.
+    if (asked.command === commands.fetch || asked.command === commands.fieldList) this.#endMarkersLeft = 1;
+    return this.#endMarkersLeft > 0 ? this.#continueResult(body) : this.#beginResult(asked, body);
+  }
+
+  #continueLogin(body: Buffer): Message {
+    if (body[0] === headers.error) return this.#endAnswer(`error ${body.readUInt16LE(1)}`);
+    if (body[0] !== headers.ok) return ignored;
+
+    this.#isLoggedIn = true;
+    this.#status = body.readUInt16LE(3);
+    return this.#endAnswer("ok");
+  }
+
+  #beginResult({ command, prepared }: Unanswered, body: Buffer): Message | undefined {
+    const markerCount = this.#has("noEof") ? 0 : 1;
     if (prepared !== null) {
       this.#prepared.set(body.readUInt32LE(1), prepared);
-      return this.#endAnswer("ok");
+      const packetsOf = (count: number): number => (count === 0 ? 0 : count + markerCount);
+      return this.#awaitDefinitions(packetsOf(body.readUInt16LE(5)) + packetsOf(body.readUInt16LE(7)));
     }
-    if (body[0] === headers.end) return this.#endAnswer("ok");
+    if (body[0] === headers.end || command === commands.statistics) return this.#endAnswer("ok");
 
     if (body[0] !== headers.ok) {
-      this.#result = { rows: 0, endMarkersLeft: this.#has("noEof") ? 1 : 2 };
+      this.#isUploading = body[0] === headers.localFile;
+      this.#endMarkersLeft = this.#isUploading ? 0 : 1 + markerCount;
       return undefined;
     }
 
@@ -111,31 +183,40 @@ class MysqlDecoder implements Decoder {
     const insertedId = integerAt(body, changedRows.end);
     this.#insertedId = insertedId.value;
     this.#status = body.readUInt16LE(insertedId.end);
-    return this.#endResult(changedRows.value, "ok");
+    this.#rows += changedRows.value;
+    return this.#endResult("ok");
   }
 
-  #continueResult(result: { rows: number; endMarkersLeft: number }, body: Buffer): Message | undefined {
+  #awaitDefinitions(count: number): Message | undefined {
+    this.#definitionsLeft = count;
+    return count === 0 ? this.#endAnswer("ok") : undefined;
+  }
+
+  #continueResult(body: Buffer): Message | undefined {
     if (body[0] !== headers.end) {
       const isColumn = body[0] === 3 && body.toString("latin1", 1, 4) === "def";
-      if (!isColumn) result.rows += 1;
+      if (!isColumn) this.#rows += 1;
       return undefined;
     }
 
     this.#status = body.readUInt16LE(3);
-    result.endMarkersLeft -= 1;
-    const isComplete = result.endMarkersLeft === 0 || (this.#status & statuses.hasCursor) !== 0;
-    return isComplete ? this.#endResult(result.rows, "0 rows") : undefined;
+    this.#endMarkersLeft -= 1;
+    const isComplete = this.#endMarkersLeft === 0 || (this.#status & statuses.hasCursor) !== 0;
+    return isComplete ? this.#endResult("0 rows") : undefined;
   }
 
-  #endResult(rows: number, summaryIfEmpty: string): Message | undefined {
-    this.#result = null;
+  #endResult(summaryIfEmpty: string): Message | undefined {
+    this.#endMarkersLeft = 0;
     if ((this.#status & statuses.moreResults) !== 0) return undefined;
-    return rows === 0 ? this.#endAnswer(summaryIfEmpty) : this.#endAnswer(plural(rows, "row"), true);
+    return this.#rows === 0 ? this.#endAnswer(summaryIfEmpty) : this.#endAnswer(plural(this.#rows, "row"), true);
   }
 
   #endAnswer(summary: string, hasData = false): Message {
     this.#unanswered.shift();
-    this.#result = null;
+    this.#nextSequence = 1;
+    this.#rows = 0;
+    this.#endMarkersLeft = 0;
+    this.#definitionsLeft = 0;
     this.#status &= ~statuses.moreResults;
 
     const isInTransaction = (this.#status & statuses.inTransaction) !== 0;
@@ -148,6 +229,12 @@ function packetOf(bytes: Buffer, messageOf: (body: Buffer, sequence: number) => 
   if (bytes.length < 4) return null;
   const length = 4 + bytes.readUIntLE(0, 3);
   return bytes.length < length ? null : { length, message: messageOf(bytes.subarray(4, length), bytes.readUInt8(3)) };
+}
+
+/** Reads the server's greeting. Its capabilities stand in two halves, after its version, the connection's id and a nonce. */
+function capabilitiesIn(greeting: Buffer): number {
+  const start = greeting.indexOf(0, 1) + 14;
+  return greeting.readUInt16LE(start) | (greeting.readUInt16LE(start + 5) << 16);
 }
 
 /** Reads a length-encoded integer, whose first byte is either its value or a code for its size. */

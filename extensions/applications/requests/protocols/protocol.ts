@@ -1,7 +1,8 @@
 // What Minos needs to know of a protocol: where a request and its answer end, and what to call the request.
 //
-// A decoder only watches. No byte waits for it, and no verdict rests on it, so a mistake here can misname a request, but
-// cannot harm the application. To add a protocol, write a `Protocol`, and list it in index.ts.
+// A decoder only watches. No byte waits for it, so a mistake here cannot harm the application. But if it misses the end of one
+// answer, each later answer is paired with the wrong request, and a fault hits another kind than it records. So a decoder checks what
+// it can, and throws `LostPlace` rather than guess. To add a protocol, write a `Protocol`, and list it in index.ts.
 
 /** The end of a connection that has sent some bytes. The caller is the one that has opened it. */
 export type Side = "caller" | "server";
@@ -21,11 +22,16 @@ export type Message =
       /** Whether a transaction is open after this answer. */
       readonly isInTransaction?: boolean;
     } & Correlated)
+  /** Data that belongs to the oldest unanswered request, as the rows of a bulk load do. */
+  | { readonly type: "data" }
   | { readonly type: "push"; readonly kind: string }
   /** Something that is not worth a fault, such as a heartbeat. */
   | { readonly type: "ignored" };
 
 export const ignored: Message = { type: "ignored" };
+
+/** A decoder throws this if the bytes are not what it has expected. ../conversation.ts then names no further request. */
+export class LostPlace extends Error {}
 
 /** The smallest unit of a protocol. A message may have several frames, and only its last one has `message`. */
 export interface Frame {

@@ -7,6 +7,7 @@ import {
   ignored,
   lineAt,
   login,
+  LostPlace,
   nameWithoutValues,
   type Decoder,
   type Frame,
@@ -69,8 +70,11 @@ class ValueReader {
       return { type, text: bytes.toString("latin1", line.end, end - 2), items: [], isEmpty: false, end };
     }
 
+    if (!"$*%~>|".includes(type)) throw new LostPlace("this is no type of RESP");
+    if (type === "|" && this.#lists.length > 0) throw new LostPlace("an item of a list has attributes");
+
     // A negative size stands for null, which is as good as an empty list here.
-    this.#lists.push({ type, size: type === "%" ? 2 * size : size, items: [] });
+    this.#lists.push({ type, size: "%|".includes(type) ? 2 * size : size, items: [] });
     this.#position = line.end;
     return "list";
   }
@@ -110,6 +114,8 @@ class RedisDecoder implements Decoder {
   /** For each unanswered command, whether its reply ends a request. */
   readonly #endsRequest: boolean[] = [];
   #hasSubscribed = false;
+  /** In RESP 2, a message looks like any other list. It can come only while the server confirms some subscription. */
+  #getsMessagesAsLists = false;
 
   caller(bytes: Buffer): Frame | null {
     const value = this.#commands.read(bytes);
@@ -126,6 +132,10 @@ class RedisDecoder implements Decoder {
 
   #requestOf(command: string, args: readonly string[]): Message | undefined {
     const kind = kindOf(command, args);
+    const hasNoReply = command === "CLIENT" && /^reply (?:off|skip)$/i.test(args.join(" "));
+    if (hasNoReply || (command.endsWith("SUBSCRIBE") && this.#queued !== null))
+      throw new LostPlace("the replies will not match the commands");
+
     // The server confirms each channel by itself, so no single reply is the answer.
     if (command.endsWith("SUBSCRIBE")) {
       this.#hasSubscribed = true;
@@ -134,7 +144,7 @@ class RedisDecoder implements Decoder {
 
     if (command === "MULTI") this.#queued = new Set();
     const queued = this.#queued;
-    const endsRequest = queued === null || command === "EXEC" || command === "DISCARD";
+    const endsRequest = queued === null || ["EXEC", "DISCARD", "RESET"].includes(command);
     this.#endsRequest.push(endsRequest);
     if (!endsRequest) return void queued.add(kind);
 
@@ -145,9 +155,17 @@ class RedisDecoder implements Decoder {
 
   #answerOf(value: Value): Message | undefined {
     const [subject = "", channel = ""] = value.items.map(({ text }) => text);
-    if (this.#hasSubscribed && /^[ps]?message$/.test(subject))
+    const isPush = value.type === ">";
+    if ((isPush || this.#getsMessagesAsLists) && /^[ps]?message$/.test(subject))
       return { type: "push", kind: `message on ${nameWithoutValues(channel)}` };
-    if (value.type === ">" || (this.#hasSubscribed && subject.endsWith("subscribe"))) return ignored;
+    // Attributes stand before the reply that they describe.
+    if (isPush || value.type === "|") return ignored;
+
+    const count = value.items[2];
+    if (this.#hasSubscribed && subject.endsWith("subscribe") && count?.type === ":") {
+      this.#getsMessagesAsLists = count.text !== "0";
+      return ignored;
+    }
 
     if (this.#endsRequest.shift() === false) return undefined;
     return { type: "answer", summary: summaryOf(value), hasData: !value.isEmpty && !"+-".includes(value.type) };

@@ -69,7 +69,8 @@ function withoutRepeats(statement: string): string {
   return kept.join("");
 }
 
-const write = /\b(?:(?:insert|replace|merge)(?: ignore)? into|(?<!for |key |do )update|delete from|call) [\w.?]+/i;
+const write =
+  /\b(?:(?:insert|replace|merge)(?: ignore)? into|(?<!for |key |do )update|delete from|call|load (?:data|xml) .*? into table) [\w.?]+|\bcopy [\w.?]+(?= ?(?:\([^)]*\) ?)?from\b)/i;
 
 /** Whether a kind is a statement that writes, or the commit of one. */
 export const isWrite = (kind: string): boolean => write.test(kind);

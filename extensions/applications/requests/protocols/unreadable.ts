@@ -1,4 +1,4 @@
-// Finds the requests of a connection that is encrypted, or whose protocol Minos does not know.
+// Finds the requests of a connection that is encrypted, whose protocol Minos does not know, or in which it has lost its place.
 //
 // A request is then whatever the caller sends until the server sends something back. Requests that follow each other
 // without a pause are an *exchange*, and the place in its exchange serves as a request's kind. So faults still reach each
@@ -14,12 +14,22 @@ const pauseMs = 30;
 /** A busy connection never pauses, so an exchange also ends after this many requests. */
 const maxRequests = 16;
 
+/** The word with which the kinds begin. */
+const adjectives: Readonly<Record<Unreadable, string>> = {
+  encrypted: "encrypted",
+  unknown: "unknown",
+  "lost-place": "unnamed",
+};
+
 export class UnreadableDecoder implements Decoder {
+  readonly #adjective: string;
   #position = 0;
   #isAwaitingAnswer = false;
   #lastBytesMs = -Infinity;
 
-  constructor(private readonly reason: Unreadable) {}
+  constructor(reason: Unreadable) {
+    this.#adjective = adjectives[reason];
+  }
 
   caller({ length }: Buffer, timeMs: number): Frame {
     const hasPaused = this.#hasPausedBefore(timeMs);
@@ -29,14 +39,14 @@ export class UnreadableDecoder implements Decoder {
     const isOneWay = this.#isAwaitingAnswer;
     this.#isAwaitingAnswer = true;
     this.#position = hasPaused ? 1 : (this.#position % maxRequests) + 1;
-    const kind = isOneWay ? `further ${this.reason} request` : `${this.reason} request ${this.#position}`;
+    const kind = isOneWay ? `further ${this.#adjective} request` : `${this.#adjective} request ${this.#position}`;
     return { length, message: { type: "request", kind, isOneWay } };
   }
 
   server({ length }: Buffer, timeMs: number): Frame {
     const hasPaused = this.#hasPausedBefore(timeMs);
     if (!this.#isAwaitingAnswer)
-      return { length, message: hasPaused ? { type: "push", kind: `${this.reason} message` } : ignored };
+      return { length, message: hasPaused ? { type: "push", kind: `${this.#adjective} message` } : ignored };
 
     this.#isAwaitingAnswer = false;
     return { length, message: { type: "answer", summary: "an answer", hasData: false } };
