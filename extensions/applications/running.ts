@@ -2,6 +2,7 @@
 import type { Extension } from "../../library/extension.js";
 import { clientPause } from "./election/client-pause.js";
 import { families } from "./families.js";
+import { notTested } from "./not-tested.js";
 import { observeApplication } from "./observer.js";
 import { capabilities } from "./outside-service/capabilities.js";
 import { outsideServiceFault } from "./outside-service/fault.js";
@@ -26,6 +27,7 @@ export const running = {
     clientRule === undefined ? null : ruleWorkload(functions, clientRule),
   faults,
   families,
+  notTested,
   observe: observeApplication,
   reached: reachedByApplication,
   retell: withTraffic,

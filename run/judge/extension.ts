@@ -3,6 +3,7 @@ import type { Verdict } from "../../checker/index.js";
 import type { AnnotatedRun } from "./annotations.js";
 import type { RemedyOf } from "./not-tested/advice.js";
 import type { FaultEntry } from "./not-tested/entries.js";
+import type { WitnessInput } from "./not-tested/run-facts.js";
 import { installedExtensions } from "../../common/index.js";
 import type { History } from "../../history/index.js";
 import type { Bite } from "./bites.js";
@@ -25,6 +26,8 @@ export interface JudgeExtension {
  * the entry's id in its `tests` can be one.
  */
 export interface NotTestedEntry extends FaultEntry {
+  /** For an entry that no fault can test, the parts of the system for which it holds. */
+  readonly scope?: (input: WitnessInput) => readonly string[];
   /** Says how to test the entry. Without it, the entry gets no advice. */
   readonly remedy?: RemedyOf;
   /** The id of the entry whose advice is the next in value (not-tested/advice.ts). Default: this advice comes last. */

@@ -6,6 +6,9 @@ from urllib.request import urlopen
 routes = {
     "POST /v1/payment_intents*": {"answer": {"id": "pi_{{call}}", "object": "payment_intent"}, "same_body": True},
     "POST /api/chat.postMessage": {"answer": {"ok": True}},
+    # A sender makes these calls when it starts, and they belong to no order.
+    "POST / CreateTopic": {"effect": False},
+    "POST / VerifyEmailIdentity": {"effect": False},
 }
 workload = {"name": "effects", "options": {"promise": sys.argv[1], "routes": routes}}
 

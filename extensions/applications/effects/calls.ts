@@ -3,10 +3,11 @@
 import { formatDuration, plural } from "../../../common/index.js";
 import { type HistoryEvent } from "../../../history/index.js";
 import { faultSpans, unknownReason, type UnknownReason } from "../../../checker/index.js";
+import type { RouteRule } from "../outside-service/routes.js";
 import { adviceOnAnswers } from "./first-id.js";
 import { hasSucceeded, routeOf } from "./routes.js";
-import type { Effects, TimedCall } from "./submissions.js";
-import { isRefusal, serviceCalled } from "./events.js";
+import type { Effects, Occurrence, TimedCall } from "./submissions.js";
+import { isIdempotentMethod, isRefusal, serviceCalled } from "./events.js";
 
 /** A reason why the effects could not be seen well enough. */
 export const unseenReason = (message: string, advice: string): UnknownReason => ({
@@ -93,6 +94,66 @@ export function whyRouteFails({ promise, calls }: Effects): UnknownReason | null
   return whyTurnedAway(calls.filter((call) => call.ids.length > 0 && !working.has(routeOf(call))));
 }
 
+/** The option with which a user states a rule for the route of a call. */
+function optionFor(call: TimedCall | undefined, rule: RouteRule): string {
+  // A pattern knows no mocks, and a route's name ends with its mock.
+  const pattern = routeOf(call).replace(` at ${call?.service}`, "");
+  return `the workload's option routes: ${JSON.stringify({ [pattern]: rule })}`;
+}
+
+/** Says that some calls have changed something for no id, so that nothing has judged them. Returns null if none has. */
+export function whyUnjudged({ promise, calls, submissions }: Effects): UnknownReason | null {
+  const firstSubmitNs = submissions.all[0]?.submits[0].callNs ?? Infinity;
+  const mayBeEffect = ({ result, timeNs, places, is_login: isLogin, due_ms: dueMs }: TimedCall): boolean =>
+    result === "carried-out" && timeNs > firstSubmitNs && places !== undefined && !isLogin && dueMs === undefined;
+  const unjudged = calls.filter(
+    (call) => mayBeEffect(call) && call.ids.every((id) => submissions.find(String(id), null) === undefined),
+  );
+
+  const [first] = unjudged;
+  if (first === undefined || promise.source === "client") return null;
+
+  const routes = [...new Set(unjudged.map(routeOf))].slice(0, 5).join(", ");
+  return unseenReason(
+    `the outside service carried out ${plural(unjudged.length, "call")} that Minos could not trace to a submitted id, and so could not judge: ${routes}`,
+    `put the id into these calls; if your promise does not cover them, say so in ${optionFor(first, { effect: false })}`,
+  );
+}
+
+/** Says that a call may only refer to this id, so that Minos cannot count its effects. */
+export const asideReason = ({ id, call, asideIn = "" }: Occurrence): UnknownReason =>
+  unseenReason(
+    `a call of ${routeOf(call)} seems to be about another id, and also names ${id} in "${asideIn}", so Minos cannot tell whether it is an effect of both`,
+    `if it only refers to that id, let Minos ignore the field in ${optionFor(call, { ignore_ids_in: [asideIn] })}`,
+  );
+
+/** Says that a violation may rest on a random number. */
+export const chanceReason = ({ id }: Occurrence): UnknownReason =>
+  unseenReason(
+    `the calls that name ${id} would break the promise, but the application's calls also hold many other numbers of ten digits, and one of those may equal that id by chance`,
+    "leave such numbers, for example checksums, out of the calls",
+  );
+
+/** Says that two calls may be for different work, although they name what the provider has made for one id. */
+export const sharedIdReason = ({ id, call }: Occurrence): UnknownReason =>
+  unseenReason(
+    `two different calls of ${routeOf(call)} name only what the provider has answered for ${id}, so Minos cannot tell whether both are effects of that id`,
+    `put the id into these calls; if your promise does not cover them, say so in ${optionFor(call, { effect: false })}`,
+  );
+
+/** Says that the verdict rests on idempotency keys of which nobody has stated that the real provider honours them. */
+function warningsOfKeys({ promise, calls }: Effects): readonly string[] {
+  if (promise.source === "client" || promise.delivery === "at-least-once") return [];
+
+  const absorbed = calls.filter(
+    (call) => (call.result === "repeat" && !isIdempotentMethod(call.method)) || call.repeated_ids !== undefined,
+  );
+  return [...new Set(absorbed.flatMap((call) => call.assumed_key_in ?? []))].map(
+    (source) =>
+      `repeated calls were no duplicates only because Minos honoured the idempotency key in ${source}; name it in the workload's option idempotency_keys if your real provider honours it too, and otherwise set that option to false`,
+  );
+}
+
 /** Says that one idempotency key came with two bodies, if that has happened. */
 function warningsOfBodies({ calls }: Effects): readonly string[] {
   const changed = calls.filter((call) => call.other_body === "tolerated");
@@ -119,6 +180,7 @@ function warningsOfRepeats({ calls }: Effects): readonly string[] {
 export const warningsOfCalls = (effects: Effects): readonly string[] => [
   ...warningsOfBodies(effects),
   ...warningsOfRepeats(effects),
+  ...warningsOfKeys(effects),
 ];
 
 /** The longest time from a refused call to the end of its fault. That is how long the retries of one id had to last. */

@@ -38,17 +38,22 @@ import {
 } from "../../../checker/index.js";
 import { judgeOverlaps, overlapsSoFar } from "../schedule/overlaps.js";
 import {
+  asideReason,
+  chanceReason,
   describeOutage,
   longestOutageMs,
-  unseenReason,
+  sharedIdReason,
   warningsOfCalls,
   whyNoEffect,
   whyRouteFails,
   whyTurnedAway,
+  whyUnjudged,
   whyUnread,
 } from "./calls.js";
 import { Explainer, isOnlyOverdue, modelName, type FirstEffect, type LocatedLoss } from "./explain.js";
 import { calmUntilNs, firstSeriesOf, whyNoFaultBegan, whyRestless } from "./first-id.js";
+import { warningsOfIdleNodes, whyCallerFails, whyListingsDiffer, whyNodeIsSilent } from "./gaps.js";
+import { firstReferenceIn } from "./occurrences.js";
 import { routeOf } from "./routes.js";
 import {
   effectsAt,
@@ -70,8 +75,8 @@ import { effectsAwaited, lossesLocated, type EffectsAwaited } from "./events.js"
  */
 class Findings {
   readonly violations: Violation[] = [];
-  /** The ids that would break a rule, if the calls that name them do not hold them by chance. */
-  readonly doubtfulIds = new Set<string>();
+  /** The first reason to doubt that some call is an effect of an id whose verdict depends on it. */
+  doubt: UnknownReason | null = null;
   readonly #idsByClass = new Map<string, Set<string>>();
   readonly #shownCauses = new Set<string>();
 
@@ -86,7 +91,10 @@ class Findings {
 
   /** Adds a violation that rests on these effects, unless one of them may be none. */
   addIfCertain(name: string, id: string, evidence: readonly Occurrence[], explain: () => Violation, cause = ""): void {
-    if (evidence.some(({ mayBeChance }) => mayBeChance === true)) this.doubtfulIds.add(id);
+    const aside = evidence.find(({ asideIn }) => asideIn !== undefined);
+    const chance = evidence.find(({ mayBeChance }) => mayBeChance === true);
+    if (aside !== undefined) this.doubt ??= asideReason(aside);
+    else if (chance !== undefined) this.doubt ??= chanceReason(chance);
     else this.add(name, id, explain, cause);
   }
 
@@ -98,6 +106,10 @@ class Findings {
 /** Whether each submit that had begun by this time was refused. */
 const isRefusedUntil = ({ submits }: Submission, timeNs: TimeNs): boolean =>
   submits.every(({ outcome, callNs }) => outcome === "fail" || callNs > timeNs);
+
+/** An id of the provider may name something that many jobs share, such as a customer. Their calls would then differ. */
+const mayBeForOtherWork = ({ call: first }: Occurrence, { call: second }: Occurrence): boolean =>
+  second?.is_followed === true && (first?.path !== second.path || first.digest !== second.digest);
 
 /** Applies the rules that no later event can undo to one sequence of effects. */
 function judgeSequence(sequence: EffectSequence, effects: Effects, explainer: Explainer, findings: Findings): void {
@@ -116,6 +128,12 @@ function judgeSequence(sequence: EffectSequence, effects: Effects, explainer: Ex
     const first = firstById.get(id);
     if (first !== undefined) {
       if (promise.delivery === "at-least-once") continue;
+      // An id that stood aside in its first call must not hide two later ones that are about it.
+      if (first.asideIn !== undefined) firstById.set(id, occurrence);
+      if (mayBeForOtherWork(first, occurrence)) {
+        findings.doubt ??= sharedIdReason(occurrence);
+        continue;
+      }
 
       const explain = (): Violation => explainer.duplicate(sequence, submission, first, occurrence);
       const insert = explainer.guiltyInsertOf(submission, first, occurrence);
@@ -163,6 +181,9 @@ function judgeSequences(run: Recorded) {
   const effects = effectsIn(listsOf(run).operations, othersOf(run));
   const explainer = new Explainer(effects, run.clock, othersOf(run));
   const findings = new Findings();
+  const reference = firstReferenceIn(effects.sequences[0]?.occurrences ?? []);
+  if (reference !== undefined) findings.doubt = asideReason(reference);
+
   for (const { occurrences, listing } of effects.sequences) {
     for (const ofRoute of groupBy(occurrences, ({ call }) => routeOf(call)).values())
       judgeSequence({ occurrences: ofRoute, listing }, effects, explainer, findings);
@@ -174,15 +195,6 @@ function judgeSequences(run: Recorded) {
       findings.add("key with two bodies", submission.id, () => explainer.otherBody(submission, repeat));
   }
   return { effects, findings };
-}
-
-/** Says that a violation may rest on a random number, or returns null. */
-function whyChance({ doubtfulIds: [id] }: Findings): UnknownReason | null {
-  if (id === undefined) return null;
-  return unseenReason(
-    `the calls that name ${id} would break the promise, but the application's calls also hold many other numbers of ten digits, and one of those may equal that id by chance`,
-    "leave such numbers, for example checksums, out of the calls",
-  );
 }
 
 /** Whether the listing that lacks an id was followed only by listings that failed, so that the effect may have come since. */
@@ -333,7 +345,7 @@ function check(run: Recorded): CheckerResult {
 
   const noEffect = whyNoEffect(effects);
   const unseen = whyNoFaultBegan(othersOf(run), noEffect) ?? noEffect ?? whyUnread(effects) ?? whyRouteFails(effects);
-  const unknown = [unseen, whyChance(findings)].filter((reason) => reason !== null);
+  const unknown = [unseen ?? whyUnjudged(effects), findings.doubt].filter((reason) => reason !== null);
 
   const awaited = decisiveWaitOf(othersOf(run));
   if (unseen === null && promise.delivery !== "at-most-once") {
@@ -341,6 +353,13 @@ function check(run: Recorded): CheckerResult {
     violations.push(...(losses.violations ?? []));
     unknown.push(...(losses.unknown ?? []));
   }
+
+  // A loss, or any other finding, says more than the gap that it leaves.
+  const gap =
+    violations.length + unknown.length === 0
+      ? (whyNodeIsSilent(effects) ?? whyCallerFails(effects) ?? whyListingsDiffer(effects))
+      : null;
+  if (gap !== null) unknown.push(gap);
 
   const overlaps = promise.exclusive === true ? judgeOverlaps(effects.submissions, othersOf(run)) : null;
   violations.push(...(overlaps?.violations ?? []));
@@ -357,7 +376,12 @@ function check(run: Recorded): CheckerResult {
   };
   const promised = `${promise.delivery.replaceAll("-", " ")}${promise.ordered ? " and in order" : ""}${overlaps === null ? "" : ", with one job of a key at a time"}`;
   const message = `The promise was ${promised}. Of ${plural(accepted, "accepted id")}, ${accepted - missing.length} had an effect.${outageMs === null ? "" : ` ${describeOutage(outageMs)}`}`;
-  const warnings = [...warningsOfCalls(effects), ...warningsOfWaits(run), ...(overlaps?.warnings ?? [])];
+  const warnings = [
+    ...warningsOfCalls(effects),
+    ...warningsOfIdleNodes(effects),
+    ...warningsOfWaits(run),
+    ...(overlaps?.warnings ?? []),
+  ];
   return withWarnings({ ...resultOf(modelName, violations, counts, unknown), message }, warnings);
 }
 

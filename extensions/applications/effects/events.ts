@@ -41,8 +41,17 @@ export type EffectsPromise = {
  * - `lookup`: the call is on a route without effects. For example, a GET only asks whether an id has had its effect.
  * - `rejected`: the user's mock answered with an error, or could not be reached.
  * - `misaddressed`: the call lacked the path of MINOS_SERVICE_URL, so the service answered 403.
+ * - `conflict`: a call with the same idempotency key was being held, so the service answered 409.
  */
-export const callResults = ["carried-out", "repeat", "refused", "lookup", "rejected", "misaddressed"] as const;
+export const callResults = [
+  "carried-out",
+  "repeat",
+  "refused",
+  "lookup",
+  "rejected",
+  "misaddressed",
+  "conflict",
+] as const;
 
 /** Whether HTTP defines that the same request with this method may be repeated (RFC 9110, section 9.2.2). */
 export const isIdempotentMethod = (method: string): boolean => method === "PUT" || method === "DELETE";
@@ -54,6 +63,9 @@ export type ServiceTrouble = (typeof serviceTroubles)[number];
 /** Whether a call with this trouble gets an error, and has no effect. */
 export const isRefusal = (trouble: ServiceTrouble | undefined): trouble is "refuse" | "throttle" =>
   trouble === "refuse" || trouble === "throttle";
+
+/** The ids that stand at one place of a call, such as a field (../outside-service/places.ts). */
+export type Place = { readonly name: string; readonly ids: readonly number[] };
 
 /** One call to the outside service. It is recorded when its result is decided, and so before its answer leaves. */
 export type ServiceCall = {
@@ -67,8 +79,14 @@ export type ServiceCall = {
   readonly path: string;
   /** What the call does, such as `POST /charges/*`. Each route has its own effects. */
   readonly route?: string | undefined;
-  /** The ids that the path, the query and the body name, in their order, and each only once. */
+  /** The ids that the path, the query and the body name, each only once. */
   readonly ids: readonly number[];
+  /** Where those ids stand. Without this field, the ids of the provider were not followed, so `ids` may be incomplete. */
+  readonly places?: readonly Place[] | undefined;
+  /** Set if the call names its ids only by those of the provider. `places` is then that of the calls that got these. */
+  readonly is_followed?: boolean | undefined;
+  /** Set if the call only asks for an access token. */
+  readonly is_login?: boolean | undefined;
   /** Set if the service could not read the body, which may therefore have named further ids. */
   readonly unread_body?: boolean | undefined;
   /** A short hash of the query and the body. */
@@ -76,6 +94,12 @@ export type ServiceCall = {
   /** For the call of a scheduled job, the time for which it says that it was due, in milliseconds since 1970. */
   readonly due_ms?: number | undefined;
   readonly idempotency_key?: string | undefined;
+  /** The header or the field of that key, unless the user has named it. */
+  readonly assumed_key_in?: string | undefined;
+  /** The ids of a batch that had no effect, because their items had keys of their own, and had come before. */
+  readonly repeated_ids?: readonly number[] | undefined;
+  /** Set if the call has got the error of an earlier one with its key. */
+  readonly is_stored_error?: boolean | undefined;
   /** Set if an earlier call had the same key and another body. It says whether the user has ruled that out. */
   readonly other_body?: "tolerated" | "forbidden" | undefined;
   /** The status of HTTP or the reply code of SMTP that was sent to the caller, unless the answer was dropped. */
@@ -139,6 +163,12 @@ export const serviceCalled = defineEvent<ServiceCall>({
     method: isString,
     path: isString,
     ids: listOf(isInteger),
+    places: optional(listOf(object<Place>({ name: isString, ids: listOf(isInteger) }))),
+    is_followed: optional(isBoolean),
+    is_login: optional(isBoolean),
+    assumed_key_in: optional(isString),
+    repeated_ids: optional(listOf(isInteger)),
+    is_stored_error: optional(isBoolean),
     service: optional(isString),
     route: optional(isString),
     digest: optional(isString),

@@ -153,6 +153,8 @@ function describeWait(awaited: EffectsAwaited | undefined) {
 const hintOnAnswers = `If the first answer has caused an error, ${adviceOnAnswers}.`;
 const hintOnInsert =
   "The application has sent the insert of this id twice. An insert without an answer may have been stored, so a second one needs a unique constraint.";
+const hintOnConflict =
+  "Minos answered a repeat with 409, because a call with its key was still open. If your provider never does that, give the route conflicts: false.";
 const hintOnOptionalRoute = "If the promise does not cover that route, give it effect: false in the option routes.";
 
 export class Explainer {
@@ -197,6 +199,7 @@ export class Explainer {
     const hints = [
       ...(insert === undefined ? ofCalls : [hintOnInsert]),
       ...(first.call?.trouble === undefined && first.call?.digest !== second.call?.digest ? [adviceOnSteps] : []),
+      ...(callsOf(this.effects, submission).some(({ result }) => result === "conflict") ? [hintOnConflict] : []),
       ...(firstSeriesOf(this.effects).some(([call]) => call === first.call) ? [hintOnAnswers] : []),
       ...(submission.submits.length > 1
         ? ["The option resubmit says that the application recognises an id that it already has."]

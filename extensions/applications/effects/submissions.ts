@@ -13,6 +13,7 @@ import {
   type TimeNs,
 } from "../../../history/index.js";
 import { arrayOrEmpty, canonical, getOrCreate, warmUpOf, type WarmUp } from "../../../checker/index.js";
+import { occurrencesOf } from "./occurrences.js";
 import { owedRoutes, type OwedRoute } from "./routes.js";
 import { requestBroken, type BrokenRequest } from "../requests/events.js";
 import { effectsPromised, serviceCalled, type EffectsPromise, type ServiceCall } from "./events.js";
@@ -45,6 +46,8 @@ export interface Occurrence {
   readonly call?: TimedCall;
   /** Set if the call may hold the id only as a random number, such as a checksum. It then proves no violation. */
   readonly mayBeChance?: boolean;
+  /** The place of the id, if the call seems to be about the ids in another one. It then proves no violation either. */
+  readonly asideIn?: string;
 }
 
 /** Effects in the order in which they happened. */
@@ -145,30 +148,19 @@ const sequenceOfListing = (listing: Operation): EffectSequence => ({
   listing,
 });
 
-/** Up to this many numbers that nobody submitted are taken for constants, such as the number of an account. */
-const maxConstants = 5;
-
-/**
- * A call may hold other numbers that look like ids, so only those count that were submitted before it. If the calls
- * have many such numbers, one of them may equal a submitted id. It then stands beside the id that its call is about.
- */
 function sequenceOfCalls(calls: readonly TimedCall[], submissions: Submissions): EffectSequence {
   const carriedOut = calls.filter(({ result }) => result === "carried-out");
   const submittedNsOf = (id: number): TimeNs => submissions.find(String(id), null)?.submits[0].callNs ?? Infinity;
-  const earliestStoredNsOf = (id: number): TimeNs => {
-    const submission = submissions.find(String(id), null);
+  const earliestStoredNsOf = (id: string): TimeNs => {
+    const submission = submissions.find(id, null);
     return submission === undefined ? Infinity : firstPossibleSubmit(submission).callNs;
   };
 
-  const strangers = new Set(carriedOut.flatMap(({ ids }) => ids.filter((id) => submittedNsOf(id) === Infinity)));
-  const hasRandomNumbers = strangers.size > maxConstants;
-
-  const occurrences = carriedOut.flatMap((call) => {
-    const ids = call.ids.filter((id) => submittedNsOf(id) < call.timeNs);
-    // The ids of one call have their effects at once. Where they stand in a format that Minos does not know means nothing.
-    ids.sort((one, other) => earliestStoredNsOf(one) - earliestStoredNsOf(other));
-    return ids.map((id) => ({ id: String(id), call, mayBeChance: hasRandomNumbers && ids.length > 1 }));
-  });
+  // The ids of one call have their effects at once. Where they stand in a format that Minos does not know means nothing.
+  const effectsOfCall = occurrencesOf(carriedOut, submittedNsOf);
+  const occurrences = carriedOut.flatMap((call) =>
+    effectsOfCall(call).toSorted((one, other) => earliestStoredNsOf(one.id) - earliestStoredNsOf(other.id)),
+  );
   return { occurrences, listing: null };
 }
 

@@ -37,6 +37,7 @@ const errors = {
   refuse: { status: 503, message: "Service Unavailable", type: "api_error", awsCode: "ServiceUnavailable" },
   throttle: { status: 429, message: "Too Many Requests", type: "rate_limit_error", awsCode: "ThrottlingException" },
   "fail-after": { status: 500, message: "Internal Server Error", type: "api_error", awsCode: "InternalFailure" },
+  conflict: { status: 409, message: "This key is in use", type: "idempotency_error", awsCode: "ConflictException" },
 } as const;
 const retryAfterS = 1;
 

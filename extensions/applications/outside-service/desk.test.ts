@@ -340,3 +340,57 @@ test("each PUT reaches the mock, and one that the mock has rejected makes no lat
   expect(results()).toEqual(["rejected", "carried-out", "repeat"]);
   expect(statuses).toEqual([500, 201, 204]);
 });
+
+test("a route that stores errors gives the 500 of a call to each repeat, and only a new key gets through", async () => {
+  const { desk, call, results, statuses } = openDesk({ routes: { "*": { stores_errors: true } } });
+  const fault = desk.disturb("fail-after");
+
+  await call(withKey("a"));
+  fault.end();
+  for (const key of ["a", "a", "b"]) await call(withKey(key));
+
+  expect(statuses).toEqual([500, 500, 500, 200]);
+  expect(results()).toEqual(["carried-out", "repeat", "repeat", "carried-out"]);
+});
+
+test("a route that stores errors gives the mock's rejection to each repeat", async () => {
+  const { call, results, statuses } = openDesk({ routes: { "*": { stores_errors: true } } });
+
+  for (const status of [402, 200]) await call({ ...withKey("a"), forward: async () => ({ status, body: "" }) });
+
+  expect(statuses).toEqual([402, 402]);
+  expect(results()).toEqual(["rejected", "rejected"]);
+});
+
+test.each<[string, string, Partial<ProviderSettings>, readonly number[]]>([
+  ["gets 409 every second time", "idempotency-key", {}, [409, 200, 409, 200]],
+  ["gets no 409 with the key of a webhook", "webhook-id", {}, [200, 200, 200, 200]],
+  [
+    "gets no 409 if the route says so",
+    "idempotency-key",
+    { routes: { "*": { conflicts: false } } },
+    [200, 200, 200, 200],
+  ],
+  ["gets no 409 from a provider that ignores keys", "idempotency-key", { honoursKeys: false }, [200, 200, 200, 200]],
+])("a repeat of a call that is held %s", async (_, header, settings, expected) => {
+  const { desk, call, statuses } = openDesk(settings);
+  const headers = { [header]: "a" };
+  desk.disturb("hold");
+
+  const held = call({ headers });
+  for (const caller of ["n2", "n2", "n2"]) await call({ caller, headers });
+  desk.endAllFaults();
+  await held;
+
+  expect(statuses).toEqual(expected);
+});
+
+test("a lookup by the provider's id finds the charge, and finds its capture only after that", async () => {
+  const { call, statuses } = openDesk();
+  for (const target of [`/charges/${id + 1}`, "/charges/call_1/capture", `/charges/${id}`]) await call({ target });
+
+  for (const target of ["/charges/call_3", "/charges/call_3/capture", "/charges/call_1/capture"])
+    await call({ method: "GET", target });
+
+  expect(statuses.slice(3)).toEqual([200, 404, 200]);
+});

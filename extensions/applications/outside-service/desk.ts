@@ -7,7 +7,9 @@
 //   refuse        The call gets 503, and has no effect. The caller must try again.
 //   throttle      The call gets 429, and has no effect. The caller must try again, although the status blames it.
 //   hold          The call gets no answer until the fault ends, which can outlast the lease of the calling worker.
+//                 Every second repeat that comes meanwhile gets 409, which is no final refusal either.
 import { errorAnswer } from "./answers.js";
+import { hasHeaderOfIetf } from "./idempotency-keys.js";
 import { Ledger, type Decision, type ReadCall } from "./ledger.js";
 import { OpenCalls } from "./open-calls.js";
 import { mailMethod, type ServiceAnswer, type ServiceRequest } from "./request.js";
@@ -44,6 +46,8 @@ export class Desk {
   readonly #held = new Map<ServiceRequest, ReadCall>();
   /** How many calls all faults together have held. */
   #heldCount = 0;
+  /** How many calls have come while a call with their key was held. */
+  #rivalCount = 0;
 
   /** Begins to disturb calls. If faults overlap, the one that began first decides. */
   disturb(trouble: ServiceTrouble): ServiceFault {
@@ -69,6 +73,9 @@ export class Desk {
 
   async #answer(read: ReadCall): Promise<ServiceAnswer | null> {
     const { request } = read;
+    if (this.#getsConflict(read))
+      return this.#record({ call: { ...read.record, result: "conflict" }, answer: errorAnswer(request, "conflict") });
+
     const [fault] = this.#faults;
     if (fault === undefined || !this.#hits(fault, read)) return this.#record(await this.ledger.accept(read));
 
@@ -82,8 +89,11 @@ export class Desk {
 
     const { call } = await this.ledger.accept(read);
     // In SMTP, an error promises that the mail was not accepted. A server that fails after its work can only fall silent.
-    if (trouble === "fail-after" && request.method !== mailMethod)
-      return this.#record({ call, answer: errorAnswer(request, trouble) }, trouble);
+    if (trouble === "fail-after" && request.method !== mailMethod) {
+      const error = errorAnswer(request, trouble);
+      if (call.result === "carried-out") this.ledger.noteError(read, error);
+      return this.#record({ call, answer: error }, trouble);
+    }
 
     this.onCall({ ...call, trouble: "lose-answer" });
     return null;
@@ -99,6 +109,15 @@ export class Desk {
     this.openCalls.close(request, { isAbandoned: true });
     const record = this.#held.get(request)?.record;
     if (record !== undefined) this.onAbandoned({ caller: record.caller, ids: record.ids });
+  }
+
+  /** Some providers let a repeat wait for the open call, and others refuse it. So the repeats take turns at both. */
+  #getsConflict({ request, route, slot }: ReadCall): boolean {
+    const mayConflict = route.rule.conflicts ?? hasHeaderOfIetf(request);
+    if (!mayConflict || slot === undefined || !this.#held.values().some((held) => held.slot === slot)) return false;
+
+    this.#rivalCount += 1;
+    return this.#rivalCount % 2 === 1;
   }
 
   #hits(fault: ActiveFault, { request, route }: ReadCall): boolean {

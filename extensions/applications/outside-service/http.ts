@@ -2,13 +2,12 @@
 // mock gets it. The mock sees the caller's own headers and bytes, so its stubs and its checks of signatures still match.
 import { createServer, request as send, type IncomingMessage, type ServerResponse } from "node:http";
 import type { Socket } from "node:net";
-import { brotliDecompressSync, unzipSync } from "node:zlib";
 import { messageOf } from "../../../common/index.js";
 import type { Address } from "../../../cluster/index.js";
 import { jsonAnswer } from "./answers.js";
 import type { Desk } from "./desk.js";
 import { keepAliveMs, mockTimeoutMs, type Entrance } from "./entrance.js";
-import { bytesOf, maxBodyBytes, type ServiceAnswer, type ServiceRequest } from "./request.js";
+import { bytesOf, textOf, type ServiceAnswer, type ServiceRequest } from "./request.js";
 
 /** Returns the function that serves a connection. */
 export function httpServerOf(entrance: Entrance, desk: Desk): (socket: Socket) => void {
@@ -84,21 +83,4 @@ async function forward(incoming: IncomingMessage, bytes: Buffer | null, mock: Ad
   const body = await bytesOf(answer);
   if (body === null) throw new Error("its answer is too large");
   return { status: answer.statusCode ?? 502, headers: endToEndHeadersOf(answer), body };
-}
-
-/** For each value of the header Content-Encoding, the function that undoes it. */
-const unpackers = new Map<string, (body: Buffer, limits: { maxOutputLength: number }) => Buffer>([
-  ["identity", (body) => body],
-  ["gzip", unzipSync],
-  ["deflate", unzipSync],
-  ["br", brotliDecompressSync],
-]);
-
-/** Returns null if the body cannot be unpacked. */
-function textOf(bytes: Buffer, encoding = "identity"): string | null {
-  try {
-    return unpackers.get(encoding.toLowerCase())?.(bytes, { maxOutputLength: maxBodyBytes }).toString() ?? null;
-  } catch {
-    return null;
-  }
 }

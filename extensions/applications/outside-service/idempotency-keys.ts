@@ -21,28 +21,47 @@ const awsFields = [...usualFields, "client-token"];
 
 const anyOf = (names: readonly string[]): string => `(?:${names.join("|").replaceAll("-", "[-_]?")})`;
 
-function inHeaders({ headers }: ServiceRequest, names: readonly string[]): string {
+/** The idempotency key of a call. */
+export interface IdempotencyKey {
+  readonly value: string;
+  /** The values of the fields that make up the key, in their order. A batch may have one for each item. */
+  readonly parts: readonly string[];
+  /** Where it stands, as in "the header idempotency-key". */
+  readonly source: string;
+  /** Whether the user has named that header or field. Otherwise Minos only assumes that the provider honours it. */
+  readonly isStated: boolean;
+}
+
+type FoundKey = Omit<IdempotencyKey, "isStated">;
+
+function inHeaders({ headers }: ServiceRequest, names: readonly string[]): FoundKey {
   const pattern = new RegExp(`${anyOf(names)}$`, "i");
   const header = Object.keys(headers).find((name) => pattern.test(name));
-  return header === undefined ? "" : String(headers[header]);
+  return { value: header === undefined ? "" : String(headers[header]), parts: [], source: `the header ${header}` };
 }
 
 /** Looks in a query, a form or JSON. The keys of a batch together are the key of its call. */
-function inFields({ target, body }: ServiceRequest, names: readonly string[]): string {
-  const pattern = new RegExp(`\\b${anyOf(names)}(?:(?:\\]|%5D)?=([^&\\s]+)|"\\s*:\\s*(?:"([^"]+)"|(\\d+)))`, "gi");
-  const text = `${target} ${body ?? ""}`.replaceAll(/%5B/gi, "[");
-  return Array.from(text.matchAll(pattern), (match) => match.slice(1).join("")).join();
+function inFields({ target, body }: ServiceRequest, names: readonly string[]): FoundKey {
+  const pattern = new RegExp(`\\b(${anyOf(names)})(?:(?:\\]|%5D)?=([^&\\s]+)|"\\s*:\\s*(?:"([^"]+)"|(\\d+)))`, "gi");
+  const matches = [...`${target} ${body ?? ""}`.replaceAll(/%5B/gi, "[").matchAll(pattern)];
+  const parts = matches.map((match) => match.slice(2).join(""));
+  return { value: parts.join(), parts, source: `the field ${matches[0]?.[1]}` };
 }
 
 /** Whether a call is signed as the libraries of AWS do it. */
 export const isOfAws = ({ headers }: ServiceRequest): boolean => "x-amz-date" in headers || "x-amz-target" in headers;
 
 /** The names that the user has stated come first. They consist of letters, digits, hyphens and underscores. */
-export function idempotencyKeyOf(request: ServiceRequest, statedNames: readonly string[]): string | undefined {
+export function idempotencyKeyOf(request: ServiceRequest, statedNames: readonly string[]): IdempotencyKey | undefined {
   const stated = statedNames.flatMap((name) => [inHeaders(request, [`^${name}`]), inFields(request, [name])]);
   const usual = [inHeaders(request, usualHeaders), inFields(request, isOfAws(request) ? awsFields : usualFields)];
 
   // A mail server delivers each copy, whatever its headers or the links in its text say.
   const keys = request.method === mailMethod ? stated : [...stated, ...usual];
-  return keys.find((key) => key !== "");
+  const key = keys.find(({ value }) => value !== "");
+  return key && { ...key, isStated: stated.includes(key) };
 }
+
+/** The draft of the IETF for the header Idempotency-Key prescribes 409 for a repeat that comes while the first call is open. */
+export const hasHeaderOfIetf = ({ headers, method }: ServiceRequest): boolean =>
+  method !== mailMethod && "idempotency-key" in headers;

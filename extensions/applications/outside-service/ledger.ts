@@ -6,17 +6,19 @@
 // A PUT or a DELETE needs no key: the same body to the same address is a repeat too. That one does reach the mock, which
 // knows its methods, and whose state may have changed in between.
 import { jsonAnswer, ownAnswer, statesAnswer } from "./answers.js";
-import { idempotencyKeyOf } from "./idempotency-keys.js";
+import { idempotencyKeyOf, type IdempotencyKey } from "./idempotency-keys.js";
 import {
   addressOf,
   digestOf,
   digestOfBody,
   fieldsOf,
-  idsOf,
   mailMethod,
+  type Field,
   type ServiceAnswer,
   type ServiceRequest,
 } from "./request.js";
+import { idsAt, isAmong, placesOf } from "./places.js";
+import { ProviderIds } from "./provider-ids.js";
 import { pathOf, resourceOf, routeOf, type Route, type RouteRules } from "./routes.js";
 import { dueMsIn } from "../schedule/events.js";
 import type { ServiceCall } from "../effects/events.js";
@@ -34,7 +36,10 @@ export interface ProviderSettings {
 export interface ReadCall {
   readonly request: ServiceRequest;
   readonly route: Route;
-  readonly key: string | undefined;
+  readonly fields: readonly Field[];
+  readonly key: IdempotencyKey | undefined;
+  /** The same text for all calls that the service takes for one by their key. Undefined if the call has no key that counts. */
+  readonly slot: string | undefined;
   readonly record: Omit<ServiceCall, "result">;
 }
 
@@ -68,6 +73,11 @@ export class Ledger {
   readonly #answersById = new Map<number, Map<string, ServiceAnswer>>();
   /** The resources at which some id has had an effect, or has tried to. */
   readonly #resources = new Set<string>();
+  /** For each route and key, the error with which a fault has answered, if the user says that the provider stores it. */
+  readonly #errorsByKey = new Map<string, ServiceAnswer>();
+  /** The route, the key and the id of each item that was carried out with a key of its own. */
+  readonly #keyedItems = new Set<string>();
+  readonly #providerIds = new ProviderIds();
   #ownAnswerCount = 0;
 
   read(request: ServiceRequest): ReadCall {
@@ -75,6 +85,8 @@ export class Ledger {
     const route = routeOf(request, fields, this.settings.routes);
     const key = idempotencyKeyOf(request, this.settings.keyNames);
     const dueMs = dueMsIn(`${request.target} ${request.body ?? ""}`);
+    const named = placesOf(request, fields).filter((place) => !isAmong(place, route.rule.ignore_ids_in));
+    const places = named.length > 0 ? named : this.#providerIds.follow(request, fields);
 
     const record = {
       caller: request.caller,
@@ -82,42 +94,57 @@ export class Ledger {
       method: request.method,
       path: pathOf(request).slice(0, maxRecordedLength),
       route: route.name.slice(0, maxRecordedLength),
-      ids: idsOf(request, fields),
+      ids: idsAt(places),
+      places,
+      ...(named.length === 0 && places.length > 0 && { is_followed: true }),
+      // A request for a token of OAuth 2 (RFC 6749) names its grant type.
+      ...(fields.some(({ name }) => name === "grant_type") && { is_login: true }),
       ...(request.body === null ? { unread_body: true } : { digest: digestOf(fields) }),
       ...(dueMs !== null && { due_ms: dueMs }),
-      ...(key !== undefined && { idempotency_key: key.slice(0, maxRecordedLength) }),
+      ...(key !== undefined && { idempotency_key: key.value.slice(0, maxRecordedLength) }),
+      ...(key?.isStated === false && { assumed_key_in: key.source }),
     };
 
     if (route.hasEffects && record.ids.length > 0) this.#resources.add(resourceOf(request));
-    return { request, route, key, record };
+    const slot = key !== undefined && this.settings.honoursKeys ? `${route.name}\n${key.value}` : undefined;
+    return { request, route, fields, key, slot, record };
   }
 
   /** Carries the call out, unless it is a lookup or repeats an earlier call. */
   async accept(read: ReadCall): Promise<Decision> {
-    const { route, key, record } = read;
+    const { route, slot, record } = read;
     if (!route.hasEffects) return { call: { ...record, result: "lookup" }, answer: await this.#lookUp(read) };
-    if (key === undefined || !this.settings.honoursKeys) return this.#carryOut(read);
+    if (slot === undefined) return this.#carryOut(read);
 
-    const slot = `${route.name}\n${key}`;
     const earlier = this.#firstByKey.get(slot);
     if (earlier === undefined) return this.#carryOutFirst(read, slot);
 
     const first = await earlier;
-    if (first.call.result === "rejected") return this.accept(read);
+    if (first.call.result === "rejected" && route.rule.stores_errors !== true) return this.accept(read);
+    if (first.call.result === "rejected")
+      return { call: { ...record, result: "rejected", is_stored_error: true }, answer: first.answer };
 
-    return { call: withBodyCompared({ ...record, result: "repeat" }, first.call.digest, route), answer: first.answer };
+    const repeat = withBodyCompared({ ...record, result: "repeat" }, first.call.digest, route);
+    const error = this.#errorsByKey.get(slot);
+    if (error === undefined) return { call: repeat, answer: first.answer };
+    return { call: { ...repeat, is_stored_error: true, trouble: "fail-after" }, answer: error };
   }
 
-  /** A call that the mock rejects leaves its key unused, so the application can try again. */
+  /** Notes that a call was carried out, and has got this error all the same. Some providers give it to each repeat. */
+  noteError({ route, slot }: ReadCall, error: ServiceAnswer): void {
+    if (slot !== undefined && route.rule.stores_errors === true) this.#errorsByKey.set(slot, error);
+  }
+
+  /** A call that the mock rejects leaves its key unused, unless errors are stored. So the application can try again. */
   #carryOutFirst(read: ReadCall, slot: string): Promise<Decision> {
     const decided = this.#carryOut(read).then(({ call, answer }) => {
       if (call.result === "rejected") {
-        this.#firstByKey.delete(slot);
+        if (read.route.rule.stores_errors !== true) this.#firstByKey.delete(slot);
         return { call, answer };
       }
 
       // Some providers keep the keys of all their routes together, so two steps that share one get a warning.
-      const keyOfService = `${call.service}\n${read.key}`;
+      const keyOfService = `${call.service}\n${read.key?.value}`;
       const firstDigest = this.#digestsByKey.get(keyOfService) ?? call.digest;
       this.#digestsByKey.set(keyOfService, firstDigest);
       return { call: firstDigest === call.digest ? call : { ...call, other_body: "tolerated" as const }, answer };
@@ -141,13 +168,29 @@ export class Ledger {
       this.#answersByRequest.set(identity, answer);
     }
 
+    this.#providerIds.learn(request, read.fields, record.places ?? [], answer);
     const resource = resourceOf(request);
     for (const id of record.ids) {
       const answers = this.#answersById.get(id) ?? new Map<string, ServiceAnswer>();
       if (!answers.has(resource)) answers.set(resource, answer);
       this.#answersById.set(id, answers);
     }
-    return { call: { ...record, result: "carried-out" }, answer };
+
+    const repeatedIds = this.#noteItems(read);
+    return {
+      call: { ...record, result: "carried-out", ...(repeatedIds.length > 0 && { repeated_ids: repeatedIds }) },
+      answer,
+    };
+  }
+
+  /** A retry may put its items into other batches. Returns the ids whose items were carried out before, with the same keys. */
+  #noteItems({ route, key, slot, record: { ids } }: ReadCall): readonly number[] {
+    if (slot === undefined || key?.parts.length !== ids.length) return [];
+
+    const itemOf = (id: number, index: number): string => `${route.name}\n${key.parts[index]}\n${id}`;
+    const repeatedIds = ids.filter((id, index) => this.#keyedItems.has(itemOf(id, index)));
+    for (const item of ids.map(itemOf)) this.#keyedItems.add(item);
+    return repeatedIds;
   }
 
   async #answerOf({ request, route: { rule }, record }: ReadCall): Promise<ServiceAnswer> {
@@ -163,8 +206,10 @@ export class Ledger {
     const { request, route, record } = read;
     if (request.forward !== undefined || route.rule.effect === false) return this.#answerOf(read);
 
-    const [id] = record.ids;
-    const found = id === undefined ? jsonAnswer(200, { status: "ok" }) : this.#find(id, resourceOf(request));
+    // An address that ends with an id of the provider asks for what that id names, and that exists.
+    const resource = resourceOf(request);
+    const [id] = record.is_followed === true && resource.endsWith("/*/") ? [] : record.ids;
+    const found = id === undefined ? jsonAnswer(200, { status: "ok" }) : this.#find(id, resource);
     if (found === undefined) return jsonAnswer(404, { status: "not-found" });
     return statesAnswer(route.rule) ? this.#answerOf(read) : found;
   }

@@ -6,6 +6,7 @@
 //   POST /charges/1100000042        POST /v1/charges?order=pay_1100000042        {"metadata": {"id": 1100000042}}
 import { isUtf8 } from "node:buffer";
 import { createHash } from "node:crypto";
+import { brotliDecompressSync, unzipSync } from "node:zlib";
 import { effectIds } from "../../../history/index.js";
 
 /** A body that is larger than this, before or after it is unpacked, is not read. */
@@ -49,6 +50,23 @@ export async function bytesOf(stream: AsyncIterable<Buffer>): Promise<Buffer | n
   return totalBytes > maxBodyBytes ? null : Buffer.concat(chunks);
 }
 
+/** For each value of the header Content-Encoding, the function that undoes it. */
+const unpackers = new Map<string, (body: Buffer, limits: { maxOutputLength: number }) => Buffer>([
+  ["identity", (body) => body],
+  ["gzip", unzipSync],
+  ["deflate", unzipSync],
+  ["br", brotliDecompressSync],
+]);
+
+/** Returns null if the body cannot be unpacked. */
+export function textOf(bytes: Buffer, encoding = "identity"): string | null {
+  try {
+    return unpackers.get(encoding.toLowerCase())?.(bytes, { maxOutputLength: maxBodyBytes }).toString() ?? null;
+  } catch {
+    return null;
+  }
+}
+
 /**
  * Ten digits that stand by themselves. Digits next to a letter may be a part of a hash, and digits after a decimal
  * point are a fraction, unless a name such as `k0` stands before the point. An escape, such as `%22` in a form or `\n` in
@@ -69,7 +87,7 @@ export interface Field {
   readonly value: string;
 }
 
-function fieldsOfJson(value: unknown, name: string): readonly Field[] {
+export function fieldsOfJson(value: unknown, name: string): readonly Field[] {
   if (typeof value === "string") return [{ name, value }];
   if (typeof value !== "object") return [{ name, value: JSON.stringify(value) }];
   return Object.entries(value ?? {}).flatMap(([key, item]) => fieldsOfJson(item, name === "" ? key : `${name}.${key}`));
@@ -79,7 +97,7 @@ const fieldsOfForm = (text: string): readonly Field[] =>
   Array.from(new URLSearchParams(text), ([name, value]) => ({ name, value }));
 
 /** Many senders state no content type or a wrong one, so the body itself says whether it is JSON or a form. */
-function fieldsOfBody({ body, headers }: ServiceRequest): readonly Field[] {
+export function fieldsOfBody({ body, headers }: Pick<ServiceRequest, "body" | "headers">): readonly Field[] {
   const text = body ?? "";
   if (/^[\w.%[\]-]+=/.test(text)) return fieldsOfForm(text);
 
@@ -97,11 +115,16 @@ export function fieldsOf(request: ServiceRequest): readonly Field[] {
   return [...fieldsOfForm(query), ...fieldsOfBody(request)];
 }
 
-/** The ids of a call. Some providers, such as Pub/Sub and SES, take a whole message as one field in Base64. */
+/** The text that a value holds in Base64, or null. Some providers, such as Pub/Sub and SES, take a whole message in that form. */
+export function base64TextOf(value: string): string | null {
+  if (value.length < 14 || /[^\w+/=-]/.test(value)) return null;
+
+  const bytes = Buffer.from(value, "base64");
+  return isUtf8(bytes) ? bytes.toString() : null;
+}
+
 export function idsOf({ target, body }: ServiceRequest, fields: readonly Field[]): readonly number[] {
-  const encoded = fields.filter(({ value }) => value.length >= 14 && !/[^\w+/=-]/.test(value));
-  const decoded = encoded.map(({ value }) => Buffer.from(value, "base64")).filter((bytes) => isUtf8(bytes));
-  return idsIn([target, body ?? "", ...decoded].join(" "));
+  return idsIn([target, body ?? "", ...fields.flatMap(({ value }) => base64TextOf(value) ?? [])].join(" "));
 }
 
 /** A short hash of the query and the body, which does not depend on the order of their fields. */

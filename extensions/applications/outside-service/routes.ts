@@ -21,6 +21,9 @@ const ruleFields = {
   effect: v.optional(v.boolean()),
   same_body: v.optional(v.boolean()),
   idempotent: v.optional(v.boolean()),
+  stores_errors: v.optional(v.boolean()),
+  conflicts: v.optional(v.boolean()),
+  ignore_ids_in: v.optional(v.array(v.string(), "expected a list of fields")),
 };
 const ruleSchema = v.strictObject(ruleFields, `expected only the fields ${Object.keys(ruleFields).join(", ")}`);
 const patternSchema = v.pipe(
@@ -53,7 +56,7 @@ export interface Route {
 }
 
 /** Whether a word is an id or a token. A short number, as in `v2` or `/hooks/1`, is rather a part of a fixed name. */
-function isVariable(word: string): boolean {
+export function isVariable(word: string): boolean {
   const digitCount = word.replaceAll(/\D/g, "").length;
   const capitalCount = word.replaceAll(/[^A-Z]/g, "").length;
   const looksRandom = word.length >= 16 && capitalCount >= word.length / 4 && /[a-z]/.test(word);

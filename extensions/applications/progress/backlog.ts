@@ -88,8 +88,10 @@ const lastUnseenRetryNs = ({ others }: History): TimeNs | undefined =>
 export const seemsNotToRetry = (history: History): boolean => lastUnseenRetryNs(history) !== undefined;
 
 /** Whether the last call of some id on some route had no success, and its retry was not yet awaited in vain. */
-function hasUnansweredCall({ calls, promise, submissions }: Effects, history: History): boolean {
+function hasUnansweredCall({ calls: allCalls, promise, submissions }: Effects, history: History): boolean {
   const { others } = history;
+  // A conflict tells its caller nothing, so the retry of the held call is still to come.
+  const calls = allCalls.filter(({ result }) => result !== "conflict");
   const awaitedNs = lastUnseenRetryNs(history) ?? 0;
   const recent = calls.filter(({ timeNs }) => timeNs > awaitedNs);
   const lastCalls = new Map(

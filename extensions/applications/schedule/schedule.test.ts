@@ -10,6 +10,8 @@ interface Case {
   readonly calls?: readonly number[];
   /** The calls take turns at these routes, which all have one path. */
   readonly routes?: readonly string[];
+  /** How many further calls state no due time. */
+  readonly undated?: number;
   readonly listings?: readonly (readonly number[])[];
   readonly promise?: Delivery;
   readonly wait?: Partial<EffectsAwaited> | null;
@@ -17,7 +19,7 @@ interface Case {
 
 const dueMsAt = (second: number): number => 1_800_000_000_000 + Math.round(1000 * second);
 
-function resultOf({ calls = [], routes = [], listings = [], promise = "exactly-once", wait = {} }: Case) {
+function resultOf({ calls = [], routes = [], undated = 0, listings = [], promise = "exactly-once", wait = {} }: Case) {
   const input = { period_ms: 1000, promise };
   const operations = [
     operation(0, "scheduler", input, null, 0, 1),
@@ -32,6 +34,10 @@ function resultOf({ calls = [], routes = [], listings = [], promise = "exactly-o
         route: routes[index % routes.length] ?? "POST /reports",
         due_ms: dueMsAt(second),
       }),
+    })),
+    ...Array.from({ length: undated }, () => ({
+      time: 100,
+      ...serviceCalled.of({ ...call, route: "POST /reports", places: [] }),
     })),
     { type: "phase", time: 1e9, phase: "final-read" },
   ];
@@ -95,4 +101,29 @@ test.each<[missing: string, Case, named: readonly string[]]>([
   const advice = resultOf({ ...ofCase, calls: [1, 2, 3] }).unknown?.[0]?.advice;
 
   expect(advice?.match(/at least once|recovery_bound|clocks/g)).toEqual(named);
+});
+
+test.each<[string, Case, string]>([
+  [
+    "ticks that keep a shorter period put the stated one in doubt",
+    { calls: [0, 0.25, 0.5, 0.75, 1, 1.25, 1.5, 1.75] },
+    "no-observation",
+  ],
+  [
+    "two of them with one due time are a repeat all the same",
+    { calls: [0, 0.25, 0.5, 0.5, 0.75, 1, 1.25] },
+    "repeated period",
+  ],
+  [
+    "two instances that both tick from the start repeat their periods",
+    { calls: [0, 0.3, 1, 1.3, 2, 2.3, 3, 3.3] },
+    "repeated period",
+  ],
+  [
+    "a call of the job without a due time keeps the run from being valid",
+    { calls: [0, 1, 2, 3], undated: 1 },
+    "no-observation",
+  ],
+])("%s", (_, ofCase, outcome) => {
+  expect(outcomeOf(ofCase)).toBe(outcome);
 });

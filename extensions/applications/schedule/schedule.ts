@@ -41,6 +41,13 @@ import {
   type Schedule,
   type Tick,
 } from "./ticks.js";
+import {
+  minTicksOfRhythm,
+  shorterPeriodMsOf,
+  unseenReason,
+  whyPeriodIsDoubtful,
+  whyTicksAreUndated,
+} from "./premises.js";
 import { effectsAwaited, type Delivery, type EffectsAwaited } from "../effects/events.js";
 
 const name = "schedule";
@@ -76,9 +83,17 @@ function explainRepeat({ earlier, later }: Neighbours): Violation {
   });
 }
 
-function repeatsOf(schedule: Schedule | null): readonly Violation[] {
+/** Two ticks with different due times are a repeat only if the stated period is right, which a growing history may not show yet. */
+function repeatsOf(schedule: Schedule | null, { isGrowing = false } = {}): readonly Violation[] {
   if (schedule === null || schedule.promise === "at-least-once") return [];
-  const pairs = schedule.jobs.flatMap((ticks) => neighboursOf(ticks, schedule.periodMs));
+
+  const pairs = schedule.jobs.flatMap((ticks) => {
+    const isPeriodSure =
+      shorterPeriodMsOf(ticks, schedule) === null && !(isGrowing && ticks.length < 2 * minTicksOfRhythm);
+    return neighboursOf(ticks, schedule.periodMs).filter(
+      ({ earlier, later }) => isPeriodSure || earlier.dueMs === later.dueMs,
+    );
+  });
   return pairs
     .filter(({ periodsApart }) => periodsApart === 0)
     .slice(0, maxShown)
@@ -109,11 +124,6 @@ function debtsAfter({ time, detail }: DeclaredEvent<EffectsAwaited>, schedule: S
 
 /** A schedule has recovered after this many new ticks. A single one may have been under way before the fault. */
 export const ticksOfRecovery = 2;
-
-const unseen = (message: string, advice: string): UnknownReason => ({
-  ...unknownReason("no-observation", message),
-  advice: `${advice} (docs/applications.md#exclusive-and-scheduled-jobs)`,
-});
 
 /** Judges the rules that need a wait. */
 function judgeWaits(run: Recorded): { readonly violations?: readonly Violation[]; readonly unknown?: UnknownReason } {
@@ -171,14 +181,17 @@ function check(run: Recorded): CheckerResult {
   const schedule = scheduleIn(listsOf(run).operations, listsOf(run).others);
   if (schedule === null || schedule.jobs.length === 0) {
     const advice = "let the job send scheduled_at to the outside service, or give the client the function ticks";
-    return resultOf(name, [], undefined, [unseen("Minos saw no tick of the schedule", advice)]);
+    return resultOf(name, [], undefined, [unseenReason("Minos saw no tick of the schedule", advice)]);
   }
 
   const period = formatDuration(schedule.periodMs);
   const pairsByJob = schedule.jobs.map((ticks) => neighboursOf(ticks, schedule.periodMs));
   const counts = { ticks: schedule.jobs.flat().length, skipped_periods: missingPeriodsIn(pairsByJob.flat()) };
+  const doubtOfPeriod = whyPeriodIsDoubtful(schedule);
+  if (doubtOfPeriod !== null) return resultOf(name, repeatsOf(schedule), counts, [doubtOfPeriod]);
+
   if (pairsByJob.some((pairs) => pairs.filter(({ periodsApart }) => periodsApart === 1).length < minSteps)) {
-    const reason = unseen(
+    const reason = unseenReason(
       `too few ticks of a job were one period of ${period} apart`,
       "state the period in the option period_ms, and let each job always call the same path",
     );
@@ -189,8 +202,9 @@ function check(run: Recorded): CheckerResult {
   const owesNothing = schedule.promise === "at-most-once" || counts.skipped_periods === 0;
   const isRunOfMinos = run.mode === "run" || listsOf(run).others.some(({ type }) => type === "phase");
   const { violations = [], unknown = [] } = !isRunOfMinos && owesNothing ? {} : judgeWaits(run);
+  const reasons = [unknown, whyTicksAreUndated(schedule, listsOf(run).others) ?? []].flat();
   const message = `The promise was ${schedule.promise.replaceAll("-", " ")} in each period of ${period}. Minos saw ${plural(counts.ticks, "tick")}, and ${plural(counts.skipped_periods, "period")} without one.`;
-  return { ...resultOf(name, [...repeatsOf(schedule), ...violations], counts, [unknown].flat()), message };
+  return { ...resultOf(name, [...repeatsOf(schedule), ...violations], counts, reasons), message };
 }
 
 const checker: Checker = {
@@ -199,7 +213,8 @@ const checker: Checker = {
   functions: [schedulerFunction, ticksFunction],
   traits: { provesWrite: (operation) => operation.function === schedulerFunction },
   check,
-  checkPrefix: (run) => resultOf(name, repeatsOf(scheduleIn(listsOf(run).operations, listsOf(run).others))),
+  checkPrefix: (run) =>
+    resultOf(name, repeatsOf(scheduleIn(listsOf(run).operations, listsOf(run).others), { isGrowing: true })),
 };
 
 export const { checker: oncePerPeriod, validate: problemOfScheduleOperation } = shapedModel(checker, {

@@ -87,7 +87,7 @@ export function testedIn(input: ListInput): TestedLists {
 function beyondFaultsOfExtensions(input: ListInput): readonly NotTested[] {
   return entriesOfExtensions()
     .filter(([id, entry]) => !entriesOfFaults().has(id) && entry.applies?.(input) !== false)
-    .map(([id, { topic, message }]) => ({ id, topic, message }));
+    .map(([id, { topic, message, scope }]) => ({ id, topic, message: message + describeScope(scope?.(input) ?? []) }));
 }
 
 /** A verdict that is valid under a partition is misleading if the data went around it, so that stands beside it. */

@@ -1,0 +1,37 @@
+// What the verdict on an application lists as not tested.
+import { expect, test } from "vitest";
+import { judgeRecord } from "../../run/judge/not-tested/testing/records.js";
+import { serviceCalled, type ServiceCall } from "./effects/events.js";
+import { requestKindSeen } from "./requests/events.js";
+
+function idsAfter(...calls: readonly Partial<ServiceCall>[]): readonly string[] {
+  const call = { caller: "n1", method: "POST", path: "/", ids: [], result: "carried-out" } as const;
+  const { notTested } = judgeRecord(
+    calls.map((fields) => (time) => [{ time, ...serviceCalled.of({ ...call, ...fields }) }]),
+  );
+  return notTested.map(({ id }) => id).filter((id) => id === "stored-errors" || id === "key-conflicts");
+}
+
+test("stored errors and conflicts are listed for an application with keys, until it has met them", () => {
+  const keyed = { idempotency_key: "a" };
+
+  expect(idsAfter({})).toEqual([]);
+  expect(idsAfter(keyed)).toEqual(["stored-errors", "key-conflicts"]);
+  expect(idsAfter(keyed, { ...keyed, result: "conflict" })).toEqual(["stored-errors"]);
+  expect(idsAfter(keyed, { ...keyed, result: "repeat", is_stored_error: true })).toEqual(["key-conflicts"]);
+});
+
+test("only a link on which Minos could not name the requests is listed", () => {
+  const named = requestKindSeen.of({ link: "api>db", kind: "COMMIT", moment: "request" });
+  const unnamed = requestKindSeen.of({
+    link: "worker>db",
+    kind: "unnamed request 1",
+    moment: "request",
+    unreadable: "lost-place",
+  });
+  const entryAfter = (...events: readonly (typeof named)[]) =>
+    judgeRecord(events.map((event) => (time) => [{ time, ...event }])).listed("unnamed-requests");
+
+  expect(entryAfter(named)).toBeUndefined();
+  expect(entryAfter(named, unnamed)?.message).toMatch(/This holds for worker>db\.$/);
+});
