@@ -29,6 +29,7 @@ import { confine, type Confinement } from "./confine.js";
 import { changeOwner, readFiles, wipe, writeConfiguration, writeDamage } from "./disk.js";
 import { endsWithin, classifyExit, incarnationOf, isOutlived, Incarnation } from "./incarnation.js";
 import type { LocalMachine } from "./local-machine.js";
+import { limitLog } from "./log-limit.js";
 import { markOf } from "./marks.js";
 import { NodeProcesses, type NodeObservation } from "./node-processes.js";
 import { pidsInFiles } from "./pid-files.js";
@@ -77,6 +78,7 @@ export class NodeProcess {
   readonly log: LogFollower;
   readonly dataDirectory: string;
   readonly #processes: NodeProcesses;
+  readonly #stopLimitingLog: () => void;
   #current: Incarnation | null = null;
   /** What the system's `launch` returned for the latest start. */
   #launch: Launch | null = null;
@@ -90,6 +92,10 @@ export class NodeProcess {
     const { node, directory, registration, position, ports, log } = options;
     this.node = node;
     this.log = log;
+    this.#stopLimitingLog = limitLog(log.path, (why) => {
+      log.giveUp();
+      options.emit({ type: "error", detail: `the log of ${node} ${why}`, endsRun: true });
+    });
     this.dataDirectory = options.disk?.dataDirectory ?? join(directory, "data");
     this.#processes = new NodeProcesses({
       mark: markOf(registration.token, position),
@@ -332,6 +338,7 @@ export class NodeProcess {
       this.#requestEnd(current, "SIGKILL", observation.living);
       await endsWithin(current, signalGraceMs);
     }
+    this.#stopLimitingLog();
   }
 
   #requireRunning({ state }: NodeObservation): Incarnation {

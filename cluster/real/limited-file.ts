@@ -3,6 +3,9 @@
 import { appendFileSync, closeSync, openSync } from "node:fs";
 import { messageOf } from "../../common/index.js";
 
+/** The most that Minos keeps of the log of a node or a service. */
+export const maxLogBytes = 256 * 2 ** 20;
+
 export class LimitedFile {
   /** The number of bytes that have been appended. */
   bytes = 0;
@@ -13,7 +16,7 @@ export class LimitedFile {
   constructor(
     readonly path: string,
     private readonly onProblem: (reason: string) => void,
-    private readonly maxBytes = 256 * 2 ** 20,
+    private readonly maxBytes = maxLogBytes,
   ) {}
 
   /** The first call creates the file. Returns whether the bytes were written. */

@@ -156,6 +156,11 @@ export class LogFollower {
     this.#partialLine = "";
   }
 
+  /** Reads nothing more of the file. A flood may have left a backlog that would take many seconds. */
+  giveUp(): void {
+    this.#offset = Infinity;
+  }
+
   /** The last lines that the current life has logged. */
   tail(): Promise<readonly string[]> {
     return readTail(this.path, this.#lifeOffset);

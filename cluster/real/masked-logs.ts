@@ -11,7 +11,7 @@
 import { appendFileSync, closeSync, fstatSync, mkdirSync, mkdtempSync, openSync, readSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { basename, dirname, join, resolve } from "node:path";
-import { isWithin, messageOf } from "../../common/index.js";
+import { isWithin, messageOf, orElse } from "../../common/index.js";
 import { mayMeetSecrets, redacted, withholdLoggedSecrets } from "../../history/index.js";
 import { scratchFolder } from "./private-folder.js";
 
@@ -40,13 +40,15 @@ export function removeOriginalLogs(runFolder: string): void {
 
 /** Masking blocks the event loop, so one step takes at most this much. The copy of a flood catches up at the end. */
 const pieceBytes = 2 ** 17;
+/** That takes a second for about 10 MB, and nothing can interrupt it. So the rest of a larger flood is left out. */
+const maxCatchUpBytes = 16 * 2 ** 20;
 
 export class MaskedLog {
   /** The descriptor of the original. Null if there is nothing to mask, and after `close`. */
   #original: number | null = null;
   #copiedBytes = 0;
 
-  /** `path` is the log in the run's folder. `onProblem` is called once if that file cannot be written. */
+  /** `path` is the log in the run's folder. `onProblem` is called once if that file cannot be written, or is cut. */
   constructor(
     private readonly path: string,
     private readonly onProblem: (detail: string) => void,
@@ -79,10 +81,18 @@ export class MaskedLog {
     }
   }
 
-  /** Copies all that is left. The original stays until `removeOriginalLogs`, or until this process ends. */
-  close(): void {
-    while (this.copy(true)) continue;
+  /** Copies what is left. The original stays until `removeOriginalLogs`, or until this process ends. */
+  close(maxBytes = maxCatchUpBytes): void {
+    const lastByte = this.#copiedBytes + maxBytes;
+    while (this.#copiedBytes < lastByte && this.copy(true)) continue;
+
+    const leftBytes = this.#original === null ? 0 : fstatSync(this.#original).size - this.#copiedBytes;
     this.#release();
+    if (leftBytes <= 0) return;
+
+    const why = `its last ${Math.ceil(leftBytes / 2 ** 20)} MiB came faster than Minos can mask secrets`;
+    orElse(undefined, () => appendFileSync(this.path, `\nMinos has cut this log here: ${why}.\n`));
+    this.onProblem(`${this.path} is cut short: ${why}`);
   }
 
   /** A secret must not be split, so a piece ends with a line, or in an endless line with a word. */

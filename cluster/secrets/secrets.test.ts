@@ -89,6 +89,20 @@ test("the stored log never holds a part of a secret, and a crash is seen behind 
   expect(existsSync(original)).toBe(false);
 });
 
+test("the stored copy of a flood is cut, and both the file and the run say so", () => {
+  withhold({ name: "PASSWORD", value: "meltdown" });
+  const path = join(temporaryFolder(), "log.txt");
+  const problems: string[] = [];
+  const log = new MaskedLog(path, (problem) => problems.push(problem));
+
+  appendFileSync(originalLogOf(path), "the same line again\n".repeat(20_000));
+  log.close(1_000);
+  removeOriginalLogs(dirname(path));
+
+  expect(readFileSync(path, "utf8")).toMatch(/^(?:the same line again\n){1,19999}\nMinos has cut this log here/);
+  expect(problems).toEqual([expect.stringContaining("is cut short")]);
+});
+
 test("the checkers get an error as it was, and the file gets it masked, with the code at its beginning", () => {
   for (const value of ["exited", "sunflower"]) withhold({ name: "DOOR", value });
   const path = join(temporaryFolder(), "history.jsonl");
