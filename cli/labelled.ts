@@ -5,7 +5,7 @@
 //                partition
 import { stripVTControlCharacters } from "node:util";
 import { masked } from "../history/index.js";
-import { asTyped } from "../run/index.js";
+import { asTyped, quotedValue } from "../run/index.js";
 import type { Terminal } from "./terminal.js";
 
 const labelColumns = 12;
@@ -21,6 +21,16 @@ const terminalColumns = (): number => (process.stdout.isTTY && process.stdout.co
  * GitHub Actions would take for a command, even in text that a system has answered.
  */
 const breakableSpace = /(?<!\bminos|`minos [^`]*) (?! *::)/;
+
+/** Stands for a space at which no line may end. It is a noncharacter, which no text should hold. */
+const fixedSpace = "\uFDD0";
+
+/** Splits prose where a line may end. A value that looks like a command stays whole, so that terminal.ts sees its quotes. */
+function wordsOf(text: string): readonly string[] {
+  const keepWhole = (value: string): string => (value.includes("minos ") ? value.replaceAll(" ", fixedSpace) : value);
+  const words = text.replaceAll(quotedValue, keepWhole).split(breakableSpace);
+  return words.map((word) => word.replaceAll(fixedSpace, " "));
+}
 
 /** One line. Colours in the label do not count towards its width. */
 export function labelled(label: string, text: string): string {
@@ -47,7 +57,7 @@ function filledLines(words: readonly string[], columns: number): readonly string
 /** Like `labelled`, but wraps prose to the width of the terminal. A command or a path by itself belongs in `labelled`. */
 export function folded(label: string, text: string): readonly string[] {
   // A secret with a space in it would no longer be recognised once it stands on two lines.
-  const words = masked(text).split(breakableSpace);
+  const words = wordsOf(masked(text));
   const lines = filledLines(words, terminalColumns() - labelColumns - 1);
 
   return lines.map((content, index) => labelled(index === 0 ? label : "", content));
@@ -63,7 +73,7 @@ function wrappedLine(line: string, columns: number): string {
   const indent = line.slice(0, line.length - content.length);
 
   const commandIndex = startOfCommand.exec(content)?.index ?? content.length;
-  const words = content.slice(0, commandIndex).split(breakableSpace);
+  const words = [...wordsOf(content.slice(0, commandIndex))];
   const lastWord = `${words.pop() ?? ""}${content.slice(commandIndex)}`;
 
   const lines = filledLines([...words, lastWord], columns - indent.length - hangingIndent.length);

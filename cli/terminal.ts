@@ -11,7 +11,7 @@ import type { Results } from "../campaign/index.js";
 import { masked, maskedValue } from "../history/index.js";
 import { asTyped, combineExitCodes, minosCommand } from "../run/index.js";
 import { Output } from "./output.js";
-import { visible, visibleWithColors } from "./visible.js";
+import { visible, visibleWithColors, withoutWorkflowCommands } from "./visible.js";
 
 type Colors = ReturnType<typeof createColors>;
 
@@ -81,6 +81,7 @@ export function createTerminal(json: boolean, options: TerminalOptions = {}): Co
 
   const hasColors = wantsColor(json ? process.stderr : process.stdout, environment);
   const sanitized = (text: string): string => (hasColors ? visibleWithColors : visible)(masked(text));
+  const forPeople = (text: string): string => withoutWorkflowCommands(asTyped(text, called));
 
   // The function that `onResults` has set, and all that was passed to `results` so far.
   let publish: ((results: Results) => void) | null = null;
@@ -104,14 +105,14 @@ export function createTerminal(json: boolean, options: TerminalOptions = {}): Co
     out(text) {
       if (json) return;
       clearStatus();
-      output.write(`${sanitized(asTyped(text, called))}\n`);
+      output.write(`${sanitized(forPeople(text))}\n`);
     },
     ...jsonOutput(json, output, called),
     err(text) {
       clearStatus();
       // A line that begins with "::" is an annotation for GitHub. People read it on other machines, so the commands in
       // it are not rewritten for this one.
-      process.stderr.write(`${sanitized(text.startsWith("::") ? text : asTyped(text, called))}\n`);
+      process.stderr.write(`${sanitized(text.startsWith("::") ? text : forPeople(text))}\n`);
     },
     status(text) {
       if (!live) return;

@@ -15,5 +15,9 @@ const escaped = (control: string): string => `\\u${control.charCodeAt(0).toStrin
 /** Spells out control characters as JSON does, so a JSON text keeps its meaning. */
 export const visible = (text: string): string => text.replaceAll(controls, escaped);
 
+/** Spells out the first colon of each line that begins with "::", which GitHub Actions would carry out as a command. */
+export const withoutWorkflowCommands = (text: string): string =>
+  text.replaceAll(/^([^\S\n]*):(?=:)/gm, (_, indent: string) => indent + escaped(":"));
+
 /** Like `visible`, but keeps the colours that Minos uses. */
 export const visibleWithColors = (text: string): string => text.replaceAll(controlsBesideColors, escaped);

@@ -65,21 +65,27 @@ interface WithCommands {
 
 const subcommands =
   "run|campaign|hunt|replay|shrink|check-system|check|report|trace|logs|systems|init|doctor|kv|merge|ci|clean|--help|COMMAND";
+/** Matches a text in the quotes of JSON, as which Minos prints the keys and values of a history. */
+export const quotedValue = /(?<![\w"])"(?:[^"\\\n]|\\.)*"/g;
 /**
- * Matches `minos ` before a subcommand, unless npx already precedes it, or it is the end of a longer word or path.
+ * Matches a quoted value, or else `minos ` before a subcommand, unless npx already precedes it, or it is the end of a longer word or path.
  * The "m" that ends a terminal's colour code does not count as part of a word.
  */
 const bareCommand = fromExtensions((extensions: readonly WithCommands[]) => {
   const added = extensions.flatMap(({ commands = [] }) => commands.map(({ name }) => name));
   const names = [subcommands, ...added].join("|");
-  return new RegExp(`(?<![\\w./-](?<!\\x1b\\[[\\d;]*m)|npx |--no-install )minos (?=(?:${names})\\b)`, "g");
+  return new RegExp(
+    `${quotedValue.source}|(?<![\\w./-](?<!\\x1b\\[[\\d;]*m)|npx |--no-install )minos (?=(?:${names})\\b)`,
+    "g",
+  );
 });
 
-/** Rewrites each `minos …` command in the text so that it works here. */
+/** Rewrites each `minos …` command in the text so that it works here. A quoted value is data, and stays as it is. */
 export function asTyped(text: string, commandOf: () => string = minosCommand): string {
   // The replacement is a function, because `replaceAll` would treat a `$` in a replacement string as a pattern, and the
   // command may contain a path with a `$`.
-  return text.includes("minos ") ? text.replaceAll(bareCommand(), () => `${commandOf()} `) : text;
+  const rewrite = (match: string): string => (match === "minos " ? `${commandOf()} ` : match);
+  return text.includes("minos ") ? text.replaceAll(bareCommand(), rewrite) : text;
 }
 
 /** Quotes an argument for the user's shell. */

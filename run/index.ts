@@ -1,7 +1,15 @@
 // One run: a test becomes a plan, an execution, a folder and a verdict. The code in this folder gets the system and the
 // workload as objects. Finding them by their names is left to the caller.
 export { historyHeader, ownChecker } from "./execute/cluster-records.js";
-export { asTyped, isInstalledFor, minosCommand, quoted, quotedForPosix, throughNpx } from "./command-line.js";
+export {
+  asTyped,
+  isInstalledFor,
+  minosCommand,
+  quoted,
+  quotedForPosix,
+  quotedValue,
+  throughNpx,
+} from "./command-line.js";
 export { violationBound, type Coverage } from "./judge/coverage.js";
 export { describeEnvironment, type Environment, type Origin, type Provenance } from "./environment.js";
 export * from "./exit-code.js";

@@ -24,7 +24,8 @@ export function subject(operation: Operation): string {
   // A drain (one request that empties a queue) is recorded as several dequeues, each under an invented process. The
   // input of such a dequeue names the process that really sent the drain.
   const process = (name === "dequeue" ? drainPlaceOf(input)?.client : undefined) ?? operation.process;
-  const onNode = node === null ? "" : ` (${node})`;
+  // The name of a node comes from the file, and may hold a line break. That is spelled out, as it is in a value.
+  const onNode = node === null ? "" : ` (${JSON.stringify(node).slice(1, -1)})`;
   return `${describeCall(operation)} by process ${process}${onNode}`;
 }
 
