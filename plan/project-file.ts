@@ -27,7 +27,8 @@ export function readProjectFile(): OptionValues | null {
   if (typeof content === "object" && content !== null && "x-minos" in content)
     throw new UsageError(
       `${projectFile} has x-minos, but a file of this name holds the defaults of your commands`,
-      "rename it to kubernetes.minos.yaml or compose.minos.yml, and run minos init",
+      "rename it to kubernetes.minos.yaml or compose.minos.yml, and run minos init; " +
+        "if the plan.json of a regression or a run names the file, change the name there too",
     );
 
   const { options, faults, requirements, workloadOptions } = planFileOf(content, projectFile);
