@@ -41,6 +41,7 @@ import {
 import { modelNamed, resolveModel } from "./models/index.js";
 import { problemOfInitial, anyValue } from "./common/model-traits.js";
 import type { AnyModel } from "./common/model.js";
+import { withIsValid, type WithIsValid } from "./common/is-valid.js";
 import { withWarnings } from "./common/verdict.js";
 import { weakerModelsChecker } from "./common/weaker-models.js";
 
@@ -91,6 +92,8 @@ const sliceMs = 20;
  * - "unknown", if a budget ran out, the history is malformed or can mean two things, or no answer
  *   could have contradicted the model.
  *
+ * In a condition, use `isValid`, which is false for "unknown".
+ *
  * Rejects if the name of the model or of an option is unknown, the signal aborts, or your model throws. A separate
  * verifier tests each result. If it disagrees, that is a bug in Minos, and the promise rejects too.
  *
@@ -105,28 +108,28 @@ const sliceMs = 20;
  *   ],
  *   "register",
  * );
- * console.log(result.valid); // false: the get misses a put that had already returned
+ * console.log(result.isValid); // false: the get misses a put that had already returned
  * ```
  */
 export function check<State, Functions extends FunctionTable<Functions>>(
   history: readonly RecordedOperation<Functions>[],
   model: DefinedModel<State, Functions>,
   options?: CheckOptions,
-): Promise<LinearizabilityResult>;
+): Promise<WithIsValid<LinearizabilityResult>>;
 export function check(
   history: HistoryDocument | readonly HistoryEvent[] | readonly Operation[] | readonly RecordedOperation[],
   model: string | AnyModel,
   options?: CheckOptions,
-): Promise<LinearizabilityResult>;
+): Promise<WithIsValid<LinearizabilityResult>>;
 export async function check(
   history: HistoryDocument | readonly object[],
   model: string | AnyModel,
   options: CheckOptions = {},
-): Promise<LinearizabilityResult> {
+): Promise<WithIsValid<LinearizabilityResult>> {
   const slices = checkInSlices(history as GivenHistory, model, options);
   for (;;) {
     const step = slices.next();
-    if (step.done === true) return step.value;
+    if (step.done === true) return withIsValid(step.value);
     await new Promise((resolve) => setImmediate(resolve));
   }
 }

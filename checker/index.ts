@@ -38,6 +38,7 @@ export {
 export { isCalledIn, promisedConsistencyIn, startOfPhase, unhealedFault } from "./common/events.js";
 export * from "./checkers/assertions.js";
 export { clientOf, describeWith, endNs, lastWriteNs, maxShown, unknownUnless } from "./checkers/helpers.js";
+export { withIsValid, type WithIsValid } from "./common/is-valid.js";
 export { hasSurvivedLastWords, isCrash, lastWordsOf } from "./checkers/crash.js";
 export { affectedNodes, faultSpans, type FaultSpan, type LossKind } from "./common/faults.js";
 export { warmUpOf, type WarmUp } from "./common/warm-up.js";

@@ -45,7 +45,7 @@ test("report --edn writes the run's history.edn, and only a huge verdict is stor
   expect(statSync(directory.ednFile).size).toBeGreaterThan(1_000);
   expect(readFileSync(join(cwd, "out/again.edn"), "utf8")).toBe(readFileSync(directory.ednFile, "utf8"));
 
-  const ordersIn = ({ checkers }: typeof verdict) =>
+  const ordersIn = ({ checkers }: Pick<typeof verdict, "checkers">) =>
     checkers.flatMap(({ keys = [] }) => keys.map((key) => key.linearization));
   expect(ordersIn(verdict)).toEqual([expect.arrayContaining([0, 1])]);
   expect(ordersIn(readStoredVerdict(directory))).toEqual(ordersIn(verdict));

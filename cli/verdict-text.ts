@@ -158,6 +158,7 @@ export function resultDocument(result: Run, seed: number): Readonly<Record<strin
     directory: directory.path,
     report: directory.reportFile,
     history: directory.historyFile,
+    images: result.images,
     boot_ms: Math.round(result.bootMs),
     teardown_ms: Math.round(result.teardownMs),
     left_behind: result.leftBehind,

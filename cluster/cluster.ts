@@ -220,6 +220,8 @@ export interface BootReport {
   readonly bootMs: number;
   /** Facts such as the proxy, the image and the engine, for environment.json and the first lines of a run. */
   readonly details: Readonly<Record<string, string>>;
+  /** The id of each image that was built elsewhere, by the name under which the system refers to it. */
+  readonly images?: Readonly<Record<string, string>> | undefined;
 }
 
 /** What teardown could not remove; empty means nothing was left behind. */

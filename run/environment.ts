@@ -26,6 +26,8 @@ export interface Environment {
   readonly virtual_time: boolean;
   /** What the backend has reported of the boot. */
   readonly cluster: BootReport["details"];
+  /** The ids of the images that were built elsewhere, by their names. */
+  readonly images?: BootReport["images"];
   /** Null until the cluster has booted. */
   readonly boot_ms: number | null;
   /** The Unix time at which the history's clock was 0. Null before the load, and in virtual time. */
@@ -52,6 +54,7 @@ export function describeEnvironment(
     system: { name: system.name, version: system.version, build: system.buildHash },
     virtual_time: on.isVirtual === true,
     cluster: boot?.details ?? {},
+    ...(boot?.images && { images: boot.images }),
     boot_ms: boot === null ? null : Math.round(boot.bootMs),
     clock_zero_unix_ms: null,
     provenance,

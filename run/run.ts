@@ -3,7 +3,7 @@
 //   Test ──► prepare/ ──► PreparedTest ──► execute/ ──► RunRecord ──► judge/ ──► Verdict
 //
 // The plan and the history go to the run's folder while it runs, so the run can be judged even if this process dies.
-import type { Verdict } from "../checker/index.js";
+import { withIsValid, type Verdict, type WithIsValid } from "../checker/index.js";
 import { atSpeed, capabilitiesOf, removeOriginalLogs, type Cluster } from "../cluster/index.js";
 import { messageOf, unknownName } from "../common/index.js";
 import type { StoryParts } from "../reports/index.js";
@@ -34,8 +34,8 @@ import { trimData, writeJson, type RunDirectory } from "./stored-runs/results-fo
 
 /** What `run` resolves to. */
 export interface Run {
-  /** `verdict.valid` is true, false or "unknown". `summary` and `violations` say why (docs/verdict.md). */
-  readonly verdict: Verdict;
+  /** Test `verdict.isValid`. `valid` is true, false or "unknown", and `summary` says why (docs/verdict.md). */
+  readonly verdict: WithIsValid<Verdict>;
   /** A few plain sentences that tell how the first violation came about, as the report does. Empty if there is none. */
   readonly story: readonly string[];
   /** The advice and the remarks that stand apart from the story of an id. */
@@ -48,6 +48,8 @@ export interface Run {
   readonly directory: RunDirectory;
   /** The complete plan, with the seed and the drawn faults. */
   readonly plan: Plan;
+  /** The id of each image that was built elsewhere, by its name. Absent without containers. */
+  readonly images?: Readonly<Record<string, string>> | undefined;
   /** How long the cluster took to start. */
   readonly bootMs: number;
   /** How long it took to stop the cluster and to remove it. */
@@ -176,13 +178,14 @@ async function executeAndJudge(input: RunInput, aroundJudging: AroundJudging): P
 
   const { bootMs, teardownMs, leftBehind, frozen } = record;
   return {
-    verdict,
+    verdict: withIsValid(verdict),
     story,
     storyParts,
     notes,
     report: directory.reportFile,
     directory,
     plan,
+    images: folder.environment.images,
     bootMs,
     teardownMs,
     leftBehind,

@@ -64,6 +64,8 @@ export interface RunSummary {
   readonly shrink?: string;
   /** Which kinds of faults were in force while which kinds of operations were in flight. */
   readonly coverage?: Coverage;
+  /** The ids of the images that were built elsewhere, by their names. */
+  readonly images?: Readonly<Record<string, string>>;
   /** How busy the machine was. */
   readonly machine?: MachineLoad;
   /** How many operations and faults the run had, and how long it was. */

@@ -99,6 +99,8 @@ const lineSchema = v.object({
   possible_pairs: v.optional(v.array(v.object({ workload: text, family: text }))),
   /** What the system of such a hunt has. */
   traits: v.optional(v.object({ has_leader: v.boolean(), has_replicas: v.boolean() })),
+  /** The ids of the images that these runs were the first to have, by their names (`images.ts`). */
+  images: v.optional(v.record(text, text)),
   /** A result that is not `final`, such as that of an interrupted run, is replaced when the run is made again. */
   ended: v.array(v.object({ run: runNumber, final: v.boolean(), result: resultSchema })),
   /** What the repeats of these failed runs have shown so far. A later entry for a run replaces an earlier one. */
@@ -158,6 +160,7 @@ export function tallyOf(header: Header, folders: readonly BatchFolder[], shard: 
 
 function addLine(tally: Tally, line: Line, folder: BatchFolder): void {
   tally.traits = line.traits ?? tally.traits;
+  tally.images.add(line.images);
   for (const pair of line.possible_pairs ?? []) tally.possiblePairs.set(keyOfPair(pair), pair);
   for (const { run, cell } of line.drawn ?? []) tally.drawn.set(run, cell);
   for (const { run, pid, session_pid } of line.started) tally.started(run, pid, session_pid);
@@ -265,6 +268,10 @@ export class BatchRecord {
   ended(run: number, fullResult: RunSummary, final: boolean): void {
     const result = retainedResult(this.header, run, fullResult);
     this.tally.ended(run, result, final);
+
+    const newImages = this.tally.images.newAmong(fullResult.images);
+    this.tally.images.add(newImages);
+    if (Object.keys(newImages).length > 0) this.#line.images = { ...this.#line.images, ...newImages };
 
     // A summary says what none of the valid runs has tested. Hunts and large campaigns do not store that list for each
     // run, so the intersection of all lists is recorded whenever it changes.

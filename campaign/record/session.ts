@@ -13,6 +13,7 @@ import { summaryOfError, type RunSummary } from "../batch/run-summary.js";
 import { longestTimerMs } from "../batch/threads.js";
 import { BatchFolder } from "./folder.js";
 import { cellOf, endsAtFirstBug, isCanaryRun, isRealHunt, isSimulatedHunt, runsOf, type Header } from "./header.js";
+import { describeChangedImage } from "./images.js";
 import type { BatchRecord } from "./record.js";
 import { hasConfirmedFailure } from "./repeats.js";
 import type { CodeUnderTest } from "../repro/code-under-test.js";
@@ -93,6 +94,18 @@ export function assertSameBuild({ work }: Header, build: string | null): void {
   throw new UsageError(why, `start a new ${work.kind} without --resume, or go back to the earlier build`);
 }
 
+/** Throws UsageError if this machine has another image under a name than the earlier runs have had. */
+async function assertSameImages({ record, code }: Session): Promise<void> {
+  const { images } = record.tally;
+  for (const name of images.names) {
+    const id = (await code?.imageIdOf?.(name)) ?? null;
+    if (id === null || images.changedAmong({ [name]: id }) === undefined) continue;
+
+    const advice = `start a new ${record.header.work.kind}, or go back to the earlier image`;
+    throw new UsageError(describeChangedImage(name), advice);
+  }
+}
+
 /**
  * Whether a hunt should stop, because it has its first bug. In simulation, that is any violation but an accepted known bug. On real
  * nodes, it is a confirmed find.
@@ -119,6 +132,7 @@ export function* openRuns(record: BatchRecord): Generator<number> {
 /** Makes and records the open runs. Returns why it stopped early, or null. */
 export async function performSession(session: Session, observer: SessionObserver): Promise<string | null> {
   const { record, runner, beside } = session;
+  await assertSameImages(session);
   await runner.cleanUp?.();
   record.begin();
 
@@ -221,8 +235,12 @@ export async function performRuns(
     onLine: ({ run }, line) => onLine?.(run, line),
   })) {
     // A run that has met changed code says nothing good about the earlier one, and a resume makes it again.
-    const isMixed = code?.hasChanged() === true;
-    if (isMixed) stopped = "the code under test has changed, so further runs cannot be counted with the earlier ones";
+    const hasOtherCode = code?.hasChanged() === true;
+    if (hasOtherCode)
+      stopped = "the code under test has changed, so further runs cannot be counted with the earlier ones";
+    const changedImage = record.tally.images.changedAmong(summary.images);
+    if (changedImage !== undefined) stopped = describeChangedImage(changedImage);
+    const isMixed = hasOtherCode || changedImage !== undefined;
     if (isMixed && summary.exit_code === exitCodes.valid) continue;
 
     const result = (await runner.rescue?.(run, summary)) ?? summary;

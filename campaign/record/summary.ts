@@ -23,6 +23,7 @@ import {
   shardsOf,
   type Cell,
 } from "./header.js";
+import { describeChangedImage } from "./images.js";
 import { combinationsOf, isLarge, rowsToList, type Combination } from "./large-campaign.js";
 import { reachOf, whyReachIsTooSmall, type HuntReach } from "./reach.js";
 import { tallyOf } from "./record.js";
@@ -222,8 +223,10 @@ function untestedIn({ notTested, traits, possiblePairs }: Tally): readonly Untes
   return possiblePairs.size === 0 ? applicable : applicable.filter(({ id }) => id !== "untried-families");
 }
 
-/** Summarises a tally. `stopped` says why the runs ended early, or is null. */
-export function summarise(tally: Tally, stopped: string | null): Summary {
+/** Summarises a tally. `whyStopped` says why the runs ended early, or is null. */
+export function summarise(tally: Tally, whyStopped: string | null): Summary {
+  const { mixed } = tally.images;
+  const stopped = mixed === undefined ? whyStopped : describeChangedImage(mixed);
   const { header, shard, counts, runs, accepted } = tally;
   const { work } = header;
   const isHunt = work.kind === "hunt";
@@ -316,5 +319,5 @@ export function summaryOfFolders([first, ...others]: readonly BatchFolder[], sto
   // If shards are missing and the job's time limit has passed, give that as the reason.
   const isLate =
     summary.missing_shards.length > 0 && isJob(first.header) && first.ageMs >= (first.header.time_ms ?? Infinity);
-  return stopped === null && isLate ? { ...summary, stopped: timeIsUp } : summary;
+  return summary.stopped === null && isLate ? { ...summary, stopped: timeIsUp } : summary;
 }

@@ -17,6 +17,7 @@ import { kindOfRun, type RunKind } from "../batch/account.js";
 import { isStarved } from "../batch/parallel.js";
 import { labelOf, type RunSummary, type Untested } from "../batch/run-summary.js";
 import { cellOf, isRealHunt, shardsOf, type Cell, type Header } from "./header.js";
+import { SeenImages } from "./images.js";
 import { maxListed } from "./large-campaign.js";
 import { findAtSpeedOf } from "./origin.js";
 import type { Pair } from "./reach.js";
@@ -116,6 +117,7 @@ export class Tally {
   readonly spent = { elapsedMs: 0, processorMs: 0 };
   /** A sentence for each record that could not be read in full. */
   readonly damaged: string[] = [];
+  readonly images = new SeenImages();
   /** What no valid run has tested. Null before the first valid run. */
   notTested: readonly Untested[] | null = null;
   /** The options that a hunt on real nodes has drawn for each run. They depend on earlier results, so must be kept. */

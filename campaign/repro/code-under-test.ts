@@ -16,12 +16,16 @@ export interface CodeUnderTest {
   readonly id: string | null;
   /** Whether any of the files has got another content since `id` was computed. */
   hasChanged(): boolean;
+  /** As `SystemSource.imageIdOf`. Absent if the system has no images, or if only a run can tell their ids. */
+  readonly imageIdOf?: ((name: string) => Promise<string | null>) | undefined;
 }
 
 const settingsName =
   /(?:\.(?:ya?ml|toml|conf|cnf|cfg|ini|properties|sql|env)|Dockerfile|(?:config|settings)[^/]*(?:\/[^/]+)?\.json)$/;
 /** The search ends after this many files and folders, so that a mount of a huge tree does not hold up a command. */
 const maxPaths = 20_000;
+/** A service may mount these for its interpreter. They hold no code of the user's, and would take minutes to hash. */
+const systemFolders = ["/usr", "/bin", "/sbin", "/lib", "/lib64"];
 /** A larger file is not searched for the files that it uses. */
 const maxSourceBytes = 2 ** 20;
 
@@ -64,7 +68,7 @@ async function rootsOf(plan: Plan): Promise<readonly string[]> {
   const besideModule = source.paths.system === undefined ? [] : entriesOf(dirname(resolve(source.paths.system)));
   return [
     ...codeOf(plan).flatMap(pathsInCommand),
-    ...needed.map(({ path }) => path),
+    ...needed.map(({ path }) => path).filter((path) => !systemFolders.includes(path)),
     ...besideModule.filter(isProgramFile),
   ];
 }
@@ -88,5 +92,6 @@ export async function codeUnderTest(plans: readonly Plan[]): Promise<CodeUnderTe
   return {
     id: [...builds, ...(files.length > 0 ? [hash] : [])].join(",") || null,
     hasChanged: () => timesOfChange() !== firstTimes && hashOf(files) !== hash,
+    imageIdOf: plans.map((plan) => sourceOf(plan).imageIdOf).find((imageIdOf) => imageIdOf !== undefined),
   };
 }

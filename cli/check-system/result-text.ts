@@ -1,5 +1,6 @@
 // Prints the result of `minos check-system`. A violation comes first, whatever else is wrong, because it may be the only
 // sight of a rare bug. The conclusion about the description comes next, and then its findings and the next command.
+import type { Verdict } from "../../checker/index.js";
 import { causeOf, failuresOf, groupBy, withoutSymptoms } from "../../checker/index.js";
 import { exitCodeOf, type ExitCode, type Run } from "../../run/index.js";
 import { folded, labelled } from "../labelled.js";
@@ -8,7 +9,7 @@ import type { Terminal } from "../terminal.js";
 import type { Finding } from "./findings.js";
 import { fromHere } from "../../common/index.js";
 
-type ToldRun = Pick<Run, "verdict" | "storyParts">;
+type ToldRun = Pick<Run, "storyParts"> & { readonly verdict: Verdict };
 type Colors = Terminal["colors"];
 
 interface JudgedDescription {

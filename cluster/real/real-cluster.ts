@@ -130,6 +130,9 @@ export abstract class RealCluster<Node extends RealNode, Proxies extends LinkPro
     });
   }
 
+  /** A backend with containers sets this in `launch`. */
+  protected images: BootReport["images"];
+
   /** Starts proxies and nodes, and sets `proxies` and `realNodes`. Returns the details of the boot. */
   protected abstract launch(signal: AbortSignal): Promise<BootReport["details"]>;
   /** Removes the nodes, the proxies and all else that `launch` made. Returns what could not be removed. */
@@ -171,7 +174,7 @@ export abstract class RealCluster<Node extends RealNode, Proxies extends LinkPro
       // lose all its files, and would then only wait for the other nodes, which tests nothing.
       await allOrFirstError([...this.loopDisks.values()].map((disk) => disk.flush()));
       this.stage = "running";
-      return { bootMs: performance.now() - beganMs, details };
+      return { bootMs: performance.now() - beganMs, details, images: this.images };
     } catch (error) {
       const refusal = this.interceptors.refusalOfClocks(error instanceof SystemFailed);
       await this.teardown();

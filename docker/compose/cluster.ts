@@ -284,6 +284,10 @@ export class ComposeCluster extends RealCluster<ServiceNode, FilteredLinks> {
       ...[...started.services].map(([name, inspection]) => this.#watchService(run, name, inspection)),
     ]);
 
+    // An image that Compose builds gets another id on each machine, and the hash of its context identifies it anyway.
+    const pulled = [...started.services].filter(([name]) => project.model.services[name]?.build === undefined);
+    this.images = Object.fromEntries(pulled.map(([, container]) => [container.Config.Image, container.Image]));
+
     const imageOf = (node: NodeName) => `${node}: ${started.services.get(node)?.Config.Image}`;
     return {
       engine: `Docker ${engine.version} (API ${engine.apiVersion})`,

@@ -42,6 +42,9 @@ export const composeName = "compose";
 export const compose = async (options: ComposeOptions): Promise<Composed> =>
   (await load()).buildComposedTest(composeName, options);
 
+/** Implements `SystemSource.imageIdOf` by asking the Docker engine. */
+export const imageIdOf = async (name: string) => (await load()).imageIdOf(name);
+
 /** Lists the files and variables that the project reads. Starts nothing, and rejects as `compose` does. */
 export const composeInputs = async (options: ComposeOptions) => (await load()).inputsOf(options);
 

@@ -2,5 +2,6 @@
 export { buildComposedTest } from "./composed.js";
 export { inputsOf, referencesOf } from "./file/inputs.js";
 export { readProject } from "./file/project.js";
+export { imageIdOf } from "./image-id.js";
 export { writeRoles } from "./init.js";
 export { hasCompose, probe } from "./probe.js";

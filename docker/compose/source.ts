@@ -1,5 +1,5 @@
 // The `SystemSource` (`run/prepare/source.ts`) for `--compose FILE`. The services of the file are the nodes.
-import { compose, composeInputs, composeName, isolatesRuns } from "./index.js";
+import { compose, composeInputs, composeName, imageIdOf, isolatesRuns } from "./index.js";
 import { yamlFileIn, type SignOfProject } from "../../plan/index.js";
 import { quoted, type SystemChoice, type SystemSource } from "../../run/index.js";
 import { composeAdvice } from "./advice.js";
@@ -32,6 +32,7 @@ export function composeSource(choice: SystemChoice): SystemSource | null {
       advice: composeAdvice,
     }),
     inputs: () => composeInputs({ ...roleOptionsOf(choice), ...project }),
+    imageIdOf,
     isolatesRuns: () => isolatesRuns({ ...roleOptionsOf(choice), ...project }),
     needsDockerFor: "a compose file",
   };

@@ -13,5 +13,5 @@ const { verdict, report } = await run({
 });
 
 console.log(`${verdict.summary}\n${report}`);
-// `valid` can also be "unknown", which is truthy. So compare it strictly.
-assert.strictEqual(verdict.valid, true);
+// `isValid` is false for a violation, and also for a run that has proved nothing.
+assert.ok(verdict.isValid, verdict.summary);

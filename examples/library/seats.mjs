@@ -43,5 +43,6 @@ for (const isCareless of [false, true]) {
     load: { keys: 4, timeLimitMs: 1_500, ratePerS: 100, operationTimeoutMs: 5_000 },
   });
   console.log(`${verdict.summary}\n${report}`);
-  if (verdict.valid !== !isCareless) process.exitCode = 1;
+  const isAsExpected = isCareless ? verdict.violations.length > 0 : verdict.isValid;
+  if (!isAsExpected) process.exitCode = 1;
 }

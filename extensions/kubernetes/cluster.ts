@@ -142,6 +142,10 @@ export class KubernetesCluster extends RealCluster<PodNode, FilteredLinks> {
     this.#clientSecrets.resolve(this.#readClientSecrets());
     signal.throwIfAborted();
 
+    const statuses = this.nodes.flatMap((node) => running.podOf(node)?.status?.containerStatuses ?? []);
+    const pulled = statuses.filter(({ imageID }) => imageID !== "");
+    this.images = Object.fromEntries(pulled.map(({ image, imageID }) => [image, imageID]));
+
     const ofEachNode = (describe: (pod: V1Pod) => string | undefined): string =>
       this.nodes.map((node) => `${node}: ${describe(running.podOf(node) ?? {})}`).join(", ");
     return {

@@ -32,6 +32,8 @@ import {
   withWarnings,
   type BudgetLimits,
   type GivenHistory,
+  withIsValid,
+  type WithIsValid,
 } from "../../checker/index.js";
 import { judgeLevelByLevel, unusableResult, withSessionRule } from "./checker/judge-transactions.js";
 import type { TransactionOptions, TransactionResult } from "./checker/result.js";
@@ -112,12 +114,19 @@ const optionNames = ["consistency", "level", "onlyLevel", "budget", "model", "in
  *   ],
  *   { level: "serializable" },
  * );
- * console.log(result.valid); // false
+ * console.log(result.isValid); // false
  * ```
  */
 export async function checkTransactions(
   transactions: GivenTransactions,
-  { consistency, ...otherOptions }: CheckTransactionsOptions = {},
+  options: CheckTransactionsOptions = {},
+): Promise<WithIsValid<TransactionResult>> {
+  return withIsValid(await judgeGiven(transactions, options));
+}
+
+async function judgeGiven(
+  transactions: GivenTransactions,
+  { consistency, ...otherOptions }: CheckTransactionsOptions,
 ): Promise<TransactionResult> {
   const options = consistency === undefined ? otherOptions : { ...otherOptions, level: consistency };
   const { signal, onProgress } = options;

@@ -104,6 +104,8 @@ export interface SystemSource {
   relocate(root: string): Partial<Plan>;
   /** What the system reads besides `commands` and `paths`. Rejects as `load` does. */
   inputs?(): Promise<SystemInputs>;
+  /** The id of the image that a run would get under this name. Null if that is not known before the run has pulled it. */
+  readonly imageIdOf?: (name: string) => Promise<string | null>;
   /** Whether two runs certainly share no address, port or file. Rejects as `load` does. */
   isolatesRuns?(): Promise<boolean>;
   /** Why a run must not overlap with another one, even if the user asks for that, or null. Rejects as `load` does. */

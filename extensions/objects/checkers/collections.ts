@@ -14,7 +14,7 @@ import {
   takes,
   type Checker,
 } from "../../../checker/index.js";
-import { checkSet } from "./set.js";
+import { judgeSet } from "./set.js";
 import { set } from "../models/set.js";
 import { counter } from "../models/counter.js";
 
@@ -50,7 +50,7 @@ function nativeModel(
 /**
  * The check of linearizability reports only the first mistakes of a key. This checker also counts all lost elements.
  */
-const everyElement: Checker = { name: "set", check: (run) => checkSet(listsOf(run).operations, null) };
+const everyElement: Checker = { name: "set", check: (run) => judgeSet(listsOf(run).operations, null) };
 
 export const nativeSet = nativeModel(
   "set",

@@ -16,6 +16,8 @@ import {
   violationsOf,
   type CheckerResult,
   type Violation,
+  withIsValid,
+  type WithIsValid,
 } from "../../../checker/index.js";
 import { trackElements, type Element } from "../engines/set-elements.js";
 
@@ -33,10 +35,15 @@ import { trackElements, type Element } from "../engines/set-elements.js";
  *
  * const history = readHistory(readFileSync("history.edn"), { model: "set" });
  * if (history instanceof MalformedHistory) throw history;
- * console.log(checkSet(history.operations, history.initial).valid);
+ * console.log(checkSet(history.operations, history.initial).isValid);
  * ```
  */
-export function checkSet(operations: ReadonlyList<Operation>, initial: JsonValue): CheckerResult {
+export function checkSet(operations: ReadonlyList<Operation>, initial: JsonValue): WithIsValid<CheckerResult> {
+  return withIsValid(judgeSet(operations, initial));
+}
+
+/** The work of `checkSet`, for the checkers that build on it. */
+export function judgeSet(operations: ReadonlyList<Operation>, initial: JsonValue): CheckerResult {
   let violations: readonly Violation[] = [];
   const counts = { elements: 0, lost: 0, stale: 0, phantom: 0, duplicated: 0, recovered: 0, never_read: 0 };
 

@@ -2,7 +2,7 @@
 // numbers with commas (objects.ts). To add an element, a client reads the set and replaces it by cas. A lost cas, a
 // stale read, and a cas that two nodes granted each show as a missing element.
 import { checkMonotonic } from "../checkers/monotonic.js";
-import { checkSet } from "../checkers/set.js";
+import { judgeSet } from "../checkers/set.js";
 import { countsOf, groupBy, listsOf, type Recorded } from "../../../checker/index.js";
 import { plural } from "../../../common/index.js";
 import type { Operation } from "../../../history/index.js";
@@ -44,7 +44,7 @@ export function setHistory(operations: Iterable<Operation>): readonly Operation[
 
 function check(run: Recorded) {
   const derived = setHistory(listsOf(run).operations);
-  const set = checkSet(derived, null);
+  const set = judgeSet(derived, null);
 
   const { ok, info, fail } = countsOf(derived.filter((operation) => operation.function === "add"));
   const reads = derived.length - ok - info - fail;
