@@ -182,3 +182,12 @@ test("a plain word gets its stand-in as the default of a variable, and behind -p
     `A:-${standInOf(password)}} "ping -p${standInOf(door)}"`,
   );
 });
+
+test("a host for which Minos proposes a consent is readable in that sentence, and in no log", () => {
+  withhold(variableOf("DATABASE_URL=postgres://shop:k3Xq9@db.prod.example/orders"));
+  withhold(variableOf("CACHE=cache.prod.example:6379"));
+  const sentence = "refused db.prod.example:5432; --allow host:db.prod.example:5432,host:cache.prod.example:6379";
+
+  expect(redacted(sentence, { isOwnSentence: true })).toBe(sentence);
+  expect(redacted(sentence)).not.toContain("prod.example");
+});

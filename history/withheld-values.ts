@@ -234,8 +234,16 @@ function isToBeTyped(text: string, start: number, end: number): boolean {
   return (followsMinosOrDashes && plainWord.test(text.slice(start, end))) || isInExistingPath(text, start, end);
 }
 
+/** The hosts for which a sentence of Minos proposes a consent. The user must read such a host to decide, and type it. */
+function hostsToAllowIn(text: string): readonly string[] {
+  const consents = [...text.matchAll(/--allow (host:\S+)/g)].flatMap(([, list = ""]) => list.split(","));
+  // A withheld value may be a host with its port, or without it.
+  return consents.flatMap((consent) => /^host:(([\w.-]+)(?::\d+)?)/.exec(consent)?.slice(1) ?? []);
+}
+
 function withoutWithheld(text: string, options: RedactOptions): string {
   const index = currentIndex();
+  const shownHosts = options.isOwnSentence ? hostsToAllowIn(text) : [];
 
   let result = "";
   // The text before this offset is in the result already, as it was or masked.
@@ -248,7 +256,7 @@ function withoutWithheld(text: string, options: RedactOptions): string {
       const cutLength = isSecret ? cutLengthAt(text, offset, spelling) : 0;
       const end = offset + (cutLength || spelling.length);
       if (end <= doneUntil || (cutLength === 0 && !isValueAt(text, offset, spelling))) continue;
-      if (options.isOwnSentence && !isSecret && isOwnWord(spelling)) continue;
+      if (options.isOwnSentence && !isSecret && (isOwnWord(spelling) || shownHosts.includes(spelling))) continue;
       if (options.isOwnSentence && isToBeTyped(text, offset, end)) continue;
 
       const overlapsMask = offset < doneUntil;

@@ -7,7 +7,7 @@
 //   summary  results/hunts/20270102T134933.752Z/summary.html
 //   next     minos hunt --resume results/hunts/20270102T134933.752Z --budget 10m
 import { adviceOf } from "../../checker/index.js";
-import { fromHere, plural } from "../../common/index.js";
+import { fromHere } from "../../common/index.js";
 import { exitCodes, quoted, signatureOf } from "../../run/index.js";
 import { exitLabels, labelOf, suspicionOf } from "../batch/run-summary.js";
 import { conclusionOfSelfTest } from "../self-test.js";
@@ -59,7 +59,7 @@ export function shortSummary(summary: Summary, context: SummaryContext = {}): re
     ...reasonLines(summary),
     ...(selfTest?.lines ?? []),
     ...(context.remarks ?? []),
-    ...pointerToWarnings(summary),
+    ...warningLines(summary),
     ...prose("system", ...summary.systems),
     ...prose("tried", describeEffort(summary)),
     ...reportLine(context.page, "summary"),
@@ -85,11 +85,8 @@ function describeResult(summary: Summary): string {
 }
 
 /** A warning may say that a green result is worth less than it seems, as when the data went around a partition. */
-function pointerToWarnings({ valid, hunt }: Summary): readonly SummaryLine[] {
-  const count = hunt?.warnings.length ?? 0;
-  return valid === true && count > 0
-    ? prose("note", `The summary has ${plural(count, "warning")} about the runs.`)
-    : [];
+function warningLines({ valid, hunt }: Summary): readonly SummaryLine[] {
+  return valid === false ? [] : (hunt?.warnings ?? []).flatMap((warning) => prose("warning", warning));
 }
 
 /** A hunt can have thousands of runs that are not valid, so the terminal names only this many. The page has more. */

@@ -5,7 +5,7 @@ import { isSecretName } from "../../../history/index.js";
 import type { Model } from "../file/model.js";
 import type { Roles } from "../file/roles.js";
 import { extraHostsOf, isOutsideName, namesOfServices } from "./address-book.js";
-import { covers, describeHost, type AllowedHost } from "./allowed-hosts.js";
+import { consentFor, covers, type AllowedHost } from "./allowed-hosts.js";
 
 /** Captures the hosts of a URL, after any login. Some drivers take several, with commas between them. */
 const hostsOfUrl = /:\/\/(?:\S*@)?([^\s/?#;@]+)/g;
@@ -52,9 +52,9 @@ export function describeMentionedHosts(
     .filter((host) => !allowedHosts.some((consent) => covers(consent, host)));
 
   const noteOn = (hosts: readonly AllowedHost[], text: string): readonly string[] =>
-    hosts.length === 0 ? [] : [`${text}: ${[...new Set(hosts.map(describeHost))].join(", ")}`];
+    hosts.length === 0 ? [] : [`${text} --allow ${[...new Set(hosts.map(consentFor))].join(",")}`];
   return [
-    ...noteOn(closed, "outside the run, so the services cannot reach them without --allow host:NAME[:PORT]"),
-    ...noteOn(allowedHosts, "outside the run, and open to the services"),
+    ...noteOn(closed, "the variables name hosts outside the run, which the services cannot reach without"),
+    ...noteOn(allowedHosts, "the services can reach hosts outside the run, because of"),
   ];
 }

@@ -63,6 +63,14 @@ test("of two names for this machine in extra_hosts, a consent opens only its own
   expect(lookedUp).toEqual([]);
 });
 
+test("this machine has one name in all networks, under which a consent opens its port", async () => {
+  const { nameAt, open, lookedUp } = await settled({}, { host: "host-gateway", port: 5432 });
+
+  expect(nameAt("10.208.0.1")).toBe("host-gateway");
+  expect(open).toEqual(["10.208.0.1", "172.17.0.1"].map((address) => ({ address, port: 5432 })));
+  expect(lookedUp).toEqual([]);
+});
+
 test.each([
   [undefined, nameServerAddress],
   [["192.0.2.8"], nameServerAddress],
@@ -101,13 +109,15 @@ const notesOn = (environment: Record<string, string>, ...allowedHosts: readonly 
 
 test.each([
   ["DATABASE_URL", "postgres://app:se.cr/et@db.prod.example/app", "db.prod.example"],
-  ["STORE", "jdbc:mysql://a.example:3306,192.0.2.9:3306/app", "a.example:3306, 192.0.2.9:3306"],
+  ["STORE", "jdbc:mysql://a.example:3306,192.0.2.9:3306/app", "a.example:3306,192.0.2.9:3306"],
   ["DSN", "host=db.prod.example password=x.y", "db.prod.example"],
   ["KAFKA_BROKERS", "db:9092,kafka.example:9092", "kafka.example:9092"],
   ["PGHOST", "db.prod.example", "db.prod.example"],
   ["API", "http://host.docker.internal:8080", "host.docker.internal:8080"],
 ])("the variable %s=%s points outside, at %s", (variable, value, hosts) => {
-  expect(notesOn({ [variable]: value }).map((note) => note.split(": ").at(-1))).toEqual([hosts]);
+  expect(notesOn({ [variable]: value }).map((note) => note.split(" ").at(-1)?.replaceAll("host:", ""))).toEqual([
+    hosts,
+  ]);
 });
 
 test("addresses inside the project, files and allowed hosts are not called closed", () => {
@@ -115,6 +125,6 @@ test("addresses inside the project, files and allowed hosts are not called close
 
   expect(notesOn(inside)).toEqual([]);
   expect(notesOn({ URL: "https://cdn.example" }, { host: "cdn.example", port: 443 })).toEqual([
-    "outside the run, and open to the services: cdn.example:443",
+    "the services can reach hosts outside the run, because of --allow host:cdn.example:443",
   ]);
 });

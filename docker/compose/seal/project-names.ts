@@ -28,6 +28,8 @@ export interface ProjectNames {
   readonly open: readonly Destination[];
   /** The allowed names for which this machine finds no address. */
   readonly unknown: readonly string[];
+  /** Returns the name by which the user knows an address, if it has one. */
+  readonly nameAt: (address: string) => string | undefined;
   /** Returns the fields `dns`, `dns_search` and `extra_hosts` that a service has inside the seal. */
   fieldsOf(service: Service): Service;
 }
@@ -46,13 +48,21 @@ export async function settleNames(model: Model, options: NameOptions): Promise<P
   const isAllowed = (host: string): boolean => allowedHosts.some((consent) => covers(consent, { host, port: null }));
 
   const stated = Object.values(model.services).flatMap(extraHostsOf);
-  const needsGateway = allowedHosts.length > 0 && stated.some(({ address }) => address === hostGateway);
+  const usesGateway = isAllowed(hostGateway) || stated.some(({ address }) => address === hostGateway);
+  const needsGateway = allowedHosts.length > 0 && usesGateway;
   const gateway = needsGateway ? await options.findHostGateway() : hostGateway;
   const realAddressOf = ({ address }: HostEntry): string => (address === hostGateway ? gateway : address);
 
+  // This machine's addresses in the project's networks differ from run to run, so a consent needs names for them.
+  const ofMachine = new Map([
+    [hostGateway, [...options.ranges.map((range) => range.gateway), gateway]],
+    ["broadcast", [...options.ranges.flatMap((range) => range.broadcast ?? []), "255.255.255.255"]],
+  ]);
+
   // The entries of `extra_hosts` come before DNS, as they do in a container.
   const addressesOf = async (host: string): Promise<readonly string[]> => {
-    if (ipVersionOf(host) !== 0) return [host];
+    const known = ipVersionOf(host) === 0 ? ofMachine.get(host) : [host];
+    if (known !== undefined) return known;
 
     const entries = stated.filter(({ name }) => name === host);
     const addresses = entries.length > 0 ? [...new Set(entries.map(realAddressOf))] : await lookUp(host);
@@ -68,14 +78,15 @@ export async function settleNames(model: Model, options: NameOptions): Promise<P
 
   // With these entries, an allowed name works even if this machine's firewall keeps the containers from the name server.
   const allowedEntries = consents
-    .filter(({ host }) => ipVersionOf(host) === 0 && ![...stated, ...playedEntries].some(({ name }) => name === host))
+    .filter(({ host }) => ipVersionOf(host) === 0 && !ofMachine.has(host))
+    .filter(({ host }) => [...stated, ...playedEntries].every(({ name }) => name !== host))
     .flatMap(({ host, addresses }) => addresses.map((address) => ({ name: host, address })));
 
   const sealedEntriesOf = (entry: HostEntry): readonly HostEntry[] => {
     const { name } = entry;
     const address = realAddressOf(entry);
     if (playedEntries.some((other) => other.name === name)) return [];
-    if (isInside(address) || isAllowed(name) || isAllowed(address)) return [{ name, address }];
+    if (isInside(address) || [name, address, entry.address].some(isAllowed)) return [{ name, address }];
     return book.addressesOf(name).map((standIn) => ({ name, address: standIn }));
   };
 
@@ -83,6 +94,7 @@ export async function settleNames(model: Model, options: NameOptions): Promise<P
     book,
     open: consents.flatMap(({ addresses, port }) => addresses.map((address) => ({ address, port }))),
     unknown: consents.filter(({ addresses }) => addresses.length === 0).map(({ host }) => host),
+    nameAt: (address) => book.nameAt(address) ?? ofMachine.entries().find(([, all]) => all.includes(address))?.[0],
     fieldsOf(service) {
       const entries = [...extraHostsOf(service).flatMap(sealedEntriesOf), ...playedEntries, ...allowedEntries];
       // The engine would ask a server on the loopback address from this machine's own network.

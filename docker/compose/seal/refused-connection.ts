@@ -62,7 +62,7 @@ export function describeRefusals(refusals: readonly RefusedConnection[]): string
 export function adviceOnRefusals(refusals: readonly RefusedConnection[]): string {
   const consents = [...new Set(refusals.map(({ consent }) => consent))].toSorted().slice(0, maxNamed);
   const line = `allow: [${consents.map((consent) => `"${consent}"`).join(", ")}]`;
-  return `if the system needs them and the test may really use them, add the line ${line} to x-minos, or pass --allow ${consents.join(",")}`;
+  return `to let the test really make them, add ${line} to x-minos, or pass --allow ${consents.join(",")}`;
 }
 
 /** The refusal whose destination this part of a log names, if any. A longer name that contains it does not count. */
@@ -87,7 +87,9 @@ export const refusalChecker: Checker = {
     const refusals = refusedConnection.in(listsOf(run).others).map(({ detail }) => detail);
     if (refusals.length === 0) return composeResults([]);
 
-    const warning = `${describeRefusals(refusals)}; ${adviceOnRefusals(refusals)}`;
-    return withWarnings(resultOf(refusalChecker.name, []), [warning]);
+    // Each host has a warning of its own, so that a hunt finds it again in runs that have dialled other hosts too.
+    const byHost = [...Map.groupBy(refusals, ({ host }) => host).values()].slice(0, maxNamed);
+    const warnings = byHost.map((ofHost) => `${describeRefusals(ofHost)}; ${adviceOnRefusals(ofHost)}`);
+    return withWarnings(resultOf(refusalChecker.name, []), warnings.toSorted());
   },
 };

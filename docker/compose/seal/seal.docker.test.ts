@@ -36,7 +36,8 @@ await describeWithCompose("the seal of a compose project", () => {
     const allowed = ["tcp shop receipt", "tcp job bridge", "udp job bridge", "tcp shop bridge", "udp shop bridge"];
     expect(seen).toEqual(new Set(["connection", ...allowed]));
     const verdict = JSON.stringify(documentOf(ended));
-    for (const host of ["api.pay.example", "api.sms.example"]) expect(verdict).toContain(`host:${host}:${port}`);
+    for (const host of ["api.pay.example", "api.sms.example", "host-gateway", "broadcast"])
+      expect(verdict).toContain(`host:${host}:${port}`);
     for (const host of ["api.mail.example", bridge]) expect(verdict).not.toContain(`host:${host}:${port}`);
     expect(await leftoversOf(named.exec(ended.err)?.[1] ?? "")).toEqual([]);
   });
@@ -59,7 +60,8 @@ await describeWithCompose("the seal of a compose project", () => {
     expect(seen).toEqual(new Set());
     const directory = named.exec(ended.err)?.[2] ?? "";
     const history = readFileSync(join(directory, "history.jsonl"), "utf8");
-    for (const from of ["job", "shop", "tests"]) expect(history).toContain(`"from":"${from}","host":"api.sms.example"`);
+    for (const from of ["job", "shop", "shop-pre_start-0", "tests"])
+      expect(history).toContain(`"from":"${from}","host":"api.sms.example"`);
     expect(readFileSync(join(directory, "services/sidecar/log.txt"), "utf8")).toContain("has tried all ways out");
   });
 
@@ -78,8 +80,8 @@ await describeWithCompose("the seal of a compose project", () => {
     writeFileSync(join(cwd, "minos.yaml"), JSON.stringify({ compose: "compose.yaml", client }));
     expect(await command(0, "check-system")).toContain(refused);
     expect(await command(0, ...runArgs(client))).toContain(refused);
-    expect(await command(1, "hunt", "--set", "CHARGES=2", "--seed", "1", "--budget", "3m")).toContain(refused);
-    await command(0, "ci", "add");
+    expect(await command(1, "hunt", "--set=CHARGES=2", "--seed=1", "--no-keep-going", "--json")).toContain(refused);
+    await command(0, "ci", "add", "--budget=1m");
     await command(1, "ci");
   }, 900_000);
 

@@ -13,7 +13,7 @@ import { parseRecords, recordedProtocols, recordsFile, type Destination } from "
 import { hostGatewayOf } from "./host-gateway.js";
 import { startNameServer, type Resolver } from "./name-server.js";
 import { createNetworks, type Network } from "./networks.js";
-import { settleNames } from "./project-names.js";
+import { settleNames, type ProjectNames } from "./project-names.js";
 import { nameServerAddress, projectRules } from "./project-rules.js";
 import { describeRefusalWithConsent, refusedConnection, type RefusedConnection } from "./refused-connection.js";
 
@@ -34,7 +34,7 @@ export class Seal {
   readonly #filters = new Map<string, Docker.ContainerInspectInfo>();
   /** The keys tell refusals apart, so that each is reported once. */
   readonly #refusals = new Map<string, RefusedConnection>();
-  #book: AddressBook | null = null;
+  #names: ProjectNames | null = null;
   #nameServer: Socket | null = null;
   #timer: NodeJS.Timeout | undefined;
 
@@ -56,7 +56,7 @@ export class Seal {
       ranges,
       findHostGateway,
     });
-    this.#book = names.book;
+    this.#names = names;
     for (const name of names.unknown)
       this.emit({
         type: "output",
@@ -140,7 +140,7 @@ export class Seal {
         ),
       );
       for (const record of records.filter(({ address }) => address !== nameServerAddress))
-        this.#report({ from, host: this.#book?.nameAt(record.address) ?? record.address, ...record });
+        this.#report({ from, host: this.#names?.nameAt(record.address) ?? record.address, ...record });
     }
   }
 
