@@ -5,6 +5,14 @@ import { parseTcpSocket } from "./real/os/index.js";
 /** The part of a cluster that shows the traffic of all its containers or pods, except those that run the clients. */
 export interface Traffic {
   containers(): readonly WatchedContainer[];
+  /** Resolves to the volumes that several nodes mount, and in which a file has changed since that time of day. */
+  changedVolumes?(sinceMs: number): Promise<readonly SharedVolume[]>;
+}
+
+export interface SharedVolume {
+  /** Where one of the nodes mounts the volume. */
+  readonly path: string;
+  readonly nodes: readonly string[];
 }
 
 export interface WatchedContainer {
@@ -14,7 +22,10 @@ export interface WatchedContainer {
   readonly addresses: readonly string[];
   /** Whether its name is that of a load balancer, a monitor or the like, which calls all nodes without linking them. */
   readonly isUsualCaller: boolean;
-  /** Resolves to the joined texts of the `trafficTables`. The text is empty if they cannot be read. */
+  /**
+   * Resolves to the joined texts of the `trafficTables`, and of any table of the match `hashlimit` that lists to whom the
+   * container has lately sent datagrams. The text is empty if they cannot be read.
+   */
   readTables(): Promise<string>;
 }
 
@@ -45,6 +56,9 @@ const unansweredRow = /:[\dA-F]{4} 02 /;
 /** Captures the counters of a network interface other than the loopback. */
 const interfaceRow = /^\s*(?!lo:)[^\s:]+:\s*(\d+(?:\s+\d+){15})\s*$/;
 
+/** Captures the destination in a row of `hashlimit`, such as `9 0.0.0.0:0->10.9.0.2:0 …`. */
+const datagramRow = /^\d+ \S+->([\d.]+):/;
+
 export function parseTraffic(tables: string): TrafficReading {
   const rows = tables.split("\n");
   const sockets = rows.filter((row) => socketRow.test(row) && !unansweredRow.test(row)).map(parseTcpSocket);
@@ -61,6 +75,10 @@ export function parseTraffic(tables: string): TrafficReading {
       isOpen: state === "established",
     }))
     .filter(({ remoteAddress }) => !remoteAddress.startsWith("127."));
+
+  // UDP has no connections, so the sender of the first datagram counts as the caller.
+  for (const remoteAddress of rows.flatMap((row) => datagramRow.exec(row)?.[1] ?? []))
+    connections.push({ id: `udp ${remoteAddress}`, remoteAddress, isDialled: true, isOpen: true });
 
   const interfaces = rows.flatMap((row) => interfaceRow.exec(row)?.[1]?.trim() ?? []).map((row) => row.split(/\s+/));
   /** Each direction has eight columns, of which the first two are its bytes and its packets. */

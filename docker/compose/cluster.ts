@@ -24,7 +24,7 @@ import { RequestKinds } from "../../extensions/applications/requests/kinds.js";
 import { RequestTrace } from "../../extensions/applications/requests/trace.js";
 import type { Address, BootReport, ClusterEvent, ClusterOptions, NodeName, NodeStatus } from "../../cluster/index.js";
 import type { Evidence, Inspection, Packets, Processes, RelayTo, Resources } from "../../cluster/index.js";
-import type { Traffic, WatchedContainer } from "../../cluster/index.js";
+import type { Traffic } from "../../cluster/index.js";
 import { connectEngine, ContainerLog, createLoopDisks, endsContainer, EngineEvents, Images } from "../index.js";
 import { inspectContainer, linesBeforeExit, newIdentity, readEngine, removeCluster } from "../index.js";
 import type { ContainerEvent, RunIdentity, RunInEngine } from "../index.js";
@@ -54,9 +54,10 @@ import { endByRefusal, refusalChecker } from "./seal/refused-connection.js";
 import { Seal } from "./seal/seal.js";
 import { unsupportedReasonsOf, rejectFileAccess } from "./unsupported.js";
 import { ServiceNode } from "./service-node.js";
+import { changedSharedVolumes } from "./shared-volumes.js";
 import { endedAtBoot, hostOf, type StartedProject } from "./start.js";
 import { tracingHint } from "./tracing.js";
-import { watchedServices } from "./traffic.js";
+import { watchedHosts, watchedServices } from "./traffic.js";
 import { ServiceVersions } from "./upgrade.js";
 import { OutsideService, outsideServiceOf } from "../../extensions/applications/outside-service/service.js";
 
@@ -106,7 +107,8 @@ export class ComposeCluster extends RealCluster<ServiceNode, FilteredLinks> {
   readonly #serviceLogs = new Map<string, ContainerLog>();
   /** A service with a restart policy may fail again and again, and the user needs to read that only once. */
   readonly #toldExits = new Set<string>();
-  #watched: readonly WatchedContainer[] = [];
+  /** Null until all services are ready. */
+  #traffic: Required<Traffic> | null = null;
   #docker: Docker | null = null;
   #events: EngineEvents | null = null;
   /** Minos signals the filters only at the teardown, so an earlier signal means that the engine is shutting down. */
@@ -276,7 +278,12 @@ export class ComposeCluster extends RealCluster<ServiceNode, FilteredLinks> {
     };
     const started = await this.#redirects.startProject(start);
     for (const name of started.services.keys()) this.#hosts.set(name, hostOf(name, started, project.roles.client));
-    this.#watched = watchedServices(started, project.roles.client);
+    const watched = [...watchedServices(started, project.roles.client), ...watchedHosts(this.#seal.allowedHosts)];
+    this.#traffic = {
+      containers: () => watched,
+      changedVolumes: (sinceMs) =>
+        changedSharedVolumes({ model: project.model, nodes: this.nodes, started }, sinceMs, { ...run, images }),
+    };
     this.running.resolve({ docker, started });
 
     await allOrFirstError([
@@ -524,7 +531,10 @@ export class ComposeCluster extends RealCluster<ServiceNode, FilteredLinks> {
     observe: async () => this.mesh().packets.observe(),
   };
 
-  readonly traffic: Traffic = { containers: () => this.#watched };
+  readonly traffic: Traffic = {
+    containers: () => this.#traffic?.containers() ?? [],
+    changedVolumes: async (sinceMs) => (await this.#traffic?.changedVolumes(sinceMs)) ?? [],
+  };
 
   readonly resources: Resources = {
     limitCpu: (node, cores) => this.member(node).limits.limitCpu(cores),

@@ -79,7 +79,13 @@ function matchesOf({ address, port }: Destination): readonly string[] {
 /** A rule for the packets that a match of iptables selects, such as `-d 10.0.0.1`. */
 export interface Rule {
   readonly match: string;
-  readonly passes: boolean;
+  /** Null lets the next rule decide. Such a rule only records. */
+  readonly passes: boolean | null;
+}
+
+function targetOf({ passes }: Rule): string {
+  if (passes === null) return "";
+  return passes ? " -j RETURN" : ` -g ${refusalChain}`;
 }
 
 /**
@@ -94,7 +100,7 @@ export function reachRules(version: IpVersion, { open, silent }: Reach, further:
     `:${reachChain} - [0:0]`,
     ...openMatches.map((match) => `-A ${reachChain} ${match} -j RETURN`),
     ...silentAddresses.map((address) => `-A ${reachChain} -d ${address} ${lose}`),
-    ...further.map(({ match, passes }) => `-A ${reachChain} ${match} ${passes ? "-j RETURN" : `-g ${refusalChain}`}`),
+    ...further.map((rule) => `-A ${reachChain} ${rule.match}${targetOf(rule)}`),
     `-A ${reachChain} -g ${refusalChain}`,
   ]);
 }

@@ -41,10 +41,10 @@ test("only an allowed name is looked up, and each other one gets an address that
 test.each(["cache", "db.shop.example", "1.0.208.10.in-addr.arpa", "gone.example"])(
   "%s does not exist",
   async (name) => {
-    const { book, unknown } = await settled({}, { host: "gone.example", port: null });
+    const { book, allowed } = await settled({}, { host: "gone.example", port: null });
 
     expect(book.lookUp(name)).toBeNull();
-    expect(unknown).toEqual(["gone.example"]);
+    expect(allowed.get("gone.example")).toEqual([]);
   },
 );
 

@@ -26,8 +26,8 @@ export interface ProjectNames {
   readonly book: AddressBook;
   /** The addresses of the allowed hosts. */
   readonly open: readonly Destination[];
-  /** The allowed names for which this machine finds no address. */
-  readonly unknown: readonly string[];
+  /** The addresses of each allowed host. A name that this machine cannot find has none. */
+  readonly allowed: ReadonlyMap<string, readonly string[]>;
   /** Returns the name by which the user knows an address, if it has one. */
   readonly nameAt: (address: string) => string | undefined;
   /** Returns the fields `dns`, `dns_search` and `extra_hosts` that a service has inside the seal. */
@@ -93,7 +93,7 @@ export async function settleNames(model: Model, options: NameOptions): Promise<P
   return {
     book,
     open: consents.flatMap(({ addresses, port }) => addresses.map((address) => ({ address, port }))),
-    unknown: consents.filter(({ addresses }) => addresses.length === 0).map(({ host }) => host),
+    allowed: new Map(consents.map(({ host, addresses }) => [host, addresses])),
     nameAt: (address) => book.nameAt(address) ?? ofMachine.entries().find(([, all]) => all.includes(address))?.[0],
     fieldsOf(service) {
       const entries = [...extraHostsOf(service).flatMap(sealedEntriesOf), ...playedEntries, ...allowedEntries];

@@ -1,4 +1,5 @@
 // The rules with which each service of a project reaches the others and Minos, and nothing else.
+import { filterPort } from "../packet-filter/filter-program.js";
 import { closedRules, reachRules, versionOf, type Destination, type IpVersion, type Rule } from "./firewall-rules.js";
 import type { Range } from "./networks.js";
 
@@ -15,6 +16,17 @@ export interface ProjectReach {
 
 /** The number of the protocol with which a program joins a multicast group. The filters have no /etc/protocols. */
 const igmp = 2;
+
+/** The file below /proc/PID/net that lists to whom a service has sent datagrams in the last ten seconds (../traffic.ts). */
+export const datagramsFile = "ipt_hashlimit/minos-datagrams";
+
+/** Queries for names and the probes of the filters carry no data of a system. */
+const recordDatagrams: Rule = {
+  match:
+    `-p udp -m udp ! --dport 53 -m udp ! --dport ${filterPort} -m hashlimit --hashlimit-name minos-datagrams ` +
+    "--hashlimit-mode dstip --hashlimit-upto 1/sec --hashlimit-htable-size 256 --hashlimit-htable-expire 10000",
+  passes: null,
+};
 
 const pass = (match: string): Rule => ({ match, passes: true });
 const refuse = (match: string): Rule => ({ match, passes: false });
@@ -33,6 +45,7 @@ export function projectRules(version: IpVersion, { ranges, open, nameServer }: P
     // A service may answer the datagrams of a client on this machine.
     pass("-m conntrack --ctstate ESTABLISHED --ctdir REPLY"),
     ...addressesOfHost.map((address) => refuse(`-d ${address}`)),
+    recordDatagrams,
     ...ownRanges.map(({ subnet }) => pass(`-d ${subnet}`)),
     ...multicast,
   ];

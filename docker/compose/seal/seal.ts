@@ -57,7 +57,7 @@ export class Seal {
       findHostGateway,
     });
     this.#names = names;
-    for (const name of names.unknown)
+    for (const [name] of names.allowed.entries().filter(([, addresses]) => addresses.length === 0))
       this.emit({
         type: "output",
         line: `the allowed host ${name} stays closed, because this machine finds no address for it`,
@@ -105,6 +105,11 @@ export class Seal {
         this.#report({ from, host, address: host, port: null, protocol: "udp" });
       return addresses;
     };
+  }
+
+  /** The addresses of each allowed host. */
+  get allowedHosts(): ProjectNames["allowed"] {
+    return this.#names?.allowed ?? new Map();
   }
 
   /** Begins to report what the firewall of a service refuses. */

@@ -8,6 +8,9 @@
 //   n1 ─► broker ◄─ n2             a detour, if the broker passes data on, which a collector of logs does not
 //   n1 ◄─ mirror ─► n2             a detour, if nothing says that this service stands in front of the nodes
 //   n1 ◄─ balancer ─► n2           none, because clients call it, or it has the name of a balancer or a monitor
+//
+// A host outside that the user has allowed counts as such a service. A volume that both nodes mount is a detour too, if
+// a file in it has changed since the first cut.
 import { parseTraffic, type TrafficReading, type WatchedContainer } from "../../../cluster/index.js";
 import type { RunnerDetails } from "../../../history/index.js";
 import { servingIn } from "../../prepare/prepare.js";
@@ -39,6 +42,21 @@ export function collectDetours({ test, cluster, recording }: RunContext): Observ
   /** The reading at the start of each partition that is on. */
   const firstReadings = new Map<number, ReturnType<typeof readAll>>();
   let recorded: Promise<unknown> = Promise.resolve();
+  /** The first partition that has cut each link, and the time of day at which the first of all began. */
+  const firstCuts = new Map<string, number>();
+  let firstCutAtMs: number | undefined;
+
+  async function recordSharedVolumes(): Promise<void> {
+    if (firstCutAtMs === undefined) return;
+
+    for (const { path, nodes: sharers } of (await traffic?.changedVolumes?.(firstCutAtMs)) ?? []) {
+      for (const [link, fault] of firstCuts) {
+        const between = link.split(">").toSorted();
+        if (between.every((node) => sharers.includes(node)))
+          recording.record({ type: "runner", what: "detour", detail: { fault, between, through: [`the volume at ${path}`] } });
+      }
+    }
+  }
 
   async function recordDetour(fault: number, cut: Cut, firstReading: ReturnType<typeof readAll>): Promise<void> {
     const [before, after] = await Promise.all([firstReading, readAll()]);
@@ -55,6 +73,10 @@ export function collectDetours({ test, cluster, recording }: RunContext): Observ
         const cut = { ...layout, links: targets };
         const hasThirdParty = (): boolean => traffic.containers().some(({ name }) => isThirdParty(name, cut));
         if (stage === "confirmed-on" && hasThirdParty()) firstReadings.set(fault, readAll());
+        if (stage === "confirmed-on") {
+          firstCutAtMs ??= Date.now();
+          for (const link of targets) firstCuts.set(link, firstCuts.get(link) ?? fault);
+        }
 
         const firstReading = firstReadings.get(fault);
         if (stage !== "heal-requested" || firstReading === undefined) return;
@@ -64,6 +86,7 @@ export function collectDetours({ test, cluster, recording }: RunContext): Observ
     },
     afterFinalReads: async () => {
       await recorded;
+      await recordSharedVolumes();
     },
   };
 }

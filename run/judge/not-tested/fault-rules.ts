@@ -76,7 +76,7 @@ export function whyBypassed({ fault, facts }: Pick<Candidate, "fault" | "facts">
   const { between, through } = detour;
   return {
     why: `${between.join(" and ")} still reached each other through ${through.join(" and ")} during the cut`,
-    advice: `let ${through.join(" and ")} get faults too, and write a partition with scope: all (docs/compose.md#detours)`,
+    advice: `close the way through ${through.join(" and ")}: a service can get faults too, in a partition with scope: all (docs/compose.md#detours)`,
   };
 }
 
