@@ -6,6 +6,7 @@ import { join } from "node:path";
 import { ClusterError, diskHolderPrograms, findProgram } from "../cluster/index.js";
 import { packArchive, readTree, type ArchiveEntry } from "../docker/archive.js";
 import { dockerfile } from "../docker/compose/beside/image.js";
+import { sealPlugins, sealPrograms } from "../docker/compose/seal/filter-entry.js";
 import { callEngine, connectEngine, readEngine } from "../docker/engine.js";
 import { Images } from "../docker/images.js";
 import { packetToolFiles } from "../docker/packet-rules.js";
@@ -20,8 +21,8 @@ const outputOf = (program: string, ...args: readonly string[]): string =>
 /** What a compose test needs of the Dockerfile's base and its packages. */
 function filesForCompose(): readonly string[] {
   const library = outputOf(python, "-c", "import sysconfig; print(sysconfig.get_path('stdlib'))");
-  const tools = ["ldd", "du", "realpath", "tar", "gzip", "git", "unshare"];
-  return [...tools, ...diskHolderPrograms, ...packetToolFiles(), python, library];
+  const tools = ["ldd", "du", "find", "realpath", "tar", "gzip", "git", "unshare"];
+  return [...tools, ...diskHolderPrograms, ...sealPrograms, ...packetToolFiles(sealPlugins), python, library];
 }
 
 /** The context of a stand-in for the image that has Docker's client and its plugins. */

@@ -31,7 +31,7 @@ async function detoursWith(script: string, others: Record<string, Service>, ...a
     "x-minos": { nodes, serve: nodes, election_timeout: "200ms", recovery_bound: "60s" },
   });
 
-  const faults = [{ kind: "partition", shape: "isolate", target: { by: "name", nodes: ["n1"] }, at_ms: 0, for_ms: 3_000, paced: true }];
+  const faults = [{ kind: "partition", shape: "custom", mode: "drop", links: ["n1>n2", "n2>n1"], at_ms: 0, for_ms: 3_000, paced: true }];
   const options = "run --compose compose.json --concurrency 1n --keys 1 --rate 20 --time-limit 6s".split(" ");
   const { out, err } = await minos([...options, `--client=node ${client}`, ...lenientPlan({ faults }), ...args], { cwd });
 

@@ -7,6 +7,8 @@ import { findCompose } from "./file/program.js";
 import { readProject } from "./file/project.js";
 import { attachFilter, filterImage } from "./links/filter.js";
 import { filterCommand } from "./packet-filter/filter-program.js";
+import { sealingCommand } from "./seal/filter-entry.js";
+import { projectRules } from "./seal/project-rules.js";
 import type { ComposeOptions } from "./composed.js";
 
 /** Runs the checks. The keys of the result are the names that the user sees. */
@@ -23,6 +25,8 @@ async function tryProject(options: ComposeOptions): Promise<string> {
   return [`faults for ${roles.nodes.join(", ")}`, ...notes].join("\n    ");
 }
 
+const closed = { ranges: [], open: [], nameServer: null };
+
 /** Starts a packet filter and asks it once. A filter answers only after the kernel has accepted its queue and rules. */
 async function tryFilter(): Promise<string> {
   const docker = connectEngine();
@@ -34,7 +38,7 @@ async function tryFilter(): Promise<string> {
     const options = {
       name: nameOf(identity, "filter"),
       Image: await filterImage(images),
-      Entrypoint: filterCommand(),
+      Entrypoint: [...sealingCommand((version) => projectRules(version, closed)), ...filterCommand()],
       OpenStdin: true,
       Labels: labelsOf(identity, "filter"),
       HostConfig: { NetworkMode: "none", CapDrop: ["ALL"], CapAdd: ["NET_ADMIN", "NET_RAW"] },
@@ -47,7 +51,7 @@ async function tryFilter(): Promise<string> {
     await callEngine("start a filter", (abortSignal) => container.start({ abortSignal }));
     // Any address will do for this one peer. RFC 5737 reserves this one for examples.
     await filter.request("peers", "192.0.2.1").finally(() => filter.close());
-    return "tried in a container: the kernel queues packets for a filter";
+    return "tried in a container: the kernel accepts a firewall, and queues packets for a filter";
   } finally {
     await removeCluster(docker, identity.cluster);
   }
