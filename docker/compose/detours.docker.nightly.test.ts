@@ -31,13 +31,28 @@ async function detoursWith(script: string, others: Record<string, Service>, ...a
     "x-minos": { nodes, serve: nodes, election_timeout: "200ms", recovery_bound: "60s" },
   });
 
-  const faults = [{ kind: "partition", shape: "custom", mode: "drop", links: ["n1>n2", "n2>n1"], at_ms: 0, for_ms: 3_000, paced: true }];
+  const faults = [
+    {
+      kind: "partition",
+      shape: "custom",
+      mode: "drop",
+      links: ["n1>n2", "n2>n1"],
+      at_ms: 0,
+      for_ms: 3_000,
+      paced: true,
+    },
+  ];
   const options = "run --compose compose.json --concurrency 1n --keys 1 --rate 20 --time-limit 6s".split(" ");
-  const { out, err } = await minos([...options, `--client=node ${client}`, ...lenientPlan({ faults }), ...args], { cwd });
+  const { out, err } = await minos([...options, `--client=node ${client}`, ...lenientPlan({ faults }), ...args], {
+    cwd,
+  });
 
   const history = readFileSync(join(/run \S+ in (\S+)/.exec(err)?.[1] ?? "", "history.jsonl"), "utf8");
   expect(history, out + err).toContain('"confirmed-on"');
-  const events = history.trimEnd().split("\n").map((line) => JSON.parse(line) as HistoryEvent);
+  const events = history
+    .trimEnd()
+    .split("\n")
+    .map((line) => JSON.parse(line) as HistoryEvent);
   return new Set(runnerEvents(events, "detour").flatMap(({ detail }) => detail.through));
 }
 

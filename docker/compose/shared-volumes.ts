@@ -53,7 +53,8 @@ async function hasChanged(
   { docker, identity, images }: RunInEngine & { readonly images: Images },
 ): Promise<boolean> {
   const image = await images.withOnly("find", ["find"]);
-  const source = volume === undefined ? ({ Type: "bind", Source: path } as const) : ({ Type: "volume", Source: volume } as const);
+  const source =
+    volume === undefined ? ({ Type: "bind", Source: path } as const) : ({ Type: "volume", Source: volume } as const);
 
   return callEngine("search a shared volume", async (abortSignal) => {
     const container = await docker.createContainer({

@@ -10,7 +10,12 @@ import type { StartedProject } from "./start.js";
  * The clients call from this machine, which may be such a host, so none counts as a caller that links the nodes.
  */
 export const watchedHosts = (addressesByName: ReadonlyMap<string, readonly string[]>): WatchedContainer[] =>
-  [...addressesByName].map(([name, addresses]) => ({ name, addresses, isUsualCaller: true, readTables: async () => "" }));
+  [...addressesByName].map(([name, addresses]) => ({
+    name,
+    addresses,
+    isUsualCaller: true,
+    readTables: async () => "",
+  }));
 
 /** Lists the services with a network of their own, without `client`, in which the clients run. */
 export function watchedServices({ services, filters }: StartedProject, client: string | null): WatchedContainer[] {

@@ -53,7 +53,11 @@ export function collectDetours({ test, cluster, recording }: RunContext): Observ
       for (const [link, fault] of firstCuts) {
         const between = link.split(">").toSorted();
         if (between.every((node) => sharers.includes(node)))
-          recording.record({ type: "runner", what: "detour", detail: { fault, between, through: [`the volume at ${path}`] } });
+          recording.record({
+            type: "runner",
+            what: "detour",
+            detail: { fault, between, through: [`the volume at ${path}`] },
+          });
       }
     }
   }
