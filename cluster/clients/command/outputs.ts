@@ -3,6 +3,9 @@
 // For example, a client writes 7, forgets to decode what it reads, and answers "7". A checker would report a read of a
 // value that nobody wrote. So Minos remembers which JSON types were written to each key. If a read has another type,
 // and its value was never written to any key, the client has made a mistake and the run is unknown.
+//
+// A client says that the stored text itself was damaged by a string that begins with `no JSON: `. That goes to the
+// checker, but only once the client has shown that it can read a written value back.
 import { firstProblem, type ClientRequest, type Signatures } from "../../index.js";
 import { plural } from "../../../common/index.js";
 import { canonical, transactionFunction, type JsonValue } from "../../../history/index.js";
@@ -30,6 +33,9 @@ export const stepsOf = ({ function: name, input }: ClientRequest): readonly Json
  */
 const undecodedString = /^b?["']/;
 
+/** How a client's answer for a damaged value begins (docs/clients.md). */
+const markOfDamage = "no JSON: ";
+
 /** The form of a value is its JSON type, except that undecoded strings have a form of their own. */
 function formOf(value: JsonValue): string {
   if (typeof value === "string") return undecodedString.test(value) ? "quoted" : "string";
@@ -52,6 +58,8 @@ export class Outputs {
    * could look like a mistake, so values are no longer checked.
    */
   #writesLeft = maxWrites;
+  /** Whether a client has answered with a value that was written. */
+  #hasReadBack = false;
 
   constructor(
     initialValue: JsonValue,
@@ -145,7 +153,13 @@ export class Outputs {
   /** Says what is wrong if no value of this form was written to the key, and the value itself to no key. Else null. */
   #problemOfValue(key: JsonValue, value: JsonValue): string | null {
     const forms = value === null || this.#writesLeft <= 0 ? undefined : this.#examplesByKey.get(canonical(key));
-    if (forms === undefined || forms.has(formOf(value)) || this.#allWrittenValues.has(canonical(value))) return null;
+    if (forms === undefined) return null;
+
+    const isWritten = this.#allWrittenValues.has(canonical(value));
+    this.#hasReadBack ||= isWritten;
+    const isDamaged = this.#hasReadBack && typeof value === "string" && value.startsWith(markOfDamage);
+    if (isWritten || isDamaged || forms.has(formOf(value))) return null;
+
     const [example] = forms.values();
     return `but ${quoted(key)} got values such as ${quoted(example)}, and none such as ${quoted(value)}. Store each value as JSON, and decode it when you read it`;
   }

@@ -69,11 +69,13 @@ test("a patch that changes nothing in the simulated code is not simulated", asyn
   await expect(refused).rejects.toThrow("changes nothing in the simulated code");
 });
 
-test("a system that says that it has one node gets one in each run", async () => {
+test("a system that says that it has one node gets one in each run, and only faults that it can have", async () => {
   const system = { ...(await systemNamed("store")), defaults: { nodes: 1 } };
   const base = { system, deterministic: await deterministicOf(system), ...defaultLoad };
 
-  const sizes = Array.from({ length: 40 }, (_, seed) => huntPlan(seed, base).nodes);
+  const drawn = Array.from({ length: 40 }, (_, seed) => huntPlan(seed, base));
 
-  expect(new Set(sizes)).toEqual(new Set([1]));
+  expect(new Set(drawn.map(({ nodes }) => nodes))).toEqual(new Set([1]));
+  const kinds = drawn.flatMap(({ nemesis }) => faultsOf(nemesis).map(({ kind }) => kind));
+  expect(new Set(kinds)).toEqual(new Set(["kill", "pause"]));
 });

@@ -119,6 +119,9 @@ function drawShape(seed: number, random: Random, base: HuntBase): Shape {
   const smallest = (): Size => random.pick(fitting.slice(0, 1));
   const shape = { settings, boundMs, directed: null, loadFactor, keyFactor: 1, clientsPerNode: 2 };
 
+  // Each directed schedule needs peers.
+  if (fitting[0]?.nodes === 1) return { ...shape, size: smallest() };
+
   // A heavy load makes a long log, so a node that was absent has much to catch up on.
   if (loadFactor > 10) {
     const directed = random.fork("absence").chance(0.7) ? "absence" : null;
@@ -183,9 +186,8 @@ export function huntPlan(seed: number, base: HuntBase): Plan {
   const random = createRandom(seed, "hunt");
 
   const { settings: drawnSettings, boundMs, directed, size, ...load } = drawShape(seed, random, base);
-  const shape = { groups: size.nodes / size.replication, directed, boundMs };
-  const wantedSpares = hasOneNode(system) ? null : outlineOfHunt(seed, shape, base).wantedSpares;
-  const { spares, pairs } = withSpares(drawnSettings, wantedSpares, base);
+  const shape = { groups: size.nodes / size.replication, directed, boundMs, isSingleNode: size.nodes === 1 };
+  const { spares, pairs } = withSpares(drawnSettings, outlineOfHunt(seed, shape, base).wantedSpares, base);
   const nodes = size.nodes + spares;
   const settings = pairs.join(",");
 

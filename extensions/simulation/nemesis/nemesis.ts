@@ -41,6 +41,8 @@ import type { HuntLimits, HuntNemesis } from "../hunt/plan-of-hunt.js";
 export interface HuntShape {
   /** The number of groups in the cluster. */
   readonly groups: number;
+  /** Whether the system has only one node, which gets only kills and pauses. */
+  readonly isSingleNode?: boolean;
   /** The directed schedule that replaces the random faults, or null. */
   readonly directed: DirectedSchedule | null;
   /** The bound on how wrong a clock may be, or null if the system trusts no clock. */
@@ -73,11 +75,11 @@ export interface HuntOutline {
 /** Draws the scenes of a seed, and what follows from them. A hunt calls this before it decides the number of nodes. */
 export function outlineOfHunt(
   seed: number,
-  { groups, directed }: HuntShape,
+  { groups, directed, isSingleNode = false }: HuntShape,
   { system, timeLimitMs }: Pick<ScheduleLimits, "system" | "timeLimitMs">,
 ): HuntOutline {
   const input = { groups, timeLimitMs, electionTimeoutMs: system.timing.electionTimeoutMs };
-  const scenes = directed === null ? drawScenes(createRandom(seed, "scenes"), input) : [];
+  const scenes = directed === null && !isSingleNode ? drawScenes(createRandom(seed, "scenes"), input) : [];
 
   // A scene of partial connectivity requires the group to keep serving, and for that it needs all its members.
   const needsAllMembers = directed !== null || scenes.some(isConnectivity);
@@ -85,7 +87,7 @@ export function outlineOfHunt(
   const runsScenesAlone = scenes.length > 0 && createRandom(seed, "hunt").fork("alone").chance(0.7);
   const skipsRandomFaults = needsAllMembers || runsScenesAlone;
 
-  const mayChangeMembers = !skipsRandomFaults && system.membership !== undefined;
+  const mayChangeMembers = !skipsRandomFaults && !isSingleNode && system.membership !== undefined;
   return { scenes, needsAllMembers, skipsRandomFaults, wantedSpares: mayChangeMembers ? drawSpares(seed) : null };
 }
 
@@ -156,6 +158,8 @@ function drawTimedFaults(
 ): readonly HuntFault[] {
   const { deterministic, directed } = options;
 
+  if (options.isSingleNode === true) return drawRandomFaults(input).map(forSingleNode);
+
   let mainFaults: readonly HuntFault[] = [];
   if (directed !== null) mainFaults = drawDirected(directed, input, options);
   else if (!skipsRandomFaults) mainFaults = drawRandomFaults(input);
@@ -169,6 +173,12 @@ function drawTimedFaults(
     ...(mayChangeClocks ? drawClocks(input, mainFaults, options.boundMs) : []),
     ...(wantedSpares === null ? [] : drawMemberChanges(input, options.spares)),
   ];
+}
+
+/** A single node has no links, and no peer from which it could get lost data back. */
+function forSingleNode({ kind, at_ms: atMs, for_ms: forMs }: HuntFault): HuntFault {
+  const isPause = kind === "pause" || kind === "latency";
+  return { kind: isPause ? "pause" : "kill", at_ms: atMs, for_ms: forMs, glitch: true, target: { by: "all" } };
 }
 
 function drawDirected(name: DirectedSchedule, input: HuntInput, options: HuntOptions): readonly HuntFault[] {
