@@ -29,6 +29,8 @@ interface Behaviour {
   readonly unknown?: string;
   /** Whether a parked bug explains each violation, if the run is told of that bug. */
   readonly isParked?: boolean;
+  /** Whether each violation is only suspected, because nobody has stated its bound. */
+  readonly isOverdue?: boolean;
 }
 
 const script = `
@@ -45,6 +47,11 @@ const script = `
   const window = { fromNs: 0, likelyNs: 0, toNs: failsIn, conditions: { within: faults, before: faults } };
   const violation = { class: behaviour.name ?? "assertion", checker: "assertions", fingerprint, message: "Two leaders.", timeNs: failsIn, window };
   if (behaviour.isParked && process.argv.includes("--known-bugs")) violation.known = { link: "regressions/open", isAccepted: true };
+  if (fails && behaviour.isOverdue) {
+    const overdue = { code: "not-settled", cause: "overdue", message: "", suspected: violation };
+    console.log(JSON.stringify({ valid: "unknown", summary: "", violations: [], unknown: [overdue], reached: { trials } }));
+    process.exit(2);
+  }
   console.log(JSON.stringify({
     valid: unknown ? "unknown" : !fails,
     summary: "",
@@ -220,6 +227,14 @@ test("a parked bug that still fails is only listed", async () => {
     why: "it still fails as expected, in trial 2",
     runs: 1,
   });
+});
+
+test("a bug that is only overdue stays parked, and never passes once it is not", async () => {
+  const overdue = { failsIn: 2, isOverdue: true };
+
+  expect(await perform(overdue, { cause, parked: true })).toMatchObject({ kind: "parked" });
+  expect(await perform({ ...overdue, faults: ["pause"] }, { cause, parked: true })).toMatchObject({ kind: "suspect" });
+  expect(await perform(overdue, { cause })).toMatchObject({ kind: "suspect" });
 });
 
 test("a parked bug does not excuse the same violation with another cause", async () => {

@@ -222,13 +222,18 @@ async function performParked(regression: RepeatsToPerform, context: CiContext): 
 
   const { made, counted, runs } = series;
   const last = runs.at(-1);
-  if (last?.outcome.kind === "violated" && last.end === "failed") {
-    const { violations = [] } = last.result;
-    const excused = violationsOfBug(regression, violations);
-    const other = violations.find((violation) => !excused.includes(violation) && violation.known?.isAccepted !== true);
+  if (last?.end === "failed") {
+    // A bug that misses a bound which nobody has stated shows as a suspicion.
+    const { violations = [], unknown = [] } = last.result;
+    const failures: readonly SeenViolation[] =
+      violations.length > 0 ? violations : unknown.flatMap(({ suspected }) => suspected ?? []);
+    const excused = violationsOfBug(regression, failures);
+    const other = failures.find((violation) => !excused.includes(violation) && violation.known?.isAccepted !== true);
     const death = doubtfulDeathIn(last.result);
 
     if (other !== undefined) {
+      if (last.outcome.kind !== "violated") return { kind: "suspect", why: `beside the parked bug: ${other.message}` };
+
       const remarks = [describeOtherBug(other, signatureOfRegression(regression))];
       return { ...last.outcome, violation: other, remarks, isOtherBug: true };
     }
