@@ -13,6 +13,7 @@ export { composeAdvice } from "./advice.js";
 export { clientSetup, pathsFrom, type ProjectFlags } from "./commands/init-project.js";
 export { withAnswers } from "./commands/init-questions.js";
 export { deployedSource, roleOptionsOf } from "./deployed-source.js";
+export { isConfinedCapability } from "./file/capabilities.js";
 export * from "./packet-filter/filter.js";
 export * from "./packet-filter/filter-program.js";
 export * from "./packet-filter/filtered-links.js";

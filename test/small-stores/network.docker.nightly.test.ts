@@ -25,6 +25,7 @@ async function asServiceWith(variant: string, fields: object, otherServices: obj
     volumes: { data: {} },
     "x-minos": {
       nodes: ["db"],
+      allow: "cap_add" in fields ? ["host-access"] : [],
       claims_durability: true,
       election_timeout: "300ms",
       boot_timeout: "15s",

@@ -171,7 +171,7 @@ await describeWithCompose("a restart of a service", () => {
     await expectTable("compose", async (options) => {
       const file = join(options.directory, "compose.json");
       writeFileSync(file, JSON.stringify({ services: { [n1]: service }, volumes: { data: {} } }));
-      return new ComposeCluster({ ...options, project: await readProject(file) });
+      return new ComposeCluster({ ...options, project: await readProject(file, { allow: ["host-access"] }) });
     });
   });
 });

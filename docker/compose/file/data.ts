@@ -3,6 +3,7 @@
 // A fault on one node must harm nobody else. So a volume counts as a node's data only if the node writes to it and no
 // other service uses it. A shared volume, such as one with certificates, is left alone.
 import { posix } from "node:path";
+import { stepOfField } from "./containers.js";
 import { jobsOf, type Model, type Mount, type Service } from "./model.js";
 import type { Project } from "./project.js";
 import { isExternalVolume } from "./safety.js";
@@ -79,7 +80,13 @@ export async function withVolumesOfImages(
       target,
     }));
     for (const { source } of added) volumes[source] = {};
-    services[node] = { ...services[node], volumes: [...mounts, ...added] };
+    // The steps of `pre_start` share all volumes of their service, unless they mount something else at the same path.
+    for (const [name, service] of Object.entries(services)) {
+      if (name !== node && service[stepOfField] !== node) continue;
+      const { volumes: own = [] } = service;
+      const lacking = added.filter(({ target }) => own.every((mount) => mount.target !== target));
+      services[name] = { ...service, volumes: [...own, ...lacking] };
+    }
   }
   return { ...project.model, services, volumes };
 }

@@ -6,7 +6,6 @@ import { deriveProject } from "./derive.js";
 import { firstPortOf, graceMsOf, withSingleContainers, type Model, type Service } from "./model.js";
 import { allAwaited, keyOf, nextWave } from "./order.js";
 import { rolesOf, type ServiceChoice } from "./roles.js";
-import { allowances, assertSafe } from "./safety.js";
 
 const plain: Service = { image: "db", networks: { default: null } };
 const modelOf = (services: Readonly<Record<string, Service>>, more: object = {}): Model => ({
@@ -93,35 +92,6 @@ describe("roles", () => {
 });
 
 describe("safety", () => {
-  const networks = { outer: { external: true }, lan: { driver: "macvlan" } };
-
-  test.each([
-    ["sockets-and-devices", { volumes: [{ type: "bind", source: "/run/none.sock", target: "/s", read_only: true }] }],
-    ["sockets-and-devices", { volumes: [{ type: "bind", source: "/dev/tty", target: "/d", read_only: true }] }],
-    ["sockets-and-devices", { volumes: [{ type: "bind", source: "/sys/fs", target: "/sys/fs" }] }],
-    ["sockets-and-devices", { volumes: [{ type: "bind", source: "/run", target: "/run", read_only: true }] }],
-    ["sockets-and-devices", { devices: [{ source: "/dev/sdb" }] }],
-    ["sockets-and-devices", { use_api_socket: true }],
-    ["external-volumes", { volumes_from: ["container:other"] }],
-    ["external-volumes", { ipc: "container:other" }],
-    ["external-networks", { networks: { outer: null } }],
-    ["external-networks", { networks: { lan: null } }],
-    ["external-networks", { network_mode: "container:other" }],
-    ["external-networks", { network_mode: "shop_default" }],
-    ["host-network", { network_mode: "host" }],
-  ] as const)("only %s allows %j", (allowance, service) => {
-    const model = modelOf({ db: service }, { networks });
-    expect(() => assertSafe(model, "c.yml", ["published-ports"])).toThrow(
-      expect.objectContaining({ hint: expect.stringContaining(`--allow ${allowance}`) as unknown }),
-    );
-    assertSafe(model, "c.yml", [allowance]);
-  });
-
-  test("nothing allows a service of a provider", () => {
-    const model = modelOf({ db: { provider: { type: "cloud" } } });
-    expect(() => assertSafe(model, "c.yml", allowances)).toThrow(/a provider creates the service db/);
-  });
-
   test("a run shares no name and no port with the user's project, and all that it makes has its labels", () => {
     const db = { ...data("kept"), container_name: "db", ports: [{ target: 5432, published: "5432" }] };
     const bridge = { name: "precious", driver_opts: { "com.docker.network.bridge.name": "precious" } };

@@ -1,6 +1,6 @@
 // Finds the paths on this machine to which the mounts of a compose file lead. isolate.ts gives each run a private copy
 // of such a path, and safety.ts refuses the sockets and devices, which cannot be copied.
-import { lstatSync, realpathSync } from "node:fs";
+import { lstatSync, readdirSync, realpathSync } from "node:fs";
 import { basename, dirname, join, resolve } from "node:path";
 import { orElse, UsageError } from "../../../common/index.js";
 import { linkOf, namesIn } from "../../../cluster/index.js";
@@ -12,8 +12,11 @@ export const maxCopy = { bytes: 2 ** 30, files: 200_000 };
 /** `stat` counts the blocks of a file in this unit. */
 const statBlockBytes = 512;
 const statelessDevice = /^\/dev\/(?:null|zero|u?random)$/;
-/** Matches /dev and /run themselves. /run holds the sockets of the Docker engine and of other services. */
-const folderOfSocketsOrDevices = /^\/(?:dev|run)$/;
+/**
+ * Matches the folders that are full of sockets or devices, and cannot be copied. /run holds the sockets of the Docker
+ * engine and of other services, and /proc leads to the files of every process.
+ */
+const folderOfSocketsOrDevices = /^\/(?:|dev|run|proc(?:\/\d+(?:\/.*)?)?)$/;
 /** Matches everything in /proc, /sys and /dev, except /dev/shm. */
 const kernelInterface = /^\/(?:proc|sys|dev(?!\/shm))(?:\/|$)/;
 
@@ -27,7 +30,7 @@ export const statsOf = (path: string) => orElse(null, () => lstatSync(path, { th
  * Resolves all links in a path. Unlike `realpathSync`, it also follows a link whose target does not exist yet, because
  * the engine would create a folder at that target.
  */
-function realPathOf(path: string): string {
+export function realPathOf(path: string): string {
   try {
     return realpathSync(path);
   } catch (error) {
@@ -56,15 +59,48 @@ export function hostPathOf({ type, source = "", volume }: Mount, { volumes = {} 
  * Whether the mount gives access to a running program, through a socket, or to a device or the kernel. Such a mount
  * cannot be replaced by a copy, and a socket or a device can be used even with `:ro`.
  */
-export function isSocketOrDevice(path: string, { read_only: isReadOnly }: Mount): boolean {
+export function isSocketOrDevice(path: string, { read_only: isReadOnly }: Pick<Mount, "read_only">): boolean {
   const stats = statsOf(path);
   const isSpecialFile = stats ? !stats.isFile() && !stats.isDirectory() : path.endsWith(".sock");
   const writesToKernel = isReadOnly !== true && kernelInterface.test(path);
   return isSpecialFile || folderOfSocketsOrDevices.test(path) || writesToKernel;
 }
 
-/** Throws UsageError if the file or folder takes more room than `max`. */
-export function assertSmall(root: string, max = maxCopy): void {
+/** A folder through which even a read-only mount may lead to a program of this machine. */
+export interface WayOut {
+  readonly folder: string;
+  /** A socket, a FIFO or a device in the folder. Null if this user may not look into it, while a container may. */
+  readonly socket: string | null;
+}
+
+/**
+ * Searches a folder at every depth, and returns the ways out, of which none lies within another. Links need not be
+ * followed, because a container resolves them among its own files. The search reads only the lists of names, which
+ * takes about half a second for the 200,000 files of a /usr.
+ */
+export function waysOutOf(root: string): readonly WayOut[] {
+  // The kernel's own files are no sockets, and a writable mount of them needs a consent.
+  if (statsOf(root)?.isDirectory() !== true || /^\/(?:proc|sys)\//.test(`${root}/`)) return [];
+
+  const found: WayOut[] = [];
+  // The loop below also visits the folders that it appends.
+  const folders = [root];
+  for (const folder of folders) {
+    const entries = orElse(null, () => readdirSync(folder, { withFileTypes: true }));
+    const special = entries?.find((entry) => !entry.isFile() && !entry.isDirectory() && !entry.isSymbolicLink());
+
+    if (special !== undefined) found.push({ folder, socket: join(folder, special.name) });
+    else if (entries === null && statsOf(folder) !== undefined) found.push({ folder, socket: null });
+    else for (const entry of entries ?? []) if (entry.isDirectory()) folders.push(join(folder, entry.name));
+  }
+  return found;
+}
+
+const smallerMountAdvice =
+  "in compose.minos.yml, mount it with :ro, or mount a smaller folder or a named volume at the same target";
+
+/** Throws UsageError, with the hint `advice`, if the file or folder takes more room than `max`. */
+export function assertSmall(root: string, max = maxCopy, advice = smallerMountAdvice): void {
   // The loop below also visits the paths that it appends.
   const paths = [root];
   let bytes = 0;
@@ -77,7 +113,7 @@ export function assertSmall(root: string, max = maxCopy): void {
     if (bytes > max.bytes || paths.length > max.files)
       throw new UsageError(
         `${root} is too large to copy for each run: it has more than ${max.bytes / 2 ** 30} GiB or ${max.files} files`,
-        "in compose.minos.yml, mount it with :ro, or mount a smaller folder or a named volume at the same target",
+        advice,
       );
   }
 }

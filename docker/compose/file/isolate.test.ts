@@ -1,4 +1,5 @@
 // What becomes of the mounts, volumes and networks that a run would share with the user.
+import { execFileSync } from "node:child_process";
 import { mkdirSync, realpathSync, symlinkSync, writeFileSync } from "node:fs";
 import { join, relative } from "node:path";
 import { describe, expect, test } from "vitest";
@@ -8,6 +9,7 @@ import { assertSmall } from "./host-paths.js";
 import { describeCopy, withPrivateResources, withPrivateCopies } from "./isolate.js";
 import { mapValues, withSingleContainers, type Model, type Mount, type Service } from "./model.js";
 import { rolesOf } from "./roles.js";
+import type { Allowance } from "./safety.js";
 
 /** A project folder with the folders `data/1` and `data/2`, and the file `data/db.conf`. */
 function userFolder(): string {
@@ -101,6 +103,42 @@ describe("private copies", () => {
       { bytes: 0, files: 9 },
     ])
       expect(() => assertSmall(folder, max)).toThrow(`${folder} is too large to copy`);
+  });
+});
+
+describe("a read-only folder with a FIFO or a socket", () => {
+  /** Returns what is copied, and the targets of the mounts that show a copy. */
+  function covered(pipe: string, service: Service = {}, allowed: readonly Allowance[] = []) {
+    const folder = userFolder();
+    execFileSync("mkfifo", [join(folder, pipe)]);
+    const volumes = [{ type: "bind", source: folder, target: "/in", read_only: true }, ...(service.volumes ?? [])];
+    const { model, copies } = withPrivateCopies(
+      { name: "shop", services: { a: { ...service, volumes } } },
+      "/",
+      allowed,
+    );
+
+    const mounts = (model.services["a"]?.volumes ?? []).filter(({ source = "" }) => source in copies);
+    return {
+      of: Object.values(copies).map((path) => relative(folder, path)),
+      at: mounts.map(({ target, read_only: isReadOnly }) => `${target}${isReadOnly === true ? ":ro" : ""}`),
+    };
+  }
+
+  test("is replaced by a copy", () => {
+    expect(covered("pipe")).toEqual({ of: [""], at: ["/in:ro"] });
+  });
+
+  test("at depth is copied only where it holds that", () => {
+    expect(covered("data/2/pipe")).toEqual({ of: ["data/2"], at: ["/in/data/2:ro"] });
+  });
+
+  test.each<[string, Service, readonly Allowance[]]>([
+    ["a volume hides it", { volumes: [{ type: "volume", target: "/in/data" }] }, []],
+    ["a tmpfs hides it", { tmpfs: ["/in/data/2:size=1m"] }, []],
+    ["the user allows sockets", {}, ["sockets-and-devices"]],
+  ])("stays the original if %s", (_, service, allowed) => {
+    expect(covered("data/2/pipe", service, allowed)).toEqual({ of: [], at: [] });
   });
 });
 

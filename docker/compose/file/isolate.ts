@@ -2,11 +2,14 @@
 //
 // A writable bind mount, such as `./data:/var/lib/db`, becomes a volume, which ../copies.ts fills with a copy of the
 // folder for each run. An external volume or network is replaced by a new, empty one.
+//
+// `:ro` does not keep a container from writing to a Unix socket or a FIFO. So within a read-only mount, each folder that
+// holds one is covered by a copy too, in which nobody listens. The rest of the mount stays the original, whatever its size.
 import { realpathSync } from "node:fs";
-import { relative } from "node:path";
+import { join, relative } from "node:path";
 import { isWithin } from "../../../common/index.js";
-import { assertSmall, hostPathOf, isSocketOrDevice, statsOf } from "./host-paths.js";
-import { escapeDollars, mapValues, type Model, type Mount, type Resource } from "./model.js";
+import { assertSmall, hostPathOf, isSocketOrDevice, maxCopy, statsOf, waysOutOf, type WayOut } from "./host-paths.js";
+import { escapeDollars, mapValues, without, type Model, type Mount, type Resource, type Service } from "./model.js";
 import { isExternalVolume, type Allowance } from "./safety.js";
 
 /** Maps the key of each volume that holds a copy to the path on this machine that is copied. */
@@ -18,15 +21,26 @@ export type Copies = Readonly<Record<string, string>>;
  * name `file`, which becomes the subpath. `folder` is the folder of the compose file.
  * Throws UsageError if a copy would be too large.
  */
-export function withPrivateCopies(model: Model, folder: string): { readonly model: Model; readonly copies: Copies } {
-  const roots = pathsToCopy(model, folder);
-  for (const root of roots) assertSmall(root);
+export function withPrivateCopies(
+  model: Model,
+  folder: string,
+  allowed: readonly Allowance[] = [],
+): { readonly model: Model; readonly copies: Copies } {
+  const changed = pathsToCopy(model, folder);
+  for (const root of changed) assertSmall(root);
+  const covers = allowed.includes("sockets-and-devices") ? [] : coversOf(model, changed);
+
+  const roots = outermost([...changed, ...covers.map(({ path }) => path)]);
   const copies = Object.fromEntries(roots.map((root, index) => [`minos-copy-${index + 1}`, root]));
 
-  const services = mapValues(model.services, (service) => ({
-    ...service,
-    volumes: (service.volumes ?? []).map((mount) => redirectToCopy(mount, model, copies)),
-  }));
+  const services = mapValues(model.services, (service, name) => {
+    const { volumes: mounts = [] } = service;
+    // A cover for a whole mount needs no mount of its own, because that mount is redirected to the copy.
+    const nested = covers
+      .filter(({ serviceName, mount }) => serviceName === name && mounts.every(({ target }) => target !== mount.target))
+      .map(({ mount }) => mount);
+    return { ...service, volumes: [...mounts, ...nested].map((mount) => redirectToCopy(mount, model, copies)) };
+  });
   const volumes = { ...model.volumes, ...mapValues(copies, () => ({})) };
   return { model: { ...model, services, volumes }, copies };
 }
@@ -73,8 +87,48 @@ function pathsToCopy(model: Model, projectFolder: string): readonly string[] {
     return nested.some(liesInside);
   });
 
-  const paths = [...new Set([...changed, ...showingChanges].map(({ path }) => path))];
-  return paths.filter((path) => !paths.some((other) => other !== path && isWithin(path, other)));
+  return outermost([...changed, ...showingChanges].map(({ path }) => path));
+}
+
+/** Returns the paths that lie within no other, each once. */
+const outermost = (paths: readonly string[]): readonly string[] =>
+  [...new Set(paths)].filter((path) => !paths.some((other) => other !== path && isWithin(path, other)));
+
+/**
+ * Returns a read-only mount for each way out of the mounts that stay originals, because they lie in none of `copied`.
+ * Throws UsageError if the copy of such a folder would be too large.
+ */
+function coversOf(model: Model, copied: readonly string[]): readonly Bind[] {
+  const originals = bindsOf(model).filter(({ path }) => !copied.some((root) => isWithin(path, root)));
+  // Services often mount the same large folder, which is searched only once.
+  const paths = new Set(originals.map(({ path }) => path));
+  const waysOut = new Map([...paths].map((path) => [path, waysOutOf(path)]));
+
+  return originals.flatMap(({ serviceName, mount, path }) =>
+    (waysOut.get(path) ?? []).flatMap((wayOut) => {
+      const inner = escapeDollars(relative(path, wayOut.folder));
+      const target = inner === "" ? mount.target : join(mount.target, inner);
+      if (isHidden(target, mount, model.services[serviceName] ?? {})) return [];
+
+      assertCoverable(wayOut);
+      const cover = { type: "bind", source: escapeDollars(wayOut.folder), target, read_only: true };
+      return [{ serviceName, mount: cover, path: wayOut.folder }];
+    }),
+  );
+}
+
+/** Whether another mount of the service lies over the place `target` within the mount `outer`. */
+function isHidden(target: string, outer: Mount, { volumes = [], tmpfs = [] }: Service): boolean {
+  const tmpfsTargets = [tmpfs].flat().map((entry) => entry.split(":")[0] ?? "");
+  const others = [...volumes.filter((mount) => mount !== outer).map((mount) => mount.target), ...tmpfsTargets];
+  return others.some((other) => isWithin(other, outer.target) && isWithin(target, other));
+}
+
+function assertCoverable({ folder, socket }: WayOut): void {
+  const advice =
+    `it needs a copy because :ro does not protect ${socket ?? "a socket in it"}; ` +
+    "mount a smaller folder in compose.minos.yml, or accept the risk with --allow sockets-and-devices";
+  assertSmall(folder, maxCopy, advice);
 }
 
 /**
@@ -88,7 +142,9 @@ function redirectToCopy(mount: Mount, model: Model, copies: Copies): Mount {
 
   const copy = Object.entries(copies).find(([, root]) => isWithin(path, root));
   if (copy === undefined || isSocketOrDevice(path, mount))
-    return type === "bind" ? mount : { type: "bind", source: escapeDollars(path), target, read_only: isReadOnly };
+    return type === "bind"
+      ? withSharedLabel(mount)
+      : { type: "bind", source: escapeDollars(path), target, read_only: isReadOnly };
 
   // `source` is the key of the volume with the copy, and `root` the path on this machine that is copied into it.
   const [source, root] = copy;
@@ -99,13 +155,20 @@ function redirectToCopy(mount: Mount, model: Model, copies: Copies): Mount {
   return { type: "volume", source, target, read_only: isReadOnly, volume };
 }
 
+/** With `:Z`, SELinux would reserve the user's files for the run, and lock the user's own containers out of them. */
+const withSharedLabel = (mount: Mount): Mount =>
+  mount.bind?.["selinux"] === "Z" ? { ...mount, bind: { ...mount.bind, selinux: "z" } } : mount;
+
 /** Returns the note that tells the user about the copy of a path. */
 export function describeCopy(path: string): string {
   if (statsOf(path) === undefined) return `each run gets an empty folder in place of the missing ${path}`;
   return `each run gets a private copy of ${path}`;
 }
 
-/** Puts an empty volume or a new network in place of each external one that is not allowed. `notes` tell the user. */
+/**
+ * Puts an empty volume or a new network in place of each external one that is not allowed. `notes` tell the user.
+ * Also drops what the services tell programs outside the run.
+ */
 export function withPrivateResources(model: Model, allowed: readonly Allowance[]) {
   const notes: string[] = [];
   const replaceShared = (kind: "volume" | "network", isShared: (resource: Resource) => boolean) =>
@@ -120,5 +183,10 @@ export function withPrivateResources(model: Model, allowed: readonly Allowance[]
 
   const networks = replaceShared("network", ({ external, driver }) => external === true || driver === "overlay");
   const volumes = replaceShared("volume", isExternalVolume);
-  return { model: { ...model, networks, volumes }, notes };
+
+  // A logging driver sends lines from the engine to a server. Labels make a proxy of this machine, such as Traefik, send
+  // real requests to a container. They stay only if a service of the project may read them through the engine's socket.
+  const dropped = allowed.includes("sockets-and-devices") ? ["logging"] : ["logging", "labels", "label_file"];
+  const services = mapValues(model.services, (service) => without(service, ...dropped));
+  return { model: { ...model, services, networks, volumes }, notes };
 }

@@ -13,6 +13,7 @@ export interface Mount extends UntypedFields {
   readonly source?: string;
   readonly target: string;
   readonly read_only?: boolean;
+  readonly bind?: UntypedFields;
   readonly volume?: UntypedFields & { readonly subpath?: string };
 }
 
@@ -51,6 +52,7 @@ export interface Service extends UntypedFields {
   readonly network_mode?: string;
   readonly networks?: Readonly<Record<string, (UntypedFields & { readonly aliases?: readonly string[] }) | null>>;
   readonly post_start?: readonly UntypedFields[];
+  readonly pre_start?: readonly Step[];
   readonly privileged?: boolean;
   readonly profiles?: readonly string[];
   readonly restart?: string;
@@ -62,12 +64,17 @@ export interface Service extends UntypedFields {
   readonly volumes_from?: readonly string[];
 }
 
+/** A step of `pre_start`: a container that must have ended with code 0 before its service starts. */
+export interface Step extends Service {
+  readonly per_replica?: boolean;
+}
+
 /** A network or a volume. */
 export interface Resource extends UntypedFields {
   readonly name?: string;
   readonly external?: boolean;
   /** The ranges of addresses that the file fixes for a network. */
-  readonly ipam?: { readonly config?: readonly UntypedFields[] };
+  readonly ipam?: UntypedFields & { readonly config?: readonly UntypedFields[] };
   readonly driver?: string;
   readonly driver_opts?: Readonly<Record<string, string>>;
   readonly labels?: UntypedFields;
@@ -82,6 +89,7 @@ export interface Content extends UntypedFields {
 export interface Model extends UntypedFields {
   readonly name: string;
   readonly services: Readonly<Record<string, Service>>;
+  readonly jobs?: UntypedFields;
   readonly networks?: Readonly<Record<string, Resource>>;
   readonly volumes?: Readonly<Record<string, Resource>>;
   readonly secrets?: Readonly<Record<string, Content>>;

@@ -1,9 +1,10 @@
 // Reads a compose project once, for all runs of a test, and finds every reason to refuse it before anything starts.
 //
 // A project is what Docker Compose makes of one or several compose files: their services, networks and volumes. Compose
-// merges the files into a model (model.ts). Then this file finds the roles of the services (roles.ts), replaces the
-// folders, volumes and networks in which the user may keep data by private ones (isolate.ts), and refuses what cannot
-// be replaced (safety.ts). derive.ts later turns the result into the project of a single run.
+// merges the files into a model (model.ts). Then this file finds the roles of the services (roles.ts), lists all
+// containers (containers.ts), replaces the folders, volumes and networks in which the user may keep data by private ones
+// (isolate.ts), and refuses what cannot be replaced (safety.ts). derive.ts later turns the result into the project of a
+// single run.
 import { createHash } from "node:crypto";
 import { readFileSync, statSync } from "node:fs";
 import { dirname, resolve } from "node:path";
@@ -12,19 +13,12 @@ import { ClusterError } from "../../../cluster/index.js";
 import { serviceUrlVariable } from "../../../extensions/applications/outside-service/service.js";
 import { callEngine, cachedImageLabels, connectEngine, repository } from "../../index.js";
 import { describeMentionedHosts } from "../seal/mentioned-hosts.js";
+import { describeLeftOutJobs, withAllContainers } from "./containers.js";
 import { withVolumesOfImages } from "./data.js";
 import { projectFilesOf } from "./files.js";
 import type { ObservedServices } from "./service-facts.js";
 import { describeCopy, withPrivateResources, withPrivateCopies, type Copies } from "./isolate.js";
-import {
-  graceMsOf,
-  mapValues,
-  serviceUrlPlaceholder,
-  without,
-  withSingleContainers,
-  type Model,
-  type Service,
-} from "./model.js";
+import { graceMsOf, mapValues, serviceUrlPlaceholder, without, type Model, type Service } from "./model.js";
 import { findCompose, linesOf, type ComposeCall, type ComposeResult } from "./program.js";
 import { extensionOf } from "./extension.js";
 import { rolesOf, type Roles, type ServiceChoice } from "./roles.js";
@@ -121,7 +115,8 @@ export async function readProject(
   const { model: original, inactive, warnings } = await readActiveServices(readConfig, files, fileOfRoles, choice);
 
   const roles = rolesOf(original, fileOfRoles, choice, inactive);
-  const { model: copied, copies } = withPrivateCopies(withSingleContainers(withOwnImages(original)), folder);
+  const containers = withOwnImages(withAllContainers(original));
+  const { model: copied, copies } = withPrivateCopies(containers, folder, roles.allowed);
   const { model: isolated, notes: replacementNotes } = withPrivateResources(copied, roles.allowed);
   assertSafe(isolated, file, roles.allowed);
   const model = await withVolumesOfImages({ model: isolated, roles }, volumesOfImage);
@@ -130,6 +125,7 @@ export async function readProject(
     ...(files.length > namedFiles.length ? [`the project is ${files.join(" with ")}`] : []),
     ...new Set(warnings.map((warning) => `Docker Compose warns: ${warning}`)),
     ...Object.entries(inactive).map(([name, advice]) => `${name} does not start, because of its profile; ${advice}`),
+    ...describeLeftOutJobs(original),
     ...replacementNotes,
     ...Object.values(copies).map(describeCopy),
     ...describeMentionedHosts(model, roles),

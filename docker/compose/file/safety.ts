@@ -1,47 +1,105 @@
 // Refuses a compose file that could harm this machine. isolate.ts gives a run its own files, volumes and networks, but
 // nothing can stand in for the Docker socket, a device or the host's network. The user must allow each such use.
+// fields.ts has the rule for each field, and this file walks through a project with those rules.
 import { UsageError } from "../../../common/index.js";
-import { hostPathOf, isSocketOrDevice } from "./host-paths.js";
-import type { Model, Resource, Service } from "./model.js";
+import { containerFields, sectionFields, topLevelFields } from "./fields.js";
+import type { Allowance, Objection, Rule, Section, Table } from "./fields.js";
+import type { Model, Resource } from "./model.js";
 
-/** The values of `--allow` and of `x-minos.allow`. */
-export const allowances = [
-  "external-volumes",
-  "sockets-and-devices",
-  "external-networks",
-  "host-network",
-  "published-ports",
-] as const;
-export type Allowance = (typeof allowances)[number];
+export { allowances, type Allowance } from "./fields.js";
 
-/** A service's use of something on this machine that a run could damage. */
-interface Risk {
-  /** The allowance with which the user accepts the risk. */
-  readonly needs: Allowance;
-  readonly description: string;
-  /** Advice on how to avoid the risk. */
-  readonly instead: string;
+/** An objection to a field, whose `place` is a path such as `db.build.privileged`. An unknown field has no value. */
+interface Finding extends Partial<Objection> {
+  readonly place: string;
 }
 
-/** Throws UsageError that lists each resource of this machine that the services use without permission. */
+const isMap = (value: unknown): value is Readonly<Record<string, unknown>> =>
+  typeof value === "object" && value !== null;
+
+function findingsInFields(fields: unknown, table: Table, prefix: string, model: Model): readonly Finding[] {
+  // Compose prints some fields that are not set as null, and passes extensions on without reading them.
+  const stated = Object.entries(isMap(fields) ? fields : {}).filter(
+    ([field, value]) => value !== null && value !== undefined && !field.startsWith("x-"),
+  );
+
+  return stated.flatMap(([field, value]) => {
+    const place = `${prefix}${field}`;
+    const rule = Object.hasOwn(table, field) ? table[field] : undefined;
+    if (rule === undefined) return [{ place }];
+    return [value].flat().flatMap((item) => findingsInValue(item, rule, place, model));
+  });
+}
+
+function findingsInValue(value: unknown, rule: Rule, place: string, model: Model): readonly Finding[] {
+  if (typeof rule === "string") return [];
+
+  const { check, fields, entries, names } = rule;
+  const findings: Finding[] = (check?.(value, model) ?? []).map((objection) => ({ ...objection, place }));
+  if (fields !== undefined) findings.push(...findingsInFields(value, fields, `${place}.`, model));
+  if (!isMap(value)) return findings;
+
+  if (entries !== undefined)
+    for (const [key, entry] of Object.entries(value))
+      findings.push(...findingsInFields(entry, entries, `${place}.${key}.`, model));
+
+  // A map refers to a section by its keys, and an item of a list by its `source`.
+  const keys = entries === undefined ? [String(value["source"])] : Object.keys(value);
+  if (names !== undefined) findings.push(...keys.flatMap((key) => findingsInSection(names, key, model)));
+  return findings;
+}
+
+const findingsInSection = (section: Section, key: string, model: Model): readonly Finding[] =>
+  findingsInFields(model[section]?.[key], sectionFields[section], `${section}.${key}.`, model);
+
+/** How the user can do without each consent. */
+const alternatives: Readonly<Partial<Record<Allowance, string>>> = {
+  "sockets-and-devices": "take the socket or device away in compose.minos.yml (:ro does not protect it)",
+  "external-volumes": "use a plain named volume",
+  "external-networks": "use a network of the file",
+  "host-network": "use a network of the file",
+};
+const removalAdvice = "take the field away with `!reset null` in compose.minos.yml";
+const profileAdvice = "give the service a profile so that it does not start";
+
+const distinct = <T>(items: readonly T[]): readonly T[] => [...new Set(items)];
+const describe = (findings: readonly Finding[]): string =>
+  distinct(findings.map(({ place, value }) => (value === undefined ? place : `${place}: ${value}`))).join("; ");
+
+/**
+ * Throws UsageError that lists each field with which a container could reach beyond the run without a consent, or which
+ * Minos does not know. `model` has a service for each container (containers.ts).
+ */
 export function assertSafe(model: Model, file: string, allowed: readonly Allowance[]): void {
-  // With `provider`, Compose lets a plugin create the service, for example in a cloud.
-  const provided = Object.keys(model.services).find((name) => model.services[name]?.["provider"] !== undefined);
-  if (provided !== undefined)
+  const findings = [
+    ...findingsInFields(model, topLevelFields, "", model),
+    ...Object.entries(model.services).flatMap(([name, service]) =>
+      findingsInFields(service, containerFields, `${name}.`, model),
+    ),
+  ];
+
+  const unknown = findings.filter(({ needs }) => needs === undefined);
+  if (unknown.length > 0)
     throw new UsageError(
-      `${file}: a provider creates the service ${provided} outside of Docker, where Minos could not remove it after the run`,
-      "give the service an image instead, or a profile so that it does not start",
+      `${file} has fields of which Minos does not know whether they are harmless: ${describe(unknown)}`,
+      `${removalAdvice}, or ${profileAdvice}`,
     );
 
-  const risks = Object.entries(model.services)
-    .flatMap(([name, service]) => [...mountRisksOf(name, service, model), ...networkRisksOf(name, service, model)])
-    .filter(({ needs }) => !allowed.includes(needs));
+  // The options of a provider may hold credentials, so only its place is shown.
+  const forbidden = findings.filter(({ needs }) => needs === null).map(({ place }) => ({ place }));
+  if (forbidden.length > 0)
+    throw new UsageError(
+      `${file} creates something outside of Docker, where Minos could not remove it after the run: ${describe(forbidden)}`,
+      `give the service an image instead, or ${profileAdvice}`,
+    );
+
+  const risks = findings.filter(({ needs }) => !allowed.some((consent) => consent === needs));
   if (risks.length === 0) return;
 
-  const distinct = (field: keyof Risk): readonly string[] => [...new Set(risks.map((risk) => risk[field]))];
+  const missing = distinct(risks.flatMap(({ needs }) => needs ?? []));
+  const advice = distinct(missing.map((consent) => alternatives[consent] ?? removalAdvice));
   throw new UsageError(
-    `${file} uses resources of this machine that a run could damage: ${distinct("description").join("; ")}`,
-    `${distinct("instead").join("; ")}; or accept the risk with --allow ${distinct("needs").join(",")}`,
+    `${file} uses resources of this machine that a run could damage: ${describe(risks)}`,
+    `${[...advice, profileAdvice].join(", or ")}; or accept the risk with --allow ${missing.join(",")}`,
   );
 }
 
@@ -55,51 +113,4 @@ export function sharesNothing({ networks = {} }: Model, allowed: readonly Allowa
 export function isExternalVolume({ external, driver = "local", driver_opts: options = {} }: Resource): boolean {
   const mountsDevice = Object.keys(options).length > 0 && options["type"] !== "tmpfs";
   return external === true || driver !== "local" || mountsDevice;
-}
-
-function mountRisksOf(name: string, service: Service, model: Model): readonly Risk[] {
-  const specialPaths: string[] = [];
-  for (const mount of service.volumes ?? []) {
-    const path = hostPathOf(mount, model);
-    if (path !== null && isSocketOrDevice(path, mount)) specialPaths.push(path);
-  }
-  // Older versions of Compose print a device as `SOURCE:TARGET`.
-  for (const device of service.devices ?? []) specialPaths.push(typeof device === "string" ? device : device.source);
-  // This text completes the description below: "mounts the socket or device of the engine".
-  if (service["use_api_socket"] === true) specialPaths.push("of the engine");
-  const deviceRisks = specialPaths.map((path): Risk => ({
-    needs: "sockets-and-devices",
-    description: `${name} mounts the socket or device ${path}`,
-    instead:
-      "take this mount away in compose.minos.yml (:ro does not protect it), or give the service a profile so that it does not start",
-  }));
-
-  // With `volumes_from` or `ipc`, a service can use the volumes or the /dev/shm of a container outside the project.
-  const lenders = [...(service.volumes_from ?? []), service.ipc ?? ""].filter((from) => from.startsWith("container:"));
-  const volumeRisks = lenders.map((lender): Risk => ({
-    needs: "external-volumes",
-    description: `${name} uses the volumes of ${lender}`,
-    instead: "use a plain named volume",
-  }));
-  return [...deviceRisks, ...volumeRisks];
-}
-
-function networkRisksOf(name: string, service: Service, { networks = {} }: Model): readonly Risk[] {
-  const { network_mode: mode = "", external_links: links = [] } = service;
-  const instead = "use a network of the file";
-  if (mode === "host") return [{ needs: "host-network", description: `${name} uses the host's network`, instead }];
-
-  const isHarmlessMode = ["", "none", "bridge", "default"].includes(mode) || mode.startsWith("service:");
-  const isShared = ({ external, driver = "bridge" }: Resource): boolean => external === true || driver !== "bridge";
-  const outside = [
-    ...Object.keys(service.networks ?? {}).filter((key) => isShared(networks[key] ?? {})),
-    // Any other mode names a container or a network that exists already.
-    ...(isHarmlessMode ? [] : [mode]),
-    ...links,
-  ];
-  return outside.map((network) => ({
-    needs: "external-networks",
-    description: `${name} joins ${network}, which is external`,
-    instead,
-  }));
 }

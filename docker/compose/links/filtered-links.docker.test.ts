@@ -41,7 +41,7 @@ await describeWithCompose("the links of a compose file", () => {
     bench = await BenchCluster.create(
       async (options) => {
         // After each exit of a service that may configure its network, the filter restores all packet rules.
-        const more = { services: { [a]: { cap_add: ["NET_ADMIN"] } } };
+        const more = { services: { [a]: { cap_add: ["NET_ADMIN"] } }, "x-minos": { allow: ["host-access"] } };
         const project = await readProject(await writeProject(options.directory, options.system, options.nodes, more));
         return new ComposeCluster({ ...options, project });
       },

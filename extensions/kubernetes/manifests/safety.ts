@@ -1,6 +1,7 @@
 // Refuses manifests that reach beyond the namespace of the run, unless the user has consented. This guards against
 // accidents, and is no sandbox. known-kinds.ts judges the kinds of objects, and this file judges what their pods may use.
 import { UsageError } from "../../../common/index.js";
+import { isConfinedCapability } from "../../../docker/compose/index.js";
 import type { LocatedObject } from "./documents.js";
 import { isFields, listAt, mapsIn, numberAt, textAt, textsIn, valueAt, type Fields } from "./fields.js";
 import { definitionKind, isClusterWide, isOfKind, titleOf } from "./kinds.js";
@@ -12,13 +13,6 @@ const confinedVolumeTypes =
   "configMap secret projected downwardAPI emptyDir ephemeral image persistentVolumeClaim".split(" ");
 /** Operators take these types also outside a list of volumes. */
 const embeddedVolumeTypes = ["hostPath", "nfs"];
-/**
- * The capabilities that runtimes give by default, and those that concern only the pod's own processes. NET_ADMIN is none
- * of them, because a program that sets up its own packet filter may replace the pod's firewall.
- */
-const confinedCapabilities =
-  `AUDIT_WRITE CHOWN DAC_OVERRIDE FOWNER FSETID KILL MKNOD NET_BIND_SERVICE NET_RAW SETFCAP SETGID SETPCAP SETUID
-  SYS_CHROOT IPC_LOCK IPC_OWNER LEASE NET_BROADCAST SYS_NICE SYS_PTRACE SYS_RESOURCE`.split(/\s+/);
 const maxListed = 8;
 
 /** A consent that the manifests need, and the line that tells the user why. */
@@ -36,14 +30,12 @@ function mayPreempt(className: string, all: readonly ManifestObject[]): boolean 
 function hostAccessIn(map: Fields, all: readonly ManifestObject[]): readonly string[] {
   const volumes = "containers" in map ? listAt(map, "volumes").filter(isFields) : [];
   const volumeTypes = volumes.flatMap((volume) => Object.keys(volume).filter((key) => isFields(volume[key])));
-  const isConfined = (capability: string) =>
-    confinedCapabilities.includes(capability.toUpperCase().replace(/^CAP_/, ""));
 
   const found = [
     ...hostFlags.filter((flag) => map[flag] === true),
     ...volumeTypes.filter((type) => type !== "csi" && !confinedVolumeTypes.includes(type)),
     ...embeddedVolumeTypes.filter((type) => isFields(map[type])),
-    ...textsIn(valueAt(map, "capabilities.add")).filter((name) => !isConfined(name)),
+    ...textsIn(valueAt(map, "capabilities.add")).filter((name) => !isConfinedCapability(name)),
   ];
   // isolate.ts closes the Services that it understands. An operator may have words of its own for their types.
   if (/^(?:loadbalancer|nodeport)$/i.test(textAt(map, "type"))) found.push("a port of the machines");
