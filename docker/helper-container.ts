@@ -17,13 +17,15 @@ export interface HelperOptions {
   readonly role: Role;
   /** An image with Node.js. */
   readonly image: string;
-  /** The network mode: `none`, or `container:ID` to share the network namespace of another container. */
+  /** The network mode: `none`, `host`, or `container:ID` to share the network namespace of another container. */
   readonly network: string;
   readonly memoryMb: number;
   /** Whether the helper runs as root and may change the packet filter of its network namespace. */
   readonly changesNetwork?: boolean;
   /** Whether the helper runs as root and may attach and mount loop devices. */
   readonly mountsDisks?: boolean;
+  /** Whether the helper runs as root and may listen at the ports below 1024. */
+  readonly takesLowPorts?: boolean;
   readonly mounts?: Docker.MountConfig;
 }
 
@@ -43,16 +45,18 @@ const diskRights: Docker.HostConfig = {
 export async function startHelper(run: RunInEngine, options: HelperOptions): Promise<Docker.Container> {
   const { docker, engine, identity } = run;
   const { role, image, network, memoryMb, changesNetwork = false, mountsDisks = false, mounts = [] } = options;
+  const { takesLowPorts = false } = options;
   const container = await callEngine(`create the container for ${role}`, (abortSignal) =>
     docker.createContainer({
       name: nameOf(identity, role),
       Image: image,
       Cmd: ["node", "-e", "setInterval(() => {}, 1e9)"],
-      User: changesNetwork || mountsDisks ? "0:0" : `${containerUser}:${containerUser}`,
+      User: changesNetwork || mountsDisks || takesLowPorts ? "0:0" : `${containerUser}:${containerUser}`,
       Labels: labelsOf(identity, role),
       HostConfig: {
         ...hostConfig({ ...proxyLimits, memoryMb, cpus: 1 }, engine),
         ...(changesNetwork ? { CapAdd: ["NET_ADMIN"] } : {}),
+        ...(takesLowPorts ? { CapAdd: ["NET_BIND_SERVICE"] } : {}),
         ...(mountsDisks ? diskRights : {}),
         NetworkMode: network,
         Mounts: mounts,

@@ -24,7 +24,7 @@ export {
 } from "./engine.js";
 export { endsContainer, EngineEvents, type ContainerEvent } from "./events.js";
 export { effectiveCommand } from "./interceptor.js";
-export type { RunInEngine } from "./helper-container.js";
+export { startHelper, type RunInEngine } from "./helper-container.js";
 export { leaseImages, leaseOf } from "./image-lease.js";
 export { Images, repository } from "./images.js";
 export { cachedImageLabels, imageLabelsOf, label, labelsOf, nameOf, newIdentity, type RunIdentity } from "./labels.js";

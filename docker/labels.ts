@@ -27,6 +27,7 @@ const currentUser = (): string => String(process.getuid?.() ?? "unknown");
  * - `sampler` is a container that reads the byte counts of Toxiproxy's sockets.
  * - `disks` is a container that keeps the nodes' special disks mounted, or the volume of such a disk.
  * - `packets` is a container that sets the rules for the fault `packet-loss`.
+ * - `ports` is a container that takes the ports below 1024 for the relays of clients.
  * - `filter` is the packet filter of a compose file's service, and `service` is a service that gets no faults.
  * - `image-lease` and `image-removal` are the empty volumes of image-lease.ts.
  */
@@ -36,6 +37,7 @@ export type Role =
   | "sampler"
   | "disks"
   | "packets"
+  | "ports"
   | "filter"
   | "probe"
   | "service"

@@ -21,6 +21,7 @@ import {
   createRunDirectory,
   DamagedFile,
   makeResultsFolder,
+  makeWritableFolder,
   readStored,
   writeJson,
   orDamage,
@@ -150,9 +151,10 @@ export class BatchFolder {
 
     const kindFolder = resolve(resultsFolder, `${work.kind}s`);
     const name = work.kind === "hunt" ? "" : work.name;
+    makeResultsFolder(resultsFolder, `${work.kind}s`);
     const directory = job === null ? createRunDirectory(kindFolder, name, now).path : join(kindFolder, name, job);
     if (!existsSync(headerFile(directory))) {
-      makeResultsFolder(directory);
+      makeWritableFolder(directory);
       writeJson(headerFile(directory), header);
       if (shard !== null) forgetRefusal(directory, shard);
       return new BatchFolder(directory, header);
@@ -198,7 +200,7 @@ export class BatchFolder {
 
   /** The path for the record of a new session. Records sort by the order of their sessions. */
   newRecord(shard: Shard | null): string {
-    makeResultsFolder(this.#pathOf("records"));
+    makeWritableFolder(this.#pathOf("records"));
     const sequenceNumber = String(namesIn(this.#pathOf("records")).length).padStart(7, "0");
     const name = `${sequenceNumber}-${shard?.index ?? "all"}-${this.hash}-${randomBytes(6).toString("hex")}.ndjson`;
     return this.#pathOf("records", name);
@@ -233,7 +235,7 @@ export class BatchFolder {
 
   /** Marks a shard as needing no further worker. */
   close({ index }: Shard): void {
-    makeResultsFolder(this.#pathOf("closed"));
+    makeWritableFolder(this.#pathOf("closed"));
     writeFileSync(this.#pathOf("closed", String(index)), "");
   }
 

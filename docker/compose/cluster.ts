@@ -45,13 +45,14 @@ import { filterCommand } from "./packet-filter/filter-program.js";
 import { FilteredLinks, type Endpoint } from "./packet-filter/filtered-links.js";
 import type { Filter } from "./packet-filter/filter.js";
 import { LateSegments } from "./links/late-segments.js";
+import { forwarderFor } from "./low-ports.js";
 import { resetAfterExit, resetAfterPowerCut, type FilterOf } from "./network-reset.js";
 import { OutsideRedirects } from "./outside-redirects.js";
 import { namesOutsideService, withOutsideService } from "./outside-service.js";
-import { relaysTo } from "./relays.js";
 import { withRefusals } from "./seal/failed-boot.js";
 import { endByRefusal, refusalChecker } from "./seal/refused-connection.js";
 import { Seal } from "./seal/seal.js";
+import { portsOfServices, relaysTo } from "./relays.js";
 import { unsupportedReasonsOf, rejectFileAccess } from "./unsupported.js";
 import { ServiceNode } from "./service-node.js";
 import { changedSharedVolumes } from "./shared-volumes.js";
@@ -182,8 +183,11 @@ export class ComposeCluster extends RealCluster<ServiceNode, FilteredLinks> {
 
       const name = this.options.project.roles.client;
       const filter = this.#endpoints.find((endpoint) => endpoint.name === name)?.filter;
-      const { started } = await this.running.promise;
-      this.#relays.resolve(relaysTo(started, name === null ? null : { name, filter }));
+      const { docker, started } = await this.running.promise;
+      const hasRelaysHere = name === null && this.options.prepare?.includes("break-connections") === true;
+      const relayPorts = hasRelaysHere ? [...portsOfServices(started).values()].flat() : [];
+      const forwardPort = await forwarderFor(relayPorts, { docker, identity: this.#identity });
+      this.#relays.resolve(relaysTo(started, name === null ? null : { name, filter }, forwardPort));
       return report;
     } catch (error) {
       await this.teardown();

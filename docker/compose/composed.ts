@@ -139,7 +139,9 @@ function withReplicas(servers: readonly NodeName[], { model: { services }, roles
   };
 
   const programs = new Set(servers.map(programOf));
-  const replicas = Object.keys(services).filter((name) => name !== roles.client && programs.has(programOf(name)));
+  // The steps of `pre_start` are among the services of the model, but have no role.
+  const candidates = Object.keys(roles.serviceNames).filter((name) => name !== roles.client);
+  const replicas = candidates.filter((name) => programs.has(programOf(name)));
   return replicas.map(nodeName);
 }
 

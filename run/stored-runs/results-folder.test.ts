@@ -1,8 +1,9 @@
 // Shows that runs never share a directory, that `latest` follows the newest, and that files appear
 // whole.
-import { mkdtempSync, readFileSync, readlinkSync, readdirSync, rmSync } from "node:fs";
+import { execFileSync } from "node:child_process";
+import { mkdtempSync, readFileSync, readlinkSync, readdirSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
-import { join } from "node:path";
+import { dirname, join } from "node:path";
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { createRunDirectory, makeFolder, timestampName, writeJson } from "./results-folder.js";
 
@@ -37,4 +38,22 @@ test("a JSON file leaves no temporary file behind", () => {
   writeJson(run.planFile, { a: 1 });
   expect(readFileSync(run.planFile, "utf8")).toBe('{\n  "a": 1\n}\n');
   expect(readdirSync(run.path)).toEqual(["plan.json"]);
+});
+
+test.each([
+  ["a new folder", "results", [], []],
+  ["a folder with earlier runs", "results", ["results/etcd/20260102T030405.678Z/history.jsonl"], []],
+  ["a folder with the user's files", "results", ["results/paper.csv"], ["results/latest", "results/paper.csv"]],
+  ["the project's own folder", ".", ["main.go"], ["latest", "main.go"]],
+])("in %s, Git sees no run, and all of the user's files", (_, results, files, seen) => {
+  const git = (...args: readonly string[]) => execFileSync("git", args, { cwd: root, encoding: "utf8" });
+  git("init", "--quiet");
+  for (const file of files) {
+    makeFolder(dirname(join(root, file)));
+    writeFileSync(join(root, file), "x");
+  }
+
+  writeJson(createRunDirectory(join(root, results), "register", new Date(0)).planFile, {});
+
+  expect(git("ls-files", "--others", "--exclude-per-directory=.gitignore").split("\n")).toEqual([...seen, ""]);
 });

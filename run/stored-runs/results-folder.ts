@@ -11,12 +11,14 @@ import {
   rmSync,
   symlinkSync,
   unlinkSync,
+  writeFileSync,
+  type Dirent,
 } from "node:fs";
 import { dirname, join, relative, resolve, normalize, sep } from "node:path";
 import { rm } from "node:fs/promises";
 import * as v from "valibot";
-import { assertNoMountIn, isNodeName, isOwnFolder, namesIn, type NodeName } from "../../cluster/index.js";
-import { draftOf, messageOf, writeAtomically, UsageError, orUsageError } from "../../common/index.js";
+import { assertNoMountIn, isNodeName, isOwnFolder, namesIn, readText, type NodeName } from "../../cluster/index.js";
+import { draftOf, messageOf, orElse, writeAtomically, UsageError, orUsageError } from "../../common/index.js";
 import { maskedValue, maxBytesOf, readBounded } from "../../history/index.js";
 import { DamagedFile, orDamage, readStoredText, parsedJson } from "./damage.js";
 
@@ -96,8 +98,43 @@ export function makeFolder(path: string): void {
   }
 }
 
-/** Makes the results folder or a folder in it. Throws UsageError if the user cannot write there. */
-export function makeResultsFolder(path: string): void {
+/** The `.gitignore` with which a folder of results ignores itself. Minos knows such a folder by this text. */
+const selfIgnore = "# Minos keeps its results here. They may hold the data of your system.\n*\n";
+
+/** Whether Minos has marked this folder as one that holds only results. */
+export const ignoresItself = (folder: string): boolean => readText(join(folder, ".gitignore")) === selfIgnore;
+
+const liesInIgnored = (path: string): boolean =>
+  ignoresItself(path) || (path !== dirname(path) && liesInIgnored(dirname(path)));
+
+/** Whether a folder holds nothing, or only runs with their link and their list. */
+function holdsOnlyRuns(folder: string): boolean {
+  const isOfRuns = (entry: Dirent): boolean => {
+    if (!entry.isDirectory()) return ["latest", "runs.html"].includes(entry.name);
+    return timeOfStamp(entry.name) !== null || holdsOnlyRuns(join(folder, entry.name));
+  };
+  return orElse(false, () => readdirSync(folder, { withFileTypes: true }).every(isOfRuns));
+}
+
+/**
+ * Makes the results folder, and the folder at `parts` in it. The outermost of them that holds none of the user's files
+ * ignores itself in Git, because results hold logs and the unmasked files of nodes.
+ * Throws UsageError if the user cannot write there.
+ */
+export function makeResultsFolder(resultsFolder: string, ...parts: readonly string[]): void {
+  const path = join(resolve(resultsFolder), ...parts);
+  makeWritableFolder(path);
+  if (liesInIgnored(path)) return;
+
+  const root = resolve(resultsFolder);
+  const folders = [root, ...parts.map((_, index) => join(root, ...parts.slice(0, index + 1)))];
+  const own = folders.find((folder) => folder !== process.cwd() && holdsOnlyRuns(folder));
+  // Another run may be writing the same file, and an outer folder may be closed to this user.
+  if (own !== undefined) orElse(undefined, () => writeFileSync(join(own, ".gitignore"), selfIgnore, { flag: "wx" }));
+}
+
+/** Makes a folder in the results folder. Throws UsageError if the user cannot write there. */
+export function makeWritableFolder(path: string): void {
   try {
     makeFolder(path);
     // With the trailing dot, this also fails if the path is a file.
@@ -116,7 +153,7 @@ export function makeResultsFolder(path: string): void {
 /** Makes a fresh directory; two runs that start in the same millisecond get two directories. */
 export function createRunDirectory(resultsFolder: string, name: string, startedAt: Date): RunDirectory {
   const parent = join(resolve(resultsFolder), name);
-  makeResultsFolder(parent);
+  makeResultsFolder(resultsFolder, name);
   const stamp = timestampName(startedAt);
   for (let attempt = 0; attempt < 1000; attempt++) {
     const path = join(parent, attempt === 0 ? stamp : `${stamp}-${attempt + 1}`);

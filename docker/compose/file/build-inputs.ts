@@ -25,15 +25,37 @@ function patternOf(glob: string): RegExp {
   return new RegExp(`^${source}(?:/|$)`);
 }
 
-/**
- * Returns the test for the rules of a `.dockerignore`. The last rule that matches decides, and `!` makes an exception.
- */
-function ignoreTestOf(text: string, context: string): (file: string) => boolean {
-  const lines = text.split("\n").map((line) => line.trim());
-  const rules = lines
-    .filter((line) => line !== "" && !line.startsWith("#"))
-    .map((line) => ({ ignores: !line.startsWith("!"), pattern: patternOf(line.replace(/^!/, "")) }));
-  return (file) => rules.findLast(({ pattern }) => pattern.test(relative(context, file)))?.ignores === true;
+/** What the `.dockerignore` of a build keeps out of it. */
+interface IgnoreRules {
+  readonly ignoreFile: string | undefined;
+  readonly isIgnored: (file: string) => boolean;
+  /** Whether a folder is ignored with all that lies in it. */
+  readonly isLeftOut: (folder: string) => boolean;
+}
+
+/** Reads the rules for a context. The last rule that matches decides, and `!` makes an exception. */
+export function ignoreRulesOf(context: string, dockerfile?: string): IgnoreRules {
+  const ofDockerfile = dockerfile === undefined ? [] : [`${dockerfile}.dockerignore`];
+  const ignoreFile = [...ofDockerfile, join(context, ".dockerignore")].find(existsSync);
+  const text = ignoreFile === undefined ? "" : (readText(ignoreFile) ?? "");
+  const lines = text
+    .split("\n")
+    .map((line) => line.trim())
+    .filter((line) => line !== "" && !line.startsWith("#"));
+
+  const rules = lines.map((line) => ({ ignores: !line.startsWith("!"), pattern: patternOf(line.replace(/^!/, "")) }));
+  const isIgnored = (path: string): boolean =>
+    path !== context && rules.findLast(({ pattern }) => pattern.test(relative(context, path)))?.ignores === true;
+
+  const exceptions = lines.filter((line) => line.startsWith("!")).map((line) => join(".", line.slice(1)).split("/"));
+  const mayLieIn = (folder: string) => (segments: readonly string[]) => {
+    const names = relative(context, folder).split("/");
+    const anyDepth = segments.findIndex((segment) => segment.includes("**"));
+    const fixed = anyDepth === -1 ? segments : segments.slice(0, anyDepth);
+    const fits = fixed.slice(0, names.length).every((segment, index) => patternOf(segment).test(names[index] ?? ""));
+    return fits && (anyDepth !== -1 || segments.length > names.length);
+  };
+  return { ignoreFile, isIgnored, isLeftOut: (folder) => isIgnored(folder) && !exceptions.some(mayLieIn(folder)) };
 }
 
 /** The paths and patterns that a Dockerfile takes from its context with `COPY`, `ADD` and `RUN --mount`. */
@@ -68,8 +90,7 @@ export function buildInputsOf(build: Build): readonly BuildInput[] {
 
   const { dockerfile_inline: inline } = build;
   const dockerfile = resolve(context, build.dockerfile ?? "Dockerfile");
-  const ignoreFile = [`${dockerfile}.dockerignore`, join(context, ".dockerignore")].find(existsSync);
-  const isIgnored = ignoreTestOf(ignoreFile === undefined ? "" : (readText(ignoreFile) ?? ""), context);
+  const { ignoreFile, isIgnored } = ignoreRulesOf(context, dockerfile);
 
   const sources = sourcesIn(inline === undefined ? (readText(dockerfile) ?? "") : unescapeDollars(inline));
   const copied = sources.flatMap((source) => expand(source, context));

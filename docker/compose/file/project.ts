@@ -7,12 +7,14 @@
 // single run.
 import { createHash } from "node:crypto";
 import { readFileSync, statSync } from "node:fs";
-import { dirname, resolve } from "node:path";
+import { mkdtempDisposable } from "node:fs/promises";
+import { dirname, join, resolve } from "node:path";
 import { either, unknownName, UsageError } from "../../../common/index.js";
-import { ClusterError } from "../../../cluster/index.js";
+import { ClusterError, processFolder } from "../../../cluster/index.js";
 import { serviceUrlVariable } from "../../../extensions/applications/outside-service/service.js";
 import { callEngine, cachedImageLabels, connectEngine, repository } from "../../index.js";
 import { describeMentionedHosts } from "../seal/mentioned-hosts.js";
+import { withoutResults } from "./build-contexts.js";
 import { describeLeftOutJobs, withAllContainers } from "./containers.js";
 import { withVolumesOfImages } from "./data.js";
 import { projectFilesOf } from "./files.js";
@@ -295,8 +297,15 @@ async function buildImages(call: Project["call"], model: Model, progress?: Progr
   const distinct = new Map(all.map(([name, { image }]) => [image, name]));
   if (distinct.size === 0) return;
 
+  await using folder = await mkdtempDisposable(join(processFolder(), "build-"));
+  const services = { ...model.services };
+  for (const name of distinct.values()) {
+    const service = services[name] ?? {};
+    services[name] = { ...service, build: await withoutResults(service.build ?? {}, join(folder.path, name)) };
+  }
+
   const args = ["build", ...distinct.values()];
-  const { isOk, output, errors } = await call(args, model, progress);
+  const { isOk, output, errors } = await call(args, { ...model, services }, progress);
   if (!isOk)
     throw new ClusterError(
       `Docker Compose could not build ${[...distinct.values()].join(", ")}`,

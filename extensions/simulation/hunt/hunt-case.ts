@@ -52,7 +52,7 @@ export async function shrinkAndKeep(found: Found, terminal: Terminal) {
   const shrinking = limitMs > 0 ? await shrinkCase(original, found, terminal) : null;
   const smallest = shrinking?.judged ?? original;
   const folder = join(resolve(resultsFolder), "hunt");
-  makeResultsFolder(folder);
+  makeResultsFolder(resultsFolder, "hunt");
   // The file is named after the Maelstrom program, or after the mutant (the deliberate bug) that the run has. A mutant
   // that the user wrote is the path of a patch, so only the patch's file name is used.
   const subject = isEditedInPlace ? `${plan.system}-${plan.workload.name}` : knownBadOf(plan);
