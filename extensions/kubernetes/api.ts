@@ -7,6 +7,7 @@ import { request as requestHttp, type IncomingMessage } from "node:http";
 import { request as requestHttps, type RequestOptions } from "node:https";
 import { Duplex, PassThrough } from "node:stream";
 import { text } from "node:stream/consumers";
+import { setTimeout as elapse } from "node:timers/promises";
 import type * as Client from "@kubernetes/client-node";
 import { ClusterError } from "../../cluster/index.js";
 import { messageOf, unknownName, UsageError } from "../../common/index.js";
@@ -14,6 +15,9 @@ import { keepReadable } from "../../history/index.js";
 import { keepWatching } from "./keep-watching.js";
 
 const callLimitMs = 30_000;
+const tooManyRequests = 429;
+/** A call that meets a rate limit is sent at most this often. */
+const maxAttempts = 10;
 
 /** The API server has refused a request, or could not be reached, in which case `status` is null. */
 export class ApiError extends ClusterError {
@@ -21,10 +25,16 @@ export class ApiError extends ClusterError {
     readonly status: number | null,
     message: string,
     hint: string | null = null,
+    /** The reasons that the answer gives as values, such as `DisruptionBudget`. */
+    readonly causes: readonly string[] = [],
   ) {
     super(message, hint);
   }
 }
+
+/** Whether a disruption budget has forbidden an eviction. Its status is that of a rate limit, so only the cause tells. */
+export const isRefusedByBudget = (error: unknown): boolean =>
+  error instanceof ApiError && error.causes.includes("DisruptionBudget");
 
 /** Resolves with null if the API server answers the call with one of these statuses. */
 export const unlessStatus = <T>(statuses: readonly number[], call: Promise<T>): Promise<T | null> =>
@@ -88,6 +98,11 @@ export class Api {
   async call<T = unknown>(method: Method, path: string, body?: object): Promise<T> {
     const response = await this.#send(method, path, AbortSignal.timeout(callLimitMs), body);
     return JSON.parse(await text(response)) as T;
+  }
+
+  /** Reads a text, such as the metrics of a kubelet. Rejects with ApiError. */
+  async readText(path: string, limitMs: number): Promise<string> {
+    return text(await this.#send("GET", path, AbortSignal.timeout(limitMs)));
   }
 
   /** Reads an object, or resolves with null if there is none. */
@@ -168,19 +183,32 @@ export class Api {
     return `\`minos doctor --context ${this.context}\` names the rights that are missing`;
   }
 
+  /** A rate limit refuses a call before anything is done, so any call may be sent again when the server says so. */
   async #send(method: Method, path: string, signal: AbortSignal, body?: object): Promise<IncomingMessage> {
-    const response = await this.#request(method, path, signal, body).catch((error: unknown) => {
-      const message = `the API server of the context ${this.context} does not answer: ${messageOf(error)}`;
-      throw new ApiError(null, message, `try \`kubectl --context ${this.context} get nodes\``);
-    });
+    for (let attempt = 1; ; attempt++) {
+      const response = await this.#request(method, path, signal, body).catch((error: unknown) => {
+        const message = `the API server of the context ${this.context} does not answer: ${messageOf(error)}`;
+        throw new ApiError(null, message, `try \`kubectl --context ${this.context} get nodes\``);
+      });
+      if ((response.statusCode ?? 0) < 300) return response;
 
+      const refusal = await this.#refusalIn(response);
+      if (refusal.status !== tooManyRequests || isRefusedByBudget(refusal) || attempt === maxAttempts) throw refusal;
+
+      const waitS = Number(response.headers["retry-after"]);
+      await elapse(1000 * (waitS >= 0 ? waitS : 1), null, { signal }).catch(() => Promise.reject(refusal));
+    }
+  }
+
+  async #refusalIn(response: IncomingMessage): Promise<ApiError> {
     const { statusCode = 0 } = response;
-    if (statusCode < 300) return response;
-
     const answer = await text(response);
     const isJson = response.headers["content-type"] === "application/json";
-    const reason = isJson ? (JSON.parse(answer) as Client.V1Status).message : answer.trim();
-    throw new ApiError(statusCode, reason ?? `status ${statusCode}`, statusCode === 403 ? this.#rightsHint : null);
+    const { message, details }: Client.V1Status = isJson ? JSON.parse(answer) : { message: answer.trim() };
+
+    const causes = (details?.causes ?? []).flatMap(({ reason }) => reason ?? []);
+    const hint = statusCode === 403 ? this.#rightsHint : null;
+    return new ApiError(statusCode, message ?? `status ${statusCode}`, hint, causes);
   }
 
   async #request(method: Method, path: string, signal: AbortSignal, body?: object): Promise<IncomingMessage> {

@@ -21,6 +21,7 @@ import {
   type Relay,
   type Platform,
 } from "../../cluster/index.js";
+import { all } from "../../checker/index.js";
 import type { FilteredLinks } from "../../docker/compose/index.js";
 import type { Pods } from "./pods/part.js";
 import { allOrFirstError, deferred, messageOf, unlessAborted, UsageError, within } from "../../common/index.js";
@@ -31,6 +32,7 @@ import { Boot, ObstacleWatch } from "./boot.js";
 import { platformOf } from "./faults/common.js";
 import type { Installation } from "./manifests/types.js";
 import { removeRun, RunNamespace } from "./namespace.js";
+import { operatorCall, operatorCallChecker } from "./operator-calls.js";
 import { admitMinos } from "./network/policies.js";
 import { randomLoopbackHost, Tunnels } from "./network/tunnels.js";
 import { hasLabels, machineOf, mainContainerOf, mainStatusOf, nameOf } from "./pods/pod-facts.js";
@@ -56,9 +58,9 @@ export class KubernetesCluster extends RealCluster<PodNode, FilteredLinks> {
   readonly capabilities: readonly CapabilityName[] = [...capabilitiesOfRealNodes, "count-lost-bytes", "packet-loss"];
   readonly pods: Pods;
   readonly platform: Platform;
-  readonly checker = refusalChecker;
+  readonly checker = all(refusalChecker, operatorCallChecker);
   readonly processes: Processes = this.realProcesses;
-  readonly #tunnels = new Tunnels();
+  readonly #tunnels: Tunnels;
   /** The variables of `x-minos.client_secrets`. A client command starts only when they are known. */
   readonly #clientSecrets: Deferred<Environment>;
   /** Aborts with the first error after which Minos cannot control the pods. */
@@ -80,6 +82,8 @@ export class KubernetesCluster extends RealCluster<PodNode, FilteredLinks> {
     });
 
     this.#clientSecrets = clientSecrets;
+    const onMoved = (line: string): void => this.emit({ type: "output", line });
+    this.#tunnels = new Tunnels({ mayDialPodPorts: system.clientsAt !== undefined, onMoved });
     const faults = podFaultsOf(installation, this.#booted, (name) => this.assertCapable(name));
     this.pods = faults;
     this.platform = platformOf(faults, this.#failure.signal);
@@ -110,6 +114,8 @@ export class KubernetesCluster extends RealCluster<PodNode, FilteredLinks> {
         `the client needs ${hosted.name}, but pods cannot call the machine on which Minos runs`,
         "let the client list the effects itself (docs/applications.md), or use a compose file",
       );
+
+    for (const call of installation.operatorCalls) this.emit({ type: "declared", record: operatorCall.of(call) });
 
     const api = await Api.connect(context);
     const { gitVersion } = await unlessAborted(interrupted, api.call<VersionInfo>("GET", "/version"));
@@ -175,7 +181,10 @@ export class KubernetesCluster extends RealCluster<PodNode, FilteredLinks> {
     const ports = [client, admin, ...declared, ...targeted].filter((port) => port > 0);
     if (ports.length === 0 && this.options.installation.servers.includes(name))
       throw new UsageError(`${name} gets clients, but declares no port`, "add `ports` to its container");
-    await this.#tunnels.open(name, ports, await running.routeToPod(name));
+
+    // A container need not declare its ports. A client that dialled one without a tunnel would reach this machine.
+    const route = await running.routeToPod(name);
+    await this.#tunnels.open(name, [...ports, ...(await running.openPortsOf(name))], route);
   }
 
   /** Like a tunnel, a relay takes the server's own ports at an address of its own, if it can. */

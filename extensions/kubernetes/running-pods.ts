@@ -3,6 +3,7 @@
 import { setTimeout as elapse } from "node:timers/promises";
 import type { CoreV1Event, KubernetesObject, V1EndpointSlice, V1Node } from "@kubernetes/client-node";
 import type { V1Pod, V1Secret, V1Service } from "@kubernetes/client-node";
+import { parseTcpSocket } from "../../cluster/index.js";
 import type { ClusterEvent, LogFollower, NodeName, Traffic } from "../../cluster/index.js";
 import { allOrFirstError } from "../../common/index.js";
 import { describeRefusal, refusedConnection, type RefusedConnection } from "../../docker/compose/index.js";
@@ -25,7 +26,7 @@ import { Operator } from "./pods/operator.js";
 import { OtherContainers } from "./pods/other-containers.js";
 import { containerWith, hasLabels, machineOf, mainStatusOf, runningIdOf, statusesOf, uidOf } from "./pods/pod-facts.js";
 import { PodNode } from "./pods/pod-node.js";
-import { ProbeEvents } from "./pods/probes.js";
+import { ProbeEvents, readProbeFailures } from "./pods/probes.js";
 import { beginRollout, deleteInTurn } from "./pods/replacements.js";
 
 /** A kubelet reports the end of a container within this time. */
@@ -96,7 +97,8 @@ export class RunningPods {
     this.links = new PodLinks(network);
     this.traffic = { containers: () => watchedPods(network) };
 
-    const shared = { agents, logs: this.#logs, backOffs: this.#backOffs, probeEvents: this.#probeEvents, emit };
+    const evidence = { probeEvents: this.#probeEvents, probeFailuresOf: (pod: V1Pod) => readProbeFailures(api, pod) };
+    const shared = { ...evidence, agents, logs: this.#logs, backOffs: this.#backOffs, emit };
     const beforeJudging = async () => this.firewall?.collectRefusals();
     for (const node of nodes) {
       const msSinceFault = () => options.msSinceFault(node);
@@ -202,6 +204,18 @@ export class RunningPods {
       const isDown = this.nodes.get(member)?.takesConnections === false;
       return agent === undefined || host === undefined || isDown ? null : { agent, host };
     };
+  }
+
+  /** The TCP ports at which the member's pod listens for other pods. */
+  async openPortsOf(member: NodeName): Promise<readonly number[]> {
+    const pod = this.podOf(member) ?? {};
+    const agent = await this.#agents.on(machineOf(pod));
+    const tables = await agent.ask("readNetworkTables", uidOf(pod), ["tcp", "tcp6"]);
+
+    const sockets = tables.split("\n").map(parseTcpSocket);
+    // The kernel prints an address with its first byte last, so those of 127.x.x.x end with 7F.
+    const open = sockets.filter(({ state, localHex }) => state === "listening" && !localHex.endsWith("7F"));
+    return open.map(({ localPort }) => localPort);
   }
 
   routeToService(name: string): Route {

@@ -17,6 +17,8 @@ import { isolate } from "./isolate.js";
 import { definitionKind, isCustom, isOfKind, titleOf } from "./kinds.js";
 import { screenKinds } from "./known-kinds.js";
 import { assertMovable, hostsToMove, movedTo, originalNamespacesOf } from "./move.js";
+import { describeOperatorCalls } from "../operator-calls.js";
+import { operatorCallsOf } from "./operator-calls.js";
 import { podSetsOf } from "./pod-sets.js";
 import { missingObjectNotes, missingServiceNotes } from "./references.js";
 import { rolesOf, type Roles } from "./roles.js";
@@ -149,6 +151,7 @@ export function readManifests(paths: readonly string[], choice: RoleChoice = {})
   const openHosts = outside.filter(({ object }) => !isOfKind(object, "Secret")).map(({ name }) => name);
   learnSecretsOf(given, [...roles.reasons.keys(), ...references, ...openHosts]);
   assertMovable(objects, { originals, allowedHosts });
+  const operatorCalls = operatorCallsOf(objects, outside, roles.operator);
 
   return {
     ...roles,
@@ -158,6 +161,7 @@ export function readManifests(paths: readonly string[], choice: RoleChoice = {})
     allowed,
     allowedHosts,
     outsideHosts: [...new Set(outside.map(({ name }) => name))],
+    operatorCalls,
     agentImage: extension.agent_image,
     clientSecrets: extension.client_secrets,
     files,
@@ -172,6 +176,7 @@ export function readManifests(paths: readonly string[], choice: RoleChoice = {})
       ...isolated.notes,
       ...screened.notes,
       ...operatorNotes(roles, objects),
+      ...describeOperatorCalls(operatorCalls),
       ...missingObjectNotes(objects),
       ...hostNotes(objects, originals, outside, { allowed, allowedHosts }),
     ],

@@ -1,6 +1,7 @@
 // What Minos knows of a user's manifests before it has spoken to a cluster.
 import type { NodeName } from "../../../cluster/index.js";
 import type { AllowedHost } from "../../../docker/compose/index.js";
+import type { OperatorCall } from "../operator-calls.js";
 
 export type Labels = Readonly<Record<string, string>>;
 
@@ -64,6 +65,8 @@ export interface Installation {
   readonly allowedHosts: readonly AllowedHost[];
   /** The names and addresses outside the run that the manifests mention. */
   readonly outsideHosts: readonly string[];
+  /** What the resources name to an operator outside the run. */
+  readonly operatorCalls: readonly OperatorCall[];
   /** The image of the agents (extensions/kubernetes/agent/). */
   readonly agentImage: string;
   /** The variables of a client command whose values are in Secrets of the run, which an operator may have made. */

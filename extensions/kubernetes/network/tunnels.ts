@@ -5,10 +5,13 @@
 // Each server has a loopback address of its own, which stays the same when its pod is replaced. The agent on the pod's own
 // machine makes the connection, so the client is on the pod's side of every cut. Connections to a Service go through all
 // agents in turn, as those of an application would whose pods are spread over the machines.
+//
+// A client command usually has the pod's port in its code, so the tunnel takes that same port. If a program of the user
+// listens there at all addresses, the tunnel cannot, and such a client would write to that program. The run is then refused.
 import { randomInt } from "node:crypto";
 import { once } from "node:events";
 import { createServer, type AddressInfo, type Server, type Socket } from "node:net";
-import { requireBooted, type Address, type NodeName } from "../../../cluster/index.js";
+import { ClusterError, listeningSockets, requireBooted, type Address, type NodeName } from "../../../cluster/index.js";
 import type { Agent } from "../agent/agents.js";
 import { splice } from "../agent/program/multiplexer.js";
 
@@ -17,12 +20,38 @@ export type Route = () => { readonly agent: Agent; readonly host: string } | nul
 
 export const randomLoopbackHost = (): string => `127.${randomInt(1, 256)}.${randomInt(256)}.${randomInt(1, 255)}`;
 
+const codeOf = (error: unknown): string | undefined => (error as NodeJS.ErrnoException).code;
+
+/** Whether a program of this machine would get the connections to a port that a tunnel could not take. */
+async function isHeldByProgram(port: number): Promise<boolean> {
+  if (process.platform === "linux")
+    return listeningSockets().some(({ localPort, localHex }) => localPort === port && /^0+$/.test(localHex));
+
+  // macOS lets two programs share a port unless their addresses are equal, so each address is tried.
+  for (const host of ["127.0.0.1", "0.0.0.0", "::"]) {
+    const listener = createServer().listen(port, host);
+    const code = await once(listener, "listening").then(() => void listener.close(), codeOf);
+    if (code === "EADDRINUSE") return true;
+  }
+  return false;
+}
+
+export interface TunnelOptions {
+  /** Whether the clients may dial the port that a pod has, and not the one that they are told. */
+  readonly mayDialPodPorts: boolean;
+  /** Gets a line for the user if such clients will not find a port where they may expect it. */
+  readonly onMoved: (line: string) => void;
+}
+
 export class Tunnels {
   readonly #listeners: Server[] = [];
   readonly #sockets = new Set<Socket>();
   /** For each server, the address here of each of its ports. */
   readonly #addresses = new Map<NodeName, Map<number, Address>>();
 
+  constructor(private readonly options: TunnelOptions) {}
+
+  /** Rejects with ClusterError if a client could reach a program of this machine in place of the server. */
   async open(server: NodeName, ports: readonly number[], route: Route): Promise<void> {
     const addresses = new Map<number, Address>();
     this.#addresses.set(server, addresses);
@@ -30,11 +59,25 @@ export class Tunnels {
 
     for (const port of new Set(ports)) {
       const listen = (at: Address) => this.#listen(at, (socket) => this.#forward(socket, route, port));
-      // The same port suits a client that has it in its code. But it may be taken or reserved, and macOS has only one
-      // loopback address. Such a client must then use the port that it is told.
-      const address = await listen({ host, port }).catch(() => listen({ host: "127.0.0.1", port: 0 }));
+      const address = await listen({ host, port }).catch(async (error: unknown) => {
+        await this.#assertMayMove(server, port, codeOf(error));
+        // macOS has only one loopback address.
+        return listen({ host: codeOf(error) === "EADDRNOTAVAIL" ? "127.0.0.1" : host, port: 0 });
+      });
       addresses.set(port, address);
     }
+  }
+
+  /** `code` says why the tunnel could not take the port: it is taken, it needs root, or the address does not exist. */
+  async #assertMayMove(server: NodeName, port: number, code: string | undefined): Promise<void> {
+    if (!this.options.mayDialPodPorts) return;
+
+    if (code === "EADDRINUSE" || (await isHeldByProgram(port)))
+      throw new ClusterError(
+        `a program of this machine listens at port ${port}, so a client that dials this port of ${server} would reach it`,
+        "stop that program during the test, or let it listen only at 127.0.0.1",
+      );
+    this.options.onMoved(`Minos cannot take port ${port} of ${server} here, so the client must dial \`server.port\``);
   }
 
   addressesOf(server: NodeName): readonly Address[] {

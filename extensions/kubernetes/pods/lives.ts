@@ -7,13 +7,15 @@ import { waitFor } from "../wait-for.js";
 import type { PodLogs } from "./logs.js";
 import { endsOf, exitStatusOf, graceSOf, hasEnded, isTerminating, machineOf, mainStatusOf } from "./pod-facts.js";
 import { nameOf, uidOf, type ContainerEnd } from "./pod-facts.js";
-import { hasKillingProbe, looksLikeStop, stopWithinMs, type ProbeEvents } from "./probes.js";
+import { failuresBetween, hasKillingProbe, looksLikeStop, stopWithinMs } from "./probes.js";
+import type { ProbeEvents, ProbeFailures } from "./probes.js";
 
 export interface LivesOptions {
   readonly node: NodeName;
   readonly follower: LogFollower;
   readonly logs: Pick<PodLogs, "follow">;
   readonly probeEvents: ProbeEvents;
+  readonly probeFailuresOf: (pod: V1Pod) => Promise<ProbeFailures | null>;
   /** The time since the end of the last fault: 0 during one, and Infinity before the first. */
   readonly msSinceFault: () => number;
   /** Gathers further evidence before an exit is reported for which nobody has asked. */
@@ -30,11 +32,17 @@ export interface Life {
   /** How Minos has asked the container to end: with SIGKILL, or with the stop signal or the removal of its pod. */
   request: "kill" | "stop" | null;
   wasReady: boolean;
+  /** The kubelet's counters when the life began. Null if they are unknown, or if the pod has no probe that kills. */
+  readonly failuresAtStart: Promise<ProbeFailures | null>;
   exit: ExitStatus | null;
 }
 
-/** `unseen` means that the kubelet has restarted the container so often that it no longer tells this end. */
-type Cause = "minos" | "controller" | "probe" | "perhaps-probe" | "unseen" | "itself";
+/**
+ * - `probe` means that the kubelet has announced the stop, and `failed-probe` that it has only told of failed probes.
+ * - `unproven` means that a fault may have made a probe fail, while the kubelet neither confirms nor denies that.
+ * - `unseen` means that the kubelet has restarted the container so often that it no longer tells this end.
+ */
+type Cause = "minos" | "controller" | "probe" | "failed-probe" | "unproven" | "unseen" | "itself";
 
 /** Events and statuses come through different watches, so an event may be this much later than the exit. */
 const lateEventMs = 500;
@@ -60,7 +68,8 @@ export class Lives {
     if (this.latest !== null && uidOf(this.latest.pod) !== uidOf(pod))
       this.log.note(`minos: ${node} is now the new pod ${nameOf(pod)} on ${machineOf(pod)}, at ${pod.status?.podIP}`);
 
-    const life: Life = { containerId, agent, pod, request: null, wasReady: false, exit: null };
+    const failuresAtStart = hasKillingProbe(pod) ? this.options.probeFailuresOf(pod) : Promise.resolve(null);
+    const life: Life = { containerId, agent, pod, request: null, wasReady: false, failuresAtStart, exit: null };
     this.latest = life;
     emit({ type: "started", node, pid: null, incarnation: containerId.slice(0, 12) });
     await logs.follow(pod, containerId, { into: this.log });
@@ -93,7 +102,7 @@ export class Lives {
   }
 
   async #causeOf(life: Life, end: ContainerEnd | undefined, isPodGone: boolean): Promise<Cause> {
-    const { probeEvents, msSinceFault } = this.options;
+    const { probeEvents, probeFailuresOf, msSinceFault } = this.options;
     const { pod, request, wasReady } = life;
     if (request !== null) return "minos";
     if (isTerminating(pod)) return "controller";
@@ -103,8 +112,13 @@ export class Lives {
 
     if (await waitFor(() => probeEvents.announcesStop(pod, end.id), lateEventMs)) return "probe";
 
-    const mayHaveFailedProbe = msSinceFault() < stopWithinMs || probeEvents.showsFailedProbe(pod, end, wasReady);
-    return looksLikeStop(pod, end) && mayHaveFailedProbe ? "perhaps-probe" : "itself";
+    if (!looksLikeStop(pod, end)) return "itself";
+    if (probeEvents.showsFailedProbe(pod, end, wasReady)) return "failed-probe";
+
+    const [before, after] = await Promise.all([life.failuresAtStart, probeFailuresOf(pod)]);
+    const failures = before === null || after === null ? null : failuresBetween(pod, before, after, wasReady);
+    if (failures === "enough") return "failed-probe";
+    return failures !== "none" && msSinceFault() < stopWithinMs ? "unproven" : "itself";
   }
 
   /** Tells what the user should know about an exit that counts as expected. */
@@ -112,11 +126,16 @@ export class Lives {
     const { node, msSinceFault, emit } = this.options;
     if (cause === "unseen")
       emit({ type: "error", detail: `${node} may have crashed: Kubernetes did not report how its container ended` });
+    if (cause === "unproven") {
+      const why = "its kubelet gave no evidence that a failed probe has stopped it";
+      const advice = "Minos reads that evidence with the right to get nodes/proxy";
+      emit({ type: "error", detail: `${node} may have crashed: ${why}. ${advice}` });
+    }
 
-    if ((cause === "probe" || cause === "perhaps-probe") && msSinceFault() >= stopWithinMs)
+    if ((cause === "probe" || cause === "failed-probe") && msSinceFault() >= stopWithinMs)
       emit({ type: "error", detail: `${node} ended after a failed probe, although no fault was on` });
-    else if (cause === "perhaps-probe")
-      emit({ type: "notice", detail: `the exit of ${node} is no crash, because a failed probe may have caused it` });
+    else if (cause === "failed-probe")
+      emit({ type: "notice", detail: `the exit of ${node} is no crash, because its probe had failed` });
 
     const { terminationGracePeriodSeconds: fullGraceS = 0 } = pod.spec ?? {};
     if (request === "stop" && exit?.signal === "SIGKILL" && fullGraceS > graceSOf(pod)) {

@@ -8,7 +8,7 @@ import { inVirtualTime } from "../../../test/testing/clock.js";
 import { temporaryFolder } from "../../../test/testing/minos.js";
 import { exited, podNamed, running, terminating, type PodParts } from "../testing/pods.js";
 import { PodNode, type PodNodeOptions } from "./pod-node.js";
-import { ProbeEvents } from "./probes.js";
+import { ProbeEvents, readProbeFailures } from "./probes.js";
 
 const withProbe = { containers: [{ name: "main", livenessProbe: {} }] };
 const nothing = (): undefined => undefined;
@@ -20,11 +20,20 @@ function lived(id: string, code: number, startedMs = 0) {
 }
 
 /** Returns a node whose pod `db` runs the container `first`. */
-async function startNode({ findsProcess = true, msSinceFault = Infinity, codeInBoot = 2 } = {}) {
+async function startNode({ findsProcess = true, msSinceFault = Infinity, codeInBoot = 2, hasMetrics = true } = {}) {
   const events: ClusterEvent[] = [];
   const suspendedPods = new Set<string>();
   const killed: string[] = [];
   const probeEvents = new ProbeEvents();
+  const kubelet = {
+    failedProbes: 7,
+    async readText() {
+      if (!hasMetrics) throw new Error("forbidden");
+      const counter = (uid: string, count: number) =>
+        `prober_probe_total{container="main",pod_uid="${uid}",probe_type="Liveness",result="failed"} ${count}\n`;
+      return counter("another", 100) + counter("db", kubelet.failedProbes);
+    },
+  };
   const agent = {
     async ask(query: string, id: string) {
       if (query === "observe") return killed.includes(id) ? null : { isPaused: false };
@@ -53,6 +62,7 @@ async function startNode({ findsProcess = true, msSinceFault = Infinity, codeInB
     ...(fakes as unknown as PodNodeOptions),
     node: nodeName("db"),
     probeEvents,
+    probeFailuresOf: (pod) => readProbeFailures(kubelet, pod),
     msSinceFault: () => msSinceFault,
     emit: (event) => events.push(event),
   });
@@ -72,7 +82,17 @@ async function startNode({ findsProcess = true, msSinceFault = Infinity, codeInB
   await show({ main: { ...running("first"), lastState: exited("of-the-boot", codeInBoot).state } });
   await node.takeOver();
   const exits = () => events.filter((event) => event.type === "exited");
-  return { node, show, tell, killed, events, exits, suspendedPods, types: () => events.map(({ type }) => type) };
+  return {
+    node,
+    show,
+    tell,
+    kubelet,
+    killed,
+    events,
+    exits,
+    suspendedPods,
+    types: () => events.map(({ type }) => type),
+  };
 }
 
 test("a fatal signal during the boot is reported, although the kubelet has restarted the container", async () => {
@@ -136,15 +156,22 @@ test("a late event of a failed probe explains a kill, of which the user hears if
 });
 
 test.each([
-  ["explains a kill without any event", 137, true],
-  ["explains no error", 1, false],
-])("soon after a fault, a probe %s", async (_, code, expected) => {
-  const { show, exits } = await startNode({ msSinceFault: 20_000 });
+  ["is expected if the probe has failed often enough", 137, 3, true, [{ expected: true }, { type: "notice" }]],
+  ["is judged if the probe has not failed", 137, 0, true, [{ expected: false }]],
+  ["is judged if the probe has not failed, also with code 0", 0, 0, true, [{ expected: false }]],
+  ["is judged if its code is that of an error", 1, 3, true, [{ expected: false }]],
+  ["is undecided if the probe has failed too rarely", 143, 1, true, [{ type: "exited" }, { type: "error" }]],
+  ["is undecided if the kubelet tells nothing", 137, 3, false, [{ type: "exited" }, { type: "error" }]],
+])("soon after a fault, an exit without any event %s", async (_, code, failures, hasMetrics, told) => {
+  const { show, kubelet, events } = await startNode({ msSinceFault: 20_000, hasMetrics });
+  await show({ spec: withProbe, main: { ...running("second"), lastState: exited("first", 2).state } });
+  events.length = 0;
 
-  await show({ spec: withProbe, main: lived("first", code) });
+  kubelet.failedProbes += failures;
+  await show({ spec: withProbe, main: lived("second", code) });
 
-  expect(exits()).toMatchObject([{ expected }]);
-  expect(exits()[0]?.byController).toBeUndefined();
+  expect(events).toMatchObject(told);
+  expect(events[0]).not.toHaveProperty("byController");
 });
 
 test("after two unseen restarts, the first exit is told as unseen and the second one is judged", async () => {

@@ -1,9 +1,11 @@
 // Tells whether a kubelet has stopped the main container of a pod because a liveness or startup probe has failed.
 //
 // A pod's status does not say so. Events do, but they name no instance of the container, and may come late. A kubelet
-// also drops them when a pod has had many, as it has after some faults.
+// also drops them when a pod has had many, as it has after some faults. So Minos also reads the kubelet's counters of
+// failed probes, at the start and at the end of a container.
 import type { CoreV1Event, V1Pod } from "@kubernetes/client-node";
-import { endsOf, mainContainerOf, mainStatusOf, uidOf, type ContainerEnd } from "./pod-facts.js";
+import type { Api } from "../api.js";
+import { endsOf, machineOf, mainContainerOf, mainStatusOf, uidOf, type ContainerEnd } from "./pod-facts.js";
 
 /** The codes with which a container ends when the kubelet stops it: in order, by SIGKILL, or by SIGTERM. */
 const codesOfStops = [0, 137, 143];
@@ -27,6 +29,50 @@ export const hasKillingProbe = (pod: V1Pod): boolean => patienceMsOf(pod) !== In
 /** Whether an end has the status of a stop after a failed probe. That alone proves no such stop. */
 export const looksLikeStop = (pod: V1Pod, { exitCode, reason }: ContainerEnd): boolean =>
   hasKillingProbe(pod) && codesOfStops.includes(exitCode) && reason !== "OOMKilled";
+
+/** How often each probe that kills has failed in the main container of a pod, in all of its lives. */
+export interface ProbeFailures {
+  readonly liveness: number;
+  readonly startup: number;
+}
+
+const countersWithinMs = 5_000;
+
+/** Asks the pod's kubelet. Resolves with null if that does not answer, or if the user lacks the right `nodes/proxy`. */
+export async function readProbeFailures(api: Pick<Api, "readText">, pod: V1Pod): Promise<ProbeFailures | null> {
+  const path = `/api/v1/nodes/${machineOf(pod)}/proxy/metrics/probes`;
+  const metrics = await api.readText(path, countersWithinMs).catch(() => null);
+  if (metrics === null) return null;
+
+  const counters = metrics.split("\n").filter((line) => line.startsWith("prober_probe_total{"));
+  const countOf = (type: string): number => {
+    const labels = { pod_uid: uidOf(pod), container: mainContainerOf(pod)?.name, probe_type: type, result: "failed" };
+    const wanted = Object.entries(labels).map(([name, value]) => `${name}="${value}"`);
+    // A probe that has never failed has no such counter.
+    const counter = counters.find((line) => wanted.every((label) => line.includes(label)));
+    return Number(counter?.split("} ")[1] ?? 0);
+  };
+  return { liveness: countOf("Liveness"), startup: countOf("Startup") };
+}
+
+/**
+ * Says whether the probes of one life have failed often enough for a stop, never, or in between. A startup probe counts
+ * only if the container was never ready.
+ */
+export function failuresBetween(
+  pod: V1Pod,
+  before: ProbeFailures,
+  after: ProbeFailures,
+  wasReady: boolean,
+): "enough" | "some" | "none" {
+  const { livenessProbe, startupProbe } = mainContainerOf(pod) ?? {};
+  const probes = [
+    { failures: after.liveness - before.liveness, threshold: livenessProbe?.failureThreshold ?? 3 },
+    { failures: wasReady ? 0 : after.startup - before.startup, threshold: startupProbe?.failureThreshold ?? 3 },
+  ];
+  if (probes.some(({ failures, threshold }) => failures >= threshold)) return "enough";
+  return probes.every(({ failures }) => failures === 0) ? "none" : "some";
+}
 
 export class ProbeEvents {
   readonly #events: CoreV1Event[] = [];

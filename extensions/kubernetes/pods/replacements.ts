@@ -2,24 +2,24 @@
 import type { V1Pod, V1StatefulSet } from "@kubernetes/client-node";
 import type { NodeName } from "../../../cluster/index.js";
 import type { PodRemoval } from "./part.js";
-import { unlessStatus, type Api } from "../api.js";
+import { isRefusedByBudget, unlessStatus, type Api } from "../api.js";
 import type { PodOwner } from "../manifests/types.js";
 import type { RunNamespace } from "../namespace.js";
 import { waitFor } from "../wait-for.js";
 import { graceSOf, isReady, nameOf, pathOf, uidOf } from "./pod-facts.js";
 
-/** The status with which the API server says that a disruption budget forbids an eviction. */
-const tooManyRequests = 429;
-
 export async function removePod(api: Api, pod: V1Pod, how: PodRemoval): Promise<"accepted" | "refused"> {
   const deleteOptions = { gracePeriodSeconds: how === "force" ? 0 : graceSOf(pod), preconditions: { uid: uidOf(pod) } };
   const eviction = { apiVersion: "policy/v1", kind: "Eviction", metadata: { name: nameOf(pod) }, deleteOptions };
 
-  const answer =
-    how === "evict"
-      ? await unlessStatus([tooManyRequests], api.call("POST", `${pathOf(pod)}/eviction`, eviction))
-      : await api.call("DELETE", pathOf(pod), deleteOptions);
-  return answer === null ? "refused" : "accepted";
+  try {
+    if (how === "evict") await api.call("POST", `${pathOf(pod)}/eviction`, eviction);
+    else await api.call("DELETE", pathOf(pod), deleteOptions);
+    return "accepted";
+  } catch (error) {
+    if (isRefusedByBudget(error)) return "refused";
+    throw error;
+  }
 }
 
 /** Does what `kubectl rollout restart` does. Returns false if no controller would then replace all of the owner's pods. */
