@@ -1,15 +1,19 @@
 // The one run on a real Kubernetes that every commit gets. A Kubernetes is costly to start, so at night the same one
 // also shows that a cluster of pods keeps the promises of every cluster, with one node on each of three machines.
 import { join } from "node:path";
-import { expect, test } from "vitest";
+import type { V1Pod } from "@kubernetes/client-node";
+import { expect, onTestFinished, test } from "vitest";
 import { clusterConformance } from "../../cluster/testing/cluster-conformance.js";
 import { isNightly } from "../../test/testing/cases.js";
 import { lenientPlan } from "../../test/testing/minos.js";
+import { Api } from "./api.js";
 import { KubernetesCluster } from "./cluster.js";
 import { readManifests } from "./manifests/read.js";
-import { namespaceOfRun } from "./namespace.js";
+import { namespaceOfRun, removeRun, RunNamespace } from "./namespace.js";
+import { readProbeFailures } from "./pods/probes.js";
 import { Command, only } from "./testing/command.js";
 import { writeManifests } from "./testing/tiny-manifests.js";
+import { objectOf, podWith } from "./testing/web.js";
 import { describeWithKubernetes, examples } from "./testing/with-kubernetes.js";
 
 // The new pod comes last, because its peers may need a while to learn its address.
@@ -40,6 +44,27 @@ describeWithKubernetes("a cluster of pods", (kubernetes) => {
   });
 
   if (!isNightly) return;
+
+  test("a kubelet counts the failures of a liveness probe", async () => {
+    const api = await Api.connect(kubernetes().context);
+    const namespace = await RunNamespace.create(api, "probes");
+    onTestFinished(async () => {
+      await removeRun(api, namespace.name);
+    });
+    await expect.poll(() => api.find(`${namespace.path}/serviceaccounts/default`), { timeout: 30_000 }).not.toBeNull();
+    const livenessProbe = { tcpSocket: { port: 1 }, periodSeconds: 1, failureThreshold: 1_000 };
+    await api.call(
+      "POST",
+      `${namespace.path}/pods`,
+      objectOf("v1", "Pod", "deaf", { spec: podWith({ livenessProbe }) }),
+    );
+
+    const failures = async () => readProbeFailures(api, await api.call<V1Pod>("GET", `${namespace.path}/pods/deaf`));
+    await expect
+      .poll(async () => (await failures())?.liveness ?? 0, { timeout: 90_000, interval: 1_000 })
+      .toBeGreaterThan(1);
+    expect(await failures()).toMatchObject({ startup: 0 });
+  });
 
   async function leftovers(runId: string): Promise<readonly string[]> {
     const namespaces = await kubernetes().kubectl("get", "namespaces", "--output", "name");

@@ -5,6 +5,7 @@ import { ClusterError } from "../../cluster/index.js";
 import { Api } from "./api.js";
 import { textAt } from "./manifests/fields.js";
 import { definitionKind, isCustom } from "./manifests/kinds.js";
+import { mapsIn } from "./manifests/fields.js";
 import { readManifests } from "./manifests/read.js";
 import type { Installation, ManifestObject } from "./manifests/types.js";
 import { namespaceOfRun } from "./namespace.js";
@@ -108,6 +109,10 @@ async function rightsFor(api: Reviewer, installation: Installation): Promise<rea
   const rights: Right[] = [];
   for (const object of oneOfEachKind.values()) rights.push(await rightToInstall(api, object, objects));
   if (allowed.includes("machines")) rights.push({ resource: "nodes", verbs: ["list", "watch"] });
+  const hasKillingProbes = objects
+    .flatMap((object) => mapsIn(object["spec"]))
+    .some((map) => "livenessProbe" in map || "startupProbe" in map);
+  if (hasKillingProbes) rights.push({ resource: "nodes/proxy", verbs: ["get"] });
 
   const namespace = operator?.namespace ?? null;
   if (namespace === null) return rights;
