@@ -3,7 +3,7 @@
 import { lstatSync, readdirSync, realpathSync } from "node:fs";
 import { basename, dirname, join, resolve } from "node:path";
 import { orElse, UsageError } from "../../../common/index.js";
-import { linkOf, namesIn } from "../../../cluster/index.js";
+import { linkOf, namesIn, readText } from "../../../cluster/index.js";
 import type { Model, Mount } from "./model.js";
 
 /** The limits for one file or folder that is copied for each run. */
@@ -94,6 +94,18 @@ export function waysOutOf(root: string): readonly WayOut[] {
     else for (const entry of entries ?? []) if (entry.isDirectory()) folders.push(join(folder, entry.name));
   }
   return found;
+}
+
+/** Returns the places at which this machine has mounted a file system that can be written to. */
+export function writableMountPoints(table = readText("/proc/self/mounts") ?? ""): readonly string[] {
+  const rows = table.split("\n").map((row) => row.split(" "));
+  // The kernel writes a space in a path, for example, as `\040`.
+  const unescape = (path: string): string =>
+    path.replaceAll(/\\([0-7]{3})/g, (_, octal: string) => String.fromCodePoint(Number.parseInt(octal, 8)));
+
+  // A look at the place of an automatic mount would trigger it.
+  const writable = rows.filter(([, , type, options = ""]) => type !== "autofs" && /^rw\b/.test(options));
+  return [...new Set(writable.map(([, path = ""]) => unescape(path)))];
 }
 
 const smallerMountAdvice =

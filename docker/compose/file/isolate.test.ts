@@ -5,8 +5,8 @@ import { join, relative } from "node:path";
 import { describe, expect, test } from "vitest";
 import { temporaryFolder } from "../../../test/testing/minos.js";
 import { dataDirectoryOf, dataMountsOf, withVolumesOfImages } from "./data.js";
-import { assertSmall } from "./host-paths.js";
-import { describeCopy, withPrivateResources, withPrivateCopies } from "./isolate.js";
+import { assertSmall, writableMountPoints } from "./host-paths.js";
+import { describeCopy, withPrivateResources, withPrivateCopies, withReadOnlySubmounts } from "./isolate.js";
 import { mapValues, withSingleContainers, type Model, type Mount, type Service } from "./model.js";
 import { rolesOf } from "./roles.js";
 import type { Allowance } from "./safety.js";
@@ -140,6 +140,18 @@ describe("a read-only folder with a FIFO or a socket", () => {
   ])("stays the original if %s", (_, service, allowed) => {
     expect(covered("data/2/pipe", service, allowed)).toEqual({ of: [], at: [] });
   });
+});
+
+test("a file system that is mounted inside a read-only folder is read-only too", () => {
+  const folder = userFolder();
+  mkdirSync(join(folder, "my disk"));
+  const table = [`${folder}/my\\040disk ext4 rw,noatime`, `${folder}/data ext4 ro`, `${folder} ext4 rw`, "/ ext4 rw"];
+  const mount = { type: "bind", source: folder, target: "/in", read_only: true };
+
+  const points = writableMountPoints(table.map((row) => `/dev/sda ${row} 0 0\n`).join(""));
+  const { services } = withReadOnlySubmounts({ name: "shop", services: { a: { volumes: [mount] } } }, points);
+
+  expect(services["a"]?.volumes).toEqual([mount, { ...mount, source: `${folder}/my disk`, target: "/in/my disk" }]);
 });
 
 test("new volumes and networks stand in for external ones, unless those are allowed", () => {

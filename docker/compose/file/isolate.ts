@@ -8,7 +8,16 @@
 import { realpathSync } from "node:fs";
 import { join, relative } from "node:path";
 import { isWithin } from "../../../common/index.js";
-import { assertSmall, hostPathOf, isSocketOrDevice, maxCopy, statsOf, waysOutOf, type WayOut } from "./host-paths.js";
+import {
+  assertSmall,
+  hostPathOf,
+  isSocketOrDevice,
+  maxCopy,
+  statsOf,
+  waysOutOf,
+  writableMountPoints,
+  type WayOut,
+} from "./host-paths.js";
 import { escapeDollars, mapValues, without, type Model, type Mount, type Resource, type Service } from "./model.js";
 import { isExternalVolume, type Allowance } from "./safety.js";
 
@@ -42,7 +51,7 @@ export function withPrivateCopies(
     return { ...service, volumes: [...mounts, ...nested].map((mount) => redirectToCopy(mount, model, copies)) };
   });
   const volumes = { ...model.volumes, ...mapValues(copies, () => ({})) };
-  return { model: { ...model, services, volumes }, copies };
+  return { model: withReadOnlySubmounts({ ...model, services, volumes }), copies };
 }
 
 /** A mount of a file or folder of this machine. */
@@ -115,6 +124,29 @@ function coversOf(model: Model, copied: readonly string[]): readonly Bind[] {
       return [{ serviceName, mount: cover, path: wayOut.folder }];
     }),
   );
+}
+
+/**
+ * Gives each file system that is mounted inside a read-only bind mount a read-only mount of its own. Before version 25,
+ * the engine leaves such a file system writable, as it does /sys/fs/cgroup in `/sys:/sys:ro`. Call this on a project
+ * that has its private copies, in which each bind mount that is left shows an original.
+ */
+export function withReadOnlySubmounts(model: Model, mountPoints = writableMountPoints()): Model {
+  const binds = bindsOf(model).filter(({ mount }) => mount.bind?.["recursive"] === undefined);
+
+  const services = mapValues(model.services, (service, name) => {
+    const submounts = binds
+      .filter(({ serviceName }) => serviceName === name)
+      .flatMap(({ mount, path }) =>
+        mountPoints
+          .filter((point) => point !== path && isWithin(point, path) && statsOf(point))
+          .map((point) => ({ point, target: join(mount.target, escapeDollars(relative(path, point))) }))
+          .filter(({ target }) => !isHidden(target, mount, service))
+          .map(({ point, target }) => ({ type: "bind", source: escapeDollars(point), target, read_only: true })),
+      );
+    return submounts.length === 0 ? service : { ...service, volumes: [...(service.volumes ?? []), ...submounts] };
+  });
+  return { ...model, services };
 }
 
 /** Whether another mount of the service lies over the place `target` within the mount `outer`. */
