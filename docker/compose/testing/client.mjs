@@ -10,6 +10,7 @@ async function ask({ f, key, input }) {
   if (f === "put" && process.env.FORGETS === "yes" && input % 2 === 0) return { ok: null };
   const signal = AbortSignal.timeout(timeoutMs);
   const socket = connect({ ...address, signal }).on("error", () => undefined);
+  socket.on("end", () => socket.destroy(new Error("the connection ended without an answer")));
   try {
     await once(socket, "connect").catch((error) => Promise.reject(Object.assign(error, { isUnsent: true })));
     socket.write(`${JSON.stringify({ number: 1, function: f, key, input })}\n`);
