@@ -5,6 +5,7 @@ import { join } from "node:path";
 import { expect, test } from "vitest";
 import { BatchFolder, readRegressions, readReport, readRepro, summaryOfFolders } from "../../campaign/index.js";
 import { recordVersion } from "../../campaign/record/header.js";
+import { unlessDisarmed } from "../../campaign/repro/regressions/earlier-regressions.js";
 import { formatFields } from "../../campaign/repro/regressions/regressions.js";
 import { verdictVersion } from "../../checker/index.js";
 import { folderWith } from "../../cli/testing/perform.js";
@@ -133,6 +134,15 @@ test.for([
 
   expect(readPlanFile(join(cwd, "plan.json")).options.thresholds).toBe("snapshot-count=50");
   expect(err.includes("housekeeping-every")).toBe(isNoted);
+});
+
+test.for([
+  ["has lost a threshold is ineffective", "with-housekeeping", "ineffective"],
+  ["has lost nothing passes", "counted-runs", "passed"],
+] as const)("after clean trials, a regression whose plan %s", ([, name, kind]) => {
+  const clean = { kind: "passed", why: "6 clean trials", runs: 6 } as const;
+
+  expect(unlessDisarmed(clean, { folder: join(regressions, name) }).kind).toBe(kind);
 });
 
 test("a project with only the earlier results folder is told what to change, until it has the new one", async () => {

@@ -1,6 +1,9 @@
 // Converts the `regression.json` that earlier builds have written into one of today's kinds. The file itself stays as it
 // is, and the plan beside it is converted by its own reader (run/stored-runs/earlier-plans.ts).
+import { join } from "node:path";
 import * as v from "valibot";
+import { describeDroppedParts } from "../../../run/index.js";
+import type { Outcome } from "./check.js";
 
 /** The first regressions were all simulated schedules, and named no kind. */
 const withoutKindSchema = v.looseObject({ kind: v.optional(v.undefined()), events: v.looseObject({}) });
@@ -37,4 +40,13 @@ export function convertedRegression(stored: unknown): unknown {
   if (!v.is(seedsSchema, stored)) return stored;
   const runs = stored.seeds.length;
   return { ...stored, ...repeatsOf(Math.min(minFailingSeeds, runs), runs, runs) };
+}
+
+/** Clean trials prove no fix if the plan has lost a part in its conversion, because the bug may have needed that part. */
+export function unlessDisarmed(outcome: Outcome, { folder }: { readonly folder: string }): Outcome {
+  const dropped = describeDroppedParts(join(folder, "plan.json"));
+  if (dropped === null || (outcome.kind !== "passed" && outcome.kind !== "fixed")) return outcome;
+
+  const advice = "remove that from the plan, and check that the regression is red with a build that has the bug";
+  return { kind: "ineffective", why: `its trials were clean, but ${dropped}; ${advice}` };
 }

@@ -10,7 +10,6 @@ import type { JsonValue } from "../../../history/index.js";
 import { readPlanFields, readPlanFile, sourceOf } from "../../../plan/index.js";
 import {
   canBeParked,
-  describeDroppedParts,
   hasShapeOf,
   isSameConditionOrFile,
   lackingConditions,
@@ -29,6 +28,7 @@ import { kindOfEnd, outcomeOf, type Outcome as TrialsOfRun } from "../trials/out
 import { longerPlanOf, tryVariedFaults, type VariedPlan } from "../trials/varied-faults.js";
 import { reasonOf, type Outcome } from "./check.js";
 import { runOnClusters, type CiContext, type ClusterResult } from "./cluster-runs.js";
+import { unlessDisarmed } from "./earlier-regressions.js";
 import { knownBadBuildOf, type RepeatsRegression } from "./regressions.js";
 import { Series, type EndedRun } from "./series.js";
 import { VariedRuns } from "./varied-runs.js";
@@ -194,15 +194,6 @@ export async function performRepeats(regression: RepeatsToPerform, context: CiCo
     kind: "ineffective",
     why: `its known-bad build ${knownBad} has no ${failure} in ${tried}`,
   };
-}
-
-/** Clean trials prove no fix if the plan has lost a part in its conversion, because the bug may have needed that part. */
-function unlessDisarmed(outcome: Outcome, { folder }: RepeatsToPerform): Outcome {
-  const dropped = describeDroppedParts(join(folder, "plan.json"));
-  if (dropped === null || (outcome.kind !== "passed" && outcome.kind !== "fixed")) return outcome;
-
-  const advice = "remove that from the plan, and check that the regression is red with a build that has the bug";
-  return { kind: "ineffective", why: `its trials were clean, but ${dropped}; ${advice}` };
 }
 
 /**

@@ -135,6 +135,18 @@ test("a line of the journal that a kill has cut short is left out, and any other
   expect(() => journal.read()).toThrow("attempts.jsonl is damaged: stage");
 });
 
+test("a journal keeps the runs whose removed threshold was 0, and forgets those in which it had an effect", async () => {
+  const journal = shrinkJournalOf(await shrunkFind());
+  const entries = journal.read().slice(0, 1);
+  journal.remove();
+
+  for (const entry of entries)
+    for (const thresholds of ["groups=2,housekeeping-every=0", "groups=4,housekeeping-every=10"])
+      journal.append({ ...entry, candidate: { ...entry.candidate, thresholds } });
+
+  expect(journal.read().map(({ candidate }) => candidate.thresholds)).toEqual(["groups=2"]);
+});
+
 test("a journal cannot bring a workload that the run does not have", async () => {
   const find = await shrunkFind();
   const journal = shrinkJournalOf(find);
