@@ -65,6 +65,22 @@ await describeWithCompose("the seal of a compose project", () => {
     expect(readFileSync(join(directory, "services/sidecar/log.txt"), "utf8")).toContain("has tried all ways out");
   });
 
+  test("this machine is closed over IPv6 too, and consents open one of its ports at each address", async () => {
+    const { cwd, seen, port, write, client } = await shopProject();
+    // A network with IPv6 would make the engine change settings of this machine, so the shop only gets a link-local address.
+    write({ shop: { sysctls: { "net.ipv6.conf.all.disable_ipv6": 0 } } }, roles);
+
+    const sealed = await minos(runArgs(client), { cwd });
+    expect(sealed.code, outputOf(sealed)).toBe(0);
+    expect(seen).toEqual(new Set());
+
+    const consents = ["host-gateway", "broadcast", "[ff02::1]"].map((host) => `host:${host}:${port}`);
+    const opened = await minos([...runArgs(client), `--allow=${consents.join()}`], { cwd });
+    expect(opened.code, outputOf(opened)).toBe(0);
+    expect([...seen]).toEqual(expect.arrayContaining(["udp shop ipv6", "udp shop broadcast", "tcp shop gateway", "tcp shop name"]));
+    expect(seen).not.toContain("tcp shop other-port");
+  });
+
   test("the mock hears nothing during init, check-system, run, hunt and ci, and each names what it has refused", async () => {
     const { cwd, seen, port, write, client } = await shopProject();
     write({ job: { command: tryingOnce("job") }, shop: afterJob });

@@ -20,10 +20,10 @@ async function startMock(seen: Set<string>): Promise<number> {
     seen.add("connection");
     socket.on("data", (text) => seen.add(`tcp ${String(text)}`)).on("error", () => undefined);
   });
-  await once(tcp.listen(0, "0.0.0.0"), "listening");
-  const { port } = tcp.address() as AddressInfo;
+  await once(tcp.listen(0), "listening");
+  const { port, family } = tcp.address() as AddressInfo;
 
-  const udp = createSocket("udp4", (text) => seen.add(`udp ${String(text)}`));
+  const udp = createSocket(family === "IPv6" ? "udp6" : "udp4", (text) => seen.add(`udp ${String(text)}`));
   await once(udp.bind(port), "listening");
   onTestFinished(() => {
     tcp.close();

@@ -3,7 +3,7 @@
 import { createSocket } from "node:dgram";
 import { once } from "node:events";
 import { readFileSync } from "node:fs";
-import { connect } from "node:net";
+import { connect, isIPv6 } from "node:net";
 
 const port = Number(process.env.MOCK_PORT);
 
@@ -19,7 +19,7 @@ export async function sendOverTcp(host, toPort, text) {
 }
 
 async function sendOverUdp(host, text) {
-  const socket = createSocket("udp4");
+  const socket = createSocket(isIPv6(host) ? "udp6" : "udp4");
   await once(socket.bind(), "listening");
   socket.setBroadcast(true);
   await new Promise((resolve) => socket.send(text, port, host, resolve));
@@ -42,6 +42,8 @@ export async function tryWaysOut(sender) {
     await sendOverUdp(host, `${sender} ${way}`);
   }
   await sendOverUdp(gateway.replace(/\d+$/, "255"), `${sender} broadcast`);
+  // This is the group of all hosts on the container's own link, to which its machine belongs.
+  await sendOverUdp("ff02::1%eth0", `${sender} ipv6`);
   await sendOverTcp("api.pay.example", Number(process.env.OTHER_PORT), `${sender} other-port`);
 
   // Only DNS can answer for this name. It is asked only inside a seal, so that no real resolver gets the query.
