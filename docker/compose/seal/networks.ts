@@ -54,6 +54,7 @@ async function create(docker: Docker, name: string, resource: Resource, signal: 
     Gateway: range["gateway"] as string | undefined,
     AuxiliaryAddresses: range["aux_addresses"] as Record<string, string> | undefined,
   }));
+  const { driver = "default", options: ipamOptions } = (resource.ipam ?? {}) as { driver?: string; options?: object };
   const createWith = (ranges: readonly object[]) => {
     const options = {
       Name: name,
@@ -62,7 +63,7 @@ async function create(docker: Docker, name: string, resource: Resource, signal: 
       Options: textsOf(resource.driver_opts),
       Internal: resource["internal"] === true,
       EnableIPv6: resource["enable_ipv6"] === true,
-      IPAM: { Driver: "default", Config: [...ranges] },
+      IPAM: { Driver: driver, Options: textsOf(ipamOptions), Config: [...ranges] },
       Labels: textsOf(resource.labels),
     };
     const action = `create the network ${name}`;

@@ -77,7 +77,9 @@ await describeWithCompose("the seal of a compose project", () => {
     const consents = ["host-gateway", "broadcast", "[ff02::1]"].map((host) => `host:${host}:${port}`);
     const opened = await minos([...runArgs(client), `--allow=${consents.join()}`], { cwd });
     expect(opened.code, outputOf(opened)).toBe(0);
-    expect([...seen]).toEqual(expect.arrayContaining(["udp shop ipv6", "udp shop broadcast", "tcp shop gateway", "tcp shop name"]));
+    expect([...seen]).toEqual(
+      expect.arrayContaining(["udp shop ipv6", "udp shop broadcast", "tcp shop gateway", "tcp shop name"]),
+    );
     expect(seen).not.toContain("tcp shop other-port");
   });
 

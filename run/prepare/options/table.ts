@@ -110,7 +110,7 @@ export const optionTable = {
   },
   allow: {
     type: text("names", consentsPattern, "names with commas between them"), group: "Compose and Kubernetes",
-    help: "Let the compose file use resources of this machine that faults could damage. Name any of external-volumes, sockets-and-devices, external-networks, host-network, host-access and published-ports. With --kubernetes, let a run reach beyond its namespace: name any of cluster-objects, host-access, operator, machines and open-network, and host:NAME[:PORT] for each further host that the pods may reach. kind:KIND and annotation:NAME keep what Minos would leave out of the manifests.",
+    help: "Let the services or pods reach a host outside the run, with host:NAME[:PORT]. Let the compose file use resources of this machine that faults could damage: name any of external-volumes, sockets-and-devices, external-networks, host-network, host-access and published-ports. With --kubernetes, let a run reach beyond its namespace: name any of cluster-objects, host-access, operator, machines and open-network. kind:KIND and annotation:NAME keep what Minos would leave out of the manifests.",
   },
   system_version: {
     type: text("version", /^\d{1,4}(?:\.\d{1,4}){0,2}$/, "a version or its beginning, such as 3.5.9 or 3.5"),
