@@ -76,7 +76,7 @@ export interface WayOut {
 /**
  * Searches a folder at every depth, and returns the ways out, of which none lies within another. Links need not be
  * followed, because a container resolves them among its own files. The search reads only the lists of names, which
- * takes about half a second for the 200,000 files of a /usr.
+ * takes about a second for the 200,000 files of a /usr.
  */
 export function waysOutOf(root: string): readonly WayOut[] {
   // The kernel's own files are no sockets, and a writable mount of them needs a consent.
