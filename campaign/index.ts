@@ -51,9 +51,7 @@ export { realHuntRunner } from "./hunt/runner.js";
 export { distributionOf, type Tally } from "./record/tally.js";
 export {
   AdaptiveParallel,
-  resourcesAtMaxRate,
-  resourcesOfBusyCluster,
-  resourcesOfCluster,
+  resourcesOfRealRun,
   resourcesOfSimulation,
 } from "./batch/parallel.js";
 export { archivedPlan, archiveOf, type Archive } from "./repro/archive/archive.js";

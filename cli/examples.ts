@@ -5,7 +5,7 @@ import { helpOfExtension } from "./extension.js";
 
 const examplesByCommand: Readonly<Record<string, readonly string[]>> = {
   "minos run": [
-    "minos run --system etcd --nemesis kill,partition",
+    "minos run --system etcd --on docker --nemesis kill,partition",
     'minos run --compose compose.yaml --client "python client.py"',
   ],
   "minos check": ["minos check history.edn", "minos check history.edn --consistency snapshot-isolation --explain"],

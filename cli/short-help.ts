@@ -6,7 +6,7 @@ import { helpOfExtension } from "./extension.js";
 
 /** The options that `--help` shows, with the most important first. They may belong to a parent of the command. */
 const commonOptionsByCommand: Readonly<Record<string, readonly string[]>> = {
-  "minos run": ["system", "compose", "client", "workload", "nemesis", "nodes", "time-limit", "seed"],
+  "minos run": ["system", "on", "compose", "client", "workload", "nemesis", "time-limit", "seed"],
   "minos check": ["model", "consistency", "initial", "explain"],
   "minos hunt": ["system", "compose", "kubernetes", "client", "program", "budget", "no-keep-going", "resume"],
   "minos init": ["compose", "kubernetes", "test", "language", "client"],
@@ -15,7 +15,7 @@ const commonOptionsByCommand: Readonly<Record<string, readonly string[]>> = {
   "minos logs": ["around", "window", "node", "grep"],
   "minos replay": ["allow-code", "budget", "system-version", "set", "trace"],
   "minos shrink": ["allow-code", "budget"],
-  "minos campaign": ["system", "compose", "client", "seed", "workload", "nemesis", "budget", "resume"],
+  "minos campaign": ["system", "on", "compose", "client", "seed", "workload", "nemesis", "budget"],
   "minos ci": ["only", "budget", "junit"],
   "minos ci add": ["allow-code", "name", "known-bad"],
   "minos ci renew": [],

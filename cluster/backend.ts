@@ -18,6 +18,11 @@ export interface Backend {
    * then make fewer and longer runs.
    */
   readonly overheadMs?: number;
+  /**
+   * About how many cores each node keeps busy under the default load, with its share of the proxy and the runner. A campaign
+   * begins with as many clusters as that allows. Default: a whole cluster needs one core.
+   */
+  readonly coresPerNode?: number;
   /** The lines with which a dry run shows what a cluster would create on other machines. */
   describeObjects?(): readonly string[];
   /** The names of this many nodes. Default: `n1`, `n2`, … */

@@ -26,6 +26,8 @@ export function docker({ toxiproxy = null, baseImage = null }: DockerOptions = {
   const chosen = { toxiproxy, baseImage };
   return {
     name: "docker",
+    // Each byte passes the engine's networks and Toxiproxy, and each fault is a call to the engine.
+    coresPerNode: 0.4,
     create: async (options) => (await import("./cluster.js")).createDockerCluster({ ...options, ...chosen }),
     assertMachineSuffices: () => assertUnix("docker"),
     abandonedRuns: async () => (await import("./clean.js")).abandonedRuns(),

@@ -1,10 +1,12 @@
 // Tests the number of concurrent runs on a fake machine.
 import { expect, test } from "vitest";
+import { docker } from "../../docker/backend.js";
 import {
   AdaptiveParallel,
   fixedParallel,
   isStarved,
   resourcesOfCluster,
+  resourcesOfRealRun,
   resourcesOfSimulation,
   type Machine,
 } from "./parallel.js";
@@ -31,6 +33,15 @@ test.each([
   [4, 0.1, 1],
 ])("%i cores and %d GiB begin with %i clusters", (cores, gibibytes, limit) => {
   expect(new AdaptiveParallel(resourcesOfCluster, machine(cores, gibibytes)).limit).toBe(limit);
+});
+
+test.each([
+  [2, 6, 1],
+  [2, 3, 1],
+  [8, 6, 3],
+])("%i cores and clusters of %i containers begin with %i at a time", (cores, nodes, limit) => {
+  const resources = resourcesOfRealRun({ nodes, rate_per_s: 300 }, docker());
+  expect(new AdaptiveParallel(resources, machine(cores, 32)).limit).toBe(limit);
 });
 
 test("a simulation needs one core alone", () => {

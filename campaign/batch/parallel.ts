@@ -6,6 +6,8 @@
 // that have left processors to spare.
 import { availableParallelism, cpus } from "node:os";
 import { runnerStrain, strengthOf } from "../../checker/index.js";
+import type { Backend } from "../../cluster/index.js";
+import type { Plan } from "../../run/index.js";
 import type { RunSummary } from "./run-summary.js";
 
 /** What a batch is doing at one moment. */
@@ -66,14 +68,24 @@ export interface RunResources {
 }
 
 const gibibyte = 2 ** 30;
-/** At its default rate, a cluster with its proxy and its runner needs less than one core. */
+/** At its default rate, a cluster of processes with its proxy and its runner needs less than one core. */
 export const resourcesOfCluster: RunResources = { cores: 1, bytes: gibibyte };
 /** A run at a higher speed has more heartbeats, and its shorter time-outs make each wait for a processor weigh more. */
-export const resourcesOfBusyCluster: RunResources = { cores: 2, bytes: gibibyte };
+const resourcesOfBusyCluster: RunResources = { cores: 2, bytes: gibibyte };
 /** A run with `--rate max` takes all the processors that it can get. */
-export const resourcesAtMaxRate: RunResources = { cores: 4, bytes: 2 * gibibyte };
+const resourcesAtMaxRate: RunResources = { cores: 4, bytes: 2 * gibibyte };
 /** A simulation keeps one core busy. Its time is virtual, so a slow machine cannot starve it. */
 export const resourcesOfSimulation: RunResources = { cores: 1, bytes: gibibyte / 2 };
+
+/** The resources that a run of this plan needs on real nodes. */
+export function resourcesOfRealRun(
+  { nodes, rate_per_s: rate, speed = 1 }: Pick<Plan, "nodes" | "rate_per_s" | "speed">,
+  { coresPerNode = 0 }: Pick<Backend, "coresPerNode">,
+): RunResources {
+  const atUsualRate = speed > 1 ? resourcesOfBusyCluster : resourcesOfCluster;
+  const { cores, bytes } = rate === "max" ? resourcesAtMaxRate : atUsualRate;
+  return { cores: Math.max(cores, nodes * coresPerNode), bytes };
+}
 
 /** A limit that never adapts. */
 export function fixedParallel(limit: number): Parallel {

@@ -27,11 +27,9 @@ import {
   readCampaign,
   recordWorkerError,
   requestsOf,
-  resourcesAtMaxRate,
-  resourcesOfBusyCluster,
   fixedRunsAtOnce,
   roomOfMachine,
-  resourcesOfCluster,
+  resourcesOfRealRun,
   resourcesOfSimulation,
   slowFirst,
   type Campaign,
@@ -408,13 +406,10 @@ export async function sessionOf(
   const fixedParallel = await fixedRunsAtOnce(prepared.plans ?? [prepared.plan], askedParallel, note);
   const isSimulated = work.cells.every(({ on }) => (on ?? prepared.plan.on) === "simulation");
   // Without a fixed number, Minos starts a run whenever the machine has the resources that such a run needs.
-  const isBusy = (prepared.plan.speed ?? 1) > 1;
-  const resourcesAtUsualRate = isBusy ? resourcesOfBusyCluster : resourcesOfCluster;
-  const resourcesOfRealRun = prepared.plan.rate_per_s === "max" ? resourcesAtMaxRate : resourcesAtUsualRate;
   const automatic =
     record.header.work.kind === "hunt"
       ? roomOfMachine(record.folder.directory)
-      : new AdaptiveParallel(isSimulated ? resourcesOfSimulation : resourcesOfRealRun);
+      : new AdaptiveParallel(isSimulated ? resourcesOfSimulation : resourcesOfRealRun(prepared.plan, prepared.on));
   const executable = process.argv[1] ?? "";
 
   return {
