@@ -11,12 +11,12 @@ import { dirname } from "node:path";
 import "../../extensions/install.js";
 import { pictures } from "./pictures.js";
 import { Project, type Files } from "./project.js";
-import { etcdSample, firstCommandSample, paymentsSample, writeSkewSample } from "./samples.js";
+import { etcdSample, readmeSample, paymentsSample, writeSkewSample } from "./samples.js";
 
 type Job = (project: Project) => Files | Promise<Files>;
 
 const jobs = new Map<string, Job>([
-  ["readme", firstCommandSample],
+  ["readme", readmeSample],
   ["etcd-20418", etcdSample],
   ["payments", paymentsSample],
   ["write-skew", writeSkewSample],

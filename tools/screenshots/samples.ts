@@ -92,9 +92,9 @@ export function writeSkewSample(project: Project): Files {
   return { "docs/samples/write-skew.html": sampleOf(project, runFolder, "G2-item") };
 }
 
-/** Runs README's first command, and puts its output there. */
-export function firstCommandSample(project: Project): Files {
-  const [, args = ""] = /minos (run [^#\n]*\S) +#/.exec(readFileSync("README.md", "utf8")) ?? [];
+/** Runs README's simulated command, and puts its output there. */
+export function readmeSample(project: Project): Files {
+  const [, args = ""] = /minos (run [^#\n]* --on simulation [^#\n]*\S) +#/.exec(readFileSync("README.md", "utf8")) ?? [];
   const printed = project.withoutLocalPaths(project.minos(args, 1));
   return { "README.md": filled("README.md", { output: `\`\`\`text\n${printed.trim()}\n\`\`\`` }) };
 }
