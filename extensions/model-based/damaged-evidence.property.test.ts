@@ -74,7 +74,8 @@ const noAnswers = fc.constantFrom<ClientAnswer>(
 
 async function expectNeverValid(damages: fc.Arbitrary<Flaw>): Promise<void> {
   const property = fc.asyncProperty(runs, damages, async (run, damage) => {
-    expect(await resultOf(run, damage)).toMatchObject({ isValid: false });
+    const { isValid, warnings } = await resultOf(run, damage);
+    expect(isValid, warnings?.join("; ")).toBe(false);
   });
   await fc.assert(property, options);
 }

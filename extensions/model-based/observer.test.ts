@@ -233,6 +233,16 @@ describe("a replica", () => {
     expect(await run.end()).toMatchObject({ valid: true, warnings: [] });
   });
 
+  test("that is silent at the end is seen on a new object, if the old one is given up for another reason", async () => {
+    const flaw: Flaw = (request, ...rest) =>
+      (request.key === "list-0" ? readsLackFirst : silentCopyOfN2)(request, ...rest);
+    const run = await afterGoodTrial(flaw, {
+      excuse: ({ kind }) => (kind === "wrong answer" ? "it is in memory" : null),
+    });
+
+    expect(await run.end()).toMatchObject({ valid: "unknown", unknown: [{ cause: "stopped-working" }] });
+  });
+
   test("that stays silent at the end may be excused by the model", async () => {
     const run = await afterGoodTrial(silentCopyOfN2, { excuse: () => "it has moved" });
 

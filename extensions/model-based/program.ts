@@ -77,6 +77,15 @@ export class Program {
 
   /** After the last audit of a run, no other can make up for a gap. */
   async audit(period: CalmPeriod, { isLast = false } = {}): Promise<AuditResult> {
+    const object = this.#object;
+    const result = await this.#auditObject(period, isLast);
+
+    // An object may have been given up just because some node does not answer, which its successor then shows.
+    const needsSuccessor = isLast && object?.isGivenUp === true && period.boundMs !== null;
+    return needsSuccessor ? this.#auditObject(period, isLast) : result;
+  }
+
+  async #auditObject(period: CalmPeriod, isLast: boolean): Promise<AuditResult> {
     const { model, random, tally } = this.site;
     const gap = await this.#alone(async () => {
       const object = this.#currentObject();

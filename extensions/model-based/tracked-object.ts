@@ -33,6 +33,8 @@ export class TrackedObject {
   readonly journal: JournalEntry[] = [];
   /** Why the object takes no further operation, or null while it does. */
   whyOver: string | null = null;
+  /** Whether the object is over without having contradicted its model. */
+  isGivenUp = false;
   /** How often only a late write has explained an answer. */
   lateWriteCount = 0;
   #drawCount = 0;
@@ -215,6 +217,7 @@ export class TrackedObject {
     if (this.isOver) return;
 
     this.whyOver = reason;
+    this.isGivenUp = true;
     countIn(this.site.tally.givenUp, reason);
     // A limitation has already applied when a regression was measured, so it hides no bug that was seen in spite of it.
     if (this.site.model.limitations?.includes(reason) !== true) this.noteExcuse(reason);
