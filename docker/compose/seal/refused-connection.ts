@@ -62,7 +62,7 @@ export function describeRefusals(refusals: readonly RefusedConnection[]): string
 export function adviceOnRefusals(refusals: readonly RefusedConnection[]): string {
   const consents = [...new Set(refusals.map(({ consent }) => consent))].toSorted().slice(0, maxNamed);
   const line = `allow: [${consents.map((consent) => `"${consent}"`).join(", ")}]`;
-  return `to let the test really make them, add ${line} to x-minos, or pass --allow ${consents.join(",")}`;
+  return `to let the test really make them, add ${line} to x-minos, or give --allow ${consents.join(",")}`;
 }
 
 /** The refusal whose destination this part of a log names, if any. A longer name that contains it does not count. */
