@@ -9,7 +9,7 @@ export const recordedFolder = process.env.MINOS_RECORDED_HISTORIES;
 
 export const etcdNames = Array.from(
   { length: 52 },
-  (_, index) => `jepsen-etcd/etcd_${String(index).padStart(3, "0")}.log`,
+  (_, index) => `jepsen/etcd_${String(index).padStart(3, "0")}.log`,
 );
 export const kvNames = ["kv/c10-ok.txt", "kv/c10-bad.txt"];
 

@@ -28,7 +28,7 @@ function judge(path: string, engine?: EngineName) {
 describe.skipIf(!present)("the histories in MINOS_RECORDED_HISTORIES", () => {
   const numbers = Array.from({ length: 52 }, (_, index) => index);
   test.each(numbers)("etcd log %i is judged as its project judges it, and certified", (number) => {
-    const name = `jepsen-etcd/etcd_${String(number).padStart(3, "0")}.log`;
+    const name = `jepsen/etcd_${String(number).padStart(3, "0")}.log`;
     const result = judge(name);
     expect(result.valid).toBe(linearizable.has(number));
     for (const violation of result.violations) {
