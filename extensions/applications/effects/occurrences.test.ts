@@ -19,10 +19,12 @@ type Work = (post: Post, id: number) => Promise<unknown>;
 interface Setup extends Partial<EffectsPromise> {
   readonly provider?: Partial<ProviderSettings>;
   readonly stored?: (call: ServiceCall) => ServiceCall;
+  /** The application works off only this many ids, and the judge sees a history that is still growing. */
+  readonly doneCount?: number;
 }
 
 /** Judges a run without faults, in which the application does `work` for each id. */
-async function judge(work: Work, { provider, stored = (call) => call, ...promise }: Setup = {}) {
+async function judge(work: Work, { provider, stored = (call) => call, doneCount, ...promise }: Setup = {}) {
   const detail = { delivery: "exactly-once", ordered: false, source: "service", ...promise } as const;
   const events: HistoryEvent[] = [{ time: 0, ...effectsPromised.of(detail) }];
   const desk = new Desk();
@@ -34,11 +36,13 @@ async function judge(work: Work, { provider, stored = (call) => call, ...promise
     const answer = await desk.take({ caller: "shop", method: "POST", target, headers: {}, body: text, ...more });
     return /"id":"(\w+)"/.exec(String(answer?.body))?.[1];
   };
-  for (const id of ids) await work(post, id);
+  for (const id of ids.slice(0, doneCount)) await work(post, id);
 
   events.push({ time: 60e9, ...effectsAwaited.of({ outcome: "stopped", bound_ms: 30_000 }) });
   const operations = ids.map((id, index) => operation(index, "submit", id, null, 10 * index, 10 * index + 1));
-  const result = effectsModel.checker.check({ mode: "run", initial: null, faults: [], operations, events });
+  const { check, checkPrefix = check } = effectsModel.checker;
+  const run = { mode: "run", initial: null, faults: [], operations, events } as const;
+  const result = doneCount === undefined ? check(run) : checkPrefix(run);
   const [reason] = result.unknown ?? [];
   return {
     ...result,
@@ -145,6 +149,30 @@ test.each<[string, (id: number) => readonly [string, (object | string)?]]>([
   expect(verdict).toBe("unknown");
   expect(why).toContain(`{"ignore_ids_in":["${place}"]}`);
   expect((await judge(work, { provider: { routes: { "*": { ignore_ids_in: [place] } } } })).verdict).toBe(true);
+});
+
+const laterThan = (id: number): readonly number[] => ids.filter((other) => other > id);
+
+test.each<[string, (id: number) => readonly [string, (object | string)?]]>([
+  ["the orders that still wait", (id) => ["/charges", { order: id, waiting: laterThan(id) }]],
+  ["all open orders", (id) => ["/charges", { order: id, open: [id, ...laterThan(id)] }]],
+  ["the order before, with the same word", (id) => ["/mails", `Your order ${id} follows order ${id - 1}.`]],
+  ["the order before in one reference", (id) => ["/charges", { reference: `${id - 1}/${id}` }]],
+])("calls that also name %s are never accused, and the run is unknown", async (_, callOf) => {
+  const work: Work = (post, id) => post(...callOf(id));
+
+  for (let doneCount = 1; doneCount <= ids.length; doneCount++)
+    expect((await judge(work, { doneCount })).violations ?? [], `after ${doneCount} ids`).toEqual([]);
+  expect(await judge(work)).toMatchObject({ verdict: "unknown", why: expect.stringContaining("ignore_ids_in") });
+});
+
+test("a text that names the order before, and comes twice, is a duplicate", async () => {
+  const { verdict } = await judge(async (post, id) => {
+    for (let count = id === lateId ? 2 : 1; count > 0; count--)
+      await post("/mails", `order ${id} after order ${id - 1}`);
+  });
+
+  expect(verdict).toBe("duplicate effect");
 });
 
 test("a shop that names the order before, and charges one twice, has that one duplicate", async () => {

@@ -121,8 +121,8 @@ export function effectsIn(operations: Iterable<Operation>, others: readonly Hist
     else failedListings.push(operation);
   }
 
-  const sequences = promise.source === "client" ? listings : [sequenceOfCalls(calls, submissions)];
   const firstFaultNs = others.find((event) => event.type === "fault")?.time ?? Infinity;
+  const sequences = promise.source === "client" ? listings : [sequenceOfCalls(calls, submissions, firstFaultNs)];
   return {
     promise,
     submissions,
@@ -148,7 +148,7 @@ const sequenceOfListing = (listing: Operation): EffectSequence => ({
   listing,
 });
 
-function sequenceOfCalls(calls: readonly TimedCall[], submissions: Submissions): EffectSequence {
+function sequenceOfCalls(calls: readonly TimedCall[], submissions: Submissions, firstFaultNs: TimeNs): EffectSequence {
   const carriedOut = calls.filter(({ result }) => result === "carried-out");
   const submittedNsOf = (id: number): TimeNs => submissions.find(String(id), null)?.submits[0].callNs ?? Infinity;
   const earliestStoredNsOf = (id: string): TimeNs => {
@@ -157,7 +157,7 @@ function sequenceOfCalls(calls: readonly TimedCall[], submissions: Submissions):
   };
 
   // The ids of one call have their effects at once. Where they stand in a format that Minos does not know means nothing.
-  const effectsOfCall = occurrencesOf(carriedOut, submittedNsOf);
+  const effectsOfCall = occurrencesOf(carriedOut, submittedNsOf, firstFaultNs);
   const occurrences = carriedOut.flatMap((call) =>
     effectsOfCall(call).toSorted((one, other) => earliestStoredNsOf(one.id) - earliestStoredNsOf(other.id)),
   );
