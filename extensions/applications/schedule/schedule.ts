@@ -22,6 +22,7 @@ import {
   takes,
   unknownReason,
   violationAt,
+  withWarnings,
   type CauseWindow,
   type Checker,
   type CheckerResult,
@@ -41,12 +42,14 @@ import {
   type Schedule,
   type Tick,
 } from "./ticks.js";
+import { warningsOfIdleNodes } from "./idle-nodes.js";
 import {
   minTicksOfRhythm,
   shorterPeriodMsOf,
   unseenReason,
+  warningsOfOtherRoutes,
   whyPeriodIsDoubtful,
-  whyTicksAreUndated,
+  whyTicksAreUnseen,
 } from "./premises.js";
 import { effectsAwaited, type Delivery, type EffectsAwaited } from "../effects/events.js";
 
@@ -202,9 +205,13 @@ function check(run: Recorded): CheckerResult {
   const owesNothing = schedule.promise === "at-most-once" || counts.skipped_periods === 0;
   const isRunOfMinos = run.mode === "run" || listsOf(run).others.some(({ type }) => type === "phase");
   const { violations = [], unknown = [] } = !isRunOfMinos && owesNothing ? {} : judgeWaits(run);
-  const reasons = [unknown, whyTicksAreUndated(schedule, listsOf(run).others) ?? []].flat();
+  const reasons = [unknown, whyTicksAreUnseen(schedule, listsOf(run).others) ?? []].flat();
   const message = `The promise was ${schedule.promise.replaceAll("-", " ")} in each period of ${period}. Minos saw ${plural(counts.ticks, "tick")}, and ${plural(counts.skipped_periods, "period")} without one.`;
-  return { ...resultOf(name, [...repeatsOf(schedule), ...violations], counts, reasons), message };
+  const result = { ...resultOf(name, [...repeatsOf(schedule), ...violations], counts, reasons), message };
+  return withWarnings(result, [
+    ...warningsOfOtherRoutes(schedule, listsOf(run).others),
+    ...warningsOfIdleNodes([...listsOf(run).operations], schedule),
+  ]);
 }
 
 const checker: Checker = {
