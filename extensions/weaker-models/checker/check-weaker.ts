@@ -64,7 +64,9 @@ export function checkWeaker(input: WeakerInput, model: AnyModel, promise: string
   if (refused !== null) return unknownFor("malformed", refused.message);
 
   const keys = keysOf(input);
-  const result = judgeHistory({ ...input, model, isPrefix, budget: new Budget(input.budget) }, keys, promise);
+  const judged = judgeHistory({ ...input, model, isPrefix, budget: new Budget(input.budget) }, keys, promise);
+  // The only time that a weaker model knows is that in which the replicas must converge.
+  const result: CheckerResult = judged.isBoundByTime === true ? { ...judged, restsOnRecoveryBound: true } : judged;
   const observed = unknownUnlessObserved(result, input.operations, model, input.initial, keys);
   if (isPrefix) return result;
 
@@ -235,6 +237,6 @@ function combineKeys(promise: WeakerModel, results: readonly CheckerResult[]): C
   return {
     ...resultOf(checkerName, notConverged, undefined, unknown),
     ...(warnings.length > 0 && { warnings }),
-    ...(notConverged.length > 0 ? { isBoundByTime: true, restsOnRecoveryBound: true } : { message }),
+    ...(notConverged.length > 0 ? { isBoundByTime: true } : { message }),
   };
 }

@@ -8,14 +8,17 @@ import { checkWeaker } from "./check-weaker.js";
 
 const models = ["causal", ...guaranteeNames];
 
-function brokenModels(steps: string): readonly string[] {
-  const operations = steps.split(", ").map((step, index) => {
+const operationsOf = (steps: string) =>
+  steps.split(", ").map((step, index) => {
     const [process, name = "", key = "", text = ""] = step.split(" ");
     const value = text === "null" ? null : Number(text);
     const input = name === "put" ? value : null;
     const output = name === "get" ? value : null;
     return operation(index, name, input, output, 2 * index, 2 * index + 1, { process: Number(process), key });
   });
+
+function brokenModels(steps: string): readonly string[] {
+  const operations = operationsOf(steps);
   const events = operations.flatMap(() => [{ phase: "load" }, {}]) as HistoryEvent[];
   const input = { operations, events, others: [], initial: null };
   return models.filter((model) => checkWeaker(input, register, model).valid === false);
@@ -62,4 +65,19 @@ test("a delete that found nothing does not make a history sequential whose final
   const events = ["load", "load", "final-read"].map((phase) => ({ type: "invoke", phase })) as HistoryEvent[];
 
   expect(checkWeaker({ operations, events, others: [], initial: null }, kv, "sequential").valid).toBe(false);
+});
+
+test.each([
+  ["causal", "0 put x 1, 0 put x 2, 1 get x 1"],
+  ["sequential", "0 put x 1, 0 put y 1, 1 put y 2, 1 put x 2, 2 get x 1, 2 get y 2"],
+  ["causal", "0 put x 1, 0 put y 1, 1 get y 1, 1 put x 2, 2 get x 1"],
+])("a violation of %s that needs the final reads of %s rests on the recovery bound", (model, steps) => {
+  const operations = operationsOf(steps).map((step) => ({ ...step, callEvent: step.index }));
+  const lastProcess = operations.at(-1)?.process;
+  const phases = operations.map(({ process }) => (process === lastProcess ? "final-read" : "load"));
+  const events = phases.map((phase) => ({ type: "invoke", phase })) as HistoryEvent[];
+
+  const result = checkWeaker({ operations, events, others: [], initial: null }, register, model);
+
+  expect(result).toMatchObject({ valid: false, restsOnRecoveryBound: true });
 });
