@@ -217,6 +217,7 @@ class LateClient implements DeterministicClient {
 
 export function lateSystem(late: Lateness, loadAfterReturnMs: number): System {
   const system = simulatedSystem({
+    recoveryBoundMs: 10_000,
     name: "late",
     initialValue: null,
     functions: ["get", "put", "cas"],

@@ -15,6 +15,8 @@ export interface SimulatedSystemDescription {
   readonly hasLog?: boolean;
   /** How long the load should go on after a node has returned from a fault. Default: one election timeout. */
   readonly loadAfterReturnMs?: number;
+  /** The time within which the system promises to serve again after all faults. Without it, an outage is only a suspect. */
+  readonly recoveryBoundMs?: number;
   /** Returns why the system cannot run in a given size, or null. By default, any whole number of groups will do. */
   readonly refuses?: System["refuses"];
   /** The group that serves a key; by default the first one. */
@@ -41,7 +43,7 @@ const requireWholeGroups: System["refuses"] = (nodes, replication) =>
  * ```
  */
 export function simulatedSystem(description: SimulatedSystemDescription): System {
-  const { name, initialValue, functions, deterministic, hasLog, refuses, groupOfKey } = description;
+  const { name, initialValue, functions, deterministic, hasLog, recoveryBoundMs, refuses, groupOfKey } = description;
   const { electionTimeoutMs } = deterministic;
   const { loadAfterReturnMs = electionTimeoutMs } = description;
 
@@ -54,6 +56,8 @@ export function simulatedSystem(description: SimulatedSystemDescription): System
     // These ports only fill a field that every `System` has. Nothing listens on them.
     ports: { client: 7000, peer: 7001, admin: 7002 },
     timing: { electionTimeoutMs, bootTimeoutMs: 15_000, loadAfterReturnMs },
+    // Minos would run a system that has `defaults` as one group of all nodes, unless they name a replication degree.
+    ...(recoveryBoundMs !== undefined && { defaults: { replication: 3, recovery_bound_ms: recoveryBoundMs } }),
     refuses: refuses ?? requireWholeGroups,
     launch: () => throwOnlySimulated(name),
     status: () => throwOnlySimulated(name),

@@ -4,7 +4,7 @@ import { expect, test } from "vitest";
 import { processFolder } from "../../../cluster/index.js";
 import { UsageError } from "../../../common/index.js";
 import { systemNamed } from "../../../plan/systems.js";
-import type { Plan } from "../../../run/index.js";
+import { boundOf, type Plan } from "../../../run/index.js";
 import { huntPlan, defaultLoad } from "./hunt-plan.js";
 import { withBug } from "../../../plan/index.js";
 import { faultsOf } from "../../../nemesis/index.js";
@@ -28,6 +28,17 @@ test("seeds draw all kinds of reads, small and default limits, large groups and 
   expect(descriptions).toEqual(
     expect.arrayContaining([...wanted, "group of 5", "group of 7", "rate 500", "rate 1250"]),
   );
+});
+
+test.each([
+  [{ recovery_bound_ms: 120_000 }, { bound_ms: 120_000 }],
+  [{}, { bound_ms: 10_000, is_bound_assumed: true }],
+])("a system with the defaults %j is hunted under the bound %j", async (defaults, bound) => {
+  const system = { ...(await systemNamed("store")), defaults };
+
+  const plan = huntPlan(1, { system, deterministic: await deterministicOf(system), ...defaultLoad });
+
+  expect(boundOf(plan)).toEqual(bound);
 });
 
 test("more than one seed in thirty keeps splitting a group of seven, and as many have slow and flaky links", async () => {

@@ -208,7 +208,6 @@ export function huntPlan(seed: number, base: HuntBase): Plan {
       concurrency: nodes * load.clientsPerNode * partsOf(workload).length,
       keys: keys * load.keyFactor,
       operationTimeoutMs: 500,
-      recoveryBoundMs: 10_000,
     },
     requirements: noRequirements,
     labels: settings === "" ? {} : { settings },

@@ -22,7 +22,7 @@ export interface HuntTest extends Omit<CompleteTest, "on"> {
 const fieldsOfHunt = [
   "version", "name", "system", "program", "settings", "build", "on", "nodes", "replication", "seed", "workload",
   "consistency", "nemesis", "time_limit_ms", "rate_per_s", "concurrency", "keys", "operation_timeout_ms",
-  "recovery_bound_ms", "requirements", "checker",
+  "recovery_bound_ms", "assumed_recovery_bound_ms", "requirements", "checker",
 ] as const satisfies readonly (keyof Plan)[];
 
 /**
