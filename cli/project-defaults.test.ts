@@ -138,6 +138,18 @@ test("a repository is no part of the project above it, and files of other tools 
   expect(code, err).toBe(exitCodes.valid);
 });
 
+test.each(["backend", "services/api"])(
+  "in a repository whose project is in %s, no other folder tests the included store by default",
+  async (part) => {
+    const { cwd } = folderWith({ ".git": "", [`${part}/minos.yaml`]: project["minos.yaml"], "web/main.js": "" });
+
+    for (const folder of [cwd, join(cwd, "web")]) {
+      const { code, err } = await perform(["hunt", "--dry-run"], folder);
+      expect({ code, err }).toEqual({ code: exitCodes.usage, err: expect.stringContaining(`${part}/minos.yaml`) });
+    }
+  },
+);
+
 test("a clone of Minos tests the included store", async () => {
   const { code, err } = await perform(["campaign", "--dry-run"], packageInfo().root);
 

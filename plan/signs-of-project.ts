@@ -4,7 +4,7 @@
 //
 // Except for the project file itself, a sign counts only up to the root of the repository. Without a repository, it does
 // not count in a folder above that holds many projects, such as the home folder.
-import { existsSync, realpathSync } from "node:fs";
+import { existsSync, globSync, realpathSync } from "node:fs";
 import { homedir, tmpdir } from "node:os";
 import { dirname, join, relative } from "node:path";
 import { namesIn } from "../cluster/index.js";
@@ -44,7 +44,19 @@ export function signOfProject(): SignOfProject | undefined {
     const sign = signIn(folder || ".");
     if (sign !== undefined) return sign;
   }
-  return undefined;
+  return signInRepository();
+}
+
+/** A repository of several parts keeps its project file in one of them, and a workflow starts in its root by default. */
+function signInRepository(): SignOfProject | undefined {
+  const root = repositoryRootOf(process.cwd());
+  if (root === undefined || !foldersOfProject().includes(relative("", root))) return undefined;
+
+  const [found] = globSync([`*/${projectFile}`, `{apps,packages,services}/*/${projectFile}`], { cwd: root }).toSorted();
+  if (found === undefined) return undefined;
+
+  const path = relative("", join(root, found));
+  return { path, advice: `run the command in ${quoted(dirname(path))}` };
 }
 
 /** The working folder and those above it that may belong to the same project, as paths from the working folder. */
