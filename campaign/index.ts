@@ -49,11 +49,7 @@ export { Finisher } from "./hunt/finisher.js";
 export { avoidingParkedBugs, parkedBugsOf, withParkedRegressions } from "./hunt/parked-bugs.js";
 export { realHuntRunner } from "./hunt/runner.js";
 export { distributionOf, type Tally } from "./record/tally.js";
-export {
-  AdaptiveParallel,
-  resourcesOfRealRun,
-  resourcesOfSimulation,
-} from "./batch/parallel.js";
+export { AdaptiveParallel, resourcesOfRealRun, resourcesOfSimulation } from "./batch/parallel.js";
 export { archivedPlan, archiveOf, type Archive } from "./repro/archive/archive.js";
 export { readReport, readStatuses, rebuildReport, type StoredReport } from "./rebuild-report.js";
 export { allRuns, oneByOne, repeat, reproductionIn, seedsFrom, violatedRuns, type Result } from "./repro/repeat.js";

@@ -76,6 +76,7 @@ describe("check", () => {
     expect(await check([{ ...deposit, callNs: 9 }], account)).toEqual({
       checker: "linearizability",
       valid: "unknown",
+      isValid: false,
       violations: [],
       unknown: [{ code: "malformed", message: "operation 0 (deposit, event 0): it returns before it is called" }],
       keys: [],

@@ -25,7 +25,7 @@ export function subject(operation: Operation): string {
   // input of such a dequeue names the process that really sent the drain.
   const process = (name === "dequeue" ? drainPlaceOf(input)?.client : undefined) ?? operation.process;
   // The name of a node comes from the file, and may hold a line break. That is spelled out, as it is in a value.
-  const onNode = node === null ? "" : ` (${JSON.stringify(node).slice(1, -1)})`;
+  const onNode = node == null ? "" : ` (${JSON.stringify(node).slice(1, -1)})`;
   return `${describeCall(operation)} by process ${process}${onNode}`;
 }
 

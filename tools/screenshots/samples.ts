@@ -94,7 +94,8 @@ export function writeSkewSample(project: Project): Files {
 
 /** Runs README's simulated command, and puts its output there. */
 export function readmeSample(project: Project): Files {
-  const [, args = ""] = /minos (run [^#\n]* --on simulation [^#\n]*\S) +#/.exec(readFileSync("README.md", "utf8")) ?? [];
+  const [, args = ""] =
+    /minos (run [^#\n]* --on simulation [^#\n]*\S) +#/.exec(readFileSync("README.md", "utf8")) ?? [];
   const printed = project.withoutLocalPaths(project.minos(args, 1));
   return { "README.md": filled("README.md", { output: `\`\`\`text\n${printed.trim()}\n\`\`\`` }) };
 }

@@ -22,6 +22,7 @@ test("set: all that can become of an element", () => {
   expect(withoutClaims(result)).toEqual({
     checker: "set",
     valid: false,
+    isValid: false,
     violations: [
       {
         class: "resurrected write",
@@ -127,6 +128,7 @@ test("set: initial, twice added and concurrently shown elements are legal", () =
   expect(withoutClaims(result)).toEqual({
     checker: "set",
     valid: true,
+    isValid: true,
     violations: [],
     unknown: [],
     details: { elements: 3, lost: 0, stale: 0, phantom: 0, duplicated: 0, recovered: 0, never_read: 1 },
@@ -149,6 +151,7 @@ test("set: what a failed add and an unknown one left", () => {
   expect(withoutClaims(result)).toEqual({
     checker: "set",
     valid: false,
+    isValid: false,
     violations: [
       {
         class: "stale read",
