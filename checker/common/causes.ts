@@ -88,9 +88,9 @@ const standardCauses = {
     owner: "system",
     code: "node-ended",
     meaning:
-      "A node died while its cluster booted. Or it ended as if the machine had failed, by a stop signal or for lack " +
-      "of memory or space, but Minos has measured no such failure. Or it ended beside network state that Minos could " +
-      "not reset, without naming that state.",
+      "A node ended, and Minos cannot tell whether that is a bug. It may have died while its cluster booted. It may have " +
+      "got a stop signal or complained of a lack of memory or space, although Minos has measured no such failure. Or " +
+      "an old socket may have been in its way after a restart, although its log does not say so.",
     advice:
       "minos logs --errors shows the node's last words; if it has hit its memory limit without a leak, raise that " +
       "limit; dmesg shows whether the kernel's OOM killer has sent a SIGKILL",

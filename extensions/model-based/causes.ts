@@ -14,7 +14,8 @@ export const notAudited = defineCause("objects-not-audited", {
   owner: "setup",
   code: "vacuous",
   meaning:
-    "The objects of a model were not read completely, through each node and on each replica. Either that never happened, or the model did not rely on the answers at the end of the run.",
+    "Minos could not compare the objects of a model on all nodes and replicas. Either no audit was ever complete, or the " +
+    "last one was not, for example because a replica lagged or the model did not trust a read.",
   advice: "check that the client answers each read of the model, and that the model does not excuse every answer",
   isMistakeInDescription: true,
 });

@@ -81,9 +81,12 @@ export interface Load {
   readonly concurrency?: number | undefined;
   /** The number of keys. Default: 8. */
   readonly keys?: number | undefined;
-  /** After this time, the outcome of an operation is unknown. Default: 500. */
+  /** After this time without an answer, an operation is indeterminate. Default: 500. */
   readonly operationTimeoutMs?: number | undefined;
-  /** Every group must serve again within this time after the last fault has ended. Default: 10,000. */
+  /**
+   * Every group must serve again within this time after the last fault has ended. If neither the test nor the system
+   * states it, Minos waits for 10 s, and a longer outage is only a suspect.
+   */
   readonly recoveryBoundMs?: number | undefined;
   /** The workload's own options (docs/workloads.md). */
   readonly options?: Plan["workload"]["options"] | undefined;

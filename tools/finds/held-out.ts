@@ -1,5 +1,5 @@
-// The set-ups that were written without any knowledge of how Minos groups failures. bench/HUNTS.md has their first results,
-// and says which of those rules were changed afterwards.
+// The set-ups that were written without any knowledge of how Minos groups failures. Those rules have been tuned on them
+// too, and bench/HUNTS.md says how many were exact before that.
 import { anyFind, jar, orders, ordersWithSettings, planted, type SetUp } from "./set-ups.js";
 
 const buffersOrders = planted(
