@@ -34,6 +34,16 @@ services:
   });
 });
 
+test("a step of pre_start leads to its own mounts and files of variables", () => {
+  const { cwd } = folderWith({
+    "compose.yml": `services: { web: { pre_start: [{ volumes: ["../seed:/seed"], env_file: admin.vars }] } }`,
+  });
+
+  const { sources, envFiles } = referencedFilesOf([join(cwd, "compose.yml")], {}, () => false);
+
+  expect([...sources, ...envFiles.keys()].map((path) => relative(cwd, path))).toEqual(["../seed", "admin.vars"]);
+});
+
 test("a build reads what its Dockerfile copies, except what .dockerignore lists", () => {
   const { cwd } = folderWith({
     Dockerfile:

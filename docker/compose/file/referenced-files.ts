@@ -99,10 +99,13 @@ export function referencedFilesOf(
       for (const [name, definition] of Object.entries(fieldsOf(services))) {
         const service = fieldsOf(definition);
         const starts = service["profiles"] === undefined || isActive(name);
-        for (const path of resolved(service["env_file"]))
-          found.envFiles.set(path, starts || found.envFiles.get(path) === true);
-        for (const path of sourcesOf(service, expand)) found.sources.add(resolve(folder, path));
-        for (const path of resolved(service["label_file"])) found.definitions.add(path);
+        // Each step of `pre_start` is a container with files of its own.
+        for (const container of [service, ...Object.values(fieldsOf(service["pre_start"])).map(fieldsOf)]) {
+          for (const path of resolved(container["env_file"]))
+            found.envFiles.set(path, starts || found.envFiles.get(path) === true);
+          for (const path of sourcesOf(container, expand)) found.sources.add(resolve(folder, path));
+          for (const path of resolved(container["label_file"])) found.definitions.add(path);
+        }
         for (const path of resolved(fieldsOf(service["extends"])["file"])) visit(path, dirname(path));
       }
 
