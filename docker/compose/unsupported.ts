@@ -10,7 +10,7 @@ import {
 } from "../../cluster/index.js";
 import type { UnsupportedReasons, System } from "../../cluster/index.js";
 import { dataMountsOf } from "./file/data.js";
-import { namespaceOwnerOf } from "./file/model.js";
+import { hasOwnNetwork, namespaceOwnerOf } from "./file/model.js";
 import type { Project } from "./file/project.js";
 import { callingLinksOf } from "./links/diversions.js";
 import { mayConfigureNetwork } from "./network-reset.js";
@@ -38,7 +38,7 @@ export function unsupportedReasonsOf(
 
   const whyNoLinkFaults = firstReason((node) => {
     const { network_mode: mode, networks: joined = {} } = services[node] ?? {};
-    if (mode !== undefined)
+    if (!hasOwnNetwork(services[node]))
       return `${node} has no network of its own (network_mode: ${mode}); list it in x-minos.exclude`;
     const ipv6Network = Object.keys(joined).find((key) => networks[key]?.["enable_ipv6"] === true);
     return ipv6Network === undefined

@@ -15,6 +15,7 @@ import { engineLog, label, labelsOf, volumeOf, type RunIdentity } from "../../in
 import { disksOf } from "./data.js";
 import {
   escapeDollars,
+  hasOwnNetwork,
   mapValues,
   namespaceOwnerOf,
   without,
@@ -40,6 +41,7 @@ export interface DerivationOptions {
 /** The fields of a service that configure its network namespace, and therefore move to its filter. */
 const networkFields = [
   "networks",
+  "network_mode",
   "hostname",
   "domainname",
   "dns",
@@ -69,13 +71,10 @@ export const shortNameOf = ({ cluster }: RunIdentity, suffix: string): string =>
 export const filterContainerOf = (identity: RunIdentity, service: string): string =>
   shortNameOf(identity, `filter-${service}`);
 
-/**
- * Returns the services whose links can get faults: the nodes and the clients' service. A service with a `network_mode`
- * is left out, because it has no ordinary network namespace of its own.
- */
+/** Returns the services whose links can get faults: the nodes and the clients' service, if they have a filter. */
 export function servicesWithLinks({ model, roles }: DerivationOptions["project"]): readonly NodeName[] {
   const names = roles.client === null ? roles.nodes : [...roles.nodes, roles.client];
-  return names.filter((name) => model.services[name]?.network_mode === undefined);
+  return names.filter((name) => hasOwnNetwork(model.services[name]));
 }
 
 /** Returns the services whose calls to `x-minos.outside` are redirected. A service without faults may cause effects too. */
@@ -84,12 +83,8 @@ export function callersOfOutside({ model, roles }: DerivationOptions["project"])
   if (mocks.length + played.length === 0) return [];
 
   const names = [...roles.nodes, ...roles.others.map(nodeName)];
-  return names.filter((name) => !mocks.includes(name) && model.services[name]?.network_mode === undefined);
+  return names.filter((name) => !mocks.includes(name) && hasOwnNetwork(model.services[name]));
 }
-
-/** Whether a service gets a filter. One with a `network_mode` has no network, or the namespace of something else. */
-const hasFilter = (service: Service | undefined): boolean =>
-  service !== undefined && service.network_mode === undefined;
 
 /** Returns the services whose filter runs the program that disturbs and redirects packets. */
 export const servicesWithFilterProgram = (project: DerivationOptions["project"]): readonly NodeName[] => [
@@ -116,7 +111,7 @@ export function deriveProject(derivation: DerivationOptions): Model {
 
   const services = Object.entries(model.services).flatMap(([name, original]) => {
     const service = deriveService(name, original, derivation);
-    if (!hasFilter(original)) return [[name, service] as const];
+    if (!hasOwnNetwork(original)) return [[name, service] as const];
     return [
       [name, behindFilter(name, service)] as const,
       [filterNameOf(name), filterServiceFor(name, service, derivation)] as const,
@@ -215,7 +210,7 @@ function deriveService(name: string, service: Service, derivation: DerivationOpt
     // exiting, and an open stdin has the same effect.
     ...(service["tty"] === true ? { tty: false, stdin_open: true } : {}),
     // A service that shares the network namespace of another must join that one's filter, which owns that namespace.
-    ...(namespaceOwner !== undefined && hasFilter(project.model.services[namespaceOwner])
+    ...(namespaceOwner !== undefined && hasOwnNetwork(project.model.services[namespaceOwner])
       ? { network_mode: `service:${filterNameOf(namespaceOwner)}` }
       : {}),
     ...(node === undefined ? {} : nodeFields(node, service, derivation)),

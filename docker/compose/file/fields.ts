@@ -64,11 +64,15 @@ const ownNamespace = /^(?:|none|private|shareable|service:.*)$/;
  * Returns the rule for the mode of a namespace. `consents` has the consent for each kind of mode, such as `host`, and
  * `otherwise` that for all other modes, which name something that exists before the run.
  */
-const namespace = (otherwise: Allowance, consents: Readonly<Record<string, Allowance>> = {}): Rule => ({
+const namespace = (
+  otherwise: Allowance,
+  consents: Readonly<Record<string, Allowance>> = {},
+  ownModes = ownNamespace,
+): Rule => ({
   check(value) {
     const mode = textOf(value);
     const consent = Object.entries(consents).find(([kind]) => kind === mode)?.[1] ?? otherwise;
-    return ownNamespace.test(mode) ? [] : [{ needs: consent, value: mode }];
+    return ownModes.test(mode) ? [] : [{ needs: consent, value: mode }];
   },
 });
 
@@ -177,8 +181,13 @@ export const containerFields: Table = {
       driver_opts priority gw_priority`),
     names: "networks",
   },
-  // `bridge` and `default` mean the engine's own network, which all containers of this machine share.
-  network_mode: namespace("external-networks", { host: "host-network", bridge: "host-access", default: "host-access" }),
+  // `bridge` and `default` mean the engine's own network, which all containers of this machine share. Any other word, even
+  // `private`, is the name of a network.
+  network_mode: namespace(
+    "external-networks",
+    { host: "host-network", bridge: "host-access", default: "host-access" },
+    /^(?:none|service:.*)$/,
+  ),
   external_links: needs("external-networks"),
 };
 

@@ -128,6 +128,16 @@ describe("the derived project", () => {
     for (const name of ["db", "side"]) expect(services[name]?.network_mode).toBe("service:db-minos-filter");
   });
 
+  test("a service in the engine's default network gets a filter there, and one in this machine's network gets none", () => {
+    const { services } = derived(modelOf({ db: { network_mode: "bridge" }, app: { network_mode: "host" } }));
+
+    expect(Object.entries(services).map(([name, service]) => [name, service.network_mode])).toEqual([
+      ["db", "service:db-minos-filter"],
+      ["db-minos-filter", "bridge"],
+      ["app", "host"],
+    ]);
+  });
+
   test("who depends on a service depends on each of its replicas, and on no inactive service", () => {
     const app = { depends_on: { db: {}, inactive: { required: false } } };
     const { services } = withSingleContainers(modelOf({ db: { scale: 2 }, app }));

@@ -122,6 +122,16 @@ export function replicasOf(name: string, { deploy, scale }: Service): readonly s
 export const namespaceOwnerOf = ({ network_mode: mode = "" }: Service): string | undefined =>
   /^service:(.*)/.exec(mode)?.[1];
 
+/** Returns the network of the engine that `network_mode` names, such as `bridge`. It exists before the run. */
+export function engineNetworkOf({ network_mode: mode }: Service): string | undefined {
+  if (mode === undefined || /^(?:none$|host$|service:|container:)/.test(mode)) return undefined;
+  return mode === "default" ? "bridge" : mode;
+}
+
+/** Whether a service has a network namespace of its own with an address, and therefore gets a filter (derive.ts). */
+export const hasOwnNetwork = (service: Service | undefined): boolean =>
+  service !== undefined && (service.network_mode === undefined || engineNetworkOf(service) !== undefined);
+
 /** Returns the jobs: the services for whose successful end another service waits. */
 export const jobsOf = ({ services }: Model): readonly string[] =>
   Object.values(services).flatMap(({ depends_on: needed = {} }) =>

@@ -56,6 +56,7 @@ describe("consents", () => {
     ["external-networks", { networks: { plugged: null } }],
     ["external-networks", { network_mode: "container:other" }],
     ["external-networks", { network_mode: "shop_default" }],
+    ["external-networks", { network_mode: "private" }],
     ["external-networks", { external_links: ["other"] }],
     ["host-network", { network_mode: "host" }],
     ["host-access", { network_mode: "bridge" }],

@@ -28,6 +28,9 @@ export interface Refusal {
 
 export type IpVersion = 4 | 6;
 
+/** A table of iptables. A packet must pass each of them, and only `filter` can answer it with a reset. */
+export type Table = "filter" | "security";
+
 const entryChain = "MINOS-FIREWALL";
 const reachChain = "MINOS-REACH";
 const refusalChain = "MINOS-REFUSE";
@@ -40,7 +43,7 @@ const maxRecords = 256;
 const recordsLastMs = 7 * 24 * 3_600_000;
 
 export const versionOf = (address: string): IpVersion => (address.includes(":") ? 6 : 4);
-const inputOf = (lines: readonly string[]): string => ["*filter", ...lines, "COMMIT", ""].join("\n");
+const inputOf = (table: Table, lines: readonly string[]): string => [`*${table}`, ...lines, "COMMIT", ""].join("\n");
 
 /** The match `hashlimit` limits nothing here. It is the one that lists addresses with their ports in a file. */
 const recordingRule = (protocol: Refusal["protocol"]): string =>
@@ -52,15 +55,15 @@ export const recordsFile = (version: IpVersion, protocol: Refusal["protocol"]): 
   `${version === 4 ? "ipt" : "ip6t"}_hashlimit/minos-${protocol}`;
 
 /** The rules of a new firewall, which lets the namespace reach nothing but itself. */
-export function closedRules(version: IpVersion): string {
+export function closedRules(version: IpVersion, table: Table = "filter"): string {
   const loopback = version === 4 ? "127.0.0.0/8" : "::1";
   const controlMessages = version === 4 ? "-p icmp ! --icmp-type" : "-p ipv6-icmp ! --icmpv6-type";
   const passing = ["-o lo", `-d ${loopback}`, "-p tcp ! --syn", `${controlMessages} echo-request`];
 
-  return inputOf([
+  return inputOf(table, [
     ...[entryChain, reachChain, refusalChain].map((chain) => `:${chain} - [0:0]`),
     ...recordedProtocols.map(recordingRule),
-    `-A ${refusalChain} -p tcp -j REJECT --reject-with tcp-reset`,
+    ...(table === "filter" ? [`-A ${refusalChain} -p tcp -j REJECT --reject-with tcp-reset`] : []),
     `-A ${refusalChain} ${lose}`,
     `-A ${reachChain} -g ${refusalChain}`,
     ...passing.map((match) => `-A ${entryChain} ${match} -j RETURN`),
@@ -92,11 +95,16 @@ function targetOf({ passes }: Rule): string {
  * The rules that replace what a firewall lets through. The kernel applies them in one step. Of the `further` rules, the
  * first that matches decides about a packet to a destination that is not open.
  */
-export function reachRules(version: IpVersion, { open, silent }: Reach, further: readonly Rule[] = []): string {
+export function reachRules(
+  version: IpVersion,
+  { open, silent }: Reach,
+  further: readonly Rule[] = [],
+  table: Table = "filter",
+): string {
   const openMatches = open.filter(({ address }) => versionOf(address) === version).flatMap(matchesOf);
   const silentAddresses = silent.filter((address) => versionOf(address) === version);
 
-  return inputOf([
+  return inputOf(table, [
     `:${reachChain} - [0:0]`,
     ...openMatches.map((match) => `-A ${reachChain} ${match} -j RETURN`),
     ...silentAddresses.map((address) => `-A ${reachChain} -d ${address} ${lose}`),

@@ -1,8 +1,8 @@
 // Finds the hosts outside a project at which its variables point, so that the user hears of them before anything starts.
-// A host that this search misses is closed all the same.
+// A host that this search misses is closed all the same. The user also hears of each service that has no firewall.
 import { isIP } from "node:net";
 import { isSecretName } from "../../../history/index.js";
-import type { Model } from "../file/model.js";
+import { hasOwnNetwork, namespaceOwnerOf, type Model, type Service } from "../file/model.js";
 import type { Roles } from "../file/roles.js";
 import { extraHostsOf, isOutsideName, namesOfServices } from "./address-book.js";
 import { consentFor, covers, type AllowedHost } from "./allowed-hosts.js";
@@ -30,7 +30,22 @@ function hostsIn(variable: string, value: string): readonly AllowedHost[] {
     });
 }
 
-/** Returns the notes on the hosts that are closed, and on those that the user has opened. */
+/** Returns the `network_mode` by which a service lives in a namespace outside the run, or undefined if it is sealed. */
+function unsealedModeOf(service: Service, model: Model): string | undefined {
+  const owner = namespaceOwnerOf(service);
+  if (owner !== undefined) return unsealedModeOf(model.services[owner] ?? {}, model);
+  return hasOwnNetwork(service) || service.network_mode === "none" ? undefined : service.network_mode;
+}
+
+function describeUnsealed(model: Model): readonly string[] {
+  return Object.entries(model.services).flatMap(([name, service]) => {
+    const mode = unsealedModeOf(service, model);
+    if (mode === undefined) return [];
+    return `${name} is not sealed, because of network_mode: ${mode}, so its calls reach your real providers and databases`;
+  });
+}
+
+/** Returns the notes on the hosts that are closed, and on what the user has opened. */
 export function describeMentionedHosts(
   model: Model,
   { allowedHosts, outside }: Pick<Roles, "allowedHosts" | "outside">,
@@ -46,6 +61,7 @@ export function describeMentionedHosts(
   const ownNames = new Set([...namesOfServices(model), ...ownEntries.map(({ name }) => name), ...played]);
 
   const closed = services
+    .filter((service) => unsealedModeOf(service, model) === undefined)
     .flatMap(({ environment = {} }) => Object.entries(environment))
     .flatMap(([variable, value]) => (typeof value === "string" ? hostsIn(variable, value) : []))
     .filter(({ host }) => (isIP(host) === 0 ? isOutsideName(host, ownNames) : !isOwnAddress(host)))
@@ -56,5 +72,6 @@ export function describeMentionedHosts(
   return [
     ...noteOn(closed, "the variables name hosts outside the run, which the services cannot reach without"),
     ...noteOn(allowedHosts, "the services can reach hosts outside the run, because of"),
+    ...describeUnsealed(model),
   ];
 }

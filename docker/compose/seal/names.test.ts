@@ -72,13 +72,17 @@ test("this machine has one name in all networks, under which a consent opens its
 });
 
 test.each([
-  [undefined, nameServerAddress],
-  [["192.0.2.8"], nameServerAddress],
-  [["127.0.0.53"], nameServerAddress],
-  [["10.208.0.1"], nameServerAddress],
-  [["10.208.0.2", "192.0.2.8"], "10.208.0.2"],
-])("a service with the name servers %j asks %s", async (dns, server) => {
-  expect((await settled({ dns })).fields["dns"]).toEqual([server]);
+  [undefined, [nameServerAddress]],
+  [["192.0.2.8", "192.0.2.9"], [nameServerAddress]],
+  [["127.0.0.11"], [nameServerAddress]],
+  [["127.0.0.1"], ["127.0.0.1"]],
+  [["10.208.0.1"], [nameServerAddress]],
+  [
+    ["10.208.0.2", "192.0.2.8"],
+    ["10.208.0.2", nameServerAddress],
+  ],
+])("a service with the name servers %j asks %j", async (dns, servers) => {
+  expect((await settled({ dns })).fields["dns"]).toEqual(servers);
 });
 
 /** A query with the id 0x1234 for `Pay.example`, which asks for recursion. */
@@ -118,6 +122,25 @@ test.each([
   expect(notesOn({ [variable]: value }).map((note) => note.split(" ").at(-1)?.replaceAll("host:", ""))).toEqual([
     hosts,
   ]);
+});
+
+test("a service in the network of this machine is called unsealed, with its sidecar, and its hosts are not called closed", () => {
+  const services = {
+    app: { network_mode: "host", environment: { URL: "https://pay.example" } },
+    sidecar: { network_mode: "service:app" },
+    job: { network_mode: "bridge" },
+  };
+
+  const notes = describeMentionedHosts(
+    { name: "shop", services },
+    { allowedHosts: [], outside: { mocks: [], played: [] } },
+  );
+
+  expect(notes).toEqual(
+    ["app", "sidecar"].map(
+      (name) => expect.stringMatching(`^${name} is not sealed, because of network_mode: host`) as unknown,
+    ),
+  );
 });
 
 test("addresses inside the project, files and allowed hosts are not called closed", () => {

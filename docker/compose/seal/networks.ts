@@ -6,7 +6,7 @@ import type Docker from "dockerode";
 import { allOrFirstError } from "../../../common/index.js";
 import { ClusterError } from "../../../cluster/index.js";
 import { callEngine, formatAddress, formatSubnet, inFreeBlock, isOverlap, parseSubnet } from "../../index.js";
-import { mapValues, unescapeDollars, type Model, type Resource } from "../file/model.js";
+import { engineNetworkOf, mapValues, unescapeDollars, type Model, type Resource, type Service } from "../file/model.js";
 
 /** One range of addresses in a network of the project. */
 export interface Range {
@@ -24,6 +24,34 @@ export interface Network {
   readonly leadsToHost: boolean;
 }
 
+async function findNetwork(docker: Docker, name: string): Promise<Network> {
+  return networkOf(await callEngine(`find the network ${name}`, () => docker.getNetwork(name).inspect()));
+}
+
+/** Returns the networks that services join by their `network_mode`, by the names in that field. */
+export async function findEngineNetworks(docker: Docker, { services }: Model): Promise<ReadonlyMap<string, Network>> {
+  const names = new Set(Object.values(services).flatMap((service) => engineNetworkOf(service) ?? []));
+  return new Map(
+    await allOrFirstError([...names].map(async (name) => [name, await findNetwork(docker, name)] as const)),
+  );
+}
+
+/**
+ * Returns the networks to which a service's firewall is open: those of the run, and the others that it joins itself. This
+ * machine would route its packets into any further one, such as a LAN that another service has joined.
+ */
+export function networksOpenTo(
+  service: Service,
+  model: Model,
+  networks: Readonly<Record<string, Network>>,
+  engineNetworks: ReadonlyMap<string, Network>,
+): readonly Network[] {
+  const isOpen = (key: string) => model.networks?.[key]?.external !== true || key in (service.networks ?? {});
+  const ofFile = Object.entries(networks).flatMap(([key, network]) => (isOpen(key) ? network : []));
+  const ofEngine = engineNetworks.get(engineNetworkOf(service) ?? "");
+  return ofEngine === undefined ? ofFile : [...ofFile, ofEngine];
+}
+
 /** Returns the networks that the services use, by their keys. An external one exists already. */
 export async function createNetworks(
   docker: Docker,
@@ -36,9 +64,7 @@ export async function createNetworks(
       const resource = networks[key] ?? {};
       const name = resource.name ?? key;
       if (resource.external !== true) await create(docker, name, resource, signal);
-
-      const inspection = await callEngine(`find the network ${name}`, () => docker.getNetwork(name).inspect());
-      return [key, networkOf(inspection)] as const;
+      return [key, await findNetwork(docker, name)] as const;
     }),
   );
   return Object.fromEntries(entries);

@@ -35,6 +35,8 @@ export interface ProjectNames {
 }
 
 const hostGateway = "host-gateway";
+/** The engine's own name server in each container, which must not pass queries on to itself. */
+const engineResolver = "127.0.0.11";
 
 async function lookUpHere(name: string): Promise<readonly string[]> {
   const found = await lookup(name, { all: true, family: 4 }).catch(() => []);
@@ -97,12 +99,13 @@ export async function settleNames(model: Model, options: NameOptions): Promise<P
     nameAt: (address) => book.nameAt(address) ?? ofMachine.entries().find(([, all]) => all.includes(address))?.[0],
     fieldsOf(service) {
       const entries = [...extraHostsOf(service).flatMap(sealedEntriesOf), ...playedEntries, ...allowedEntries];
-      // The engine would ask a server on the loopback address from this machine's own network.
-      const isUsable = (server: string) => !/^127\.|^::1$/.test(server) && (isInside(server) || isAllowed(server));
-      const servers = [(service["dns"] ?? []) as string | string[]].flat().filter(isUsable);
+      // Minos takes the place of each server outside. A loopback address is the container's own, as for a sidecar.
+      const isUsable = (server: string) => server !== engineResolver && (isInside(server) || isAllowed(server));
+      const statedServers = [(service["dns"] ?? []) as string | string[]].flat();
+      const servers = statedServers.map((server) => (isUsable(server) ? server : nameServerAddress));
       return {
         extra_hosts: [...new Set(entries.map(({ name, address }) => `${name}:${address}`))],
-        dns: servers.length > 0 ? servers : [nameServerAddress],
+        dns: servers.length > 0 ? [...new Set(servers)] : [nameServerAddress],
         // With this machine's search domains, the name of a missing service would look like that of a host outside.
         dns_search: service["dns_search"] ?? ["."],
       };

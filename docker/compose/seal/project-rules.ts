@@ -1,6 +1,14 @@
 // The rules with which each service of a project reaches the others and Minos, and nothing else.
 import { filterPort } from "../packet-filter/filter-program.js";
-import { closedRules, reachRules, versionOf, type Destination, type IpVersion, type Rule } from "./firewall-rules.js";
+import {
+  closedRules,
+  reachRules,
+  versionOf,
+  type Destination,
+  type IpVersion,
+  type Rule,
+  type Table,
+} from "./firewall-rules.js";
 import type { Range } from "./networks.js";
 
 /** The address at which the containers ask for names. RFC 5737 reserves it for examples, and the rules redirect it. */
@@ -12,10 +20,9 @@ export interface ProjectReach {
   readonly open: readonly Destination[];
   /** Where Minos answers queries for names, unless no container has a way to this machine. */
   readonly nameServer: Destination | null;
+  /** Whether a service may change the packet rules of its namespace, as a VPN or a nested engine does. */
+  readonly hasForeignRules?: boolean;
 }
-
-/** The number of the protocol with which a program joins a multicast group. The filters have no /etc/protocols. */
-const igmp = 2;
 
 /** The file below /proc/PID/net that lists to whom a service has sent datagrams in the last ten seconds (../traffic.ts). */
 export const datagramsFile = "ipt_hashlimit/minos-datagrams";
@@ -32,12 +39,14 @@ const pass = (match: string): Rule => ({ match, passes: true });
 const refuse = (match: string): Rule => ({ match, passes: false });
 
 /** Returns the input of iptables-restore. */
-export function projectRules(version: IpVersion, { ranges, open, nameServer }: ProjectReach): string {
+export function projectRules(version: IpVersion, reach: ProjectReach): string {
+  const { ranges, open, nameServer, hasForeignRules = false } = reach;
   const ownRanges = ranges.filter(({ subnet }) => versionOf(subnet) === version);
   const addressesOfHost = ownRanges.flatMap(({ gateway, broadcast }) => [gateway, broadcast ?? []].flat());
   // Some systems find their peers by multicast, which does not leave a network. This machine is a member of the first
-  // groups, such as those of all hosts and of mDNS.
-  const multicast = version === 4 ? [pass(`-p ${igmp}`), refuse("-d 224.0.0.0/24"), pass("-d 224.0.0.0/4")] : [];
+  // groups, such as those of all hosts and of mDNS, so its servers would get their datagrams. Other protocols must pass,
+  // or else each node of keepalived would miss the others' VRRP, and become the master.
+  const multicast = version === 4 ? [refuse("-p udp -d 224.0.0.0/24"), pass("-d 224.0.0.0/4")] : [];
 
   const further = [
     // A filter redirects connections only to listeners of Minos, such as its relays.
@@ -50,7 +59,12 @@ export function projectRules(version: IpVersion, { ranges, open, nameServer }: P
     ...multicast,
   ];
   const redirection = version === 4 && nameServer !== null ? redirectionTo(nameServer) : "";
-  return closedRules(version) + reachRules(version, { open, silent: [] }, further) + redirection;
+  // Such a service often empties the table `filter`, or puts an ACCEPT at its top. A copy in a table that is rarely used
+  // outlasts both.
+  const tables: readonly Table[] = hasForeignRules ? ["filter", "security"] : ["filter"];
+  const rulesIn = (table: Table) =>
+    closedRules(version, table) + reachRules(version, { open, silent: [] }, further, table);
+  return tables.map(rulesIn).join("") + redirection;
 }
 
 /** Only root could listen on the port 53. */

@@ -4,15 +4,16 @@ import type Docker from "dockerode";
 import { readText, type ClusterEvent } from "../../../cluster/index.js";
 import type { RunInEngine } from "../../index.js";
 import { isFilter } from "../file/derive.js";
-import { escapeDollars, mapValues, type Model } from "../file/model.js";
+import { escapeDollars, mapValues, type Model, type Service } from "../file/model.js";
 import type { Project } from "../file/project.js";
+import { mayConfigureNetwork } from "../network-reset.js";
 import type { AddressBook } from "./address-book.js";
 import { consentFor, covers } from "./allowed-hosts.js";
 import { sealingCommand } from "./filter-entry.js";
 import { parseRecords, recordedProtocols, recordsFile, type Destination } from "./firewall-rules.js";
 import { hostGatewayOf } from "./host-gateway.js";
 import { startNameServer, type Resolver } from "./name-server.js";
-import { createNetworks, type Network } from "./networks.js";
+import { createNetworks, findEngineNetworks, networksOpenTo, type Network } from "./networks.js";
 import { settleNames, type ProjectNames } from "./project-names.js";
 import { nameServerAddress, projectRules } from "./project-rules.js";
 import { describeRefusalWithConsent, refusedConnection, type RefusedConnection } from "./refused-connection.js";
@@ -47,13 +48,14 @@ export class Seal {
   async apply(model: Model, options: SealOptions): Promise<Model> {
     const { allowedHosts, outside } = this.project.roles;
     const networks = await createNetworks(options.docker, model, options.signal);
-    const ranges = Object.values(networks).flatMap((network) => network.ranges);
+    const engineNetworks = await findEngineNetworks(options.docker, model);
+    const allNetworks = [...Object.values(networks), ...engineNetworks.values()];
 
     const findHostGateway = () => hostGatewayOf(options, options.image);
     const names = await settleNames(this.project.model, {
       allowedHosts,
       played: outside.played,
-      ranges,
+      ranges: allNetworks.flatMap((network) => network.ranges),
       findHostGateway,
     });
     this.#names = names;
@@ -63,18 +65,21 @@ export class Seal {
         line: `the allowed host ${name} stays closed, because this machine finds no address for it`,
       });
 
-    const nameServer = await this.#startNameServer(Object.values(networks), names.book);
-    const reach = { ranges, open: [...options.listeners, ...names.open], nameServer };
-    const sealing = sealingCommand((version) => projectRules(version, reach)).map(escapeDollars);
+    const nameServer = await this.#startNameServer(allNetworks, names.book);
+    const open = [...options.listeners, ...names.open];
+    const hasForeignRules = Object.values(this.project.model.services).some(mayConfigureNetwork);
+
+    const sealed = (filter: Service): Service => {
+      const ranges = networksOpenTo(filter, model, networks, engineNetworks).flatMap((network) => network.ranges);
+      const sealing = sealingCommand((version) => projectRules(version, { ranges, open, nameServer, hasForeignRules }));
+      const entrypoint = [...sealing.map(escapeDollars), ...(filter.entrypoint ?? [])];
+      return { ...filter, ...names.fieldsOf(filter), entrypoint };
+    };
 
     return {
       ...model,
       networks: mapValues(networks, ({ name }) => ({ name, external: true })),
-      services: mapValues(model.services, (service) =>
-        isFilter(service)
-          ? { ...service, ...names.fieldsOf(service), entrypoint: [...sealing, ...(service.entrypoint ?? [])] }
-          : service,
-      ),
+      services: mapValues(model.services, (service) => (isFilter(service) ? sealed(service) : service)),
     };
   }
 
