@@ -100,7 +100,7 @@ export function registerHunt(command: Command, session: Session): void {
     )
     .option(
       "--system <name>",
-      "A name from `minos systems`, or a module's path. (default: store, the key-value store that comes with Minos)",
+      "A name from `minos systems`, or a module's path. (default: that of minos.yaml, or outside a project the included store)",
     )
     .addOption(
       new Option(

@@ -104,13 +104,13 @@ export function huntSections(results: readonly HuntResult[]): string {
     "## Published bugs that hunts find",
     `${huntScore(results)} That count covers this section and the next.`,
     `**We knew these bugs when we built the search, and we tuned it on them.** So they do not show how
-often it finds others. The preset \`deep\` is a warning: of 8 bugs that it was not built for, it found only 1.`,
+often it finds others. Expect much less for those: of 8 bugs that the preset \`deep\` was not built for, it found only 1.`,
     `Each hunt has a fresh results folder and no hint, and lasts up to five minutes. The yardstick ends it when a run shows the
 bug's symptom. Times count from the start of the command; † marks one that shared the machine with another measurement. We keep no seeds of hunts.`,
     `Each row has all hunts of its latest measurement. One or two hunts give no rate, and a bug that was found here may be missed next time.`,
     ...ofBugs("hunted", results),
     "## The bugs of `deep`, in plain hunts",
-    "Nobody should have to know the preset `deep`, or the right workload, to find these bugs.",
+    "These hunts look for the bugs of the preset `deep` below, but are told neither that preset nor the right workload.",
     ...ofBugs("hunted-deep", results),
     "## Bugs in two libraries for Raft",
     `We have found no public report of these bugs, and we knew both when we built the search. The stale read of Apache Ratis 3.3.0 was first found by reading

@@ -88,7 +88,7 @@ npm run yardstick -- etcd-14370
 \`\`\`
 
 Without a row, the command measures all that is missing. \`--again\` checks that this build still finds a bug of \`deep\`.
-If another bug of that version ends its first run, the second goes on after violations, and its time is that of its last fault.
+If another bug of that version ends the first run, a second one goes on after each violation, and the table gives the time of its last fault.
 \`minos systems NAME --install VERSION\` installs a version (etcd 3.4.23 is the package of Debian 12).
 
 ${huntSections(hunts)}
@@ -122,7 +122,7 @@ ${counts("members")}
 
 ## What counts as a find
 
-A violation counts as a find only if it has the bug's symptom:
+A violation counts as a find only if it has the bug's symptom. A bug that has no row above has not been measured.
 
 ${symptomsTable()}
 
