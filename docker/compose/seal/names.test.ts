@@ -85,12 +85,14 @@ test.each([
   expect((await settled({ dns })).fields["dns"]).toEqual(servers);
 });
 
+const nameInHex = "03506179076578616d706c6500";
+
 /** A query with the id 0x1234 for `Pay.example`, which asks for recursion. */
 const queryOfType = (type: string): Buffer =>
-  Buffer.from(`123401000001000000000000 03506179 076578616d706c65 00 ${type} 0001`.replaceAll(" ", ""), "hex");
+  Buffer.from(`123401000001000000000000 ${nameInHex} ${type} 0001`.replaceAll(" ", ""), "hex");
 
 test.each([
-  ["an address", "0001", ["198.51.100.1"], "81800001000100000000", "c00c000100010000003c0004c6336401"],
+  ["an address", "0001", ["198.51.100.1"], "81800001000100000000", `${nameInHex}000100010000003c0004c6336401`],
   ["an IPv6 address", "001c", ["198.51.100.1"], "81800001000000000000", ""],
   ["a name that does not exist", "0001", null, "81830001000000000000", ""],
 ])("the name server answers a query for %s", (_, type, addresses, header, records) => {
@@ -99,6 +101,12 @@ test.each([
   const answer = answerTo(query, ({ name }: Question) => (name === "pay.example" ? addresses : []));
 
   expect(answer?.toString("hex")).toBe(`1234${header}${query.toString("hex", 12)}${records}`);
+});
+
+test("an answer has as many addresses as fit into 512 bytes", () => {
+  const addresses = Array.from({ length: 40 }, (_, index) => `192.0.2.${index}`);
+
+  expect(answerTo(queryOfType("0001"), () => addresses)).toHaveLength(29 + 17 * 27);
 });
 
 test("the name server ignores a query that is cut short anywhere", () => {
