@@ -41,6 +41,15 @@ test.each([
   expect(boundOf(plan)).toEqual(bound);
 });
 
+test("a system that refuses more than one node, and names no size, is hunted with one", async () => {
+  const refuses = (nodes: number): string | null => (nodes === 1 ? null : "it has one node");
+  const system = { ...(await systemNamed("store")), refuses };
+
+  const plan = huntPlan(1, { system, deterministic: await deterministicOf(system), ...defaultLoad });
+
+  expect(plan).toMatchObject({ nodes: 1, replication: 1 });
+});
+
 test("more than one seed in thirty keeps splitting a group of seven, and as many have slow and flaky links", async () => {
   const drawn = await plans(600);
   const splits = drawn.filter(

@@ -63,9 +63,10 @@ const sizes = [
 const groupOfSeven = { nodes: 7, replication: 7 } as const;
 type Size = Pick<Plan, "nodes" | "replication">;
 
-/** The size of a system that has none of those. */
-function ownSizeOf({ defaults }: HuntBase["system"]): Size {
-  const { nodes = 3, replication = nodes } = defaults ?? {};
+/** The size of a system that has none of those. If it names no size, it gets the smallest that it accepts. */
+function ownSizeOf(system: HuntBase["system"]): Size {
+  const accepted = [1, 2, 4, 7].find((count) => system.refuses(count, count) === null) ?? 3;
+  const { nodes = accepted, replication = nodes } = system.defaults ?? {};
   return { nodes, replication: Math.min(replication, nodes) };
 }
 
