@@ -116,6 +116,11 @@ const cases: Record<Exclude<StandardCause, "missing-extension">, Case> = {
     /for 9\d % of the load, the faults left no quorum/,
     /fewer or shorter ones/,
   ],
+  "log-cut": [
+    { interrupted: "the log of n2 was cut", interruptedBy: "log" },
+    /the log of n2 was cut/,
+    /lower its log level/,
+  ],
   "cut-short": [{ interrupted: "Ctrl-C" }, /Ctrl-C/, /what ended the run early/],
   "client-broke-contract": [
     waitedOut(
@@ -478,15 +483,18 @@ test.each<[string, Change]>([
       "info",
     ),
   ],
-  ["does not say when it calls", { interrupted: "it never called `hooks.called()`", interruptedByClient: true }],
+  ["does not say when it calls", { interrupted: "it never called `hooks.called()`", interruptedBy: "client" }],
 ])("a client that %s is named as the cause", (_, change) => {
   expect(withoutSymptoms(judged(change).unknown).map(({ cause }) => cause)).toEqual(["client-broke-contract"]);
 });
 
-test.each([true, false])("a stored history knows whether a client cut its run short: %s", (interruptedByClient) => {
-  const run = { interrupted: "a client or something else", interruptedByClient };
-  expect(circumstancesIn(findingsOf(judged(run), [], run))).toMatchObject(run);
-});
+test.each(["client", "log", undefined] as const)(
+  "a stored history knows what cut its run short: %s",
+  (interruptedBy) => {
+    const run = { interrupted: "a client or something else", interruptedBy };
+    expect(circumstancesIn(findingsOf(judged(run), [], run))).toMatchObject(run);
+  },
+);
 
 test.each(["unexplained-end", "may-exit-by-design", "may-be-caught", "may-be-a-job"] as const)(
   "a run in which a node has ended with the cause %s stays the system's, although Minos has cut it short",

@@ -12,12 +12,13 @@ import { completeResult } from "./common/complete-result.js";
 import type { Observed } from "./common/judge-input.js";
 import { arrayOrEmpty, fieldOf, firstOfEach, stringIn } from "./common/values.js";
 import { resultOf, type CheckerResult, type Result, type Verdict, type Violation } from "./common/verdict.js";
+import { causesOfInterruptions } from "./interruptions.js";
 
 /** The findings keep this many violations, and as many reasons for "unknown", of each checker. verdict.json has all. */
 const maxKeptPerChecker = 20;
 
 /** What the checkers of a stored history need to know about its run. */
-type Circumstances = Pick<Observed, "nodes" | "onlyLeaderServes" | "interrupted" | "interruptedByClient">;
+type Circumstances = Pick<Observed, "nodes" | "onlyLeaderServes" | "interrupted" | "interruptedBy">;
 
 /**
  * Makes the findings that a run stores. The findings hold no durations from the wall clock, so that a simulated run
@@ -65,14 +66,14 @@ export function circumstancesIn(findings: JsonValue): Circumstances {
   const nodes = arrayOrEmpty(fieldOf(findings, "nodes")).filter((node) => typeof node === "string");
   const results = arrayOrEmpty(fieldOf(findings, "results"));
   const reasons = results.flatMap((result) => arrayOrEmpty(fieldOf(result, "unknown")));
+  const wasInterruptedWith = (cause: string): boolean =>
+    reasons.some((reason) => fieldOf(reason, "code") === "interrupted" && fieldOf(reason, "cause") === cause);
 
   return {
     ...(nodes.length === 0 ? {} : { nodes }),
     onlyLeaderServes: fieldOf(findings, "onlyLeaderServes") === true,
     interrupted: stringIn(findings, "interrupted"),
-    interruptedByClient: reasons.some(
-      (reason) => fieldOf(reason, "code") === "interrupted" && fieldOf(reason, "cause") === "client-broke-contract",
-    ),
+    interruptedBy: (["client", "log"] as const).find((by) => wasInterruptedWith(causesOfInterruptions[by])),
   };
 }
 

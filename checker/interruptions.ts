@@ -5,6 +5,9 @@ import { startOfPhase } from "./common/events.js";
 import type { PackedRun } from "./common/packed-run.js";
 import { reasonWithEvidence, type UnknownReason } from "./common/verdict.js";
 
+/** The cause for each value of `interruptedBy`. Any other interruption is taken for a problem of the machine. */
+export const causesOfInterruptions = { client: "client-broke-contract", log: "log-cut" } as const;
+
 /** Whether the history has the `end` event, which a run writes after its last phase. */
 export const reachedEnd = ({ history }: PackedRun): boolean => startOfPhase(history.others, "end") !== null;
 
@@ -17,7 +20,7 @@ export function interruptionsOf(run: PackedRun): readonly UnknownReason[] {
 
   const { interrupted = null } = run;
   if (interrupted !== null) {
-    const cause = run.interruptedByClient === true ? "client-broke-contract" : "cut-short";
+    const cause = run.interruptedBy === undefined ? "cut-short" : causesOfInterruptions[run.interruptedBy];
     reasons.push(unknownReason(cause, `the run was cut short: ${interrupted}`, "interrupted"));
   }
 

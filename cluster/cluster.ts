@@ -207,9 +207,10 @@ export type ClusterEvent =
   | { readonly type: "proxy-died"; readonly detail: string }
   /**
    * Something has gone wrong that is not the system's doing. With `endsRun`, the run cannot go on, and later events say
-   * nothing about the system. Then a client has failed if `cause` is "client", and otherwise the machine.
+   * nothing about the system. With the `cause` "client", a client has failed, and with "log", a node's log was cut.
+   * Without one, the machine has failed.
    */
-  | { readonly type: "error"; readonly detail: string; readonly endsRun?: true; readonly cause?: "client" }
+  | { readonly type: "error"; readonly detail: string; readonly endsRun?: true; readonly cause?: "client" | "log" }
   /**
    * A harmless event that the history records, such as a recreated proxy. A `cause` names trouble of the machine that
    * may slow nodes down, so from then on the run does not blame a node for being late.

@@ -93,8 +93,9 @@ export class ExpectedExits {
   judge(event: ClusterEvent): readonly ClusterEvent[] {
     if (event.type === "started") this.#startCounts.set(event.node, (this.#startCounts.get(event.node) ?? 0) + 1);
 
-    const hasMachineFailed = event.type === "error" && event.endsRun === true && event.cause === undefined;
-    if (event.type === "proxy-died" || hasMachineFailed) {
+    // A log that was cut may lack the line that excuses a later exit.
+    const hasTestFailed = event.type === "error" && event.endsRun === true && event.cause !== "client";
+    if (event.type === "proxy-died" || hasTestFailed) {
       const [firstLine] = event.detail.split("\n");
       this.#evidenceOfRun.failure ??= { cause: "test-failed", why: `the test itself had failed: ${firstLine}` };
     }

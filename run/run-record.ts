@@ -80,7 +80,7 @@ export interface RunRecord {
 export interface CutShort {
   /** A message for people. */
   readonly reason: string;
-  readonly cause: "interrupted" | "infrastructure" | "client" | "violation";
+  readonly cause: "interrupted" | "infrastructure" | "client" | "log" | "violation";
 }
 
 /** How many lines of all nodes' logs report a snapshot, from the end of the boot on. */

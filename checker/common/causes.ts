@@ -115,6 +115,15 @@ const standardCauses = {
       "let Minos reset that state (docs/faults.md#what-a-restart-resets); if the message names a socket, let the node set SO_REUSEADDR; " +
       "if a violation needs no power cut, `--nemesis kill` shows it too",
   },
+  "log-cut": {
+    owner: "setup",
+    code: "interrupted",
+    meaning:
+      "The log of a local node passed its limit, so Minos cut it and ended the run. The lines that are lost may have shown a crash.",
+    advice:
+      "minos logs shows what that node has logged; if it repeats an error in a loop, fix that, and otherwise lower its " +
+      "log level; a long run also needs free disk space for its logs (docs/limits.md)",
+  },
   "cut-short": {
     owner: "machine",
     code: "interrupted",

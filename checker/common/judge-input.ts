@@ -159,8 +159,8 @@ export interface Observed {
   readonly decisions?: readonly NodeDecisions[];
   /** Why the run was cut short. Such a run is unknown at best. */
   readonly interrupted?: string | null;
-  /** The run was cut short because a client broke its contract. */
-  readonly interruptedByClient?: boolean;
+  /** Set if the run was cut short because a client broke its contract, or because a node's log passed its limit. */
+  readonly interruptedBy?: "client" | "log" | undefined;
   /** In a run, whether a violation ended the load early. The verdict then does not list the faults that never came. */
   readonly endedByViolation?: boolean;
   /** Warnings about the file (a torn last line) or the infrastructure. */

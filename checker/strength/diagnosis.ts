@@ -146,7 +146,7 @@ function withDecisiveFirst(reasons: readonly UnknownReason[], run: PackedRun): r
     reasons.find((reason) => ownerOf(reason) === "system" && !(hasOldVersion && causeOf(reason) === "fault-not-ended"));
   if (suspicion === undefined) return reasons;
 
-  const isClientToBlame = run.interruptedByClient === true || brokenClient(run.history) !== null;
+  const isClientToBlame = run.interruptedBy === "client" || brokenClient(run.history) !== null;
   const hasWorked = hasEverWorked(run);
   const explainsSuspicion = (reason: UnknownReason): boolean => {
     // A lag of Minos itself does not explain why a system that had its processor did nothing for a whole bound.

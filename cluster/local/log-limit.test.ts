@@ -1,26 +1,65 @@
-import { appendFileSync, statSync } from "node:fs";
+import { statSync, truncateSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { expect, test, vi } from "vitest";
+import { expect, onTestFinished, test, vi } from "vitest";
 import { temporaryFolder } from "../../test/testing/minos.js";
 import { limitLog } from "./log-limit.js";
 
 const mebibyte = 2 ** 20;
 
-test("a log is cut back to its limit again and again, and that is reported once", () => {
+/** A log that may always have 1 MiB, on a disk with this much room. */
+function limitedLog(freeBytes: number) {
   const path = join(temporaryFolder(), "log.txt");
+  writeFileSync(path, "");
   const reports: string[] = [];
-  const stop = limitLog(path, (why) => reports.push(why), mebibyte);
+  const stop = limitLog(path, (why) => reports.push(why), { baseBytes: mebibyte, freeBytesAt: () => freeBytes });
+  onTestFinished(stop);
 
-  appendFileSync(path, Buffer.alloc(mebibyte));
+  const size = (): number => statSync(path).size;
+  const grow = (bytes: number): void => truncateSync(path, size() + bytes);
+  const talkFor = (seconds: number): void => {
+    for (let second = 0; second < seconds; second++) {
+      vi.advanceTimersByTime(1_000);
+      grow(mebibyte / 2);
+    }
+  };
+  return { reports, stop, size, grow, talkFor };
+}
+
+test("a flood is cut back to the same size again and again, and that is reported once", () => {
+  const { reports, stop, size, grow } = limitedLog(Infinity);
+
+  grow(mebibyte);
   vi.advanceTimersByTime(200);
   expect(reports).toEqual([]);
 
-  appendFileSync(path, "too much");
+  grow(5 * mebibyte);
   vi.advanceTimersByTime(200);
-  expect(statSync(path).size).toBe(mebibyte);
+  const cutSize = size();
+  expect(cutSize).toBeLessThan(1.5 * mebibyte);
 
-  appendFileSync(path, "still more");
+  vi.advanceTimersByTime(10_000);
+  grow(1);
   stop();
-  expect(statSync(path).size).toBe(mebibyte);
+  expect(size()).toBe(cutSize);
   expect(reports).toEqual([expect.stringContaining("limit of 1 MiB")]);
+});
+
+test("a node that talks steadily keeps its whole log in a long run", () => {
+  const { reports, stop, size, talkFor } = limitedLog(1_000 * mebibyte);
+
+  talkFor(40);
+  stop();
+
+  expect(size()).toBe(20 * mebibyte);
+  expect(reports).toEqual([]);
+});
+
+test("such a log is cut when it has a tenth of the free space", () => {
+  const { reports, stop, size, talkFor } = limitedLog(50 * mebibyte);
+
+  talkFor(40);
+  stop();
+
+  expect(size()).toBe(5 * mebibyte);
+  expect(reports).toEqual([expect.stringContaining("limit of 5 MiB")]);
 });

@@ -94,7 +94,7 @@ export class NodeProcess {
     this.log = log;
     this.#stopLimitingLog = limitLog(log.path, (why) => {
       log.giveUp();
-      options.emit({ type: "error", detail: `the log of ${node} ${why}`, endsRun: true });
+      options.emit({ type: "error", detail: `the log of ${node} ${why}`, endsRun: true, cause: "log" });
     });
     this.dataDirectory = options.disk?.dataDirectory ?? join(directory, "data");
     this.#processes = new NodeProcesses({

@@ -229,11 +229,12 @@ function clientPathsOf(test: PreparedTest) {
  */
 export function circumstancesOf({ cutShort }: RunRecord, test: PreparedTest) {
   const { answering, onlyLeaderServes } = servingIn(test);
+  const cause = cutShort?.cause;
   return {
     nodes: answering,
     onlyLeaderServes,
     interrupted: cutShort?.reason ?? null,
-    interruptedByClient: cutShort?.cause === "client",
+    interruptedBy: cause === "client" || cause === "log" ? cause : undefined,
   };
 }
 
