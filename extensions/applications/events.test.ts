@@ -1,7 +1,7 @@
 // One event of each kind that this extension records, with every optional field filled in.
 import { test } from "vitest";
 import { expectReaderAndSchemaAgree } from "../../history/testing/event-schema.js";
-import { callAbandoned, effectsAwaited, effectsPromised, serviceCalled } from "./effects/events.js";
+import { callAbandoned, earlierWorkDone, effectsAwaited, effectsPromised, serviceCalled } from "./effects/events.js";
 import { callClosed } from "./schedule/events.js";
 import { candidatePaused } from "./election/events.js";
 import { requestBroken, requestKindSeen } from "./requests/events.js";
@@ -32,6 +32,7 @@ const events = [
   }),
   effectsAwaited.of({ outcome: "arrived", bound_ms: 30_000 }),
   callAbandoned.of({ caller: "n1", ids: [1_100_000_001] }),
+  earlierWorkDone.of({ routes: ["POST /charges"] }),
   callClosed.of({ caller: "n1", ids: [1_100_000_001], open_ms: 20, is_abandoned: false }),
   requestKindSeen.of({ link: "api>db", kind: "encrypted request 1", moment: "answer", unreadable: "encrypted" }),
   requestBroken.of({

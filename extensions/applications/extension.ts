@@ -10,6 +10,7 @@ import { effectsModel } from "./effects/checker.js";
 import { oncePerPeriod, problemOfScheduleOperation } from "./schedule/schedule.js";
 import {
   callAbandoned,
+  earlierWorkDone,
   effectsAwaited,
   effectsPromised,
   insertsRepeated,
@@ -37,6 +38,7 @@ export const extension = {
     lossesLocated,
     insertsRepeated,
     callAbandoned,
+    earlierWorkDone,
     callClosed,
     requestKindSeen,
     requestBroken,

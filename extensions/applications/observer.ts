@@ -23,6 +23,7 @@ export function observeApplication(run: RunContext): Observer | null {
   return {
     ...requests,
     ...collectRuleJudgement(run),
+    afterBoot: (interrupted) => calls?.afterBoot?.(interrupted),
     beforeLoad(load) {
       effects = load.workloads.find(({ workload }) => workload.awaitsEffects === true);
       calls?.beforeLoad?.(load);

@@ -249,7 +249,7 @@ export class Execution {
     folder?.booted(report);
     const logsHint = folder === null ? null : `see the nodes' logs in ${folder.directory.path}/nodes`;
     const leaderless = await this.#watch.start(input, signal, logsHint);
-    this.#observers.afterBoot();
+    await this.#observers.afterBoot(signal);
 
     const driver = this.#runtime.begin();
     // A simulated run gets a fixed id and date. The id and the date of its folder differ each time, and two runs of one

@@ -33,8 +33,8 @@ import type { Recording } from "./recording.js";
 import { type BackgroundContext, type BackgroundRequests } from "./background-requests.js";
 
 export interface Observer {
-  /** The nodes are up, and the wait for their leaders is over. The history has not begun. */
-  afterBoot?(): void;
+  /** The nodes are up, and the wait for their leaders is over. The history has not begun, and waits for this hook. `interrupted` is the signal of Ctrl-C. */
+  afterBoot?(interrupted: AbortSignal): void | Promise<void>;
   /** Takes over the faults of clients that send their requests in the background. Only the first such hook of a run is called. */
   backgroundRequests?(context: BackgroundContext): BackgroundRequests;
   /** Returns the load that takes the place of `load`. The reads between trials do not pass through it. */

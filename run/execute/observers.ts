@@ -92,8 +92,8 @@ export class Observers {
     return this.#observers.flatMap(({ checker }) => checker ?? []);
   }
 
-  afterBoot(): void {
-    for (const observer of this.#observers) observer.afterBoot?.();
+  async afterBoot(interrupted: AbortSignal): Promise<void> {
+    for (const observer of this.#observers) await observer.afterBoot?.(interrupted);
   }
 
   backgroundRequests(context: BackgroundContext): BackgroundRequests | null {

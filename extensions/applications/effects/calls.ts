@@ -7,7 +7,7 @@ import type { RouteRule } from "../outside-service/routes.js";
 import { adviceOnAnswers } from "./first-id.js";
 import { hasSucceeded, routeOf } from "./routes.js";
 import type { Effects, Occurrence, TimedCall } from "./submissions.js";
-import { isIdempotentMethod, isRefusal, serviceCalled } from "./events.js";
+import { earlierWorkDone, isIdempotentMethod, isRefusal, mayBeWork, serviceCalled } from "./events.js";
 
 /** A reason why the effects could not be seen well enough. */
 export const unseenReason = (message: string, advice: string): UnknownReason => ({
@@ -104,8 +104,8 @@ function optionFor(call: TimedCall | undefined, rule: RouteRule): string {
 /** Says that some calls have changed something for no id, so that nothing has judged them. Returns null if none has. */
 export function whyUnjudged({ promise, calls, submissions }: Effects): UnknownReason | null {
   const firstSubmitNs = submissions.all[0]?.submits[0].callNs ?? Infinity;
-  const mayBeEffect = ({ result, timeNs, places, is_login: isLogin, due_ms: dueMs }: TimedCall): boolean =>
-    result === "carried-out" && timeNs > firstSubmitNs && places !== undefined && !isLogin && dueMs === undefined;
+  const mayBeEffect = (call: TimedCall): boolean =>
+    call.result === "carried-out" && call.timeNs > firstSubmitNs && mayBeWork(call);
   const unjudged = calls.filter(
     (call) => mayBeEffect(call) && call.ids.every((id) => submissions.find(String(id), null) === undefined),
   );
@@ -114,11 +114,25 @@ export function whyUnjudged({ promise, calls, submissions }: Effects): UnknownRe
   if (first === undefined || promise.source === "client") return null;
 
   const routes = [...new Set(unjudged.map(routeOf))].slice(0, 5).join(", ");
+  // If later calls of that route have their ids, `effect: false` would end the test of those.
+  const lastOfRoute = calls.findLast((call) => mayBeEffect(call) && routeOf(call) === routeOf(first));
+  const advice = unjudged.some((call) => call === lastOfRoute)
+    ? `put the id into these calls; if your promise does not cover them, say so in ${optionFor(first, { effect: false })}`
+    : "if these calls are for work from before the run, such as unsent orders in a mounted folder, take that work out of the data with which the application starts; otherwise put the id into them";
   return unseenReason(
     `the outside service carried out ${plural(unjudged.length, "call")} that Minos could not trace to a submitted id, and so could not judge: ${routes}`,
-    `put the id into these calls; if your promise does not cover them, say so in ${optionFor(first, { effect: false })}`,
+    advice,
   );
 }
+
+/** Says that the application has done work of its own before the run. */
+export const warningsOfEarlierWork = (others: readonly HistoryEvent[]): readonly string[] =>
+  earlierWorkDone
+    .in(others)
+    .map(
+      ({ detail }) =>
+        `the application called ${detail.routes.join(", ")} before Minos had submitted anything; those calls are no effects of the run, and were not judged`,
+    );
 
 /** Says that a call may only refer to this id, so that Minos cannot count its effects. */
 export const asideReason = ({ id, call, asideIn = "" }: Occurrence): UnknownReason =>

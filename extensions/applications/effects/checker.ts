@@ -44,6 +44,7 @@ import {
   longestOutageMs,
   sharedIdReason,
   warningsOfCalls,
+  warningsOfEarlierWork,
   whyNoEffect,
   whyRouteFails,
   whyTurnedAway,
@@ -378,6 +379,7 @@ function check(run: Recorded): CheckerResult {
   const message = `The promise was ${promised}. Of ${plural(accepted, "accepted id")}, ${accepted - missing.length} had an effect.${outageMs === null ? "" : ` ${describeOutage(outageMs)}`}`;
   const warnings = [
     ...warningsOfCalls(effects),
+    ...warningsOfEarlierWork(othersOf(run)),
     ...warningsOfIdleNodes(effects),
     ...warningsOfWaits(run),
     ...(overlaps?.warnings ?? []),

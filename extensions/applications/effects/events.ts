@@ -109,6 +109,10 @@ export type ServiceCall = {
   readonly trouble?: ServiceTrouble | undefined;
 };
 
+/** Whether a call may be for a piece of work. A login and the tick of a scheduled job are not. A call without `places` cannot be judged so. */
+export const mayBeWork = ({ places, is_login: isLogin, due_ms: dueMs }: ServiceCall): boolean =>
+  places !== undefined && isLogin !== true && dueMs === undefined;
+
 /**
  * How a wait for late effects has ended.
  * - `arrived`: each accepted id had its effect.
@@ -242,4 +246,11 @@ export const insertsRepeated = defineEvent<{ readonly inserts: readonly Repeated
 export const callAbandoned = defineEvent<Pick<ServiceCall, "caller" | "ids">>({
   what: "abandoned-call",
   detail: object<Pick<ServiceCall, "caller" | "ids">>({ caller: isString, ids: listOf(isInteger) }),
+});
+
+/** The outside service has carried out calls on these routes before the first submit (../outside-service/earlier-work.ts). */
+export const earlierWorkDone = defineEvent<{ readonly routes: readonly string[] }>({
+  what: "earlier-work",
+  detail: object<{ readonly routes: readonly string[] }>({ routes: listOf(isString) }),
+  mark: () => "none",
 });

@@ -105,6 +105,17 @@ test("different calls that name a customer, which one id has created, are not it
   expect(verdict).toBe("unknown");
 });
 
+test("late work from before the run gets the advice to take it out, and not to end the test of its route", async () => {
+  const { verdict, why } = await judge(async (post, id) => {
+    if (id === lateId) await post("/charges", { order: 3 });
+    await post("/charges", { order: id });
+  });
+
+  expect(verdict).toBe("unknown");
+  expect(why).toContain("take that work out of the data");
+  expect(why).not.toContain('"effect":false');
+});
+
 const withCall =
   (target: string, body: string, more: Partial<ServiceRequest> = {}): Work =>
   async (post, id) => [await post("/charges", { order: id }), await post(target, body, more)];

@@ -49,3 +49,10 @@ test("a shop that takes a new key after a conflict charges twice", async () => {
 
   expect(violations[0]?.message, summary).toContain("Minos answered a repeat with 409");
 });
+
+test("a shop that begins with orders from before the run is valid, and the verdict says that those were not judged", async () => {
+  const { valid, warnings, summary } = await verdictOf("old-orders", "refuse");
+
+  expect(valid, summary).toBe(true);
+  expect(warnings).toContainEqual(expect.stringContaining("called POST /charges before Minos had submitted anything"));
+});

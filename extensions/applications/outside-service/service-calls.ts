@@ -1,10 +1,13 @@
 // Records what the application promises of its effects, and each call that it makes to the outside service
-// (extensions/applications/effects/events.ts). Calls during the boot are left out, because no id has been submitted by then.
+// (extensions/applications/effects/events.ts). Of the calls before the load, only the routes are kept, because no id has been
+// submitted by then (earlier-work.ts).
+import { setTimeout as elapse } from "node:timers/promises";
 import { effectsSettingsOf } from "../effects/workload.js";
 import { ownOptionsOf, partsOf } from "../../../workloads/index.js";
 import type { Observer, RunContext } from "../../../run/index.js";
+import { EarlierWork } from "./earlier-work.js";
 import { outsideServiceOf } from "./service.js";
-import { callAbandoned, effectsPromised, serviceCalled } from "../effects/events.js";
+import { callAbandoned, earlierWorkDone, effectsPromised, serviceCalled } from "../effects/events.js";
 import { callClosed } from "../schedule/events.js";
 
 export function collectServiceCalls({ test, cluster, recording }: RunContext): Observer | null {
@@ -19,7 +22,14 @@ export function collectServiceCalls({ test, cluster, recording }: RunContext): O
   // An application may need a stated answer while it boots, for example to log in.
   if (desk !== undefined && settings !== undefined) desk.ledger.settings = settings.provider;
 
+  const earlierWork = new EarlierWork();
+  const judgesCalls = desk !== undefined && calling?.awaitsEffects === true && settings?.promise.source === "service";
+  if (judgesCalls) desk.onCall = (call) => earlierWork.see(call);
+
   return {
+    async afterBoot(interrupted) {
+      if (judgesCalls) await earlierWork.untilDone(elapse, AbortSignal.any([interrupted, recording.stop.signal]));
+    },
     beforeLoad() {
       if (desk !== undefined) {
         desk.onCall = (detail) => recording.record(serviceCalled.of(detail));
@@ -29,6 +39,8 @@ export function collectServiceCalls({ test, cluster, recording }: RunContext): O
       }
       if (settings !== undefined && calling?.awaitsEffects === true)
         recording.record(effectsPromised.of(settings.promise));
+      if (earlierWork.routes.size > 0)
+        recording.record(earlierWorkDone.of({ routes: [...earlierWork.routes].toSorted() }));
     },
   };
 }

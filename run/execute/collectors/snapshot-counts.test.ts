@@ -18,7 +18,7 @@ test("the snapshots of the boot do not count", async () => {
   } as unknown as RunContext);
 
   appendFileSync(join(folder, logFile), "took\ngot\n");
-  collector?.afterBoot?.();
+  void collector?.afterBoot?.(new AbortController().signal);
   appendFileSync(join(folder, logFile), "took\ntook\nother\ngot\n");
 
   expect(await collector?.afterTeardown?.()).toEqual({ snapshots: { taken: 2, sent: 1 } });

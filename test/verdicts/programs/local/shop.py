@@ -2,8 +2,10 @@
 captures        Correct. It captures each charge by the provider's id.
 captures-twice  Wrong. It captures each charge twice, without a key.
 names-previous  Correct. Each charge also names the order before it.
+old-orders      Correct. Soon after its start, it charges three orders from before the run.
 new-key         Wrong at a provider that stores errors. It takes a new key after three of them.
 impatient       Wrong at a provider that answers 409. It tries again at once, with a new key after a conflict."""
+import threading
 from urllib.error import HTTPError
 from urllib.request import ProxyHandler, Request, build_opener
 from kit import *
@@ -34,5 +36,9 @@ def send(order):
     previous = order
     return True
 
+
+if VARIANT == "old-orders":
+    for old_order in [1, 2, 3]:
+        threading.Timer(0.6 * old_order, send, [old_order]).start()
 
 outbox(send, routes=json.loads(os.environ.get("ROUTES", "{}")))
