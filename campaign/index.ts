@@ -109,6 +109,7 @@ export { inProcesses, type RepeatObserver } from "./repro/trials/repeater.js";
 export { replayFind, type Replayed } from "./repro/trials/replay-find.js";
 export type { Attempt, NextRun } from "./repro/trials/search.js";
 export { describeResults, pageOfResults, readResults, type StoredRow } from "./browse/stored-results.js";
+export { SetupWarnings } from "./batch/setup-warnings.js";
 export { wilson } from "./batch/rates.js";
 export { fixedRunsAtOnce, roomOfMachine } from "./batch/machine-room.js";
 export { addUp, countKinds, kindOfRun, rulesOutGreen, type RunKind } from "./batch/account.js";

@@ -88,12 +88,13 @@ const endings = {
   interrupted: "; interrupted, and the same command goes on from here",
 };
 
-export function shrinkLines(document: ShrinkDocument): readonly string[] {
+export function shrinkLines(document: ShrinkDocument, warnings: readonly string[] = []): readonly string[] {
   const { reproduced, faults, runs, duration_ms: tookMs, end, report, again, keep } = document;
   const notReproduced = `The failure did not come again. The new plan keeps the ${plural(faults.length, "fault")} before the violation.`;
   return [
     ...(reproduced ? resultLines(document) : folded("not shrunk", notReproduced)),
     ...otherFailureLines(document),
+    ...warnings.flatMap((warning) => folded("warning", warning)),
     ...folded("stats", `${plural(runs, "run")}, together ${formatDuration(tookMs)}${endings[end]}`),
     ...(report === null ? [] : [labelled("report", fromHere(report))]),
     labelled("rerun", again),

@@ -43,6 +43,12 @@ test("the result gives the rate and the evidence for each fault, and sets unknow
   `);
 });
 
+test("the result has the warnings about the set-up", () => {
+  expect(shrinkLines(shrunk, ["a host was refused"])).toContainEqual(
+    expect.stringMatching(/^warning +a host was refused/),
+  );
+});
+
 test("a changed symptom is pointed out", () => {
   const lines = shrinkLines({ ...shrunk, symptom_changed: true, reproduced_as: { "stale read": 10 } });
 

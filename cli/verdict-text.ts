@@ -3,7 +3,14 @@
 import { asWritten } from "../history/index.js";
 import { installedSelfTest, type Run } from "../run/index.js";
 import { plural, installedExtensions } from "../common/index.js";
-import { describeMeasure, type MeasureBound, type MeasureId, type Verdict, type Violation } from "../checker/index.js";
+import {
+  describeMeasure,
+  setupWarningsOf,
+  type MeasureBound,
+  type MeasureId,
+  type Verdict,
+  type Violation,
+} from "../checker/index.js";
 import { isAboutKey, isolationOf, meaningOf, ownerSentences, stillHolding } from "../reports/index.js";
 import { folded, wrappingResults } from "./labelled.js";
 import type { Terminal } from "./terminal.js";
@@ -146,6 +153,7 @@ export function resultDocument(result: Run, seed: number): Readonly<Record<strin
   const { verdict, directory } = result;
   const canary = installedSelfTest()?.outcomeOf(verdict) ?? null;
   const isolation = isolationOf(verdict);
+  const setupWarnings = setupWarningsOf(verdict);
   return {
     valid: verdict.valid,
     consistency: verdict.consistency,
@@ -170,6 +178,7 @@ export function resultDocument(result: Run, seed: number): Readonly<Record<strin
     ...(verdict.speed && { speed: verdict.speed }),
     owner: verdict.owner,
     warnings: verdict.warnings,
+    ...(setupWarnings.length === 0 ? {} : { setup_warnings: setupWarnings }),
     strength: verdict.strength,
     not_tested: verdict.notTested ?? [],
     tested: verdict.tested ?? [],

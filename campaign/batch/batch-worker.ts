@@ -2,6 +2,7 @@
 // run's summary. The run leaves no files: a caller that needs them repeats the plan.
 import "../../extensions/install.js";
 import { parentPort } from "node:worker_threads";
+import { setupWarningsOf } from "../../checker/index.js";
 import { loadBuild, sourceOf } from "../../plan/index.js";
 import { exitCodeOf, keepModuleErrors } from "../../run/index.js";
 import { withoutProof, summaryOfError, type RunSummary } from "./run-summary.js";
@@ -50,11 +51,13 @@ async function summaryOf(request: ThreadRequest): Promise<RunSummary> {
       ...(figures.reached !== undefined && violation.window !== undefined && { window: violation.window }),
     }));
     const warnings = verdict.checkers.flatMap((result) => result.warnings ?? []);
+    const setupWarnings = setupWarningsOf(verdict);
     const judged = { valid, summary, counts, violations, unknown, ...(warnings.length === 0 ? {} : { warnings }) };
     return {
       ...seedAndDuration(),
       exit_code: exitCodeOf(verdict),
       ...judged,
+      ...(setupWarnings.length === 0 ? {} : { setup_warnings: setupWarnings }),
       not_tested: verdict.notTested ?? [],
       ...figures,
     };

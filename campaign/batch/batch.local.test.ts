@@ -7,6 +7,7 @@ import { huntPlan } from "../../extensions/simulation/hunt/hunt-plan.js";
 import { batch, type BatchOptions, type RunRequest } from "./batch.js";
 import { loadBuild } from "../../plan/index.js";
 import { runInProcess } from "./process.js";
+import { SetupWarnings } from "./setup-warnings.js";
 import { deterministicOf } from "../../extensions/simulation/index.js";
 
 const { signal } = new AbortController();
@@ -56,6 +57,20 @@ test("only a process whose exit code and document agree has a verdict", async ()
   expect(runs.map((run) => run.exit_code)).toEqual([0, 1, 255, 255, 255, 254]);
   expect(runs.map((run) => run.valid).slice(2)).not.toContain(true);
   expect(await all(requests, { executable, budgetMs: 0 })).toEqual([]);
+});
+
+test("a command gathers the warnings about the set-up from all of its batches, and from no others", async () => {
+  const folder = mkdtempSync(join(tmpdir(), "minos-batch-"));
+  onTestFinished(() => rmSync(folder, { recursive: true }));
+  const executable = join(folder, "minos.cjs");
+  writeFileSync(executable, "console.log(JSON.stringify({ valid: true, setup_warnings: process.argv.slice(3, -1) }));");
+  const runWith = (...args: readonly string[]) => all([{ args }], { executable });
+  const warnings = new SetupWarnings();
+
+  const own = warnings.gather(async () => [await runWith("sms", "mail"), await runWith("mail", "pay")]);
+  await Promise.all([own, runWith("foreign")]);
+
+  expect(warnings.list()).toEqual(["mail", "pay", "sms"]);
 });
 
 /** A stub that boots and then waits. With the argument `judges`, it answers Ctrl-C with a violation. */

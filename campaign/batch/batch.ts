@@ -8,6 +8,7 @@ import { fixedParallel, type Parallel } from "./parallel.js";
 import { runInProcess, type ProcessOptions, type ProcessRequest } from "./process.js";
 import type { RunSummary } from "./run-summary.js";
 import { Threads, type ThreadRequest } from "./threads.js";
+import { reportSetupWarnings } from "./setup-warnings.js";
 import { requireFullLoad } from "./shed-load.js";
 
 /**
@@ -95,6 +96,7 @@ export async function* batch<O extends RunRequest>(
         if (summary === null) continue;
         const run = options.mayShedLoad === true ? summary : requireFullLoad(summary);
         parallel.ended(run);
+        reportSetupWarnings(run);
         yield [request, run];
       } else if (hasMore && parallel.allows(underWay.size, booting.size)) {
         const isOver = signal.aborted || performance.now() >= untilMs;

@@ -18,12 +18,14 @@ export const isLarge = ({ work }: Header): boolean => work.kind === "campaign" &
 
 /** The fields of a result that a large campaign keeps as they are. */
 const briefFields: ReadonlySet<string> = new Set(
-  "exit_code duration_ms summary valid error seed counts unknown directory report coverage machine".split(" "),
+  "exit_code duration_ms summary valid error seed counts unknown directory report coverage machine setup_warnings".split(
+    " ",
+  ),
 );
 
 /** The fields that a hunt on real nodes keeps of a valid run. */
 const fieldsOfValidHuntRun: ReadonlySet<string> = new Set(
-  "exit_code duration_ms summary valid sizes states warnings reached".split(" "),
+  "exit_code duration_ms summary valid sizes states warnings setup_warnings reached".split(" "),
 );
 
 const withOnly = (fields: ReadonlySet<string>, result: RunSummary): RunSummary =>

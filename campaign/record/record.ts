@@ -73,6 +73,7 @@ export const runSchema = (extraFields: v.ObjectEntries): v.GenericSchema =>
       canary: v.optional(v.lazy(() => installedSelfTest()?.outcomeSchema ?? v.unknown())),
       sizes: v.optional(v.object(v.entriesFromList(sizeNames, number))),
       states: v.optional(v.array(text)),
+      setup_warnings: v.optional(v.array(text)),
       reached: v.optional(reached),
       not_tested: untested,
       ...extraFields,
@@ -287,8 +288,9 @@ export class BatchRecord {
     // several have reached a state. So a state that two runs had reached before this one is not written.
     const states = result.states?.filter((state) => this.tally.timesSeen(state) <= 2);
     const { sizes } = result;
+    const isPlainlyValid = result.exit_code === exitCodes.valid && result.setup_warnings === undefined;
     // Whether the run is stored in the short form, in the line's field `valid`.
-    const isBrief = isSimulatedHunt(this.header) && sizes !== undefined && result.exit_code === exitCodes.valid;
+    const isBrief = isSimulatedHunt(this.header) && sizes !== undefined && isPlainlyValid;
     if (isBrief) this.#line.valid.push([run, sizeNames.map((name) => sizes[name]), states ?? []]);
     else this.#line.ended.push({ run, final, result: states === undefined ? result : { ...result, states } });
     if (!isBrief || performance.now() - this.#lastWrite.atMs >= writeEveryMs) this.#write();

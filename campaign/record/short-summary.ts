@@ -84,9 +84,13 @@ function describeResult(summary: Summary): string {
   return `no ${headingOf(summary) === null ? "" : "new "}violation in ${counts}`;
 }
 
-/** A warning may say that a green result is worth less than it seems, as when the data went around a partition. */
-function warningLines({ valid, hunt }: Summary): readonly SummaryLine[] {
-  return valid === false ? [] : (hunt?.warnings ?? []).flatMap((warning) => prose("warning", warning));
+/**
+ * A warning may say that a green result is worth less than it seems, as when the data went around a partition. One about
+ * the set-up may also explain a violation.
+ */
+function warningLines({ valid, hunt, setup_warnings: ofSetup }: Summary): readonly SummaryLine[] {
+  const ofRuns = valid === false ? [] : (hunt?.warnings ?? []);
+  return [...ofSetup, ...ofRuns].flatMap((warning) => prose("warning", warning));
 }
 
 /** A hunt can have thousands of runs that are not valid, so the terminal names only this many. The page has more. */

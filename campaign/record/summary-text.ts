@@ -198,9 +198,9 @@ function tooLittleLines(summary: Summary): readonly SummaryLine[] {
   return why === null ? [] : prose("unknown", `${why}, so this hunt proves too little`);
 }
 
-/** The checkers' warnings that at least half of a hunt's runs had. */
-const warningLines = ({ hunt }: Summary): readonly SummaryLine[] =>
-  (hunt?.warnings ?? []).flatMap((warning) => prose("warning", warning));
+/** The warnings about the set-up, and the others that at least half of a hunt's runs had. */
+const warningLines = ({ hunt, setup_warnings: ofSetup }: Summary): readonly SummaryLine[] =>
+  [...ofSetup, ...(hunt?.warnings ?? [])].flatMap((warning) => prose("warning", warning));
 
 /** What the runs have covered, and how rare a violation must be to have escaped them. */
 export function coveredLines(summary: Summary): readonly SummaryLine[] {

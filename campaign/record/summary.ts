@@ -66,7 +66,7 @@ interface HuntSummary extends HuntFigures {
   readonly first_seed: number;
   /** How large the runs were, or null if no run has reported its sizes. */
   readonly per_run: SizeDistributions | null;
-  /** The checkers' warnings that at least half of the runs had. */
+  /** The checkers' warnings that at least half of the runs had, except for those about the set-up. */
   readonly warnings: readonly string[];
 }
 
@@ -114,6 +114,8 @@ export interface Summary {
   readonly combinations: readonly Combination[] | null;
   /** Only for a campaign: which faults have met which operations (see `coverage.ts`). */
   readonly pairs: CampaignCoverage;
+  /** The warnings about the set-up that any run has had. */
+  readonly setup_warnings: readonly string[];
   /** What none of the valid runs has tested. */
   readonly not_tested: readonly Untested[];
   /**
@@ -289,6 +291,7 @@ export function summarise(tally: Tally, whyStopped: string | null): Summary {
     combinations: isLarge(header) ? combinationsOf(rows) : null,
     // A hunt lists only the runs that are not valid, and their coverage would understate it.
     pairs: sumCoverage(isHunt ? [] : rows.flatMap(({ coverage }) => coverage ?? [])),
+    setup_warnings: tally.setupWarnings.list(),
     not_tested: untestedIn(tally),
     violation_rate_below: mayHaveBug ? null : violationBound(clean),
     canary,

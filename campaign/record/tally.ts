@@ -16,6 +16,7 @@ import { exitCodes, knownBugsIn, sizeNames, type ExitCode, type Sizes } from "..
 import { kindOfRun, type RunKind } from "../batch/account.js";
 import { isStarved } from "../batch/parallel.js";
 import { labelOf, type RunSummary, type Untested } from "../batch/run-summary.js";
+import { SetupWarnings } from "../batch/setup-warnings.js";
 import { cellOf, isRealHunt, shardsOf, type Cell, type Header } from "./header.js";
 import { SeenImages } from "./images.js";
 import { maxListed } from "./large-campaign.js";
@@ -139,7 +140,8 @@ export class Tally {
   readonly #timesSeen = new Map<string, number>();
   /** For each state, in the order in which they were first reached: the working time at that moment. */
   readonly #firstSeenMs: number[] = [];
-  /** How many runs have had each warning. */
+  readonly setupWarnings = new SetupWarnings();
+  /** How many runs have had each of the other warnings. */
   readonly #warnings = new Map<string, number>();
   readonly #shardOf: (run: number) => number;
 
@@ -187,6 +189,7 @@ export class Tally {
   /** Adds the result of a run. It replaces an earlier result, unless that one is final and at least as bad. */
   ended(run: number, { states = [], ...result }: RunSummary, final: boolean): void {
     this.unended.delete(run);
+    this.setupWarnings.add(result);
     const cell = this.drawn.get(run);
     if (cell !== undefined) this.endedRuns.push({ run, cell, result, endedMs: null });
 
@@ -280,10 +283,10 @@ export class Tally {
   }
 
   /** Adds the warnings, sizes and states of a result. */
-  #measure({ exit_code: code, sizes, warnings = [] }: RunSummary, states: readonly string[]): void {
+  #measure({ exit_code: code, sizes, warnings, setup_warnings: ofSetup }: RunSummary, states: readonly string[]): void {
     if (sizes === undefined) return;
 
-    for (const warning of new Set(warnings)) {
+    for (const warning of new Set(warnings).difference(new Set(ofSetup))) {
       const hasRoom = this.#warnings.has(warning) || this.#warnings.size < maxListed;
       if (hasRoom) this.#warnings.set(warning, (this.#warnings.get(warning) ?? 0) + 1);
     }

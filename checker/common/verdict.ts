@@ -420,6 +420,11 @@ export interface CheckerResult extends Omit<Result, "parts"> {
   readonly allowed?: readonly Violation[];
   /** isolation only: what the answer takes for granted, one sentence each. */
   readonly assumed?: readonly string[];
+  /**
+   * Set if the warnings are about the set-up, and the user must read each of them even if only one run of many has had it.
+   * The result of a command with many runs lists them all, so they must not differ from run to run in counts or times.
+   */
+  readonly warnsOfSetup?: true;
 }
 
 /** The validity that follows from a checker's violations and its reasons for an unknown result. */
@@ -442,6 +447,10 @@ export function resultOf(
 /** The same result, with these warnings after its own. */
 export const withWarnings = <Judged extends Result>(result: Judged, warnings: readonly string[]): Judged =>
   warnings.length === 0 ? result : { ...result, warnings: [...(result.warnings ?? []), ...warnings] };
+
+/** The warnings of the results that have `warnsOfSetup`. */
+export const setupWarningsOf = ({ checkers }: Pick<Verdict, "checkers">): readonly string[] =>
+  checkers.flatMap(({ warnsOfSetup, warnings = [] }) => (warnsOfSetup === true ? warnings : []));
 
 /** Something that a run has not tested, whatever its verdict. */
 export interface NotTested {

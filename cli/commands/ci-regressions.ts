@@ -14,6 +14,7 @@ import {
   kindOf,
   measureNames,
   readRegressions,
+  SetupWarnings,
   type AddInput,
   type RegressionFile,
 } from "../../campaign/index.js";
@@ -22,7 +23,7 @@ import { exitCodes, type ExitCode } from "../../run/index.js";
 import type { Session } from "../cli.js";
 import { interruptible } from "../interrupt.js";
 import { allowCodeOption } from "../options.js";
-import { printRows } from "../rows.js";
+import { printRows, warningRows } from "../rows.js";
 import { showMeasuring } from "../repeat-text.js";
 import type { Terminal } from "../terminal.js";
 
@@ -89,7 +90,8 @@ async function performAdd(
   flags: AddFlags & SharedFlags,
   terminal: Terminal,
 ): Promise<ExitCode> {
-  const added = await interruptible(terminal, null, (signal) =>
+  const warnings = new SetupWarnings();
+  const add = (signal: AbortSignal) =>
     showMeasuring(terminal, (observer) =>
       addRegression({
         ...flags,
@@ -102,8 +104,8 @@ async function performAdd(
         signal,
         onProgress: terminal.live ? terminal.status : terminal.err,
       }),
-    ),
-  );
+    );
+  const added = await warnings.gather(() => interruptible(terminal, null, add));
 
   const { folder, regression, requirements } = added;
   const remaining = `The hunt also has ${plural(otherCount, "unconfirmed find")}, so hunt again after the fix.`;
@@ -115,11 +117,12 @@ async function performAdd(
       { label: "folder", text: fromHere(folder), isVerbatim: true },
       ...requirements,
       ...notes.map((text) => ({ label: "note", text })),
+      ...warningRows(warnings),
       { label: "next", text: next, isVerbatim: true },
     ],
     terminal,
   );
-  terminal.document({ folder: resolve(folder), regression, notes, next });
+  terminal.document({ folder: resolve(folder), regression, notes, setup_warnings: warnings.list(), next });
   return exitCodes.valid;
 }
 

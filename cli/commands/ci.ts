@@ -17,6 +17,7 @@ import {
   performChecks,
   readRegressions,
   resultsOfCi,
+  SetupWarnings,
   checksOf,
   defaultRegressions,
   whyOf,
@@ -30,7 +31,7 @@ import type { Session } from "../cli.js";
 import { registerRegressionCommands } from "./ci-regressions.js";
 import { interruptible } from "../interrupt.js";
 import { contextOption, durationOption, resultsOption } from "../options.js";
-import { printRows } from "../rows.js";
+import { printRows, warningRows } from "../rows.js";
 import { addResultOptions } from "../result-files.js";
 import type { Terminal } from "../terminal.js";
 
@@ -79,18 +80,22 @@ async function performCi(options: CiOptions, terminal: Terminal): Promise<ExitCo
   const parts: readonly Part[] = options.only === undefined ? allParts : ["regressions"];
   makeResultsFolder(options.results);
 
+  const warnings = new SetupWarnings();
   const notice = "ending the current runs (press Ctrl-C again to quit at once)";
   const { kept: results, allowed } = await interruptible(terminal, notice, async (signal) => {
     const onProgress = terminal.live ? terminal.status : terminal.err;
     const surroundings = { executable: process.argv[1] ?? "", resultsFolder: options.results, signal, onProgress };
-    const performed = await performChecks({
-      checks: await checksOf({ regressions, parts, commit: await commitHere() }, surroundings),
-      budgetMs,
-      signal,
-      onBegin: ({ name }) => terminal.status(`${name} …`),
-      onResult: ({ check, outcome, tookMs }) =>
-        terminal.err(`${check.name}: ${outcome.kind} (${(tookMs / 1000).toFixed(1)} s)`),
-    });
+    const checks = await checksOf({ regressions, parts, commit: await commitHere() }, surroundings);
+    const performed = await warnings.gather(() =>
+      performChecks({
+        checks,
+        budgetMs,
+        signal,
+        onBegin: ({ name }) => terminal.status(`${name} …`),
+        onResult: ({ check, outcome, tookMs }) =>
+          terminal.err(`${check.name}: ${outcome.kind} (${(tookMs / 1000).toFixed(1)} s)`),
+      }),
+    );
 
     const kept: CiResult[] = [];
     for (const result of performed) kept.push(await keepViolation(result, options.results, terminal));
@@ -99,9 +104,9 @@ async function performCi(options: CiOptions, terminal: Terminal): Promise<ExitCo
     return { kept, allowed: signal.aborted ? 0 : allowedShare };
   });
 
-  const summary = resultsOfCi(results, allowed);
-  printRows(ciRows(results, allowed), terminal);
-  terminal.document(documentOf(results, summary, allowed));
+  const summary = resultsOfCi(results, allowed, warningRows(warnings));
+  printRows(ciRows(results, allowed, warningRows(warnings)), terminal);
+  terminal.document({ ...documentOf(results, summary, allowed), setup_warnings: warnings.list() });
   terminal.results(summary);
   return summary.exitCode;
 }

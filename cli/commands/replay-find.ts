@@ -8,6 +8,7 @@ import {
   inProcesses,
   readFind,
   replayFind,
+  SetupWarnings,
   type Find,
   type Replayed,
   type StoredRepro,
@@ -52,14 +53,17 @@ async function replayOnRealNodes(repro: StoredRepro, flags: ReplayFindFlags, ter
   for (const line of folded("recorded", find.summary)) terminal.err(line);
 
   const { budget: budgetMs, results: resultsFolder } = flags;
+  const warnings = new SetupWarnings();
   const replayed = await interruptible(terminal, "ending this run, and keeping the earlier ones", (signal) => {
     const run = inProcesses(find, { executable: process.argv[1], signal, args: ["--results", resultsFolder] });
-    return showRepeats(terminal, (observer) => replayFind(find, { ...observer, budgetMs, resultsFolder, signal, run }));
+    return showRepeats(terminal, (observer) =>
+      warnings.gather(() => replayFind(find, { ...observer, budgetMs, resultsFolder, signal, run })),
+    );
   });
 
-  for (const line of replayedLines(replayed, { ...find, folder: repro.path })) terminal.out(line);
+  for (const line of replayedLines(replayed, { ...find, folder: repro.path }, warnings.list())) terminal.out(line);
   const exitCode = exitCodeOf(replayed);
-  terminal.document(documentOf(replayed, find, exitCode));
+  terminal.document({ ...documentOf(replayed, find, exitCode), setup_warnings: warnings.list() });
   return exitCode;
 }
 
@@ -75,7 +79,11 @@ function withChanges(plan: Plan, { systemVersion, set, seed = plan.seed }: Repla
 
 const trialsOf = ({ attempts }: Replayed): number => attempts.reduce((sum, { trials }) => sum + trials.length, 0);
 
-export function replayedLines(replayed: Replayed, find: Pick<Find, "folder" | "plan" | "symptom">): readonly string[] {
+export function replayedLines(
+  replayed: Replayed,
+  find: Pick<Find, "folder" | "plan" | "symptom">,
+  warnings: readonly string[] = [],
+): readonly string[] {
   const { violated, withBug, attempts, end } = replayed;
   const tookMs = attempts.reduce((sum, attempt) => sum + attempt.tookMs, 0);
   const unknownRuns = attempts.filter((attempt) => attempt.end === "unknown" || attempt.end === "suspect").length;
@@ -87,6 +95,7 @@ export function replayedLines(replayed: Replayed, find: Pick<Find, "folder" | "p
   return [
     ...lines,
     ...(withBug === null ? [] : folded("with the bug", `it has failed in ${describeRate(withBug)}`)),
+    ...warnings.flatMap((warning) => folded("warning", warning)),
     ...folded("system", systemLabelOf(find.plan)),
     ...folded("stats", `${plural(attempts.length, "run")}, together ${formatDuration(tookMs)}${notCounted}${ending}`),
     ...(violated?.report == null ? [] : [labelled("report", fromHere(violated.report))]),

@@ -2,7 +2,7 @@
 // campaign/ has the search, and ../shrink-text.ts formats its results.
 import { join } from "node:path";
 import type { Command } from "commander";
-import { readFind, readRepro, shrinkRun } from "../../campaign/index.js";
+import { readFind, readRepro, SetupWarnings, shrinkRun } from "../../campaign/index.js";
 import { plural } from "../../common/index.js";
 import { assertNoCode } from "../../plan/index.js";
 import { exitCodes, writeJson, type ExitCode } from "../../run/index.js";
@@ -56,12 +56,13 @@ async function performShrink(path: string, flags: ShrinkFlags, terminal: Termina
 
   const onResume = (runs: number): void => terminal.err(labelled("goes on", `after ${plural(runs, "earlier run")}`));
   const options = { budgetMs: flags.budget, executable: process.argv[1], cluster, onResume };
+  const warnings = new SetupWarnings();
   const shrunk = await interruptible(terminal, "ending this run, and keeping the best plan so far", (signal) =>
-    showRepeats(terminal, (observer) => shrinkRun(find, { ...options, ...observer, signal })),
+    showRepeats(terminal, (observer) => warnings.gather(() => shrinkRun(find, { ...options, ...observer, signal }))),
   );
 
-  const document = shrinkDocument(find, shrunk);
-  for (const line of shrinkLines(document)) terminal.out(line);
+  const document = { ...shrinkDocument(find, shrunk), setup_warnings: warnings.list() };
+  for (const line of shrinkLines(document, warnings.list())) terminal.out(line);
   terminal.document(document);
   writeJson(join(shrunk.folder, "result.json"), document);
 

@@ -96,6 +96,15 @@ test("a test that has passed says what it has not tested, and leads to a hunt", 
   ]);
 });
 
+test.each<Outcome>([passed, { kind: "undecided", why: "why" }])(
+  "a result that is $kind has the warnings about the set-up",
+  (outcome) => {
+    const lines = ciLines(some(outcome, 2), 0, [{ label: "warning", text: "a host was refused" }]);
+
+    expect(lines.filter((line) => line.startsWith("warning"))).toEqual(["warning    a host was refused"]);
+  },
+);
+
 test("a skipped optional check is reported and does not count as unknown", () => {
   const results = [...some(passed, 1), ...some({ kind: "skipped", why: "1.0 s of the budget are left" }, 1, true)];
   expect(exitCodeOfCi(results)).toBe(0);

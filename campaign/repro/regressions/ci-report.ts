@@ -92,13 +92,13 @@ export const inOrder = (results: readonly CiResult[]): readonly CiResult[] =>
 const operationCountOf = (outcome: Outcome): number =>
   outcome.kind === "violated" ? (outcome.unstored?.operations ?? 0) : 0;
 
-/** The output for people. Control characters are removed. */
-export const ciRows = (results: readonly CiResult[], allowed = 0): readonly Row[] =>
-  rowsOf(results, allowed).map((row) => ({ ...row, text: oneLine(row.text) }));
+/** The output for people. Control characters are removed. `warnings` are the rows about the set-up. */
+export const ciRows = (results: readonly CiResult[], allowed = 0, warnings: readonly Row[] = []): readonly Row[] =>
+  rowsOf(results, allowed, warnings).map((row) => ({ ...row, text: oneLine(row.text) }));
 
 /** The same output with one line for each row, for the summary of a job and for --json. */
-export const ciLines = (results: readonly CiResult[], allowed = 0): readonly string[] =>
-  ciRows(results, allowed).map(({ label, text }) => `${label.padEnd(10)} ${text}`);
+export const ciLines = (results: readonly CiResult[], allowed = 0, warnings: readonly Row[] = []): readonly string[] =>
+  ciRows(results, allowed, warnings).map(({ label, text }) => `${label.padEnd(10)} ${text}`);
 
 /** The systems that the regressions test, each once. */
 const systemsOfCi = (results: readonly CheckResult[]): readonly string[] => [
@@ -107,12 +107,13 @@ const systemsOfCi = (results: readonly CheckResult[]): readonly string[] => [
 
 const verbatim = (label: string, text: string): Row => ({ label, text, isVerbatim: true });
 
-function rowsOf(results: readonly CiResult[], allowed: number): readonly Row[] {
+function rowsOf(results: readonly CiResult[], allowed: number, warnings: readonly Row[]): readonly Row[] {
   const [worst, ...others] = inOrder(results);
   const counts = [
     ...systemsOfCi(results).map((text) => ({ label: "system", text })),
     { label: "ran", text: countsOf(results) },
     ...unknownRows(unknownShareOfCi(results, allowed)),
+    ...warnings,
   ];
   if (worst === undefined || exitCodeOfCi(results, allowed) === exitCodes.valid) {
     const details = inOrder(results).flatMap((result) => detailRows(result));
@@ -279,10 +280,10 @@ function caseOf(result: CiResult): Case {
 }
 
 /** What `minos ci` reports to the tools of CI. `allowed` is the share that may end without a verdict. */
-export function resultsOfCi(results: readonly CiResult[], allowed = 0): Results {
+export function resultsOfCi(results: readonly CiResult[], allowed = 0, warnings: readonly Row[] = []): Results {
   const exitCode = exitCodeOfCi(results, allowed);
   const advice = exitCode === exitCodes.valid ? null : adviceOf(results);
-  return { exitCode, lines: ciLines(results, allowed), advice, cases: inOrder(results).map(caseOf) };
+  return { exitCode, lines: ciLines(results, allowed, warnings), advice, cases: inOrder(results).map(caseOf) };
 }
 
 function adviceOf(results: readonly CiResult[]): string {

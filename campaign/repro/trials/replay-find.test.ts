@@ -56,6 +56,9 @@ test("after a fix, the replay of a shrunk find ends as soon as it is 95 % sure",
   expect(replayed.confidence).toBeGreaterThanOrEqual(0.95);
   expect(replayed.counted.clusters).toBeGreaterThan(2);
   expect(replayedLines(replayed, find)[0]).toMatch(/^FIXED/);
+  expect(replayedLines(replayed, find, ["a host was refused"])).toContainEqual(
+    expect.stringMatching(/^warning +a host/),
+  );
 });
 
 test("a replay does not call a bug fixed if every other run has needed an excuse", async () => {

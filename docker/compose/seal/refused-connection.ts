@@ -1,5 +1,5 @@
 // The record of a connection that a firewall has refused, the words for it, and what it means for a verdict.
-import { composeResults, defineCause, resultOf, withWarnings, listsOf, type Checker } from "../../../checker/index.js";
+import { composeResults, defineCause, resultOf, listsOf, type Checker } from "../../../checker/index.js";
 import type { UnknownEnd } from "../../../cluster/index.js";
 import { defineEvent, escapeRegExp, isInteger, isString, object, oneOf, orNull } from "../../../history/index.js";
 import { describeHost } from "./allowed-hosts.js";
@@ -39,8 +39,8 @@ export const connectionRefused = defineCause("connection-refused", {
   comesBefore: "cut-short",
 });
 
-/** The history names any further hosts. */
 const maxNamed = 20;
+const furtherRefusals = `Minos refused connections to more than ${maxNamed} destinations in one run, and its history.jsonl names them all`;
 
 /** For example "Minos refused a connection from web-1 to db.example.com:5432 (TCP, at 192.0.2.7)". */
 export function describeRefusal(refused: RefusedConnection): string {
@@ -87,9 +87,12 @@ export const refusalChecker: Checker = {
     const refusals = refusedConnection.in(listsOf(run).others).map(({ detail }) => detail);
     if (refusals.length === 0) return composeResults([]);
 
-    // Each host has a warning of its own, so that a hunt finds it again in runs that have dialled other hosts too.
-    const byHost = [...Map.groupBy(refusals, ({ host }) => host).values()].slice(0, maxNamed);
-    const warnings = byHost.map((ofHost) => `${describeRefusals(ofHost)}; ${adviceOnRefusals(ofHost)}`);
-    return withWarnings(resultOf(refusalChecker.name, []), warnings.toSorted());
+    // Each destination has a warning of its own, so that it reads the same in runs that have dialled other ones too.
+    const byDestination = [...Map.groupBy(refusals, describeHost).values()];
+    const warnings = byDestination
+      .slice(0, maxNamed)
+      .map((alike) => `${describeRefusals(alike)}; ${adviceOnRefusals(alike)}`);
+    const more = byDestination.length > maxNamed ? [furtherRefusals] : [];
+    return { ...resultOf(refusalChecker.name, []), warnings: [...warnings.toSorted(), ...more], warnsOfSetup: true };
   },
 };

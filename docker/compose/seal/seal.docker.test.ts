@@ -99,8 +99,8 @@ await describeWithCompose("the seal of a compose project", () => {
     expect(await command(0, "check-system")).toContain(refused);
     expect(await command(0, ...runArgs(client))).toContain(refused);
     expect(await command(1, "hunt", "--set=CHARGES=2", "--seed=1", "--no-keep-going", "--json")).toContain(refused);
-    await command(0, "ci", "add", "--budget=1m");
-    await command(1, "ci");
+    expect(await command(0, "ci", "add", "--budget=1m")).toContain(refused);
+    expect(await command(1, "ci")).toContain(refused);
   }, 900_000);
 
   test("the mock hears nothing after Minos was killed, although the shop goes on trying", async () => {

@@ -1,5 +1,6 @@
 // Shows what the user hears of a refused connection, and which ends of a node it explains.
 import { expect, test } from "vitest";
+import { setupWarningsOf } from "../../../checker/index.js";
 import { endingBy, endNs, judged, run } from "../../../checker/testing/changed-runs.js";
 import { ClusterError, ExpectedExits, nodeName, SystemFailed, type ClusterEvent } from "../../../cluster/index.js";
 import {
@@ -78,4 +79,18 @@ test("a refusal alone is a warning, and leaves the run valid", () => {
   expect(valid).toBe(true);
   expect(warnings).toContainEqual(expect.stringMatching(/refused connections to db.example:5432.*--allow host:/));
   expect(judged({ others: [refusalChecker] }).warnings).toEqual(judged({}).warnings);
+});
+
+test("each refused destination has one warning about the set-up, which is the same whatever else a run has dialled", () => {
+  const warningsOn = (...refusals: readonly RefusedConnection[]): readonly string[] => {
+    const events = refusals.map((detail) => ({ ...refusedConnection.of(detail), time: 10 * endNs }));
+    return setupWarningsOf(judged({ events: [...run.events, ...events], others: [refusalChecker] }));
+  };
+  const atPort = (port: number): RefusedConnection => ({ ...refused, port, consent: `host:db.example:${port}` });
+
+  expect(warningsOn(refused, { ...refused, from: "web-2" })).toEqual([
+    expect.stringContaining("--allow host:db.example:5432"),
+  ]);
+  expect(warningsOn(refused, atPort(6432))).toEqual([...warningsOn(refused), ...warningsOn(atPort(6432))]);
+  expect(warningsOn(...Array.from({ length: 30 }, (_, index) => atPort(index + 1))).at(-1)).toContain("more than 20");
 });
