@@ -190,7 +190,7 @@ const standardCauses = {
       "That breaks no bound that you have stated, so it may only be late. The report tells its story, and `minos " +
       "shrink` and `minos ci add` accept the run.",
     advice:
-      "state how long the system may take, with --recovery-bound or `x-minos.recovery_bound`; Minos then waits " +
+      "state how long the system may take, with --recovery-bound, `x-minos.recovery_bound` or `defaults.recovery_bound_ms` of a module; Minos then waits " +
       "that long, and reports a violation if it was in vain",
   },
   "stopped-working": {
