@@ -3,7 +3,7 @@
 // Compose Specification. Only those that Minos reads have a type, and all others are passed on unchanged.
 
 /** The fields that Minos does not read, and passes on unchanged. */
-interface UntypedFields {
+export interface UntypedFields {
   readonly [field: string]: unknown;
 }
 
