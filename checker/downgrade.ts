@@ -85,7 +85,7 @@ export function downgrade(result: CheckerResult, excuses: readonly Excuse[], rea
 
   return withReasonsFor(result, (violation) => {
     const excuse = excuseFor(excuses, { needs, timeNs: violation.timeNs, key: violation.key });
-    return excuse && reasonOf(violation, excuse);
+    return excuse && { ...reasonOf(violation, excuse), isDowngraded: true };
   });
 }
 

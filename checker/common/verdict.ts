@@ -298,6 +298,8 @@ export interface UnknownReason {
   readonly advice?: string;
   /** The entry in the user's list of known bugs that explains this reason, as in `Violation`. */
   readonly known?: NonNullable<Violation["known"]>;
+  /** Set if this reason stands for a violation that an excuse has covered (../downgrade.ts). */
+  readonly isDowngraded?: true;
   /** With the cause `overdue`: what was seen, in the form of a violation, so that it can be reported and shrunk. */
   readonly suspected?: Violation;
   /** With the cause `needs-normal-speed`: the violation or the suspicion that would have counted at normal speed. */

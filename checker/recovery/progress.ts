@@ -45,7 +45,7 @@ export function judgeStall(stall: SuspectedStall, run: PackedRun): Violation | U
   });
   // An excuse whose cause lies in the system is only a doubt, which leaves the run a suspect.
   if (excuse !== undefined && rowOfCause(causeOfExcuse(excuse)).owner !== "system")
-    return unknownReason(causeOfExcuse(excuse), `${seen}, but ${excuse.why}`);
+    return { ...unknownReason(causeOfExcuse(excuse), `${seen}, but ${excuse.why}`), isDowngraded: true };
 
   const doubt = stall.doubt ?? excuse?.why ?? whyNodeIsMissing(run);
   const cause: Cause = isOfStart ? "node-not-back" : "stopped-working";

@@ -23,7 +23,13 @@ import {
 } from "../../../run/index.js";
 import { isDeath } from "../../../checker/index.js";
 import type { RunSummary, SeenViolation } from "../../batch/run-summary.js";
-import { confidenceAfter, describeLacking, fixedConfidence, type TrialCounts } from "../trials/measurement.js";
+import {
+  confidenceAfter,
+  describeLacking,
+  excusesIn,
+  fixedConfidence,
+  type TrialCounts,
+} from "../trials/measurement.js";
 import { kindOfEnd, outcomeOf, type Outcome as TrialsOfRun } from "../trials/outcome.js";
 import { longerPlanOf, tryVariedFaults, type VariedPlan } from "../trials/varied-faults.js";
 import { reasonOf, type Outcome } from "./check.js";
@@ -50,6 +56,7 @@ export type RepeatsToPerform = Pick<
   | "effects"
   | "longer_fault_ms"
   | "max_other_reads"
+  | "may_be_hidden_by"
   | "clean"
 >;
 
@@ -325,6 +332,11 @@ function outcomeOfUncleanSeries({ folder }: RepeatsToPerform, series: Series, co
   }
   if (last.kind === "crashed" || last.kind === "suspect" || last.kind === "skipped") return last;
 
+  const downgraded = runs.findLast((run) => run.downgraded !== undefined);
+  if (series.needsTooManyExcuses && downgraded !== undefined) {
+    const why = `${plural(excuses.length, "run")} needed an excuse, which may have covered the bug: ${downgraded.downgraded}`;
+    return withoutVerdict(downgraded, why, runs.length);
+  }
   if (series.needsTooManyExcuses) {
     const advice =
       "remove that excuse, or declare it as a limitation if it cannot cover this bug (docs/ci.md#when-a-regression-stops-working)";
@@ -378,6 +390,7 @@ async function performVariedFaults(
     cleanRuns: runs,
     longerFaultMs: regression.longer_fault_ms,
     maxOtherReads: regression.max_other_reads,
+    mayBeHiddenBy: regression.may_be_hidden_by,
     run,
   });
   if (result.end === "clean") return { kind: "passed", why: [why, ...result.remarks].join("; "), runs: runCount };
@@ -389,7 +402,11 @@ async function performVariedFaults(
   const { outcome } = last;
   const circumstance = `with ${result.name}, after the recorded faults had passed`;
   if (outcome.kind === "violated") return withCircumstance({ ...outcome, runs: runCount }, circumstance);
-  if (outcome.kind === "passed") return { kind: "ineffective", why: `no fault took effect ${circumstance}` };
+  if (outcome.kind === "passed") {
+    const [excuse] = excusesIn([last]);
+    const problem = excuse === undefined ? "no fault took effect" : `trials were ${excuse},`;
+    return { kind: "ineffective", why: `${problem} ${circumstance}` };
+  }
   if (outcome.kind === "crashed" || outcome.kind === "suspect") return withCircumstance(outcome, circumstance);
   return withoutVerdict(last, `there was no verdict ${circumstance}: ${outcome.why}`, runCount);
 }

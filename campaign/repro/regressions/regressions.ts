@@ -84,6 +84,8 @@ export const repeatsSchema = v.object({
   longer_fault_ms: v.exactOptional(integerFrom(0)),
   /** If a read of a start has failed, a fix is accepted once this many of the start's other reads were tried. Default: all must be. */
   max_other_reads: v.exactOptional(integerFrom(0)),
+  /** The links of the known bugs that may keep a varied fault from being tested. Default: none may. */
+  may_be_hidden_by: v.exactOptional(v.array(text)),
   /** The system must be valid in this many trials, which must be spread over at least so many clusters. */
   clean: v.object({ trials: integerFrom(1), clusters: integerFrom(1) }),
 });

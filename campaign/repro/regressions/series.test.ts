@@ -1,5 +1,7 @@
 // When the runs of a regression are enough to show a fix.
 import { expect, test } from "vitest";
+import { downgrade } from "../../../checker/downgrade.js";
+import { resultOf, systemViolation, unknownReason, type Violation } from "../../../checker/index.js";
 import { createRandom } from "../../../common/index.js";
 import { lookAtOperation, noFailure } from "../../../run/index.js";
 import type { RunSummary } from "../../batch/run-summary.js";
@@ -39,6 +41,32 @@ test("a single excuse doubles the clean trials that a fix needs", () => {
   const series = performed({}, (index) => validRun([], index === 2 ? "too many states" : undefined));
 
   expect(series).toMatchObject({ isComplete: true, counted: { trials: 12, clusters: 12 } });
+});
+
+/** A run on a busy machine, whose verdict has these violations before they are downgraded. */
+function starvedRun(violations: readonly Violation[]): EndedRun {
+  const excuse = { cause: "runner-starved", why: "the machine was too busy", covers: "everything" } as const;
+  const { unknown } = downgrade(resultOf("availability", violations), [excuse]);
+  const reasons = [unknownReason(excuse.cause, excuse.why), ...unknown];
+  const result = { valid: "unknown", unknown: reasons } as unknown as RunSummary;
+  return { ...outcomeOf(result, [], noFailure), result, outcome: { kind: "starved", why: excuse.why } };
+}
+
+const outage = systemViolation("unavailable", "availability", "writes", 0, "No write succeeded.");
+
+test.for([
+  ["doubles the clean trials if it has hidden a violation", [outage], 12],
+  ["is only replaced if it has shown nothing wrong", [], 6],
+] as const)("a run on a busy machine %s", ([, violations, trials]) => {
+  const series = performed({}, (index) => (index === 2 ? starvedRun(violations) : validRun([])));
+
+  expect(series).toMatchObject({ isComplete: true, counted: { trials } });
+});
+
+test("a bug is not called fixed if a busy machine excuses it in every other run", () => {
+  const series = performed({}, (index) => (index % 2 === 1 ? starvedRun([outage]) : validRun([])));
+
+  expect(series).toMatchObject({ isComplete: false, needsTooManyExcuses: true });
 });
 
 const modelWrites = ["bucket.put", "bucket.remove"];

@@ -1,14 +1,12 @@
 // Keeps the account of the runs that a regression makes on one build: which of their trials count, and whether more are needed.
 import { lookAtOperation } from "../../../run/index.js";
 import type { RunSummary } from "../../batch/run-summary.js";
-import { countTrials, excusesIn, factorForExcuses, type TrialCounts } from "../trials/measurement.js";
+import { countTrials, excusesIn, factorForExcuses, maxExcusedRuns, type TrialCounts } from "../trials/measurement.js";
 import { effectsToRequire, type VariedOutcome } from "../trials/varied-faults.js";
 import type { Outcome } from "./check.js";
 
 /** A series gives up once the runs without a verdict are this many, and outnumber those with one. */
 const maxUnknownRuns = 3;
-/** A series gives up once this many runs have needed an excuse. */
-const maxExcusedRuns = 3;
 /** A series gives up if fewer than `minShare` of its trials count, once it has made `minTrials` in two clusters. */
 const idleTrials = { minShare: 1 / 3, minTrials: 6, minClusters: 2 };
 

@@ -53,6 +53,7 @@ const entrySchema = v.looseObject({
     }),
   ),
   otherViolations: v.optional(strings),
+  downgraded: v.optional(v.string()),
   requests: v.optional(v.array(v.object({ link: v.string(), kind: v.string() }))),
   tookMs: v.number(),
   summary: v.string(),

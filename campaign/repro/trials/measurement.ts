@@ -104,13 +104,20 @@ export function countTrials(outcomes: readonly Outcome[], effects: readonly stri
  *
  * An excuse is often needed only when the system has misbehaved, so an excused trial may be just the one that had the bug. It is not
  * enough to leave such trials out: if half of all trials fail, the other half would soon prove a fix. With this factor, a bug that
- * is still there raises the need faster than the clean trials can meet it.
+ * is still there raises the need faster than the clean trials can meet it. A run whose violation was downgraded to an unknown
+ * verdict has needed an excuse too.
  */
 export const factorForExcuses = (outcomes: readonly Outcome[]): number => 1 + excusesIn(outcomes).length;
 
-/** The first excuse of each valid run that has needed one, as in "excused, because it was given up". */
+/** The repeats of one plan are given up once this many runs have needed an excuse. */
+export const maxExcusedRuns = 3;
+
+/** The first excuse of each run that has needed one, as in "excused, because it was given up". */
 export const excusesIn = (outcomes: readonly Outcome[]): readonly string[] =>
-  outcomes.flatMap(({ end, trials }) => (end === "clean" ? (trials.flat().find(isExcuse) ?? []) : []));
+  outcomes.flatMap(({ end, trials, downgraded }) => {
+    if (end === "unknown" && downgraded !== undefined) return `${excusePrefix}${downgraded}`;
+    return end === "clean" ? (trials.flat().find(isExcuse) ?? []) : [];
+  });
 
 /** Names the effects that the most trials have lacked, as in `only 1 of 12 trials had "election"`. */
 export function describeLacking(outcomes: readonly Outcome[], effects: readonly string[]): string {

@@ -5,7 +5,7 @@
 //
 // This run has made three trials, of which one failed. Only the first failure of a run counts, and nothing after it,
 // because the damage that it has done may last and would show again and again. A plan without a loop is one trial.
-import { failuresOf, ownerOf, type Conditions } from "../../../checker/index.js";
+import { failuresOf, ownerOf, type Conditions, type UnknownReason } from "../../../checker/index.js";
 import type { JsonValue } from "../../../history/index.js";
 import { certainByMs, damagedByMs, matches, type Reached, type Signature } from "../../../run/index.js";
 import { exitCodes, sideEffectNameOf } from "../../../run/index.js";
@@ -55,6 +55,8 @@ export interface Outcome {
   readonly otherViolations?: readonly string[];
   /** Set if the run is unknown because of the test itself, as when a fault has missed, and not because of the machine. */
   readonly isTestAtFault?: true;
+  /** The message of a violation that the run has shown, and that its verdict has not counted, as on a busy machine. */
+  readonly downgraded?: string;
   /** The kinds of requests that the services have sent each other, if any. */
   readonly requests?: readonly { readonly link: string; readonly kind: string }[];
   readonly tookMs: number;
@@ -92,6 +94,7 @@ export function outcomeOf(run: RunSummary, trials: readonly JsonValue[], signatu
     seenMs < Infinity && run.reached !== undefined && begun.length < loop.firstTrial + loop.trialsPerPass;
 
   const { looks = [], requests } = run.reached ?? {};
+  const downgraded = run.unknown?.find(standsForViolation)?.message;
   const passes = run.valid === undefined ? [] : effectsByPass(begunBy(damagedByMs(decisive)), loop);
   // A failure counts even if its trial has needed an excuse for something else.
   if (failure !== undefined) passes.push((passes.pop() ?? []).filter((effect) => !effect.startsWith(excusePrefix)));
@@ -104,6 +107,7 @@ export function outcomeOf(run: RunSummary, trials: readonly JsonValue[], signatu
     ...(failure !== undefined && { failure: detailsOf(failure, matching) }),
     ...(others.length > 0 && { otherViolations: [...new Set(others.map(sideEffectNameOf))] }),
     ...(isTestAtFault(run) && { isTestAtFault: true }),
+    ...(downgraded !== undefined && { downgraded }),
     ...(requests !== undefined && { requests: requests.map(({ link, kind }) => ({ link, kind })) }),
     tookMs: run.duration_ms,
     summary: run.summary,
@@ -118,6 +122,9 @@ const detailsOf = ({ message, window }: SeenViolation, matching: readonly SeenVi
   ...(matching.some(({ splitBrain }) => splitBrain !== undefined) && { isSplitBrain: true }),
   ...(matching.some((violation) => violation.window?.hasMinorityAnswer === true) && { hasMinorityAnswer: true }),
 });
+
+const standsForViolation = ({ isDowngraded, suspected, withheld }: UnknownReason): boolean =>
+  isDowngraded === true || suspected !== undefined || withheld !== undefined;
 
 function isTestAtFault(run: RunSummary): boolean {
   const [reason] = run.unknown ?? [];

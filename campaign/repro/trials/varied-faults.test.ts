@@ -49,10 +49,11 @@ interface Options {
   readonly cleanRuns?: readonly Outcome[];
   readonly trialsPerFailure?: number;
   readonly maxOtherReads?: number;
+  readonly mayBeHiddenBy?: readonly string[];
 }
 
 async function vary(plan: PlanFields, system: (fault: Fault) => Outcome, options: Options = {}) {
-  const { effects = [], cleanRuns = [], trialsPerFailure = 1, maxOtherReads } = options;
+  const { effects = [], cleanRuns = [], trialsPerFailure = 1, maxOtherReads, mayBeHiddenBy } = options;
   const tried: Fault[] = [];
   const plans: PlanFields[] = [];
 
@@ -61,6 +62,7 @@ async function vary(plan: PlanFields, system: (fault: Fault) => Outcome, options
     withBug: { failures: 5, trials: 5 * trialsPerFailure, clusters: 5, effects },
     cleanRuns,
     maxOtherReads,
+    mayBeHiddenBy,
     async run(varied) {
       const [fault] = parseTrials(varied.trials, null).flatMap(stepsOf) as readonly Fault[];
       tried.push(fault ?? {});
@@ -96,11 +98,38 @@ test("a fixed start passes after each of its other reads, and one try beyond the
   expect(skips).toEqual([2, 3, 0, 1]);
 });
 
-test("a call at which a known bug lies is named as untested, and the calls behind it are still tried", async () => {
-  const atKnownBug = { ...runOf("unknown", []), knownBug: "regressions/open" };
-  const start = (fault: Fault) => (fault["skip"] === 1 ? atKnownBug : startWithReads(3)(fault));
+/** A start with three reads, at the second of which a known bug lies. */
+const startWithKnownBug = (guilty?: number) => (fault: Fault) =>
+  fault["skip"] === 1 ? { ...runOf("unknown", []), knownBug: "regressions/open" } : startWithReads(3, guilty)(fault);
 
-  const { result, skips } = await vary(planWith(failedRead), start);
+test("a call that a known bug hides keeps a fix from passing, even if another known bug may hide calls", async () => {
+  const { result } = await vary(planWith(failedRead), startWithKnownBug(), { mayBeHiddenBy: ["regressions/other"] });
+
+  expect(result).toMatchObject({ end: "ineffective", why: expect.stringContaining('["regressions/open"]') });
+});
+
+test("a bug that has moved behind the call of a known bug is found", async () => {
+  const { result } = await vary(planWith(failedRead), startWithKnownBug(2));
+
+  expect(result).toMatchObject({ end: "stopped", last: { end: "failed" } });
+});
+
+test("a varied fault does not pass if the violation of every other run is downgraded", async () => {
+  const downgraded = runOf("unknown", [], { downgraded: "the machine was too busy" });
+  let runCount = 0;
+
+  const { result } = await vary(planWith(refusal), () => {
+    runCount += 1;
+    return runCount % 2 === 1 ? downgraded : runOf("clean", []);
+  });
+
+  expect(result).toMatchObject({ end: "stopped", last: downgraded });
+});
+
+test("a call that the user lets a known bug hide is named as untested, and the calls behind it are still tried", async () => {
+  const options = { mayBeHiddenBy: ["regressions/open"] };
+
+  const { result, skips } = await vary(planWith(failedRead), startWithKnownBug(), options);
 
   expect(skips.slice(0, 4)).toEqual([1, 1, 1, 2]);
   expect(result).toEqual({

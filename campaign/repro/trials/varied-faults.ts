@@ -26,7 +26,15 @@ import { biteAtPoint, biteAtRequest, biteAtRoute, isBiteAtRequest } from "../../
 import { lookAtRoute, noRequirements, routesAmong } from "../../../run/index.js";
 import { cleanRunsNeeded } from "../../batch/rates.js";
 import { listOf, loopedTrialsOf, type LoopedTrials } from "./loop.js";
-import { countTrials, fixedConfidence, type Measurement, type TrialCounts } from "./measurement.js";
+import {
+  countTrials,
+  excusesIn,
+  factorForExcuses,
+  fixedConfidence,
+  maxExcusedRuns,
+  type Measurement,
+  type TrialCounts,
+} from "./measurement.js";
 import { tryNearCalls, tryReadsOfStart, type TryCall } from "./other-calls.js";
 import type { Outcome } from "./outcome.js";
 
@@ -56,13 +64,15 @@ export interface VariedFaultsInput<Run extends VariedOutcome> {
   readonly longerFaultMs?: number | undefined;
   /** How many of the other reads of a start are enough. Default: all must be tried. */
   readonly maxOtherReads?: number | undefined;
+  /** The known bugs that may keep a varied fault from being tested. Default: none may. */
+  readonly mayBeHiddenBy?: readonly string[] | undefined;
   /** Makes one run. Resolves to null if it was interrupted. */
   readonly run: (varied: VariedPlan) => Promise<Run | null>;
 }
 
 interface Repeating<Run extends VariedOutcome> extends VariedFaultsInput<Run> {
-  /** Gets the remark that a varied plan is given up, because its runs keep meeting a known bug. */
-  readonly onKnownBug: (remark: string) => void;
+  /** Is told that a varied plan is given up, because its runs keep meeting this known bug. */
+  readonly onKnownBug: (varied: VariedPlan, knownBug: string) => void;
 }
 
 export type VariedFaultsResult<Run> =
@@ -89,8 +99,15 @@ export async function tryVariedFaults<Run extends VariedOutcome>(
   if (trials === null) return { end: "clean", remarks: [] };
 
   const remarks: string[] = [];
-  const repeating = { ...input, onKnownBug: (remark: string) => void remarks.push(remark) };
   let ineffective: VariedFaultsResult<Run> | null = null;
+  const onKnownBug = ({ name }: VariedPlan, knownBug: string): void => {
+    const untested = `not tested with ${name}, because of the known bug ${knownBug}`;
+    const advice = `fix that bug, or accept the gap with "may_be_hidden_by": ${JSON.stringify([knownBug])} in regression.json`;
+    if (input.mayBeHiddenBy?.includes(knownBug) === true) remarks.push(untested);
+    else ineffective ??= { end: "ineffective", why: `the fix was ${untested}; ${advice}` };
+  };
+
+  const repeating = { ...input, onKnownBug };
   for (const tryWay of [tryOtherCalls, tryLastingErrors, tryOtherRequests, tryLongerFaults]) {
     const result = await tryWay(trials, repeating);
     if (result.end === "stopped") return result;
@@ -157,17 +174,23 @@ async function repeat<Run extends VariedOutcome>(
     if (last === null || !["clean", "unknown"].includes(last.end)) return { end: "stopped", name: varied.name, last };
 
     runs.push(last);
-    if (runs.filter(({ knownBug }) => knownBug !== undefined).length >= maxIdleRuns) {
-      onKnownBug(`not tested with ${varied.name}, because of the known bug ${last.knownBug}`);
+    const hiddenRuns = runs.filter(({ knownBug }) => knownBug !== undefined);
+    if (last.knownBug !== undefined && hiddenRuns.length >= maxIdleRuns) {
+      onKnownBug(varied, last.knownBug);
       return "known bug";
     }
 
+    const excuses = excusesIn(runs);
+    if (excuses.length >= maxExcusedRuns) return { end: "stopped", name: varied.name, last };
+
     const { trials, clusters } = countTrials(runs, effects);
-    if (trials >= wanted.trials && clusters >= wanted.clusters) return "clean";
+    const factor = factorForExcuses(runs);
+    if (trials >= factor * wanted.trials && clusters >= factor * wanted.clusters) return "clean";
 
     // On a busy machine, a fault may miss a call that exists.
     const hasStruck = runs.some((made) => made.trials.some((trial) => effects.every((name) => trial.includes(name))));
-    if (mayMiss && !hasStruck && (last.end === "clean" || last.isTestAtFault === true)) return "missed";
+    const hasMissed = !hasStruck && (last.end === "clean" || last.isTestAtFault === true);
+    if (mayMiss && hasMissed && last.downgraded === undefined) return "missed";
     if (runs.length - clusters >= Math.max(maxIdleRuns, clusters + 1))
       return { end: "stopped", name: varied.name, last };
   }
