@@ -60,6 +60,41 @@ test("writes that take effect after they were settled explain an answer, but not
   expect(possible.isExplainedByLateWrite(list, [1])).toBe(false);
 });
 
+/** An object that has had one unanswered write in each trial, with the items 1, 2 and so on. No audit has seen any of them. */
+function afterTrials(count: number): PossibleStates {
+  const possible = new PossibleStates(listModel);
+  for (let item = 1; item <= count; item += 1) {
+    possible.addPending(add(item));
+    possible.settle();
+    possible.accept(list, []);
+  }
+  return possible;
+}
+
+test.for([
+  ["two trials", 2, [2, 0, 1]],
+  ["three of five trials", 5, [5, 1, 0, 3]],
+  ["two of sixteen trials", 16, [0, 16, 1]],
+] as const)("late writes of %s may land between the same two answers, and must then stay", ([, trials, seen]) => {
+  const possible = afterTrials(trials);
+  possible.accept(add(0), null);
+
+  expect(possible.acceptLateWrites([{ request: list, seen }])).toBe(true);
+  expect(possible.accept(list, seen)).toBe(true);
+  expect(possible.isExplainedByLateWrite(list, [0])).toBe(false);
+});
+
+test.for([
+  ["the loss of an acknowledged write", [1, 2]],
+  ["a write that has taken effect twice", [0, 1, 2, 1]],
+  ["a write that nobody has sent", [0, 1, 99]],
+] as const)("late writes of many trials do not explain %s, and do not end in too many states", ([, seen]) => {
+  const possible = afterTrials(12);
+  possible.accept(add(0), null);
+
+  expect(possible.acceptLateWrites([{ request: list, seen }])).toBe(false);
+});
+
 function afterAdding(model: ObjectModel<List>, items: List): PossibleStates {
   const possible = new PossibleStates(model);
   for (const item of items) possible.accept(add(item), null);

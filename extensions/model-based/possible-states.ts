@@ -11,7 +11,8 @@
 // The states would multiply with each trial, so an audit settles the pending writes: they have happened by then, or
 // never will. No system promises that. So before an answer counts as wrong, `acceptLateWrites` goes through the
 // object's past again, and keeps the writes of each audit pending in turn. If that explains the answer, the late write has
-// happened, and all further answers must show it too.
+// happened, and all further answers must show it too. Keeping the writes of all audits pending would leave too many states.
+// So if no single audit explains the answer, a search lets two of those writes take effect, then three, and so on.
 import type { JsonValue } from "../../cluster/index.js";
 import { orElse } from "../../common/index.js";
 import { canonical, isSameJson } from "../../history/index.js";
@@ -34,10 +35,19 @@ type Happening =
   | { readonly type: "unanswered"; readonly request: ObjectRequest }
   | { readonly type: "settled"; readonly requests: readonly ObjectRequest[] };
 
+/** Settled writes that may have taken effect late, with the states that this leaves possible. */
+interface Explanation {
+  readonly late: readonly ObjectRequest[];
+  readonly replayed: PossibleStates;
+}
+
 /** Each operation takes a step from every state, on the event loop that also sends the workload. */
 const maxPossibilities = 500;
 /** A replay has the pending writes of two trials at once, and happens only before a violation is reported. */
 const maxPossibilitiesOfReplay = 2_000;
+
+/** The search for the late writes of several audits takes this many of the latest writes, and lets them land within so many operations. */
+const searchLimits = { writes: 16, operations: 100, states: 1_000 };
 
 export class TooManyStates extends Error {
   constructor() {
@@ -58,6 +68,10 @@ export class PossibleStates {
   readonly #past: Happening[] = [];
   /** The settled writes that may have taken effect late, as an answer has shown. No replay of the past settles them. */
   #late: readonly ObjectRequest[] = [];
+  /** Only in a search: copies of settled writes that are pending again, each with its original. */
+  readonly #revived = new Map<ObjectRequest, ObjectRequest>();
+  /** Only in a search: how many of those may take effect. */
+  #maxLanded = 0;
 
   constructor(
     private readonly model: ObjectModel,
@@ -111,15 +125,11 @@ export class PossibleStates {
   }
 
   /**
-   * Accepts a series of answers if they are all right, in their order, once the writes that one audit has settled may have
-   * taken effect after it. Otherwise this changes nothing, and returns false.
+   * Accepts a series of answers if they are all right, in their order, once the writes that audits have settled may have
+   * taken effect later. Otherwise this changes nothing, and returns false.
    */
   acceptLateWrites(answers: readonly Answer[]): boolean {
-    const settled = this.#past.flatMap((happening) => (happening.type === "settled" ? [happening.requests] : []));
-    const explanations = settled
-      .filter((late) => late.length > 0)
-      .map((late) => ({ late, replayed: this.#replayedKeeping(late) }))
-      .filter(({ replayed }) => answers.every(({ request, seen }) => replayed.accept(request, seen)));
+    const explanations = this.#explanationsOf(answers);
     if (explanations.length === 0) return false;
 
     this.#late = [...new Set([...this.#late, ...explanations.flatMap(({ late }) => late)])];
@@ -130,8 +140,72 @@ export class PossibleStates {
 
   /** Whether `acceptLateWrites` would accept this answer by itself. */
   isExplainedByLateWrite(request: ObjectRequest, seen: JsonValue): boolean {
-    const audits = this.#past.filter((happening) => happening.type === "settled");
-    return audits.some(({ requests }) => requests.length > 0 && this.#replayedKeeping(requests).accept(request, seen));
+    return this.#explanationsOf([{ request, seen }]).length > 0;
+  }
+
+  #explanationsOf(answers: readonly Answer[]): readonly Explanation[] {
+    const replay = (late: readonly ObjectRequest[]): Explanation => ({ late, replayed: this.#replayedKeeping(late) });
+    const fits = ({ replayed }: Explanation): boolean => replayed.#acceptAll(answers);
+
+    const settled = this.#past.flatMap((happening) => (happening.type === "settled" ? [happening.requests] : []));
+    const ofEachAudit = settled.filter((late) => late.length > 0).map(replay);
+    const unseen = new Set(ofEachAudit.flatMap(({ replayed }) => replayed.pending));
+    const explanations = ofEachAudit.filter(fits);
+    if (explanations.length > 0 || ofEachAudit.length < 2) return explanations;
+
+    let candidates = [...unseen].slice(-searchLimits.writes);
+    let count = 2;
+    while (count <= candidates.length) {
+      const choices = orElse(null, () => this.#searchLateWrites(candidates, count, answers));
+      if (choices === null) {
+        // The search has had too many states. It goes on with the later half of the writes, which is more likely to land.
+        candidates = candidates.slice(Math.ceil(candidates.length / 2));
+        continue;
+      }
+
+      // The search may apply a write that has already taken effect, so a replay must confirm its result.
+      const explanation = choices.values().take(searchLimits.writes).map(replay).find(fits);
+      if (explanation !== undefined) return [explanation];
+      count += 1;
+    }
+    return [];
+  }
+
+  /** The choices of at most `count` of these settled writes that may explain the answers. */
+  #searchLateWrites(
+    candidates: readonly ObjectRequest[],
+    count: number,
+    answers: readonly Answer[],
+  ): readonly (readonly ObjectRequest[])[] {
+    const search = new PossibleStates(this.model, searchLimits.states);
+    search.#maxLanded = count;
+    const firstIndex = this.#past.length - searchLimits.operations;
+    const waiting: ObjectRequest[] = [];
+
+    for (const [index, happening] of this.#past.entries()) {
+      search.#repeat(happening, [...this.#late, ...search.#revived.keys()]);
+      if (happening.type === "settled")
+        waiting.push(...happening.requests.filter((write) => candidates.includes(write)));
+      if (index >= firstIndex) for (const write of waiting.splice(0)) search.#revive(write);
+    }
+    return search.#acceptAll(answers) ? search.#possibilities.map(({ left }) => search.#landedBefore(left)) : [];
+  }
+
+  #revive(write: ObjectRequest): void {
+    if (this.#revived.values().some((original) => original === write)) return;
+
+    const copy = { ...write };
+    this.#revived.set(copy, write);
+    this.addPending(copy);
+  }
+
+  /** The originals of the revived writes that are not among those `left`. */
+  #landedBefore(left: readonly ObjectRequest[]): readonly ObjectRequest[] {
+    return [...this.#revived].flatMap(([copy, original]) => (left.includes(copy) ? [] : [original]));
+  }
+
+  #acceptAll(answers: readonly Answer[]): boolean {
+    return answers.every(({ request, seen }) => this.accept(request, seen));
   }
 
   /**
@@ -194,7 +268,10 @@ export class PossibleStates {
 
     // This loop also visits the possibilities that it adds.
     for (const { state, left } of reached) {
+      const mayLand = this.#landedBefore(left).length < this.#maxLanded;
       for (const request of new Set(left)) {
+        if (!mayLand && this.#revived.has(request)) continue;
+
         const rest = left.toSpliced(left.indexOf(request), 1);
         for (const next of resultsOfStep(this.model, state, request, undefined)) add({ state: next.state, left: rest });
       }
