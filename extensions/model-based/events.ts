@@ -23,6 +23,8 @@ export interface ObjectProblem extends Problem {
   readonly well_ns: TimeNs;
   /** Set if a hunt in the same results folder has had such a problem with this operation. */
   readonly was_found_before?: true;
+  /** Set if the run has had no fault by then. A wrong `step` of the model would show in the same way. */
+  readonly is_before_faults?: true;
   /** Set if an operation was unanswered only through `node`, and another node has answered it. */
   readonly is_of_one_node?: true;
   /** The latest operations on the object, the oldest first. */
@@ -45,6 +47,7 @@ export const objectProblem = defineEvent<ObjectProblem>({
     object: isString,
     well_ns: isInteger,
     was_found_before: optional(isTrue),
+    is_before_faults: optional(isTrue),
     is_of_one_node: optional(isTrue),
     writes: optional(listOf(isString)),
     undone_writes: optional(isInteger),

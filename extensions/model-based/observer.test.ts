@@ -58,6 +58,17 @@ describe("a wrong answer", () => {
     expect((await run.end())?.valid).toBe(false);
   });
 
+  test("before any fault stays a violation, and first asks whether the model is right", async () => {
+    const run = beginRun(withOperation("list", { step: (list) => ({ output: [...list, 0] }) }));
+
+    const result = await run.end();
+
+    expect(result?.violations?.[0]).toMatchObject({
+      fingerprint: "wrong answer/object models/list.list",
+      message: expect.stringMatching(/^Is each `step` of the model list right\? Without any fault, the object list-0 /),
+    });
+  });
+
   test("says so if it comes from a state before a fault", async () => {
     const run = beginRun();
     await run.trial();

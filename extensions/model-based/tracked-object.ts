@@ -192,6 +192,7 @@ export class TrackedObject {
       well_ns: this.#audited.timeNs,
       journal: this.journal.slice(-maxStored.operations),
       writes: this.#latestWrites(),
+      ...(this.site.faultsSeen.kindsOfRun.size === 0 && { is_before_faults: true }),
       ...(undoneWrites !== null && { undone_writes: undoneWrites }),
     });
   }

@@ -30,7 +30,11 @@ export function describeProblem(problem: ObjectProblem): string {
 
 export function sentenceOf(problem: ObjectProblem): string {
   const text = describeProblem(problem);
-  const sentence = `${text.charAt(0).toUpperCase()}${text.slice(1)}.`;
+  // Minos cannot tell a wrong model from a bug that needs no fault, so the violation stands, and asks about the model first.
+  const isModelInDoubt = problem.is_before_faults === true && problem.kind !== "unanswered operation";
+  const sentence = isModelInDoubt
+    ? `Is each \`step\` of the model ${problem.model} right? Without any fault, ${text}.`
+    : `${text.charAt(0).toUpperCase()}${text.slice(1)}.`;
   const { undone_writes: undoneWrites } = problem;
   if (undoneWrites === undefined) return sentence;
 
