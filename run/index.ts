@@ -82,7 +82,7 @@ export { artifactPatterns, nodeDataOf } from "./stored-runs/node-data.js";
 export { brokenConnections, describeSuspect, isContinued, isOnlyLate, isRepeated } from "./judge/broken-connections.js";
 export { parseYaml, readText } from "./user-files.js";
 export { duplicateSignalMs } from "./interrupt.js";
-export { isLookOfCheck, lookAtOperation, lookAtRoute, routesAmong } from "./judge/looks.js";
+export { isLookAtAnswer, isLookOfCheck, lookAtOperation, lookAtRoute, routesAmong } from "./judge/looks.js";
 export {
   biteAtPoint,
   biteAtRequest,

@@ -34,6 +34,11 @@ export const isLookOfCheck = (look: string): boolean =>
 /** The name of the look at the answers to one operation of a model of objects, which is given as `MODEL.FUNCTION`. */
 export const lookAtOperation = (operation: string): string => `${checkPrefix}of the operation ${operation}`;
 
+const answerPrefix = "answer to ";
+
+/** Whether the look says that a function of the workload was answered. */
+export const isLookAtAnswer = (look: string): boolean => look.startsWith(answerPrefix);
+
 const routePrefix = "call to ";
 
 /** The name of the look at the calls that an application has made to this route of the outside service. */
@@ -54,7 +59,7 @@ export function looksOfRun(input: LookInput): readonly string[] {
     ...looksOfCheckers(input, failures),
     ...looksOfAssertions(record.history.others, failures),
     ...looksOfDigests(record.history.others, failures),
-    ...answeredFunctions(record.history).map((name) => `answer to ${name}`),
+    ...answeredFunctions(record.history).map((name) => `${answerPrefix}${name}`),
     ...reachedByExtensions(record.history).flatMap((reached) => reached.looks ?? []),
     ...witnessedKinds(input).map((kind) => `witness of ${kind}`),
     ...coveredEntries(verdict, restsOnOperations).map((id) => `no gap in ${id}`),

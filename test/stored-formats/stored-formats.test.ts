@@ -6,7 +6,7 @@ import { expect, test } from "vitest";
 import { BatchFolder, readRegressions, readReport, readRepro, summaryOfFolders } from "../../campaign/index.js";
 import { recordVersion } from "../../campaign/record/header.js";
 import { unlessDisarmed } from "../../campaign/repro/regressions/earlier-regressions.js";
-import { formatFields } from "../../campaign/repro/regressions/regressions.js";
+import { formatFields, type RepeatsRegression } from "../../campaign/repro/regressions/regressions.js";
 import { verdictVersion } from "../../checker/index.js";
 import { folderWith } from "../../cli/testing/perform.js";
 import type { TraceHeader } from "../../cluster/index.js";
@@ -93,10 +93,22 @@ test("each earlier kind of regression is read as one of today's, and needs as ma
   expect(readRegressions(regressions)).toMatchObject([
     { name: "counted-runs", kind: "repeats", measured: { failures: 3, trials: 5 }, clean: { clusters: 11 } },
     { name: "counted-seeds", kind: "repeats", known_bad: "M14", clean: { clusters: 3 } },
+    { name: "longer-faults-by-default", kind: "repeats" },
+    { name: "longer-faults-removed", kind: "repeats" },
     { name: "slow-disk", kind: "schedule" },
     { name: "with-housekeeping", kind: "repeats" },
     { name: "without-kind", kind: "schedule", known_bad: "M13" },
   ]);
+});
+
+test.for([
+  ["stay off if a user has removed their length in version 1", "longer-faults-removed", 0],
+  ["get their default in a file that is older than that field", "with-housekeeping", undefined],
+  ["get their default in version 2", "longer-faults-by-default", undefined],
+] as const)("the longer faults of a regression %s", ([, name, lengthMs]) => {
+  const regression = readRegressions(regressions).find((stored) => stored.name === name) as RepeatsRegression;
+
+  expect(regression.longer_fault_ms).toBe(lengthMs);
 });
 
 test("a replay file of version 1 keeps its mutant and its requirements", () => {

@@ -52,7 +52,7 @@ async function addRegression(project: Project, row: Row): Promise<void> {
   const plan = { ...stored, faults };
   const regression = {
     format: "minos-regression",
-    version: 1,
+    version: 2,
     kind: "repeats",
     title: run.summary,
     took_ms: 0,

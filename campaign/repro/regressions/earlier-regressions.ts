@@ -2,7 +2,7 @@
 // is, and the plan beside it is converted by its own reader (run/stored-runs/earlier-plans.ts).
 import { join } from "node:path";
 import * as v from "valibot";
-import { describeDroppedParts } from "../../../run/index.js";
+import { describeDroppedParts, isLookAtAnswer, isLookOfCheck } from "../../../run/index.js";
 import type { Outcome } from "./check.js";
 
 /** The first regressions were all simulated schedules, and named no kind. */
@@ -30,8 +30,29 @@ const repeatsOf = (failures: number, runs: number, cleanRuns: number) => ({
   clean: { trials: cleanRuns, clusters: cleanRuns },
 });
 
+const firstVersionSchema = v.looseObject({ version: v.literal(1) });
+
+const withoutLongerFaultsSchema = v.looseObject({
+  effects: v.array(v.string()),
+  longer_fault_ms: v.optional(v.undefined()),
+});
+
+/**
+ * In version 1, the lack of `longer_fault_ms` turns the longer faults off, whereas in version 2 it asks for their default. The oldest
+ * files lack the field only because it did not exist. They also lack the looks among their effects, which came together with it.
+ */
+function hasTurnedOffLongerFaults(stored: unknown): boolean {
+  const isLook = (effect: string): boolean => isLookOfCheck(effect) || isLookAtAnswer(effect);
+  return v.is(withoutLongerFaultsSchema, stored) && stored.effects.some(isLook);
+}
+
 /** The regression as this build would have written it. Anything that is not understood is left to the schema of its kind. */
 export function convertedRegression(stored: unknown): unknown {
+  if (!v.is(firstVersionSchema, stored)) return stored;
+  return { ...withKindOfToday(stored), version: 2, ...(hasTurnedOffLongerFaults(stored) && { longer_fault_ms: 0 }) };
+}
+
+function withKindOfToday(stored: object): object {
   if (v.is(withoutKindSchema, stored)) return { ...stored, kind: "schedule" };
 
   if (v.is(countedRunsSchema, stored))

@@ -25,7 +25,7 @@ const seeds = v.pipe(v.array(integerFrom(0)), v.minLength(1));
 const positive = v.pipe(v.number(), v.finite(), v.gtValue(0));
 
 /** The fields with which every `regression.json` begins. */
-export const formatFields = { format: "minos-regression", version: 1 } as const;
+export const formatFields = { format: "minos-regression", version: 2 } as const;
 
 /** The fields that all kinds have. */
 const common = {
