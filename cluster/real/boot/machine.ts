@@ -52,9 +52,17 @@ const reportedWords = new Map<string, Pick<NotReset, "state" | "access"> & { rea
   ["id-unwatched", { state: "boot-id", access: "unobservable", step: "mounting a new one" }],
 ]);
 
+/**
+ * The boot times of a machine lie at least this far apart. The boot time moves whenever the clock is corrected, so a correct program
+ * may take two close ones for the same boot, and no real machine boots that fast.
+ */
+const minBootDistanceMs = 5_000;
+
 export class Machine {
   readonly #boots: Boot[] = [];
   #booted: Promise<void> = Promise.resolve();
+  /** When the latest boot took place, by `performance.now`. */
+  #bootedAtMs = -Infinity;
 
   constructor(
     private readonly node: NodeName,
@@ -67,13 +75,17 @@ export class Machine {
     this.#boots.push({ id, cutAtMs: performance.now() });
 
     this.#booted = this.#booted.then(async () => {
+      const tooEarlyMs = this.#bootedAtMs + minBootDistanceMs - performance.now();
+      if (tooEarlyMs > 0) await elapse(tooEarlyMs);
+
       const waitMs = Number(await this.host.newBoot(id));
       await elapse(waitMs);
+      this.#bootedAtMs = performance.now();
     });
     this.#booted.catch(() => undefined);
   }
 
-  /** Resolves when the node may start. A boot takes up to a second, so that its time differs from that of the last. */
+  /** Resolves when the node may start. A boot takes up to a second, and longer if it closely follows the last one. */
   booted(): Promise<void> {
     return this.#booted;
   }
