@@ -1,14 +1,28 @@
 // The `Machine` of a local node in a run with power cuts. `minos-boot` and its files are in `<node>/minos-boot`
 // during the run. The node's shared memory belongs to the holder of its disk (cluster/scripts/shared-memory.pl).
 import { execFile } from "node:child_process";
-import { mkdirSync, rmSync, writeFileSync } from "node:fs";
+import { existsSync, mkdirSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { promisify } from "node:util";
-import { bootProgram, Machine, placeProgram, type NodeName } from "../index.js";
+import { orElse } from "../../common/index.js";
+import { bootProgram, Machine, placeProgram, type NodeName, type OldMemory } from "../index.js";
 import type { PrivateDisk } from "./private-disk.js";
 
 const newBootWithinMs = 10_000;
+
+/**
+ * Whether the node has only left this file in the file system of /tmp, and has not opened it since. Many machines keep /tmp on a
+ * disk, so no correct program takes the mere existence of such a file as a sign that the machine has not booted again.
+ */
+export function isLeftoverInTmp({ path, access }: Pick<OldMemory, "path" | "access">): boolean {
+  if (access !== "unobservable" || path?.startsWith("/tmp/") !== true) return false;
+
+  // Somebody may have mounted a tmpfs below /tmp for the very purpose that a boot empties it.
+  const folders = path.split("/").map((_, index, names) => names.slice(0, index).join("/"));
+  const nearest = folders.findLast((folder) => existsSync(folder)) ?? "/tmp";
+  return orElse(false, () => statSync(nearest).dev === statSync("/tmp").dev);
+}
 
 export class LocalMachine extends Machine {
   /**
@@ -34,7 +48,7 @@ export class LocalMachine extends Machine {
         return stdout;
       },
       readReport: () => readFile(report, "utf8"),
-      oldMemory: () => disk.oldMemory(),
+      oldMemory: async () => (await disk.oldMemory()).filter((old) => !isLeftoverInTmp(old)),
     });
 
     // A local node has borrowed no rights, so the last argument lists none.
