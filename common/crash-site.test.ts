@@ -44,18 +44,22 @@ const node = `TypeError: Cannot read properties of undefined (reading 'id')
 
 test.for([
   ["Python", python, "expire in store.py"],
-  ["Go", go, "main.(*log).replay in log.go"],
-  ["Java", java, "shop.Log.lambda$replay$ in Log.java"],
-  ["Node.js", node, "Log.replay in log.js"],
+  ["Go", go, "some line of main.(*log).replay in log.go"],
+  ["Java", java, "some line of shop.Log.lambda$replay$ in Log.java"],
+  ["Node.js", node, "some line of Log.replay in log.js"],
   ["a callback of Node.js", "TypeError: x is null\n    at /app/log.js:31:7", "log.js:31"],
   ["Rust", "thread 'main' panicked at src/log.rs:31:5:", "log.rs:31"],
-  ["Ruby", "/app/log.rb:31:in 'replay': key not found (KeyError)\n\tfrom /app/main.rb:2:in 'main'", "replay in log.rb"],
+  [
+    "Ruby",
+    "/app/log.rb:31:in 'replay': key not found (KeyError)\n\tfrom /app/main.rb:2:in 'main'",
+    "some line of replay in log.rb",
+  ],
   [
     ".NET",
     "System.NullReferenceException: null\n   at Shop.Log.Replay() in /src/Log.cs:line 31",
-    "Shop.Log.Replay in Log.cs",
+    "some line of Shop.Log.Replay in Log.cs",
   ],
-  ["C", "db: src/log.c:12: append: Assertion `n > 0' failed.", "append in log.c"],
+  ["C", "db: src/log.c:12: append: Assertion `n > 0' failed.", "some line of append in log.c"],
 ] as const)("the place of a crash in %s is the innermost frame of the user's code", ([, log, place]) => {
   expect(siteOf(log)?.slice(0, -" 5d41a0".length)).toBe(place);
 });
@@ -67,6 +71,11 @@ test("a place stays the same if its code moves to another line or folder", () =>
 
 test("two statements of one function of Python are two places", () => {
   expect(siteOf(python.replace('sessions["session"]', 'segments["segment"]'))).not.toBe(siteOf(python));
+});
+
+test("two columns of one function of Node.js are two places, and two lines are not", () => {
+  expect(siteOf(node.replace("log.js:31:7", "log.js:35:19"))).not.toBe(siteOf(node));
+  expect(siteOf(node.replace("log.js:31:7", "log.js:35:7"))).toBe(siteOf(node));
 });
 
 test("a crash without a frame of the user's code has no place", () => {

@@ -8,12 +8,13 @@
 //   File "/usr/lib/python3.14/shelve.py", line 113, in __getitem__
 //
 // A place must outlast an edit elsewhere in its file. So it has the number of a line only if it has no function's name.
-// The hash covers the frame's source code, if the trace quotes that, and the function of the library that has failed.
+// The hash covers the frame's source code or its column, if the trace has those, and the function of the library that has failed.
+// A place with only a function's name may have several bugs, and says so: "some line of replay in log.go 5d41a0".
 import { createHash } from "node:crypto";
 import { lastExceptionIn } from "./last-exception.js";
 
 interface Format {
-  /** Matches one frame, with the groups `file`, and as far as the runtime prints them, `line`, `name` and `source`. */
+  /** Matches one frame, with the groups `file`, and as far as the runtime prints them, `line`, `column`, `name` and `source`. */
   readonly frame: RegExp;
   /** Matches the text of a frame of the runtime or of a library. */
   readonly library: RegExp;
@@ -52,7 +53,7 @@ const formats: readonly Format[] = [
   { frame: /panicked at (?:'.*', )?(?<file>\S+\.rs):(?<line>\d+)/g, library: /\/rustc\/|\.cargo\/|\blibrary\// },
   // Node.js.
   {
-    frame: /^\s+at (?:async )?(?:(?<name>[^(\n]+) \()?(?<file>[^()\n]+):(?<line>\d+):\d+\)?/gm,
+    frame: /^\s+at (?:async )?(?:(?<name>[^(\n]+) \()?(?<file>[^()\n]+):(?<line>\d+):(?<column>\d+)\)?/gm,
     library: /\bnode:|\/node_modules\//,
   },
   // Ruby.
@@ -73,7 +74,7 @@ const formats: readonly Format[] = [
 /** The name of a function. Compilers number their closures, so a number would change with an edit elsewhere. */
 const nameOf = ({ groups }: RegExpExecArray): string => (groups?.["name"] ?? "").replaceAll(/(?<=\$|\.func)\d+/g, "");
 
-/** The place of a crash, such as "replay in log.go 5d41a0". Undefined if the last words have no frame of the user's code. */
+/** The place of a crash, such as "replay in log.py 5d41a0". Undefined if the last words have no frame of the user's code. */
 export function crashSiteIn(words: Parameters<typeof lastExceptionIn>[0]): string | undefined {
   const trace = lastExceptionIn(words).join("\n");
 
@@ -89,16 +90,24 @@ export function crashSiteIn(words: Parameters<typeof lastExceptionIn>[0]): strin
   return undefined;
 }
 
+const beforeWholeFunction = "some line of ";
+
+/** Whether a place, or the name of a crash that has one, stands for all statements of a function. */
+export const isWholeFunction = (site: string): boolean => site.includes(beforeWholeFunction);
+
 function describeSite(own: RegExpExecArray, innermost: RegExpExecArray): string {
-  const { file = "", line = "", source = "" } = own.groups ?? {};
+  const { file = "", line = "", column = "", source = "" } = own.groups ?? {};
   const fileName = file.split(/[/\\]/).at(-1) ?? "";
   const name = nameOf(own);
   const hasName = name !== "" && !name.endsWith("<anonymous>");
 
   // Source code is only hashed, because a place is published.
   const hash = createHash("sha256")
-    .update(`${source.trim()}\n${nameOf(innermost)}`)
+    .update(`${source.trim()}${column}\n${nameOf(innermost)}`)
     .digest("hex")
     .slice(0, 6);
-  return hasName ? `${name} in ${fileName} ${hash}` : `${fileName}:${line} ${hash}`;
+  if (!hasName) return `${fileName}:${line} ${hash}`;
+
+  // Two statements may begin in the same column, so only the source code names one for sure.
+  return `${source === "" ? beforeWholeFunction : ""}${name} in ${fileName} ${hash}`;
 }

@@ -22,5 +22,5 @@ export * from "./usage-error.js";
 export * from "./worker-file.js";
 export * from "./write-atomically.js";
 export { lastExceptionIn } from "./last-exception.js";
-export { crashSiteIn } from "./crash-site.js";
+export { crashSiteIn, isWholeFunction } from "./crash-site.js";
 export { isChatter, isTrailer, kindOfCrash, lastWordsIn, startOfMessage } from "./last-words.js";

@@ -129,6 +129,14 @@ test("a parked crash excuses a crash at its place after any fault, and none at a
   expect(excused([keyErrorAfter(["kill"])], bug)).toEqual([false]);
 });
 
+test("a parked crash whose place is a whole function excuses a crash there only after the faults of its trials", () => {
+  const site = "some line of main.replay in log.go 000000";
+  const bug = { ...parkedCrash(keyErrorAfter(["kill"], site)), effects: ["kill", "answer to get"] };
+
+  expect(excused([keyErrorAfter(["kill"], site)], bug)).toEqual([true]);
+  expect(excused([keyErrorAfter(["pause"], site)], bug)).toEqual([false]);
+});
+
 test("a parked crash without a place keeps its cause", () => {
   const bug = parkedCrash(keyErrorAfter(["kill"]));
 

@@ -2,6 +2,7 @@
 //
 // A parked bug is a known bug (known-bugs.ts) whose sign is its cause. Whatever is excused here makes no CI red, so each
 // doubt is decided against the excuse.
+import { isWholeFunction } from "../../common/index.js";
 import { builtInKinds } from "../../nemesis/index.js";
 import type { BugOfRegression } from "../prepare/bug-of-regression.js";
 import {
@@ -31,12 +32,14 @@ export function signatureOfRegression(regression: BugOfRegression): Signature {
 
 /**
  * Which violations a bug excuses while it is parked. A stored crash may have neither a place nor a cause, and would then
- * excuse each crash that reads alike. The faults of its failing trials stand for its cause.
+ * excuse each crash that reads alike. A place that is a whole function would excuse each such crash in it. In both cases, the faults
+ * of its failing trials stand for its cause.
  */
 function signatureOfParked(bug: BugOfRegression): Signature {
   const signature = signatureOfRegression(bug);
   const { crash, cause, effects } = bug;
-  if (crash === undefined || cause !== undefined || effects === undefined || namesItsBug(signature)) return signature;
+  if (crash === undefined || cause !== undefined || effects === undefined) return signature;
+  if (namesItsBug(signature) && !isWholeFunction(crash)) return signature;
 
   const faults = effects.map((effect) => effect.replace(/^earlier /, "")).filter((kind) => builtInKinds().has(kind));
   return { ...signature, conditions: { within: [], before: faults } };
