@@ -3,6 +3,7 @@
 # Add `--on docker` to run in containers.
 name: nightly
 plan:
+  system: store
   on: local
   time_limit_ms: 20s
 matrix:

@@ -50,10 +50,11 @@ export function turnsRed(bugs: readonly (readonly [id: string, violationClass: s
       const environment = { GITHUB_ACTIONS: "true", GITHUB_STEP_SUMMARY: join(cwd, "summary.md") };
       const ended = await minos(args, { cwd, environment, program });
       expect(ended.code, ended.err).toBe(1);
-      const [first, message, faults, , report, replay] = unwrapped(ended.out).split("\n");
+      const [first, message, faults, system, , report, replay] = unwrapped(ended.out).split("\n");
       expect(first).toMatch(new RegExp(`^VIOLATION +${violationClass} in ${name}(?:: .*\\.)?$`));
       expect(message).toMatch(/\w+ .*\./);
       expect(faults).toMatch(/^faults +.+; the schedule: \d+ operations? on \d nodes?/);
+      expect(system).toMatch(/^system +store/);
       expect(replay).toBe(`replay       minos replay results/ci/${name}.replay.json`);
       expect(existsSync(join(cwd, report?.replace(/^report +/, "") ?? ""))).toBe(true);
       const annotation = `^::error file=system/store/regressions/${name}/regression.json,title=${name}%3A ${violationClass}::.*%0Aminos replay results`;
