@@ -18,6 +18,7 @@ test.each([
     ["etcd 3.5.9"],
   ],
   [{ kind: "campaign", plans: [{}, { nodes: 3 }, { kubernetes: "k8s" }], words: {} }, ["the included store", "k8s"]],
+  [{ kind: "campaign", plans: [{}], words: { mutant: "M13" } }, ["the included store (bug=M13)"]],
 ])("the systems of %j are %j", (work, systems) => {
   expect(systemsOf({ work } as unknown as Header)).toEqual(systems);
 });

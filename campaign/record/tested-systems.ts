@@ -1,5 +1,5 @@
 // Names the systems of a campaign or a hunt by its header, so that a merge on another machine can name them too.
-import { systemLabelOf } from "../../plan/index.js";
+import { systemLabelOf, withBug } from "../../plan/index.js";
 import { optionNamed } from "../../run/index.js";
 import type { Header } from "./header.js";
 
@@ -14,7 +14,11 @@ function choiceOf(plan: Readonly<Record<string, unknown>>, words: Readonly<Recor
     const value = field === "settings" ? [...new Set(values)].join() : values.at(-1);
     return value ? [[field, value] as const] : [];
   });
-  return Object.fromEntries(entries);
+  const choice = Object.fromEntries(entries);
+
+  // `--mutant` is short for the setting `bug`.
+  const { mutant } = words;
+  return mutant === undefined ? choice : { ...choice, settings: withBug(choice["settings"] ?? "", mutant) };
 }
 
 /** Each system once, with the version and the settings that all of its runs share. */
