@@ -7,10 +7,7 @@ import type { PeerHistory } from "./checker-peer.js";
 
 export const recordedFolder = process.env.MINOS_RECORDED_HISTORIES;
 
-export const etcdNames = Array.from(
-  { length: 52 },
-  (_, index) => `jepsen/etcd_${String(index).padStart(3, "0")}.log`,
-);
+export const etcdNames = Array.from({ length: 52 }, (_, index) => `jepsen/etcd_${String(index).padStart(3, "0")}.log`);
 export const kvNames = ["kv/c10-ok.txt", "kv/c10-bad.txt"];
 
 export function recordedHistory(name: string): PeerHistory {
