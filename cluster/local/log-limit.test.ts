@@ -6,12 +6,19 @@ import { limitLog } from "./log-limit.js";
 
 const mebibyte = 2 ** 20;
 
+/** The shared timer of the real `poll` may belong to an earlier test in this process, and then never fires. */
+function poll(check: () => void): () => void {
+  const timer = setInterval(check, 50);
+  return () => clearInterval(timer);
+}
+
 /** A log that may always have 1 MiB, on a disk with this much room. */
 function limitedLog(freeBytes: number) {
   const path = join(temporaryFolder(), "log.txt");
   writeFileSync(path, "");
   const reports: string[] = [];
-  const stop = limitLog(path, (why) => reports.push(why), { baseBytes: mebibyte, freeBytesAt: () => freeBytes });
+  const options = { baseBytes: mebibyte, freeBytesAt: () => freeBytes, poll };
+  const stop = limitLog(path, (why) => reports.push(why), options);
   onTestFinished(stop);
 
   const size = (): number => statSync(path).size;

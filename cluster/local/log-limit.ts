@@ -25,11 +25,12 @@ interface LimitOptions {
   /** The size that a log may always have. */
   readonly baseBytes?: number;
   readonly freeBytesAt?: (path: string) => number;
+  readonly poll?: typeof poll;
 }
 
 /** Cuts the log back to its limit until the returned function is called. `onCut` is called at the first cut. */
 export function limitLog(path: string, onCut: (why: string) => void, options: LimitOptions = {}): () => void {
-  const { baseBytes = maxLogBytes, freeBytesAt: freeAt = freeBytesAt } = options;
+  const { baseBytes = maxLogBytes, freeBytesAt: freeAt = freeBytesAt, poll: startPolling = poll } = options;
   const startedMs = performance.now();
   let limitBytes = baseBytes;
   let wasCut = false;
@@ -53,7 +54,7 @@ export function limitLog(path: string, onCut: (why: string) => void, options: Li
     wasCut = true;
   };
 
-  const stopPolling = poll(cut);
+  const stopPolling = startPolling(cut);
   return () => {
     stopPolling();
     cut();
