@@ -54,7 +54,7 @@ export function turnsRed(bugs: readonly (readonly [id: string, violationClass: s
       expect(first).toMatch(new RegExp(`^VIOLATION +${violationClass} in ${name}(?:: .*\\.)?$`));
       expect(message).toMatch(/\w+ .*\./);
       expect(faults).toMatch(/^faults +.+; the schedule: \d+ operations? on \d nodes?/);
-      expect(system).toMatch(/^system +store/);
+      expect(system).toBe("system       the included store");
       expect(replay).toBe(`replay       minos replay results/ci/${name}.replay.json`);
       expect(existsSync(join(cwd, report?.replace(/^report +/, "") ?? ""))).toBe(true);
       const annotation = `^::error file=system/store/regressions/${name}/regression.json,title=${name}%3A ${violationClass}::.*%0Aminos replay results`;
