@@ -29,7 +29,7 @@ export const rateRows = {
 };
 export type RateRow = keyof typeof rateRows;
 
-/** These rows run once, and only on request. */
+/** The benchmark measures an extra row once, and only on request. */
 export const extraRows = ["redis", "postgresql"] as const;
 export const allRows = [...Object.keys(processorRows), ...Object.keys(rateRows), "long", "rare"];
 

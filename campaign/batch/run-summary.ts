@@ -83,7 +83,7 @@ export interface RunSummary {
   readonly find?: string;
   /** What the run's checkers find odd but allowed. */
   readonly warnings?: readonly string[];
-  /** Those of the warnings that are about the set-up. Each result that rests on this run repeats them. */
+  /** The warnings of the run that are about the set-up. Each result that rests on this run repeats them. */
   readonly setup_warnings?: readonly string[];
   /** The hash of the history, if the request has `isHashed`. */
   readonly history_sha256?: string;

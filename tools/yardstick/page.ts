@@ -73,7 +73,7 @@ export function yardstickPage(results = readResults(), hunts = readHunts()): str
         .map((row) => {
           const sum = (name: "underFaultsS" | "faults" | "operations"): number =>
             of(row).reduce((all, one) => all + one[name], 0);
-          const figures = [sum("faults"), sum("operations")].map((one) => one.toLocaleString("en"));
+          const figures = [sum("faults"), sum("operations")].map((count) => count.toLocaleString("en"));
           return [`\`${optionsOf(row)}\``, summary(row), (sum("underFaultsS") / 60).toFixed(1), ...figures];
         }),
     );

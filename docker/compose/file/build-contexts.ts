@@ -13,7 +13,7 @@ import { buildInputsOf, ignoreRulesOf } from "./build-inputs.js";
 import { realPathOf } from "./host-paths.js";
 import { escapeDollars, unescapeDollars, type Build } from "./model.js";
 
-/** These folders are large, and nobody keeps results in them. */
+/** The search for results skips folders with these names, because they are large and hold none. */
 const unsearchedNames = [".git", "node_modules"];
 
 type FolderTest = (folder: string) => boolean;

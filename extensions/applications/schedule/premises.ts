@@ -14,7 +14,7 @@ export const unseenReason = (message: string, advice: string): UnknownReason => 
   advice: `${advice} (docs/applications.md#exclusive-and-scheduled-jobs)`,
 });
 
-/** It takes this many ticks to show a rhythm. */
+/** A schedule shows its rhythm only if it has had at least this many ticks. */
 export const minTicksOfRhythm = 5;
 /** A rhythm holds for this share of the gaps, within this share of its length. Two instances that both tick make two lengths. */
 const rhythm = { share: 0.75, tolerance: 0.1 };

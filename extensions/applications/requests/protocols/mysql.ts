@@ -30,7 +30,7 @@ const commands = {
   fetch: 0x1c,
   executeBulk: 0xfa,
 };
-/** These commands ask for the binary log, by position or by GTID. */
+/** A replica asks for the binary log with one of these commands, by position or by GTID. */
 const replicationCommands: ReadonlySet<number> = new Set([0x12, 0x1e]);
 /** MariaDB reports the progress of a long statement as an error with this code. */
 const progressCode = 0xffff;
