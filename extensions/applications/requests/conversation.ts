@@ -28,18 +28,26 @@ const maxFramesWithKeys = 50;
 /** A request whose record is not complete yet. */
 export type OpenRequest = { -readonly [Field in keyof TracedRequest]: TracedRequest[Field] };
 
-/** A request or an answer whose last byte has just arrived. */
+/** A request or an answer whose last byte has just arrived. It is a step on the way of each of its `ids`. */
 export interface Passage extends Sighting {
+  /** The tiers of the link and the kind, such as "worker>db: DELETE FROM jobs WHERE id = ?". All ids and all runs share it. */
+  readonly step: string;
+  /** Those of `ids` that were not known before this passage's request was answered, as when a poll hands out a job. */
+  readonly idsOfAnswer: readonly number[];
   readonly request: OpenRequest;
   /** Where it lies in the bytes that were given to `read`. `start` is 0 if it began in earlier ones. */
   readonly start: number;
   readonly end: number;
 }
 
+type Answer = Extract<Message, { type: "answer" }>;
+
 interface Unanswered {
   readonly request: OpenRequest;
   readonly correlation: number | string | undefined;
   readonly content: Content;
+  /** The ids that the request, or its transaction, had when it was sent. */
+  readonly knownIds: readonly number[];
 }
 
 /** What the frames of one message have said so far. */
@@ -116,7 +124,7 @@ export class Conversation {
       unread.content = noContent();
       const place = { start, end: Math.max(0, bytes.length - unread.bytes.length) };
       start = place.end;
-      this.#take(frame.message, content, time, (sighting, request) => onPassage?.({ ...sighting, ...place, request }));
+      this.#take(frame.message, content, time, (passage) => onPassage?.({ ...passage, ...place }));
     }
   }
 
@@ -168,25 +176,30 @@ export class Conversation {
     message: Message,
     content: Content,
     time: number,
-    pass: (sighting: Sighting, request: OpenRequest) => void,
+    pass: (passage: Omit<Passage, "start" | "end">) => void,
   ): void {
     if (message.type === "ignored") return;
     if (message.type === "data") return this.#addData(content);
     if (this.#isOutOfStep(message)) return void this.#stopNaming("lost-place");
     if (this.isIdle) this.#idsOfKeys.clear();
 
+    const asked = message.type === "answer" ? this.#takeUnanswered(message) : undefined;
     const request =
-      message.type === "answer" ? this.#answer(message, content, time) : this.#begin(message, content, time);
+      message.type === "answer"
+        ? asked && this.#answer(asked, message, content, time)
+        : this.#begin(message, content, time);
     if (request === undefined) return;
 
     const sighting = this.#sightingOf(request, message);
     if (!this.isJoinedLate) this.trace.learn(this.link, sighting);
-    pass(sighting, request);
+    const step = `${this.trace.kinds.of(this.link).name}: ${request.kind}`;
+    const idsOfAnswer = message.type === "request" ? [] : sighting.ids.filter((id) => !asked?.knownIds.includes(id));
+    pass({ ...sighting, step, idsOfAnswer, request });
 
     if (message.type === "answer" && message.isInTransaction !== true) this.#transaction = null;
     const awaitsAnswer = message.type === "request" && message.isOneWay !== true;
     if (awaitsAnswer && this.#unanswered.length < maxUnanswered)
-      this.#unanswered.push({ request, correlation: message.correlation, content });
+      this.#unanswered.push({ request, correlation: message.correlation, content, knownIds: sighting.ids });
     else this.trace.record(request);
   }
 
@@ -201,12 +214,14 @@ export class Conversation {
       : { ...request, transaction: this.#transaction?.number };
   }
 
-  /** Completes the request to which an answer belongs. Returns undefined if that request was not seen. */
-  #answer(answer: Extract<Message, { type: "answer" }>, content: Content, time: number): OpenRequest | undefined {
+  /** The request to which an answer belongs. Undefined if that request was not seen. */
+  #takeUnanswered(answer: Answer): Unanswered | undefined {
     const position = this.#unanswered.findIndex(({ correlation }) => correlation === answer.correlation);
-    const [asked] = position < 0 ? [] : this.#unanswered.splice(position, 1);
-    if (asked === undefined) return undefined;
+    return position < 0 ? undefined : this.#unanswered.splice(position, 1)[0];
+  }
 
+  /** Completes a request with its answer. */
+  #answer(asked: Unanswered, answer: Answer, content: Content, time: number): OpenRequest {
     // A request that looks a row up by its key may get the id only in its answer, and that explains the key.
     const { request } = asked;
     if (request.ids.length === 0 && content.ids.length === 1)
