@@ -1,9 +1,10 @@
 // The members of an extension that `campaign/` reads.
-import type { Verdict } from "../checker/index.js";
+import type { Experiment, Verdict } from "../checker/index.js";
 import { installedExtensions } from "../common/index.js";
 import type { HistoryEvent } from "../history/index.js";
 import type { Plan, SystemWithParts } from "../run/index.js";
 import type { PlanRunner } from "./batch/threads.js";
+import type { RunSummary, SeenViolation } from "./batch/run-summary.js";
 import type { Check } from "./repro/regressions/check.js";
 import type { CiContext } from "./repro/regressions/cluster-runs.js";
 import type { Meter } from "./repro/regressions/measures.js";
@@ -13,6 +14,33 @@ import type { StoredRepro } from "./repro/repro.js";
 export interface CampaignExtension {
   /** How the runs on the extension's backends are made in numbers, repeated and kept, if not as those on real nodes. */
   readonly mode?: Mode;
+  /** How to repeat the experiments by which the extension's runs confirm their own violations. */
+  readonly experiments?: ExperimentKind;
+}
+
+/** The content of a plan file. The fields that it lacks get their defaults. */
+export type PlanFields = Readonly<Record<string, unknown>>;
+
+/** What has come of one experiment in a run that was to repeat it. `why` is a sentence without its full stop. */
+export type ExperimentOutcome =
+  | { readonly kind: "failed"; readonly violation: SeenViolation }
+  /** The experiment was carried out as often as a fix needs, and no subject has failed. */
+  | { readonly kind: "passed"; readonly why: string }
+  /** The experiment could not be carried out, so the run says nothing about its bug. */
+  | { readonly kind: "missed"; readonly why: string };
+
+/** A kind of the experiments of checker/common/experiment.ts. */
+export interface ExperimentKind {
+  /** The value of `Experiment.kind`, and of `kind` in `regression.json`. */
+  readonly name: string;
+  /** Set if each experiment needs a run of its own. By default, all those of one system share a run. */
+  readonly repeatsAlone?: true;
+  /** The plan of one run that repeats all these experiments on the system of `plan`. Throws UsageError for a damaged design. */
+  planToRepeat(plan: Plan, designs: readonly Experiment["design"][]): PlanFields;
+  /** What has come of this one of the designs in such a run. */
+  outcomeOf(design: Experiment["design"], run: RunSummary): ExperimentOutcome;
+  /** Whether the violation of an ordinary run is the bug that the experiment of `confirmed` provokes. */
+  explains?(confirmed: SeenViolation, violation: SeenViolation): boolean;
 }
 
 /**
@@ -60,3 +88,6 @@ export interface ReplayFiles {
 
 export const modesOfExtensions = (): readonly Mode[] =>
   installedExtensions<CampaignExtension>().flatMap(({ mode }) => mode ?? []);
+
+export const experimentKinds = (): readonly ExperimentKind[] =>
+  installedExtensions<CampaignExtension>().flatMap(({ experiments }) => experiments ?? []);

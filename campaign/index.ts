@@ -115,7 +115,7 @@ export { fixedRunsAtOnce, roomOfMachine } from "./batch/machine-room.js";
 export { addUp, countKinds, kindOfRun, rulesOutGreen, type RunKind } from "./batch/account.js";
 export { codeUnderTest } from "./repro/code-under-test.js";
 export { kindOf, readRegressions } from "./repro/regressions/kinds.js";
-export type { CampaignExtension, EndedRun, Mode } from "./extension.js";
+export type { CampaignExtension, EndedRun, ExperimentKind, ExperimentOutcome, Mode, PlanFields } from "./extension.js";
 export { modeOf } from "./modes.js";
 export { Threads, type PlanRunner, type RunResult } from "./batch/threads.js";
 export { describeRate, percentAtLeast } from "./repro/trials/rate-text.js";

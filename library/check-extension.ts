@@ -35,6 +35,7 @@ const extensionMembers: Readonly<Record<keyof Extension, true>> = {
   modelsOfWorkloads: true,
   ofEvents: true,
   mode: true,
+  experiments: true,
   commands: true,
   commandParts: true,
   verdictText: true,

@@ -52,6 +52,7 @@ export {
 export { readThrottling } from "./execute/real/throttling.js";
 export { batchVariable, heartbeatOf, isHeartbeat, type Heartbeat } from "./heartbeat.js";
 export { progressLine, silentObserver, type RunObserver } from "./progress.js";
+export { interimNote } from "./execute/observer.js";
 export { frozenNote } from "./execute/real/freeze.js";
 export type { RunAddresses } from "./execute/real/runtime.js";
 export { runIdOf } from "./run-folder.js";

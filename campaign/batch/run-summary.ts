@@ -100,7 +100,7 @@ export type SeenViolation = Pick<
   Violation,
   "class" | "checker" | "fingerprint" | "message" | "documented" | "known" | "logLine" | "crashSite" | "splitBrain"
 > &
-  Partial<Pick<Violation, "timeNs" | "window" | "trial" | "workload" | "name" | "wasFoundBefore">>;
+  Partial<Pick<Violation, "timeNs" | "window" | "trial" | "workload" | "name" | "wasFoundBefore" | "experiment">>;
 
 /** Copies the fields of a violation that a summary keeps. */
 export function withoutProof(violation: SeenViolation) {

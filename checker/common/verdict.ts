@@ -11,6 +11,7 @@ import type { Claim } from "../explain/claims.js";
 import type { IsolationLevel } from "./isolation.js";
 import type { Measure } from "../strength/measure.js";
 import type { SideBySide } from "./side-by-side.js";
+import type { Experiment } from "./experiment.js";
 
 export type Validity = true | false | "unknown";
 
@@ -235,6 +236,8 @@ export interface Violation {
   readonly timeNs: number | null;
   /** Where the cause must lie. A checker gives it if its operations do not tell, and `judge` adds it otherwise. */
   readonly window?: CauseWindow;
+  /** Present if the run has confirmed the violation by itself. Each violation with this is a find of its own. */
+  readonly experiment?: Experiment;
   /** How often the checker has seen this class in the run, if it lists only some of the cases. */
   readonly count?: number;
   /** `class/checker/shape`, such as "unavailable/catch-up/replica". Repeats of one bug have equal fingerprints. */

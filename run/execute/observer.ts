@@ -114,3 +114,6 @@ export interface EndOfLoad {
 
 /** Evidence that is too large for the history, or that comes after its end. It goes into the record of the run. */
 export type Findings = Partial<Pick<RunRecord, "decisions" | "snapshots">>;
+
+/** A note that begins with these words tells a result before the run has ended. A hunt passes it on to its own terminal. */
+export const interimNote = "so far: ";

@@ -55,6 +55,11 @@ export interface FaultFamily {
    */
   readonly opensHunt?: true;
   /**
+   * The family makes experiments that confirm their own failures, and needs a quiet system and machine for that. So a hunt
+   * gives it the first run, with no other family in it and no other run beside it, and then leaves it out.
+   */
+  readonly precedesSearch?: true;
+  /**
    * Only one workload can take the family, and it aims at the very promise of that workload. So each run of `explore` begins
    * with it, and so does each run of a hunt until the family has led to a failure.
    */

@@ -1,0 +1,20 @@
+// Lets a run bring violations that it has confirmed by itself.
+//
+// Most violations come under many faults, and only further runs can tell which of those they need (campaign/repro/). But
+// where the subjects of a workload are independent of each other, a run can do one thing to one fresh subject, and see what
+// becomes of it. Such an *experiment* needs no cluster of its own, so one run can make hundreds, and repeat those that fail.
+import type { JsonValue } from "../../history/index.js";
+
+/** The experiment that provokes a violation. The run has repeated it on fresh subjects, so its violation is a confirmed find. */
+export interface Experiment {
+  /** The name of the `ExperimentKind` that can repeat it (campaign/extension.ts). */
+  readonly kind: string;
+  /** All that a later run needs to repeat it. Only its kind reads this. */
+  readonly design: JsonValue;
+  /** One sentence that says what fails, without any id or time of the run. */
+  readonly title: string;
+  /** What Minos does, as one sentence for each step. */
+  readonly steps: readonly string[];
+  /** How many subjects it was carried out on, and how many of them failed. Only one that always fails makes a regression. */
+  readonly measured: { readonly failures: number; readonly trials: number };
+}
