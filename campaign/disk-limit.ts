@@ -9,9 +9,8 @@ import { join } from "node:path";
 import { assertNoMountIn, isOwnFolder, logFile, logTimesFile, namesIn, removeFolderOfRuns } from "../cluster/index.js";
 import { orElse, UsageError, writeAtomically } from "../common/index.js";
 import { foldersIn, nodeDataOf, readJson, runDirectoryAt, storedLogsOf, timeOfStamp } from "../run/index.js";
-import type { RunSummary } from "./batch/run-summary.js";
+import { type RunSummary, findAtSpeedOf } from "./batch/run-summary.js";
 import { keyWithRequestsOf } from "./hunt/failure-key.js";
-import { findAtSpeedOf } from "./record/origin.js";
 import { shrinkFolderOf } from "./repro/trials/journal.js";
 
 const limitVariable = "MINOS_DISK_LIMIT_MB";

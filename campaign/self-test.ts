@@ -6,7 +6,7 @@ import type { ScoreTable } from "../reports/index.js";
 import { refuseSelfTest, type ExitCode, type SelfTest } from "../run/index.js";
 import type { RunSummary } from "./batch/run-summary.js";
 import type { Cell } from "./record/header.js";
-import type { SummaryLine } from "./record/summary-line.js";
+import type { SummaryLine } from "./views/summary-line.js";
 
 /** A way to falsify answers that suits no workload of the campaign. */
 export interface NotApplicable {

@@ -1,6 +1,7 @@
 // The summary of one run that has ended. A run in a process and a run in a thread give the same kind of summary, so
 // callers need not know which it was. The keys are those of `minos run --json`, and a campaign stores them as they are.
 import {
+  isDeath,
   ownerOf,
   type JudgedSpeed,
   type NotTested,
@@ -178,3 +179,9 @@ export function summaryOfError(thrown: unknown) {
   const suspicion = suspicionOfError(thrown, message);
   return { exit_code: exitCode, summary: message, error, ...(suspicion && { unknown: [suspicion] }) };
 }
+
+/** The reason that stands for a find which counts only at normal speed (docs/faults.md#speed), if the run has one. */
+export const findAtSpeedOf = ({ unknown = [] }: Pick<RunSummary, "unknown">): UnknownReason | undefined =>
+  unknown.find(({ withheld }) => withheld?.dependsOnTime === false) ??
+  unknown.find((reason) => reason.withheld !== undefined && isDeath(reason)) ??
+  unknown.find(({ withheld }) => withheld !== undefined);

@@ -8,8 +8,8 @@ import { UsageError } from "../../common/index.js";
 import { DamagedFile, readStored } from "../../run/index.js";
 import { BatchFolder } from "../record/folder.js";
 import { tallyOf } from "../record/record.js";
-import { describeSummary } from "../record/summary-text.js";
-import { summarise, type Summary } from "../record/summary.js";
+import { describeSummary } from "../views/summary-text.js";
+import { summarise, type Summary } from "../summary/summary.js";
 
 export interface BatchProgress {
   readonly directory: string;

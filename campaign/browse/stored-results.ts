@@ -8,11 +8,11 @@ import { rerunOfStored, subjectOf } from "../../plan/index.js";
 import { resultsPage, type FindCard } from "../../reports/index.js";
 import { exitCodeOf, exitCodes, readRunFiles, runDirectoryAt, type Plan, type RunFiles } from "../../run/index.js";
 import { labelOf, withoutProof } from "../batch/run-summary.js";
-import { findCardsOf } from "../record/find-cards.js";
-import { suspectGroupsOf } from "../record/finds.js";
+import { findCardsOf } from "../views/find-cards.js";
+import { suspectGroupsOf } from "../summary/finds.js";
 import { cellTitle } from "../record/header.js";
-import { linkTo, pageRun } from "../record/summary-page.js";
-import type { SummaryRow } from "../record/summary.js";
+import { linkTo, pageRun } from "../views/summary-page.js";
+import type { SummaryRow } from "../summary/summary.js";
 import { progressOf, type BatchProgress } from "./batch-progress.js";
 import { findFolders } from "./find-folders.js";
 

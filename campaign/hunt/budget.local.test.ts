@@ -5,7 +5,7 @@ import { expect, test } from "vitest";
 import { kindOfRun } from "../batch/account.js";
 import { campaignRunner } from "../many-runs/campaign-runs.js";
 import { runNameOf } from "../record/header.js";
-import { performSession, type Runner } from "../record/session.js";
+import { performSession, type Runner } from "../course/session.js";
 import { campaignWork, newRecord, newResultsFolder } from "../testing/records.js";
 
 /** Its `run` hangs, and ignores signals. Its `check` finds a violation in a history that says "bad". */

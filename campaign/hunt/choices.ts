@@ -23,7 +23,7 @@ import {
   type Test,
 } from "../../run/index.js";
 import { partsOf, weightsOf, formOf, type Workload } from "../../workloads/index.js";
-import type { Pair } from "../record/reach.js";
+import type { Pair } from "../record/header.js";
 import { traitsOf, type SystemTraits } from "../record/system-traits.js";
 import type { Choice, Family } from "./rotation.js";
 import { codeUnderTest } from "../repro/code-under-test.js";

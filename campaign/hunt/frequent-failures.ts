@@ -11,9 +11,8 @@
 // because a setting that all its runs have shared may be what provokes it. Swarm testing (Groce and others, ISSTA 2012) rests on the same idea.
 import { groupBy } from "../../checker/index.js";
 import { signatureOf } from "../../run/index.js";
-import type { Cell } from "../record/header.js";
-import { originOf } from "../record/origin.js";
-import type { Pair } from "../record/reach.js";
+import { type Cell, type Pair } from "../record/header.js";
+import { originOf } from "../summary/origin.js";
 import type { DrawnRun } from "../record/tally.js";
 
 /** The workload and the families of a run that goes on after its violations. */

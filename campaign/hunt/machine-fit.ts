@@ -11,9 +11,8 @@
 // All of this is a fact about one machine, so none of it is stored, and a resumed hunt learns it anew.
 import { overheadMsOn } from "../../cluster/index.js";
 import { exitCodes } from "../../run/index.js";
-import type { RunSummary } from "../batch/run-summary.js";
+import { type RunSummary, findAtSpeedOf } from "../batch/run-summary.js";
 import type { Cell } from "../record/header.js";
-import { findAtSpeedOf } from "../record/origin.js";
 import { distributionOf } from "../record/tally.js";
 import type { RealHunt } from "./choices.js";
 import type { Turn } from "./rotation.js";

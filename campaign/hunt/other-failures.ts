@@ -1,12 +1,12 @@
-// Keeps the other failures that the repeats of a find have met. ../record/failed-repeats.ts makes finds of some of them.
+// Keeps the other failures that the repeats of a find have met. ../summary/failed-repeats.ts makes finds of some of them.
 import { existsSync } from "node:fs";
 import { dirname, relative } from "node:path";
 import { firstOfEach } from "../../checker/index.js";
 import { orElse } from "../../common/index.js";
 import { readStoredVerdict, runDirectoryAt } from "../../run/index.js";
 import { withoutProof, type SeenViolation } from "../batch/run-summary.js";
-import { reportsOf } from "../record/crash-reports.js";
-import { decisiveFailureOf } from "../record/origin.js";
+import { reportsOf } from "../summary/crash-reports.js";
+import { decisiveFailureOf } from "../summary/origin.js";
 import type { Experiments, OtherFailure, Repeats } from "../record/repeats.js";
 import type { Find } from "../repro/trials/find.js";
 import type { Attempt } from "../repro/trials/search.js";

@@ -1,6 +1,6 @@
 // Which workloads, families and sizes the runs of a hunt get. The runs are made up: each gets through some trials.
 import { expect, test } from "vitest";
-import { keyOfPair, type Pair } from "../record/reach.js";
+import { keyOfPair, type Pair } from "../record/header.js";
 import type { Shard } from "../record/shards.js";
 import { nextTurn, type Choice, type EndedTurn, type Family, type Turn } from "./rotation.js";
 

@@ -19,7 +19,7 @@
 // pair is left out at once, and its family gets no more runs than any other.
 import { createRandom } from "../../common/index.js";
 import type { FaultFamily } from "../../nemesis/index.js";
-import { keyOfPair, type Pair } from "../record/reach.js";
+import { keyOfPair, type Pair } from "../record/header.js";
 import type { Shard } from "../record/shards.js";
 
 /** One way to set a run up: a number of nodes, and a set of workloads that can share them. */

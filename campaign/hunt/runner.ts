@@ -1,6 +1,6 @@
 // Makes the runs of a hunt on real nodes. Starting a run is left to a campaign's runner; this one says what it gets.
 //
-// A find that counts only at normal speed is followed up first (`../record/finds-at-speed.ts`), and then a failure that
+// A find that counts only at normal speed is followed up first (`../summary/finds-at-speed.ts`), and then a failure that
 // may hide others (`frequent-failures.ts`). Any other run gets the next turn of the rotation (`rotation.ts`), at the
 // speed that suits the machine (`machine-fit.ts`). These decisions read only the hunt's record, so a resumed hunt goes on
 // where it has stopped.
@@ -10,14 +10,14 @@ import { trialsIn, familiesOf, isFaultAtPoint } from "../../nemesis/index.js";
 import { workloadsOf } from "../../plan/index.js";
 import { exitCodes, minBackToBackRatePerS, thresholdsUnlike } from "../../run/index.js";
 import { partsOf } from "../../workloads/index.js";
-import { isOnlySmall, labelOf, type RunSummary } from "../batch/run-summary.js";
+import { isOnlySmall, labelOf, type RunSummary, findAtSpeedOf } from "../batch/run-summary.js";
 import { DiskLimit } from "../disk-limit.js";
-import { findsAtSpeed, needsFollowUp, type FindAtSpeed } from "../record/finds-at-speed.js";
+import { findsAtSpeed, needsFollowUp, type FindAtSpeed } from "../summary/finds-at-speed.js";
 import { runNameOf, type Cell } from "../record/header.js";
-import { findAtSpeedOf, originOf } from "../record/origin.js";
-import { triedPairsOf } from "../record/reach.js";
+import { originOf } from "../summary/origin.js";
+import { triedPairsOf } from "../summary/reach.js";
 import type { BatchRecord } from "../record/record.js";
-import type { Runner, Session } from "../record/session.js";
+import type { Runner, Session } from "../course/session.js";
 import type { DrawnRun, Tally } from "../record/tally.js";
 import { endOfHunt, withLateness } from "./budget.js";
 import type { HuntChoice, RealHunt } from "./choices.js";

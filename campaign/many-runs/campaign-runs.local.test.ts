@@ -8,7 +8,7 @@ import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 import { installedSelfTest } from "../../run/index.js";
 import type { BatchRecord } from "../record/record.js";
-import { performSession } from "../record/session.js";
+import { performSession } from "../course/session.js";
 import { campaignWork, newRecord, newResultsFolder, resultOf } from "../testing/records.js";
 import { campaignRunner } from "./campaign-runs.js";
 import { runNameOf } from "../record/header.js";

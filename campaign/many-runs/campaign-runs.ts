@@ -35,7 +35,7 @@ import { failureKeyOf } from "../hunt/failure-key.js";
 import { campaignSelfTest } from "../self-test.js";
 import { cellFlags, cellOf, isJob, isCanaryRun, runNameOf, runsOf, type CampaignWork } from "../record/header.js";
 import { withPathsIn, runSchema, type BatchRecord } from "../record/record.js";
-import type { Runner } from "../record/session.js";
+import type { Runner } from "../course/session.js";
 import type { RunState } from "../record/tally.js";
 
 interface RunnerContext {

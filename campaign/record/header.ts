@@ -229,3 +229,11 @@ export function runNameOf(header: Header, run: number): string {
   const { canary } = cellOf(header, run);
   return canary === undefined ? `run-${String(run + 1).padStart(4, "0")}` : `canary-${canary}`;
 }
+
+/** A workload and a family of faults, by their names. */
+export interface Pair {
+  readonly workload: string;
+  readonly family: string;
+}
+
+export const keyOfPair = ({ workload, family }: Pair): string => `${workload} ${family}`;

@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { huntWork, newRecord, newResultsFolder, reopened, resultOf } from "../testing/records.js";
-import { performSession } from "./session.js";
-import { summaryOfFolders } from "./summary.js";
+import { performSession } from "../course/session.js";
+import { summaryOfFolders } from "../summary/summary.js";
 
 const validWith = (id: string) => resultOf(0, { images: { "shop:latest": id } });
 

@@ -8,9 +8,9 @@ import { readResults } from "../browse/stored-results.js";
 import { campaignWork, newRecord, newResultsFolder, reopened, resultOf, unknownFor } from "../testing/records.js";
 import { BatchFolder } from "./folder.js";
 import type { BatchRecord } from "./record.js";
-import { openRuns, starvedRuns } from "./session.js";
-import { summaryPage } from "./summary-page.js";
-import { summaryOfFolders } from "./summary.js";
+import { openRuns, starvedRuns } from "../course/session.js";
+import { summaryPage } from "../views/summary-page.js";
+import { summaryOfFolders } from "../summary/summary.js";
 
 /** A worker of a job with four runs. Shard 1 has the runs 0 and 2. */
 const worker = (store: string, index: number, { of = 2, ...more }: { of?: number; build?: string } = {}) =>

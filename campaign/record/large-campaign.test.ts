@@ -1,8 +1,8 @@
 // The record, the summary and the page of a large campaign stay small, and still count every run.
 import { expect, test } from "vitest";
 import { campaignWork, newRecord, newResultsFolder, reopened, resultOf } from "../testing/records.js";
-import { summaryPage } from "./summary-page.js";
-import { summarise } from "./summary.js";
+import { summaryPage } from "../views/summary-page.js";
+import { summarise } from "../summary/summary.js";
 
 const violated = (fingerprint: string) =>
   resultOf(1, { violations: [{ class: "stale read", checker: "c", fingerprint, message: "why" }] });

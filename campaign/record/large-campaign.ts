@@ -4,7 +4,7 @@ import { groupBy, runnerStrain, strengthOf } from "../../checker/index.js";
 import { exitCodes } from "../../run/index.js";
 import { exitLabels, labelOf, withoutProof, type RunSummary } from "../batch/run-summary.js";
 import { isCanaryRun, isRealHunt, type Header } from "./header.js";
-import type { SummaryRow } from "./summary.js";
+import type { SummaryRow } from "../summary/summary.js";
 
 /**
  * The summary of a hunt or a large campaign lists the first this many runs of each label, such as "violation",

@@ -22,11 +22,19 @@ import {
   type Sizes,
 } from "../../run/index.js";
 import type { RunSummary, Untested } from "../batch/run-summary.js";
-import { untestedInBoth } from "./coverage.js";
+import { untestedInBoth } from "./untested.js";
 import type { BatchFolder } from "./folder.js";
-import { cellSchema, isJob, isSimulatedHunt, runNumber, type Cell, type Header } from "./header.js";
+import {
+  cellSchema,
+  isJob,
+  isSimulatedHunt,
+  runNumber,
+  type Cell,
+  type Header,
+  keyOfPair,
+  type Pair,
+} from "./header.js";
 import { retainedResult } from "./large-campaign.js";
-import { keyOfPair, type Pair } from "./reach.js";
 import { repeatsSchema, type Repeats } from "./repeats.js";
 import type { Shard } from "./shards.js";
 import type { SystemTraits } from "./system-traits.js";

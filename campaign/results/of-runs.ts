@@ -6,9 +6,9 @@ import { sourceOf } from "../../plan/index.js";
 import { kindOfRun } from "../batch/account.js";
 import { exitLabels, labelOf, suspicionOf } from "../batch/run-summary.js";
 import { conclusionOfSelfTest } from "../self-test.js";
-import { plainLine } from "../record/summary-line.js";
-import { confidenceLines, describeSummary, headingOf } from "../record/summary-text.js";
-import type { Summary, SummaryRow } from "../record/summary.js";
+import { plainLine } from "../views/summary-line.js";
+import { confidenceLines, describeSummary, headingOf } from "../views/summary-text.js";
+import type { Summary, SummaryRow } from "../summary/summary.js";
 import { adviceForSuspects, stateOf, wholeCase, type Case, type Results } from "./results.js";
 
 type EndedRun = Pick<

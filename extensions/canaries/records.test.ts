@@ -2,8 +2,8 @@
 import { expect, test } from "vitest";
 import { BatchFolder } from "../../campaign/record/folder.js";
 import type { BatchRecord } from "../../campaign/record/record.js";
-import { isShardDone, openRuns } from "../../campaign/record/session.js";
-import { summarise, summaryOfFolders } from "../../campaign/record/summary.js";
+import { isShardDone, openRuns } from "../../campaign/course/session.js";
+import { summarise, summaryOfFolders } from "../../campaign/summary/summary.js";
 import {
   campaignWork,
   newRecord,

@@ -2,9 +2,9 @@
 import { expect, onTestFinished, test, vi } from "vitest";
 import type { ExitCode } from "../../../run/exit-code.js";
 import { readResults } from "../../../campaign/browse/stored-results.js";
-import { openRuns, performSession } from "../../../campaign/record/session.js";
-import { summaryPage } from "../../../campaign/record/summary-page.js";
-import { summarise, summaryOfFolders } from "../../../campaign/record/summary.js";
+import { openRuns, performSession } from "../../../campaign/course/session.js";
+import { summaryPage } from "../../../campaign/views/summary-page.js";
+import { summarise, summaryOfFolders } from "../../../campaign/summary/summary.js";
 import { Tally } from "../../../campaign/record/tally.js";
 import { huntWork, newRecord, newResultsFolder, resultOf } from "../../../campaign/testing/records.js";
 import { folderWith } from "../../../cli/testing/perform.js";

@@ -1,0 +1,32 @@
+// Words what the runs of a campaign have covered together (../summary/coverage.ts).
+import { plural } from "../../common/index.js";
+import { violationBound } from "../../run/index.js";
+import type { CampaignCoverage } from "../summary/coverage.js";
+import { prose, type SummaryLine } from "./summary-line.js";
+
+const maxPairsShown = 5;
+
+/**
+ * Up to two lines. The first has the coverage, if any pair was possible. The second has an upper bound
+ * of the rate of violations, if none was found. `valid` and `violations` are numbers of runs.
+ */
+export function coverageLines(coverage: CampaignCoverage, valid: number, violations: number): readonly SummaryLine[] {
+  const { seen, possible, never_seen: neverSeen } = coverage;
+  const lines: SummaryLine[] = [];
+
+  if (possible > 0) {
+    const shown = neverSeen.slice(0, maxPairsShown).join("; ");
+    const more = neverSeen.length > maxPairsShown ? `; and ${neverSeen.length - maxPairsShown} more` : "";
+    const missing = neverSeen.length === 0 ? "" : `; never: ${shown}${more}`;
+    const subject = "combinations of a fault, the role of its target and an open operation";
+    lines.push(...prose("covered", `${seen} of ${possible} ${subject}${missing}`));
+  }
+
+  const bound = violations > 0 ? null : violationBound(valid);
+  if (bound !== null) {
+    const percent = Number((bound * 100).toPrecision(3));
+    const rate = `at 95 % confidence, fewer than ${percent} % of such runs show one`;
+    lines.push(...prose("bound", `${plural(valid, "valid run")} and no violation: ${rate}`));
+  }
+  return lines;
+}
