@@ -22,6 +22,7 @@ import { candidatePaused } from "./election/events.js";
 import { firstIdCause, noHandoverCause, slowLeaderCause } from "./causes.js";
 import { requestBroken, requestKindSeen } from "./requests/events.js";
 import { ruleJudged } from "./rule/events.js";
+import { hitLanded, matrixJudged } from "./cells/events.js";
 
 export const extension = {
   name: "applications",
@@ -44,6 +45,8 @@ export const extension = {
     requestBroken,
     candidatePaused,
     ruleJudged,
+    hitLanded,
+    matrixJudged,
   ],
   causes: [firstIdCause, slowLeaderCause, noHandoverCause],
   ...running,
