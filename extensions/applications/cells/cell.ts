@@ -1,4 +1,4 @@
-// A *cell* is an experiment on one id: a step of its way, and how Minos breaks that step. README.md has the design.
+// A *cell of the matrix* is an experiment on one id: a step of its way, and how Minos breaks that step. README.md has the design.
 //
 //                                       error-answer   request-lost   answer-lost   killed-before  …
 //   api > db: INSERT INTO orders …           ok             ok            ok             ok
