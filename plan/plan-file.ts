@@ -71,6 +71,7 @@ const planFileSchema = objectWithOnly({
   ),
   assumed_recovery_bound_ms: v.optional(v.number()),
   extensions: v.optional(v.array(v.string("expected a name"), "expected a list of names")),
+  experiments: v.optional(anyObject),
   // A stored plan also has these fields, which are for people to read. Of them, only `version` is checked, in
   // `planFileOf`.
   ...v.entriesFromList(["version", "build", "requirements_not_asked"], v.optional(v.unknown())),
@@ -99,7 +100,7 @@ export function planFileOf(value: unknown, path: string): PlanFile {
 
   const result = v.safeParse(planFileSchema, convertedPlan(value), { abortEarly: true });
   if (!result.success) throw errorOfIssue(result.issues[0], path);
-  const { workload, nemesis, requirements, checker, extensions } = result.output;
+  const { workload, nemesis, requirements, checker, extensions, experiments } = result.output;
 
   // A stored plan must not turn a default into a promise. So such a bound is derived anew, unless the user has edited it.
   const fields: Fields = result.output;
@@ -122,6 +123,7 @@ export function planFileOf(value: unknown, path: string): PlanFile {
     ...(nemesis?.options == null ? {} : { nemesisOptions: nemesis.options as Readonly<Record<string, JsonValue>> }),
     ...(nemesis?.type === "overlapping" && { isOverlapping: true }),
     ...(extensions !== undefined && { extensions }),
+    ...(experiments !== undefined && { experiments: experiments as Readonly<Record<string, JsonValue>> }),
     requirements: requirements as Partial<Requirements>,
     workloadOptions: (workload?.options ?? {}) as Readonly<Record<string, JsonValue>>,
   };

@@ -147,7 +147,7 @@ export async function testOf(
     onViolation,
     budget: { timeMs: options.checker_time_ms, memoryMb: options.checker_memory_mb },
     knownBugs: listsAmong(options.known_bugs),
-    labels: copiedOptions(options),
+    labels: { ...copiedOptions(options), ...(request.file?.experiments && { experiments: request.file.experiments }) },
   };
   return canary === undefined ? test : requireSelfTest().apply(test, canary);
 }

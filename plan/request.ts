@@ -25,6 +25,7 @@ export interface PlanFile {
   readonly isOverlapping?: boolean;
   /** The names of the user's own extensions without which the plan must not run. */
   readonly extensions?: readonly string[];
+  readonly experiments?: NonNullable<Plan["experiments"]>;
   /** The test-strength requirements that the file sets, such as how many leader changes a valid run must have had. */
   readonly requirements: Partial<Requirements>;
   readonly workloadOptions: Plan["workload"]["options"];

@@ -57,11 +57,12 @@ export function provenanceOf(request: PlanRequest, { plan, system }: PreparedTes
     "nemesis.faults": { value: faultsOf(plan.nemesis).length, from: faults === null ? "seed" : "plan" },
     ...(hasRequirements ? { requirements: { value: requirements, from: "plan" } } : {}),
     ...(hasWorkloadOptions ? { "workload.options": { value: workloadOptions, from: "plan" } } : {}),
+    ...(plan.experiments && { experiments: { value: Object.keys(plan.experiments), from: "plan" } }),
   };
 }
 
 /** The parts of a plan file for which there is no flag. */
-const fieldsWithoutFlag = ["nemesis.faults", "requirements", "workload.options"];
+const fieldsWithoutFlag = ["nemesis.faults", "requirements", "workload.options", "experiments"];
 
 /**
  * The options that the command names even if the user did not. Their defaults may be different the next time, or on

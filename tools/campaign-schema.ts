@@ -83,6 +83,11 @@ function planFields(): Schema {
         description:
           "Written into stored plans. The plan runs only if your own extensions of these names are installed.",
       },
+      experiments: {
+        type: "object",
+        description:
+          "Written into the plans with which Minos confirms or repeats a find, such as that of a regression.",
+      },
       requirements_not_asked: { description: "Written into stored plans; ignored." },
     },
     { description: "Fields of a plan that every run starts from: docs/plans.md." },

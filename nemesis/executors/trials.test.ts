@@ -23,7 +23,7 @@ const slowLink: ListedFault = {
 /** Returns what happened, in its order. With `servesUnderBackground: false`, a background fault stalls the system. */
 async function storyOf(
   faults: readonly ListedFault[],
-  { timeLimitMs = 60_000, servesUnderBackground = true, isWorkDone = true } = {},
+  { timeLimitMs = 60_000, servesUnderBackground = true, isWorkDone = true, choices = [] as boolean[] } = {},
 ) {
   const story: string[] = [];
   let toldRecords = 0;
@@ -42,6 +42,7 @@ async function storyOf(
       await made.time.delay(60_000, signal);
       return false;
     },
+    takesTrial: async () => choices.shift() ?? true,
     untilWorkIsDone: async () => tell("work") && isWorkDone,
     beginTrial: ({ trial }) => void tell(`begin ${trial}`),
     endTrial: async ({ trial }) => tell(`end ${trial}`),
@@ -55,6 +56,12 @@ async function storyOf(
 test("a trial ends after the system has served, and before the next one begins", async () => {
   expect(await storyOf([pause("n4", 1), pause("n5", 2)])).toBe(
     "begin 1, 0 requested, 0 heal-requested, served, end 1, begin 2, 1 requested, 1 heal-requested, served, end 2",
+  );
+});
+
+test("a trial that the run does not take is left out", async () => {
+  expect(await storyOf([pause("n4", 1), pause("n5", 2), pause("n4", 3)], { choices: [false, true, false] })).toBe(
+    "begin 2, 1 requested, 1 heal-requested, served, end 2",
   );
 });
 

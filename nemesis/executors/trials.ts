@@ -61,6 +61,8 @@ export interface TrialHooks {
    * briefly until several are acknowledged. Returns their number.
    */
   aroundDiskError?(inject: () => Promise<boolean>): Promise<number>;
+  /** Resolves to whether the next trial of the list shall take place. Default: each does. */
+  takesTrial?(trial: Trial, signal: AbortSignal): Promise<boolean>;
   /** Called before each trial that has no fixed time. A run that shares its machine may let the others go first. */
   untilMachineHasTime?(signal: AbortSignal): Promise<void>;
   /** Checks that the system works at all, when the first trial is due. Returns false if no fault shall begin. */
@@ -132,6 +134,8 @@ export async function runTrials(trials: readonly NumberedTrial[], options: Trial
     const { trial, mark } = current;
     const dueMs = dueMsOf(trial, previous, options);
     if (isDroppable(trial) && Math.max(nowMs(), dueMs) >= timeLimitMs) continue;
+
+    if (hooks.takesTrial !== undefined && !(await hooks.takesTrial(trial, stopped))) continue;
 
     await sleepUntil(dueMs);
     if (trial.at_ms === undefined && hooks.untilMachineHasTime !== undefined) {

@@ -25,6 +25,8 @@ export interface Plan extends PlanOptions {
   readonly assumed_recovery_bound_ms?: number;
   /** The user's own extensions that were installed. Without their checks, the plan would be a different test. */
   readonly extensions?: readonly string[];
+  /** What the run is to do for each kind of experiment (checker/common/experiment.ts), by its name. Only that kind reads its value. */
+  readonly experiments?: { readonly [kind: string]: JsonValue };
   /** The limits of time and memory for checking the history. */
   readonly checker: { readonly time_ms: number; readonly memory_mb: number };
 }

@@ -63,7 +63,7 @@ export interface Test {
   /** The path of a list of known bugs, or `shipped`. They stay violations (docs/hunt.md#known-bugs). */
   readonly knownBugs?: string | undefined;
   /** Options such as `system` and `settings`, which are copied unchanged into the plan so that the run can be repeated. */
-  readonly labels?: CopiedOptions;
+  readonly labels?: CopiedOptions & Pick<Plan, "experiments">;
 }
 
 /** A test whose system has its defaults filled in (cluster/complete-system.ts). */

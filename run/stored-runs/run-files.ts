@@ -34,6 +34,7 @@ export const planSchema = v.object({
   assumed_recovery_bound_ms: v.optional(v.number()),
   requirements_not_asked: v.optional(v.record(text, text)),
   extensions: v.optional(v.array(text)),
+  experiments: v.optional(v.record(text, v.unknown())),
   checker: v.object({ time_ms: number, memory_mb: number }),
 });
 

@@ -10,7 +10,7 @@
 import type { Violation, WriteStallsOptions, WrittenSubject } from "../../../checker/index.js";
 import type { Cluster, NodeName, Runtime, Serving } from "../../../cluster/index.js";
 import type { History, TimeNs } from "../../../history/index.js";
-import type { Paused, Sequence, TimeForChecks } from "../../../nemesis/index.js";
+import type { Paused, Sequence, TimeForChecks, Trial } from "../../../nemesis/index.js";
 import type { PreparedTest } from "../../prepare/test.js";
 import type { Recording } from "../recording.js";
 import type { StatusWatch } from "../status-watch.js";
@@ -38,6 +38,11 @@ export interface Check extends Pick<Observer, "see" | "checker"> {
    * hook must return soon once `time.signal` aborts, and then counts as skipped unless it returns a violation.
    */
   afterTrial?(time: TimeForChecks): Promise<CheckOutcome | undefined>;
+  /**
+   * Lets the check choose among the trials of the plan, each of which waits for this answer. A trial that it does not take is
+   * left out. Only the first check with this hook is asked.
+   */
+  takesTrial?(trial: Trial, signal: AbortSignal): Promise<boolean>;
   /** The first fault is due, and waits for this hook. A plan that keeps its own times does not call it. */
   beforeFirstTrial?(signal: AbortSignal): Promise<"done" | "stalled">;
   /**

@@ -155,6 +155,7 @@ export function betweenTrials(test: PreparedTest, run: WorkloadRun, context: Tri
   const isWrite = (call: InvokeEvent, output: JsonValue): boolean =>
     keysChanged({ ...call, output }, test.workload).length > 0;
   const hooks: TrialHooks = {
+    ...checks.choiceOfTrials,
     ...(waitsForWrite(test) && { beforeFirstTrial }),
     // A wait would alter the history of a simulation, whose hash a replay file holds.
     ...(on.isVirtual !== true && { beforeLaterTrial }),

@@ -48,6 +48,12 @@ export class TrialChecks {
     return this.#checks.some((check) => check.holdsSweep === true);
   }
 
+  /** The hook of the check that chooses the trials, if there is one. */
+  get choiceOfTrials(): Pick<Check, "takesTrial"> {
+    const chooser = this.#checks.find((check) => check.takesTrial !== undefined);
+    return chooser?.takesTrial === undefined ? {} : { takesTrial: chooser.takesTrial.bind(chooser) };
+  }
+
   /** The checkers that bring the findings of the checks into the verdict. */
   get checkers(): readonly Checker[] {
     const ofViolations = [...this.#violations].map(([name, violation]) => ({
