@@ -10,7 +10,7 @@ import { assertNoMountIn, isOwnFolder, logFile, logTimesFile, namesIn, removeFol
 import { orElse, UsageError, writeAtomically } from "../common/index.js";
 import { foldersIn, nodeDataOf, readJson, runDirectoryAt, storedLogsOf, timeOfStamp } from "../run/index.js";
 import { type RunSummary, findAtSpeedOf } from "./batch/run-summary.js";
-import { keyWithRequestsOf } from "./hunt/failure-key.js";
+import { keyWithRequestsOf } from "./summary/failure-key.js";
 import { shrinkFolderOf } from "./repro/trials/journal.js";
 
 const limitVariable = "MINOS_DISK_LIMIT_MB";

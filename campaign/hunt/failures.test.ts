@@ -11,7 +11,7 @@ import { summarise } from "../summary/summary.js";
 import { Tally } from "../record/tally.js";
 import { resultsOfSummary } from "../results/of-runs.js";
 import { huntWork, newRecord, newResultsFolder, resultOf } from "../testing/records.js";
-import { failureKeyOf } from "./failure-key.js";
+import { failureKeyOf } from "../summary/failure-key.js";
 
 const work = huntWork(null, { words: { on: "local" }, load_words: ["--on", "local"] });
 

@@ -16,7 +16,7 @@ import { openRuns } from "../course/session.js";
 import { timeIsUp } from "../record/state.js";
 import { summarise } from "../summary/summary.js";
 import { huntWork, newRecord, newResultsFolder, reopened, resultOf } from "../testing/records.js";
-import { failureKeyOf } from "./failure-key.js";
+import { failureKeyOf } from "../summary/failure-key.js";
 import { endOfRepeats, openFindsIn, searchShouldRest, shareOfRepeats } from "./finisher.js";
 import { withTurn } from "./other-failures.js";
 import "../../system/extension.js";

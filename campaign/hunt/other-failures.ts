@@ -10,7 +10,7 @@ import { decisiveFailureOf } from "../summary/origin.js";
 import type { Experiments, OtherFailure, Repeats } from "../record/repeats.js";
 import type { Find } from "../repro/trials/find.js";
 import type { Attempt } from "../repro/trials/search.js";
-import { failureKeyOf, keyWithRequestsOf } from "./failure-key.js";
+import { failureKeyOf, keyWithRequestsOf } from "../summary/failure-key.js";
 
 /** The other failures of these attempts, as far as their files are still there. Their folders lie within that of the find. */
 export function otherFailuresIn(

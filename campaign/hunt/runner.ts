@@ -21,7 +21,7 @@ import type { Runner, Session } from "../course/session.js";
 import type { DrawnRun, Tally } from "../record/tally.js";
 import { endOfHunt, withLateness } from "./budget.js";
 import type { HuntChoice, RealHunt } from "./choices.js";
-import { failureKeyOf } from "./failure-key.js";
+import { failureKeyOf } from "../summary/failure-key.js";
 import { failureGroupsIn } from "./finisher.js";
 import { dueContinuingRuns } from "./frequent-failures.js";
 import { MachineFit } from "./machine-fit.js";

@@ -31,7 +31,7 @@ import { isStarved } from "../batch/parallel.js";
 import { hasFailedChecker } from "../batch/account.js";
 import { runMinosCommand, type ProcessOptions } from "../batch/process.js";
 import { suspicionOf, type RunSummary } from "../batch/run-summary.js";
-import { failureKeyOf } from "../hunt/failure-key.js";
+import { failureKeyOf } from "../summary/failure-key.js";
 import { campaignSelfTest } from "../self-test.js";
 import { cellFlags, cellOf, isJob, isCanaryRun, runNameOf, runsOf, type CampaignWork } from "../record/header.js";
 import { withPathsIn, runSchema, type BatchRecord } from "../record/record.js";

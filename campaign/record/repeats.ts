@@ -61,7 +61,7 @@ export interface OtherFailure {
   readonly folder: string;
   /** The repeat's worst violation, and those that report its failure. */
   readonly violations: readonly SeenViolation[];
-  /** The key of its symptom (../hunt/failure-key.ts). */
+  /** The key of its symptom (../summary/failure-key.ts). */
   readonly find: string;
   /** Present if the failure has become a find of its own, and has had a turn. */
   readonly repeats?: Repeats | undefined;

@@ -2,7 +2,7 @@
 import { mkdirSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { failureKeyOf } from "../hunt/failure-key.js";
+import { failureKeyOf } from "./failure-key.js";
 import { huntWork, newRecord, newResultsFolder, resultOf } from "../testing/records.js";
 import { findOfLatestHunt } from "./latest-find.js";
 import type { Repeats } from "../record/repeats.js";

@@ -5,8 +5,8 @@
 import { causeOf } from "../../checker/index.js";
 import { knownBugsIn, signatureOf } from "../../run/index.js";
 import { suspicionOf, type RunSummary } from "../batch/run-summary.js";
-import { kindsOfLinesIn, reportsOf } from "../summary/crash-reports.js";
-import { decisiveFailureOf } from "../summary/origin.js";
+import { kindsOfLinesIn, reportsOf } from "./crash-reports.js";
+import { decisiveFailureOf } from "./origin.js";
 
 /**
  * A key that is equal for runs with the same failure, and empty for a run without one. A violation that is a known bug,
