@@ -1,0 +1,58 @@
+# A shop. Its API stores orders in PostgreSQL, and two workers of BullMQ charge and ship them.
+x-app: &app
+  image: ${IMAGE_PREFIX:-}node:26-slim
+  init: true
+  restart: unless-stopped
+  working_dir: /app
+  volumes: ["./app:/app:ro"]
+  environment:
+    DATABASE_URL: postgresql://app:example@db/app
+    QUEUE_HOST: queue
+    PROVIDER_URL: ${MINOS_SERVICE_URL:-https://provider.example}
+    FLAWS: ${FLAWS:-none}
+  depends_on:
+    db: { condition: service_healthy }
+    queue: { condition: service_healthy }
+
+services:
+  api:
+    <<: *app
+    command: [node, api.mjs]
+    healthcheck:
+      # The table of sockets shows that port 8000 listens, at less cost than a start of Node.js.
+      test: ["CMD-SHELL", "grep -q ':1F40 0*:0000 0A' /proc/net/tcp"]
+      interval: 1s
+      retries: 60
+
+  worker:
+    <<: *app
+    command: [node, worker.mjs]
+    scale: 2
+
+  queue:
+    image: ${IMAGE_PREFIX:-}valkey/valkey:9.1.0
+    restart: unless-stopped
+    command: valkey-server --appendonly yes --appendfsync always
+    volumes: ["/data"]
+    healthcheck:
+      test: ["CMD", "valkey-cli", "ping"]
+      interval: 1s
+      retries: 60
+
+  db:
+    image: ${IMAGE_PREFIX:-}postgres:15
+    restart: unless-stopped
+    # PostgreSQL refuses to start if a kill has left its lock file empty. No other server can hold this container's volume.
+    command: [sh, -c, 'rm -f "$$PGDATA/postmaster.pid"; exec docker-entrypoint.sh postgres']
+    environment: { POSTGRES_USER: app, POSTGRES_PASSWORD: example }
+    volumes: ["/var/lib/postgresql/data", "./schema.sql:/docker-entrypoint-initdb.d/schema.sql:ro"]
+    healthcheck:
+      test: ["CMD", "pg_isready", "--host", "127.0.0.1", "--username", "app"]
+      interval: 1s
+      retries: 60
+
+x-minos:
+  serve: [api]
+  nodes: [api, worker, queue, db]
+  lease: 3s
+  recovery_bound: 15s
