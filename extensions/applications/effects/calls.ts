@@ -138,7 +138,7 @@ export const warningsOfEarlierWork = (others: readonly HistoryEvent[]): readonly
 export const asideReason = ({ id, call, asideIn = "" }: Occurrence): UnknownReason =>
   unseenReason(
     `a call of ${routeOf(call)} seems to be about another id, and also names ${id} in "${asideIn}", so Minos cannot tell whether it is an effect of both`,
-    `if it only refers to that id, let Minos ignore the field in ${optionFor(call, { ignore_ids_in: [asideIn] })}`,
+    `if it only refers to that id, give the call's own id a field of its own, and let Minos ignore this one in ${optionFor(call, { ignore_ids_in: [asideIn] })}`,
   );
 
 /** Says that a violation may rest on a random number. */

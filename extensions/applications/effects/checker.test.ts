@@ -210,7 +210,7 @@ test("among random numbers, only a call with a single submitted id proves a dupl
 
   expect(checker.check(runWith([checksums, {}, { ids: [second, first] }])).valid).toBe("unknown");
   expect(checker.check(runWith([checksums, {}, { ids: [second] }, {}])).valid).toBe(false);
-  expect(checker.check(runWith([{}, { ids: [second, first] }])).valid).toBe(false);
+  expect(checker.check(runWith([{}, { ids: [second] }, { ids: [second, first] }])).valid).toBe(false);
 });
 
 /** A run whose final listings end with these outcomes. Each that succeeds has only the first id. */

@@ -168,6 +168,7 @@ test.each<[string, (id: number) => readonly [string, (object | string)?]]>([
   ["the orders that still wait", (id) => ["/charges", { order: id, waiting: laterThan(id) }]],
   ["all open orders", (id) => ["/charges", { order: id, open: [id, ...laterThan(id)] }]],
   ["the order before, with the same word", (id) => ["/mails", `Your order ${id} follows order ${id - 1}.`]],
+  ["the order before in one list", (id) => ["/charges", { items: [{ order: id - 1 }, { order: id }] }]],
   ["the order before in one reference", (id) => ["/charges", { reference: `${id - 1}/${id}` }]],
 ])("calls that also name %s are never accused, and the run is unknown", async (_, callOf) => {
   const work: Work = (post, id) => post(...callOf(id));
@@ -200,8 +201,8 @@ test("a lost order does not pass for charged because the next charge names it", 
   expect((await judge(work, { delivery: "at-least-once" })).verdict).toBe("unknown");
 });
 
-test("batches that overlap without any fault are duplicates", async () => {
-  const { verdict } = await judge((post, id) => post("/charges", { items: [{ order: id - 1 }, { order: id }] }));
+test("batches of which some overlap without any fault are duplicates", async () => {
+  const { verdict } = await judge((post, id) => post("/charges", { orders: id % 2 === 0 ? [id - 1, id] : [id] }));
 
   expect(verdict).toBe("duplicate effect");
 });

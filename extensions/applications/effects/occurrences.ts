@@ -8,6 +8,7 @@
 //   {"order": 1100000042, "open": [1100000043]}      Some calls have no id in `open`, or its ids recur without any fault.
 //   {"order": 1100000042, "crc": 1100000007}         The other values of `crc` are no ids, so this one is ignored.
 //   "Order 1100000042, after order 1100000041"       The ids of this text recur without any fault, so the second stands aside.
+//   {"orders": [1100000041, 1100000042]}             Each such list repeats an id without any fault, so that one stands aside.
 import { getOrCreate } from "../../../checker/index.js";
 import type { TimeNs } from "../../../history/index.js";
 import type { Place } from "./events.js";
@@ -25,6 +26,8 @@ class Usage {
   callCount = 0;
   /** Whether an id has stood here in two calls for different sets of ids, before any fault. */
   recursInCalm = false;
+  /** How many calls before any fault have had only ids here that stood here in no other company. */
+  newInCalmCount = 0;
   /** For each id, all ids of the first call that had it here. */
   readonly firstCompany = new Map<number, string>();
 
@@ -35,7 +38,8 @@ class Usage {
 
   add(ids: readonly number[], company: string, isCalm: boolean): void {
     this.callCount += 1;
-    this.recursInCalm ||= isCalm && ids.some((id) => this.recurs(id, company));
+    if (isCalm && ids.some((id) => this.recurs(id, company))) this.recursInCalm = true;
+    else if (isCalm) this.newInCalmCount += 1;
     for (const id of ids) if (!this.firstCompany.has(id)) this.firstCompany.set(id, company);
   }
 }
@@ -46,8 +50,14 @@ const byFit = (one: Usage, other: Usage): number =>
   Number(one.recursInCalm) - Number(other.recursInCalm) ||
   other.firstCompany.size - one.firstCompany.size;
 
-/** The items of a list are all of one kind. A text may name an id for any reason. A place without a name may be either. */
-const isText = ({ name }: Place): boolean => name !== "" && !name.includes("*");
+/**
+ * Whether the ids that recur in a place may be references. A text may name an id for any reason. The items of a list are
+ * mostly of one kind, so an overlap of two batches is a duplicate, unless every list after the first has one.
+ */
+function mayHoldReferences({ name }: Place, { recursInCalm, newInCalmCount }: Usage): boolean {
+  const isText = name !== "" && !name.includes("*");
+  return recursInCalm && (isText || newInCalmCount === 1);
+}
 
 /** The effects of these calls, which were carried out. `submittedNsOf` is Infinity for a number that nobody has submitted. */
 export function occurrencesOf(
@@ -90,7 +100,7 @@ export function occurrencesOf(
 
     const usage = usageOf(call, main);
     const company = companyOf(call);
-    const mayRefer = usage.recursInCalm && isText(main) && !hasRandomNumbers(main);
+    const mayRefer = mayHoldReferences(main, usage) && !hasRandomNumbers(main);
     const mainIds = new Set(main.ids.filter((id) => !(mayRefer && usage.recurs(id, company))));
     const mayBeChance = hasRandomNumbers(main) && main.ids.length > 1;
 
