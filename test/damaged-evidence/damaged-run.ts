@@ -3,10 +3,12 @@
 // The simulated store gives the run its nodes, its faults and its timing: each operation first reads a key through its node.
 // If that succeeds, the reference server performs the operation. So the system is correct until a `Damage` changes it.
 import type { ClientReply, Driver, Invocation } from "../../cluster/index.js";
+import { ruleJudged } from "../../extensions/applications/rule/events.js";
 import { simulation } from "../../extensions/simulation/cluster/index.js";
 import { simulate } from "../../extensions/simulation/run/simulate.js";
 import { deterministicOf } from "../../extensions/simulation/systems.js";
 import type { Answer } from "../../extensions/streams/log/testing/transactional-log.js";
+import type { History, RuleJudgement } from "../../history/index.js";
 import { faults } from "../../nemesis/index.js";
 import { verdictOf } from "../../run/judge/verdict.js";
 import { prepare } from "../../run/prepare/prepare.js";
@@ -74,6 +76,17 @@ const neverSending = (workload: Workload, unsent: string): Workload => ({
   },
 });
 
+/** A client's rule that asks little: a read returns only what somebody has put. So Minos itself must notice most damage. */
+function judgementOf(history: History): RuleJudgement {
+  const operations = [...history];
+  const written = new Set(operations.filter(({ function: name }) => name === "put").map(({ input }) => input));
+  const reads = operations.filter(({ function: name, outcome }) => name === "get" && outcome === "ok");
+  const violations = reads
+    .filter(({ output }) => output !== null && !written.has(output))
+    .map(({ index }) => ({ class: "invented value", message: "Nobody has put this value.", operations: [index] }));
+  return { checked: reads.length, violations };
+}
+
 /** Runs the workload on three nodes, and returns the history and its verdict. */
 export async function runWith(given: Workload, seed: number, { server, unsent }: Damage) {
   const { native: _native, withoutCas: _withoutCas, ...workload } = given;
@@ -96,5 +109,7 @@ export async function runWith(given: Workload, seed: number, { server, unsent }:
     }),
   });
   const run = await simulate({ ...test, deterministic: await deterministicOf(system) });
+  // A simulated cluster has no client command that the run could ask.
+  if (workload.asksRule) run.history.append({ time: run.endedNs, ...ruleJudged.of(judgementOf(run.history)) });
   return { history: run.history, verdict: verdictOf(run, test, run.history, { corruptions: { count: 0 } }) };
 }

@@ -5,13 +5,17 @@
 import { expect, test } from "vitest";
 import "../../extensions/install.js";
 import { createRandom } from "../../common/index.js";
+import { ruleWorkload } from "../../extensions/applications/rule/workload.js";
 import { allWorkloads } from "../../workloads/index.js";
 import { isNightly, longCases } from "../testing/cases.js";
 import { runWith } from "./damaged-run.js";
 import { damagesOf } from "./damages.js";
 
+const rule = ruleWorkload(["put", "get"], { reads: ["get"], draws: false, settles: false });
+
 const forms = [...allWorkloads().values()]
   .filter(({ awaitsEffects, awaitsTicks, asksRule }) => !awaitsEffects && !awaitsTicks && !asksRule)
+  .concat(rule)
   // The fixed scripts need six nodes and take ten times as long.
   .filter(({ ownFaults }) => isNightly || ownFaults === null)
   .flatMap((workload) => [

@@ -4,7 +4,7 @@ import { packedRunOf, unknownReason, validityOf, withCommonestError } from "../.
 import type { Checker, UnknownReason, Violation } from "../../../checker/index.js";
 import { settledFunction } from "../../../cluster/index.js";
 import { plural } from "../../../common/index.js";
-import { runnerEvents, type History, type RuleJudgement } from "../../../history/index.js";
+import { canonical, isSameJson, runnerEvents, type History, type RuleJudgement } from "../../../history/index.js";
 import { ruleJudged } from "./events.js";
 
 type RuleViolation = RuleJudgement["violations"][number];
@@ -30,6 +30,7 @@ export const ruleChecker: Checker = {
       valid: validityOf(violations, unknown),
       violations,
       unknown,
+      warnings: violations.length === 0 ? warningsOfFinalReads(history) : [],
       message: `The client's rule holds in ${plural(checked, "case")}.`,
       figures: [{ name: "cases checked by the rule", value: checked }],
     };
@@ -68,6 +69,25 @@ function violationOf(reported: RuleViolation, history: History): Violation {
     ...(count > 1 && { count }),
     fingerprint: `${name}/rule`,
   };
+}
+
+/** A rule may look at the answers of one node only. Minos cannot know whether nodes must agree, so a difference is no violation. */
+function warningsOfFinalReads(history: History): readonly string[] {
+  const isAnswered = (index: number): boolean =>
+    history.phase(index) === "final-read" &&
+    history.outcome(index) === "ok" &&
+    history.function(index) !== settledFunction;
+
+  for (const [first, ...others] of Map.groupBy(history.where(isAnswered), ({ key }) => canonical(key)).values()) {
+    const other = others.find(({ node, output }) => node !== first?.node && !isSameJson(output, first?.output ?? null));
+    if (first === undefined || other === undefined) continue;
+
+    const read = `${first.function} of ${canonical(first.key)}`;
+    return [
+      `at the end, ${first.node} and ${other.node} gave different answers to ${read}, and the client's rule has accepted both`,
+    ];
+  }
+  return [];
 }
 
 function whyRuleFailed({ error }: RuleJudgement): UnknownReason | null {
