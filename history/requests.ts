@@ -10,6 +10,7 @@
  * - `answer-withheld`: the connection passes nothing for a while, from the answer on.
  * - `closed-after-answer`: the caller gets the answer, and then the connection closes.
  * - `caller-killed`: the server has answered, and the caller is killed before any further request of it gets through.
+ * - `error-answer`: the request has no effect, and the caller gets one of `serverErrors`. The connection stays open.
  */
 export const requestBreakages = [
   "request-lost",
@@ -19,8 +20,19 @@ export const requestBreakages = [
   "answer-withheld",
   "closed-after-answer",
   "caller-killed",
+  "error-answer",
 ] as const;
 export type RequestBreakage = (typeof requestBreakages)[number];
+
+/**
+ * The errors with which a server answers although the request is right, so that a later try can succeed.
+ * - `deadlock`: PostgreSQL or MySQL has chosen the transaction as the victim of a deadlock.
+ * - `read-only`: PostgreSQL, MySQL or Redis takes no writes, as during a failover.
+ * - `out-of-memory`: Redis has reached its `maxmemory`.
+ * - `unavailable`: a server of HTTP says 503.
+ */
+export const serverErrors = ["deadlock", "read-only", "out-of-memory", "unavailable"] as const;
+export type ServerError = (typeof serverErrors)[number];
 
 /** A request can be broken on its way to the server, or at its answer. A pushed message counts as an answer. */
 export const requestMoments = ["request", "answer"] as const;
@@ -36,5 +48,7 @@ export type SeenRequestKind = {
   readonly link: string;
   readonly kind: string;
   readonly moment: RequestMoment;
+  /** The real server could answer the request with one of `serverErrors`. */
+  readonly refusable?: true;
   readonly unreadable?: Unreadable;
 };

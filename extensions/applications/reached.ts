@@ -90,7 +90,9 @@ function requestsIn({ others }: History): readonly ReachedRequest[] {
     const { link, kind, unreadable } = itemAt(sightings, 0).detail;
     const breaks = (breaksByKind.get(key) ?? []).map(({ detail }) => detail);
     const possible = requestBreakages.filter((how) =>
-      sightings.some(({ detail }) => detail.moment === momentOfBreakage[how]),
+      how === "error-answer"
+        ? sightings.some(({ detail }) => detail.refusable === true)
+        : sightings.some(({ detail }) => detail.moment === momentOfBreakage[how]),
     );
     const hit = possible.filter((how) => breaks.some((broken) => broken.how === how));
 

@@ -12,6 +12,7 @@ import type { FrameContent } from "./ids.js";
 import type { Sighting } from "./kinds.js";
 import { protocolOf } from "./protocols/index.js";
 import { beginsTls, LostPlace, type Decoder, type Frame, type Message, type Side } from "./protocols/protocol.js";
+import { errorsOf, type Refusal } from "./protocols/refusal.js";
 import { insertsInOrder } from "./protocols/sql.js";
 import { UnreadableDecoder } from "./protocols/unreadable.js";
 import type { RequestTrace } from "./trace.js";
@@ -35,6 +36,8 @@ export interface Passage extends Sighting {
   /** Those of `ids` that were not known before this passage's request was answered, as when a poll hands out a job. */
   readonly idsOfAnswer: readonly number[];
   readonly request: OpenRequest;
+  /** How the request can get each of its `errors`. */
+  readonly refusals: readonly Refusal[];
   /** Where it lies in the bytes that were given to `read`. `start` is 0 if it began in earlier ones. */
   readonly start: number;
   readonly end: number;
@@ -91,6 +94,16 @@ export class Conversation {
   /** Whether no request and no transaction is under way. */
   get isIdle(): boolean {
     return this.#unanswered.length === 0 && this.#transaction === null;
+  }
+
+  /** How many of the bytes that a side has sent are no complete frame yet. */
+  unfinishedLength(side: Side): number {
+    return this.#unread[side].bytes.length;
+  }
+
+  /** How many unanswered requests are older than this one, or -1 if it is not awaited any more. */
+  positionOf(request: OpenRequest): number {
+    return this.#unanswered.findIndex((unanswered) => unanswered.request === request);
   }
 
   /**
@@ -190,11 +203,12 @@ export class Conversation {
         : this.#begin(message, content, time);
     if (request === undefined) return;
 
-    const sighting = this.#sightingOf(request, message);
+    const refusals = (message.type === "request" && message.refusals) || [];
+    const sighting = { ...this.#sightingOf(request, message), errors: errorsOf(refusals) };
     if (!this.isJoinedLate) this.trace.learn(this.link, sighting);
     const step = `${this.trace.kinds.of(this.link).name}: ${request.kind}`;
     const idsOfAnswer = message.type === "request" ? [] : sighting.ids.filter((id) => !asked?.knownIds.includes(id));
-    pass({ ...sighting, step, idsOfAnswer, request });
+    pass({ ...sighting, step, idsOfAnswer, request, refusals });
 
     if (message.type === "answer" && message.isInTransaction !== true) this.#transaction = null;
     const awaitsAnswer = message.type === "request" && message.isOneWay !== true;

@@ -4,7 +4,7 @@
 // frequent ping. Replicas send the same statements, and so share their rounds. The runs of a hunt share the first round.
 import { createHash } from "node:crypto";
 import { requestMoments } from "../../../history/index.js";
-import type { RequestBreakage, RequestMoment, Unreadable } from "../../../history/index.js";
+import type { RequestBreakage, RequestMoment, ServerError, Unreadable } from "../../../history/index.js";
 import { isHitOfRequest, prefixOfHit, type DirectedLink } from "../../../cluster/index.js";
 import type { SharedStates } from "../../../run/index.js";
 import { momentOfBreakage } from "./events.js";
@@ -25,6 +25,8 @@ export interface Sighting {
   readonly hasIdOfKey?: boolean;
   /** Whether the request, or its transaction so far, has found or changed something. */
   readonly hasData: boolean;
+  /** The errors with which the real server could answer the request. An answer has none. */
+  readonly errors?: readonly ServerError[];
   readonly unreadable?: Unreadable | undefined;
 }
 

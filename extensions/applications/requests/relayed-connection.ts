@@ -2,11 +2,14 @@
 //
 // Each break is something that a network can do: the bytes of a side arrive in their order, up to some place, and the
 // rest comes late or never. That holds wherever the decoder believes a request to end.
+// An error answer is what a server can do, and server-side.ts carries it out.
 import { connect, type Socket } from "node:net";
-import type { RequestBreakage } from "../../../history/index.js";
+import type { RequestBreakage, ServerError } from "../../../history/index.js";
 import type { Address } from "../../../cluster/index.js";
 import type { Conversation, Passage } from "./conversation.js";
 import type { Side } from "./protocols/protocol.js";
+import { errorsOf } from "./protocols/refusal.js";
+import { ServerSide } from "./server-side.js";
 
 /** The first bytes of an answer may only acknowledge the request, which a server may cancel if its caller leaves. */
 const answerGraceMs = 50;
@@ -21,6 +24,10 @@ export interface Break {
   readonly passes: boolean;
   /** For how long a silence lasts, or a request is held. Without this, that lasts until `release`. */
   readonly forMs?: number | undefined;
+  /** For `error-answer`, one of the passage's `errors`. The default is the first. */
+  readonly error?: ServerError | undefined;
+  /** For `error-answer`, which may turn out to be impossible, this is called when the caller does get the error. */
+  readonly onRefused?: (() => void) | undefined;
 }
 
 const otherSide = { caller: "server", server: "caller" } as const;
@@ -30,6 +37,7 @@ export class RelayedConnection {
   readonly closed: Promise<void>;
   lastBytesMs = performance.now();
   readonly #sockets: Readonly<Record<Side, Socket>>;
+  readonly #serverSide: ServerSide;
   /** While nothing passes, this has the writes and closes that will follow. Otherwise it is null. */
   #withheld: (() => void)[] | null = null;
   /** The break that is in force. Only a silence ever ends. */
@@ -44,6 +52,8 @@ export class RelayedConnection {
     private readonly choose: (passage: Passage) => Break | null,
   ) {
     this.#sockets = { caller, server: connect({ ...target, noDelay: true, allowHalfOpen: true }) };
+    this.#serverSide = new ServerSide(this.#sockets.server, (bytes) => this.#onBytes("server", bytes));
+    caller.on("data", (bytes: Buffer) => this.#onBytes("caller", bytes));
     this.closed = Promise.all([this.#follow("caller"), this.#follow("server")]).then(() => {
       clearTimeout(this.#timer);
       return conversation.giveUpUnanswered();
@@ -91,12 +101,12 @@ export class RelayedConnection {
     const peer = this.#sockets[otherSide[side]];
     // The server of a held request must not learn that its caller has gone, or it might drop the request.
     const passEnd = (end: () => void) => (): void => {
-      if (this.#broken !== "request-held" || side === "server") this.#passOrWithhold(end);
+      if (side === "server") this.#passOrWithhold(end);
+      else if (this.#broken !== "request-held") this.#passOrWithhold(() => this.#serverSide.afterWrites(end));
     };
 
     // Errors are ignored, because each is followed by the event `close`.
     socket.on("error", () => undefined);
-    socket.on("data", (bytes: Buffer) => this.#onBytes(side, bytes));
     socket.on(
       "end",
       passEnd(() => peer.end()),
@@ -116,15 +126,43 @@ export class RelayedConnection {
     let passedLength = 0;
     this.conversation.read(side, bytes, 0, (passage) => {
       if (this.#broken !== null) return this.#markCasualty(passage, this.#broken);
-      const chosen = this.choose(passage);
+      const unsentLength = this.#serverSide.keptLength + passage.end - passedLength;
+      const refusals = passage.refusals.filter(({ length }) => length <= unsentLength && this.#withheld === null);
+      const inTime = { ...passage, refusals, errors: errorsOf(refusals) };
+      const chosen = this.choose(inTime);
       if (chosen === null) return;
 
-      passedLength = chosen.passes ? passage.end : passage.start;
-      this.#write(side, bytes.subarray(0, passedLength));
+      const passing = bytes.subarray(
+        passedLength,
+        chosen.passes || chosen.how === "error-answer" ? passage.end : passage.start,
+      );
+      passedLength += passing.length;
+      if (chosen.how === "error-answer") return this.#refuse(inTime, passing, chosen);
+
+      this.#write(side, passing);
       passage.request.broken = chosen.how;
       this.#break(chosen);
     });
-    this.#passOrWithhold(() => this.#write(side, bytes.subarray(passedLength)));
+    const unfinishedLength = this.#withheld === null ? this.conversation.unfinishedLength(side) : 0;
+    this.#passOrWithhold(() => this.#write(side, bytes.subarray(passedLength), unfinishedLength));
+  }
+
+  /** Answers the request with an error. `bytes` end with it. The connection stays open, and later requests can be broken too. */
+  #refuse({ request, refusals }: Passage, bytes: Buffer, { error, onRefused }: Break): void {
+    const refusal = refusals.find((possible) => error === undefined || possible.error === error);
+    if (refusal === undefined) return this.#passOrWithhold(() => this.#write("caller", bytes));
+
+    const { conversation } = this;
+    this.#serverSide.refuse(bytes, {
+      refusal,
+      // An answer of which only a part has come is still lacking.
+      position: () => conversation.positionOf(request) || Math.sign(conversation.unfinishedLength("server")),
+      onOutcome(isRefused) {
+        if (!isRefused) return;
+        request.broken = "error-answer";
+        onRefused?.();
+      },
+    });
   }
 
   /** Marks a request that follows a broken one on its connection, so that no report shows it as delivered. */
@@ -149,9 +187,9 @@ export class RelayedConnection {
     this.#timer = setTimeout(() => this.close(), ms);
   }
 
-  #write(from: Side, bytes: Buffer): void {
-    const socket = this.#sockets[otherSide[from]];
-    if (bytes.length > 0 && socket.writable) socket.write(bytes);
+  #write(from: Side, bytes: Buffer, unfinishedLength = 0): void {
+    if (from === "caller") this.#serverSide.write(bytes, unfinishedLength);
+    else if (bytes.length > 0 && this.#sockets.caller.writable) this.#sockets.caller.write(bytes);
   }
 
   #passOrWithhold(action: () => void): void {

@@ -43,9 +43,15 @@ export class RequestTrace {
     if (this.listener === null) return;
 
     const kinds = this.kinds.of(link);
-    const { kind, moment, unreadable } = sighting;
+    const { kind, moment, unreadable, errors = [] } = sighting;
     if (kinds.note(sighting))
-      this.listener.onNewKind({ link: kinds.name, kind, moment, ...(unreadable && { unreadable }) });
+      this.listener.onNewKind({
+        link: kinds.name,
+        kind,
+        moment,
+        ...(errors.length > 0 && { refusable: true }),
+        ...(unreadable && { unreadable }),
+      });
   }
 
   record(request: TracedRequest): void {

@@ -39,6 +39,11 @@ const breakages: Readonly<Record<RequestBreakage, Interference>> = {
     caption: "Minos killed the caller just after the answer",
     clause: "and Minos killed it just after the answer",
   },
+  "error-answer": {
+    caption: "Minos let the server answer with an error",
+    clause: "which Minos answered with an error",
+    hits: "request",
+  },
 };
 
 /** A pushed message travels as an answer does, but no request goes with it. */

@@ -1,5 +1,6 @@
 // HTTP/1 (RFC 9112). A kind is a method and a route, such as "POST /orders/?/items".
 import { textOf } from "../../outside-service/request.js";
+import { unavailable } from "./http-errors.js";
 import {
   ignored,
   lineAt,
@@ -91,7 +92,8 @@ class HttpDecoder implements Decoder {
     const action = headerOf(head, "x-amz-target") ?? formField ?? "";
     const kind = `${method} ${nameWithoutValues(path)} ${action}`.trim();
     this.#unanswered.push(kind);
-    return { length: body.end, message: { type: "request", kind } };
+    const refusals = [unavailable(head, headerOf(head, "connection") ?? "", body.end)];
+    return { length: body.end, message: { type: "request", kind, refusals } };
   }
 
   server(bytes: Buffer, timeMs: number): Frame | null {

@@ -3,11 +3,13 @@
 // Each packet has a length and a sequence number. A command has the number 0, and its answer begins with 1. That number has
 // only one byte, so it cannot tell where an answer begins. The decoder counts the packets, and uses the numbers as a check.
 import { plural } from "../../../../common/index.js";
+import { deadlockCode, mysqlRefusals } from "./mysql-errors.js";
 import {
   beginsTls,
   ignored,
   login,
   LostPlace,
+  textAt,
   type Decoder,
   type Frame,
   type Message,
@@ -51,6 +53,7 @@ class MysqlDecoder implements Decoder {
   readonly #unanswered: Unanswered[] = [];
   #capabilitiesOfServer: number | null = null;
   #capabilities: number | null = null;
+  #isMariadb = false;
   #isLoggedIn = false;
   #status = 0;
   /** The key that the latest packet of the server has reported for a new row, or 0. */
@@ -89,6 +92,10 @@ class MysqlDecoder implements Decoder {
     return (this.#status & statuses.noEscapes) === 0 ? "mysql" : "mysql-without-escapes";
   }
 
+  get #isInTransaction(): boolean {
+    return (this.#status & statuses.inTransaction) !== 0;
+  }
+
   #has(capability: keyof typeof capabilities): boolean {
     return ((this.#capabilities ?? 0) & capabilities[capability]) !== 0;
   }
@@ -105,25 +112,29 @@ class MysqlDecoder implements Decoder {
       command === commands.prepare ? statementWithoutValues(body.toString("utf8", 1), this.#dialect) : null;
     if (prepared !== null) this.#prepared.set(latestStatementId, prepared);
     this.#unanswered.push({ command, prepared });
-    return { type: "request", kind: this.#kindOf(command, body) };
+    const statement = this.#statementOf(command, body);
+    if (statement === undefined) return { type: "request", kind: kindOfCommand(command) };
+
+    const refusals = mysqlRefusals(
+      { statement, isPrepared: command !== commands.query, length: 4 + body.length },
+      {
+        isMariadb: this.#isMariadb,
+        hasQueryAttributes: this.#has("queryAttributes"),
+        isInTransaction: () => this.#isInTransaction,
+      },
+    );
+    return { type: "request", kind: this.#session.kindOf([statement]), refusals };
   }
 
-  #kindOf(command: number, body: Buffer): string {
-    switch (command) {
-      case commands.query: {
-        // The values of attributes would stand before the statement, and must not get into its kind.
-        if (this.#has("queryAttributes") && body[1] !== 0) return "statement with attributes";
-        const text = body.toString("utf8", this.#has("queryAttributes") ? 3 : 1);
-        return this.#session.kindOf([statementWithoutValues(text, this.#dialect)]);
-      }
-      case commands.execute:
-      case commands.executeBulk:
-        return this.#session.kindOf([this.#prepared.get(body.readUInt32LE(1)) ?? unknownStatement]);
-      case commands.prepare:
-        return preparation;
-      default:
-        return command === commands.ping ? "PING" : `command ${command}`;
-    }
+  /** The statement that a command carries out, without its values. */
+  #statementOf(command: number, body: Buffer): string | undefined {
+    if (command === commands.execute || command === commands.executeBulk)
+      return this.#prepared.get(body.readUInt32LE(1)) ?? unknownStatement;
+    if (command !== commands.query) return undefined;
+
+    // The values of attributes would stand before the statement, and must not get into its kind.
+    if (this.#has("queryAttributes") && body[1] !== 0) return "statement with attributes";
+    return statementWithoutValues(body.toString("utf8", this.#has("queryAttributes") ? 3 : 1), this.#dialect);
   }
 
   #continueUpload(body: Buffer, sequence: number): Message | undefined {
@@ -135,6 +146,7 @@ class MysqlDecoder implements Decoder {
   #answerOf(body: Buffer, sequence: number): Message | undefined {
     if (this.#capabilitiesOfServer === null) {
       this.#capabilitiesOfServer = capabilitiesIn(body);
+      this.#isMariadb = textAt(body, 1).includes("MariaDB");
       return ignored;
     }
     if (!this.#isLoggedIn) return this.#continueLogin(body);
@@ -142,6 +154,8 @@ class MysqlDecoder implements Decoder {
     // A server that closes an idle connection may say why.
     const [asked] = this.#unanswered;
     const errorCode = body[0] === headers.error ? body.readUInt16LE(1) : null;
+    // An error has no status, but a deadlock always ends the transaction.
+    if (errorCode === deadlockCode) this.#status &= ~statuses.inTransaction;
     if (errorCode !== null && errorCode !== progressCode)
       return asked === undefined ? ignored : this.#endAnswer(`error ${errorCode}`);
 
@@ -219,10 +233,15 @@ class MysqlDecoder implements Decoder {
     this.#definitionsLeft = 0;
     this.#status &= ~statuses.moreResults;
 
-    const isInTransaction = (this.#status & statuses.inTransaction) !== 0;
+    const isInTransaction = this.#isInTransaction;
     if (!isInTransaction && this.#unanswered.length === 0) this.#session.endTransaction();
     return { type: "answer", summary, hasData, isInTransaction };
   }
+}
+
+function kindOfCommand(command: number): string {
+  if (command === commands.prepare) return preparation;
+  return command === commands.ping ? "PING" : `command ${command}`;
 }
 
 function packetOf(bytes: Buffer, messageOf: (body: Buffer, sequence: number) => Message | undefined): Frame | null {

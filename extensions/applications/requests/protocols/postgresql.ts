@@ -20,6 +20,8 @@ import {
   type Protocol,
   type Side,
 } from "./protocol.js";
+import { PostgresqlRefusals } from "./postgresql-errors.js";
+import type { Refusal } from "./refusal.js";
 import { valuesOfCaller, valuesOfServer } from "./postgresql-values.js";
 import { preparation, SqlSession, statementWithoutValues, unknownStatement } from "./sql.js";
 
@@ -29,6 +31,9 @@ const versions = { startup: 3, special: 1234 };
 /** The types of all frames that each side may send. */
 const frameTypes = { caller: "BCDEFHPQSXcdfp", server: "123ACDEGHIKNRSTVWZcdnstv" };
 
+/** A frame begins with its type and its length. */
+const headLength = 5;
+
 interface Unanswered {
   /** The server confirms each Bind, which shows whether an answer belongs to this request. */
   readonly bindCount: number;
@@ -37,9 +42,12 @@ interface Unanswered {
 
 class PostgresqlDecoder implements Decoder {
   readonly #session = new SqlSession();
+  readonly #refusals = new PostgresqlRefusals();
   readonly #prepared = new Map<string, string>();
   /** The statement of each portal. A cursor executes its portal again for each further batch of rows. */
   readonly #portals = new Map<string, string>();
+  /** The portals that were bound, and not executed yet. */
+  readonly #newPortals = new Set<string>();
   /** The statements that were bound or executed since the last request. */
   #statements: string[] = [];
   #bindCount = 0;
@@ -54,7 +62,11 @@ class PostgresqlDecoder implements Decoder {
 
   caller(bytes: Buffer): Frame | null {
     if (beginsTls(bytes)) throw new Error("the connection is encrypted from here on");
-    if (bytes[0] !== 0) return typedFrame("caller", bytes, (type, body) => this.#requestOf(type, body));
+    if (bytes[0] !== 0) {
+      const frame = typedFrame("caller", bytes, (type, body) => this.#requestOf(type, body));
+      this.#refusals.noteFrame(frame?.length ?? 0);
+      return frame;
+    }
     if (bytes.length < 8 || bytes.length < bytes.readUInt32BE(0)) return null;
 
     this.#awaitsSingleByte = bytes.readUInt16BE(4) === versions.special;
@@ -75,7 +87,11 @@ class PostgresqlDecoder implements Decoder {
 
     switch (type) {
       case "Q": // Query
-        return this.#endRequest(this.#session.kindOf([...this.#statements, withoutValues(first)]));
+        return this.#endRequest(
+          this.#session.kindOf([...this.#statements, withoutValues(first)]),
+          false,
+          this.#refusals.ofQuery(first, headLength + body.length),
+        );
       case "F": // FunctionCall, as for large objects
         return this.#endRequest("function call");
       case "P": // Parse
@@ -84,10 +100,12 @@ class PostgresqlDecoder implements Decoder {
       case "B": // Bind
         this.#portals.set(first, this.#prepared.get(second) ?? unknownStatement);
         this.#statements.push(this.#prepared.get(second) ?? unknownStatement);
+        this.#newPortals.add(first);
         this.#bindCount += 1;
         return undefined;
       case "E": // Execute
         this.#statements.push(this.#portals.get(first) ?? unknownStatement);
+        if (this.#newPortals.delete(first)) this.#refusals.noteExecute(this.#portals.get(first) ?? unknownStatement);
         return undefined;
       case "C": // Close, of a statement or of a portal
         if (first.startsWith("S")) this.#prepared.delete(first.slice(1));
@@ -105,17 +123,18 @@ class PostgresqlDecoder implements Decoder {
         return this.#endRequest(
           this.#statements.length === 0 ? preparation : this.#session.kindOf(this.#statements),
           true,
+          this.#refusals.ofSync(headLength),
         );
       default:
         return undefined;
     }
   }
 
-  #endRequest(kind: string, endsWithSync = false): Message {
+  #endRequest(kind: string, endsWithSync = false, refusals: readonly Refusal[] = []): Message {
     this.#unanswered.push({ bindCount: this.#bindCount, endsWithSync });
     this.#statements = [];
     this.#bindCount = 0;
-    return { type: "request", kind };
+    return { type: "request", kind, refusals };
   }
 
   /** If no request is unanswered, the copy has failed already, or its only Sync is still to come. */
@@ -149,6 +168,7 @@ class PostgresqlDecoder implements Decoder {
         return undefined;
       }
       case "Z": // ReadyForQuery
+        this.#refusals.noteReady(textAt(body, 0), this.#unanswered.length <= 1 && this.#bindCount === 0);
         return this.#endAnswer(textAt(body, 0) !== "I");
       default:
         return undefined;
@@ -191,14 +211,14 @@ function typedFrame(
   bytes: Buffer,
   messageOf: (type: string, body: Buffer) => Message | undefined,
 ): Frame | null {
-  if (bytes.length < 5) return null;
+  if (bytes.length < headLength) return null;
   const type = bytes.toString("latin1", 0, 1);
   if (!frameTypes[side].includes(type)) throw new LostPlace("this is no frame of PostgreSQL");
 
   const length = 1 + bytes.readUInt32BE(1);
   if (bytes.length < length) return null;
 
-  const body = bytes.subarray(5, length);
+  const body = bytes.subarray(headLength, length);
   const valuesOf = side === "caller" ? valuesOfCaller : valuesOfServer;
   return { length, message: messageOf(type, body), values: valuesOf(type, body) };
 }

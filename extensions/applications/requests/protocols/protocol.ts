@@ -3,6 +3,7 @@
 // A decoder only watches. No byte waits for it, so a mistake here cannot harm the application. But if it misses the end of one
 // answer, each later answer is paired with the wrong request, and a fault hits another kind than it records. So a decoder checks what
 // it can, and throws `LostPlace` rather than guess. To add a protocol, write a `Protocol`, and list it in index.ts.
+import type { Refusal } from "./refusal.js";
 
 /** The end of a connection that has sent some bytes. The caller is the one that has opened it. */
 export type Side = "caller" | "server";
@@ -12,7 +13,13 @@ type Correlated = { readonly correlation?: number | string };
 
 export type Message =
   /** The server does not answer a request that `isOneWay`. */
-  | ({ readonly type: "request"; readonly kind: string; readonly isOneWay?: boolean } & Correlated)
+  | ({
+      readonly type: "request";
+      readonly kind: string;
+      readonly isOneWay?: boolean;
+      /** The errors that the real server could give this request. Of two with the same error, the first is the more usual. */
+      readonly refusals?: readonly Refusal[];
+    } & Correlated)
   | ({
       readonly type: "answer";
       /** A few words without any value of the application, such as "1 row". */

@@ -5,7 +5,6 @@
 import { createHash } from "node:crypto";
 import {
   ignored,
-  lineAt,
   login,
   LostPlace,
   nameWithoutValues,
@@ -14,71 +13,8 @@ import {
   type Message,
   type Protocol,
 } from "./protocol.js";
-
-interface Value {
-  /** The sign with which the value begins, such as `*` for a list. */
-  readonly type: string;
-  readonly text: string;
-  readonly items: readonly Value[];
-  readonly isEmpty: boolean;
-  readonly end: number;
-}
-
-/** Reads the values of one side. It keeps its place in an incomplete one, because a long list arrives in many pieces. */
-class ValueReader {
-  #position = 0;
-  /** The lists whose items are being read, with the outermost first. */
-  readonly #lists: { readonly type: string; readonly size: number; readonly items: Value[] }[] = [];
-
-  /** The value with which the bytes begin, or null if it is not complete. */
-  read(bytes: Buffer): Value | null {
-    for (;;) {
-      const value = this.#closeList() ?? this.#next(bytes);
-      if (value === null) return null;
-      if (value === "list") continue;
-
-      const list = this.#lists.at(-1);
-      list?.items.push(value);
-      this.#position = list === undefined ? 0 : value.end;
-      if (list === undefined) return value;
-    }
-  }
-
-  #closeList(): Value | null {
-    const list = this.#lists.at(-1);
-    if (list === undefined || list.items.length < list.size) return null;
-
-    this.#lists.pop();
-    return { ...list, text: "", isEmpty: list.items.every(({ isEmpty }) => isEmpty), end: this.#position };
-  }
-
-  /** Reads a plain value, or only the head of a list. */
-  #next(bytes: Buffer): Value | "list" | null {
-    const line = lineAt(bytes, this.#position);
-    if (line === null) return null;
-
-    const type = line.text.charAt(0);
-    const text = line.text.slice(1);
-    if ("+-:_,#(".includes(type))
-      return { type, text, items: [], isEmpty: type === "_" || text === "0", end: line.end };
-
-    const size = Number(text);
-    if (!Number.isInteger(size)) throw new Error("this is no value of RESP");
-    if ("$=!".includes(type) && size >= 0) {
-      const end = line.end + size + 2;
-      if (end > bytes.length) return null;
-      return { type, text: bytes.toString("latin1", line.end, end - 2), items: [], isEmpty: false, end };
-    }
-
-    if (!"$*%~>|".includes(type)) throw new LostPlace("this is no type of RESP");
-    if (type === "|" && this.#lists.length > 0) throw new LostPlace("an item of a list has attributes");
-
-    // A negative size stands for null, which is as good as an empty list here.
-    this.#lists.push({ type, size: "%|".includes(type) ? 2 * size : size, items: [] });
-    this.#position = line.end;
-    return "list";
-  }
-}
+import { RedisRefusals } from "./redis-errors.js";
+import { ValueReader, type Value } from "./resp.js";
 
 /** The commands that set a connection up. They may hold a password, so their kind has none of their arguments. */
 const loginCommands: ReadonlySet<string> = new Set(["AUTH", "HELLO", "CLIENT", "SELECT"]);
@@ -109,6 +45,7 @@ function summaryOf({ type, text, isEmpty }: Value): string {
 class RedisDecoder implements Decoder {
   readonly #commands = new ValueReader();
   readonly #replies = new ValueReader();
+  readonly #refusals = new RedisRefusals();
   /** The kinds of the commands since MULTI, or null outside of a transaction. */
   #queued: Set<string> | null = null;
   /** For each unanswered command, whether its reply ends a request. */
@@ -122,7 +59,11 @@ class RedisDecoder implements Decoder {
     if (value === null) return null;
 
     const [command = "", ...args] = value.items.map(({ text }) => text);
-    return { length: value.end, message: this.#requestOf(command.toUpperCase(), args) };
+    const message = this.#requestOf(command.toUpperCase(), args);
+    const refusals = this.#refusals.of(command.toUpperCase(), args, value.end);
+    // A connection with subscriptions may get messages that look like replies.
+    const isRefusable = message?.type === "request" && !this.#hasSubscribed;
+    return { length: value.end, message: isRefusable ? { ...message, refusals } : message };
   }
 
   server(bytes: Buffer): Frame | null {

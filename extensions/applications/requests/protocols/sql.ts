@@ -117,3 +117,31 @@ export class SqlSession {
     this.#firstWrite = undefined;
   }
 }
+
+/** The statements of a text that may have several, each with the position at which it begins. */
+export function splitStatements(text: string, dialect: Dialect): readonly { start: number; text: string }[] {
+  const blanked = text.replaceAll(quotedParts[dialect], (part) => " ".repeat(part.length));
+  return [...blanked.matchAll(/[^;]+/g)].map(({ index, 0: { length } }) => ({
+    start: index,
+    text: text.slice(index, index + length),
+  }));
+}
+
+const rowLock = /\bfor (?:(?:no key )?update|(?:key )?share)\b|\block in share mode\b/i;
+
+/**
+ * The command by which a statement without values changes or locks rows, such as "UPDATE" or "SELECT FOR UPDATE". Only such a
+ * statement waits for other transactions, and is refused by a server that is read-only.
+ */
+export function lockingCommandOf(statement: string): string | undefined {
+  if (!/^(?:WITH|SELECT|INSERT|REPLACE|UPDATE|DELETE|MERGE)\b/.test(statement)) return undefined;
+
+  let outermost = statement;
+  for (let before = ""; before !== outermost; outermost = outermost.replaceAll(/\([^()]*\)/g, " ")) before = outermost;
+  const verb = /\b(?:select|insert|replace|update|delete|merge)\b/i.exec(outermost)?.[0].toUpperCase();
+  if (verb !== "SELECT") return verb;
+
+  const lock = rowLock.exec(outermost)?.[0];
+  if (lock !== undefined) return `SELECT ${lock.toUpperCase()}`;
+  return isWrite(statement) || rowLock.test(statement) ? verb : undefined;
+}
