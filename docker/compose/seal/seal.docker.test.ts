@@ -99,7 +99,8 @@ await describeWithCompose("the seal of a compose project", () => {
     expect(await command(0, "check-system")).toContain(refused);
     expect(await command(0, ...runArgs(client))).toContain(refused);
     expect(await command(1, "hunt", "--set=CHARGES=2", "--seed=1", "--no-keep-going", "--json")).toContain(refused);
-    expect(await command(0, "ci", "add", "--budget=1m")).toContain(refused);
+    // The hunt has measured its find, so `ci add` starts no container.
+    await command(0, "ci", "add", "--budget=1m");
     expect(await command(1, "ci")).toContain(refused);
   }, 900_000);
 
