@@ -4,8 +4,9 @@ import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync, wr
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
+import { serviceUrlPlaceholder } from "../docker/compose/file/model.js";
 import { hideVariables } from "../docker/compose/file/secrets.js";
-import { masked, maskedValue, type FaultEvidence } from "../history/index.js";
+import { masked, maskedValue, redacted, type FaultEvidence } from "../history/index.js";
 import { chosenSettings } from "../plan/settings.js";
 import { quotedForPosix } from "../run/command-line.js";
 import type { Environment } from "../run/environment.js";
@@ -143,6 +144,18 @@ test("what a compose file takes from outside is masked, and the names of its ser
   const services = { walnut: { environment: { DB_PASSWORD: "vetch-17", ROOT_PASSWORD: "walnut" } } };
   hideVariables([join(cache, "compose.yaml")], { name: "shop", services }, {});
   expect(masked("walnut no-sync umbel-16 vetch-17")).toBe("walnut no-sync *** ***");
+});
+
+test("the path that a compose file gives to the outside service stays readable, unlike one from outside", () => {
+  writeFileSync(join(cache, "compose.yaml"), "PAY_URL: ${MINOS_SERVICE_URL}/pay.example/v1");
+  const environment = {
+    PAY_URL: `${serviceUrlPlaceholder}/pay.example/v1`,
+    HOOK: `${serviceUrlPlaceholder}/sorrel-hook`,
+  };
+
+  hideVariables([join(cache, "compose.yaml")], { name: "shop", services: { shop: { environment } } }, {});
+
+  expect(redacted("POST /pay.example/v1/charges, POST /sorrel-hook")).toBe("POST /pay.example/v1/charges, POST /***");
 });
 
 test("the working folder is no password, although a compose file calls it PWD", () => {

@@ -15,7 +15,7 @@ import {
   type Variable,
 } from "../../../history/index.js";
 import { variablesIn } from "./files.js";
-import { firstPortOf, unescapeDollars, type Model, type Service } from "./model.js";
+import { firstPortOf, serviceUrlPlaceholder, unescapeDollars, type Model, type Service } from "./model.js";
 
 /** The names, addresses and paths by which the containers of a service are known. */
 function namesOf(name: string, service: Service): readonly string[] {
@@ -79,8 +79,9 @@ export function hideVariables(files: readonly string[], model: Model, settings: 
     else if (urlPassword === undefined || !isPublic(urlPassword)) hideCredentials(value);
   }
 
-  // A user who keeps a value out of the compose files may have a reason, so each such value is withheld.
-  const keptApart = variables.filter(({ value }) => !text.includes(value));
+  // A user who keeps a value out of the compose files may have a reason, so each such value is withheld. The path behind
+  // MINOS_SERVICE_URL stands in the file, and masking it would join the routes of two providers in a stored history.
+  const keptApart = variables.filter(({ value }) => !text.includes(value.replace(serviceUrlPlaceholder, "")));
   for (const variable of [...keptApart, ...declaredSecretsOf(model, outsideValues)]) {
     withhold(variable);
     // A generated key means nothing else anywhere, so such a word is masked even in plans and commands.
