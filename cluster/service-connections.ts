@@ -1,6 +1,6 @@
 // The part of a cluster that the faults of connections need with `of: services`.
 import type { Random } from "../common/index.js";
-import type { BrokenRequests, RequestBreakage } from "../history/index.js";
+import type { BrokenRequests, RequestBreakage, ServerError } from "../history/index.js";
 import type { DirectedLink, NodeName } from "./names.js";
 
 /** The connections that nodes open to other nodes as their clients, as an application does to its database. */
@@ -16,6 +16,8 @@ export interface BreakOptions {
   readonly breakages: readonly RequestBreakage[];
   /** The kinds of requests that are hit before all others. */
   readonly wanted?: readonly string[] | undefined;
+  /** The only error with which requests are answered. */
+  readonly error?: ServerError | undefined;
   readonly random: Random;
 }
 

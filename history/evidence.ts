@@ -66,6 +66,7 @@ export type BrokenRequests = {
  *   that point.
  * - `no-transition`: the fault aims at a node in an election, a catch-up or the like, and none came.
  * - `no-functions`: the fault holds threads at functions, and no program of its targets allows that.
+ * - `no-request`: the fault waits for a request of some sort, and the system has sent none.
  * - `load-ended`: the load was over before the fault was due.
  * - `relay-bypassed`: the clients or services did not connect through the relay, a proxy that was to break their connections.
  * - `eviction-refused`: a disruption budget has kept the pod.
@@ -77,6 +78,7 @@ export const noEffectCauses = [
   "no-crash-point",
   "no-transition",
   "no-functions",
+  "no-request",
   "load-ended",
   "relay-bypassed",
   "eviction-refused",

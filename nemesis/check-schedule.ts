@@ -20,6 +20,8 @@ import { isExactStep, type ListedFault } from "./written-list.js";
 export interface ScheduleLimits {
   readonly system: System;
   readonly workload?: Workload | undefined;
+  /** The options that the plan gives the workload. */
+  readonly workloadOptions?: Readonly<Record<string, unknown>> | undefined;
   /** The length of the candidates' lease, if the workload is an election. */
   readonly leaseMs?: number | undefined;
   /** Whether the cluster runs in virtual time. */

@@ -84,7 +84,13 @@ export {
   needsLoad,
 } from "./faults/traits.js";
 export { isCallError } from "./faults/points/wait-at-point.js";
-export { maxNamedRequests, requestsField } from "./faults/service-connections.js";
+export {
+  maxNamedRequests,
+  requestsField,
+  breakServiceConnections,
+  describeBrokenRequests,
+} from "./faults/service-connections.js";
+export { uncalledTargets } from "./faults/connections.js";
 export type { NemesisExtension } from "./extension.js";
 
 // Only extensions use the following, outside of this folder.

@@ -93,7 +93,13 @@ export function faultSpans(events: readonly HistoryEvent[]): readonly FaultSpan[
   return [...stagesOf].map(([fault, stages]) => spanOf(fault, stages)).sort((left, right) => left.fault - right.fault);
 }
 
-const inapplicableCauses = ["no-crash-point", "no-transition", "eviction-refused", "never-reached"] as const;
+const inapplicableCauses = [
+  "no-crash-point",
+  "no-transition",
+  "no-request",
+  "eviction-refused",
+  "never-reached",
+] as const;
 
 /** Makes the span of the fault with this index in the schedule. `stages` are all its events. */
 function spanOf(fault: number, stages: readonly FaultEvent[]): FaultSpan {

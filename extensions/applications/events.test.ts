@@ -34,7 +34,13 @@ const events = [
   callAbandoned.of({ caller: "n1", ids: [1_100_000_001] }),
   earlierWorkDone.of({ routes: ["POST /charges"] }),
   callClosed.of({ caller: "n1", ids: [1_100_000_001], open_ms: 20, is_abandoned: false }),
-  requestKindSeen.of({ link: "api>db", kind: "encrypted request 1", moment: "answer", unreadable: "encrypted" }),
+  requestKindSeen.of({
+    link: "api>db",
+    kind: "encrypted request 1",
+    moment: "answer",
+    refusable: true,
+    unreadable: "encrypted",
+  }),
   requestBroken.of({
     link: "api>db",
     kind: "COMMIT",

@@ -59,3 +59,24 @@ test.each([1, 2, 3, 4])("with the seed %i, an application gets its families in t
 
   expect(familiesOfTrials(faults).slice(0, 4)).toEqual(named);
 });
+
+test.each([1, 2, 3, 4, 5, 6])("with the seed %i, 20 s of service-connections have error answers", (seed) => {
+  const faults = drawn({ ...application, timeLimitMs: 20_000, seed, nemesis: "service-connections" });
+
+  expect(faults.filter(({ trial }) => trial === 1).map(({ kind }) => kind)).toContain("error-answers");
+});
+
+test("the name error-answers draws no other fault", () => {
+  const kinds = drawn({ ...application, seed: 1, nemesis: "error-answers" }).map(({ kind }) => kind);
+
+  expect(new Set(kinds)).toEqual(new Set(["error-answers"]));
+});
+
+test.each([
+  [false, ["refuse-id", "refuse-id-for-good"]],
+  [true, ["refuse-id"]],
+])("if ordered is %s, refused-ids draws %j", (ordered, ways) => {
+  const faults = drawn({ ...application, workloadOptions: { ordered }, seed: 1, nemesis: "refused-ids" });
+
+  expect(new Set(faults.flatMap((fault) => ("how" in fault ? fault.how : [])))).toEqual(new Set(ways));
+});

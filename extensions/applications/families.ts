@@ -2,7 +2,12 @@
 import type { Family } from "../../nemesis/index.js";
 import { faultsOfCandidates } from "./election/family.js";
 import { lastJobs } from "./last-jobs.js";
-import { failingCalls, outageOfOutsideService, troubleOfOutsideService } from "./outside-service/families.js";
+import {
+  failingCalls,
+  outageOfOutsideService,
+  refusalOfId,
+  troubleOfOutsideService,
+} from "./outside-service/families.js";
 import { brokenServiceConnections, killedCallers } from "./requests/families.js";
 
 export const families: readonly Family[] = [
@@ -14,6 +19,7 @@ export const families: readonly Family[] = [
     hasLongTrials: true,
     needsSteadyLoad: true,
     drawsPerTrial: 4,
+    drawsKind: "error-answers",
     draw: brokenServiceConnections,
     drawBackground: failingCalls,
   },
@@ -62,5 +68,12 @@ export const families: readonly Family[] = [
     weight: 20,
     needsSteadyLoad: true,
     draw: outageOfOutsideService,
+  },
+  {
+    name: "refused-ids",
+    comesBefore: "own-faults",
+    weight: 8,
+    needsSteadyLoad: true,
+    draw: refusalOfId,
   },
 ];

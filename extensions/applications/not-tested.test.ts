@@ -2,7 +2,7 @@
 import { expect, test } from "vitest";
 import { judgeRecord } from "../../run/judge/not-tested/testing/records.js";
 import { serviceCalled, type ServiceCall } from "./effects/events.js";
-import { requestKindSeen } from "./requests/events.js";
+import { requestBroken, requestKindSeen } from "./requests/events.js";
 
 function idsAfter(...calls: readonly Partial<ServiceCall>[]): readonly string[] {
   const call = { caller: "n1", method: "POST", path: "/", ids: [], result: "carried-out" } as const;
@@ -34,4 +34,22 @@ test("only a link on which Minos could not name the requests is listed", () => {
 
   expect(entryAfter(named)).toBeUndefined();
   expect(entryAfter(named, unnamed)?.message).toMatch(/This holds for worker>db\.$/);
+});
+
+test("error answers are listed for each link that could have had one, until it has", () => {
+  const seen = (link: string) => requestKindSeen.of({ link, kind: "SET", moment: "request", refusable: true });
+  const read = requestKindSeen.of({ link: "api>cache", kind: "GET", moment: "request" });
+  const hit = requestBroken.of({
+    link: "api>queue",
+    kind: "SET",
+    caller: "api",
+    server: "queue",
+    how: "error-answer",
+    ids: [],
+  });
+  const entryAfter = (...events: readonly (typeof read | typeof hit)[]) =>
+    judgeRecord(events.map((event) => (time) => [{ time, ...event }])).listed("error-answers");
+
+  expect(entryAfter(read, seen("api>queue"), hit)).toBeUndefined();
+  expect(entryAfter(seen("api>queue"), seen("worker>queue"), hit)?.message).toMatch(/This holds for worker>queue\.$/);
 });

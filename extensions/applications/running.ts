@@ -8,11 +8,12 @@ import { capabilities } from "./outside-service/capabilities.js";
 import { outsideServiceFault } from "./outside-service/fault.js";
 import { needsOutsideService, OutsideService } from "./outside-service/service.js";
 import { reachedByApplication } from "./reached.js";
+import { errorAnswers } from "./requests/error-answers.js";
 import { killCaller } from "./requests/kill-caller.js";
 import { ruleWorkload } from "./rule/workload.js";
 import { withTraffic } from "./way/retell.js";
 
-const faults = [killCaller, outsideServiceFault, clientPause] as const;
+const faults = [killCaller, errorAnswers, outsideServiceFault, clientPause] as const;
 
 declare module "../../nemesis/index.js" {
   interface KindsOfExtensions {

@@ -11,6 +11,7 @@ import { singleNodeRoles, type Draw, type Role } from "../faults/definition.js";
 import { definitionOf, type Fault, type PartitionShape } from "../faults/index.js";
 import { partitionShapes } from "../faults/partition-shapes.js";
 import { cutModes } from "../faults/partitions.js";
+import type { Sequence } from "../trial.js";
 import { hasMinority, single, type ChosenFamily, type DrawSequences, type TrialContext } from "./common/family.js";
 import { drawOutageMs } from "./common/spacing.js";
 import { briefMs } from "./leader-changes.js";
@@ -178,7 +179,10 @@ export function variantsOf(kind: string, { kinds }: ScheduleLimits): Variants {
 
   const ofExtensions = installedExtensions<NemesisExtension>().flatMap(({ families = [] }) => families);
   const family = ofExtensions.find(({ drawsKind }) => drawsKind === kind);
-  if (family !== undefined) return { main: [spaced(kind, (context) => family.draw(context).slice(0, 1))], further: [] };
+  if (family !== undefined) {
+    const hasKind = ({ steps }: Sequence): boolean => steps.some((step) => step.kind === kind);
+    return { main: [spaced(kind, (context) => family.draw(context).filter(hasKind).slice(0, 1))], further: [] };
+  }
 
   const { draw, layer } = definitionOf({ kind }, kinds);
   if (draw === undefined)

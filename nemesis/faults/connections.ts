@@ -19,7 +19,7 @@ import { defineKind } from "./definition.js";
 import { oneOf, optional, type Target } from "./fields.js";
 import type { Sample } from "./observe.js";
 import { planProcessFault } from "./planning.js";
-import { breakServiceConnections, requestsField, describeBrokenRequests } from "./service-connections.js";
+import { breakagesOf, breakServiceConnections, requestsField, describeBrokenRequests } from "./service-connections.js";
 import type { PhraseParts } from "./phrase.js";
 
 const bypassedMessage =
@@ -68,7 +68,7 @@ const breakConnections = (fault: ConnectionFault, nodes: readonly NodeName[], ca
 });
 
 /** Refuses a fault of the connections between services that names a node which no other node calls. */
-function uncalledTargets(target: Target, { callingLinks = [] }: ScheduleLimits): readonly string[] {
+export function uncalledTargets(target: Target, { callingLinks = [] }: ScheduleLimits): readonly string[] {
   const calledNodes = [...new Set(callingLinks.map(({ to }) => to))];
   if (target.by !== "name" || calledNodes.length === 0) return [];
 
@@ -127,7 +127,7 @@ const defineConnectionFault = <const K extends ConnectionFault>(
     plan({ of, candidate, requests }, nodes, view, random) {
       const action =
         of === "services"
-          ? breakServiceConnections({ kind, requests }, nodes, random)
+          ? breakServiceConnections(nodes, { breakages: breakagesOf[kind], wanted: requests, random })
           : breakConnections(kind, nodes, candidate);
       return planProcessFault(nodes, view, action);
     },

@@ -1,9 +1,8 @@
 // The faults of the requests that one node sends to another, as an application does to its database. These are the faults
 // of connections (connections.ts) with `of: services`. While such a fault lasts, each link to its targets
 // leads through a relay, which the cluster provides (cluster/service-connections.ts).
-import { type ServiceRelays, partOf } from "../../cluster/index.js";
+import { type BreakOptions, type ServiceRelays, partOf } from "../../cluster/index.js";
 import type { NodeName } from "../../cluster/index.js";
-import { type Random } from "../../common/index.js";
 import type { RequestBreakage } from "../../history/index.js";
 import type { Action } from "./actions.js";
 import type { ConnectionFault } from "./client-control.js";
@@ -11,7 +10,7 @@ import { confirmGathered, notYet, type Observation } from "./confirmation.js";
 import { listOf, name, optional } from "./fields.js";
 import type { PhraseParts } from "./phrase.js";
 
-const breakagesOf: Readonly<Record<ConnectionFault, readonly RequestBreakage[]>> = {
+export const breakagesOf: Readonly<Record<ConnectionFault, readonly RequestBreakage[]>> = {
   "lost-answers": ["answer-lost"],
   "closed-connections": ["closed-after-answer", "request-lost"],
   "late-requests": ["request-held"],
@@ -28,12 +27,7 @@ export const requestsField = {
 };
 
 /** The action that breaks the connections from other nodes to these nodes. */
-export function breakServiceConnections(
-  fault: { readonly kind: ConnectionFault; readonly requests?: readonly string[] | undefined },
-  nodes: readonly NodeName[],
-  random: Random,
-): Action {
-  const options = { breakages: breakagesOf[fault.kind], wanted: fault.requests, random };
+export function breakServiceConnections(nodes: readonly NodeName[], options: BreakOptions): Action {
   let relays: ServiceRelays | undefined;
   let hasEnded = false;
 
@@ -48,7 +42,7 @@ export function breakServiceConnections(
     },
     hasSteps: true,
     probesBefore: {},
-    confirmOn: () => confirmGathered(() => observeBreaks(relays)),
+    confirmOn: () => confirmGathered(() => observeBreaks(relays, options)),
     confirmOff: () =>
       confirmGathered(() => ({
         confirmed: hasEnded,
@@ -59,10 +53,16 @@ export function breakServiceConnections(
 }
 
 /** Confirms the fault once a relay has broken a request. One link is enough, because the others may be idle. */
-function observeBreaks(relays: ServiceRelays | undefined): Observation {
+function observeBreaks(relays: ServiceRelays | undefined, { breakages }: BreakOptions): Observation {
   const brokenRequests = relays?.brokenRequests() ?? [];
   const extra = { requests_and_answers: relays?.sightings() ?? {} };
   if (brokenRequests.length > 0) return { confirmed: true, evidence: { broken_requests: brokenRequests, extra } };
+
+  // Only some requests of some protocols can get an error, and `begin` has waited for those.
+  if (breakages.includes("error-answer")) {
+    const message = "the services sent no request to which their server could have answered with such an error";
+    return { ...notYet({ no_effect: { cause: "no-request", message }, extra }), isFinal: true };
+  }
 
   const message = "the services sent too few requests through the relays";
   return notYet({ no_effect: { cause: "relay-bypassed", message }, extra });

@@ -466,6 +466,7 @@ export async function scheduleLimits(test: TestToSchedule): Promise<ScheduleLimi
   return {
     system,
     workload,
+    workloadOptions: plan.workload?.options,
     leaseMs: workload?.leaseMsOf?.(plan.workload?.options ?? {}),
     isVirtual: on.isVirtual,
     kinds: orRefusal(() => kindsWith(system.faults)),

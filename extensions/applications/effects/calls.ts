@@ -7,7 +7,14 @@ import type { RouteRule } from "../outside-service/routes.js";
 import { adviceOnAnswers } from "./first-id.js";
 import { hasSucceeded, routeOf } from "./routes.js";
 import type { Effects, Occurrence, TimedCall } from "./submissions.js";
-import { earlierWorkDone, isIdempotentMethod, isRefusal, mayBeWork, serviceCalled } from "./events.js";
+import {
+  earlierWorkDone,
+  isIdempotentMethod,
+  isOutage,
+  mayBeWork,
+  serviceCalled,
+  type ServiceTrouble,
+} from "./events.js";
 
 /** A reason why the effects could not be seen well enough. */
 export const unseenReason = (message: string, advice: string): UnknownReason => ({
@@ -198,9 +205,12 @@ export const warningsOfCalls = (effects: Effects): readonly string[] => [
 ];
 
 /** The longest time from a refused call to the end of its fault. That is how long the retries of one id had to last. */
-export function longestOutageMs(others: readonly HistoryEvent[]): number {
+export function longestOutageMs(
+  others: readonly HistoryEvent[],
+  counts: (trouble: ServiceTrouble | undefined) => boolean = isOutage,
+): number {
   const refusalsNs = others.flatMap((event) =>
-    serviceCalled.is(event) && isRefusal(event.detail.trouble) ? [event.time] : [],
+    serviceCalled.is(event) && counts(event.detail.trouble) ? [event.time] : [],
   );
   const faults = faultSpans(others).filter(({ kind }) => kind === "outside-service");
 

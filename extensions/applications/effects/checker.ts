@@ -55,6 +55,7 @@ import { Explainer, isOnlyOverdue, modelName, type FirstEffect, type LocatedLoss
 import { calmUntilNs, firstSeriesOf, whyNoFaultBegan, whyRestless } from "./first-id.js";
 import { warningsOfIdleNodes, whyCallerFails, whyListingsDiffer, whyNodeIsSilent } from "./gaps.js";
 import { firstReferenceIn } from "./occurrences.js";
+import { excusedWithoutEffect } from "./refused-for-good.js";
 import { routeOf } from "./routes.js";
 import {
   effectsAt,
@@ -376,7 +377,9 @@ function check(run: Recorded): CheckerResult {
     ...(outageMs !== null && { longest_outage_ms: outageMs }),
   };
   const promised = `${promise.delivery.replaceAll("-", " ")}${promise.ordered ? " and in order" : ""}${overlaps === null ? "" : ", with one job of a key at a time"}`;
-  const message = `The promise was ${promised}. Of ${plural(accepted, "accepted id")}, ${accepted - missing.length} had an effect.${outageMs === null ? "" : ` ${describeOutage(outageMs)}`}`;
+  const excusedCount = excusedWithoutEffect(effects).length;
+  const excuse = excusedCount === 0 ? "" : ` Minos refused an id for good, which excuses ${excusedCount}.`;
+  const message = `The promise was ${promised}. Of ${plural(accepted, "accepted id")}, ${accepted - missing.length - excusedCount} had an effect.${excuse}${outageMs === null ? "" : ` ${describeOutage(outageMs)}`}`;
   const warnings = [
     ...warningsOfCalls(effects),
     ...warningsOfEarlierWork(othersOf(run)),

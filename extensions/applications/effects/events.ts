@@ -57,12 +57,21 @@ export const callResults = [
 export const isIdempotentMethod = (method: string): boolean => method === "PUT" || method === "DELETE";
 
 /** The ways in which a fault disturbs the calls to the outside service. extensions/applications/outside-service/desk.ts explains them. */
-export const serviceTroubles = ["lose-answer", "refuse", "hold", "throttle", "fail-after"] as const;
+export const generalTroubles = ["lose-answer", "refuse", "hold", "throttle", "fail-after"] as const;
+/** The ways in which a fault refuses only the calls of one id (../outside-service/refused-ids.ts). */
+export const idTroubles = ["refuse-id", "refuse-id-for-good"] as const;
+export type IdTrouble = (typeof idTroubles)[number];
+
+export const serviceTroubles = [...generalTroubles, ...idTroubles] as const;
 export type ServiceTrouble = (typeof serviceTroubles)[number];
 
 /** Whether a call with this trouble gets an error, and has no effect. */
-export const isRefusal = (trouble: ServiceTrouble | undefined): trouble is "refuse" | "throttle" =>
+export const isRefusal = (trouble: ServiceTrouble | undefined): trouble is "refuse" | "throttle" | IdTrouble =>
+  isOutage(trouble) || isOfOneId(trouble);
+export const isOutage = (trouble: ServiceTrouble | undefined): boolean =>
   trouble === "refuse" || trouble === "throttle";
+export const isOfOneId = (trouble: ServiceTrouble | undefined): trouble is IdTrouble =>
+  idTroubles.some((ofId) => ofId === trouble);
 
 /** The ids that stand at one place of a call, such as a field (../outside-service/places.ts). */
 export type Place = { readonly name: string; readonly ids: readonly number[] };
@@ -145,6 +154,8 @@ const troublePhrases: Readonly<Record<ServiceTrouble, string>> = {
   hold: ", and Minos held the call",
   throttle: ", and Minos refused the call with a rate limit",
   "fail-after": ", and Minos answered 500 after the work was done",
+  "refuse-id": ", and Minos refused that id for a while",
+  "refuse-id-for-good": ", and Minos refused that id for good",
 };
 
 /** What an application promises of its effects. */

@@ -23,6 +23,7 @@ import {
   type Submission,
   type TimedCall,
 } from "./submissions.js";
+import { triesOfRefusedId } from "./refused-for-good.js";
 import { atBrokenRequest } from "./broken-requests.js";
 import {
   insertsRepeated,
@@ -52,12 +53,21 @@ const troubleClauses = {
   refuse: ", which Minos refused",
   throttle: ", which Minos refused with a rate limit",
   "fail-after": ", which Minos answered with 500 after the work was done",
+  "refuse-id": ", which Minos refused",
+  "refuse-id-for-good": ", which Minos refused for good",
 } as const;
 
 /** Names a call, as in `POST /charges by relay-1 at 1.203 s, whose answer Minos dropped`. */
 function describeCall({ method, path, caller, timeNs, trouble }: TimedCall): string {
   const request = `${method} ${path === "" ? "/" : path}`;
   return `${request} by ${caller} at ${seconds(timeNs)}${trouble === undefined ? "" : troubleClauses[trouble]}`;
+}
+
+/** A sentence on an id that may have blocked the others, with a space before it. Empty if there are no tries. */
+function describeTries(tries: readonly TimedCall[]): string {
+  const [first] = tries;
+  if (first === undefined) return "";
+  return ` It may be waiting behind the id ${first.ids[0]}, which Minos refused for good from ${seconds(first.timeNs)} on, and which the application tried ${tries.length} times.`;
 }
 
 /** Says how an id was submitted, as a sentence. */
@@ -312,6 +322,7 @@ export class Explainer {
     const hints = route?.because === "attempted" ? [...hintsOnWait, hintOnOptionalRoute] : hintsOnWait;
     const where = route === undefined ? "" : ` on ${route.name}, but only on other routes`;
     const ending = site === undefined ? "" : ` Compared with the healthy ids, its way ended ${site}.`;
+    const tries = overtaking === null ? triesOfRefusedId(this.effects, missing.accepted.callNs) : [];
 
     const evidenceOf = (at: At): string => {
       if (listing !== null) return `${this.#listed(listing, at)} lacked it.${this.#disturbance(submission)}`;
@@ -320,7 +331,7 @@ export class Explainer {
     };
     const message = (at: At): string =>
       lateNs === undefined
-        ? `${describeSubmits(submission, at)} It never had an effect${where}. ${evidenceOf(at)}${ending}${overtaken}${wait}`
+        ? `${describeSubmits(submission, at)} It never had an effect${where}. ${evidenceOf(at)}${ending}${overtaken}${describeTries(tries)}${wait}`
         : `${describeSubmits(submission, at)} It had no effect while the load was off.${wait} ${describeLateEffect(lateNs)}`;
 
     const timeNs = listing === null ? awaited?.time : undefined;
@@ -331,6 +342,9 @@ export class Explainer {
       ...(site !== undefined && { site }),
       ...(request !== undefined && { requestOfSite: request }),
     };
+    const refusedNs = tries[0]?.timeNs;
+    if (refusedNs !== undefined)
+      return { ...violation, window: { ...window, fromNs: Math.min(window.fromNs, refusedNs), likelyNs: refusedNs } };
     return { ...violation, window: atBrokenRequest(window, ofRoute, missing.submission, seenNs, this.events) };
   }
 

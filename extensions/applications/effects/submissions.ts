@@ -14,6 +14,7 @@ import {
 } from "../../../history/index.js";
 import { arrayOrEmpty, canonical, getOrCreate, warmUpOf, type WarmUp } from "../../../checker/index.js";
 import { occurrencesOf } from "./occurrences.js";
+import { excusedIds } from "./refused-for-good.js";
 import { owedRoutes, type OwedRoute } from "./routes.js";
 import { requestBroken, type BrokenRequest } from "../requests/events.js";
 import { effectsPromised, serviceCalled, type EffectsPromise, type ServiceCall } from "./events.js";
@@ -175,7 +176,7 @@ export interface MissingEffect {
 }
 
 /**
- * The accepted ids without an effect. If the client lists the effects, an id must be in the last listing of its key
+ * The accepted ids that still owe an effect. If the client lists the effects, an id must be in the last listing of its key
  * through each node, among the listings for which `isLate` holds.
  */
 export function missingEffects(effects: Effects, isLate: (listing: Operation) => boolean): readonly MissingEffect[] {
@@ -192,10 +193,11 @@ export function missingEffects(effects: Effects, isLate: (listing: Operation) =>
     getOrCreate(idsBySequence, sequence, () => new Set(sequence.occurrences.map(({ id }) => id)));
 
   const owedRouteOf = effects.promise.source === "service" ? owedRoutes(effects) : () => undefined;
+  const isExcused = excusedIds(effects);
   const missing: MissingEffect[] = [];
   for (const submission of effects.submissions.all) {
     const { id, key, accepted } = submission;
-    if (accepted === null) continue;
+    if (accepted === null || isExcused(submission)) continue;
 
     const last = [...((lastByKey.get(null) ?? lastByKey.get(key))?.values() ?? [])];
     const lacking = last.filter((sequence) => !idsOf(sequence).has(id));

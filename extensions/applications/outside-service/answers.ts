@@ -37,6 +37,12 @@ const errors = {
   refuse: { status: 503, message: "Service Unavailable", type: "api_error", awsCode: "ServiceUnavailable" },
   throttle: { status: 429, message: "Too Many Requests", type: "rate_limit_error", awsCode: "ThrottlingException" },
   "fail-after": { status: 500, message: "Internal Server Error", type: "api_error", awsCode: "InternalFailure" },
+  invalid: {
+    status: 422,
+    message: "This request can never succeed",
+    type: "invalid_request_error",
+    awsCode: "ValidationException",
+  },
   conflict: { status: 409, message: "This key is in use", type: "idempotency_error", awsCode: "ConflictException" },
 } as const;
 const retryAfterS = 1;
@@ -44,6 +50,7 @@ const retryAfterS = 1;
 export function errorAnswer(request: ServiceRequest, trouble: keyof typeof errors): ServiceAnswer {
   const { status, message, type, awsCode } = errors[trouble];
   const isThrottled = trouble === "throttle";
+  if (request.method === mailMethod && trouble === "invalid") return { status: 550, body: message };
   if (request.method === mailMethod) return { status: isThrottled ? 450 : 451, body: `${message}, try again later` };
 
   const answerWith = (contentType: string, body: string): ServiceAnswer => ({

@@ -394,3 +394,38 @@ test("a lookup by the provider's id finds the charge, and finds its capture only
 
   expect(statuses.slice(3)).toEqual([200, 404, 200]);
 });
+
+const other = { target: `/charges/${id + 1}` };
+const batch = { target: "/charges", body: JSON.stringify([id, id + 1]) };
+
+test("an id that is refused for a while gets 503, also in a batch, and other ids get through", async () => {
+  const { desk, call, statuses } = openDesk();
+
+  const fault = desk.refuseId(id, "for-a-while");
+  for (const fields of [{}, other, batch]) await call(fields);
+  fault.end();
+  await call();
+
+  expect(statuses).toEqual([503, 200, 503, 200]);
+  expect(fault.disturbedCount).toBe(2);
+});
+
+test("the first id that comes alone is refused for good, but neither in a batch nor on another route", async () => {
+  const { desk, call, statuses } = openDesk();
+
+  desk.refuseId(null, "for-good");
+  for (const fields of [{ ...batch, target: "/quotes" }, {}, other, {}, { target: `/refunds/${id}` }])
+    await call(fields);
+
+  expect(statuses).toEqual([200, 422, 200, 422, 200]);
+});
+
+test("the retry of a call that was carried out is not refused for good", async () => {
+  const { desk, call, results } = openDesk();
+
+  await call(withKey("a"));
+  desk.refuseId(null, "for-good");
+  await call(withKey("a"));
+
+  expect(results()).toEqual(["carried-out", "repeat"]);
+});

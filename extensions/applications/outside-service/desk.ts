@@ -8,12 +8,15 @@
 //   throttle      The call gets 429, and has no effect. The caller must try again, although the status blames it.
 //   hold          The call gets no answer until the fault ends, which can outlast the lease of the calling worker.
 //                 Every second repeat that comes meanwhile gets 409, which is no final refusal either.
+//
+// refused-ids.ts has the troubles that hit only one id.
 import { errorAnswer } from "./answers.js";
 import { hasHeaderOfIetf } from "./idempotency-keys.js";
 import { Ledger, type Decision, type ReadCall } from "./ledger.js";
 import { OpenCalls } from "./open-calls.js";
 import { mailMethod, type ServiceAnswer, type ServiceRequest } from "./request.js";
-import { isRefusal, type ServiceCall, type ServiceTrouble } from "../effects/events.js";
+import { refuses, type IdRefusal } from "./refused-ids.js";
+import { isRefusal, type IdTrouble, type ServiceCall, type ServiceTrouble } from "../effects/events.js";
 
 /** A fault of the outside service that has begun. */
 export interface ServiceFault {
@@ -34,6 +37,13 @@ interface ActiveFault {
   readonly releases: (() => void)[];
 }
 
+const errorsOfRefusals = {
+  refuse: "refuse",
+  throttle: "throttle",
+  "refuse-id": "refuse",
+  "refuse-id-for-good": "invalid",
+} as const;
+
 export class Desk {
   readonly ledger = new Ledger();
   readonly openCalls = new OpenCalls();
@@ -43,6 +53,7 @@ export class Desk {
   onAbandoned: (call: Pick<ServiceCall, "caller" | "ids">) => void = () => undefined;
 
   readonly #faults = new Set<ActiveFault>();
+  readonly #refusedIds = new Set<IdRefusal>();
   readonly #held = new Map<ServiceRequest, ReadCall>();
   /** How many calls all faults together have held. */
   #heldCount = 0;
@@ -61,7 +72,26 @@ export class Desk {
     };
   }
 
+  /** Begins to refuse the calls of this id, or with null those of the next id that comes. That goes before any other fault. */
+  refuseId(id: number | null, length: "for-a-while" | "for-good"): ServiceFault {
+    const trouble: IdTrouble = length === "for-good" ? "refuse-id-for-good" : "refuse-id";
+    const refusal: IdRefusal = { trouble, id, route: null, disturbedCount: 0 };
+    this.#refusedIds.add(refusal);
+    return {
+      get disturbedCount() {
+        return refusal.disturbedCount;
+      },
+      end: () => this.#refusedIds.delete(refusal),
+    };
+  }
+
+  /** Lets all ids through again that are being refused. */
+  acceptAllIds(): void {
+    this.#refusedIds.clear();
+  }
+
   endAllFaults(): void {
+    this.acceptAllIds();
     for (const fault of this.#faults) this.#end(fault);
   }
 
@@ -76,16 +106,16 @@ export class Desk {
     if (this.#getsConflict(read))
       return this.#record({ call: { ...read.record, result: "conflict" }, answer: errorAnswer(request, "conflict") });
 
+    const refusal = this.#refusedIds.values().find((ofId) => !this.ledger.hasCarriedOut(read) && refuses(ofId, read));
+    if (refusal !== undefined) return this.#refuse(read, refusal.trouble);
+
     const [fault] = this.#faults;
     if (fault === undefined || !this.#hits(fault, read)) return this.#record(await this.ledger.accept(read));
 
     const { trouble } = fault;
     fault.disturbedCount += 1;
     if (trouble === "hold") return this.#hold(fault, read);
-    if (isRefusal(trouble)) {
-      const call: ServiceCall = { ...read.record, result: read.route.hasEffects ? "refused" : "lookup" };
-      return this.#record({ call, answer: errorAnswer(request, trouble) }, trouble);
-    }
+    if (isRefusal(trouble)) return this.#refuse(read, trouble);
 
     const { call } = await this.ledger.accept(read);
     // In SMTP, an error promises that the mail was not accepted. A server that fails after its work can only fall silent.
@@ -97,6 +127,11 @@ export class Desk {
 
     this.onCall({ ...call, trouble: "lose-answer" });
     return null;
+  }
+
+  #refuse({ request, route, record }: ReadCall, trouble: keyof typeof errorsOfRefusals): ServiceAnswer {
+    const call: ServiceCall = { ...record, result: route.hasEffects ? "refused" : "lookup" };
+    return this.#record({ call, answer: errorAnswer(request, errorsOfRefusals[trouble]) }, trouble);
   }
 
   /** Records a call that was not meant for this address, and that gets this answer without any effect. */

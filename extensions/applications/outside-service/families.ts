@@ -2,7 +2,8 @@
 import { longOutageMs } from "../../../history/index.js";
 import { partsOf } from "../../../workloads/index.js";
 import { inTurn, logUniform, single, type Sequence, type Step, type TrialContext } from "../../../nemesis/index.js";
-import { serviceTroubles, type ServiceTrouble } from "../effects/events.js";
+import { generalTroubles, type ServiceTrouble } from "../effects/events.js";
+import { refusalOfIdMs } from "./refused-ids.js";
 
 /** The range of a fault's length. Short faults meet the first retries of a caller, and long ones its time-outs. */
 const lengthsMs = { min: 300, max: 3_000 };
@@ -10,6 +11,8 @@ const lengthsMs = { min: 300, max: 3_000 };
 const heldLeases = 1.5;
 /** The first error of an unexpected sort shows whether a caller knows it, so these faults last no longer than this. */
 const maxErrorsMs = 600;
+/** The ids of this time come behind one that is refused for good. */
+const behindRefusedIdMs = 1_500;
 /** A long outage takes this share of its run, so a longer run tests a longer series of retries. */
 const outage = { shareOfRun: 0.2, maxMs: 300_000 };
 
@@ -31,7 +34,7 @@ export function faultOfOutsideService(
 /** Disturbs the calls in each way in turn. */
 export function troubleOfOutsideService(context: TrialContext): readonly Sequence[] {
   const { limits, random } = context;
-  const how = inTurn(serviceTroubles, context);
+  const how = inTurn(generalTroubles, context);
 
   const maxMs = how === "throttle" || how === "fail-after" ? maxErrorsMs : lengthsMs.max;
   const drawnMs = logUniform(random, lengthsMs.min, maxMs);
@@ -43,6 +46,18 @@ export function troubleOfOutsideService(context: TrialContext): readonly Sequenc
 export function outageOfOutsideService(context: TrialContext): readonly Sequence[] {
   const shareMs = Math.min(outage.maxMs, outage.shareOfRun * context.limits.timeLimitMs);
   return faultOfOutsideService(inTurn(["refuse", "throttle"], context), Math.max(longOutageMs, shareMs), context);
+}
+
+/** Refuses one id for good, while a few more ids are submitted behind it, or for a while. */
+export function refusalOfId(context: TrialContext): readonly Sequence[] {
+  const { workload, workloadOptions } = context.limits;
+  if (workload?.awaitsEffects !== true) return [];
+
+  // An application that keeps an order may rightly wait for an id, and so may all keys that share its queue.
+  const isForGood = context.turn % 2 === 0 && workloadOptions?.["ordered"] !== true;
+  return isForGood
+    ? faultOfOutsideService("refuse-id-for-good", behindRefusedIdMs, context)
+    : faultOfOutsideService("refuse-id", refusalOfIdMs, context);
 }
 
 /** Some statements, such as a rollback, come only after a failed call. So half of the trials that break them have such calls. */

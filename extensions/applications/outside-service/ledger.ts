@@ -130,6 +130,11 @@ export class Ledger {
     return { call: { ...repeat, is_stored_error: true, trouble: "fail-after" }, answer: error };
   }
 
+  /** Whether a call for one of these ids has been carried out at this resource before. */
+  hasCarriedOut({ request, record }: ReadCall): boolean {
+    return record.ids.some((id) => this.#answersById.get(id)?.has(resourceOf(request)) === true);
+  }
+
   /** Notes that a call was carried out, and has got this error all the same. Some providers give it to each repeat. */
   noteError({ route, slot }: ReadCall, error: ServiceAnswer): void {
     if (slot !== undefined && route.rule.stores_errors === true) this.#errorsByKey.set(slot, error);

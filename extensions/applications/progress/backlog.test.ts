@@ -1,7 +1,7 @@
 // A caller gives up a held call at 2 s, and the outside service carries that call out only at 4 s.
 import { expect, test } from "vitest";
 import { History, type HistoryEvent } from "../../../history/index.js";
-import { backlogOf } from "./backlog.js";
+import { backlogOf, isSettledSince } from "./backlog.js";
 import { callAbandoned, serviceCalled, type ServiceCall } from "../effects/events.js";
 
 const id = 1_100_000_001;
@@ -25,4 +25,21 @@ test.each([
   ]);
 
   expect(backlogOf(history, 0)).toMatchObject({ awaitsRetry });
+});
+
+function settledAt(seconds: number, output: boolean): readonly HistoryEvent[] {
+  const question = { process: 0, thread: 0, node: "api", function: "settled", key: "k", input: null };
+  return [
+    { type: "invoke", time: seconds * 1e9, ...question },
+    { type: "ok", time: seconds * 1e9 + 1, ...question, output },
+  ];
+}
+
+test.each([
+  ["is no sign of stuck work while an id that is refused for good may be that work", [], undefined],
+  ["counts again once the application has given that id up", settledAt(2, true), false],
+])("work that is left %s", (_, between, isSettled) => {
+  const refusal = callAt(1, { result: "refused", trouble: "refuse-id-for-good" });
+
+  expect(isSettledSince(History.of([refusal, ...between, ...settledAt(3, false)]), 3e9)).toBe(isSettled);
 });

@@ -3,7 +3,9 @@ import { effectsIn, missingEffects, type Effects } from "../effects/submissions.
 import { firstSeriesOf, restNsOf, whyRestless } from "../effects/first-id.js";
 import { settledFunction } from "../../../cluster/index.js";
 import { type History, type TimeNs } from "../../../history/index.js";
-import { callAbandoned, effectsAwaited, isRefusal } from "../effects/events.js";
+import { callAbandoned, effectsAwaited, isRefusal, serviceCalled } from "../effects/events.js";
+import { isRefusedForGood } from "../effects/refused-for-good.js";
+import { groupBy } from "../../../checker/index.js";
 
 export interface Backlog {
   /** When each id was accepted that has no effect so far. */
@@ -22,13 +24,32 @@ export interface Backlog {
 export const calmSinceNs = ({ others }: History): TimeNs =>
   others.findLast((event) => event.type === "fault")?.time ?? 0;
 
-/** Whether each node's last answer to `settled` since this time is true. Undefined if no node was asked. */
+/**
+ * Whether each node's last answer to `settled` since this time is true. Undefined if no node was asked, or if the work that is left
+ * may be an id that Minos refuses for good.
+ */
 export function isSettledSince(history: History, sinceNs: TimeNs): boolean | undefined {
   const questions = history.where(
     (index) => history.callNs(index) >= sinceNs && history.function(index) === settledFunction,
   );
   const lastByNode = new Map(Array.from(questions, ({ node, output }) => [node, output]));
-  return lastByNode.size === 0 ? undefined : [...lastByNode.values()].every((output) => output === true);
+  if (lastByNode.size === 0) return undefined;
+  if (lastByNode.values().every((output) => output === true)) return true;
+  return mayKeepRefusedId(history) ? undefined : false;
+}
+
+/** An application that has had no work left since an id was last refused for good has given that id up. */
+function mayKeepRefusedId(history: History): boolean {
+  const refusedNs = serviceCalled.in(history.others).findLast(({ detail }) => isRefusedForGood(detail))?.time;
+  if (refusedNs === undefined) return false;
+
+  const answers = [
+    ...history.where((index) => history.callNs(index) > refusedNs && history.function(index) === settledFunction),
+  ];
+  const answersByNode = groupBy(answers, ({ node }) => node);
+  return (
+    !answersByNode.values().every((ofNode) => ofNode.some(({ output }) => output === true)) || answers.length === 0
+  );
 }
 
 /** Only the listings since `sinceNs` count. */
@@ -103,7 +124,8 @@ function hasUnansweredCall({ calls: allCalls, promise, submissions }: Effects, h
   const lookups = recent.filter(({ result, trouble }) => result === "lookup" && trouble === undefined);
 
   return [...lastCalls.values()].some(({ id, route, trouble, timeNs }) => {
-    if (trouble === undefined || submissions.find(String(id), null) === undefined) return false;
+    if (trouble === undefined || trouble === "refuse-id-for-good" || submissions.find(String(id), null) === undefined)
+      return false;
     if (lookups.some((lookup) => lookup.timeNs > timeNs && lookup.ids.includes(id))) return false;
     // The retry of a refused call is the first effect at the service, but may be the second one that the client lists.
     if (trouble !== "hold") return !isRefusal(trouble) || promise.source === "client";

@@ -20,7 +20,7 @@ import { longOutageMs, nodeEvents, runnerEvents, type Bound, type History } from
 import { awaitProgress, type Debt, type Progress, type Recording, type WaitClock } from "../../../run/index.js";
 import { backlogOf, calmSinceNs, isSettledSince, seemsNotToRetry } from "./backlog.js";
 import { applicationSubject, workSubject } from "./stalls.js";
-import { effectsAwaited, effectsPromised, type Delivery, type EffectsAwaited } from "../effects/events.js";
+import { effectsAwaited, effectsPromised, isOutage, type Delivery, type EffectsAwaited } from "../effects/events.js";
 
 export interface LateEffectsOptions {
   readonly history: History;
@@ -82,7 +82,7 @@ function backlogProgress(options: LateEffectsOptions, delivery: Delivery): Progr
   const { history, recording, leaseMs = 0 } = options;
   const { nowMs } = clockOfHistory(options);
   const retriedAfterMs = Math.max(minWaitMs, leasesUntilRetry * leaseMs);
-  const outageMs = longestOutageMs(history.others);
+  const outageMs = longestOutageMs(history.others, (trouble) => isOutage(trouble) || trouble === "refuse-id");
   const backOffMs = outageMs >= longOutageMs / 2 ? Math.ceil((outagesUntilRetry * outageMs) / 1_000) * 1_000 : 0;
   const boundMs = Math.max(options.bound.bound_ms, retriedAfterMs, backOffMs);
   const wait = { ...options.bound, bound_ms: boundMs, began_ns: recording.nowNs() };

@@ -11,7 +11,7 @@
 //
 //   UPDATE ✕  login ✕        …        UPDATE ✕  login  BEGIN ✕        …        UPDATE ✕  login  BEGIN  INSERT ✕
 import type { Random } from "../../../common/index.js";
-import { type RequestBreakage } from "../../../history/index.js";
+import { type RequestBreakage, type ServerError } from "../../../history/index.js";
 import type { DirectedLink } from "../../../cluster/index.js";
 import type { LinkKinds, Sighting } from "./kinds.js";
 import { isWrite } from "./protocols/sql.js";
@@ -53,6 +53,8 @@ export interface ChooserOptions {
   readonly breakages: readonly RequestBreakage[];
   /** The kinds that come before all others. The beginning of a kind is enough. */
   readonly wanted?: readonly string[] | undefined;
+  /** The only error with which requests are answered. */
+  readonly error?: ServerError | undefined;
   readonly random: Random;
 }
 
@@ -95,7 +97,7 @@ export class RequestChooser {
     const { trace, breakages } = this.options;
     const workedMs = this.#noteProgress(sighting);
 
-    const how = breakages.find((breakage) => momentOfBreakage[breakage] === sighting.moment);
+    const how = breakages.find((breakage) => this.#canBreak(sighting, breakage));
     if (sighting.ids.length > 0) this.#latestIds = sighting.ids;
     const isSpared = this.#latestIds.some((id) => (trace.kinds.hitsById.get(id) ?? 0) >= maxHitsInRow);
     if (how === undefined || isSpared || this.#hitsInRow >= maxHitsInRow || this.#kinds.isIdle(sighting)) return null;
@@ -107,6 +109,11 @@ export class RequestChooser {
     const choice = { how, isRetry, isFirst: !isNamed && !this.#kinds.wasEverHit(sighting.kind, how) };
     this.#noteHit(sighting, choice);
     return choice;
+  }
+
+  #canBreak({ moment, errors = [] }: Sighting, how: RequestBreakage): boolean {
+    if (how !== "error-answer") return momentOfBreakage[how] === moment;
+    return errors.some((error) => error === (this.options.error ?? error));
   }
 
   /** Returns for how long the link has worked since its last break, or null if it has not resumed its work. */
@@ -161,7 +168,7 @@ export class RequestChooser {
   #giveUpWanted(): void {
     this.#passCounts.clear();
     this.#wanted = this.#wanted.flatMap(({ start, how, isSubstitute }) => {
-      const similar = isSubstitute ? undefined : mostSimilar(start, this.#kinds.recent(momentOfBreakage[how]));
+      const similar = isSubstitute ? undefined : mostSimilar(start, this.#kinds.breakable(how));
       return similar === undefined ? [] : { start: similar.toLowerCase(), how, isSubstitute: true };
     });
   }
@@ -177,7 +184,7 @@ export class RequestChooser {
   #hasBetterKind(kind: string, how: RequestBreakage): boolean {
     const rank = this.#rankOf(kind, how);
     return this.options.breakages.some((way) =>
-      this.#kinds.recent(momentOfBreakage[way]).some((other) => this.#rankOf(other, way) < rank),
+      this.#kinds.breakable(way).some((other) => this.#rankOf(other, way) < rank),
     );
   }
 

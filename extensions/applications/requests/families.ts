@@ -9,14 +9,22 @@ import {
   type TrialContext,
 } from "../../../nemesis/index.js";
 
-/** The four faults take turns, and in every third round the silence is long. */
+const errorAnswersMs = 1_000;
+
+/**
+ * The four faults of connections take turns, and in every third round the silence is long. Error answers come before every second
+ * one, so that even a short trial has them.
+ */
 export function brokenServiceConnections(context: TrialContext): readonly Sequence[] {
   const kind = inTurn(connectionFaults, context);
   const called = calledAmong(context.group.members, context.limits);
   if (kind === undefined || called.length === 0) return [];
 
   const round = Math.floor(context.turn / connectionFaults.length);
-  return [single(serviceConnectionFault(kind, called, round % 3 === 0))];
+  const target = { by: "name", nodes: called } as const;
+  const errors = single({ kind: "error-answers", of: "services", for_ms: errorAnswersMs, target });
+  const broken = single(serviceConnectionFault(kind, called, round % 3 === 0));
+  return context.turn % 2 === 1 ? [errors, broken] : [broken];
 }
 
 /** A kill reaches only one kind of request, so a draw has several. */

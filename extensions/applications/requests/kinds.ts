@@ -35,8 +35,9 @@ interface LastSeen {
   timeMs: number;
   hadId: boolean;
   hadData: boolean;
+  isRefusable: boolean;
 }
-const neverSeen: Readonly<LastSeen> = { timeMs: -Infinity, hadId: false, hadData: false };
+const neverSeen: Readonly<LastSeen> = { timeMs: -Infinity, hadId: false, hadData: false, isRefusable: false };
 
 /** The kinds of the links between two tiers. */
 export class LinkKinds {
@@ -59,7 +60,7 @@ export class LinkKinds {
   }
 
   /** Notes a sighting, and returns whether it is the first of its kind and its moment. */
-  note({ kind, moment, ids, hasIdOfKey = false, hasData }: Sighting): boolean {
+  note({ kind, moment, ids, hasIdOfKey = false, hasData, errors = [] }: Sighting): boolean {
     const moments = this.#lastSeen.get(kind) ?? { request: { ...neverSeen }, answer: { ...neverSeen } };
     this.#lastSeen.set(kind, moments);
 
@@ -68,6 +69,7 @@ export class LinkKinds {
     seen.timeMs = this.nowMs();
     seen.hadId ||= ids.length > 0 && !hasIdOfKey;
     seen.hadData ||= hasData;
+    seen.isRefusable ||= errors.length > 0;
     return isFirst;
   }
 
@@ -83,6 +85,12 @@ export class LinkKinds {
     return [...this.#lastSeen].filter(([, moments]) => this.#isRecent(moments[moment].timeMs)).map(([kind]) => kind);
   }
 
+  /** The kinds that have lately come, and that can be broken in this way. */
+  breakable(how: RequestBreakage): readonly string[] {
+    const kinds = this.recent(momentOfBreakage[how]);
+    return how === "error-answer" ? kinds.filter((kind) => this.#lastSeen.get(kind)?.request.isRefusable) : kinds;
+  }
+
   /** Whether the link has lately carried work, and will probably carry more. */
   get expectsIds(): boolean {
     return requestMoments.some((moment) => this.recent(moment).some((kind) => this.carriesIds(kind)));
@@ -90,7 +98,7 @@ export class LinkKinds {
 
   /** How many of the kinds that have lately come were never hit in this way. */
   neverHitCount(how: RequestBreakage): number {
-    return this.recent(momentOfBreakage[how]).filter((kind) => !this.wasEverHit(kind, how)).length;
+    return this.breakable(how).filter((kind) => !this.wasEverHit(kind, how)).length;
   }
 
   carriesIds(kind: string): boolean {

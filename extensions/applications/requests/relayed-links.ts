@@ -75,9 +75,12 @@ export class RelayedLinks {
     const { kinds } = this.connections.trace;
     const isHit = (link: DirectedLink): boolean =>
       this.#relayed.some((other) => kinds.of(other.link) === kinds.of(link) && other.relay.breaks.length > 0);
-    const busy = this.#relayed.filter(({ link }) => kinds.of(link).expectsIds);
+    const breakable = this.#relayed.filter(({ link }) =>
+      this.options.breakages.some((how) => kinds.of(link).breakable(how).length > 0),
+    );
+    const busy = breakable.filter(({ link }) => kinds.of(link).expectsIds);
 
-    const hasTraffic = this.#relayed.some(({ link }) => kinds.of(link).recent("request").length > 0);
+    const hasTraffic = breakable.some(({ link }) => kinds.of(link).recent("request").length > 0);
     const isDone = (): boolean =>
       busy.every(({ link }) => isHit(link)) && (!hasTraffic || this.brokenRequests().length > 0);
     await control.pollUntil(isDone, maxFirstHitMs);

@@ -118,10 +118,19 @@ export class ServiceRelay {
       ids,
       ...(choice.isRetry && { retry: true }),
     };
+    if (choice.how !== "error-answer") {
+      this.#record(broken);
+      return this.#breakOf(choice);
+    }
+
+    const error = this.options.error ?? this.options.random.pick(passage.errors ?? []);
+    return { how: choice.how, passes: false, error, onRefused: () => this.#record(broken) };
+  }
+
+  #record(broken: BrokenRequest): void {
     this.breaks.push(broken);
-    trace.listener?.onBreak(broken);
+    this.options.trace.listener?.onBreak(broken);
     queueMicrotask(() => this.onBreak(broken));
-    return this.#breakOf(choice);
   }
 
   #breakOf({ how, isFirst }: Choice): Break {

@@ -63,6 +63,12 @@ const breakagesOfPushes: Readonly<Partial<Record<RequestBreakage, Interference>>
 const troubles: Readonly<Record<ServiceTrouble, Interference>> = {
   "lose-answer": { ...droppedAnswer, caption: "Minos dropped the answer" },
   refuse: { caption: "Minos refused the call", clause: "which Minos refused", hits: "request" },
+  "refuse-id": { caption: "Minos refused this id for a while", clause: "which Minos refused", hits: "request" },
+  "refuse-id-for-good": {
+    caption: "Minos refused this id for good",
+    clause: "which Minos refused for good",
+    hits: "request",
+  },
   hold: { caption: "Minos held the call", clause: "which Minos held", hits: "answer" },
   throttle: {
     caption: "Minos refused the call with a rate limit",

@@ -112,7 +112,7 @@ export interface Family extends FaultFamily {
    * turn is tried. A family that draws nothing in any turn is not offered for the test.
    */
   readonly draw: DrawSequences;
-  /** A kind of fault that cannot draw itself. With its name, `--nemesis` takes the first sequence of this family's draws. */
+  /** A kind of fault that cannot draw itself. With its name, `--nemesis` takes the first sequence with it from each draw. */
   readonly drawsKind?: string;
   /** Draws the faults that are on during all sequences of each trial. */
   readonly drawBackground?: (context: TrialContext) => readonly Step[];

@@ -3,6 +3,7 @@ import json
 import os
 import time
 import uuid
+from urllib.error import HTTPError
 from urllib.request import Request, urlopen
 
 from database import pool
@@ -33,7 +34,13 @@ def relay_one_payment():
         # The deletion must be committed only after the charge, so that a failure brings the row back.
         if BUG == "lose":
             db.commit()
-        charge(row[0])
+        try:
+            charge(row[0])
+        except HTTPError as error:
+            # A payment that can never be charged must not stay the oldest row, or all others would wait behind it.
+            if error.code != 422:
+                raise
+            print(f"the provider has declined the payment {row[0]}", flush=True)
         return True
 
 

@@ -1,0 +1,36 @@
+// What follows from an id that the outside service refuses for good (../outside-service/refused-ids.ts).
+//
+// No application can cause its effect, so the id owes none. The application may give it up or try it for ever, as long as the
+// other ids go on.
+import type { TimeNs } from "../../../history/index.js";
+import type { ServiceCall } from "./events.js";
+import type { Effects, Submission, TimedCall } from "./submissions.js";
+
+export const isRefusedForGood = ({ trouble }: ServiceCall): boolean => trouble === "refuse-id-for-good";
+
+/** Returns the test for the ids that owe no effect. Under a promise of order, the later ids of a key may wait for a refused one. */
+export function excusedIds({ calls, submissions, promise }: Effects): (submission: Submission) => boolean {
+  const ids = new Set(calls.filter(isRefusedForGood).flatMap((call) => call.ids));
+  const refused = [...ids].flatMap((id) => submissions.find(String(id), null) ?? []);
+
+  const mayWaitFor = (submission: Submission, { key, submits: [first] }: Submission): boolean =>
+    promise.ordered && submission.key === key && (submission.accepted?.returnNs ?? Infinity) > first.callNs;
+  return (submission) => refused.some((other) => other === submission || mayWaitFor(submission, other));
+}
+
+/** The accepted ids that are excused, and have had no effect at all. */
+export function excusedWithoutEffect(effects: Effects): readonly Submission[] {
+  const hasEffect = ({ id }: Submission): boolean =>
+    effects.sequences.some(({ occurrences }) => occurrences.some((occurrence) => occurrence.id === id));
+  return effects.submissions.all
+    .filter(excusedIds(effects))
+    .filter((excused) => excused.accepted !== null && !hasEffect(excused));
+}
+
+/** The calls of the refused id that was tried last, if it was tried again after this time. Otherwise there are none. */
+export function triesOfRefusedId({ calls }: Effects, afterNs: TimeNs): readonly TimedCall[] {
+  const refused = calls.filter(isRefusedForGood);
+  const last = refused.at(-1);
+  const tries = refused.filter(({ ids }) => ids[0] === last?.ids[0]);
+  return tries.length > 1 && (last?.timeNs ?? 0) > afterNs ? tries : [];
+}
