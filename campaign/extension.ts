@@ -91,3 +91,7 @@ export const modesOfExtensions = (): readonly Mode[] =>
 
 export const experimentKinds = (): readonly ExperimentKind[] =>
   installedExtensions<CampaignExtension>().flatMap(({ experiments }) => experiments ?? []);
+
+/** Undefined if this copy of Minos lacks the extension. */
+export const experimentKindOf = (name: string): ExperimentKind | undefined =>
+  experimentKinds().find((kind) => kind.name === name);

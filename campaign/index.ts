@@ -10,7 +10,7 @@ export {
   type Labelled,
   type RunSummary,
 } from "./batch/run-summary.js";
-export { addRegression, type AddInput } from "./repro/regressions/add-regression.js";
+export { addRegression, addRegressions, type AddInput } from "./repro/regressions/add-regression.js";
 export * from "./many-runs/campaign-file.js";
 export { argsOfOptions, campaignRunner } from "./many-runs/campaign-runs.js";
 export { estimatedRunMs, runsOfShard, slowFirst } from "./many-runs/slow-first.js";
@@ -39,7 +39,15 @@ export { junitOf, sarifOf } from "./results/files.js";
 export { annotationsOf, jobSummaryOf } from "./results/github.js";
 export { resultsOfRun, resultsOfSummary } from "./results/of-runs.js";
 export { resultsOfError, type Results, type Row } from "./results/results.js";
-export { ciRows, rerunCommandOf, resultsOfCi, unknownShareOfCi, whyOf } from "./repro/regressions/ci-report.js";
+export { experimentsIn, replayExperiments, type StoredExperiment } from "./repro/regressions/replay-experiments.js";
+export {
+  ciRows,
+  exitCodeOfOutcome,
+  rerunCommandOf,
+  resultsOfCi,
+  unknownShareOfCi,
+  whyOf,
+} from "./repro/regressions/ci-report.js";
 export type { CiResult } from "./repro/regressions/ci-report.js";
 export { commitHere } from "./repro/regressions/continuous-integration.js";
 export { reachOf } from "./summary/reach.js";

@@ -23,7 +23,7 @@ export { ByValue } from "./common/by-value.js";
 export { quantile } from "./common/quantile.js";
 export { completeResult } from "./common/complete-result.js";
 export { all, composeResults, assertChecker, judgesRegisters, resultsOf, type Checker } from "./common/checker.js";
-export type { Experiment } from "./common/experiment.js";
+export { alwaysFails, confirmedAmong, describeMeasured, type Experiment } from "./common/experiment.js";
 export type { Cell, SideBySide } from "./common/side-by-side.js";
 export { endOf, nodeOf, seconds, secondsOf, withMoments, type Clock } from "./explain/moments.js";
 export { CertificateMismatch } from "./common/certificate.js";

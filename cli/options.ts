@@ -93,3 +93,10 @@ export const contextOption = (): Option =>
 
 /** The option that the guides and the commands suggest for a first hunt. Without it, a hunt takes ten minutes whatever it finds. */
 export const firstHuntOption = "--no-keep-going";
+
+export const findOption = (): Option =>
+  numberOption(
+    "--find <n>",
+    "Take only this one of the finds that the run has confirmed by itself. (default: all)",
+    [1],
+  );

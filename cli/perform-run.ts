@@ -150,6 +150,8 @@ export async function runAndPrint(
   const { verdict, directory } = result;
   if (options.explain === true) explain(result, terminal);
 
+  // A violation that the run has confirmed by an experiment needs no shrinking.
+  const isConfirmed = verdict.violations.some(({ experiment }) => experiment !== undefined);
   const end = {
     verdict,
     system: systemLabelOf(prepared.plan),
@@ -158,7 +160,7 @@ export async function runAndPrint(
     directory: fromHere(directory.path),
     report: fromHere(directory.reportFile),
     again: prepared.rerun ?? rerunLine(prepared.plan, prepared.provenance, directory.planFile),
-    shrink: commandOnFile("minos shrink", fromHere(directory.path), prepared.plan),
+    shrink: commandOnFile(isConfirmed ? "minos ci add" : "minos shrink", fromHere(directory.path), prepared.plan),
     control: verdict.valid === false ? await controlLine(prepared.plan, prepared.provenance) : undefined,
     isSimulated: prepared.on.isVirtual === true,
     source: sourceOf(prepared.plan),

@@ -61,12 +61,14 @@ export async function* batch<O extends RunRequest>(
   const threads = new Threads(signal, hangMs);
 
   const booting = new Set<O>();
+  const needingMachine = new Set<O>();
   const start = (request: O): Promise<RunSummary | null> => {
     if ("plan" in request) {
       onStart?.(request, null);
       return threads.run(request);
     }
     booting.add(request);
+    if (request.needsMachine === true) needingMachine.add(request);
     const endBoot = (): void => void booting.delete(request);
     const hooks = {
       onHeartbeat: endBoot,
@@ -92,13 +94,14 @@ export async function* batch<O extends RunRequest>(
       parallel.note?.({ underWay: underWay.size, booting: booting.size, wantsMore: hasMore });
       const [request, result] = ended.shift() ?? [];
       if (request !== undefined && result !== undefined) {
+        needingMachine.delete(request);
         const summary = await result;
         if (summary === null) continue;
         const run = options.mayShedLoad === true ? summary : requireFullLoad(summary);
         parallel.ended(run);
         reportSetupWarnings(run);
         yield [request, run];
-      } else if (hasMore && parallel.allows(underWay.size, booting.size)) {
+      } else if (hasMore && needingMachine.size === 0 && parallel.allows(underWay.size, booting.size)) {
         const isOver = signal.aborted || performance.now() >= untilMs;
         const next = isOver ? null : pending.next();
         if (next === null || next.done === true) hasMore = false;

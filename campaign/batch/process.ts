@@ -21,6 +21,8 @@ export interface ProcessRequest {
   readonly args: readonly string[];
   /** When the run must end, even if it is still within its own limits. Default: never. */
   readonly cutOff?: CutOff;
+  /** If set, its batch starts no further run until this one has ended. */
+  readonly needsMachine?: boolean;
 }
 
 export interface ProcessOptions {

@@ -5,6 +5,7 @@
 // A session stops early when the time is up, when a hunt has its first bug and should not go on, or when runs keep failing without
 // a verdict, which would waste the rest of the time.
 import { join } from "node:path";
+import { confirmedAmong } from "../../checker/index.js";
 import { UsageError } from "../../common/index.js";
 import { exitCodes } from "../../run/index.js";
 import { batch, type BatchOptions, type RunRequest } from "../batch/batch.js";
@@ -120,8 +121,13 @@ async function assertSameImages({ record, code }: Session): Promise<void> {
 export function hasFound({ header, tally }: BatchRecord): boolean {
   if (!endsAtFirstBug(header)) return false;
 
-  if (isRealHunt(header)) return [...tally.repeats.values()].some(hasConfirmedFailure);
-  return tally.counts[exitCodes.violation] > tally.accepted;
+  if (!isRealHunt(header)) return tally.counts[exitCodes.violation] > tally.accepted;
+
+  const ofExperiments = tally.endedRuns.flatMap(({ result }) => confirmedAmong(result.violations));
+  return (
+    ofExperiments.some(({ known }) => known?.isAccepted !== true) ||
+    [...tally.repeats.values()].some(hasConfirmedFailure)
+  );
 }
 
 /**

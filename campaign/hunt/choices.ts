@@ -5,6 +5,7 @@
 import { defaultIsolation, isolationLevelNamed, implies } from "../../checker/index.js";
 import { hasOneNode, overheadMsOn, type System } from "../../cluster/index.js";
 import {
+  allFamilies,
   exploredFamilies,
   familiesOf as familiesOfTrial,
   isBackToBack,
@@ -240,7 +241,10 @@ async function familiesOf(test: PreparedTest, options: OptionValues): Promise<re
 
   const { nemesis } = test.plan;
   const planned = new Set(trialsIn(nemesis).flatMap(familiesOfTrial));
-  return (planned.size === 0 ? [nemesis.name] : [...planned]).map((family) => ({ name: family, weight: 1 }));
+  return (planned.size === 0 ? [nemesis.name] : [...planned]).map((name) => {
+    const precedesSearch = allFamilies().some((family) => family.name === name && family.precedesSearch === true);
+    return { name, weight: 1, ...(precedesSearch && { precedesSearch }) };
+  });
 }
 
 /** The workloads that call only functions that the system has, and need no stronger isolation than it claims. */

@@ -21,8 +21,9 @@ import { fixedParallel, type Parallel } from "../batch/parallel.js";
 import { labelOf, type RunSummary } from "../batch/run-summary.js";
 import { SharedRoom } from "../batch/shared-room.js";
 import { longestTimerMs } from "../batch/threads.js";
-import { withFailedRepeats, type FailedRunOrRepeat } from "../summary/failed-repeats.js";
-import { furthestOf, groupFailures } from "../summary/group-failures.js";
+import { groupIntoFinds } from "../summary/experiment-finds.js";
+import type { FailedRunOrRepeat } from "../summary/failed-repeats.js";
+import { furthestOf } from "../summary/group-failures.js";
 import { endsAtFirstBug, type Header } from "../record/header.js";
 import { decisiveFailureOf } from "../summary/origin.js";
 import type { BatchRecord } from "../record/record.js";
@@ -258,7 +259,7 @@ export function failureGroupsIn(tally: Tally) {
     const directory = typeof last["directory"] === "string" ? last["directory"] : undefined;
     return { ...last, run, directory, repeats: tally.repeats.get(run) };
   });
-  return groupFailures(withFailedRepeats(failed));
+  return groupIntoFinds(failed);
 }
 
 /**
@@ -279,7 +280,9 @@ export function openFindsIn(tally: Tally): readonly OpenFind[] {
   const openAmong = (candidates: readonly RunsOfFind[]): readonly OpenFind[] => {
     const open = candidates.flatMap(({ subject, runs, sightings }) => {
       const turns = runs.reduce((sum, { repeats }) => sum + (repeats?.turns ?? 0), 0);
-      const [chosen] = runs.filter(canBeRepeated).toSorted((first, second) => costOf(first) - costOf(second));
+      // The faults of the opening are experiments already, and no shrinking can make them smaller.
+      const ofSearch = runs.filter(({ run }) => tally.cellOf(run).is_opening !== true);
+      const [chosen] = ofSearch.filter(canBeRepeated).toSorted((first, second) => costOf(first) - costOf(second));
       if (chosen?.directory === undefined || !deservesTurn(subject?.repeats, turns, sightings)) return [];
 
       const { run, directory, repeatFolders = [], repeats } = chosen;
@@ -314,6 +317,7 @@ interface RunsOfFind {
  */
 function canBeRepeated(run: NumberedRun): boolean {
   const hasFiles = run.directory !== undefined && existsSync(run.directory);
+  if (run.isBesideExperiments === true) return false;
   return hasFiles && labelOf(run) !== "known bug" && decisiveFailureOf(run) === run.violations?.[0];
 }
 

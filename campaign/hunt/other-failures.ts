@@ -38,11 +38,12 @@ export function otherFailuresIn(
 }
 
 function inBrief(violation: SeenViolation): SeenViolation {
-  const { window, logLine, crashSite, timeNs = null } = violation;
+  const { window, logLine, crashSite, experiment, timeNs = null } = violation;
   return {
     ...withoutProof(violation),
     timeNs,
     ...(window && { window }),
+    ...(experiment && { experiment }),
     ...(logLine && { logLine }),
     ...(crashSite && { crashSite }),
   };

@@ -9,6 +9,7 @@ import type { KnownBug } from "../../run/index.js";
 import { defaultRegressions } from "../repro/regressions/regressions.js";
 import { loopedTrialsOf } from "../repro/trials/loop.js";
 import type { RealHunt } from "./choices.js";
+import { withoutFamilies } from "./opening.js";
 
 type RunOptions = Readonly<Record<string, string>>;
 
@@ -29,16 +30,15 @@ export const parkedBugsOf = ({ prepared }: RealHunt): readonly KnownBug[] =>
  * faults, or if no other family would be left.
  */
 export function avoidingParkedBugs(hunt: RealHunt): { readonly hunt: RealHunt; readonly avoided: readonly string[] } {
-  const provoking = parkedBugsOf(hunt).flatMap(({ link: folder }) => familiesRepeatedBy(folder));
-  const avoidable = hunt.families.filter(({ isNeededForVerdict }) => isNeededForVerdict !== true);
+  const provoking = parkedBugsOf(hunt)
+    .flatMap(({ link: folder }) => familiesRepeatedBy(folder))
+    .flatMap((name) => hunt.families.find((family) => family.name === name)?.standsFor ?? name);
+  // The experiments of the opening do not end at a failure, so they stay.
+  const avoidable = hunt.families.filter((family) => (family.isNeededForVerdict ?? family.precedesSearch) !== true);
   const avoided = avoidable.map(({ name }) => name).filter((name) => provoking.includes(name));
 
-  const choices = hunt.choices
-    .map((choice) => ({ ...choice, pairs: choice.pairs.filter(({ family }) => !avoided.includes(family)) }))
-    .filter(({ pairs }) => pairs.length > 0);
-  if (hunt.pinned.nemesis || choices.length === 0) return { hunt, avoided: [] };
-
-  return { hunt: { ...hunt, choices }, avoided };
+  const rest = hunt.pinned.nemesis ? null : withoutFamilies(hunt, avoided);
+  return rest === null ? { hunt, avoided: [] } : { hunt: rest, avoided };
 }
 
 function familiesRepeatedBy(regressionFolder: string): readonly string[] {

@@ -67,6 +67,8 @@ export type Family = Pick<
   | "interceptsFiles"
   | "hasLongTrials"
   | "opensHunt"
+  | "precedesSearch"
+  | "standsFor"
   | "opensEachRun"
   | "isNeededForVerdict"
   | "beginsRun"

@@ -1,6 +1,6 @@
 // Makes the runs of a hunt on real nodes. Starting a run is left to a campaign's runner; this one says what it gets.
 //
-// A find that counts only at normal speed is followed up first (`../summary/finds-at-speed.ts`), and then a failure that
+// The hunt may begin with a run of experiments (`opening.ts`). A find that counts only at normal speed is followed up first (`../summary/finds-at-speed.ts`), and then a failure that
 // may hide others (`frequent-failures.ts`). Any other run gets the next turn of the rotation (`rotation.ts`), at the
 // speed that suits the machine (`machine-fit.ts`). These decisions read only the hunt's record, so a resumed hunt goes on
 // where it has stopped.
@@ -25,6 +25,7 @@ import { failureKeyOf } from "../summary/failure-key.js";
 import { failureGroupsIn } from "./finisher.js";
 import { dueContinuingRuns } from "./frequent-failures.js";
 import { MachineFit } from "./machine-fit.js";
+import { isOpening, openingCell, searchOf } from "./opening.js";
 import { avoidingParkedBugs } from "./parked-bugs.js";
 import { nextTurn, pairsOf, totalWeightOf, type EndedTurn, type Turn } from "./rotation.js";
 
@@ -67,6 +68,22 @@ export function realHuntRunner(
     diskLimit.addAllIn(parent);
   };
 
+  /** Null if the user has asked only for the opening. */
+  const cellOfSearch = (seed: number, loadLeftMs: number): Cell | null => {
+    const search = searchOf(hunt, tally);
+    if (search === null) return null;
+
+    const others = [...underWay.values()];
+    const next = { seed, underWay: others, machine };
+    const chosen =
+      followUpCell(search, tally, others) ?? continuingCell(search, tally, next) ?? rotatedCell(search, record, next);
+    const wantedMs = wantedLengthMs(search, tally, chosen, machine.overheadMs);
+    const fittedMs = fittedLengthMs(search, wantedMs, loadLeftMs, machine.overheadMs);
+    // A follow-up may need to be longer than any other run. Only the end of the hunt limits it.
+    const timeLimitMs = Math.max(fittedMs, Math.min(chosen.time_limit_ms ?? 0, wholeSecondsOf(loadLeftMs)));
+    return { ...chosen, time_limit_ms: timeLimitMs };
+  };
+
   return {
     ...campaignRunner,
     async cleanUp() {
@@ -81,20 +98,16 @@ export function realHuntRunner(
       isFirst = false;
 
       const seed = tally.cellOf(run).seed ?? run;
-      const others = [...underWay.values()];
-      const next = { seed, underWay: others, machine };
-      const chosen =
-        followUpCell(hunt, tally, others) ?? continuingCell(hunt, tally, next) ?? rotatedCell(hunt, record, next);
-      const wantedMs = wantedLengthMs(hunt, tally, chosen, machine.overheadMs);
-      const fittedMs = fittedLengthMs(hunt, wantedMs, loadLeftMs, machine.overheadMs);
-      // A follow-up may need to be longer than any other run. Only the end of the hunt limits it.
-      const timeLimitMs = Math.max(fittedMs, Math.min(chosen.time_limit_ms ?? 0, wholeSecondsOf(loadLeftMs)));
+      const opening =
+        underWay.size === 0 ? openingCell(hunt, record, { loadLeftMs, overheadMs: machine.overheadMs }) : null;
+      const chosen = opening ?? cellOfSearch(seed, loadLeftMs);
+      if (chosen === null) return null;
 
-      const cell = { ...chosen, ...loadOf(hunt, chosen), seed, time_limit_ms: timeLimitMs };
+      const cell = { ...chosen, ...loadOf(hunt, chosen), seed };
       record.drew(run, cell);
       const request = campaignRunner.requestOf(run, leftMs);
       underWay.set(run, cell);
-      return request === null || cutOff === null ? request : { ...request, cutOff };
+      return request && { ...request, ...(cutOff && { cutOff }), ...(opening && { needsMachine: true }) };
     },
 
     collect(run, summary) {
@@ -113,7 +126,8 @@ export function realHuntRunner(
         states: collected.states?.filter(isFaultAtPoint) ?? [],
         find: failureKeyOf(collected),
       };
-      machine.learnFrom(cell, result);
+      // The opening ends when its work is done, so its time limit says nothing about the time of a boot.
+      if (!isOpening({ cell })) machine.learnFrom(cell, result);
 
       countFiles(run, result);
       return result;
@@ -170,7 +184,10 @@ function wantedLengthMs(
 }
 
 /** The fields of a cell that make its load cheap, unless the user has chosen them. */
-function loadOf({ fullRatePerS, fullKeys, prepared }: RealHunt, { workload }: Cell): Pick<Cell, "rate_per_s" | "keys"> {
+function loadOf(
+  { fullRatePerS, fullKeys, prepared }: RealHunt,
+  { workload }: Pick<Cell, "workload">,
+): Pick<Cell, "rate_per_s" | "keys"> {
   const offered = [...partsOf(prepared.workload), ...workloadsOf(prepared.system)];
   const names = (workload ?? prepared.workload.name).split(",");
   const workloads = names.map((name) => offered.find((candidate) => candidate.name === name) ?? {});
@@ -253,6 +270,8 @@ function spentMsIn({ reached, duration_ms: durationMs }: RunSummary): EndedTurn[
   return spentMs.size === 0 ? undefined : spentMs;
 }
 
+const runsOfSearch = ({ endedRuns }: Tally): readonly DrawnRun[] => endedRuns.filter((run) => !isOpening(run));
+
 interface NextRun {
   readonly seed: number;
   /** The cells of the other runs that this process has under way. */
@@ -270,7 +289,7 @@ function rotatedCell(
     choices: hunt.choices,
     firstSeed: header.work.kind === "hunt" ? header.work.first_seed : seed,
     shard,
-    ended: tally.endedRuns.map((run) => endedTurnOf(hunt, run, explainedRuns)),
+    ended: runsOfSearch(tally).map((run) => endedTurnOf(hunt, run, explainedRuns)),
     underWay: underWay.map((cell) => turnOfCell(hunt, cell)),
     families: hunt.families,
   };
@@ -285,7 +304,7 @@ function continuingCell(hunt: RealHunt, tally: Tally, { underWay, machine }: Nex
   if (hunt.pinned.nemesis) return null;
 
   for (const { workload, families, failedSeeds } of dueContinuingRuns(
-    tally.endedRuns,
+    runsOfSearch(tally),
     underWay,
     pairsOf(hunt.choices),
   )) {

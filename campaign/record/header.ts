@@ -46,6 +46,8 @@ export const cellSchema = v.object({
   ...v.entriesFromList(sizeOptions, v.exactOptional(number)),
   /** In such a hunt, the run (counted from 1) whose find this one tries at normal speed (`finds-at-speed.ts`). */
   follows_up: v.exactOptional(runNumber),
+  /** Set in the run with which such a hunt begins, alone on the machine (`../hunt/opening.ts`). */
+  is_opening: v.exactOptional(v.literal(true)),
   /** Set in a run of a hunt that looks behind a frequent failure, and so must not end at it. */
   on_violation: v.exactOptional(v.literal("continue")),
   /** Set in such a run if it avoids the thresholds that all runs with that failure have had. */

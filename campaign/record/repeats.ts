@@ -82,7 +82,11 @@ export const repeatsSchema: v.GenericSchema<Repeats> = v.object({
 /** Whether these repeats have confirmed their failure, or another one that they have met. */
 export const hasConfirmedFailure = (repeats: Repeats | undefined): boolean =>
   repeats !== undefined &&
-  (repeats.is_confirmed || repeats.other_failures.some((other) => hasConfirmedFailure(other.repeats)));
+  (repeats.is_confirmed ||
+    repeats.other_failures.some(
+      (other) =>
+        other.violations.some(({ experiment }) => experiment !== undefined) || hasConfirmedFailure(other.repeats),
+    ));
 
 /** Says how far the experiments have come. */
 export function describeRepeats(repeats: Experiments | undefined): string {

@@ -28,6 +28,10 @@ export interface FailedRunOrRepeat extends FailedRun {
   readonly directory?: unknown;
   /** Present for a repeat: its folder within that of the search's run. A repeat of a repeat has one more, and so on. */
   readonly repeatFolders?: readonly string[] | undefined;
+  /** Present if this is one of the finds that the run has confirmed by itself: which of them, from 1 (experiment-finds.ts). */
+  readonly findNumber?: number | undefined;
+  /** Set if this is what such a run has had besides. */
+  readonly isBesideExperiments?: true | undefined;
 }
 
 /** Whether a cause has a crash point. Shrinking has tried to do without that, so the bug lies at this very call. */
@@ -38,6 +42,7 @@ export function isFindOfItsOwn(other: OtherFailure, repeats: Repeats): boolean {
   // The cause of a find that is not confirmed may still have innocent conditions.
   const cause = repeats.is_confirmed ? repeats.cause : undefined;
   const failure = decisiveFailureOf(other);
+  if (other.violations.some(({ experiment }) => experiment !== undefined)) return true;
   if (failure === undefined || failure.known !== undefined) return false;
   if (failure.window?.site !== undefined) return true;
   if (cause !== undefined && lackingConditions(cause, failure.window?.conditions).length > 0) return true;

@@ -3,13 +3,13 @@
 //
 // Suspects are grouped too: by their cause.
 import { join } from "node:path";
-import { adviceOf, causeOf, getOrCreate, type Cause, type Conditions } from "../../checker/index.js";
+import { adviceOf, alwaysFails, causeOf, getOrCreate, type Cause, type Conditions } from "../../checker/index.js";
 import { fromHere } from "../../common/index.js";
 import { commandOnFile } from "../../plan/index.js";
 import { quoted, runDirectoryAt } from "../../run/index.js";
 import { classesOf, labelOf, suspicionOf, type RunSummary } from "../batch/run-summary.js";
-import { isFindOfItsOwn, withFailedRepeats } from "./failed-repeats.js";
-import { groupFailures } from "./group-failures.js";
+import { groupIntoFinds } from "./experiment-finds.js";
+import { isFindOfItsOwn, type FailedRunOrRepeat } from "./failed-repeats.js";
 import { describeLikelyPoints } from "./likely-points.js";
 import { decisiveFailureOf, isSameCrashAtSpeed, originOf, type Origin } from "./origin.js";
 import { describeRepeats, type Repeats } from "../record/repeats.js";
@@ -50,6 +50,8 @@ export interface Find extends RunGroup {
   readonly accepted?: true;
   /** Whether the hunt has shrunk it to a small plan, and measured how often that fails (`repeats.ts`). */
   readonly confirmed: boolean;
+  /** Present if its run has confirmed it by an experiment: the value of `--find` that names it among the finds of that run. */
+  readonly number_in_run?: number;
   /** Says in words how far that has come. Absent for a known bug, and for a run whose files are lost. */
   readonly status: string | undefined;
   /** The faults of a confirmed find that shrinking could not remove, as sentences. Empty for any other find. */
@@ -58,6 +60,8 @@ export interface Find extends RunGroup {
   readonly cause: Conditions | null;
   /** The request or the call at which the bug lies, whatever fault provokes it. Absent unless its violation names one. */
   readonly site?: string;
+  /** The requests and calls of an id among which experiments have located the bug. */
+  readonly requests?: readonly string[];
   /** The further sites of the violations in its runs. Each is either a consequence of this bug, or a second flaw. */
   readonly other_sites?: readonly string[];
   /** The unusual log lines that each failure of a confirmed find has had. */
@@ -74,6 +78,8 @@ export interface Find extends RunGroup {
   readonly keep: string | undefined;
 }
 
+const whyNoRegression = "They do not always fail, so a regression could pass in spite of the bug.";
+
 type Options = Readonly<Record<string, string>>;
 
 /**
@@ -85,9 +91,9 @@ export function findsOf(
   options: Options,
   allRuns: readonly RunSummary[],
 ): readonly Find[] {
-  const failed = withFailedRepeats(rows.filter(({ valid }) => valid === false));
+  const failed: readonly (SummaryRow & FailedRunOrRepeat)[] = rows.filter(({ valid }) => valid === false);
 
-  return groupFailures(failed).map(({ subject, runs: sameRuns, doubtfulRuns }) => {
+  return groupIntoFinds(failed).map(({ subject, runs: sameRuns, doubtfulRuns }) => {
     const directory = directoryOf(subject);
     const ofSearch = sameRuns.filter(({ repeatFolders }) => repeatFolders === undefined);
     const classes = [...new Set(sameRuns.flatMap((row) => decisiveFailureOf(row)?.class ?? []))];
@@ -99,31 +105,38 @@ export function findsOf(
     const { measured = null, signature, log_lines: logLines = [] } = subject.repeats ?? {};
     const failure = decisiveFailureOf(subject);
     const site = failure?.window?.site;
-    const otherSites = [...new Set(sameRuns.flatMap(sitesIn))].filter((other) => other !== site);
+    const { findNumber, isBesideExperiments = false } = subject;
+    const isRare = failure?.experiment !== undefined && !alwaysFails(failure.experiment);
+    const explainedSites = findNumber === undefined ? [] : sameRuns.map((row) => decisiveFailureOf(row)?.window?.site);
+    const otherSites = [...new Set(sameRuns.flatMap(sitesIn)).difference(new Set([site, ...explainedSites]))];
+    const commandOf = (name: string, folder: string): string =>
+      `${commandFor(name, folder, options)}${findNumber === undefined ? "" : ` --find ${findNumber}`}`;
 
     return {
       classes,
       ...(failure?.splitBrain && { split_brain: true }),
       ...(failure?.documented && { documented: true }),
       other_classes: [...new Set(sameRuns.flatMap(classesOf))].filter((name) => !classes.includes(name)),
-      runs: [...(ofSearch.length > 0 ? ofSearch : [subject]), ...runsAtSpeed].map(({ run }) => run),
+      runs: [...new Set([...(ofSearch.length > 0 ? ofSearch : [subject]), ...runsAtSpeed].map(({ run }) => run))],
       ...(doubtfulRuns.length > 0 && { doubtful_runs: doubtfulRuns.map(({ run }) => run) }),
       ...(ofSearch.length === 0 && { only_in_repeat: true }),
       ...accountOf(subject),
       directory,
       ...(isAccepted && { accepted: true }),
       confirmed,
-      status: isOpen ? describeRepeats(subject.repeats) : undefined,
+      ...(findNumber !== undefined && { number_in_run: findNumber }),
+      status: isOpen ? `${describeRepeats(subject.repeats)}${isRare ? ` ${whyNoRegression}` : ""}` : undefined,
       steps: stepsOf(subject.repeats, ofSearch, allRuns),
       cause: signature?.conditions ?? null,
       ...(site !== undefined && { site }),
+      ...(findNumber !== undefined && failure?.window?.requests && { requests: failure.window.requests }),
       ...(otherSites.length > 0 && { other_sites: otherSites }),
       log_lines: logLines,
       measured: confirmed ? measured : null,
       other_failures: sameRuns.flatMap(otherFailuresOf),
-      again: directory === undefined ? subject.again : commandFor("replay", directory, options),
-      shrink: isOpen && !confirmed ? commandFor("shrink", directory, options) : undefined,
-      keep: isOpen && confirmed ? commandFor("ci add", directory, options) : undefined,
+      again: directory === undefined || isBesideExperiments ? subject.again : commandOf("replay", directory),
+      shrink: isOpen && !confirmed && !isBesideExperiments ? commandOf("shrink", directory) : undefined,
+      keep: isOpen && confirmed && !isRare ? commandOf("ci add", directory) : undefined,
     };
   });
 }
@@ -242,12 +255,12 @@ export function suspectGroupsOf(rows: readonly SummaryRow[], options: Options = 
 export const newFindsAmong = (finds: readonly Find[] | null): readonly Find[] =>
   confirmedFirst(finds ?? []).filter(({ accepted }) => accepted !== true);
 
-/** The find that `minos ci add` takes without an argument: the only one, or else the only confirmed one. */
-export function defaultFindAmong<Candidate extends Pick<Find, "confirmed">>(
+/** The finds that `minos ci add` takes without an argument: the only one, or else the confirmed ones if they are all of one run. */
+export function defaultFindsAmong<Candidate extends Pick<Find, "confirmed" | "directory">>(
   finds: readonly Candidate[],
-): Candidate | undefined {
+): readonly Candidate[] {
   const candidates = finds.length === 1 ? finds : finds.filter(({ confirmed }) => confirmed);
-  return candidates.length === 1 ? candidates[0] : undefined;
+  return new Set(candidates.map(({ directory }) => directory)).size === 1 ? candidates : [];
 }
 
 /** The confirmed finds keep their order. Of the others, the most frequent comes first, because it is the easiest to shrink. */

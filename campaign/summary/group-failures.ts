@@ -1,7 +1,7 @@
 // Decides which failed runs of a hunt on real nodes have met the same bug.
 //
 // A confirmed find has a cause (run/judge/cause.ts), and takes each run whose failure fits it. The other runs can only be
-// grouped by their symptom (../hunt/failure-key.ts), until the hunt has confirmed one of them:
+// grouped by their symptom (failure-key.ts), until the hunt has confirmed one of them:
 //
 //   run 2   lost write after a kill        confirmed: it needs the kill     find 1
 //   run 5   stale read after a kill        fits that cause                  find 1

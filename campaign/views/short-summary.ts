@@ -12,7 +12,7 @@ import { exitCodes, quoted, signatureOf } from "../../run/index.js";
 import { exitLabels, labelOf, suspicionOf } from "../batch/run-summary.js";
 import { conclusionOfSelfTest } from "../self-test.js";
 import { byClasses, findLines, reportLine, suspectLines, violationLines } from "./find-text.js";
-import { defaultFindAmong, newFindsAmong, type Find } from "../summary/finds.js";
+import { defaultFindsAmong, newFindsAmong, type Find } from "../summary/finds.js";
 import { prose, verbatim, type SummaryLine } from "./summary-line.js";
 import { describeEffort, describeSummary, headingOf, reasonLines } from "./summary-text.js";
 import type { Summary, SummaryRow } from "../summary/summary.js";
@@ -160,19 +160,19 @@ function adviceOnSeveral(finds: readonly Find[]): string | undefined {
 
 function commandsForFinds(summary: Summary, { isLatest = false, shrunk }: SummaryContext): readonly string[] {
   const finds = newFindsAmong(summary.finds);
-  const defaultFind = isLatest ? defaultFindAmong(finds) : undefined;
+  const defaultFinds = isLatest ? defaultFindsAmong(finds) : [];
   const suggested = areSeveralAndUnconfirmed(finds)
     ? finds.slice(0, 1)
     : finds.filter((find) => !resemblesConfirmed(find, finds));
-  const ofFinds = suggested.map((find) => commandForFind(find, find === defaultFind));
+  const ofFinds = new Set(suggested.map((find) => commandForFind(find, defaultFinds.includes(find))));
   const [[violated] = []] = violatedRunsOf(summary);
   const ofViolation = shrunk?.next ?? violated?.shrink ?? violated?.again;
   const ofSuspects = summary.suspects.groups.map(({ shrink, logs, again }) => shrink ?? logs ?? again);
   return [...ofFinds, ofViolation, ...ofSuspects].flatMap((command) => command ?? []);
 }
 
-/** `minos ci add` needs no folder for the default find of the latest hunt. */
+/** `minos ci add` needs no folder for the default finds of the latest hunt. */
 function commandForFind({ keep, shrink, again, directory }: Find, isDefault: boolean): string | undefined {
   if (keep === undefined || directory === undefined) return shrink ?? again;
-  return isDefault ? keep.replace(` ${quoted(fromHere(directory))}`, "") : keep;
+  return isDefault ? keep.replace(` ${quoted(fromHere(directory))}`, "").replace(/ --find \d+$/, "") : keep;
 }

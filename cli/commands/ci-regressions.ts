@@ -7,7 +7,7 @@
 import { resolve } from "node:path";
 import { Option, type Command } from "commander";
 import {
-  addRegression,
+  addRegressions,
   chosenRegressions,
   commandOfRegression,
   findOfLatestHunt,
@@ -22,7 +22,7 @@ import { fromHere, plural, UsageError } from "../../common/index.js";
 import { exitCodes, type ExitCode } from "../../run/index.js";
 import type { Session } from "../cli.js";
 import { interruptible } from "../interrupt.js";
-import { allowCodeOption } from "../options.js";
+import { allowCodeOption, findOption } from "../options.js";
 import { printRows, warningRows } from "../rows.js";
 import { showMeasuring } from "../repeat-text.js";
 import type { Terminal } from "../terminal.js";
@@ -35,7 +35,9 @@ interface SharedFlags {
   readonly budget?: number;
 }
 
-type AddFlags = Pick<AddInput, "measure" | "name" | "title" | "allowCode" | "knownBad" | "park">;
+type AddFlags = Pick<AddInput, "measure" | "name" | "title" | "allowCode" | "knownBad" | "park"> & {
+  readonly find?: number;
+};
 
 const defaultRenewMs = 120_000;
 
@@ -43,12 +45,13 @@ export function registerRegressionCommands(ci: Command, session: Session): void 
   ci.command("add")
     .summary("keep a failed run as a regression")
     .description(
-      "Keep a failed run as a regression, so that `minos ci` notices if its bug comes back. Minos repeats a run on real nodes to measure how often it fails. That takes up to 10 minutes, unless you give another --budget.\n\nMinos must see the failure once more to know that the regression can detect it. For a run on real nodes, add the run before you fix its bug, or at least shrink it before the fix. The replay file of a Maelstrom program can be added at any time. In every other case, name a build that still has the bug with --known-bad.",
+      "Keep a failed run as a regression, so that `minos ci` notices if its bug comes back. A find that is confirmed needs no further run. Minos repeats any other run on real nodes to measure how often it fails. That takes up to 10 minutes, unless you give another --budget.\n\nMinos must see the failure once more to know that the regression can detect it. For a run on real nodes, add the run before you fix its bug, or at least shrink it before the fix. The replay file of a Maelstrom program can be added at any time. In every other case, name a build that still has the bug with --known-bad.",
     )
     .argument(
       "[run]",
-      "The failed run: the folder of a stored run, or a replay file that `minos hunt` wrote. (default: the only find of the latest hunt, or its only confirmed one)",
+      "The failed run: the folder of a stored run, or a replay file that `minos hunt` wrote. (default: the only find of the latest hunt, or its confirmed ones if they are of one run)",
     )
+    .addOption(findOption().conflicts("measure"))
     .option("--name <name>", "The name of the regression's folder. (default: made from the bug and the seed)")
     .option("--title <text>", "A line that says what went wrong. (default: taken from the run)")
     .option(
@@ -71,7 +74,8 @@ export function registerRegressionCommands(ci: Command, session: Session): void 
     .action(async (path: string | undefined, flags: AddFlags) => {
       const shared = ci.opts<SharedFlags>();
       const chosen = path === undefined ? findOfLatestHunt(shared.results) : { run: path, otherCount: 0 };
-      session.exitCode = await performAdd(chosen, { ...flags, ...shared }, session.terminal);
+      const numbers = flags.find === undefined ? {} : { numbers: [flags.find], otherCount: 0 };
+      session.exitCode = await performAdd({ ...chosen, ...numbers }, { ...flags, ...shared }, session.terminal);
     });
 
   ci.command("renew")
@@ -86,43 +90,46 @@ export function registerRegressionCommands(ci: Command, session: Session): void 
 }
 
 async function performAdd(
-  { run, otherCount }: ReturnType<typeof findOfLatestHunt>,
+  { run, numbers, otherCount }: ReturnType<typeof findOfLatestHunt>,
   flags: AddFlags & SharedFlags,
   terminal: Terminal,
 ): Promise<ExitCode> {
   const warnings = new SetupWarnings();
   const add = (signal: AbortSignal) =>
     showMeasuring(terminal, (observer) =>
-      addRegression({
+      addRegressions({
         ...flags,
         ...observer,
         ...(flags.budget !== undefined && { budgetMs: flags.budget }),
         root: flags.regressions,
         from: run,
+        numbers,
         executable: process.argv[1] ?? "",
         resultsFolder: flags.results,
         signal,
         onProgress: terminal.live ? terminal.status : terminal.err,
       }),
     );
-  const added = await warnings.gather(() => interruptible(terminal, null, add));
+  const { added, leftOut } = await warnings.gather(() => interruptible(terminal, null, add));
 
-  const { folder, regression, requirements } = added;
   const remaining = `The hunt also has ${plural(otherCount, "unconfirmed find")}, so hunt again after the fix.`;
-  const notes = otherCount === 0 ? added.notes : [...added.notes, remaining];
-  const next = commandOfRegression(folder, { withOthers: true });
+  const notes = [...added.flatMap((kept) => kept.notes), ...leftOut, ...(otherCount === 0 ? [] : [remaining])];
+  const regressions = added.map(({ folder, regression }) => ({ folder: resolve(folder), regression }));
+  const next = commandOfRegression(added[0]?.folder ?? "", { withOthers: true });
   printRows(
     [
-      { label: terminal.colors.bold("added"), text: regression.title },
-      { label: "folder", text: fromHere(folder), isVerbatim: true },
-      ...requirements,
+      ...added.flatMap(({ folder, regression, requirements }) => [
+        { label: terminal.colors.bold("added"), text: regression.title },
+        { label: "folder", text: fromHere(folder), isVerbatim: true },
+        ...requirements,
+      ]),
       ...notes.map((text) => ({ label: "note", text })),
       ...warningRows(warnings),
       { label: "next", text: next, isVerbatim: true },
     ],
     terminal,
   );
-  terminal.document({ folder: resolve(folder), regression, notes, setup_warnings: warnings.list(), next });
+  terminal.document({ ...regressions[0], added: regressions, notes, setup_warnings: warnings.list(), next });
   return exitCodes.valid;
 }
 

@@ -5,6 +5,7 @@ import {
   percentAtLeast,
   countTrials,
   describeLacking,
+  experimentsIn,
   inProcesses,
   readFind,
   replayFind,
@@ -22,13 +23,15 @@ import { showRepeats } from "../repeat-text.js";
 import { joinRepeated, optionsFrom } from "../run-options.js";
 import type { Terminal } from "../terminal.js";
 import type { ReplayOfMode } from "../extension.js";
-import { durationOption } from "../options.js";
+import { durationOption, findOption } from "../options.js";
+import { printReplayOfExperiments } from "./replay-experiments.js";
 import type { SharedReplayFlags } from "./replay.js";
 
 interface ReplayFindFlags extends SharedReplayFlags {
   /** In milliseconds. */
   readonly budget: number;
   readonly systemVersion?: string;
+  readonly find?: number;
 }
 
 export const realReplay: ReplayOfMode = {
@@ -38,6 +41,7 @@ export const realReplay: ReplayOfMode = {
       .addOption(
         durationOption("--budget <duration>", "For a run on real nodes, start no new repeat after this time.", "10m"),
       )
+      .addOption(findOption())
       .option(
         "--system-version <version>",
         "For a run on real nodes, test this version of the system, such as one that has the fix.",
@@ -49,7 +53,12 @@ export const realReplay: ReplayOfMode = {
 /** The exit code is 1 if a run has a violation, 0 if the bug is gone with 95 % confidence, and otherwise 2. */
 async function replayOnRealNodes(repro: StoredRepro, flags: ReplayFindFlags, terminal: Terminal) {
   if (flags.allowCode !== true) assertNoCode(repro.plan, repro.path);
-  const find = await readFind({ ...repro, plan: withChanges(repro.plan, flags) });
+  const plan = withChanges(repro.plan, flags);
+  const experiments = experimentsIn(repro, flags.find);
+  if (experiments.length > 0)
+    return printReplayOfExperiments({ path: repro.path, plan, experiments, resultsFolder: flags.results }, terminal);
+
+  const find = await readFind({ ...repro, plan });
   for (const line of folded("recorded", find.summary)) terminal.err(line);
 
   const { budget: budgetMs, results: resultsFolder } = flags;

@@ -1,7 +1,8 @@
 // `minos ci add`: turns a failed run into a regression, after checking that the regression would detect its bug.
 //
 // A known-bad build is a version of the system that still has the bug. With such a build and a measure, the regression
-// is of the kind `performance`. Otherwise the mode of the run chooses the kind.
+// is of the kind `performance`. A find that its run has confirmed by an experiment gets the kind of that. Otherwise the
+// mode of the run chooses the kind.
 import { basename, relative } from "node:path";
 import { processFolder } from "../../../cluster/index.js";
 import { UsageError } from "../../../common/index.js";
@@ -20,6 +21,7 @@ import type { Row } from "../../results/results.js";
 import { noBuildsToCompare, readRepro, type StoredRepro } from "../repro.js";
 import { repeatsFolderIn } from "../trials/journal.js";
 import { withPlanFile, type RepeatObserver } from "../trials/repeater.js";
+import { chosenFinds, draftExperiment, freeNameFor, whyNotAdded, type ConfirmedFind } from "./add-experiments.js";
 import { createPerformanceRegression } from "./performance-regression.js";
 import type { MeasureName } from "./measures.js";
 import { withParkedBugsIn, type CiContext } from "./cluster-runs.js";
@@ -39,6 +41,8 @@ export interface AddInput extends CiContext, RepeatObserver {
   readonly root: string;
   /** A replay file, or a run's folder. */
   readonly from: string;
+  /** Which of the finds that the run has confirmed by itself, counted from 1. Default: all of them. */
+  readonly numbers?: readonly number[] | undefined;
   /** The name of the regression's folder. Default: the known-bad build or the violation's class, and then the seed. */
   readonly name?: string;
   /** A sentence about the bug. Default: the description of the mutant, or of the violation. */
@@ -71,6 +75,31 @@ const defaultBudgetMs = 10 * 60_000;
 
 const slugOf = (text: string): string => text.toLowerCase().replaceAll(/[^a-z0-9]+/g, "-");
 
+/**
+ * Adds a regression for each find of a run. Of several finds, it leaves out those that cannot get one or have one already, and
+ * says so in `leftOut`. Throws UsageError if nothing is added.
+ */
+export async function addRegressions(input: AddInput) {
+  const repro = readRepro(input.from);
+  const finds = input.measure === undefined ? chosenFinds(repro, input.numbers) : [];
+  if (finds.length <= 1) return { added: [await addRegression(input)], leftOut: [] };
+  if ((input.name ?? input.title) !== undefined)
+    throw new UsageError(
+      `${input.from} has ${finds.length} finds, and each needs a name and a title of its own`,
+      "choose one of them with --find",
+    );
+
+  const added: AddedRegression[] = [];
+  const leftOut: string[] = [];
+  for (const find of finds) {
+    const obstacle = whyNotAdded(repro, find, input.root);
+    if (obstacle === null) added.push(await addRegression({ ...input, numbers: [find.number] }));
+    else leftOut.push(obstacle);
+  }
+  if (added.length === 0) throw new UsageError(`no find of ${input.from} was added`, leftOut.join("\n"));
+  return { added, leftOut };
+}
+
 /** Adds a regression. Throws UsageError if it would not detect its bug. */
 export async function addRegression(input: AddInput): Promise<AddedRegression> {
   const repro = readRepro(input.from);
@@ -82,11 +111,16 @@ export async function addRegression(input: AddInput): Promise<AddedRegression> {
 
   const knownBad = input.knownBad ?? knownBadOf(plan);
   const subject = knownBad === null ? (repro.classes[0] ?? "violation") : basename(knownBad).replace(/\.[a-z]+$/, "");
-  const folder = regressionFolder(input.root, input.name ?? slugOf(`${subject}-seed-${plan.seed}`));
+  const [find] = input.measure === undefined ? chosenFinds(repro, input.numbers) : [];
+  const obstacle = find && whyNotAdded(repro, find, input.root);
+  if (obstacle != null) throw new UsageError(obstacle);
+
+  const usualName = find === undefined ? slugOf(`${subject}-seed-${plan.seed}`) : freeNameFor(find, input.root);
+  const folder = regressionFolder(input.root, input.name ?? usualName);
 
   const { budgetMs = defaultBudgetMs, measure } = input;
   const draftInput = withParkedBugsIn(input.root, { ...input, folder, knownBad, budgetMs });
-  const draft = await draftOf({ ...repro, plan }, draftInput, measure);
+  const draft = await draftOf({ ...repro, plan }, draftInput, find ?? measure);
 
   // A patch is copied into the regression's folder. A module is only referred to, because it may import other files.
   const patch = knownBad !== null && isPath(knownBad) && !isModule(knownBad) ? knownBad : undefined;
@@ -100,8 +134,13 @@ export async function addRegression(input: AddInput): Promise<AddedRegression> {
   return { folder, regression, requirements, notes: draft.notes ?? [] };
 }
 
-/** Creates the regression in memory. */
-async function draftOf(repro: StoredRepro, input: DraftInput, measure?: MeasureName): Promise<RegressionDraft> {
+/** Creates the regression in memory. `subject` is what it guards, unless that is the worst violation of the run. */
+async function draftOf(
+  repro: StoredRepro,
+  input: DraftInput,
+  subject?: ConfirmedFind | MeasureName,
+): Promise<RegressionDraft> {
+  const measure = typeof subject === "string" ? subject : undefined;
   const { path } = repro;
   const { knownBad } = input;
   const isOpenBugOnRealNodes =
@@ -114,6 +153,7 @@ async function draftOf(repro: StoredRepro, input: DraftInput, measure?: MeasureN
 
   // The user's fix overwrites a system that is edited in place, so no build with the bug remains.
   if (sourceOf(repro.plan).isEditedInPlace && (knownBad ?? measure) !== undefined) throw noBuildsToCompare(path);
+  if (typeof subject === "object") return draftExperiment(repro, subject, input);
   if (measure === undefined) return modeOf(repro.plan).draftRegression(repro, input);
   if (knownBad === null) throw noKnownBad(path);
 

@@ -29,6 +29,8 @@ export interface Check {
   readonly lacksKnownBad?: boolean;
   /** Skipping an optional check is reported, but does not make the result unknown. */
   readonly isOptional?: boolean;
+  /** Whether the run of an earlier check has decided this one too, so that it takes no time. */
+  hasOutcome?(): boolean;
   /** Runs the check. `leftMs` is the remaining budget, or Infinity. */
   perform(leftMs: number): Promise<Outcome>;
 }
@@ -124,17 +126,18 @@ export async function performChecks(input: ChecksInput): Promise<readonly CheckR
     const leftMs = budgetMs === null ? Infinity : budgetMs - (checkBeganMs - beganMs);
     // How much slower this machine is than the one that made the regressions, as seen so far.
     const slowness = expectedMs === 0 ? 1 : Math.max(1, spentMs / expectedMs);
-    const fits = leftMs > 0 && check.needMs * slowness * safetyFactor <= leftMs;
+    const isFree = check.hasOutcome?.() === true;
+    const fits = isFree || (leftMs > 0 && check.needMs * slowness * safetyFactor <= leftMs);
     // Whether the check would fit if all checks, the earlier ones too, took only their expected times.
     const fitsWhenIdle = expectedMs + check.needMs * safetyFactor <= (budgetMs ?? Infinity);
 
     let outcome: Outcome;
-    if (signal?.aborted === true) outcome = { kind: "skipped", why: "interrupted" };
+    if (signal?.aborted === true && !isFree) outcome = { kind: "skipped", why: "interrupted" };
     else if (fits) outcome = await performCheck(check, leftMs, onBegin);
     else outcome = outcomeWithoutTime(check, slowness, leftMs, fitsWhenIdle);
 
     const tookMs = nowMs() - checkBeganMs;
-    if (check.needMs > 0 && outcome.kind !== "skipped" && outcome.kind !== "starved") {
+    if (check.needMs > 0 && !isFree && outcome.kind !== "skipped" && outcome.kind !== "starved") {
       expectedMs += check.needMs;
       spentMs += tookMs;
     }

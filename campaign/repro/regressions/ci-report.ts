@@ -42,7 +42,7 @@ const exitCodeByKind: Partial<Record<Outcome["kind"], ExitCode>> = {
 };
 
 /** The exit code that an outcome forces, or undefined if it forces none. */
-const exitCodeOfOutcome = (outcome: Outcome): ExitCode | undefined =>
+export const exitCodeOfOutcome = (outcome: Outcome): ExitCode | undefined =>
   (outcome.kind === "crashed" ? outcome.exitCode : undefined) ?? exitCodeByKind[outcome.kind];
 
 /** The exit code of `minos ci`. `allowed` is the share that may be skipped or undecided. */

@@ -1,9 +1,11 @@
-// The kinds of regressions: those of each mode, and `performance`, which every mode has.
+// The kinds of regressions: those of each mode, those of each kind of experiments, and `performance`, which every mode has.
 import { basename } from "node:path";
 import * as v from "valibot";
 import { UsageError } from "../../../common/index.js";
 import { assertRegressionFolder, possibleRegressionsIn } from "../../../plan/index.js";
+import { experimentKinds } from "../../extension.js";
 import { modes } from "../../modes.js";
+import { regressionKindOf } from "./experiment-regression.js";
 import { performanceKind } from "./performance-regression.js";
 import { readRegressionFile, type Regression, type RegressionKind, type RegressionLocation } from "./regressions.js";
 
@@ -11,6 +13,7 @@ const maxRegressions = 1_000;
 
 const allKinds = (): readonly RegressionKind[] => [
   ...modes().flatMap(({ regressionKinds }) => regressionKinds),
+  ...experimentKinds().map(regressionKindOf),
   performanceKind,
 ];
 

@@ -1,10 +1,11 @@
 // Lists the checks of `minos ci`. Each regression is one check, and the mode of its runs may add further ones.
 import { dirname, join } from "node:path";
+import { groupBy } from "../../../checker/index.js";
 import { orElse } from "../../../common/index.js";
 import { systemLabelOf } from "../../../plan/index.js";
 import { readRepro } from "../repro.js";
 import { withParkedBugsIn, type CiContext } from "./cluster-runs.js";
-import type { Regression } from "./regressions.js";
+import type { Regression, SharedRun } from "./regressions.js";
 import type { Check, Part } from "./check.js";
 import { modes } from "../../modes.js";
 import { kindOf } from "./kinds.js";
@@ -13,7 +14,7 @@ import { kindOf } from "./kinds.js";
 const systemOfRegression = (folder: string): string =>
   systemLabelOf({ ...readRepro(folder).plan, settings: undefined });
 
-export function regressionCheck(regression: Regression, context: CiContext): Check {
+export function regressionCheck(regression: Regression, context: CiContext, shared?: SharedRun): Check {
   const { name, title, folder, took_ms: needMs } = regression;
   return {
     part: "regressions",
@@ -24,8 +25,27 @@ export function regressionCheck(regression: Regression, context: CiContext): Che
     file: join(folder, "regression.json"),
     needMs,
     lacksKnownBad: !("known_bad" in regression),
-    perform: () => kindOf(regression).perform(regression, withParkedBugsIn(dirname(folder), context)),
+    hasOutcome: () => shared?.hasBegun === true,
+    perform() {
+      const withParked = withParkedBugsIn(dirname(folder), context);
+      return shared?.outcomeOf(regression, withParked) ?? kindOf(regression).perform(regression, withParked);
+    },
   };
+}
+
+/** The run of each regression that can share one. A regression whose plan cannot be read has none, and fails alone. */
+function sharedRunsOf(regressions: readonly Regression[]): ReadonlyMap<Regression, SharedRun> {
+  const keyOf = (regression: Regression) => {
+    const key = orElse(undefined, () => kindOf(regression).sharing?.keyOf(regression));
+    return key === undefined ? undefined : `${regression.kind} ${key}`;
+  };
+
+  const runs = new Map<Regression, SharedRun>();
+  for (const [key, alike] of groupBy(regressions, keyOf)) {
+    const run = key === undefined || alike[0] === undefined ? undefined : kindOf(alike[0]).sharing?.runOf(alike);
+    if (run !== undefined) for (const regression of alike) runs.set(regression, run);
+  }
+  return runs;
 }
 
 /** What `minos ci` is asked to check. */
@@ -44,6 +64,8 @@ export async function checksOf(choice: CheckChoice, context: CiContext): Promise
   const further = await Promise.all(
     modes().map(async (mode) => mode.furtherChecks?.(regressions, commit, context) ?? []),
   );
-  const all = [...regressions.map((regression) => regressionCheck(regression, context)), ...further.flat()];
+  const shared = sharedRunsOf(regressions);
+  const ofRegressions = regressions.map((regression) => regressionCheck(regression, context, shared.get(regression)));
+  const all = [...ofRegressions, ...further.flat()];
   return choice.parts.flatMap((chosenPart) => all.filter(({ part }) => part === chosenPart));
 }

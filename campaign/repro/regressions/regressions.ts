@@ -112,6 +112,12 @@ export interface RenewOptions {
   readonly onProgress: (text: string) => void;
 }
 
+/** One run for several regressions. The first call of `outcomeOf` makes it. */
+export interface SharedRun<R extends Regression = Regression> {
+  readonly hasBegun: boolean;
+  outcomeOf(regression: R, context: CiContext): Promise<Outcome>;
+}
+
 /** A kind of regression. Its methods get only regressions of that kind. */
 export interface RegressionKind<R extends Regression = Regression> {
   /** The value of `kind` in `regression.json`. */
@@ -122,6 +128,11 @@ export interface RegressionKind<R extends Regression = Regression> {
   requirementsOf?(regression: R): readonly Row[];
   /** Runs the regression. A rejection means that Minos failed, not the system. */
   perform(regression: R, context: CiContext): Promise<Outcome>;
+  /** Present if several regressions of this kind can get their outcomes from one run. Those with equal keys do. */
+  readonly sharing?: {
+    keyOf(regression: R): string;
+    runOf(regressions: readonly R[]): SharedRun<R>;
+  };
   /** Present if `minos ci renew` can search for another run that shows the bug. */
   readonly renewal?: {
     /** Why the regression no longer detects its bug, or null if it still does. */

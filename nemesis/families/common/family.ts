@@ -59,6 +59,8 @@ export interface FaultFamily {
    * gives it the first run, with no other family in it and no other run beside it, and then leaves it out.
    */
   readonly precedesSearch?: true;
+  /** The families whose faults are among those experiments. They wait if the experiments have found a bug, because they would end at it. */
+  readonly standsFor?: readonly string[];
   /**
    * Only one workload can take the family, and it aims at the very promise of that workload. So each run of `explore` begins
    * with it, and so does each run of a hunt until the family has led to a failure.
