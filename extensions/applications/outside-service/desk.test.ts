@@ -165,6 +165,7 @@ test("an id is found in a field in Base64", async () => {
 
 test.each<[string, string, Partial<ServiceRequest>]>([
   ["ids and tokens", "POST /v1/orders/*/*/capture", { target: `/v1/orders/${id}/pi_3Mt9/capture?try=2` }],
+  ["a key of the workload in its body", "POST /hook *", { target: "/hook", body: '{"channel":"account-k0"}' }],
   ["a numbered endpoint", "POST /hooks/2", { target: "/hooks/2" }],
   [
     "an action in a form",
@@ -189,6 +190,29 @@ test.each<[string, string, Partial<ServiceRequest>]>([
   await call(fields);
 
   expect(calls[0]?.route).toBe(route);
+});
+
+test("a row's number leaves the route from the third id on, and a retry keeps the route of its first try", async () => {
+  const { call, calls } = openDesk();
+
+  for (const row of [1, 2, 3, 4, 2]) await call({ target: "/hook", body: `topic=order-${row}&id=${id + row}` });
+
+  expect(calls.map(({ route }) => route?.split(" ").at(-1))).toEqual(["order-1", "order-2", "*", "*", "order-2"]);
+});
+
+test("numbered endpoints of which an id calls several stay routes of their own", async () => {
+  const { call, calls } = openDesk();
+
+  for (const [offset, hook] of [
+    [0, 1],
+    [0, 2],
+    [1, 3],
+    [2, 4],
+    [2, 5],
+  ] as const)
+    await call({ target: `/hooks/${hook}`, body: `id=${id + offset}` });
+
+  expect(calls.map(({ route }) => route)).toEqual([1, 2, 3, 4, 5].map((hook) => `POST /hooks/${hook}`));
 });
 
 test("a POST has no effect if it only reads from AWS, or if the user says so", async () => {

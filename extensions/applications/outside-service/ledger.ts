@@ -20,6 +20,7 @@ import {
 import { idsAt, isAmong, placesOf } from "./places.js";
 import { ProviderIds } from "./provider-ids.js";
 import { pathOf, resourceOf, routeOf, type Route, type RouteRules } from "./routes.js";
+import { ShortNumbers } from "./short-numbers.js";
 import { dueMsIn } from "../schedule/events.js";
 import type { ServiceCall } from "../effects/events.js";
 
@@ -78,11 +79,12 @@ export class Ledger {
   /** The route, the key and the id of each item that was carried out with a key of its own. */
   readonly #keyedItems = new Set<string>();
   readonly #providerIds = new ProviderIds();
+  readonly #shortNumbers = new ShortNumbers();
   #ownAnswerCount = 0;
 
   read(request: ServiceRequest): ReadCall {
     const fields = fieldsOf(request);
-    const route = routeOf(request, fields, this.settings.routes);
+    const route = routeOf(request, fields, this.settings.routes, this.#shortNumbers);
     const key = idempotencyKeyOf(request, this.settings.keyNames);
     const dueMs = dueMsIn(`${request.target} ${request.body ?? ""}`);
     const named = placesOf(request, fields).filter((place) => !isAmong(place, route.rule.ignore_ids_in));

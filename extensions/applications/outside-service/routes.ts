@@ -9,7 +9,8 @@
 //   a mail to buyer-1100000042@example.com                         MAIL *@example.com
 import * as v from "valibot";
 import { isOfAws } from "./idempotency-keys.js";
-import type { Field, ServiceRequest } from "./request.js";
+import { idsOf, type Field, type ServiceRequest } from "./request.js";
+import type { ShortNumbers } from "./short-numbers.js";
 import { isIdempotentMethod } from "../effects/events.js";
 
 const headerName = v.pipe(v.string(), v.regex(/^[\w-]+$/, "expected the name of a header"));
@@ -55,7 +56,7 @@ export interface Route {
   readonly rule: RouteRule;
 }
 
-/** Whether a word is an id or a token. A short number, as in `v2` or `/hooks/1`, is rather a part of a fixed name. */
+/** Whether a word is an id or a token. A short number, as in `v2` or `/hooks/1`, may be a part of a fixed name (short-numbers.ts). */
 export function isVariable(word: string): boolean {
   const digitCount = word.replaceAll(/\D/g, "").length;
   const capitalCount = word.replaceAll(/[^A-Z]/g, "").length;
@@ -63,8 +64,11 @@ export function isVariable(word: string): boolean {
   return digitCount >= 3 || (digitCount > 0 && word.length >= 8) || /_\d/.test(word) || looksRandom;
 }
 
+/** Matches a word that has a key of the workload, such as `k0` or `account-k0`. */
+const keyOfWorkload = /(?:^|[_-])k\d+(?:$|[_-])/;
+
 const withoutVariables = (text: string): string =>
-  text.replaceAll(/[\w-]+/g, (word) => (isVariable(word) ? "*" : word));
+  text.replaceAll(/[\w-]+/g, (word) => (isVariable(word) || keyOfWorkload.test(word) ? "*" : word));
 
 const operationHeader = /^(?:x-amz-target|soapaction|ce-type|x-(?:\w+-)?(?:event|event-type|topic))$/;
 /** Matches the names of the top-level fields that say what a call does or where it goes. */
@@ -107,10 +111,16 @@ function matches(pattern: string, request: ServiceRequest, fields: readonly Fiel
 }
 
 /** If several rules match a call, the first one that has a field decides about it. */
-export function routeOf(request: ServiceRequest, fields: readonly Field[], rules: RouteRules): Route {
+export function routeOf(
+  request: ServiceRequest,
+  fields: readonly Field[],
+  rules: RouteRules,
+  numbers: ShortNumbers,
+): Route {
   const operations = operationsOf(request, fields);
   const template = withoutVariables([request.method, pathOf(request) || "/", ...operations].join(" "));
-  const ownName = request.service === undefined ? template : `${template} at ${request.service}`;
+  const atService = request.service === undefined ? "" : ` at ${request.service}`;
+  const ownName = `${numbers.withoutKeys(template, atService, idsOf(request, fields))}${atService}`;
 
   const matching = Object.entries(rules).filter(([pattern]) => matches(pattern, request, fields, ownName));
   const rule: RouteRule = Object.fromEntries(matching.toReversed().flatMap(([, stated]) => Object.entries(stated)));
