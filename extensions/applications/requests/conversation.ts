@@ -9,13 +9,16 @@
 import type { Unreadable } from "../../../history/index.js";
 import type { DirectedLink } from "../../../cluster/index.js";
 import type { FrameContent } from "./ids.js";
+import type { Reading } from "./keys.js";
 import type { Sighting } from "./kinds.js";
+import { possibleKeysIn } from "./possible-keys.js";
 import { protocolOf } from "./protocols/index.js";
 import { beginsTls, LostPlace, type Decoder, type Frame, type Message, type Side } from "./protocols/protocol.js";
 import { errorsOf, type Refusal } from "./protocols/refusal.js";
-import { insertsInOrder } from "./protocols/sql.js";
+import { insertsInOrder, tableOf } from "./protocols/sql.js";
 import { UnreadableDecoder } from "./protocols/unreadable.js";
 import type { RequestTrace } from "./trace.js";
+import { joined, nobody, type Owners } from "./votes.js";
 import type { TracedRequest } from "./events.js";
 
 /** A longer frame probably means that the decoder has lost its place. */
@@ -45,10 +48,14 @@ export interface Passage extends Sighting {
 
 type Answer = Extract<Message, { type: "answer" }>;
 
-interface Unanswered {
+/** A request, with what the keys of its latest message have told. */
+interface Followed {
   readonly request: OpenRequest;
+  readonly reading: Reading;
+}
+
+interface Unanswered extends Followed {
   readonly correlation: number | string | undefined;
-  readonly content: Content;
   /** The ids that the request, or its transaction, had when it was sent. */
   readonly knownIds: readonly number[];
 }
@@ -75,9 +82,9 @@ export class Conversation {
     server: { bytes: Buffer.alloc(0), content: noContent() },
   };
   readonly #unanswered: Unanswered[] = [];
-  #transaction: { readonly number: number; ids: readonly number[]; hasData: boolean } | null = null;
-  /** The ids that a key has stood for since the connection was last idle. */
-  readonly #idsOfKeys = new Set<number>();
+  #transaction: { readonly number: number; owners: Owners; hasData: boolean } | null = null;
+  /** Whether a small number has stood for an id since the connection was last idle. */
+  #hasIdOfKey = false;
 
   /**
    * With `isJoinedLate`, the start of the connection was not seen. Its requests are then recorded, but faults do not learn
@@ -129,7 +136,8 @@ export class Conversation {
         content.ids = union(content.ids, read.ids, maxIds[side]);
 
         const askedIdCount = side === "server" ? (this.#unanswered[0]?.request.ids.length ?? 0) : 0;
-        if (content.frames.length < maxFramesWithKeys + askedIdCount) content.frames.push(read);
+        if (read.values.length > 0 && content.frames.length < maxFramesWithKeys + askedIdCount)
+          content.frames.push(read);
       }
       unread.bytes = unread.bytes.subarray(frame.length);
       if (frame.message === undefined) continue;
@@ -194,15 +202,16 @@ export class Conversation {
     if (message.type === "ignored") return;
     if (message.type === "data") return this.#addData(content);
     if (this.#isOutOfStep(message)) return void this.#stopNaming("lost-place");
-    if (this.isIdle) this.#idsOfKeys.clear();
+    if (this.isIdle) this.#hasIdOfKey = false;
 
     const asked = message.type === "answer" ? this.#takeUnanswered(message) : undefined;
-    const request =
+    const followed =
       message.type === "answer"
         ? asked && this.#answer(asked, message, content, time)
         : this.#begin(message, content, time);
-    if (request === undefined) return;
+    if (followed === undefined) return;
 
+    const { request, reading } = followed;
     const refusals = (message.type === "request" && message.refusals) || [];
     const sighting = { ...this.#sightingOf(request, message), errors: errorsOf(refusals) };
     if (!this.isJoinedLate) this.trace.learn(this.link, sighting);
@@ -213,19 +222,20 @@ export class Conversation {
     if (message.type === "answer" && message.isInTransaction !== true) this.#transaction = null;
     const awaitsAnswer = message.type === "request" && message.isOneWay !== true;
     if (awaitsAnswer && this.#unanswered.length < maxUnanswered)
-      this.#unanswered.push({ request, correlation: message.correlation, content, knownIds: sighting.ids });
+      this.#unanswered.push({ request, correlation: message.correlation, reading, knownIds: sighting.ids });
     else this.trace.record(request);
   }
 
-  #begin(message: Extract<Message, { kind: string }>, content: Content, time: number): OpenRequest {
+  #begin(message: Extract<Message, { kind: string }>, content: Content, time: number): Followed {
     const { from: caller, to: server } = this.link;
     const kind = this.trace.kinds.of(this.link).bounded(message.kind);
-    const ids = this.#withIdsOfKeys(kind, content, content.ids);
+    const isPush = message.type === "push";
+    const expected = (isPush ? undefined : this.#transaction?.owners) ?? nobody;
+    const reading = this.#follow(isPush ? "server" : "caller", kind, content, expected);
 
-    const request = { time, caller, server, connection: this.number, kind, ids };
-    return message.type === "push"
-      ? { ...request, pushed: true }
-      : { ...request, transaction: this.#transaction?.number };
+    const request = { time, caller, server, connection: this.number, kind, ids: union(content.ids, reading.ids) };
+    if (isPush) return { request: { ...request, pushed: true }, reading };
+    return { request: { ...request, transaction: this.#transaction?.number }, reading };
   }
 
   /** The request to which an answer belongs. Undefined if that request was not seen. */
@@ -235,34 +245,45 @@ export class Conversation {
   }
 
   /** Completes a request with its answer. */
-  #answer(asked: Unanswered, answer: Answer, content: Content, time: number): OpenRequest {
-    // A request that looks a row up by its key may get the id only in its answer, and that explains the key.
+  #answer(asked: Unanswered, answer: Answer, content: Content, time: number): Followed {
     const { request } = asked;
-    if (request.ids.length === 0 && content.ids.length === 1)
-      this.trace.ids.followKeys(request.kind, asked.content.frames, content.ids);
+    const ofRequest = joined([{ ids: request.ids }, asked.reading]);
+    const expected = request.ids.length > 0 ? ofRequest : joined([ofRequest, this.#transaction?.owners ?? nobody]);
+    const reading = this.#follow("answer", request.kind, content, expected);
+    // A request that looks a row up by its key may get the id only in its answer, and that explains the key.
+    asked.reading.explain(reading);
 
-    const subject = `answer to ${request.kind}`;
-    const isBatchInsert = request.ids.length > 1 && insertsInOrder(request.kind);
-    if (isBatchInsert && content.ids.length === 0)
-      this.trace.ids.learnKeysOfBatch(subject, content.frames, request.ids);
-
-    request.ids = this.#withIdsOfKeys(subject, content, union(request.ids, content.ids));
+    request.ids = union(request.ids, union(content.ids, reading.ids, maxIds.server));
     request.answer = { time, summary: answer.summary };
 
     if (answer.isInTransaction === true)
-      this.#transaction ??= { number: this.trace.nextNumber(), ids: [], hasData: false };
-    if (this.#transaction === null) return request;
+      this.#transaction ??= { number: this.trace.nextNumber(), owners: nobody, hasData: false };
+    if (this.#transaction === null) return { request, reading };
 
     request.transaction = this.#transaction.number;
-    this.#transaction.ids = union(this.#transaction.ids, request.ids);
+    const owners = joined([this.#transaction.owners, { ids: request.ids }, asked.reading, reading]);
+    this.#transaction.owners = { ...owners, ids: owners.ids.slice(0, maxIds.caller) };
     this.#transaction.hasData ||= answer.hasData;
-    return request;
+    return { request, reading };
   }
 
-  #withIdsOfKeys(subject: string, { frames }: Content, named: readonly number[]): readonly number[] {
-    const found = this.trace.ids.followKeys(subject, frames, named);
-    for (const id of found) if (this.#idsOfKeys.size < maxIds.caller) this.#idsOfKeys.add(id);
-    return union(named, found);
+  /** Follows the keys of a request, of a message that the server has pushed, or of an answer. */
+  #follow(source: Side | "answer", kind: string, { frames }: Content, expected: Owners): Reading {
+    const isAnswer = source === "answer";
+    const found = tableOf(kind);
+    const table = found && { name: found.name, isKeyFirst: isAnswer && found.answersWithKey };
+    const formOfAnswer = expected.ids.length > 1 && insertsInOrder(kind) ? "answer to batch" : "answer";
+
+    const { from, to } = this.link;
+    const reading = this.trace.keys.follow({
+      subject: `${this.trace.kinds.of(this.link).name} ${source} ${kind}`,
+      ...(source === "caller" ? { sender: from, receiver: to } : { sender: to, receiver: from }),
+      rows: frames.map(({ ids, values }) => ({ ids, keys: possibleKeysIn(values, table) })),
+      expected,
+      form: isAnswer ? formOfAnswer : "request",
+    });
+    this.#hasIdOfKey ||= reading.isByNumber === true;
+    return reading;
   }
 
   #sightingOf({ kind, ids }: OpenRequest, message: Message): Sighting {
@@ -272,8 +293,8 @@ export class Conversation {
       kind,
       moment,
       connection: this.number,
-      ids: union(ids, this.#transaction?.ids ?? []),
-      hasIdOfKey: this.#idsOfKeys.size > 0,
+      ids: union(ids, this.#transaction?.owners.ids ?? []),
+      hasIdOfKey: this.#hasIdOfKey,
       hasData: hasOwnData || this.#transaction?.hasData === true,
       unreadable: this.#unreadable,
     };

@@ -1,15 +1,20 @@
 // The forms in which an id is found in a request.
+import { deflateSync } from "node:zlib";
 import { expect, test } from "vitest";
 import { recordingTrace, submittedId } from "./testing/recording-trace.js";
 
 const bigEndian = Buffer.from(submittedId.toString(16).padStart(16, "0"), "hex");
-const uuid = "5f0c1a2b-0000-4000-8000-abcdefabcdef";
+/** The tuple `(1100000042,)`, as Python pickles it. */
+const pickle = Buffer.from("80049508000000000000004a2aab904185942e", "hex");
 
 test.each([
   ["as text", Buffer.from(`order-${submittedId}C`)],
   ["as an integer of PostgreSQL", bigEndian],
   ["as an integer of MySQL or BSON", Buffer.from(bigEndian.toReversed())],
   ["inside Base64", Buffer.from(`{"body": "${btoa(`[[${submittedId}], {}]`)}"}`)],
+  ["in a compressed pickle", deflateSync(pickle)],
+  ["in a pickle inside Base64", Buffer.from(`{"body": "${pickle.toString("base64")}"}`)],
+  ["in a bytea", Buffer.from(`'\\x${Buffer.from(`[${submittedId}]`).toString("hex")}'`)],
 ])("an id is found %s", (_, frame) => {
   expect(recordingTrace().trace.ids.read(frame).ids).toEqual([submittedId]);
 });
@@ -27,15 +32,4 @@ test.each([
 
 test("a number that nobody has submitted is no id", () => {
   expect(recordingTrace().trace.ids.read(Buffer.from(`${submittedId + 1} ${submittedId}0`)).ids).toEqual([]);
-});
-
-test("a UUID stands for the id beside which it first came, until it comes beside another", () => {
-  const { ids } = recordingTrace().trace;
-  ids.add(submittedId + 1);
-
-  ids.read(Buffer.from(`${submittedId} ${uuid}`));
-  expect(ids.read(Buffer.from(uuid)).ids).toEqual([submittedId]);
-
-  ids.read(Buffer.from(`${submittedId + 1} ${uuid}`));
-  expect(ids.read(Buffer.from(uuid)).ids).toEqual([]);
 });

@@ -209,3 +209,68 @@ test("a key is followed into Base64, and on to the UUID with which its job is ac
   expect(jobs.at(-1)?.assigned).toEqual([jobs.at(-1)?.id]);
   expect(application.command(["SADD", "producers", producer])).toEqual([]);
 });
+
+const uuidOf = (number: number): string => `${String(number).padStart(8, "a")}-0000-4000-8000-abcdefabcdef`;
+
+test("a UUID stands for the id beside which it first came, until it comes beside another", () => {
+  const application = new Application();
+  const first = application.nextOrder();
+  const second = application.nextOrder();
+
+  application.command(["LPUSH", "jobs", `${first.id} ${uuidOf(1)}`]);
+  expect(application.command(["HDEL", "unacked", uuidOf(1)])).toEqual([first.id]);
+
+  application.command(["LPUSH", "jobs", `${second.id} ${uuidOf(1)}`]);
+  expect(application.command(["SADD", "producers", uuidOf(1)])).toEqual([]);
+});
+
+test("the whole chain of keys is followed from the third id on", () => {
+  const application = new Application().doJobs(2);
+  const submitted = application.submit();
+
+  expect(application.work(submitted)).toEqual([[submitted.id], [submitted.id], [submitted.id]]);
+});
+
+test("a statement that only a recovery sends is followed at once, however old its key is, if it names the table", () => {
+  const application = new Application().doJobs(5);
+  const { id, order } = application.insertOrder();
+  application.doJobs(200);
+
+  const overdue = application.query(
+    "UPDATE orders SET queued = now() WHERE queued < $1 RETURNING id",
+    ["5"],
+    [String(order)],
+  );
+
+  expect(overdue).toEqual([id]);
+  expect(application.command(["RPUSH", "retries", `{"orderId": ${order}}`])).toEqual([id]);
+});
+
+test("each item of a list is followed, and an unknown one takes no neighbour's id", () => {
+  const application = new Application().doJobs(5);
+  const first = application.insertOrder();
+  const second = application.insertOrder();
+
+  const assigned = application.query("DELETE FROM orders WHERE id IN ($1, $2, $3)", [
+    String(first.order),
+    "900",
+    String(second.order),
+  ]);
+
+  expect(assigned).toEqual([first.id, second.id]);
+  expect(application.query("SELECT state FROM orders WHERE id = $1", ["900"])).toEqual([]);
+});
+
+test("a poll that names the last row as its bound belongs only to the id that it finds", () => {
+  const application = new Application();
+
+  const polls = Array.from({ length: 10 }, () => {
+    const { id, order } = application.insertOrder();
+    return {
+      id,
+      assigned: application.query("SELECT id FROM orders WHERE id > $1", [String(order - 1)], [String(order)]),
+    };
+  });
+
+  expect(polls.at(-1)?.assigned).toEqual([polls.at(-1)?.id]);
+});

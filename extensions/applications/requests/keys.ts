@@ -1,175 +1,160 @@
 // Follows an id through the keys that the application gives it, such as the numbers of its row and of its job.
 //
-//   INSERT INTO orders (mail) VALUES (1100000042) RETURNING id   ──► 17     the order's key
-//   SELECT defer_job('{"order": 17}')                            ──► 23     the job's key
+//   INSERT INTO orders (mail) VALUES (1100000042) RETURNING id   ──► 17      the order's key
+//   SELECT defer_job('{"order": 17}')                            ──► 23      the job's key
+//   SELECT * FROM fetch_job()                                    ──► 23 …    known at its answer
 //   SELECT finish_job(23)
 //
-// A small number means nothing by itself, since there is also an order 23. So Minos learns from the traffic which *field*
-// refers to which. A field is a label (possible-keys.ts) in one kind of request or answer. It *holds keys* if it has stood beside
-// single ids, with another value for each. Another field *refers* to it if each new value there has just been its newest
-// key, or one of the newest. That takes five jobs or more for each step of the chain.
-//
-// Two counters may run in step, so that a field seems to refer to both. That does no harm while they agree. When a failed
-// insert has put one ahead, the wrong one lacks the next number or has only an old key for it, and so loses its lead.
-import { getOrCreate, groupBy } from "../../../checker/index.js";
-import { isUuid, type PossibleKey } from "./possible-keys.js";
+// Each value that stands beside an id becomes a key of that id, and the values of a message without an id vote on which id it is
+// about (votes.ts). fields.ts says how much each vote weighs. A vote that is too weak gives only a guess. Minos reports no guess, but it
+// learns from one, so that all steps of a chain become certain together, usually with the third id.
+import { getOrCreate } from "../../../checker/index.js";
+import { Field, forgetOldest, type Key } from "./fields.js";
+import type { PossibleKey } from "./possible-keys.js";
+import {
+  joined,
+  nobody,
+  onlyIdOf,
+  ownersOfValues,
+  voteOf,
+  withoutWitnesses,
+  type Owners,
+  type Value,
+  type Vote,
+} from "./votes.js";
 
-const limits = { fields: 2_000, valuesOfField: 5_000 };
-/** A field refers to another from the score `needed` on. The best score stops at `max`, so that a rival can catch up. */
-const scores = { needed: 4, max: 8, ofUnknownValue: -1 };
-/** A field with fewer keys may have a label that never comes again, so no other field is compared with it yet. */
-const minKeysOfSource = 2;
-/** A field holds keys only if it has this many values for each one that has stood beside two ids. */
-const minKeysPerConflict = 4;
-/** A field that repeats its values more often than this, on average, counts something, such as tries or queued jobs. */
-const maxSightingsPerValue = 20;
+const limits = { fields: 4_000, values: 50_000 };
 
-interface Key {
-  readonly id: number;
-  /** The key's position among all that its field has learned, counted from 0. */
-  readonly ordinal: number;
+/** A part of a message that is read by itself, such as a row of an answer. */
+export interface Row {
+  /** The submitted ids that it names. */
+  readonly ids: readonly number[];
+  readonly keys: readonly PossibleKey[];
 }
 
-class Field {
-  readonly #keys = new Map<string, Key>();
-  #keyCount = 0;
-  #conflictCount = 0;
-
-  /** The values that have come here without an id. */
-  readonly #unexplained = new Set<string>();
-  #unexplainedCount = 0;
-  #sightingCount = 0;
-  /** How well each other field has explained those values. */
-  readonly #scores = new Map<Field, number>();
-
-  get holdsKeys(): boolean {
-    return this.#keyCount >= minKeysOfSource && this.#conflictCount * minKeysPerConflict <= this.#keyCount;
-  }
-
-  learn(value: string, id: number): void {
-    const known = this.#keys.get(value);
-    if (known !== undefined) {
-      if (known.id !== id) this.#conflictCount += 1;
-      return;
-    }
-
-    this.#keys.set(value, { id, ordinal: this.#keyCount });
-    this.#keyCount += 1;
-    forgetOldest(this.#keys);
-  }
-
-  /**
-   * The id for which a value in this field stands, if the field is known to refer to one of `fields`. `passedIds` are those
-   * that earlier messages of this kind were about.
-   */
-  idOf(value: string, fields: Iterable<Field>, passedIds: ReadonlySet<number>): number | undefined {
-    this.#sightingCount += 1;
-    if (!this.#unexplained.has(value)) {
-      this.#unexplained.add(value);
-      this.#unexplainedCount += 1;
-      forgetOldest(this.#unexplained);
-      this.#updateScores(value, fields, passedIds);
-    }
-    if (this.#sightingCount > this.#unexplainedCount * maxSightingsPerValue) return undefined;
-
-    const referred = [...this.#scores].filter(([, score]) => score >= scores.needed);
-    const bestFirst = referred.toSorted(([, first], [, second]) => second - first);
-    return bestFirst.map(([field]) => field.#keyOf(value)).find((key) => key !== undefined)?.id;
-  }
-
-  #keyOf(value: string): Key | undefined {
-    return this.holdsKeys ? this.#keys.get(value) : undefined;
-  }
-
-  /** Scores the other fields by how well they explain a new value. Those that were scored before and lack it lose a point. */
-  #updateScores(value: string, fields: Iterable<Field>, passedIds: ReadonlySet<number>): void {
-    const guesses = [...fields].flatMap((field) => field.#guessAt(value) ?? []);
-    // A relay reads its requests before the captures have delivered theirs, so a value that no field has proves nothing.
-    if (guesses.length === 0) return;
-
-    for (const [field, score] of this.#scores)
-      if (field.#keyOf(value) === undefined) this.#setScore(field, score + scores.ofUnknownValue);
-
-    // Fields that name the same id gain alike, so that an earlier one can stand in if Minos has not read the latest yet.
-    for (const [id, alike] of groupBy(guesses, (guess) => guess.id)) {
-      // A counter that is one ahead always names the id of the message before, and must not gain by that.
-      const gain = passedIds.has(id) ? 0 : Math.max(...alike.map(({ freshness }) => freshness));
-      for (const { field } of alike) this.#setScore(field, (this.#scores.get(field) ?? 0) + gain);
-    }
-
-    const excess = Math.max(scores.max, ...this.#scores.values()) - scores.max;
-    for (const [field, score] of this.#scores) this.#setScore(field, score - excess);
-  }
-
-  /**
-   * The id for which this field has a value as its key. The freshness is 1 for the newest key, 1/2 for the one before, and so
-   * on. So a slow counter, which equals only old keys, never scores enough. A UUID is never equal by chance, and always has 1.
-   */
-  #guessAt(value: string): { readonly field: Field; readonly id: number; readonly freshness: number } | undefined {
-    const key = this.#keyOf(value);
-    return key && { field: this, id: key.id, freshness: isUuid(value) ? 1 : 1 / (this.#keyCount - key.ordinal) };
-  }
-
-  #setScore(field: Field, score: number): void {
-    if (score > 0) this.#scores.set(field, score);
-    else this.#scores.delete(field);
-  }
+export interface KeyedMessage {
+  /** The same for all messages whose values have the same meaning. */
+  readonly subject: string;
+  readonly sender: string;
+  readonly receiver: string;
+  readonly rows: readonly Row[];
+  /** The owners of the open transaction, or for an answer those of its request. */
+  readonly expected: Owners;
+  /** How the rows belong together. Those of a batch insert's answer are the keys of the expected ids, in their order. */
+  readonly form: "request" | "answer" | "answer to batch";
 }
 
-function forgetOldest<Value>(values: Map<Value, Key> | Set<Value>): void {
-  const [oldest] = values.keys();
-  if (oldest !== undefined && values.size > limits.valuesOfField) values.delete(oldest);
+export interface Reading extends Owners {
+  /** Learns that a request without an id was about the one that its answer has named. */
+  explain(owners: Owners): void;
 }
 
-/**
- * The fields of one run's traffic, with the keys that they hold. In both methods, `subject` tells the kind of the request,
- * and whether the values are from the request or from its answer.
- */
+/** The keys of one run's traffic. */
 export class GivenKeys {
   /** The fields by their names, with the least recently used one first. */
   readonly #fields = new Map<string, Field>();
-  /** The fields that hold keys. Most fields hold none, and a new value is compared only with these. */
-  readonly #sources = new Set<Field>();
-  /** For each subject, the ids that its keys have stood for. */
-  readonly #passedIds = new Map<string, Set<number>>();
+  /** The keys by their values. A value has at most one in each field. */
+  readonly #keys = new Map<string, readonly Key[]>();
+  /** The unique values that first came without an id. */
+  readonly #strays = new Set<string>();
+  #now = 0;
 
-  /** Notes values that have stood beside a single id. */
-  learn(subject: string, values: readonly PossibleKey[], id: number): void {
-    for (const { label, value } of values) {
-      const field = this.#fieldAt(subject, label);
-      field.learn(value, id);
+  /** Finds the owners of a message, apart from those that it is only expected to have, and learns its keys. */
+  follow(message: KeyedMessage): Reading {
+    this.#now += 1;
+    const rows = message.rows.map(({ ids, keys }) => {
+      const values = keys.map((key) => this.#sight(key, message));
+      return {
+        values,
+        vote:
+          ids.length > 0 ? withoutWitnesses({ ids }) : voteOf(values, message.expected.ids, message.form !== "request"),
+      };
+    });
+    const found = joined(rows.map(({ vote }) => vote));
 
-      if (field.holdsKeys) this.#sources.add(field);
-      else this.#sources.delete(field);
+    const withValues = rows.filter(({ values }) => values.length > 0);
+    for (const [index, { values, vote }] of withValues.entries()) {
+      const around = ownersAround(message, found, index, withValues.length);
+      const isOutweighed = around.ids.length > 0 || joined([vote, around]).guess !== vote.guess;
+      this.#learn(message, values, vote.ids.length === 0 && isOutweighed ? withoutWitnesses(around) : vote);
+    }
+
+    const explain = (owners: Owners): void => {
+      const id = onlyIdOf(owners);
+      const isNews = owners.ids.length > 0 || found.guess === undefined;
+      if (id === undefined || found.ids.length > 0 || !isNews) return;
+      for (const { values } of withValues) this.#learn(message, values, withoutWitnesses(owners));
+    };
+    return { ...found, explain };
+  }
+
+  #sight(key: PossibleKey, { subject, sender }: KeyedMessage): Value {
+    const field = this.#fieldAt(`${subject} ${key.label}`);
+    const sighted = { ...key, isNew: field.count(key.value) };
+    const keys = this.#keys.get(key.value) ?? [];
+    const matches = key.isUnique
+      ? field.matchUnique(sighted, keys, this.#strays.has(key.value))
+      : field.matchNumber(sighted, keys, sender);
+    return { ...sighted, field, matches };
+  }
+
+  #learn({ sender, receiver }: KeyedMessage, values: readonly Value[], vote: Vote): void {
+    const nodes = [sender, receiver];
+    const isByOneNumber = (id: number): boolean =>
+      new Set(vote.witnesses.entries().flatMap(([{ value }, owner]) => (owner === id ? [value] : []))).size === 1;
+
+    for (const [sighted, id] of ownersOfValues(values, vote)) {
+      const { field, value, matches, isNew, isUnique } = sighted;
+      const isWitness = vote.witnesses.has(sighted);
+      if (isNew && !isUnique) {
+        const agreeing = matches.filter(({ key }) => key.id === id);
+        // A guess may be wrong, so it counts against no source.
+        const isGuess = vote.ids.length === 0 && id !== undefined;
+        if (id !== undefined && (agreeing.length > 0 || !isGuess))
+          field.score(id, isGuess ? agreeing : matches, isWitness && isByOneNumber(id), this.#now);
+        if (agreeing.length === 0 && !(isGuess && matches.length > 0)) field.noteStray(value, this.#now);
+      }
+
+      if (id !== undefined) this.#addKey(sighted, { id, nodes, isGuessed: vote.ids.length === 0 });
+      else if (isUnique && !this.#keys.has(value)) forgetOldest(this.#strays.add(value), limits.values);
     }
   }
 
-  /** The ids whose keys are among values that have come without an id. */
-  idsOf(subject: string, values: readonly PossibleKey[]): readonly number[] {
-    const passedIds = getOrCreate(this.#passedIds, subject, () => new Set<number>());
-    const ids = values.flatMap(
-      ({ label, value }) => this.#fieldAt(subject, label).idOf(value, this.#sources, passedIds) ?? [],
-    );
+  #addKey({ field, value, noun }: Value, owner: Pick<Key, "id" | "nodes" | "isGuessed">): void {
+    const keys = this.#keys.get(value) ?? [];
+    const earlier = keys.find((key) => key.field === field);
+    const isSame = earlier?.id === owner.id;
+    if (owner.isGuessed && earlier?.isGuessed === false) return;
 
-    for (const id of ids) {
-      passedIds.add(id);
-      forgetOldest(passedIds);
-    }
-    return [...new Set(ids)];
+    const key: Key = {
+      ...owner,
+      field,
+      noun,
+      ordinal: field.countKey(owner, earlier),
+      learnedAt: isSame ? earlier.learnedAt : this.#now,
+      seenAt: this.#now,
+    };
+    this.#keys.set(value, [...keys.filter((other) => other !== earlier), key]);
+    forgetOldest(this.#keys, limits.values);
   }
 
   /** A label may have a word of the data, so new fields keep coming, and the unused ones must make room. */
-  #fieldAt(subject: string, label: string): Field {
-    const name = `${subject} ${label}`;
-    const field = this.#fields.get(name) ?? new Field();
+  #fieldAt(name: string): Field {
+    const field = getOrCreate(this.#fields, name, () => new Field());
     this.#fields.delete(name);
-    this.#fields.set(name, field);
-
-    const [unused] = this.#fields.size > limits.fields ? this.#fields : [];
-    if (unused !== undefined) {
-      this.#fields.delete(unused[0]);
-      this.#sources.delete(unused[1]);
-    }
+    forgetOldest(this.#fields.set(name, field), limits.fields);
     return field;
   }
+}
+
+/** Whose a row is if it does not tell that itself. The parts of a request belong together, but the rows of an answer need not. */
+function ownersAround({ expected, form }: KeyedMessage, found: Owners, index: number, rowCount: number): Owners {
+  if (form === "answer to batch")
+    return rowCount === expected.ids.length ? { ids: expected.ids.slice(index, index + 1) } : nobody;
+
+  if (form === "request" && found.ids.length === 1) return found;
+
+  const owners = joined([expected, found]);
+  const isOfWholeMessage = form === "request" || onlyIdOf(owners) === onlyIdOf(expected);
+  return isOfWholeMessage && owners.ids.length <= 1 ? owners : nobody;
 }

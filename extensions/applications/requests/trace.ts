@@ -8,6 +8,7 @@
 import type { SeenRequestKind, TimeNs } from "../../../history/index.js";
 import type { DirectedLink } from "../../../cluster/index.js";
 import { SubmittedIds } from "./ids.js";
+import { GivenKeys } from "./keys.js";
 import type { RequestKinds, Sighting } from "./kinds.js";
 import { PacketOrder } from "./packet-order.js";
 import type { BrokenRequest, TracedRequest } from "./events.js";
@@ -23,6 +24,7 @@ export interface RequestListener {
 
 export class RequestTrace {
   readonly ids = new SubmittedIds();
+  readonly keys = new GivenKeys();
   readonly packets = new PacketOrder();
   listener: RequestListener | null = null;
   #lastNumber = 0;

@@ -1,4 +1,5 @@
 // AMQP 0-9-1, which RabbitMQ speaks. A kind is a method, and for a message also its exchange or its routing key.
+import { Tags } from "./amqp-tags.js";
 import {
   ignored,
   login,
@@ -37,6 +38,9 @@ const acknowledgements: Readonly<Record<string, string>> = {
   "60.120": "basic.nack",
 };
 const methods = { publish: "60.40", return: "60.50", deliver: "60.60", getOk: "60.71", getEmpty: "60.72" };
+/** The tags of a channel begin at 1 when it is opened, and those of its published messages when it asks for confirmations. */
+const restarts = { open: "20.10", confirm: "85.10" };
+const maxContentBytes = 32_768;
 const methodsWithContent: readonly string[] = [methods.publish, methods.return, methods.deliver, methods.getOk];
 
 const shortTextAt = (body: Buffer, start: number): string =>
@@ -71,22 +75,59 @@ function answerOf(body: Buffer, channel: number): Message {
   return { type: "answer", summary: isEmpty ? "nothing" : "ok", hasData: method === methods.getOk, correlation };
 }
 
-function readerOf(side: Side): Decoder[Side] {
-  /** For each channel, the message whose content is still arriving. */
-  const incomplete = new Map<number, { readonly message: Message; missingBytes: number }>();
+/** A message whose content is still arriving. */
+interface Incomplete {
+  readonly message: Message;
+  /** What its method and its header hold. */
+  readonly values: string[];
+  content: string;
+  missingBytes: number;
+}
 
-  function messageOf(type: number, channel: number, body: Buffer): Message | undefined {
+function readerOf(side: Side, tags: Readonly<Record<Side, Tags>>): Decoder[Side] {
+  const incomplete = new Map<number, Incomplete>();
+
+  function valuesOfMethod(body: Buffer, channel: number): string[] {
+    const method = methodOf(body);
+    const tagAt = (start: number): number => Number(body.readBigUInt64BE(start));
+    if (method === restarts.open) tags.server.restart(channel);
+    if (method === restarts.open || method === restarts.confirm) tags.caller.restart(channel);
+
+    if (method === methods.publish) return [tags.caller.ofMessage(channel), body.toString("latin1", 6)];
+    if (method === methods.deliver || method === methods.getOk) {
+      const start = method === methods.deliver ? 5 + shortTextAt(body, 4).length : 4;
+      return [tags.server.ofMessage(channel, tagAt(start)), body.toString("latin1", start + 9)];
+    }
+    if (!(method in acknowledgements)) return [];
+
+    const isMultiple = acknowledgements[method] !== "basic.reject" && (body.readUInt8(12) & 1) === 1;
+    return [tags[side === "caller" ? "server" : "caller"].ofAcknowledgement(channel, tagAt(4), isMultiple)];
+  }
+
+  /** The last frame of a message has all its values. */
+  function read(type: number, channel: number, body: Buffer): Omit<Frame, "length"> {
     if (type === frameTypes.method) {
       const message = side === "caller" ? requestOf(body, channel) : answerOf(body, channel);
-      if (!methodsWithContent.includes(methodOf(body))) return message;
-      return void incomplete.set(channel, { message, missingBytes: 0 });
+      const values = valuesOfMethod(body, channel);
+      if (!methodsWithContent.includes(methodOf(body))) return { message, values };
+
+      incomplete.set(channel, { message, values, content: "", missingBytes: 0 });
+      return { values: [] };
     }
 
-    const content = incomplete.get(channel);
-    if (content === undefined) return undefined;
-    if (type === frameTypes.header) content.missingBytes = Number(body.readBigUInt64BE(4));
-    if (type === frameTypes.body) content.missingBytes -= body.length;
-    return content.missingBytes > 0 ? undefined : content.message;
+    const arriving = incomplete.get(channel);
+    if (arriving === undefined || (type !== frameTypes.header && type !== frameTypes.body)) return { values: [] };
+    if (type === frameTypes.header) {
+      arriving.missingBytes = Number(body.readBigUInt64BE(4));
+      arriving.values.push(body.toString("latin1", 14));
+    } else {
+      arriving.missingBytes -= body.length;
+      arriving.content += body.toString("latin1", 0, maxContentBytes - arriving.content.length);
+    }
+    if (arriving.missingBytes > 0) return { values: [] };
+
+    incomplete.delete(channel);
+    return { message: arriving.message, values: [arriving.content, ...arriving.values] };
   }
 
   return (bytes): Frame | null => {
@@ -96,11 +137,14 @@ function readerOf(side: Side): Decoder[Side] {
     const length = 8 + bytes.readUInt32BE(3);
     if (bytes.length < length) return null;
     if (bytes[length - 1] !== frameEnd) throw new LostPlace("this is no frame of AMQP");
-    return { length, message: messageOf(bytes.readUInt8(0), bytes.readUInt16BE(1), bytes.subarray(7, length - 1)) };
+    return { length, ...read(bytes.readUInt8(0), bytes.readUInt16BE(1), bytes.subarray(7, length - 1)) };
   };
 }
 
 export const amqp: Protocol = {
   recognises: (bytes) => bytes.subarray(0, greeting.length).equals(greeting),
-  createDecoder: () => ({ caller: readerOf("caller"), server: readerOf("server") }),
+  createDecoder() {
+    const tags = { caller: new Tags(), server: new Tags() };
+    return { caller: readerOf("caller", tags), server: readerOf("server", tags) };
+  },
 };

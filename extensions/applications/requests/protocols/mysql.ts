@@ -5,11 +5,20 @@
 import { plural } from "../../../../common/index.js";
 import { deadlockCode, mysqlRefusals } from "./mysql-errors.js";
 import {
+  executedText,
+  integerAt,
+  typeOfColumn,
+  valuesOfBinaryRow,
+  valuesOfTextRow,
+  type PreparedText,
+} from "./mysql-values.js";
+import {
   beginsTls,
   ignored,
   login,
   LostPlace,
   textAt,
+  valuesIfReadable,
   type Decoder,
   type Frame,
   type Message,
@@ -45,19 +54,23 @@ interface Unanswered {
   readonly command: number;
   /** The statement that the command prepares, or null. */
   readonly prepared: string | null;
+  readonly text: PreparedText | undefined;
 }
 
 class MysqlDecoder implements Decoder {
   readonly #session = new SqlSession();
   readonly #prepared = new Map<number, string>();
+  readonly #texts = new Map<number, PreparedText>();
   readonly #unanswered: Unanswered[] = [];
   #capabilitiesOfServer: number | null = null;
   #capabilities: number | null = null;
   #isMariadb = false;
   #isLoggedIn = false;
   #status = 0;
-  /** The key that the latest packet of the server has reported for a new row, or 0. */
-  #insertedId = 0;
+  /** The values of the packet that is being read. */
+  #values: readonly string[] | undefined;
+  /** The types of the columns of the latest result. */
+  #columnTypes: number[] = [];
   /** The number that the next packet of an answer must have. */
   #nextSequence = 1;
   /** How many rows all results of the present answer have had or changed. */
@@ -73,7 +86,7 @@ class MysqlDecoder implements Decoder {
     if (this.#has("tls") && beginsTls(bytes)) throw new Error("the connection is encrypted from here on");
     if (this.#has("compress") && this.#isLoggedIn) throw new Error("the connection is compressed");
 
-    return packetOf(bytes, (body, sequence) => {
+    return this.#packetOf(bytes, (body, sequence) => {
       if (this.#isUploading) return this.#continueUpload(body, sequence);
       if (this.#capabilities !== null) return sequence === 0 ? this.#requestOf(body) : ignored;
 
@@ -83,9 +96,17 @@ class MysqlDecoder implements Decoder {
   }
 
   server(bytes: Buffer): Frame | null {
-    this.#insertedId = 0;
-    const frame = packetOf(bytes, (body, sequence) => this.#answerOf(body, sequence));
-    return frame === null || this.#insertedId === 0 ? frame : { ...frame, values: [String(this.#insertedId)] };
+    return this.#packetOf(bytes, (body, sequence) => this.#answerOf(body, sequence));
+  }
+
+  #packetOf(bytes: Buffer, messageOf: (body: Buffer, sequence: number) => Message | undefined): Frame | null {
+    if (bytes.length < 4) return null;
+    const length = 4 + bytes.readUIntLE(0, 3);
+    if (bytes.length < length) return null;
+
+    this.#values = [];
+    const message = messageOf(bytes.subarray(4, length), bytes.readUInt8(3));
+    return { length, message, values: this.#values };
   }
 
   get #dialect(): Dialect {
@@ -102,7 +123,7 @@ class MysqlDecoder implements Decoder {
 
   #requestOf(body: Buffer): Message {
     const command = body.readUInt8(0);
-    if (command === commands.close) this.#prepared.delete(body.readUInt32LE(1));
+    if (command === commands.close) for (const byId of [this.#prepared, this.#texts]) byId.delete(body.readUInt32LE(1));
     if (unansweredCommands.has(command)) return ignored;
     if (replicationCommands.has(command))
       throw new Error("the connection speaks the protocol of replication from here on");
@@ -111,7 +132,8 @@ class MysqlDecoder implements Decoder {
     const prepared =
       command === commands.prepare ? statementWithoutValues(body.toString("utf8", 1), this.#dialect) : null;
     if (prepared !== null) this.#prepared.set(latestStatementId, prepared);
-    this.#unanswered.push({ command, prepared });
+    const text = this.#readValues(command, body);
+    this.#unanswered.push({ command, prepared, text });
     const statement = this.#statementOf(command, body);
     if (statement === undefined) return { type: "request", kind: kindOfCommand(command) };
 
@@ -124,6 +146,22 @@ class MysqlDecoder implements Decoder {
       },
     );
     return { type: "request", kind: this.#session.kindOf([statement]), refusals };
+  }
+
+  /** Reads the values of a command. Returns the text of the statement, if it prepares one. */
+  #readValues(command: number, body: Buffer): PreparedText | undefined {
+    const hasAttributes = this.#has("queryAttributes");
+    if (command === commands.query) this.#values = [body.toString("latin1", 1)];
+    if (command === commands.execute) {
+      const statement = this.#texts.get(body.readUInt32LE(1));
+      this.#values = statement && valuesIfReadable(() => [executedText(body, statement, hasAttributes)]);
+    }
+    if (command !== commands.prepare) return undefined;
+
+    const text = body.toString("latin1", 1);
+    const statement = { text, parameterCount: text.split("?").length - 1, types: [] };
+    this.#texts.set(latestStatementId, statement);
+    return statement;
   }
 
   /** The statement that a command carries out, without its values. */
@@ -166,7 +204,7 @@ class MysqlDecoder implements Decoder {
     if (this.#definitionsLeft > 0) return this.#awaitDefinitions(this.#definitionsLeft - 1);
     // The answers to these commands are bare rows, without the head of a result.
     if (asked.command === commands.fetch || asked.command === commands.fieldList) this.#endMarkersLeft = 1;
-    return this.#endMarkersLeft > 0 ? this.#continueResult(body) : this.#beginResult(asked, body);
+    return this.#endMarkersLeft > 0 ? this.#continueResult(asked, body) : this.#beginResult(asked, body);
   }
 
   #continueLogin(body: Buffer): Message {
@@ -178,16 +216,19 @@ class MysqlDecoder implements Decoder {
     return this.#endAnswer("ok");
   }
 
-  #beginResult({ command, prepared }: Unanswered, body: Buffer): Message | undefined {
+  #beginResult({ command, prepared, text }: Unanswered, body: Buffer): Message | undefined {
     const markerCount = this.#has("noEof") ? 0 : 1;
-    if (prepared !== null) {
+    if (prepared !== null && text !== undefined) {
       this.#prepared.set(body.readUInt32LE(1), prepared);
+      this.#texts.set(body.readUInt32LE(1), text);
+      text.parameterCount = body.readUInt16LE(7);
       const packetsOf = (count: number): number => (count === 0 ? 0 : count + markerCount);
       return this.#awaitDefinitions(packetsOf(body.readUInt16LE(5)) + packetsOf(body.readUInt16LE(7)));
     }
     if (body[0] === headers.end || command === commands.statistics) return this.#endAnswer("ok");
 
     if (body[0] !== headers.ok) {
+      this.#columnTypes = [];
       this.#isUploading = body[0] === headers.localFile;
       this.#endMarkersLeft = this.#isUploading ? 0 : 1 + markerCount;
       return undefined;
@@ -195,7 +236,7 @@ class MysqlDecoder implements Decoder {
 
     const changedRows = integerAt(body, 1);
     const insertedId = integerAt(body, changedRows.end);
-    this.#insertedId = insertedId.value;
+    if (insertedId.value > 0) this.#values = [String(insertedId.value)];
     this.#status = body.readUInt16LE(insertedId.end);
     this.#rows += changedRows.value;
     return this.#endResult("ok");
@@ -206,10 +247,15 @@ class MysqlDecoder implements Decoder {
     return count === 0 ? this.#endAnswer("ok") : undefined;
   }
 
-  #continueResult(body: Buffer): Message | undefined {
+  #continueResult({ command }: Unanswered, body: Buffer): Message | undefined {
     if (body[0] !== headers.end) {
       const isColumn = body[0] === 3 && body.toString("latin1", 1, 4) === "def";
-      if (!isColumn) this.#rows += 1;
+      if (isColumn) return void this.#columnTypes.push(typeOfColumn(body));
+
+      this.#rows += 1;
+      this.#values = valuesIfReadable(() =>
+        command === commands.query ? valuesOfTextRow(body) : valuesOfBinaryRow(body, this.#columnTypes),
+      );
       return undefined;
     }
 
@@ -244,24 +290,10 @@ function kindOfCommand(command: number): string {
   return command === commands.ping ? "PING" : `command ${command}`;
 }
 
-function packetOf(bytes: Buffer, messageOf: (body: Buffer, sequence: number) => Message | undefined): Frame | null {
-  if (bytes.length < 4) return null;
-  const length = 4 + bytes.readUIntLE(0, 3);
-  return bytes.length < length ? null : { length, message: messageOf(bytes.subarray(4, length), bytes.readUInt8(3)) };
-}
-
 /** Reads the server's greeting. Its capabilities stand in two halves, after its version, the connection's id and a nonce. */
 function capabilitiesIn(greeting: Buffer): number {
   const start = greeting.indexOf(0, 1) + 14;
   return greeting.readUInt16LE(start) | (greeting.readUInt16LE(start + 5) << 16);
-}
-
-/** Reads a length-encoded integer, whose first byte is either its value or a code for its size. */
-function integerAt(bytes: Buffer, start: number): { readonly value: number; readonly end: number } {
-  const first = bytes.readUInt8(start);
-  const size = { 0xfc: 2, 0xfd: 3, 0xfe: 8 }[first];
-  if (size === undefined) return { value: first, end: start + 1 };
-  return { value: bytes.readUIntLE(start + 1, Math.min(size, 6)), end: start + 1 + size };
 }
 
 const protocolVersion = 10;

@@ -2,25 +2,37 @@
 //
 // The types of binary values were agreed on earlier, perhaps before Minos watched the connection. So they are guessed from
 // the bytes: a value that is not printable, and has the length of an integer or a UUID, is taken for one.
+import { unpacked } from "../unpack.js";
 import { textAt } from "./protocol.js";
 
-const maxValuesOfList = 64;
+const maxValuesOfList = 1_024;
 const maxValueBytes = 4_096;
 const uuidBytes = 16;
 /** A binary array begins with its number of dimensions, a flag, the type of its items, its length and its first index. */
 const arrayHeaderBytes = 20;
 
-/** The values of a caller's frame: the parameters of a Bind, or the whole text of a statement. */
-export function valuesOfCaller(type: string, body: Buffer): readonly string[] {
-  if (type === "Q") return [textAt(body, 0)];
-  if (type === "P") return [textAt(body, textAt(body, 0).length + 1)];
-  if (type !== "B") return [];
+/** Reads the frames of one caller. */
+export class CallerValues {
+  readonly #statements = new Map<string, string>();
 
-  // Bind has the names of its portal and its statement, and a code for the format of each parameter.
-  const statementStart = textAt(body, 0).length + 1;
-  const formatsStart = statementStart + textAt(body, statementStart).length + 1;
-  const valuesStart = formatsStart + 2 + 2 * body.readUInt16BE(formatsStart);
-  return listAt(body, valuesStart + 2, body.readUInt16BE(valuesStart));
+  /** The values of a frame: the text of its statement, with the parameters of a Bind in their places. */
+  of(type: string, body: Buffer): readonly string[] {
+    const first = textAt(body, 0);
+    if (type === "Q") return [first];
+    if (type === "P") this.#statements.set(first, textAt(body, first.length + 1));
+    if (type === "C" && first.startsWith("S")) this.#statements.delete(first.slice(1));
+    if (type !== "B") return [];
+
+    // Bind has the names of its portal and its statement, and a code for the format of each parameter.
+    const name = textAt(body, first.length + 1);
+    const formatsStart = first.length + name.length + 2;
+    const valuesStart = formatsStart + 2 + 2 * body.readUInt16BE(formatsStart);
+    const parameters = listAt(body, valuesStart + 2, body.readUInt16BE(valuesStart));
+
+    const statement = this.#statements.get(name);
+    if (statement === undefined) return parameters;
+    return [statement.replaceAll(/\$(\d+)/g, (_, number: string) => unpacked(parameters[Number(number) - 1] ?? ""))];
+  }
 }
 
 /** The values of a server's frame: the columns of a DataRow, or the payload of a NotificationResponse. */
@@ -52,5 +64,6 @@ function textOf(value: Buffer): string {
     return value.toString("hex").replace(/(.{8})(.{4})(.{4})(.{4})/, "$1-$2-$3-$4-");
 
   const isArray = value.length > arrayHeaderBytes && value.readUInt32BE(0) === 1;
-  return isArray ? listAt(value, arrayHeaderBytes, value.readUInt32BE(12)).join() : text;
+  if (isArray) return `{${listAt(value, arrayHeaderBytes, value.readUInt32BE(12)).join()}}`;
+  return isJson ? text.slice(1) : text;
 }

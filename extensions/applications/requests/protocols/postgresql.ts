@@ -22,7 +22,7 @@ import {
 } from "./protocol.js";
 import { PostgresqlRefusals } from "./postgresql-errors.js";
 import type { Refusal } from "./refusal.js";
-import { valuesOfCaller, valuesOfServer } from "./postgresql-values.js";
+import { CallerValues, valuesOfServer } from "./postgresql-values.js";
 import { preparation, SqlSession, statementWithoutValues, unknownStatement } from "./sql.js";
 
 /** The first frames of a caller have no type, but a version. That of the requests for TLS or a cancellation is 1234. */
@@ -43,6 +43,7 @@ interface Unanswered {
 class PostgresqlDecoder implements Decoder {
   readonly #session = new SqlSession();
   readonly #refusals = new PostgresqlRefusals();
+  readonly #values = new CallerValues();
   readonly #prepared = new Map<string, string>();
   /** The statement of each portal. A cursor executes its portal again for each further batch of rows. */
   readonly #portals = new Map<string, string>();
@@ -63,7 +64,10 @@ class PostgresqlDecoder implements Decoder {
   caller(bytes: Buffer): Frame | null {
     if (beginsTls(bytes)) throw new Error("the connection is encrypted from here on");
     if (bytes[0] !== 0) {
-      const frame = typedFrame("caller", bytes, (type, body) => this.#requestOf(type, body));
+      const frame = typedFrame("caller", bytes, (type, body) => ({
+        message: this.#requestOf(type, body),
+        values: this.#values.of(type, body),
+      }));
       this.#refusals.noteFrame(frame?.length ?? 0);
       return frame;
     }
@@ -71,11 +75,15 @@ class PostgresqlDecoder implements Decoder {
 
     this.#awaitsSingleByte = bytes.readUInt16BE(4) === versions.special;
     const message: Message = this.#awaitsSingleByte ? ignored : this.#endRequest(login);
-    return { length: bytes.readUInt32BE(0), message };
+    return { length: bytes.readUInt32BE(0), message, values: [] };
   }
 
   server(bytes: Buffer): Frame | null {
-    if (!this.#awaitsSingleByte) return typedFrame("server", bytes, (type, body) => this.#answerOf(type, body));
+    if (!this.#awaitsSingleByte)
+      return typedFrame("server", bytes, (type, body) => ({
+        message: this.#answerOf(type, body),
+        values: valuesOfServer(type, body),
+      }));
 
     this.#awaitsSingleByte = false;
     return { length: 1, message: ignored };
@@ -209,7 +217,7 @@ const withoutValues = (latin1: string): string =>
 function typedFrame(
   side: Side,
   bytes: Buffer,
-  messageOf: (type: string, body: Buffer) => Message | undefined,
+  read: (type: string, body: Buffer) => Omit<Frame, "length">,
 ): Frame | null {
   if (bytes.length < headLength) return null;
   const type = bytes.toString("latin1", 0, 1);
@@ -218,9 +226,7 @@ function typedFrame(
   const length = 1 + bytes.readUInt32BE(1);
   if (bytes.length < length) return null;
 
-  const body = bytes.subarray(headLength, length);
-  const valuesOf = side === "caller" ? valuesOfCaller : valuesOfServer;
-  return { length, message: messageOf(type, body), values: valuesOf(type, body) };
+  return { length, ...read(type, bytes.subarray(headLength, length)) };
 }
 
 export const postgresql: Protocol = {

@@ -69,6 +69,15 @@ export const login = "login";
 /** Whether bytes begin with the handshake of TLS (RFC 8446, section 5.1). */
 export const beginsTls = (bytes: Buffer): boolean => bytes[0] === 0x16 && bytes[1] === 3;
 
+/** The values that `read` finds. If it fails, the frame's bytes stand in, because a key is not worth the loss of a decoder's place. */
+export function valuesIfReadable(read: () => readonly string[]): readonly string[] | undefined {
+  try {
+    return read();
+  } catch {
+    return undefined;
+  }
+}
+
 /** The text from `start` to the next zero byte. Its length in characters is its length in bytes. */
 export function textAt(bytes: Buffer, start: number): string {
   const end = bytes.indexOf(0, start);

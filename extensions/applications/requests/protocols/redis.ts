@@ -1,7 +1,7 @@
 // The protocol of Redis and Valkey, RESP 2 and 3.
 //
-// A kind is a command with the fixed words of its first key, such as "BRPOP jobs" or "HSET job:?". A script is told from
-// others by the start of its hash. All commands from MULTI to EXEC are one request, because they take effect together.
+// A kind is a command with the fixed words of its first key, such as "BRPOP jobs" or "HSET job:?". A script has the
+// start of its hash, and the patterns of its first keys. All commands from MULTI to EXEC are one request, because they take effect together.
 import { createHash } from "node:crypto";
 import {
   ignored,
@@ -20,18 +20,64 @@ import { ValueReader, type Value } from "./resp.js";
 const loginCommands: ReadonlySet<string> = new Set(["AUTH", "HELLO", "CLIENT", "SELECT"]);
 const maxNamedCommands = 8;
 
+const maxNamedKeys = 4;
+const maxValues = 1_024;
+
+const isScript = (command: string): boolean => /^(?:EVAL|FCALL)/.test(command);
+
+/** Matches a key with a number in a string of a script, and an id. */
+const valueInScript = /(?<=["'][\w:-]*[:_-])\d[\da-f-]*(?=["':])|\b1\d{9}\b/g;
+
+function nameOfScript(command: string, script: string): string {
+  if (command.startsWith("FCALL")) return `FCALL ${nameWithoutValues(script)}`;
+
+  // A library sends a script's text once, and from then on its hash. Both are the same kind.
+  const hashOfText = (): string =>
+    createHash("sha1").update(script.replaceAll(valueInScript, "?"), "latin1").digest("hex");
+  return `EVAL ${(command.includes("SHA") ? script : hashOfText()).slice(0, 7)}`;
+}
+
+/** Such as "EVAL 3f2a1b0 mail:wait active lock:?". The further keys lack the prefix that they share with the first. */
+function kindOfScript(command: string, [script = "", keyCount = "0", ...rest]: readonly string[]): string {
+  const keys = [...new Set(rest.slice(0, Number(keyCount)).map(nameWithoutValues))].slice(0, maxNamedKeys);
+  const prefix = /^.*:/.exec(keys[0] ?? "")?.[0] ?? "";
+  const shortKeys = keys.map((key, index) => (index > 0 && key.startsWith(prefix) ? key.slice(prefix.length) : key));
+
+  // One script may serve all operations of a queue, and then gets the name of the operation first.
+  const operation = /^[a-z_]{3,20}$/.exec(rest[Number(keyCount)] ?? "")?.[0];
+  return [nameOfScript(command, script), ...shortKeys, operation].filter(Boolean).join(" ");
+}
+
+/** A word names the number that follows it, as the field of a hash or the key of a list does. */
+const withNames = (items: readonly string[]): readonly string[] =>
+  items.map((item, index) => {
+    const name = /^\d+$/.test(item)
+      ? /(?<![a-z\d-])[a-z_]{2,}$/i.exec(items[index - 1]?.slice(-32) ?? "")?.[0]
+      : undefined;
+    return name === undefined ? item : `${name}=${item}`;
+  });
+
+/** The outer items of a reply come first, so that their positions do not depend on the lengths of the lists between them. */
+function valuesOfReply(reply: Value): readonly string[] {
+  const values = reply.items.length === 0 && !"+-".includes(reply.type) ? [reply.text] : [];
+  const lists = [reply];
+  for (const { items } of lists) {
+    if (values.length >= maxValues) break;
+
+    const texts = items.slice(0, maxValues).map(({ text }) => text);
+    lists.push(...items.slice(0, maxValues).filter((item) => item.items.length > 0));
+    if (texts.length > 0 && texts.every((text) => /^\d+$/.test(text))) values.push(texts.join());
+    else values.push(...withNames(texts));
+  }
+  return values;
+}
+
 function kindOf(command: string, args: readonly string[]): string {
-  const [first = "", keyCount = "0", firstKey = ""] = args;
   if (loginCommands.has(command)) return login;
   if (command === "PING" || command === "ECHO") return command;
+  if (isScript(command)) return kindOfScript(command, args);
 
-  if (command.startsWith("EVAL")) {
-    // A library sends a script's text once, and from then on its hash. Both are the same kind.
-    const hash = command.includes("SHA") ? first : createHash("sha1").update(first, "latin1").digest("hex");
-    return `EVAL ${hash.slice(0, 7)} ${keyCount === "0" ? "" : nameWithoutValues(firstKey)}`.trim();
-  }
-
-  const key = command.startsWith("XREAD") ? args[args.findIndex((word) => /^streams$/i.test(word)) + 1] : first;
+  const key = command.startsWith("XREAD") ? args[args.findIndex((word) => /^streams$/i.test(word)) + 1] : args[0];
   return `${command} ${nameWithoutValues(key ?? "")}`.trim();
 }
 
@@ -63,12 +109,14 @@ class RedisDecoder implements Decoder {
     const refusals = this.#refusals.of(command.toUpperCase(), args, value.end);
     // A connection with subscriptions may get messages that look like replies.
     const isRefusable = message?.type === "request" && !this.#hasSubscribed;
-    return { length: value.end, message: isRefusable ? { ...message, refusals } : message };
+    // The hash of a script and the number of its keys are no values.
+    const values = withNames(args.slice(isScript(command.toUpperCase()) ? 2 : 0, maxValues));
+    return { length: value.end, message: isRefusable ? { ...message, refusals } : message, values };
   }
 
   server(bytes: Buffer): Frame | null {
     const value = this.#replies.read(bytes);
-    return value === null ? null : { length: value.end, message: this.#answerOf(value) };
+    return value === null ? null : { length: value.end, message: this.#answerOf(value), values: valuesOfReply(value) };
   }
 
   #requestOf(command: string, args: readonly string[]): Message | undefined {

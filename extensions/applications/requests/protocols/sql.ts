@@ -95,6 +95,15 @@ const subjects = [write, /\bfrom [\w.]+(?=\()/i, /\bfrom [\w.]+/i, /(?<=^select 
 export const subjectOfStatement = (kind: string): string | undefined =>
   subjects.map((pattern) => pattern.exec(kind)?.[0]).find((subject) => subject !== undefined);
 
+/** The table that a statement is about, and whether its answer begins with the key of a row. Undefined if it has no table. */
+export function tableOf(kind: string): { readonly name: string; readonly answersWithKey: boolean } | undefined {
+  const name = subjectOfStatement(kind)?.split(/[ .]/).at(-1);
+  const columns = /^.*\breturning (.*)/i.exec(kind)?.[1] ?? /^select (.*)/i.exec(kind)?.[1];
+  // MySQL answers a plain insert with the key of the new row.
+  const answersWithKey = columns === undefined ? kind.startsWith("INSERT") : /^(?:\w+\.)*(?:id\b|[*…])/.test(columns);
+  return name === undefined ? undefined : { name, answersWithKey };
+}
+
 /** Names the requests of one connection. */
 export class SqlSession {
   #firstWrite: string | undefined;
