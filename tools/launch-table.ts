@@ -11,6 +11,11 @@ export interface Launchable {
 
 export const launchables: Readonly<Record<string, Readonly<Record<string, Launchable>>>> = {
   bench: {
+    applications: {
+      file: "tools/applications/main.ts",
+      description: "how many planted flaws of applications a hunt confirms",
+      needsBuild: true,
+    },
     causal: { file: "bench/causal.ts", description: "causal consistency as a whole command", needsBuild: true },
     checker: { file: "bench/checker.ts", description: "the linearizability checker, beside Porcupine" },
     collections: { file: "bench/collections.ts", description: "checks of sets, counters and queues", needsBuild: true },

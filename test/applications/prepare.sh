@@ -21,6 +21,7 @@ fi
 cd "$here"
 [ $# -gt 0 ] || set -- */flaws.yaml
 for name in "${@%/flaws.yaml}"; do
+  [ -f "$name/flaws.yaml" ] || fail "there is no $here/$name/flaws.yaml"
   app=$name/app
   if [ -f "$app/package-lock.json" ]; then quietly npm ci --prefix "$app" --ignore-scripts --prefer-offline --no-audit; fi
   if [ -f "$app/requirements.txt" ]; then

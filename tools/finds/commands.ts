@@ -1,4 +1,4 @@
-// Runs the commands of Minos on a target, as the benchmarks of this folder need them. All output goes to stderr.
+// Runs the commands of Minos on a target, as the benchmarks of finds need them. All output goes to stderr.
 import { spawn, spawnSync } from "node:child_process";
 import { once } from "node:events";
 import { join } from "node:path";
@@ -18,6 +18,17 @@ export class Commands {
   /** Returns the exit code. */
   run(...args: readonly string[]): number | null {
     return spawnSync(process.execPath, [this.#program, ...args], { ...this.#options, stdio: ["ignore", 2, 2] }).status;
+  }
+
+  /** Runs a command with `--json`. Throws SyntaxError if it has printed no document. */
+  json(...args: readonly string[]): { readonly exitCode: number | null; readonly document: unknown } {
+    const { status, stdout } = spawnSync(process.execPath, [this.#program, ...args, "--json"], {
+      ...this.#options,
+      stdio: ["ignore", "pipe", 2],
+      encoding: "utf8",
+      maxBuffer: Infinity,
+    });
+    return { exitCode: status, document: JSON.parse(stdout) };
   }
 
   /** Makes a hunt, and interrupts it at the first line for which `endsHunt` is true. Resolves to the exit code. */

@@ -3,14 +3,14 @@ ignores-enqueue-error:
   provoked_by: an error answer of Valkey to the script that adds the job
   symptom: lost
   guilty:
-    - { service: api, request: "^EVAL" }
+    - { service: api, request: "EVAL" }
 
 skips-unread-order:
   mistake: The worker takes an order that it could not read for one that was deleted, and completes its job.
   provoked_by: an error, a lost request or a lost answer at the SELECT
   symptom: lost
   guilty:
-    - { service: worker, request: "^SELECT.*orders" }
+    - { service: worker, request: "SELECT.*orders" }
   other_fix: locks-order
 
 key-per-attempt:

@@ -3,7 +3,7 @@ sends-after-commit:
   provoked_by: a lost answer to the COMMIT, a kill after it, or a failure of the statement that sends the job
   symptom: lost
   guilty:
-    - { service: api, request: "^COMMIT" }
+    - { service: api, request: "COMMIT" }
     - { service: api, request: "pgboss" }
 
 marks-before-call:
@@ -27,4 +27,4 @@ forgets-reminder:
   only: on a retry
   symptom: lost
   guilty:
-    - { service: worker, request: "INSERT.*pgboss" }
+    - { service: worker, request: "INSERT INTO pgboss.job" }

@@ -3,7 +3,7 @@ repeats-insert:
   provoked_by: a lost answer to that INSERT
   symptom: duplicate
   guilty:
-    - { service: api, request: "^INSERT.*events" }
+    - { service: api, request: "INSERT.*events" }
 
 drops-refused:
   mistake: The sender for the older kind of receivers takes each status of error for a final rejection.
@@ -19,5 +19,5 @@ sweeps-once:
   only: on a recovery
   symptom: lost
   guilty:
-    - { service: sweeper, request: "^UPDATE.*events" }
+    - { service: sweeper, request: "UPDATE.*events" }
     - { service: sweeper, request: "rq:" }
