@@ -42,10 +42,10 @@ export function checkFixes(
 
   const flawed = commandsIn(application, versions.get("none") ?? []);
   const regressions = finds.flatMap((find, index): readonly Regression[] => {
-    const { directory = "", keep = "" } = find;
+    const { directory = "", number_in_run: number } = find;
     const flaws = flawsShownBy(find, application.flaws);
     const name = [`find-${index + 1}`, ...flaws.slice(0, 1)].join("-");
-    const choice = /--find \d+/.exec(keep)?.[0].split(" ") ?? [];
+    const choice = number === undefined ? [] : ["--find", String(number)];
     const exitCode = flawed.run("ci", "add", directory, ...choice, "--allow-code", "--name", name, ...folders);
     return exitCode === 0 ? [{ name, flaws }] : [];
   });
