@@ -1,3 +1,3 @@
 compose: compose.yaml
 client: python3 client.py
-rate_per_s: 10
+rate_per_s: 5
