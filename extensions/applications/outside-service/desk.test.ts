@@ -453,3 +453,14 @@ test("the retry of a call that was carried out is not refused for good", async (
 
   expect(results()).toEqual(["carried-out", "repeat"]);
 });
+
+test("when all faults end, only an id that is refused for good stays refused", async () => {
+  const { desk, call, statuses } = openDesk();
+  desk.refuseId(id, "for-good");
+  desk.refuseId(id + 1, "for-a-while");
+
+  desk.endAllFaults();
+  for (const fields of [{}, other]) await call(fields);
+
+  expect(statuses).toEqual([422, 200]);
+});

@@ -90,8 +90,9 @@ export class Desk {
     this.#refusedIds.clear();
   }
 
+  /** An id that is refused for good stays so. Otherwise the ids behind it would seem to have come late by themselves. */
   endAllFaults(): void {
-    this.acceptAllIds();
+    for (const refusal of this.#refusedIds) if (refusal.trouble === "refuse-id") this.#refusedIds.delete(refusal);
     for (const fault of this.#faults) this.#end(fault);
   }
 

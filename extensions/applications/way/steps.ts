@@ -17,7 +17,7 @@ const droppedAnswer: Interference = {
   hits: "answer",
 };
 
-const breakages: Readonly<Record<RequestBreakage, Interference>> = {
+const breakages: Readonly<Record<Exclude<RequestBreakage, "error-answer">, Interference>> = {
   "request-lost": {
     caption: "Minos dropped it, and closed the connection",
     clause: "which Minos dropped before it arrived",
@@ -39,12 +39,12 @@ const breakages: Readonly<Record<RequestBreakage, Interference>> = {
     caption: "Minos killed the caller just after the answer",
     clause: "and Minos killed it just after the answer",
   },
-  "error-answer": {
-    caption: "Minos let the server answer with an error",
-    clause: "which Minos answered with an error",
-    hits: "request",
-  },
 };
+
+function errorAnswerOf({ answer }: TracedRequest): Interference {
+  const error = answer === undefined ? "an error" : `the error ${answer.summary.replace(/^error /, "")}`;
+  return { caption: `Minos answered with ${error}`, clause: `which Minos answered with ${error}`, hits: "request" };
+}
 
 /** A pushed message travels as an answer does, but no request goes with it. */
 const breakagesOfPushes: Readonly<Partial<Record<RequestBreakage, Interference>>> = {
@@ -116,7 +116,7 @@ export function requestStep(request: TracedRequest, submittedNs: number, isInfer
     kind,
     answer: answer && redacted(answer.summary),
     hasFailed: answer?.summary.startsWith("error"),
-    interference: broken && ((pushed && breakagesOfPushes[broken]) ?? breakages[broken]),
+    interference: broken === "error-answer" ? errorAnswerOf(request) : broken && ((pushed && breakagesOfPushes[broken]) ?? breakages[broken]),
     isInferred,
   };
 }

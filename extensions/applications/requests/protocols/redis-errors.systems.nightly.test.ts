@@ -71,10 +71,11 @@ const evaluate = (argument: string) => ["EVAL", script, "1", "jobs", argument];
 const scenesOfBoth: Readonly<Record<string, Scene>> = {
   "a pipeline": [["SET mark 1"], ["GET mark", "RPUSH jobs a", "GET mark", "SET mark 2", "DEL mark", "PING"], []],
   "a transaction": [[], ["MULTI", "RPUSH jobs a", "SET mark 1", "EXEC", "PING"], ["RPUSH jobs b"]],
-  "a transaction with a read": [["WATCH mark"], ["MULTI", "GET mark", "RPUSH jobs a", "DEL mark", "EXEC"], ["EXEC"]],
   "a transaction that is already queued": [["MULTI", "RPUSH jobs a"], ["EXEC"], ["RPUSH jobs b"]],
 };
-const scenesOfScripts: Readonly<Record<string, Scene>> = {
+const scenesOfReadOnly: Readonly<Record<string, Scene>> = {
+  // With OOM, the servers differ in whether they queue the read.
+  "a transaction with a read": [["WATCH mark"], ["MULTI", "GET mark", "RPUSH jobs a", "DEL mark", "EXEC"], ["EXEC"]],
   "a script that is then known by its hash": [[], [evaluate("work")], [`EVALSHA ${hash} 1 jobs work`]],
   "a script that writes nothing, or is unknown": [[], [`EVALSHA ${hash} 1 jobs work`, evaluate("idle")], []],
   "a script that declares its writes": [[], [["EVAL", `#!lua\n${script}`, "1", "jobs", "work"]], []],
@@ -95,7 +96,7 @@ await describeInstalled(entry, "an error of Redis", () => {
   const cases = (error: RedisError, scenes: Readonly<Record<string, Scene>>) =>
     Object.entries(scenes).flatMap(([name, scene]) => ["2", "3"].map((version) => ({ error, name, scene, version })));
 
-  test.for([...cases("out-of-memory", scenesOfBoth), ...cases("read-only", { ...scenesOfBoth, ...scenesOfScripts })])(
+  test.for([...cases("out-of-memory", scenesOfBoth), ...cases("read-only", { ...scenesOfBoth, ...scenesOfReadOnly })])(
     "$error in $name is like the real one in RESP $version",
     async ({ error, scene, version }) => {
       const real = await play(scene, version, server.port, realCauses[error]);

@@ -70,7 +70,10 @@ interface Queued {
   readonly length: number;
 }
 
-/** Each write gets the error in place of QUEUED, and the server answers EXEC with "previous errors". */
+/**
+ * Each command that can get the error gets it in place of QUEUED, and the server answers EXEC with "previous errors". Redis 7.0
+ * would give OOM to the other commands too, and Valkey does not.
+ */
 function refusalOfQueued(error: RedisError, queued: readonly Queued[], lengthOfExec: number): Refusal {
   const commands = queued.slice(queued.findIndex(({ errors }) => errors.includes(error)));
   return {
@@ -80,9 +83,7 @@ function refusalOfQueued(error: RedisError, queued: readonly Queued[], lengthOfE
       let substitutes = "";
       let start = 0;
       for (const { errors, length } of commands) {
-        // A server that is out of memory queues nothing at all.
-        const isRefused = error === "out-of-memory" || errors.includes(error);
-        substitutes += isRefused ? commandOf(unknownName) : replaced.toString("latin1", start, start + length);
+        substitutes += errors.includes(error) ? commandOf(unknownName) : replaced.toString("latin1", start, start + length);
         start += length;
       }
 
