@@ -8,6 +8,7 @@ import { requestsFileName, type TracedRequest } from "../../extensions/applicati
 
 const steps = [
   { kind: "lost-answers", of: "services", target: { by: "name", nodes: ["queue"] }, for_ms: 500 },
+  { kind: "error-answers", of: "services", target: { by: "name", nodes: ["queue"] }, for_ms: 200 },
   { kind: "kill-caller", requests: ["POST /ack"], target: { by: "name", nodes: ["worker"] }, for_ms: 1 },
 ];
 const trials = steps.map((step) => ({
@@ -47,6 +48,9 @@ await describeWithCompose("requests between services", () => {
       .trim()
       .split("\n")
       .map((line) => JSON.parse(line) as TracedRequest);
+    expect(requests).toContainEqual(
+      expect.objectContaining({ broken: "error-answer", answer: expect.objectContaining({ summary: "503" }) }),
+    );
     const firstId = Math.min(...requests.flatMap(({ ids }) => ids));
     expect(late.read("history.jsonl")).not.toContain(String(firstId - 1));
     expect(requests.filter(({ ids }) => ids.includes(firstId))).toMatchObject([

@@ -56,3 +56,17 @@ test("a shop that begins with orders from before the run is valid, and the verdi
   expect(valid, summary).toBe(true);
   expect(warnings).toContainEqual(expect.stringContaining("called POST /charges before Minos had submitted anything"));
 });
+
+test("an order that is refused for good is excused, but the orders that wait behind it are lost", async () => {
+  const [goesOn, insists] = await Promise.all([
+    verdictOf("captures", "refuse-id-for-good"),
+    verdictOf("insists", "refuse-id-for-good"),
+  ]);
+
+  expect(goesOn.valid, goesOn.summary).toBe(true);
+  expect(goesOn.notTested?.map(({ id }) => id)).not.toContain("refused-ids");
+  expect(insists.violations[0], insists.summary).toMatchObject({
+    class: "lost effect",
+    message: expect.stringContaining("which Minos refused for good"),
+  });
+});

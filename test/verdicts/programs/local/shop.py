@@ -4,6 +4,7 @@ captures-twice  Wrong. It captures each charge twice, without a key.
 names-previous  Correct. Each charge also names the order before it.
 old-orders      Correct. Soon after its start, it charges three orders from before the run.
 new-key         Wrong at a provider that stores errors. It takes a new key after three of them.
+insists         Wrong at a provider that refuses an order for good. It tries that order until it succeeds.
 impatient       Wrong at a provider that answers 409. It tries again at once, with a new key after a conflict."""
 import threading
 from urllib.error import HTTPError
@@ -41,4 +42,11 @@ if VARIANT == "old-orders":
     for old_order in [1, 2, 3]:
         threading.Timer(0.6 * old_order, send, [old_order]).start()
 
-outbox(send, routes=json.loads(os.environ.get("ROUTES", "{}")))
+
+def insist(order):
+    while not send(order):
+        time.sleep(0.1)
+    return True
+
+
+outbox(insist if VARIANT == "insists" else send, routes=json.loads(os.environ.get("ROUTES", "{}")))
