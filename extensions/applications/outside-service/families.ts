@@ -48,16 +48,17 @@ export function outageOfOutsideService(context: TrialContext): readonly Sequence
   return faultOfOutsideService(inTurn(["refuse", "throttle"], context), Math.max(longOutageMs, shareMs), context);
 }
 
-/** Refuses one id for good, while a few more ids are submitted behind it, or for a while. */
+/** Refuses one id for good, while a few more are submitted behind it. Every second trial first refuses one for a while. */
 export function refusalOfId(context: TrialContext): readonly Sequence[] {
   const { workload, workloadOptions } = context.limits;
   if (workload?.awaitsEffects !== true) return [];
 
+  const forAWhile = faultOfOutsideService("refuse-id", refusalOfIdMs, context);
   // An application that keeps an order may rightly wait for an id, and so may all keys that share its queue.
-  const isForGood = context.turn % 2 === 0 && workloadOptions?.["ordered"] !== true;
-  return isForGood
-    ? faultOfOutsideService("refuse-id-for-good", behindRefusedIdMs, context)
-    : faultOfOutsideService("refuse-id", refusalOfIdMs, context);
+  if (workloadOptions?.["ordered"] === true) return forAWhile;
+
+  const forGood = faultOfOutsideService("refuse-id-for-good", behindRefusedIdMs, context);
+  return context.turn % 2 === 0 ? forGood : [...forAWhile, ...forGood];
 }
 
 /** Some statements, such as a rollback, come only after a failed call. So half of the trials that break them have such calls. */

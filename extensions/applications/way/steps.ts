@@ -42,7 +42,8 @@ const breakages: Readonly<Record<Exclude<RequestBreakage, "error-answer">, Inter
 };
 
 function errorAnswerOf({ answer }: TracedRequest): Interference {
-  const error = answer === undefined ? "an error" : `the error ${answer.summary.replace(/^error /, "")}`;
+  // The last word of a summary is the error's code.
+  const error = answer === undefined ? "an error" : `the error ${answer.summary.split(" ").at(-1)}`;
   return { caption: `Minos answered with ${error}`, clause: `which Minos answered with ${error}`, hits: "request" };
 }
 
@@ -116,7 +117,10 @@ export function requestStep(request: TracedRequest, submittedNs: number, isInfer
     kind,
     answer: answer && redacted(answer.summary),
     hasFailed: answer?.summary.startsWith("error"),
-    interference: broken === "error-answer" ? errorAnswerOf(request) : broken && ((pushed && breakagesOfPushes[broken]) ?? breakages[broken]),
+    interference:
+      broken === "error-answer"
+        ? errorAnswerOf(request)
+        : broken && ((pushed && breakagesOfPushes[broken]) ?? breakages[broken]),
     isInferred,
   };
 }

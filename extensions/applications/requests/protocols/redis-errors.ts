@@ -83,7 +83,9 @@ function refusalOfQueued(error: RedisError, queued: readonly Queued[], lengthOfE
       let substitutes = "";
       let start = 0;
       for (const { errors, length } of commands) {
-        substitutes += errors.includes(error) ? commandOf(unknownName) : replaced.toString("latin1", start, start + length);
+        substitutes += errors.includes(error)
+          ? commandOf(unknownName)
+          : replaced.toString("latin1", start, start + length);
         start += length;
       }
 
