@@ -268,7 +268,7 @@ describe("a drawn schedule", () => {
     const spares = [nodeName("spare")];
     const groups = defaults.groups.map((layout) => (layout.group === 0 ? { ...layout, spares } : layout));
     const limits = { ...defaults, groups, callingLinks: [{ from: nodeName("n2"), to: nodeName("n1") }] };
-    const inPlansOnly = ["latent-error", "wipe-disk", "fail-fsync", "upgrade-node"];
+    const inPlansOnly = ["latent-error", "wipe-disk", "fail-fsync", "upgrade-node", "cells"];
     for (const kind of builtInKinds().keys()) {
       // Only an election has candidates that could be paused.
       const fitting = kind === "client-pause" ? { ...limits, leaseMs: 1_000 } : limits;

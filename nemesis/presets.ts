@@ -194,7 +194,9 @@ function explore(limits: ScheduleLimits, random: Random): Order {
   // An application needs its warm-up, which shows whether it works at all. In a hunt, an earlier run has shown that.
   const mayBeginEarly = suitsBursts(limits) && random.fork("early fault").chance(earlyFaultChance);
   const early = allFamilies().filter(({ beginsRun }) => beginsRun === true && mayBeginEarly);
-  const explored = allFamilies().filter((family) => isExplored(family, limits) && family.beginsRun !== true);
+  const explored = allFamilies().filter(
+    (family) => isExplored(family, limits) && (family.beginsRun ?? family.fillsRun) !== true,
+  );
   const ofPlatform = explored.filter(({ needsPlatform }) => needsPlatform);
   const withConsent = ofPlatform.filter(({ needsConsent }) => needsConsent);
   return [openingFamilies(), ...[withConsent, ofPlatform, explored, early].map((rows) => rows.map(asInHunt))];

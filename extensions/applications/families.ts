@@ -1,5 +1,6 @@
 // The families of faults that only an application can take.
 import type { Family } from "../../nemesis/index.js";
+import { familiesOfCells } from "./cells/families.js";
 import { faultsOfCandidates } from "./election/family.js";
 import { lastJobs } from "./last-jobs.js";
 import {
@@ -76,4 +77,5 @@ export const families: readonly Family[] = [
     needsSteadyLoad: true,
     draw: refusalOfId,
   },
+  ...familiesOfCells,
 ];

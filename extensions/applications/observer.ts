@@ -6,6 +6,8 @@ import { awaitLateTicks } from "./progress/late-ticks.js";
 import { boundOf, type FinalReads, type Observer, type RunContext, type RunningWorkload } from "../../run/index.js";
 import { partsOf } from "../../workloads/index.js";
 import { collectServiceCalls } from "./outside-service/service-calls.js";
+import { matrixIn } from "./cells/events.js";
+import { observeCells } from "./cells/observer.js";
 import { collectRequests } from "./requests/collector.js";
 import { collectRuleJudgement } from "./rule/rule-judgement.js";
 import { subjectsOfApplications } from "./progress/stalls.js";
@@ -19,9 +21,11 @@ export function observeApplication(run: RunContext): Observer | null {
   if (calls === null && requests === null && !partsOf(run.test.workload).some(worksInBackground)) return null;
 
   const election = electionOf(run.test);
+  const cells = observeCells(run);
   let effects: RunningWorkload | undefined;
   return {
     ...requests,
+    ...cells?.hooks,
     ...collectRuleJudgement(run),
     afterBoot: (interrupted) => calls?.afterBoot?.(interrupted),
     beforeLoad(load) {
@@ -30,10 +34,14 @@ export function observeApplication(run: RunContext): Observer | null {
       requests?.beforeLoad?.(load);
     },
     ...(election && { backgroundRequests: (context) => new Candidates({ ...election, ...context }) }),
-    betweenTrials: progressCheck,
+    betweenTrials(context) {
+      cells?.attach(context);
+      return progressCheck(context);
+    },
     async prolongFinalReads(reads) {
       await awaitLateWork(run, reads, effects);
-      if (requests === null) return;
+      // The cells know where they have hit each id, so nothing is left to infer.
+      if (requests === null || matrixIn(reads.history.others) !== undefined) return;
 
       // A violation stands whether or not Minos can tell where it happened.
       try {

@@ -1,5 +1,6 @@
 // The members of this extension that only a run and its report need.
 import type { Extension } from "../../library/extension.js";
+import { cellsFault } from "./cells/fault.js";
 import { clientPause } from "./election/client-pause.js";
 import { families } from "./families.js";
 import { notTested } from "./not-tested.js";
@@ -13,7 +14,7 @@ import { killCaller } from "./requests/kill-caller.js";
 import { ruleWorkload } from "./rule/workload.js";
 import { withTraffic } from "./way/retell.js";
 
-const faults = [killCaller, errorAnswers, outsideServiceFault, clientPause] as const;
+const faults = [killCaller, errorAnswers, outsideServiceFault, clientPause, cellsFault] as const;
 
 declare module "../../nemesis/index.js" {
   interface KindsOfExtensions {

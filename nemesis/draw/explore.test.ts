@@ -6,7 +6,7 @@ import { kindsWith } from "../faults/index.js";
 import { namesOf } from "../faults/roles.js";
 import { defineFault } from "../faults/user-defined.js";
 import { drawn, limitsOf, problemsOfDrawn, systemWith, unable, type DrawnFault } from "../testing/schedule-limits.js";
-import { allFamilies, familyNames } from "../families/index.js";
+import { allFamilies } from "../families/index.js";
 import { exploredFamilies, mixOf } from "./mix.js";
 import { trialsIn } from "../schedule.js";
 // Some cases name a model or a workload of this extension.
@@ -198,8 +198,11 @@ const offers = new Map(
   ].map((other) => [other, namesFor(other)]),
 );
 
+/** A family that fills its run is offered only if it opens a hunt. Any other such family must be named. */
+const offeredFamilies = allFamilies().filter(({ fillsRun, precedesSearch }) => fillsRun !== true || precedesSearch);
+
 test("each family is offered to some test", () => {
-  expect(new Set([...offers.values()].flat())).toEqual(new Set(familyNames()));
+  expect(new Set([...offers.values()].flat())).toEqual(new Set(offeredFamilies.map(({ name }) => name)));
 });
 
 test("explore draws a trial of each family that the test can take, except those that may exclude each other", () => {
@@ -216,7 +219,7 @@ const neverDrawn = {
 
 test("the families together draw every kind of fault, also the user's", () => {
   const kindsDrawn = new Set<string>();
-  for (const { name, slowsRun } of allFamilies()) {
+  for (const { name, slowsRun } of offeredFamilies) {
     const [taker = takingAll] = [...offers].find(([, names]) => names.includes(name)) ?? [];
     // A run has only one of the kinds that exclude each other or end it, so their families get several short runs.
     const seeds = slowsRun === true ? [1, 2, 3, 4, 5, 6, 7, 8] : [1];

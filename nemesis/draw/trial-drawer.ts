@@ -122,7 +122,7 @@ export class TrialDrawer {
     const scope = wholeGroup(this.limits, group);
     const background: Step[] = [];
     // A background would delay the faults, and may call the functions that they must precede.
-    if (family.beginsRun === true) return background;
+    if (family.beginsRun === true || family.fillsRun === true) return background;
 
     const add = (steps: readonly Step[], context: TrialContext): void => {
       background.push(...stepsOf({ sequences: this.#fitted(steps.map(single), family, context) }));

@@ -176,7 +176,7 @@ class ConfirmingExecutor implements Executor {
       if (open === null) return;
 
       await this.#begin(open);
-      if (open.stage === "confirmed-on") await sleepUntil(nowMs() + spec.for_ms);
+      if (open.stage === "confirmed-on") await (open.action.untilDone?.(stopped) ?? sleepUntil(nowMs() + spec.for_ms));
       if (!this.#keepIfLasting(open)) await this.#prolongAndHeal(open, signal);
     };
 

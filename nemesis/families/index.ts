@@ -165,6 +165,7 @@ export const allFamilies = fromExtensions((extensions: readonly NemesisExtension
 
 /** Whether hunts and the preset `explore` draw a family unasked, as far as the test can take it. */
 export function isExplored(family: Family, limits: ScheduleLimits): boolean {
+  if (family.fillsRun === true) return family.precedesSearch === true;
   if (family.needsPlatform === true) return limits.hasPlatform === true;
   return family.awaitsElections !== true || !hasAppointedLeader(limits);
 }

@@ -27,6 +27,11 @@ export interface Baseline {
 export interface Action {
   /** Injects the fault. */
   begin(cluster: Cluster, control: NodeControl): Promise<unknown>;
+  /**
+   * The fault lasts until this resolves, and takes its `for_ms` only as a guide. It must resolve soon once `stopped` aborts. A step of an
+   * exact sequence keeps to its times, and does not call this.
+   */
+  untilDone?(stopped: AbortSignal): Promise<void>;
   /** Heals the fault. It is also called if `begin` has failed, or was not confirmed. */
   end(cluster: Cluster, control: NodeControl): Promise<unknown>;
   /**

@@ -13,7 +13,7 @@ import type {
   ServiceRelays,
 } from "../../../cluster/index.js";
 import type { RequestTrace } from "../../../extensions/applications/requests/trace.js";
-import type { ServiceRelay } from "../../../extensions/applications/requests/service-relay.js";
+import type { LinkRelay } from "../../../extensions/applications/requests/link-relay.js";
 import type { Project } from "../file/project.js";
 import { factsOf, type ServiceFacts } from "../file/service-facts.js";
 import { openPorts } from "../relays.js";
@@ -55,7 +55,7 @@ export interface RunningProject {
 }
 
 interface Diversion {
-  readonly relay: ServiceRelay;
+  readonly relay: LinkRelay;
   /** The fields of each request `redirect` that the caller's filter has carried out. */
   readonly redirections: (readonly string[])[];
 }
@@ -74,7 +74,7 @@ export class Diversions implements ServiceConnections {
     return relaysOfLinksTo(this, callees, options);
   }
 
-  async divert(link: DirectedLink, relay: ServiceRelay): Promise<void> {
+  async divert(link: DirectedLink, relay: LinkRelay): Promise<void> {
     const diversion: Diversion = { relay, redirections: [] };
     this.#active.set(linkName(link), diversion);
 

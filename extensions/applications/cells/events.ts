@@ -150,5 +150,10 @@ export const matrixJudged = defineEvent<Matrix>({
   mark: () => "none",
 });
 
+/** Whether an event belongs to the fault that makes the cells. That fault disturbs nothing but by its hits. */
+export const isOfCellsFault = (event: HistoryEvent): boolean => event.type === "fault" && event.kind === "cells";
+
+export const hasCells = (events: readonly HistoryEvent[]): boolean => events.some(isOfCellsFault);
+
 /** The matrix of a run as it was judged last, or undefined if the run had no cells. */
 export const matrixIn = (events: readonly HistoryEvent[]): Matrix | undefined => matrixJudged.in(events).at(-1)?.detail;

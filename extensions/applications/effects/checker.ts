@@ -51,6 +51,8 @@ import {
   whyUnjudged,
   whyUnread,
 } from "./calls.js";
+import { hasCells, matrixIn, type Symptom } from "../cells/events.js";
+import { withFindsOfCells } from "../cells/violations.js";
 import { Explainer, isOnlyOverdue, modelName, type FirstEffect, type LocatedLoss } from "./explain.js";
 import { calmUntilNs, firstSeriesOf, whyNoFaultBegan, whyRestless } from "./first-id.js";
 import { warningsOfIdleNodes, whyCallerFails, whyListingsDiffer, whyNodeIsSilent } from "./gaps.js";
@@ -71,6 +73,16 @@ import {
 import { lateEffectNsOf } from "./windows.js";
 import { effectsAwaited, lossesLocated, type EffectsAwaited } from "./events.js";
 
+/** What is wrong with one id. For a suspect, `doubt` says why its violation is not certain. */
+export interface IdFailure {
+  readonly symptom: Symptom;
+  readonly explain: () => Violation;
+  readonly doubt?: UnknownReason;
+}
+
+/** The ids that have failed, or of which the evidence cannot tell. All other ids have kept the promise so far. */
+export type IdVerdicts = ReadonlyMap<string, IdFailure | "undecided">;
+
 /**
  * Keeps the first few violations of each class, one for each id, because many listings may show the same one. It also keeps the
  * first with each `cause`, so that a frequent flaw hides no rare one.
@@ -79,10 +91,15 @@ class Findings {
   readonly violations: Violation[] = [];
   /** The first reason to doubt that some call is an effect of an id whose verdict depends on it. */
   doubt: UnknownReason | null = null;
+  /** The latest violation of each id. A job that runs again repeats its routes in their order, so that is the furthest one. */
+  readonly byId = new Map<string, IdFailure | "undecided">();
+  /** The route whose effects are being judged. */
+  route: string | undefined;
   readonly #idsByClass = new Map<string, Set<string>>();
   readonly #shownCauses = new Set<string>();
 
   add(name: string, id: string, explain: () => Violation, cause = ""): void {
+    this.byId.set(id, { symptom: { class: name, ...(this.route !== undefined && { route: this.route }) }, explain });
     const ids = getOrCreate(this.#idsByClass, name, () => new Set<string>());
     if (ids.has(id)) return;
 
@@ -95,9 +112,14 @@ class Findings {
   addIfCertain(name: string, id: string, evidence: readonly Occurrence[], explain: () => Violation, cause = ""): void {
     const aside = evidence.find(({ asideIn }) => asideIn !== undefined);
     const chance = evidence.find(({ mayBeChance }) => mayBeChance === true);
-    if (aside !== undefined) this.doubt ??= asideReason(aside);
-    else if (chance !== undefined) this.doubt ??= chanceReason(chance);
+    if (aside !== undefined) this.addDoubt(id, asideReason(aside));
+    else if (chance !== undefined) this.addDoubt(id, chanceReason(chance));
     else this.add(name, id, explain, cause);
+  }
+
+  addDoubt(id: string, reason: UnknownReason): void {
+    this.doubt ??= reason;
+    if (!this.byId.has(id)) this.byId.set(id, "undecided");
   }
 
   count(name: string): number {
@@ -133,7 +155,7 @@ function judgeSequence(sequence: EffectSequence, effects: Effects, explainer: Ex
       // An id that stood aside in its first call must not hide two later ones that are about it.
       if (first.asideIn !== undefined) firstById.set(id, occurrence);
       if (mayBeForOtherWork(first, occurrence)) {
-        findings.doubt ??= sharedIdReason(occurrence);
+        findings.addDoubt(id, sharedIdReason(occurrence));
         continue;
       }
 
@@ -187,12 +209,15 @@ function judgeSequences(run: Recorded) {
   if (reference !== undefined) findings.doubt = asideReason(reference);
 
   for (const { occurrences, listing } of effects.sequences) {
-    for (const ofRoute of groupBy(occurrences, ({ call }) => routeOf(call)).values())
+    for (const ofRoute of groupBy(occurrences, ({ call }) => routeOf(call)).values()) {
+      findings.route = ofRoute[0]?.call?.route;
       judgeSequence({ occurrences: ofRoute, listing }, effects, explainer, findings);
+    }
   }
 
   for (const repeat of effects.calls.filter((call) => call.other_body === "forbidden")) {
     const [submission] = repeat.ids.flatMap((id) => effects.submissions.find(String(id), null) ?? []);
+    findings.route = repeat.route;
     if (submission !== undefined)
       findings.add("key with two bodies", submission.id, () => explainer.otherBody(submission, repeat));
   }
@@ -286,11 +311,17 @@ function examplesOf(losses: readonly MissingEffect[], others: readonly HistoryEv
   return [...firsts, ...further].slice(0, Math.max(maxShown, firsts.length));
 }
 
-/** `ofWholeRun` may have effects that came after the decisive wait, and so too late. */
-function judgeLosses(run: Recorded, ofWholeRun: Effects, awaited: Awaited, total: number): Losses {
-  const isBetweenTrials = awaited !== undefined && awaited.time < (startOfPhase(othersOf(run), "heal") ?? 0);
-  const effects = isBetweenTrials ? effectsAt(listsOf(run).operations, othersOf(run), awaited.time) : ofWholeRun;
-  const { missing, hasMarks } = missingAfter(awaited, run, effects);
+/** What was missing at the end of a wait. `ofWholeRun` may have effects that came after that, and so too late. */
+function endOfWait(run: Recorded, ofWholeRun: Effects, awaited: Awaited) {
+  const others = othersOf(run);
+  const healNs = startOfPhase(others, "heal") ?? (hasCells(others) ? Infinity : 0);
+  const isBetweenTrials = awaited !== undefined && awaited.time < healNs;
+  const effects = isBetweenTrials ? effectsAt(listsOf(run).operations, others, awaited.time) : ofWholeRun;
+  return { ofWholeRun, awaited, isBetweenTrials, effects, ...missingAfter(awaited, run, effects) };
+}
+
+function judgeLosses(run: Recorded, end: ReturnType<typeof endOfWait>, total: number): Losses {
+  const { ofWholeRun, awaited, isBetweenTrials, effects, missing, hasMarks } = end;
   if (missing.length === 0) return {};
 
   const finding = `${plural(missing.length, "accepted id")} had no effect`;
@@ -313,7 +344,7 @@ function judgeLosses(run: Recorded, ofWholeRun: Effects, awaited: Awaited, total
   const certain = lost.filter(({ route }) => route?.because !== "usual");
   const shown = certain.length > 0 ? certain : lost;
   const lateNsOf = (loss: MissingEffect): TimeNs | undefined =>
-    isBetweenTrials ? lateEffectNsOf(ofWholeRun, loss, awaited.time) : undefined;
+    isBetweenTrials && awaited !== undefined ? lateEffectNsOf(ofWholeRun, loss, awaited.time) : undefined;
   const violations = examplesOf(shown, othersOf(run)).map((loss) =>
     withCount(explainer.lost(loss, awaited, lateNsOf(loss)), shown.length, total),
   );
@@ -323,6 +354,47 @@ function judgeLosses(run: Recorded, ofWholeRun: Effects, awaited: Awaited, total
   if (certain.length === 0) return { unknown: [habitReason(first, finding, lost[0]?.route?.name)] };
   if (!isOnlyOverdue(awaited?.detail)) return { violations };
   return { unknown: [overdueReason(first, `${finding}, and no bound says that they are lost`)] };
+}
+
+const whyUnseen = (run: Recorded, effects: Effects): UnknownReason | null => {
+  const noEffect = whyNoEffect(effects);
+  return whyNoFaultBegan(othersOf(run), noEffect) ?? noEffect ?? whyUnread(effects) ?? whyRouteFails(effects);
+};
+
+function verdictOfLoss(loss: MissingEffect, { violations = [], unknown = [] }: Losses): IdFailure | "undecided" {
+  const [doubt] = unknown;
+  const violation = violations[0] ?? doubt?.suspected;
+  if (violation === undefined) return "undecided";
+
+  const symptom = { class: violation.class, ...(loss.route && { route: loss.route.name }) };
+  return {
+    symptom: { ...symptom, ...(doubt && { is_suspect: true }) },
+    explain: () => violation,
+    ...(doubt && { doubt }),
+  };
+}
+
+/** Judges each id by itself. A run with cells goes on after a wait in vain, so the first wait that an id has missed decides. */
+export function failuresOfIds(run: Recorded): IdVerdicts {
+  const { effects, findings } = judgeSequences(run);
+  const verdicts = findings.byId;
+  if (effects.promise.delivery === "at-most-once") return verdicts;
+
+  const isUnseen = whyUnseen(run, effects) !== null;
+  const waits = effectsAwaited.in(othersOf(run));
+  const isDecisive = (wait: (typeof waits)[number]): boolean =>
+    wait.detail.outcome !== "arrived" && (wait.detail.outcome !== "still-arriving" || wait === waits.at(-1));
+  const judged = new Set<string>();
+
+  for (const end of waits.filter(isDecisive).map((wait) => endOfWait(run, effects, wait))) {
+    for (const loss of end.missing.filter(({ submission }) => !judged.has(submission.id))) {
+      judged.add(loss.submission.id);
+      const losses = isUnseen ? {} : judgeLosses(run, { ...end, missing: [loss] }, 1);
+      const isCertain = (losses.violations ?? []).length > 0;
+      if (isCertain || !verdicts.has(loss.submission.id)) verdicts.set(loss.submission.id, verdictOfLoss(loss, losses));
+    }
+  }
+  return verdicts;
 }
 
 function warningsOfWaits(run: Recorded): readonly string[] {
@@ -341,20 +413,22 @@ function check(run: Recorded): CheckerResult {
 
   const { promise } = effects;
   const accepted = acceptedCountOf(effects);
-  const violations = findings.violations.map((violation) =>
+  let violations = findings.violations.map((violation) =>
     withCount(violation, findings.count(violation.class), accepted),
   );
 
-  const noEffect = whyNoEffect(effects);
-  const unseen = whyNoFaultBegan(othersOf(run), noEffect) ?? noEffect ?? whyUnread(effects) ?? whyRouteFails(effects);
-  const unknown = [unseen ?? whyUnjudged(effects), findings.doubt].filter((reason) => reason !== null);
+  const unseen = whyUnseen(run, effects);
+  let unknown = [unseen ?? whyUnjudged(effects), findings.doubt].filter((reason) => reason !== null);
 
   const awaited = decisiveWaitOf(othersOf(run));
   if (unseen === null && promise.delivery !== "at-most-once") {
-    const losses = judgeLosses(run, effects, awaited, accepted);
+    const losses = judgeLosses(run, endOfWait(run, effects, awaited), accepted);
     violations.push(...(losses.violations ?? []));
     unknown.push(...(losses.unknown ?? []));
   }
+
+  if (hasCells(othersOf(run)))
+    ({ violations, unknown } = withFindsOfCells(matrixIn(othersOf(run)), failuresOfIds(run), unknown));
 
   // A loss, or any other finding, says more than the gap that it leaves.
   const gap =
@@ -392,6 +466,9 @@ function check(run: Recorded): CheckerResult {
 
 /** If the first ids are repeated without any fault, only the end of the run can tell a bug from a broken set-up. */
 function checkPrefix(run: Recorded): CheckerResult {
+  // The cells provoke violations on purpose, and go on to confirm them.
+  if (hasCells(othersOf(run))) return resultOf(modelName, []);
+
   const { effects, findings } = judgeSequences(run);
   const mayBeRestless = firstSeriesOf(effects).some((series) => series.length > 1);
   const isUndecided =

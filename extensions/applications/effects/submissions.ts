@@ -13,6 +13,7 @@ import {
   type TimeNs,
 } from "../../../history/index.js";
 import { arrayOrEmpty, canonical, getOrCreate, warmUpOf, type WarmUp } from "../../../checker/index.js";
+import { hitLanded, isOfCellsFault } from "../cells/events.js";
 import { occurrencesOf } from "./occurrences.js";
 import { excusedIds } from "./refused-for-good.js";
 import { owedRoutes, type OwedRoute } from "./routes.js";
@@ -105,6 +106,9 @@ export interface Effects {
 /** A history that states no promise is judged by the strongest one that needs no order. */
 const defaultPromise: EffectsPromise = { delivery: "exactly-once", ordered: false, source: "client" };
 
+const isDisturbance = (event: HistoryEvent): event is Exclude<HistoryEvent, { type: "header" }> =>
+  (event.type === "fault" && !isOfCellsFault(event)) || hitLanded.is(event);
+
 const textOf = (id: JsonValue): string => (typeof id === "string" ? id : canonical(id));
 
 /** `others` are the events that are neither calls nor completions. */
@@ -122,7 +126,7 @@ export function effectsIn(operations: Iterable<Operation>, others: readonly Hist
     else failedListings.push(operation);
   }
 
-  const firstFaultNs = others.find((event) => event.type === "fault")?.time ?? Infinity;
+  const firstFaultNs = others.find(isDisturbance)?.time ?? Infinity;
   const sequences = promise.source === "client" ? listings : [sequenceOfCalls(calls, submissions, firstFaultNs)];
   return {
     promise,

@@ -26,6 +26,15 @@ export interface ServiceFault {
   end(): void;
 }
 
+/** A trouble for a single call. A call that is held is carried out late. */
+export interface SingleTrouble {
+  readonly trouble: ServiceTrouble;
+  /** The caller hears nothing before this has resolved. */
+  readonly until?: Promise<unknown>;
+  /** Set if the connection of a refused call is closed in place of the answer. */
+  readonly isUnanswered?: true;
+}
+
 interface ActiveFault {
   readonly trouble: ServiceTrouble;
   /** How many calls it has seen on each route. */
@@ -51,6 +60,8 @@ export class Desk {
   onCall: (call: ServiceCall) => void = () => undefined;
   /** Gets each held call whose caller has given up. */
   onAbandoned: (call: Pick<ServiceCall, "caller" | "ids">) => void = () => undefined;
+  /** Gets each call before any fault does, and may disturb it. */
+  aim: (read: ReadCall) => SingleTrouble | null = () => null;
 
   readonly #faults = new Set<ActiveFault>();
   readonly #refusedIds = new Set<IdRefusal>();
@@ -107,15 +118,33 @@ export class Desk {
     if (this.#getsConflict(read))
       return this.#record({ call: { ...read.record, result: "conflict" }, answer: errorAnswer(request, "conflict") });
 
+    const aimed = this.aim(read);
+    if (aimed !== null) return this.#disturbOnce(read, aimed);
+
     const refusal = this.#refusedIds.values().find((ofId) => !this.ledger.hasCarriedOut(read) && refuses(ofId, read));
     if (refusal !== undefined) return this.#refuse(read, refusal.trouble);
 
     const [fault] = this.#faults;
     if (fault === undefined || !this.#hits(fault, read)) return this.#record(await this.ledger.accept(read));
 
-    const { trouble } = fault;
     fault.disturbedCount += 1;
-    if (trouble === "hold") return this.#hold(fault, read);
+    if (fault.trouble !== "hold") return this.#fail(read, fault.trouble);
+
+    // A real service may be slow before or after it does its work, so the held calls take turns at both.
+    this.#heldCount += 1;
+    return this.#hold(read, new Promise<void>((resolve) => fault.releases.push(resolve)), this.#heldCount % 2 === 1);
+  }
+
+  async #disturbOnce(read: ReadCall, { trouble, until, isUnanswered }: SingleTrouble): Promise<ServiceAnswer | null> {
+    if (trouble === "hold") return this.#hold(read, until, false);
+
+    const answer = await this.#fail(read, trouble);
+    await until;
+    return isUnanswered === true ? null : answer;
+  }
+
+  async #fail(read: ReadCall, trouble: Exclude<ServiceTrouble, "hold">): Promise<ServiceAnswer | null> {
+    const { request } = read;
     if (isRefusal(trouble)) return this.#refuse(read, trouble);
 
     const { call } = await this.ledger.accept(read);
@@ -170,17 +199,17 @@ export class Desk {
     return seenCount % 2 === 1;
   }
 
-  /**
-   * A real service may be slow before or after it does its work, so the held calls take turns at both. A call that is
-   * carried out late exposes an application that looks an id up, finds nothing, and sends it again.
-   */
-  async #hold(fault: ActiveFault, read: ReadCall): Promise<ServiceAnswer> {
-    this.#heldCount += 1;
+  /** A call that is carried out late exposes an application that looks an id up, finds nothing, and sends it again. */
+  async #hold(
+    read: ReadCall,
+    released: Promise<unknown> | undefined,
+    isCarriedOutEarly: boolean,
+  ): Promise<ServiceAnswer> {
     this.#held.set(read.request, read);
     const decide = async (): Promise<ServiceAnswer> => this.#record(await this.ledger.accept(read), "hold");
-    const earlyAnswer = this.#heldCount % 2 === 1 ? decide() : null;
+    const earlyAnswer = isCarriedOutEarly ? decide() : null;
 
-    await new Promise<void>((resolve) => fault.releases.push(resolve));
+    await released;
     this.#held.delete(read.request);
     return earlyAnswer ?? decide();
   }

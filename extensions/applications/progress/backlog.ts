@@ -1,5 +1,6 @@
 // Reads from a growing history what an application still owes: effects that are missing, and retries that may yet come.
 import { effectsIn, missingEffects, type Effects } from "../effects/submissions.js";
+import { hitLanded } from "../cells/events.js";
 import { firstSeriesOf, restNsOf, whyRestless } from "../effects/first-id.js";
 import { settledFunction } from "../../../cluster/index.js";
 import { type History, type TimeNs } from "../../../history/index.js";
@@ -8,6 +9,8 @@ import { isRefusedForGood } from "../effects/refused-for-good.js";
 import { groupBy } from "../../../checker/index.js";
 
 export interface Backlog {
+  /** The accepted ids that lack an effect. */
+  readonly missingIds: ReadonlySet<number>;
   /** When each id was accepted that has no effect so far. */
   readonly missingSinceNs: readonly TimeNs[];
   /** Whether some key has accepted ids since the last fault, and none of them has had its effect. */
@@ -20,9 +23,9 @@ export interface Backlog {
   readonly mentions: ReadonlyMap<string, number>;
 }
 
-/** When the last fault so far ended, or 0. */
+/** When the last fault so far ended, or the last hit of a cell landed, or 0. */
 export const calmSinceNs = ({ others }: History): TimeNs =>
-  others.findLast((event) => event.type === "fault")?.time ?? 0;
+  others.findLast((event) => event.type === "fault" || hitLanded.is(event))?.time ?? 0;
 
 /**
  * Whether each node's last answer to `settled` since this time is true. Undefined if no node was asked, or if the work that is left
@@ -83,14 +86,22 @@ export function backlogOf(history: History, sinceNs: TimeNs): Backlog {
   );
 
   const timesOf = (ids: typeof missing): readonly TimeNs[] => ids.map(({ accepted }) => accepted.returnNs ?? 0);
+  // An id that an earlier wait has given up is judged already.
+  const givenUpNs = lastVainWaitNs(history);
   return {
+    missingIds: new Set(missing.map(({ submission }) => Number(submission.id))),
     missingSinceNs: timesOf(missing),
     hasIdleKey: newest.some(({ submission: { key } }) => (lastDoneNs.get(key) ?? 0) <= calmNs),
-    owedSinceNs: timesOf(effects.promise.delivery === "at-most-once" ? newest : missing),
+    owedSinceNs: timesOf(effects.promise.delivery === "at-most-once" ? newest : missing).filter(
+      (sinceNs) => sinceNs >= givenUpNs,
+    ),
     awaitsRetry: effects.promise.delivery !== "at-least-once" && hasUnansweredCall(effects, history),
     mentions: mentionsOf(effects),
   };
 }
+
+const lastVainWaitNs = ({ others }: History): TimeNs =>
+  effectsAwaited.in(others).findLast(({ detail }) => ["stopped", "no-work-left"].includes(detail.outcome))?.time ?? 0;
 
 /** For each key, when the last id was submitted that has had its effect. */
 function lastDoneByKey(

@@ -59,6 +59,9 @@ export function progressCheck(context: CheckContext): Check | null {
       return hasWaitedInVain(context.history) ? "stalled" : "done";
     },
     async afterTrial(time) {
+      // A fault that makes waits of its own may have decided the run already.
+      if (hasFailed()) return "stalled";
+
       const signal = signalOfWait(time, context);
       await waits.afterTrial(signal);
       if (hasFailed()) return "stalled";

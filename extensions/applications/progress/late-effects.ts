@@ -18,6 +18,8 @@ import { longestOutageMs } from "../effects/calls.js";
 import { formatDuration } from "../../../common/index.js";
 import { longOutageMs, nodeEvents, runnerEvents, type Bound, type History } from "../../../history/index.js";
 import { awaitProgress, type Debt, type Progress, type Recording, type WaitClock } from "../../../run/index.js";
+import { hitLanded } from "../cells/events.js";
+import { refusalOfIdMs } from "../outside-service/refused-ids.js";
 import { backlogOf, calmSinceNs, isSettledSince, seemsNotToRetry } from "./backlog.js";
 import { applicationSubject, workSubject } from "./stalls.js";
 import { effectsAwaited, effectsPromised, isOutage, type Delivery, type EffectsAwaited } from "../effects/events.js";
@@ -82,7 +84,14 @@ function backlogProgress(options: LateEffectsOptions, delivery: Delivery): Progr
   const { history, recording, leaseMs = 0 } = options;
   const { nowMs } = clockOfHistory(options);
   const retriedAfterMs = Math.max(minWaitMs, leasesUntilRetry * leaseMs);
-  const outageMs = longestOutageMs(history.others, (trouble) => isOutage(trouble) || trouble === "refuse-id");
+  const wellNs = effectsAwaited.in(history.others).at(-1)?.time ?? 0;
+  const hasRefusedId = hitLanded
+    .in(history.others)
+    .some(({ time, detail }) => detail.how === "refused-long" && time > wellNs);
+  const outageMs = Math.max(
+    hasRefusedId ? refusalOfIdMs : 0,
+    longestOutageMs(history.others, (trouble) => isOutage(trouble) || trouble === "refuse-id"),
+  );
   const backOffMs = outageMs >= longOutageMs / 2 ? Math.ceil((outagesUntilRetry * outageMs) / 1_000) * 1_000 : 0;
   const boundMs = Math.max(options.bound.bound_ms, retriedAfterMs, backOffMs);
   const wait = { ...options.bound, bound_ms: boundMs, began_ns: recording.nowNs() };
@@ -91,7 +100,6 @@ function backlogProgress(options: LateEffectsOptions, delivery: Delivery): Progr
 
   const recordEnd = (outcome: EffectsAwaited["outcome"], isRetryUnseen = false): void =>
     recording.record(effectsAwaited.of({ ...wait, outcome, ...(isRetryUnseen && { is_retry_unseen: true }) }));
-  const wellNs = effectsAwaited.in(history.others).at(-1)?.time ?? 0;
   const recordStall = (subject: ProgressSubject): void =>
     recording.record({
       type: "runner",
@@ -106,6 +114,8 @@ function backlogProgress(options: LateEffectsOptions, delivery: Delivery): Progr
   const goesByBound = leaseMs === 0 && wait.is_bound_assumed !== true && delivery !== "at-least-once";
   const jobsReturnByMs = Math.max(beganMs + retriedAfterMs, goesByBound ? lastExitNs / 1e6 + boundMs : 0);
 
+  // The work that an earlier wait has given up may keep the client from ever saying that none is left.
+  const mayHaveStuckWork = hasWaitedInVain(history);
   const positions = new BacklogPositions();
   let isAnnounced = false;
   let settledSinceMs = Infinity;
@@ -127,7 +137,8 @@ function backlogProgress(options: LateEffectsOptions, delivery: Delivery): Progr
 
     const { owedSinceNs, awaitsRetry, mentions } = backlogOf(history, wait.began_ns);
     const position = positions.next(owedSinceNs.length, mentions);
-    const isSettled = isSettledSince(history, wait.began_ns);
+    const answer = isSettledSince(history, wait.began_ns);
+    const isSettled = answer === false && mayHaveStuckWork ? undefined : answer;
     settledSinceMs = isSettled === true ? Math.min(settledSinceMs, lookedMs) : Infinity;
     const hasNoWork = lookedMs - settledSinceMs >= minWaitMs;
     lacksEffects = owedSinceNs.length >= (isAtMostOnce ? minIdsOfStop : 1);

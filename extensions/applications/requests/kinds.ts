@@ -151,8 +151,12 @@ export class RequestKinds {
     readonly nowMs: () => number = () => performance.now(),
   ) {}
 
+  tierOf(node: string): string {
+    return this.tiers[node] ?? node;
+  }
+
   of({ from, to }: DirectedLink): LinkKinds {
-    const name = `${this.tiers[from] ?? from}>${this.tiers[to] ?? to}`;
+    const name = `${this.tierOf(from)}>${this.tierOf(to)}`;
     const kinds = this.#links.get(name) ?? new LinkKinds(name, this.#hits, this.nowMs);
     this.#links.set(name, kinds);
     return kinds;

@@ -6,6 +6,7 @@ import { linkName, type BreakOptions, type DirectedLink, type NodeName } from ".
 import type { Poller, ServiceConnections, ServiceRelays } from "../../../cluster/index.js";
 import { allOrFirstError } from "../../../common/index.js";
 import type { BrokenRequests } from "../../../history/index.js";
+import type { LinkRelay } from "./link-relay.js";
 import { ServiceRelay, type RelayOptions } from "./service-relay.js";
 import type { RequestTrace } from "./trace.js";
 
@@ -14,7 +15,7 @@ declare module "../../../cluster/index.js" {
     /** Gathers the requests on the links. */
     readonly trace: RequestTrace;
     /** Leads the link's new connections through the relay, and resets those that exist. */
-    divert(link: DirectedLink, relay: ServiceRelay): Promise<void>;
+    divert(link: DirectedLink, relay: LinkRelay): Promise<void>;
     /** Lets new connections go directly again, and closes the relay with its connections. */
     restore(link: DirectedLink): Promise<void>;
   }

@@ -85,6 +85,8 @@ export interface FaultFamily {
 export interface Family extends FaultFamily {
   /** The family before which that of an extension stands in the table. Default: it comes last. */
   readonly comesBefore?: string;
+  /** One trial takes the whole time of its run, and needs an undisturbed system. So it gets no background, and `explore` leaves it out. */
+  readonly fillsRun?: true;
   /** A trial consists of up to this many draws, which suits quick faults, and races that are often lost. Default: 1. */
   readonly drawsPerTrial?: number;
   /**

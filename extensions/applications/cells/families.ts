@@ -1,0 +1,40 @@
+// The families that give a whole run to the cells.
+import {
+  single,
+  survivesRestart,
+  warmUpMs,
+  type Family,
+  type Sequence,
+  type Trial,
+  type TrialContext,
+} from "../../../nemesis/index.js";
+import type { Cell } from "./cell.js";
+
+interface CellsFields {
+  readonly for_ms: number;
+  readonly depth?: number;
+  readonly cells?: readonly Cell[];
+}
+
+const sequenceOf = (fields: CellsFields): Sequence => single({ kind: "cells", target: { by: "all" }, ...fields });
+
+/** The trial of a plan that repeats some cells. */
+export const trialOfCells = (fields: CellsFields): Trial => ({
+  family: "matrix",
+  required: true,
+  sequences: [sequenceOf(fields)],
+});
+
+const cellsUpTo =
+  (depth: number) =>
+  ({ limits: { timeLimitMs, callingLinks = [], workload, system } }: TrialContext): readonly Sequence[] =>
+    callingLinks.length > 0 && workload?.awaitsEffects === true && survivesRestart(system, "kill")
+      ? [sequenceOf({ for_ms: Math.max(timeLimitMs - warmUpMs, timeLimitMs / 2), depth })]
+      : [];
+
+const traits = { weight: 1, fillsRun: true, endsRun: true, needsSteadyLoad: true, choosesTiers: true } as const;
+
+export const familiesOfCells: readonly Family[] = [
+  { name: "matrix", ...traits, precedesSearch: true, draw: cellsUpTo(2) },
+  { name: "first-depth", ...traits, draw: cellsUpTo(1) },
+];

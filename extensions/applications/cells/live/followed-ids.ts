@@ -1,0 +1,129 @@
+// Follows each id through its steps while the run goes on, and tells which request is the one that an id's cell aims at.
+import { actsAtAnswer, isSameStep, nameOfStep, type Cell, type Hit, type WayStep } from "../cell.js";
+import type { StepTraits, TakenStep } from "../matrix/ways.js";
+
+/** A request or a call, as a relay or the outside service sees it. */
+export interface Exchange extends Omit<WayStep, "nth"> {
+  /** The replica that has sent it. */
+  readonly node: string;
+  readonly errorCount: number;
+  readonly isRead: boolean;
+  hasAnswer: boolean;
+  /** Known once the request is answered. */
+  transaction?: number | undefined;
+}
+
+interface Sighting extends Pick<StepTraits, "hasRequest"> {
+  readonly exchange: Exchange;
+  readonly step: WayStep;
+  readonly timeMs: number;
+}
+
+const maxStepsOfLeg = 300;
+
+export class FollowedId {
+  /** The cell whose next hit may land. */
+  armed: Cell | undefined;
+  /** When each hit has landed. */
+  readonly hitTimesMs: number[] = [];
+  /** Whether the hit of another id may have harmed this one. */
+  isStruck = false;
+  submitCount = 0;
+  /** The outcome of its latest submit, or undefined while that is under way. */
+  outcome: "ok" | "fail" | "info" | undefined;
+  /** The node of its latest step, unless that has been killed since, and when that step was. */
+  node: string | undefined;
+  seenMs = -Infinity;
+  /** The steps before the first hit, and those after each. */
+  readonly #legs: Sighting[][] = [[]];
+
+  constructor(
+    readonly id: number,
+    readonly key: string,
+    readonly submittedMs: number,
+  ) {}
+
+  /** Whether the id has taken this step since its latest hit, or at all if it had none. */
+  hasTaken(wanted: WayStep): boolean {
+    return this.#legs.at(-1)?.some(({ step }) => isSameStep(step, wanted)) === true;
+  }
+
+  /** The steps that the id has taken after so many hits. */
+  stepsAfter(hitCount: number): readonly TakenStep[] {
+    const leg = this.#legs[hitCount] ?? [];
+    const sinceMs = this.hitTimesMs[hitCount - 1] ?? this.submittedMs;
+    const commits = new Map(leg.map(({ exchange }) => [exchange.transaction, exchange]));
+
+    return leg.map(({ step, exchange, hasRequest, timeMs }) => ({
+      step,
+      hasRequest,
+      hasAnswer: exchange.hasAnswer,
+      errorCount: exchange.errorCount,
+      persists: exchange.transaction === undefined ? !exchange.isRead : commits.get(exchange.transaction) === exchange,
+      afterMs: timeMs - sinceMs,
+    }));
+  }
+
+  /** Notes a step, and returns the hit that is due at it, if any. */
+  take(exchange: Exchange, hasRequest: boolean, timeMs: number): Hit | undefined {
+    const { caller, server, kind } = exchange;
+    const leg = this.#legs.at(-1) ?? [];
+    const earlier = leg.filter((sighting) => nameOfStep(sighting.step) === nameOfStep(exchange));
+    const step = { caller, server, kind, nth: earlier.length + 1 };
+    this.node = exchange.node;
+    this.seenMs = timeMs;
+    // An id that is polled for ever must not fill the memory.
+    if (leg.length < maxStepsOfLeg) leg.push({ exchange, step, hasRequest, timeMs });
+
+    const hit = this.armed?.hits[this.hitTimesMs.length];
+    const isDue = hit !== undefined && isSameStep(hit.step, step) && (hasRequest || actsAtAnswer(hit.how));
+    return isDue ? hit : undefined;
+  }
+
+  noteHit(timeMs: number): void {
+    this.hitTimesMs.push(timeMs);
+    this.#legs.push([]);
+  }
+}
+
+/** A hit that is due. */
+export interface Aim extends Hit {
+  readonly target: FollowedId;
+}
+
+export class FollowedIds {
+  /** How many of the client's own reads are under way. The requests that serve them name ids, and are no steps. */
+  openReads = 0;
+  readonly #byId = new Map<number, FollowedId>();
+
+  constructor(
+    private readonly servers: readonly string[],
+    readonly nowMs: () => number,
+  ) {}
+
+  get all(): readonly FollowedId[] {
+    return [...this.#byId.values()];
+  }
+
+  get(id: number): FollowedId | undefined {
+    return this.#byId.get(id);
+  }
+
+  add(id: number, key: string): FollowedId {
+    const followed = new FollowedId(id, key, this.nowMs());
+    this.#byId.set(id, followed);
+    return followed;
+  }
+
+  /** Notes that an exchange is a step of these ids. Returns the first hit that is due at it. */
+  see(exchange: Exchange, ids: readonly number[], hasRequest: boolean): Aim | undefined {
+    if (this.openReads > 0 && exchange.isRead && this.servers.includes(exchange.node)) return undefined;
+
+    const aims = ids.flatMap((id) => {
+      const target = this.#byId.get(id);
+      const hit = target?.take(exchange, hasRequest, this.nowMs());
+      return target === undefined || hit === undefined ? [] : { ...hit, target };
+    });
+    return aims[0];
+  }
+}

@@ -1,0 +1,262 @@
+// Carries the hits out, in a relay on each link between services and at the outside service.
+import { partOf, type Cluster, type DirectedLink, type NodeName } from "../../../../cluster/index.js";
+import { allOrFirstError } from "../../../../common/index.js";
+import { redacted, type RequestBreakage } from "../../../../history/index.js";
+import type { NodeControl } from "../../../../nemesis/index.js";
+import type { Recording } from "../../../../run/index.js";
+import type { ServiceFault, SingleTrouble } from "../../outside-service/desk.js";
+import type { ReadCall } from "../../outside-service/ledger.js";
+import { refusalOfIdMs } from "../../outside-service/refused-ids.js";
+import { outsideServiceOf } from "../../outside-service/service.js";
+import type { Passage } from "../../requests/conversation.js";
+import { LinkRelay } from "../../requests/link-relay.js";
+import { isWrite } from "../../requests/protocols/sql.js";
+import type { Break } from "../../requests/relayed-connection.js";
+import type { RequestTrace } from "../../requests/trace.js";
+import { actsAtAnswer, isKill, outsideServer, type Breakage } from "../cell.js";
+import { hitLanded } from "../events.js";
+import type { Aim, Exchange, FollowedId, FollowedIds } from "./followed-ids.js";
+
+export interface HitsOptions {
+  readonly cluster: Cluster;
+  readonly control: NodeControl;
+  readonly ids: FollowedIds;
+  readonly recording: Pick<Recording, "record">;
+  /** How long a held answer is delayed. */
+  readonly holdMs: number;
+  /** Whether an id may still have work at the node of its latest step. */
+  readonly isUnderWay: (followed: FollowedId) => boolean;
+}
+
+/** A query that calls a function may write, as those of job queues do. */
+const query = /^select\b.*\bfrom (?![\w."]+ ?\()/i;
+const readingCommand =
+  /^(?:GET|HEAD|MGET|HM?GET|HGETALL|H?EXISTS|P?TTL|TYPE|[LHX]LEN|[SZ]CARD|[LZX]RANGE\w*|ZSCORE|S(?:IS)?MEMBERS?|WATCH|find|SHOW)\b/;
+
+const isRead = (kind: string): boolean => readingCommand.test(kind) || (query.test(kind) && !isWrite(kind));
+
+const breakagesOfRelay: Partial<Record<Breakage, RequestBreakage>> = {
+  "error-answer": "error-answer",
+  "other-error": "error-answer",
+  "request-lost": "request-lost",
+  "answer-lost": "answer-lost",
+  "killed-before": "caller-killed",
+  "killed-after": "caller-killed",
+  held: "answer-withheld",
+};
+
+class AimingRelay extends LinkRelay {
+  constructor(
+    trace: RequestTrace,
+    link: DirectedLink,
+    private readonly choose: (passage: Passage) => Break | null,
+  ) {
+    super(trace, link);
+  }
+
+  protected breakAt(passage: Passage): Break | null {
+    return this.choose(passage);
+  }
+}
+
+export class Hits {
+  readonly #relays: readonly LinkRelay[];
+  /** The exchange of each request that belongs to an id, and the hit that waits for its answer. */
+  readonly #open = new WeakMap<Passage["request"], { readonly exchange: Exchange; readonly aim: Aim | undefined }>();
+  /** The nodes that Minos has killed, until they are ready again. */
+  readonly #restarts = new Map<NodeName, Promise<void>>();
+  readonly #refusals = new Set<ServiceFault>();
+  /** When the last hold or refusal ends that ends by itself. */
+  #troubleEndsMs = 0;
+  /** The first error of a restart. */
+  #failure: unknown;
+
+  constructor(private readonly options: HitsOptions) {
+    const { links, trace } = partOf(options.cluster, "serviceConnections");
+    this.#relays = links.map((link) => new AimingRelay(trace, link, (passage) => this.#breakAt(link, passage)));
+  }
+
+  /** Whether all killed nodes are back, and all holds and all refusals that end are over. Throws if a restart has failed. */
+  get isCalm(): boolean {
+    if (this.#failure !== undefined) throw this.#failure;
+    return this.#restarts.size === 0 && this.options.ids.nowMs() >= this.#troubleEndsMs;
+  }
+
+  isRestarting(node: string): boolean {
+    return this.#restarts.has(node as NodeName);
+  }
+
+  async begin(): Promise<void> {
+    const { cluster } = this.options;
+    const connections = partOf(cluster, "serviceConnections");
+    const desk = outsideServiceOf(cluster)?.desk;
+    if (desk !== undefined) desk.aim = (call) => this.#troubleOf(call);
+    await allOrFirstError(this.#relays.map((relay) => connections.divert(relay.link, relay)));
+  }
+
+  async end(): Promise<void> {
+    const { cluster, ids } = this.options;
+    const connections = partOf(cluster, "serviceConnections");
+    for (const followed of ids.all) followed.armed = undefined;
+    for (const relay of this.#relays) relay.release();
+    this.endRefusals();
+
+    await Promise.all(this.#restarts.values());
+    await allOrFirstError(this.#relays.map(({ link }) => connections.restore(link)));
+  }
+
+  endRefusals(): void {
+    for (const refusal of this.#refusals) refusal.end();
+    this.#refusals.clear();
+  }
+
+  /** Kills a node, and starts it again. Resolves when the old process is gone. */
+  kill(node: NodeName): Promise<void> {
+    const { control } = this.options;
+    const relays = this.#relays.filter(({ link }) => link.from === node);
+    for (const relay of relays) relay.freeze();
+
+    const earlier = this.#restarts.get(node);
+    const killed = control.stopAndWait(node, "kill").finally(() => relays.forEach((relay) => relay.thaw()));
+    const restart = killed
+      .then(() => control.startIfDown(node))
+      .then(() => Promise.all([control.waitUntilReady(node), earlier]))
+      .then(
+        () => undefined,
+        (error: unknown) => {
+          this.#failure ??= error;
+        },
+      )
+      .finally(() => this.#restarts.get(node) === restart && this.#restarts.delete(node));
+    this.#restarts.set(node, restart);
+    return killed.catch(() => undefined);
+  }
+
+  #tierOf(node: string): string {
+    return partOf(this.options.cluster, "serviceConnections").trace.kinds.tierOf(node);
+  }
+
+  #breakAt(link: DirectedLink, passage: Passage): Break | null {
+    const { ids } = this.options;
+    const { request, moment, kind, errors = [] } = passage;
+    if (passage.ids.length === 0) return null;
+
+    const asked = this.#open.get(request);
+    const exchange = asked?.exchange ?? {
+      caller: this.#tierOf(link.from),
+      server: this.#tierOf(link.to),
+      kind: redacted(kind),
+      node: link.from,
+      errorCount: errors.length,
+      isRead: isRead(kind),
+      hasAnswer: false,
+    };
+
+    if (moment === "request") {
+      const aim = ids.see(exchange, passage.ids, true);
+      const waitsForAnswer = aim !== undefined && actsAtAnswer(aim.how);
+      this.#open.set(request, { exchange, aim: waitsForAnswer ? aim : undefined });
+      return aim === undefined || waitsForAnswer ? null : this.#breakOf(aim, link, passage, exchange);
+    }
+
+    exchange.hasAnswer = true;
+    exchange.transaction = request.transaction;
+    const ofAnswer = ids.see(exchange, passage.idsOfAnswer, false);
+    const aim = asked?.aim ?? ofAnswer;
+    return aim?.target.armed === undefined ? null : this.#breakOf(aim, link, passage, exchange);
+  }
+
+  #breakOf(aim: Aim, link: DirectedLink, { kind, ids, errors = [] }: Passage, exchange: Exchange): Break | null {
+    const { cluster, holdMs } = this.options;
+    const { trace } = partOf(cluster, "serviceConnections");
+    const how = breakagesOfRelay[aim.how];
+    if (how === undefined) return null;
+
+    const land = (): void => {
+      trace.listener?.onBreak({ link: trace.kinds.of(link).name, caller: link.from, server: link.to, kind, how, ids });
+      this.#land(aim, exchange, ids);
+    };
+    if (how === "error-answer") {
+      const error = errors[aim.how === "error-answer" ? 0 : 1];
+      return error === undefined ? null : { how, passes: false, error, onRefused: land };
+    }
+
+    land();
+    if (isKill(aim.how)) void this.kill(link.from);
+    return { how, passes: false, ...(aim.how === "held" && { forMs: this.#lastFor(holdMs) }) };
+  }
+
+  #troubleOf({ record, route }: ReadCall): SingleTrouble | null {
+    const { ids, control, holdMs } = this.options;
+    const node = record.caller as NodeName;
+    const exchange = {
+      caller: this.#tierOf(node),
+      server: outsideServer,
+      kind: redacted(record.route ?? record.method),
+      node,
+      errorCount: 2,
+      isRead: !route.hasEffects,
+      hasAnswer: true,
+    };
+    const aim = ids.see(exchange, record.ids, true);
+    // A call through a mock's name may come from a service that gets no faults.
+    if (aim === undefined || (isKill(aim.how) && !this.options.cluster.nodes.includes(node))) return null;
+
+    this.#land(aim, exchange, record.ids);
+    switch (aim.how) {
+      case "error-answer":
+        return { trouble: "refuse" };
+      case "other-error":
+        return { trouble: "throttle" };
+      case "request-lost":
+        return { trouble: "refuse", isUnanswered: true };
+      case "answer-lost":
+        return { trouble: "lose-answer" };
+      case "failed-after":
+        return { trouble: "fail-after" };
+      case "killed-before":
+        return { trouble: "refuse", isUnanswered: true, until: this.kill(node) };
+      case "killed-after":
+        return { trouble: "lose-answer", until: this.kill(node) };
+      case "held":
+        return { trouble: "hold", until: control.wait(this.#lastFor(holdMs)) };
+      case "refused-long":
+      case "refused-for-good":
+        return this.#refuse(aim);
+    }
+  }
+
+  /** The desk refuses the call itself, because it asks for single troubles before it looks at the refused ids. */
+  #refuse({ target, how }: Aim): null {
+    const { cluster, control } = this.options;
+    const refusal = outsideServiceOf(cluster)?.desk.refuseId(
+      target.id,
+      how === "refused-long" ? "for-a-while" : "for-good",
+    );
+    if (refusal === undefined) return null;
+
+    this.#refusals.add(refusal);
+    if (how === "refused-long") void control.wait(this.#lastFor(refusalOfIdMs)).then(() => refusal.end());
+    return null;
+  }
+
+  #lastFor(lengthMs: number): number {
+    this.#troubleEndsMs = Math.max(this.#troubleEndsMs, this.options.ids.nowMs() + lengthMs);
+    return lengthMs;
+  }
+
+  /** A kill or a broken connection may harm each id that is at the node. An error harms only the ids of its request. */
+  #land({ target, step, how }: Aim, { node, server }: Exchange, idsOfRequest: readonly number[]): void {
+    const { ids, recording, isUnderWay } = this.options;
+    const breaksConnection = server !== outsideServer && ["request-lost", "answer-lost", "held"].includes(how);
+    const isAtNode = (other: FollowedId): boolean => other.node === node && isUnderWay(other);
+    const struck = ids.all.filter(
+      (other) => idsOfRequest.includes(other.id) || ((isKill(how) || breaksConnection) && isAtNode(other)),
+    );
+
+    for (const other of struck) if (other !== target) other.isStruck = true;
+    if (isKill(how)) for (const other of [target, ...struck]) other.node = undefined;
+    target.noteHit(ids.nowMs());
+    recording.record(hitLanded.of({ id: target.id, node, step, how }));
+  }
+}

@@ -1,0 +1,270 @@
+// Gives each of some cells a fresh id, and then makes one wait for all of them.
+//
+//   id ─► hit ─► control ─► id ─► hit ─► control ─► … ─► the wait ─► the checker judges each id
+//
+// A control is an id without a hit. When it has got through, the application works again, and the next cell may begin. The
+// kills come first. Their leases then run out during the other cells, and no restart repairs what an error has left behind.
+import { isKill, isOfVariant, isSameStep, outsideServer, type Cell } from "../cell.js";
+import type { Attempt, PlacedCell } from "../matrix/attempts.js";
+import { durationMsOf, goalsOf, type UsualWay } from "../matrix/ways.js";
+import type { IdVerdicts } from "../../effects/checker.js";
+import type { Bench } from "./bench.js";
+import type { FollowedId } from "./followed-ids.js";
+import type { Hits } from "./hits.js";
+
+/** A cell whose id has been sent. */
+export interface SentCell extends PlacedCell {
+  readonly followed: FollowedId;
+  /** The ids without a hit that this one's may have harmed: its controls, and the load beside it. */
+  readonly bystanders: FollowedId[];
+  hasBlocked: boolean;
+}
+
+export interface RoundOptions {
+  readonly bench: Bench;
+  readonly hits: Hits;
+  readonly ways: readonly UsualWay[];
+  /** No cell begins after this time. If there is too little until then, several cells share a control. */
+  readonly untilMs: number;
+}
+
+export interface RoundResult {
+  readonly sent: readonly SentCell[];
+  /** The cells whose turn has not come. */
+  readonly left: readonly PlacedCell[];
+  /** Whether the application has stopped working for all ids. */
+  readonly isBlocked: boolean;
+}
+
+/** So many cells share a control at most. */
+const maxWidth = 4;
+/** The kills get at most this share of a round's time, if other cells wait. */
+const shareOfKills = 0.6;
+/** A cell whose hit has not landed gets further ids: these many, or more if only some ids take its step. */
+const tries = { usual: 2, max: 10 };
+/** So many controls must fail before the application counts as blocked, since a hit may have lost a single one. */
+const maxControls = 3;
+const minPatienceMs = 1_500;
+/** An id whose steps have paused for this long has left its node, or has ended its way. */
+const quietMs = { beforeControl: 20, atEnd: 150 };
+const loadBeside = { maxUnderWay: 8, forgetAfterMs: 3_000 };
+
+/** The order of the cells. Each sort of hit may harm the recoveries of the later ones, but hardly those of the earlier ones. */
+function rankOf({ hits }: Cell): number {
+  const ranks = hits.map(({ step, how }) => {
+    if (isKill(how)) return 0;
+    if (how === "refused-for-good") return 5;
+    if (how === "refused-long") return 3;
+    if (how === "held") return 1;
+    return step.server !== outsideServer && (how === "request-lost" || how === "answer-lost") ? 2 : 4;
+  });
+  return Math.min(...ranks);
+}
+
+const hasKill = ({ cell }: PlacedCell): boolean => rankOf(cell) === 0;
+
+/** Whether an id has got through the application since its latest hit. */
+export const hasArrived = (followed: FollowedId, ways: readonly UsualWay[]): boolean =>
+  ways.some(
+    (way) =>
+      isOfVariant(way.variant, followed.id, followed.key) && goalsOf(way).some(({ step }) => followed.hasTaken(step)),
+  );
+
+export class Round {
+  readonly #sent: SentCell[] = [];
+  readonly #triesByCell = new Map<PlacedCell, number>();
+  /** The ids of the load beside the cells. */
+  readonly #beside: FollowedId[] = [];
+  readonly #wayMs: number;
+  /** How long a cell with a control of its own has lately taken. */
+  #cellMs: number;
+
+  constructor(private readonly options: RoundOptions) {
+    this.#wayMs = Math.max(...options.ways.map(durationMsOf));
+    this.#cellMs = this.#wayMs + 200;
+  }
+
+  /** Sends the cells, and waits for their effects. Throws CellsStopped. */
+  async perform(cells: readonly PlacedCell[]): Promise<RoundResult> {
+    const { bench, untilMs } = this.options;
+    const queue = cells
+      .map((placed) => ({ ...placed }))
+      .toSorted((first, second) => rankOf(first.cell) - rankOf(second.cell));
+    const killsEndMs = bench.nowMs() + (queue.every(hasKill) ? 1 : shareOfKills) * (untilMs - bench.nowMs());
+    const postponed: PlacedCell[] = [];
+
+    while (queue.length > 0 && bench.nowMs() < untilMs) {
+      const batch = queue.splice(0, this.#widthFor(queue));
+      if (batch.some(hasKill) && bench.nowMs() > killsEndMs) {
+        postponed.push(...batch);
+        continue;
+      }
+
+      const sent = await this.#sendBatch(batch);
+      const missed = batch.filter((_, index) => sent[index]?.followed.hitTimesMs.length === 0);
+      queue.unshift(...missed.filter((placed) => this.#mayTryAgain(placed)));
+      if (sent.some(({ hasBlocked }) => hasBlocked))
+        return { sent: this.#sent, left: [...postponed, ...queue], isBlocked: true };
+    }
+
+    await this.#untilSecondHits();
+    // The load makes its resubmits only when it is asked for a fresh id.
+    if (this.#sent.some(({ followed }) => followed.outcome !== "ok")) await bench.submitAndWait();
+    await bench.awaitEffects();
+    return { sent: this.#sent, left: [...postponed, ...queue], isBlocked: false };
+  }
+
+  #widthFor(queue: readonly PlacedCell[]): number {
+    const { bench, untilMs } = this.options;
+    const [next] = queue;
+    if (next === undefined || hasKill(next) || this.#triesByCell.has(next)) return 1;
+
+    const needed = Math.ceil((queue.length * this.#cellMs) / (untilMs - bench.nowMs()));
+    const alikeCount = queue.filter(({ cell }) => rankOf(cell) === rankOf(next.cell)).length;
+    return Math.max(1, Math.min(needed, maxWidth, alikeCount));
+  }
+
+  #usualStepOf({ cell, way }: PlacedCell) {
+    const [hit] = cell.hits;
+    return this.options.ways[way]?.steps.find(({ step }) => hit !== undefined && isSameStep(step, hit.step));
+  }
+
+  #mayTryAgain(placed: PlacedCell): boolean {
+    const count = (this.#triesByCell.get(placed) ?? 0) + 1;
+    this.#triesByCell.set(placed, count);
+
+    const share = this.#usualStepOf(placed)?.share ?? 1;
+    return count < Math.min(tries.max, tries.usual / share ** 1.5);
+  }
+
+  async #sendBatch(batch: readonly PlacedCell[]): Promise<readonly SentCell[]> {
+    const { bench } = this.options;
+    const beganMs = bench.nowMs();
+    const isUnderLoad = batch.some(({ cell }) => cell.under_load === true);
+    const firstBeside = this.#beside.length;
+
+    const sent: SentCell[] = [];
+    for (const placed of batch) {
+      if (isUnderLoad) await this.#addLoad();
+      const followed = await bench.submit({ cell: placed.cell });
+      followed.isStruck = batch.length > 1;
+      sent.push({ ...placed, followed, bystanders: [], hasBlocked: false });
+    }
+    if (isUnderLoad) await this.#addLoad();
+
+    await Promise.all(sent.map((cell) => this.#untilFirstHit(cell)));
+    const landed = sent.filter(({ followed }) => followed.hitTimesMs.length > 0);
+    this.#sent.push(...landed);
+    // An id that has gone its way without a hit is as good as a control.
+    if (landed.length === 0 && sent.every(({ followed }) => hasArrived(followed, this.options.ways))) return sent;
+
+    const { controls, isBlocked } = await this.#untilWorking();
+    const blamed = landed.length > 0 ? landed : this.#sent.slice(-1);
+    for (const cell of blamed) {
+      cell.bystanders.push(...this.#beside.slice(firstBeside), ...controls);
+      cell.hasBlocked = isBlocked;
+    }
+    if (!batch.some(hasKill)) this.#cellMs += (Math.min(bench.nowMs() - beganMs, 3 * this.#cellMs) - this.#cellMs) / 4;
+    return sent.map((cell) => ({ ...cell, hasBlocked: isBlocked }));
+  }
+
+  /** Sends a few ids in quick succession, unless too many are under way. */
+  async #addLoad(): Promise<void> {
+    const { bench, ways } = this.options;
+    const underWay = this.#beside.filter(
+      (followed) => bench.nowMs() - followed.submittedMs < loadBeside.forgetAfterMs && !hasArrived(followed, ways),
+    );
+    const count = Math.max(1, (loadBeside.maxUnderWay - underWay.length) / 2);
+    this.#beside.push(...(await Promise.all(Array.from({ length: count }, () => bench.submit()))));
+  }
+
+  async #untilFirstHit(sent: SentCell): Promise<void> {
+    const { bench, ways } = this.options;
+    const { followed } = sent;
+    const lastStep = ways[sent.way]?.steps.findLast(({ share }) => share === 1)?.step;
+
+    const hasLanded = (): boolean => followed.hitTimesMs.length > 0;
+    const isQuietFor = (ms: number): boolean => bench.nowMs() - followed.seenMs >= ms;
+    const hasPassed = (): boolean => lastStep !== undefined && followed.hasTaken(lastStep) && isQuietFor(quietMs.atEnd);
+    const isRefused = (): boolean => followed.outcome === "fail";
+    await bench.until(() => hasLanded() || hasPassed() || isRefused(), 2 * minPatienceMs + maxWidth * this.#wayMs);
+
+    if (hasLanded()) await bench.until(() => isQuietFor(quietMs.beforeControl) && followed.outcome !== undefined, 300);
+    else followed.armed = undefined;
+  }
+
+  /** Sends controls until one gets through. If none does, the wait for the effects decides whether the application is blocked. */
+  async #untilWorking(): Promise<{ controls: readonly FollowedId[]; isBlocked: boolean }> {
+    const { bench, hits, ways } = this.options;
+    const controls: FollowedId[] = [];
+    const works = (): boolean => controls.some((control) => hasArrived(control, ways));
+    const giveUpMs = bench.nowMs() + bench.boundMs;
+
+    for (let acceptedCount = 0; acceptedCount < maxControls && bench.nowMs() < giveUpMs;) {
+      const control = await bench.submitAndWait();
+      controls.push(control);
+      if (control.outcome === "ok") acceptedCount += 1;
+
+      const patienceMs = control.outcome === "ok" ? acceptedCount * (minPatienceMs + 2 * this.#wayMs) : 200;
+      if (await bench.until(works, patienceMs)) return { controls, isBlocked: false };
+    }
+
+    await bench.until(() => works() || hits.isCalm, Infinity);
+    const isOver = new AbortController();
+    await Promise.all([
+      bench.awaitEffects(isOver.signal).finally(() => isOver.abort()),
+      bench.until(() => works() || isOver.signal.aborted, Infinity).then(() => isOver.abort()),
+    ]);
+
+    const missing = await bench.missingIds();
+    return {
+      controls,
+      isBlocked: !works() && controls.every(({ id, outcome }) => outcome !== "ok" || missing.has(id)),
+    };
+  }
+
+  /** Waits until each second hit has landed or is overdue, and until all that the hits have begun is over. */
+  async #untilSecondHits(): Promise<void> {
+    const { bench, hits } = this.options;
+    const isOpen = ({ cell, followed: { hitTimesMs }, secondAfterMs = bench.boundMs / 2 }: SentCell): boolean => {
+      const dueMs = (hitTimesMs[0] ?? 0) + Math.min(bench.boundMs, 1.5 * secondAfterMs + 2 * minPatienceMs);
+      return hitTimesMs.length < cell.hits.length && bench.nowMs() < dueMs;
+    };
+
+    await bench.until(() => !this.#sent.some(isOpen), Infinity, 50);
+    for (const { followed } of this.#sent) followed.armed = undefined;
+    await bench.until(() => hits.isCalm, Infinity, 50);
+  }
+}
+
+/** What the checker's verdicts make of a cell's id. Empty if a hit has not landed, or if the checker cannot tell. */
+export function attemptOf(sent: SentCell, verdicts: IdVerdicts): readonly Attempt[] {
+  const { cell, way, followed, bystanders, hasBlocked } = sent;
+  const own = verdicts.get(String(followed.id));
+  if (followed.hitTimesMs.length < cell.hits.length || own === "undecided") return [];
+
+  const harmed = bystanders.flatMap(({ id }) => {
+    const verdict = verdicts.get(String(id));
+    return verdict === undefined || verdict === "undecided" ? [] : { id, symptom: verdict.symptom };
+  });
+  const [firstHarmed] = harmed;
+  const isOfOthers = firstHarmed !== undefined && (own === undefined || hasBlocked);
+  const ownIds = own === undefined ? [] : [followed.id];
+
+  return [
+    {
+      cell,
+      way,
+      secondAfterMs: sent.secondAfterMs,
+      id: followed.id,
+      symptom: isOfOthers ? { ...firstHarmed.symptom, of_later_ids: true } : own?.symptom,
+      failedIds: isOfOthers ? harmed.map(({ id }) => id) : ownIds,
+      isStruck: followed.isStruck || isOfOthers,
+      hasBlocked,
+      submitCount: followed.submitCount,
+      before: followed.stepsAfter(0),
+      after: followed.stepsAfter(1),
+      afterSecond: followed.stepsAfter(2),
+    },
+  ];
+}

@@ -1,0 +1,195 @@
+// Decides which cells get their ids when, and records the matrix after each wait.
+//
+//   learn ─► the first depth ─► confirm ─► the recoveries ─► confirm ─► under load ─► confirm
+//
+// Each of these is a round (round.ts). A stage begins only if there is time to confirm what it may find, and it stops
+// sending cells when only that time is left.
+import { plural } from "../../../../common/index.js";
+import { interimNote, type Recording } from "../../../../run/index.js";
+import { keyOfCell, type Cell } from "../cell.js";
+import { matrixJudged, type CellFind, type CellResult, type Matrix } from "../events.js";
+import { judgeCells, type JudgedCell, type PlacedCell } from "../matrix/attempts.js";
+import { byUrgency, cellsUnderLoad, firstHitsOf, secondHitsOf } from "../matrix/cells-of-ways.js";
+import { findsOf, repeatsOf } from "../matrix/finds.js";
+import { ListedCells } from "../matrix/listed.js";
+import type { UsualWay } from "../matrix/ways.js";
+import { CellsStopped, type Bench } from "./bench.js";
+import type { Hits } from "./hits.js";
+import { attemptOf, Round, type SentCell } from "./round.js";
+
+export interface StagesOptions {
+  readonly bench: Bench;
+  readonly hits: Hits;
+  readonly ways: readonly UsualWay[];
+  readonly recording: Pick<Recording, "record" | "note">;
+  /** When the cells should be over. */
+  readonly endMs: number;
+  /** How long a wait takes if an effect is missing. */
+  readonly waitMs: number;
+  /** Restarts the services of a blocked application. */
+  readonly repair: () => Promise<void>;
+}
+
+/** The repeats of a few finds take about this long to send. */
+const repeatsMs = 15_000;
+/** However long the waits are, the first depth gets this share of the time. */
+const minShareOfFirstDepth = 0.45;
+/** A later stage is not worth its wait if it has less time than this. */
+const minStageMs = 8_000;
+/** Repeats may show that a find had the wrong cell, which takes a further round. */
+const maxRoundsOfRepeats = 3;
+
+function resultOf({ cell, way, outcome, attempts, failures }: JudgedCell): CellResult {
+  const symptom = outcome === "failed" ? failures[0]?.symptom : undefined;
+  const failedIds = failures.flatMap((failure) => failure.failedIds);
+  return { cell, way, outcome, ...(symptom && { symptom }), ids: attempts.map(({ id }) => id), failed_ids: failedIds };
+}
+
+export class Stages {
+  /** All cells that are known, also those without an id. */
+  readonly #cells: PlacedCell[] = [];
+  readonly #sent: SentCell[] = [];
+  #results: readonly JudgedCell[] = [];
+  #listed: ListedCells | undefined;
+  #waitMs: number;
+  readonly #toldFinds = new Set<string>();
+
+  constructor(private readonly options: StagesOptions) {
+    this.#waitMs = options.waitMs;
+  }
+
+  /** Tries the cells up to this depth, as far as the time allows. Throws CellsStopped. */
+  async explore(depth: number): Promise<void> {
+    const { bench, ways, endMs } = this.options;
+    // Under a promise of order, the ids behind a refused one rightly wait for it.
+    const suits = ({ cell }: PlacedCell): boolean =>
+      bench.promise?.ordered !== true || cell.hits.every(({ how }) => how !== "refused-for-good");
+    const singles = firstHitsOf(ways).filter(suits);
+    const { urgent, later } = byUrgency(singles, ways);
+    this.#cells.push(...(depth > 1 ? singles : urgent));
+
+    const leastMs = bench.nowMs() + minShareOfFirstDepth * (endMs - bench.nowMs());
+    const left = await this.#stage(urgent, Math.max(leastMs, this.#lastStartMs()));
+    if (depth === 1) return this.#stageIfTime(left);
+
+    const holds = later.filter(({ cell }) => cell.hits.some(({ how }) => how === "held"));
+    await this.#stageIfTime([...left, ...secondHitsOf(this.#results, ways)]);
+    await this.#stageIfTime([
+      ...later.filter((placed) => !holds.includes(placed)),
+      ...cellsUnderLoad(this.#results, ways),
+    ]);
+    await this.#stageIfTime(holds);
+  }
+
+  /** Tries these cells, and no others unless their steps are gone. Throws CellsStopped. */
+  async repeat(cells: readonly Cell[]): Promise<void> {
+    const listed = new ListedCells(cells, this.options.ways);
+    this.#listed = listed;
+
+    let next = listed.first();
+    for (let count = 0; count === 0 || (count < maxRoundsOfRepeats && next.length > 0); count += 1) {
+      await this.#rounds(next, this.options.endMs);
+      next = listed.next(this.#results);
+    }
+  }
+
+  /** The latest time for a cell whose failure can still be confirmed. */
+  #lastStartMs(): number {
+    return this.options.endMs - 2 * this.#waitMs - repeatsMs;
+  }
+
+  async #stageIfTime(cells: readonly PlacedCell[]): Promise<void> {
+    const { bench } = this.options;
+    this.#cells.push(...cells);
+    if (cells.length > 0 && this.#lastStartMs() - bench.nowMs() >= minStageMs)
+      await this.#stage(cells, this.#lastStartMs());
+  }
+
+  /** Tries the cells, and confirms their failures. Returns those for which no time was left. */
+  async #stage(cells: readonly PlacedCell[], untilMs: number): Promise<readonly PlacedCell[]> {
+    const { bench, ways, endMs } = this.options;
+    const left = await this.#rounds(cells, untilMs);
+
+    for (let count = 0; count < maxRoundsOfRepeats; count += 1) {
+      const repeats = repeatsOf(this.#results, ways);
+      if (repeats.length === 0 || (count > 0 && bench.nowMs() + this.#waitMs > endMs)) break;
+
+      // A find without its repeats is worth little, so they may take some time beyond the end.
+      await this.#rounds(repeats, Math.max(endMs - this.#waitMs, bench.nowMs() + 3 * repeatsMs));
+    }
+    return left;
+  }
+
+  /** Makes a round, and after each blockage another one. Returns the cells for which no time was left. */
+  async #rounds(cells: readonly PlacedCell[], untilMs: number): Promise<readonly PlacedCell[]> {
+    const { bench, hits, ways, repair } = this.options;
+    this.#cells.push(...cells.map(({ cell, way }) => ({ cell, way })));
+    const { sent, left, isBlocked } = await new Round({ bench, hits, ways, untilMs }).perform(cells);
+    this.#waitMs = Math.max(this.#waitMs, bench.lastWaitMs);
+
+    // A blockage has also stopped the recoveries of the earlier cells, which therefore tell nothing.
+    const verdicts = bench.verdicts();
+    const isCutOff = (cell: SentCell): boolean =>
+      isBlocked && !cell.hasBlocked && verdicts.has(String(cell.followed.id));
+    this.#sent.push(...sent.filter((cell) => !isCutOff(cell)));
+    this.#judge();
+    hits.endRefusals();
+    if (!isBlocked) return left;
+
+    await repair();
+    if (!sent.some(({ hasBlocked }) => hasBlocked)) throw new CellsStopped("the application has stopped working");
+
+    // The other cells at that server are likely to block the application too, and each would cost a whole bound.
+    const guilty = sent.flatMap(({ hasBlocked, cell }) => (hasBlocked ? cell : []));
+    const isRepeat = ({ cell }: PlacedCell): boolean => guilty.some((other) => keyOfCell(other) === keyOfCell(cell));
+    const isAlike = ({ cell }: PlacedCell): boolean => guilty.some((other) => sortOf(other) === sortOf(cell));
+    const rest = [...sent.filter(isCutOff), ...left].filter((placed) => isRepeat(placed) || !isAlike(placed));
+    return rest.length > 0 && bench.nowMs() < untilMs ? this.#rounds(rest, untilMs) : rest;
+  }
+
+  #judge(): void {
+    const { bench, ways, recording } = this.options;
+    const verdicts = bench.verdicts();
+    this.#results = judgeCells(
+      this.#cells,
+      this.#sent.flatMap((sent) => attemptOf(sent, verdicts)),
+    );
+
+    const matrix: Matrix = {
+      ways: ways.map(({ steps, variant, ids }) => ({
+        steps: steps.map(({ step }) => step),
+        ...(variant && { variant }),
+        ids,
+      })),
+      results: this.#results.map(resultOf),
+      finds: findsOf(this.#results, ways),
+      ...(this.#listed && { listed: this.#listed.judge(this.#results) }),
+    };
+    recording.record(matrixJudged.of(matrix));
+    if (this.#listed === undefined) this.#tell(matrix);
+  }
+
+  #tell({ results, finds }: Matrix): void {
+    const { recording } = this.options;
+    const testedCount = results.filter(({ outcome }) => outcome !== "not-tested").length;
+    const failedCount = results.filter(({ outcome }) => outcome === "failed").length;
+    recording.note(`${interimNote}${testedCount} of ${plural(results.length, "cell")} tested, ${failedCount} failed`);
+
+    const lineOf = ({ story, is_confirmed: isConfirmed, failures, repeats }: CellFind): string =>
+      `${story} (${isConfirmed ? `${failures} of ${repeats}` : "not confirmed yet"})`;
+    for (const line of finds.map(lineOf)) {
+      if (!this.#toldFinds.has(line)) recording.note(`${interimNote}${line}`);
+      this.#toldFinds.add(line);
+    }
+  }
+}
+
+/** Cells are of one sort if they break the same connection, or if they kill the same caller. */
+function sortOf({ hits }: Cell): string {
+  return hits
+    .map(
+      ({ step, how }) =>
+        `${step.caller} ${how.startsWith("killed") ? "" : `${step.server} ${how.endsWith("-lost") || how}`}`,
+    )
+    .join();
+}

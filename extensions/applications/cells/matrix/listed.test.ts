@@ -1,0 +1,53 @@
+import { expect, test } from "vitest";
+import type { Cell } from "../cell.js";
+import { attemptsUnder, hit, lost, ordersWays, steps, type Flaw } from "../testing/made-up-matrix.js";
+import { judgeCells, type Attempt, type PlacedCell } from "./attempts.js";
+import { ListedCells } from "./listed.js";
+
+const ofRead: Cell = { hits: [hit(steps.read, "request-lost")] };
+const ofMail: Cell = { hits: [hit(steps.mail, "request-lost")] };
+const ofGoneStep: Cell = { hits: [hit("worker>db SELECT old words", "request-lost")] };
+const losesAt = (step: string): Flaw => [step, ["request-lost"], { symptom: lost }];
+
+function outcomesOf(cells: readonly Cell[], flaws: readonly Flaw[], lands = true) {
+  const listed = new ListedCells(cells, ordersWays);
+  const tried: PlacedCell[] = [];
+  const attempts: Attempt[] = [];
+
+  for (let next = listed.first(); next.length > 0; next = listed.next(judgeCells(tried, attempts))) {
+    tried.push(...next);
+    if (lands) attempts.push(...attemptsUnder(flaws, next));
+  }
+  return listed.judge(judgeCells(tried, attempts));
+}
+
+test("each listed cell fails only by its own flaw", () => {
+  expect(outcomesOf([ofRead, ofMail], [losesAt(steps.mail)])).toMatchObject([
+    { outcome: "passed", landed: 3, failures: 0 },
+    { outcome: "failed", landed: 3, failures: 3, symptom: lost },
+  ]);
+});
+
+test("a flaw is found again at its reworded step", () => {
+  expect(outcomesOf([ofGoneStep], [losesAt(steps.read)])).toMatchObject([{ outcome: "failed", is_widened: true }]);
+});
+
+test("a fixed cell whose step is gone passes, although its stand-ins meet the flaw of another cell", () => {
+  expect(outcomesOf([ofGoneStep, ofMail], [losesAt(steps.mail)])).toMatchObject([
+    { outcome: "passed", is_widened: true, landed: 3 },
+    { outcome: "failed" },
+  ]);
+});
+
+test("a cell does not pass if no hit has landed", () => {
+  expect(outcomesOf([ofRead, ofGoneStep], [], false)).toMatchObject([
+    { outcome: "not-tested" },
+    { outcome: "not-tested" },
+  ]);
+});
+
+test("a cell does not pass if its caller is gone", () => {
+  expect(outcomesOf([{ hits: [hit("relay>db DELETE outbox", "answer-lost")] }], [])).toMatchObject([
+    { outcome: "not-tested" },
+  ]);
+});

@@ -1,0 +1,95 @@
+// Judges the cells that a plan lists, such as regressions.
+//
+// A fix may reword or remove the step of a cell. Its flaw could then sit at any other step of that caller, so all of these
+// stand in for it. They may also meet a flaw that is not fixed yet, and that one is left to its own cell.
+import { isSameStep, keyOfCell, type Cell } from "../cell.js";
+import type { ListedResult } from "../events.js";
+import type { JudgedCell, PlacedCell } from "./attempts.js";
+import { widened } from "./cells-of-ways.js";
+import { groupFailures } from "./group.js";
+import type { UsualWay } from "./ways.js";
+
+const idsOfListedCell = 3;
+
+/** The position of a way that has the cell's first step, or -1. */
+function wayOf({ hits: [hit], variant }: Cell, ways: readonly UsualWay[]): number {
+  const hasStep = ({ steps }: UsualWay): boolean => steps.some(({ step }) => hit && isSameStep(step, hit.step));
+  const ofVariant = ways.findIndex((way) => hasStep(way) && JSON.stringify(way.variant) === JSON.stringify(variant));
+  return ofVariant >= 0 ? ofVariant : ways.findIndex(hasStep);
+}
+
+export class ListedCells {
+  /** The stand-ins of each cell whose hits cannot land. */
+  readonly #standIns = new Map<Cell, readonly PlacedCell[]>();
+
+  constructor(
+    private readonly cells: readonly Cell[],
+    private readonly ways: readonly UsualWay[],
+  ) {}
+
+  /** The cells of the first round, each as often as it needs an id. */
+  first(): readonly PlacedCell[] {
+    const gone = this.cells.filter((cell) => wayOf(cell, this.ways) < 0);
+    const present = this.cells.filter((cell) => !gone.includes(cell));
+    const withIds = present.flatMap((cell) =>
+      Array.from({ length: idsOfListedCell }, () => ({ cell, way: wayOf(cell, this.ways) })),
+    );
+    return [...withIds, ...this.#widen(gone)];
+  }
+
+  /**
+   * The cells of a further round. A cell whose hits have not landed is widened. A cell with some failures gets
+   * more ids, because those may have had another cause.
+   */
+  next(results: readonly JudgedCell[]): readonly PlacedCell[] {
+    const missed = this.cells.filter(
+      (cell) => !this.#standIns.has(cell) && resultOf(cell, results)?.outcome === "not-tested",
+    );
+    const unsure = results.filter(
+      ({ attempts, failures }) =>
+        failures.length > 0 && attempts.length < (failures.length === attempts.length ? 2 : 2 * idsOfListedCell),
+    );
+    const lacking = ({ attempts, failures }: JudgedCell): number =>
+      failures.length === attempts.length ? 1 : 2 * idsOfListedCell - attempts.length;
+    return [
+      ...this.#widen(missed),
+      ...unsure.flatMap((result) => Array.from({ length: lacking(result) }, () => result)),
+    ];
+  }
+
+  /** A cell with two hits whose recovery has changed is at least tried with its first hit, which `widened` includes. */
+  #widen(cells: readonly Cell[]): readonly PlacedCell[] {
+    for (const cell of cells) this.#standIns.set(cell, widened(cell, this.ways));
+    const all = cells.flatMap((cell) => this.#standIns.get(cell) ?? []);
+    return [...new Map(all.map((placed) => [keyOfCell(placed.cell), placed])).values()];
+  }
+
+  judge(results: readonly JudgedCell[]): readonly ListedResult[] {
+    const intact = new Set(this.cells.filter((cell) => !this.#standIns.has(cell)).map(keyOfCell));
+    const ofOtherCells = groupFailures(results, this.ways)
+      .filter((group) => group.some(({ cell }) => intact.has(keyOfCell(cell))))
+      .flat();
+
+    return this.cells.map((cell) => {
+      const standIns = this.#standIns.get(cell);
+      const own = (standIns?.map((placed) => placed.cell) ?? [cell]).flatMap((tried) => resultOf(tried, results) ?? []);
+      const counted = own.filter((result) => standIns === undefined || !ofOtherCells.includes(result));
+      // A flaw that has become a race is still a flaw, so two failures are enough however many ids have passed.
+      const failed = counted.filter(({ outcome, failures }) => outcome === "failed" || failures.length >= 2);
+      const landed = counted.flatMap(({ attempts }) => attempts).length;
+      const untested = landed === 0 ? "not-tested" : "passed";
+
+      return {
+        cell,
+        outcome: failed.length > 0 ? "failed" : untested,
+        landed,
+        failures: failed.flatMap(({ failures }) => failures).length,
+        ...(failed[0] && { symptom: failed[0].failures[0]?.symptom }),
+        ...(standIns !== undefined && { is_widened: true }),
+      };
+    });
+  }
+}
+
+const resultOf = (cell: Cell, results: readonly JudgedCell[]): JudgedCell | undefined =>
+  results.find((result) => keyOfCell(result.cell) === keyOfCell(cell));
